@@ -21,13 +21,14 @@ interface Absence {
    * `left`: the same, and nobody with quorum has missed it.
    */
   readonly how: 'stopped' | 'died' | 'away' | 'vanished' | 'left';
+  /** Undefined if it is not known, or if only Corosync has ended. */
   readonly boot: string | undefined;
   /** The last membership with it, and the one in which the cluster had it again. */
   readonly last: Ring;
   readonly next: Ring | undefined;
   readonly time: number;
   /** The number of the first membership without it. */
-  readonly ring?: number;
+  readonly ring: number | undefined;
   /** When somebody knew of it. */
   readonly noticed: number;
   readonly resources: readonly string[];
@@ -100,13 +101,19 @@ function clusterIn(rings: readonly Ring[]): readonly Ring[] {
   return quorate.filter((ring) => !isWrong(ring));
 }
 
-/** A boot that ended when the cluster lost the node is one absence. */
+/** A boot or a Corosync that ended when the cluster lost the node is one absence. */
 function absencesOf(node: number, past: Past): readonly Absence[] {
   const own = past.rings.flatMap((ring) =>
     ring.stays.filter(({ by }) => by === node).map((stay) => ({ ring, stay })),
   );
-  const gaps = [...gapsOf(node, own, past)];
-  const deaths = deathsOf(node, own, past).flatMap((death): readonly Absence[] => {
+  const [missed, ends] = [gapsOf(node, own, past), endsOf(node, own, past)];
+  const stops = ends.filter(
+    (end) =>
+      !end.boot && missed.every((gap) => gap.next !== end.next || explains(end, gap)),
+  );
+  const gaps = missed.filter((gap) => !stops.some(({ next }) => next === gap.next));
+  const deaths = ends.flatMap((death): readonly Absence[] => {
+    if (!death.boot) return [];
     const index = gaps.findIndex(
       ({ boot, next }) =>
         boot === death.boot && (!next || next.order > death.last.order),
@@ -123,8 +130,12 @@ function absencesOf(node: number, past: Past): readonly Absence[] {
       { ...death, noticed: gap.noticed },
     ];
   });
-  return [...gaps, ...deaths];
+  return [...gaps, ...stops, ...deaths];
 }
+
+/** Corosync had ended before the others missed it, with a goodbye or without a witness. */
+const explains = ({ time, how, ring }: Absence, gap: Absence): boolean =>
+  time < gap.time && (how === 'stopped' || ring === undefined);
 
 /** When the cluster went on without the node. */
 function gapsOf(
@@ -190,15 +201,16 @@ function whyAway(later: readonly Sighting[], from: number, next: Ring): string {
     : 'it stood still, as a machine that is paused';
 }
 
-/** When its boots ended, whoever had quorum. */
-function deathsOf(
+/** When its boots ended, or only Corosync did, whoever had quorum. */
+function endsOf(
   node: number,
   own: readonly Sighting[],
   { rings, cluster }: Past,
 ): readonly Absence[] {
   return own.flatMap(({ ring: last, stay }, i): readonly Absence[] => {
     const back = own[i + 1];
-    if (!back || back.stay.boot === stay.boot) return [];
+    const boot = back?.stay.boot === stay.boot ? undefined : stay.boot;
+    if (!back || !(boot || back.stay.restarted)) return [];
     const before = rings.slice(0, back.ring.order);
     const { goodbyes, resources, witness } = reportsOf(node, last, before);
     const isStopped =
@@ -207,12 +219,13 @@ function deathsOf(
     return [
       {
         node,
-        how: isStopped ? 'stopped' : 'died',
-        boot: stay.boot,
+        how: isStopped ? 'stopped' : boot ? 'died' : 'left',
+        boot,
         last,
         next: cluster.find((ring) => ring.order >= back.ring.order && has(node)(ring)),
         time: witness?.from ?? (before.filter(has(node)).at(-1) ?? last).to + 1,
         noticed: back.ring.from,
+        ring: witness?.ring,
         resources,
         pressure: stay.pressure,
       },

@@ -18,6 +18,12 @@ const events = {
     for (const id of on.slice(1)) await night.watch(id);
     await night.look();
   },
+  async restartCorosync(night: Night, on: number[]) {
+    const sides = on.map((id) => night.machine(id).side);
+    for (const id of on) await night.stopCorosync(id);
+    await night.pass(minutes);
+    for (const [i, id] of on.entries()) await night.startAgain(id, sides[i]);
+  },
   async split(night: Night, on: number[]) {
     const others = night.machines.map(({ id }) => id).filter((id) => !on.includes(id));
     await night.partition(on, others);
