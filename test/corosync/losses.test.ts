@@ -1,9 +1,9 @@
 import { expect, test, vi } from 'vitest';
 import { Cluster } from '../../exporter/cluster/cluster.ts';
-import { createExposition } from '../../exporter/cluster/exposition.ts';
 import { createDemo } from '../../exporter/demo/demo.ts';
 import { createDemoPacemaker } from '../../exporter/demo/demo-pacemaker.ts';
 import type { SimulatedCorosync } from '../../exporter/demo/simulated-corosync.ts';
+import { exposeText } from '../cluster/expose-text.ts';
 
 /** What node1 of five nodes remembers of this. */
 async function after(...events: ((corosync: SimulatedCorosync) => void)[]) {
@@ -113,7 +113,7 @@ test('this node accuses nobody after it was cut off, not even if it was back bef
 });
 
 test('outside of the group, an exporter does not know who vanished', async () => {
-  const exposition = await createExposition(
+  const exposition = await exposeText(
     new Cluster({ corosync: createDemo(), join: false }),
   )();
   expect(exposition).toMatch(/^corosync_membership_node_leaves_total\{/m);

@@ -2,10 +2,10 @@ import { syncBuiltinESMExports } from 'node:module';
 import timers from 'node:timers/promises';
 import { beforeAll, beforeEach, expect, vi } from 'vitest';
 import { Cluster } from '../../exporter/cluster/cluster.ts';
-import { createExposition } from '../../exporter/cluster/exposition.ts';
 import { createDemo } from '../../exporter/demo/demo.ts';
 import type { SimulatedCorosync } from '../../exporter/demo/simulated-corosync.ts';
 import type { Change } from '../../exporter/story/change.ts';
+import { exposeText } from '../cluster/expose-text.ts';
 
 // Each test of a file that imports this has the real program on a simulated corosync:
 // five nodes with two links.
@@ -32,7 +32,7 @@ beforeEach(async () => {
     join: true,
     onChange: (change) => changes.push(structuredClone(change)),
   });
-  expose = createExposition(cluster);
+  expose = exposeText(cluster);
   void cluster.watch();
   await pass(1);
 });

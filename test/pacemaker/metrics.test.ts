@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { Cluster } from '../../exporter/cluster/cluster.ts';
-import { createExposition } from '../../exporter/cluster/exposition.ts';
 import { createDemo } from '../../exporter/demo/demo.ts';
 import { metrics } from '../../exporter/pacemaker/metrics.ts';
+import { exposeText } from '../cluster/expose-text.ts';
 import { clusterOf, pacemakerOf, resource } from '../cluster/states.ts';
 import { pacemakerIn } from './situation.ts';
 
@@ -20,7 +20,7 @@ test('no series appears twice', async () => {
       join: false,
       sources: [pacemakerIn(situation)],
     });
-    const series = (await createExposition(cluster)())
+    const series = (await exposeText(cluster)())
       .split('\n')
       .filter((line) => line.startsWith('pacemaker_'));
     const names = series.map((line) => line.slice(0, line.lastIndexOf(' ')));
