@@ -107,11 +107,12 @@ function absencesOf(node: number, past: Past): readonly Absence[] {
     ring.stays.filter(({ by }) => by === node).map((stay) => ({ ring, stay })),
   );
   const [missed, ends] = [gapsOf(node, own, past), endsOf(node, own, past)];
-  const stops = ends.filter(
-    (end) =>
-      !end.boot && missed.every((gap) => gap.next !== end.next || explains(end, gap)),
+  const restarts = ends.filter(({ boot }) => !boot);
+  const gaps = missed.filter((gap) => !restarts.some((end) => explains(end, gap)));
+  const stops = restarts.filter(
+    ({ next, time }) =>
+      !gaps.some((gap) => gap.next === next && time - gap.time < NEAR),
   );
-  const gaps = missed.filter((gap) => !stops.some(({ next }) => next === gap.next));
   const deaths = ends.flatMap((death): readonly Absence[] => {
     if (!death.boot) return [];
     const index = gaps.findIndex(
@@ -134,8 +135,8 @@ function absencesOf(node: number, past: Past): readonly Absence[] {
 }
 
 /** Corosync had ended before the others missed it, with a goodbye or without a witness. */
-const explains = ({ time, how, ring }: Absence, gap: Absence): boolean =>
-  time < gap.time && (how === 'stopped' || ring === undefined);
+const explains = ({ next, time, how, ring }: Absence, gap: Absence): boolean =>
+  next === gap.next && time < gap.time && (how === 'stopped' || ring === undefined);
 
 /** When the cluster went on without the node. */
 function gapsOf(
