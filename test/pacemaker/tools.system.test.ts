@@ -95,6 +95,8 @@ test('Show everything, Look again what runs', async () => {
 });
 
 test('Watch a resource', async () => {
+  // Pacemaker 3.0.2 warns about this name, and after a warning crmsh wants to ask.
+  await type('crm_attribute --name stonith-enabled --delete');
   const monitor = /<op [^>]*name="monitor"[^>]*>/;
   for (const command of rows.find(({ what }) => /^Watch/.test(what))?.commands ?? []) {
     if (command === '') continue;
