@@ -13,11 +13,6 @@ export function withDetails(
   hosts: Hosts,
 ): PacemakerState {
   const all = (section: string, name: string) => find(find(result, section)[0], name);
-  const counts = (cib.options.get('placement-strategy') ?? 'default') !== 'default';
-  const amounts = (values: ReadonlyMap<string, string>): Amounts | undefined =>
-    counts
-      ? Object.fromEntries([...values].map(([name, value]) => [name, Number(value)]))
-      : undefined;
   const fit = fitIn(all('node_attributes', 'node'), hosts);
   const rules = cib.constraints.flatMap((constraint) => find(constraint, 'rule'));
   const measured = new Map(rules.map((rule) => [idOf(rule), measuredIn(rule).at(-1)]));
@@ -27,23 +22,40 @@ export function withDetails(
     ...state,
     nodes: state.nodes.map((node) => ({
       ...node,
-      capacity: amounts(valuesIn(cib.nodes.get(node.name), 'utilization')),
+      capacity: amountsIn(valuesIn(cib.nodes.get(node.name), 'utilization'), cib),
       fencedOffBy: isFencedOff(node.name, fencings)
         ? (unfencer?.id ?? 'Pacemaker')
         : undefined,
     })),
     resources: state.resources.map((resource) => ({
       ...resource,
-      load: amounts(cib.valuesOf(resource.id, 'utilization')),
+      load: amountsIn(cib.valuesOf(resource.id, 'utilization'), cib),
       interleaved: isInterleaved(resource, cib),
       unmanagedBy: resource.managed ? undefined : unmanagedBy(resource, state, cib),
-      unfit: (resource.promotable ? resource.active : [])
-        .filter(({ node, promoted }) => !promoted && !fit.has(`${resource.id} ${node}`))
-        .map(({ node }) => node),
+      unfit: unfitNodesOf(resource, fit),
     })),
     bans: state.bans.map((ban) => ({ ...ban, attribute: measured.get(ban.id) })),
   };
 }
+
+/** Undefined if Pacemaker does not look at them. */
+function amountsIn(
+  values: ReadonlyMap<string, string>,
+  { options }: Cib,
+): Amounts | undefined {
+  if ((options.get('placement-strategy') ?? 'default') === 'default') return undefined;
+  return Object.fromEntries([...values].map(([name, value]) => [name, Number(value)]));
+}
+
+const unfitNodesOf = (
+  { id, promotable, active }: Resource,
+  fit: ReadonlySet<string>,
+): string[] =>
+  active
+    .filter(
+      ({ node, promoted }) => promotable && !promoted && !fit.has(`${id} ${node}`),
+    )
+    .map(({ node }) => node);
 
 /** Resources and nodes, where the agent has left a score that allows a promotion. */
 const fitIn = (nodes: readonly Element[], hosts: Hosts): ReadonlySet<string> =>

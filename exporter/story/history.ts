@@ -120,16 +120,7 @@ function absencesOf(node: number, past: Past): readonly Absence[] {
         boot === death.boot && (!next || next.order > death.last.order),
     );
     const [gap] = index < 0 ? [] : gaps.splice(index, 1);
-    if (!gap) return [death];
-    if (death.time - gap.time < NEAR)
-      return [
-        { ...death, ...gap, how: death.how, time: Math.min(gap.time, death.time) },
-      ];
-    // Everybody knew that it was away.
-    return [
-      { ...gap, how: 'away' },
-      { ...death, noticed: gap.noticed },
-    ];
+    return gap ? combine(gap, death) : [death];
   });
   return [...gaps, ...stops, ...deaths];
 }
@@ -137,6 +128,16 @@ function absencesOf(node: number, past: Past): readonly Absence[] {
 /** Corosync had ended before the others missed it, with a goodbye or without a witness. */
 const explains = ({ next, time, how, ring }: Absence, gap: Absence): boolean =>
   next === gap.next && time < gap.time && (how === 'stopped' || ring === undefined);
+
+function combine(gap: Absence, death: Absence): readonly Absence[] {
+  if (death.time - gap.time < NEAR)
+    return [{ ...death, ...gap, how: death.how, time: Math.min(gap.time, death.time) }];
+  // Everybody knew that it was away.
+  return [
+    { ...gap, how: 'away' },
+    { ...death, noticed: gap.noticed },
+  ];
+}
 
 /** When the cluster went on without the node. */
 function gapsOf(
