@@ -10,7 +10,7 @@ const folder = mkdtempSync(join(tmpdir(), 'corosync-faults-'));
 const FAULTS = join(folder, 'notes');
 const { status } = spawnSync(
   'npx',
-  ['vitest', 'run', '--project', 'system', 'corosync', 'cluster'],
+  ['vitest', 'run', '--project', 'system', 'corosync', 'cluster', 'access'],
   {
     env: { ...process.env, FAULTS },
     stdio: 'inherit',

@@ -1,9 +1,11 @@
 import { expect, test, vi } from 'vitest';
 import { Cluster } from '../../exporter/cluster/cluster.ts';
+import { losses, type MembershipState } from '../../exporter/corosync/membership.ts';
 import { createDemo } from '../../exporter/demo/demo.ts';
 import { createDemoPacemaker } from '../../exporter/demo/demo-pacemaker.ts';
 import type { SimulatedCorosync } from '../../exporter/demo/simulated-corosync.ts';
 import { exposeText } from '../cluster/expose-text.ts';
+import { clusterOf } from '../cluster/states.ts';
 
 /** What node1 of five nodes remembers of this. */
 async function after(...events: ((corosync: SimulatedCorosync) => void)[]) {
@@ -120,4 +122,15 @@ test('outside of the group, an exporter does not know who vanished', async () =>
   expect(exposition).not.toMatch(
     /^corosync_(membership_node_losses|cpg_confchg|cpg_deliveries)_total\b/m,
   );
+});
+
+test('an exporter that has heard no other one yet waits longer before it calls a node vanished', () => {
+  const node = { id: 2, name: 'node2' };
+  const moves = [{ node, joins: 0, leaves: 0, lastLoss: 0, lossAge: 1 }];
+  const view = { quorate: true };
+  const patienceWith = (views: MembershipState['views']) =>
+    [...losses({ ...clusterOf(), members: [1, 3], moves, views })][0]?.patience;
+  // Each of two exporters can need 16 seconds for its next read.
+  expect(patienceWith({ 1: view })).toBeGreaterThan(32);
+  expect(patienceWith({ 1: view, 3: view })).toBe(10);
 });
