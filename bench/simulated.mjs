@@ -44,7 +44,10 @@ async function corosync() {
   for (const id of ids.slice(1)) {
     simulated.configure(nodeKeys(id));
     for (const link of [0, 1]) setLink(simulated, id, link, true);
-    simulated.deliver(id, JSON.stringify({ quorate: true, down: {}, notReady: [] }));
+    // The others repeat their views, or these would be forgotten.
+    const view = JSON.stringify({ quorate: true, down: {}, notReady: [] });
+    simulated.deliver(id, view);
+    setInterval(() => simulated.deliver(id, view), 15_000);
   }
   simulated.join(ids);
   return simulated;
