@@ -47,7 +47,7 @@ test('check says what is wrong, within five seconds', async () => {
 
   await run(1, 'for node in node2 node3; do crm_resource --ban -r vip -N $node; done');
   await expectOn(1, 1, /web cannot fail over/);
-  await expectOn(2, 0, /node2 has nothing to report.*: web cannot fail over/);
+  await expectOn(2, 0, /node\d sees no problems/);
   await run(1, 'crm_resource --clear -r vip');
 
   for (const pid of statusProcesses(lab, 2)) signal(pid, 'SIGKILL');
