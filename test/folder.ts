@@ -5,4 +5,4 @@ import { afterAll } from 'vitest';
 
 /** For the files of a test. It goes when the last test of the file has ended. */
 export const folder = mkdtempSync(join(tmpdir(), 'corosync-exporter-'));
-afterAll(() => rmSync(folder, { recursive: true, maxRetries: 20 }));
+afterAll(() => rmSync(folder, { recursive: true, maxRetries: 20 }), 600_000);

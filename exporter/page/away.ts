@@ -42,20 +42,20 @@ function outagesOf(
   if (part.back === undefined) return [];
   const isReturn = (change: Change) =>
     change.kind === part.back && 'resource' in change && change.resource === part.id;
+  const returns = changes.filter(isReturn);
   return incident
-    .filter((change) => takes(change, part, changes.filter(isReturn)))
+    .filter((change) => takes(change, part, returns))
     .map((change) => {
       // Corosync waits for the token, and 1.2 times as long for the other nodes, before
       // it calls a node lost.
       const from = change.time - (change.kind === 'loss' ? 2200 * tokenTimeout : 0);
       // A node can be off for longer than the incident. Without quorum, the same node
       // starts a service again, if it had stopped it at all.
-      const later = change.kind === 'quorum' ? incident : changes;
-      const returns = later
-        .filter((each) => isReturn(each) && each.time >= from)
-        .map((each) => each.time);
-      const end = part.isAway ? time : from;
-      return { from, to: returns.length > 0 ? Math.min(...returns) : end };
+      const later = returns.filter(
+        (each) =>
+          each.time >= from && (change.kind !== 'quorum' || incident.includes(each)),
+      );
+      return { from, to: later.at(-1)?.time ?? (part.isAway ? time : from) };
     });
 }
 

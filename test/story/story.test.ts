@@ -2,7 +2,7 @@ import { expect, test, vi } from 'vitest';
 import { log } from '../../exporter/log.ts';
 import type { Change } from '../../exporter/story/change.ts';
 import { describe, logChange } from '../../exporter/story/change.ts';
-import { Changes } from '../../exporter/story/changes.ts';
+import { Story } from '../../exporter/story/story.ts';
 
 const link = (time: number, id: number): Change => {
   return {
@@ -17,22 +17,22 @@ const link = (time: number, id: number): Change => {
 const pause = (time: number): Change => ({ time, kind: 'pause', seconds: 1 });
 
 test('the last 200 changes are kept, and what matters most longer', () => {
-  const changes = new Changes();
-  changes.add({ time: 0, kind: 'quorum', quorate: false });
-  for (let i = 1; i < 300; i += 1) changes.add(pause(i));
-  expect(changes.list).toHaveLength(200);
-  expect(changes.list.at(-1)?.kind).toBe('quorum');
+  const story = new Story();
+  story.events.add({ time: 0, kind: 'quorum', quorate: false });
+  for (let i = 1; i < 300; i += 1) story.events.add(pause(i));
+  expect(story.list).toHaveLength(200);
+  expect(story.list.at(-1)?.kind).toBe('quorum');
 });
 
 test('links that fail an hour apart are two changes', () => {
-  const changes = new Changes();
-  changes.add(link(0, 2));
-  changes.add(link(3_600_000, 3));
-  expect(changes.list).toHaveLength(2);
+  const story = new Story();
+  story.events.add(link(0, 2));
+  story.events.add(link(3_600_000, 3));
+  expect(story.list).toHaveLength(2);
 });
 
 test('what Pacemaker tells again is not new', () => {
-  const changes = new Changes();
+  const story = new Story();
   const failed = {
     time: 1,
     kind: 'failed',
@@ -40,9 +40,9 @@ test('what Pacemaker tells again is not new', () => {
     node: 'b',
     reason: '',
   } as const;
-  changes.remember([failed]);
-  changes.remember([{ ...failed }]);
-  expect(changes.list).toHaveLength(1);
+  story.events.remember([failed]);
+  story.events.remember([{ ...failed }]);
+  expect(story.list).toHaveLength(1);
 });
 
 const arrivalOf = (ring: number, members: readonly number[]) => ({
@@ -50,51 +50,50 @@ const arrivalOf = (ring: number, members: readonly number[]) => ({
 });
 
 test('a loss counts once, whoever tells of it first', () => {
-  const [first, second] = [new Changes(), new Changes()];
-  for (const [i, changes] of [first, second].entries()) {
-    changes.identify(i + 1);
-    changes.enter(arrivalOf(8, [1, 2, 3]));
+  const [first, second] = [new Story(), new Story()];
+  for (const [i, story] of [first, second].entries()) {
+    story.identify(i + 1);
+    story.enter(arrivalOf(8, [1, 2, 3]));
   }
   first.enter(arrivalOf(12, [1, 2]));
-  second.hear({ id: 1, name: 'node1' }, [], 0, first.stays);
-  second.notice();
+  second.talk({ 1: first.talk({}, 0) }, 0);
   second.enter(arrivalOf(12, [1, 2]));
   second.notice();
-  expect(second.losses).toEqual(new Map([[3, 1]]));
+  expect([1, 2, 3].map((id) => second.lossesOf(id).losses)).toEqual([0, 0, 1]);
   expect(second.list).toMatchObject([{ kind: 'loss', node: { id: 3 } }]);
 });
 
 test('a quorum device takes and gives quorum, while all nodes stay', () => {
-  const changes = new Changes();
-  changes.identify(1);
+  const story = new Story();
+  story.identify(1);
   for (const quorate of [true, true, false, false, true])
-    changes.enter({ ...arrivalOf(8, [1, 2]), quorate });
-  expect(changes.list.map((change) => describe(change)[0])).toEqual([
+    story.enter({ ...arrivalOf(8, [1, 2]), quorate });
+  expect(story.list.map((change) => describe(change)[0])).toEqual([
     'Quorum gained',
     'Quorum lost',
   ]);
 });
 
 test('an exporter of version 0.5.0 tells that its node died, and hears of other deaths', () => {
-  const changes = new Changes();
-  const texts = () => changes.list.map((change) => describe(change)[0]);
-  changes.identify(1);
-  changes.enter(arrivalOf(8, [1, 2, 3]));
+  const story = new Story();
+  const texts = () => story.list.map((change) => describe(change)[0]);
+  story.identify(1);
+  story.enter(arrivalOf(8, [1, 2, 3]));
   const stay = { ring: 8, former: 1, members: [1, 2, 3], quorate: true, by: 2 };
   const told = { ...stay, boot: 'a', from: Date.now(), lasted: 0 };
-  changes.hear({ id: 2, name: '2' }, [], 0, [told]);
-  changes.enter(arrivalOf(12, [1]));
+  story.talk({ 2: { stays: [told] } }, 0);
+  story.enter(arrivalOf(12, [1]));
   expect(texts()).toEqual(['3 vanished', '2 vanished']);
-  changes.enter(arrivalOf(16, [1, 2, 3]));
+  story.enter(arrivalOf(16, [1, 2, 3]));
   const again = { ...told, ring: 16, boot: 'b', from: Date.now() };
-  changes.hear({ id: 2, name: '2' }, [], 0, [again]);
+  story.talk({ 2: { stays: [again] } }, 0);
   const node = { id: 3, name: 'node3', boot: 'c' };
   const time = Date.now() - 40_000;
   const death = { kind: 'loss', time, node, resources: [], died: true } as const;
-  changes.hear({ id: 3, name: 'node3' }, [death], 0);
+  const { news } = story.talk({ 3: { news: [death] } }, 0);
   expect(texts()).toEqual(['2 and 3 joined', '3 died', '2 died']);
-  expect(changes.newsFor(false)).toBeUndefined();
-  expect(changes.newsFor(true)).toContainEqual(
+  expect(story.talk({}, 0).news).toBeUndefined();
+  expect(news).toContainEqual(
     expect.objectContaining({ id: 'loss a', kind: 'loss', died: true }),
   );
 });
@@ -128,36 +127,36 @@ test('a loss of quorum is a warning, and its return is none', () => {
 });
 
 test('what an older version has written, and stays tell too, is there once', () => {
-  const changes = new Changes();
+  const story = new Story();
   const joined = [{ id: 3, name: '3' }];
-  changes.add({ time: Date.now() - 4_000, kind: 'membership', joined, left: [] });
-  changes.identify(1);
-  changes.enter(arrivalOf(8, [1, 2]));
-  changes.enter(arrivalOf(12, [1, 2, 3]));
-  expect(changes.list.map((change) => describe(change)[0])).toEqual(['3 joined']);
+  story.events.add({ time: Date.now() - 4_000, kind: 'membership', joined, left: [] });
+  story.identify(1);
+  story.enter(arrivalOf(8, [1, 2]));
+  story.enter(arrivalOf(12, [1, 2, 3]));
+  expect(story.list.map((change) => describe(change)[0])).toEqual(['3 joined']);
 });
 
 test('a start that two exporters have seen one after the other is one, and the next start another', () => {
-  const [own, other] = [new Changes(), new Changes()];
+  const [own, other] = [new Story(), new Story()];
   const event = (kind: 'started' | 'stopped', age: number) =>
     ({ kind, time: Date.now() - age, resource: 'vm:103', node: 'pve1' }) as const;
-  for (const changes of [own, other]) changes.remember([event('stopped', 60_000)]);
-  own.remember([event('started', 20_000)]);
-  other.remember([event('started', 10_000)]);
-  own.hear({ id: 2, name: 'pve2' }, other.newsFor(false) ?? [], 0, []);
-  own.remember([event('stopped', 2_000), event('started', 1_000)]);
+  for (const story of [own, other]) story.events.remember([event('stopped', 60_000)]);
+  own.events.remember([event('started', 20_000)]);
+  other.events.remember([event('started', 10_000)]);
+  own.talk({ 2: other.talk({}, 0) }, 0);
+  own.events.remember([event('stopped', 2_000), event('started', 1_000)]);
   expect(own.list.map(({ kind }) => kind).join(' ')).toBe(
     'started stopped started stopped',
   );
 });
 
 test('a stop that fails right after a monitor is a failure of its own', () => {
-  const changes = new Changes();
+  const story = new Story();
   const failure = (reason: string, time: number) =>
     ({ kind: 'failed', time, resource: 'web', node: 'node1', reason }) as const;
-  changes.remember([
+  story.events.remember([
     failure('monitor: not running', 1_000),
     failure('stop: error', 3_000),
   ]);
-  expect(changes.list).toHaveLength(2);
+  expect(story.list).toHaveLength(2);
 });
