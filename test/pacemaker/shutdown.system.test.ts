@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { clone, primitive, Scheduler } from './scheduler.ts';
+import { clone, group, primitive, Scheduler } from './scheduler.ts';
 
 const on = (id: string, node: string, score: string) =>
   `<rsc_location id="${id}-${node}" rsc="${id}" node="${node}" score="${score}"/>`;
@@ -48,4 +48,45 @@ test('a service on another node stops with one that it needs', () => {
   expect(new Scheduler({ resources, constraints }).stoppedWith('node1')).toEqual([
     'app',
   ]);
+});
+
+test('a start that waits for the stop of a service which nobody manages does not count', () => {
+  const cluster = new Scheduler({
+    // Pacemaker writes this name into its graph, although XML does not allow it there.
+    resources:
+      primitive('prod', { parameters: { 'a:b c': '1' } }) +
+      group('tests', primitive('disk'), primitive('test')),
+    constraints: `${on('prod', 'node1', '1000')}
+      <rsc_colocation id="apart" rsc="tests" with-rsc="prod" score="-INFINITY"/>`,
+  });
+  const failover = () =>
+    cluster.manager().services.find(({ names }) => names.includes('prod'))?.fate;
+  expect(failover()?.level).toBe('good');
+  cluster.type(
+    'crm_resource --resource test --meta --set-parameter is-managed -v false',
+  );
+  expect(failover()).toMatchObject({
+    level: 'warning',
+    why: 'tests may not run beside prod',
+  });
+});
+
+test('a service on another node gives way, and then waits for such a stop', () => {
+  const apart = (id: string, other: string) =>
+    `<rsc_colocation id="${id}-apart" rsc="${id}" with-rsc="${other}" score="-INFINITY"/>`;
+  const cluster = new Scheduler({
+    nodes: 3,
+    resources:
+      primitive('prod') +
+      primitive('shop') +
+      group('tests', primitive('disk'), primitive('test')),
+    constraints: `${on('prod', 'node1', '1000')}${on('prod', 'node3', '-INFINITY')}
+      ${on('shop', 'node2', '100')}${on('tests', 'node3', '10')}
+      ${apart('shop', 'prod')}${apart('tests', 'shop')}`,
+  });
+  expect(cluster.stoppedWith('node1')).toEqual([]);
+  cluster.type(
+    'crm_resource --resource test --meta --set-parameter is-managed -v false',
+  );
+  expect(cluster.stoppedWith('node1')).toEqual(['shop']);
 });
