@@ -6,9 +6,6 @@ import type { Memory } from './memory.ts';
 import { DELAY } from './rings.ts';
 import type { Stay } from './stay.ts';
 
-/** Links that go down or up within this time are one change. */
-const TOGETHER = 10_000;
-
 /** What one exporter tells the others of the story. */
 export interface Account {
   /** What only that node can know, such as that it had no CPU time. */
@@ -43,11 +40,8 @@ export class Events {
     this.#memory.correct();
     const named = { id: `${nameOf(change)} ${boot}`, ...change, clock: boot };
     if (this.#memory.knows(named)) return;
-    const links = [...this.#memory.changes.values()].filter(
-      (each) => each.kind === 'links' && !each.from,
-    );
     this.report(change);
-    this.#memory.note(mergeLinks(links.at(-1), change) ?? named);
+    this.#memory.note(named);
   }
 
   /**
@@ -110,19 +104,4 @@ export function canBeTold(change: Change): boolean {
   if (change.kind === 'quorum') return !change.quorate;
   if (change.kind === 'down') return change.problem === 'frozen';
   return 'resource' in change || /^(pause|loss|links)$/.test(change.kind);
-}
-
-/**
- * One change for the same links to several nodes, or for several links to one node;
- * undefined if they have nothing in common.
- */
-function mergeLinks(before: Change | undefined, change: Change): Change | undefined {
-  if (before?.kind !== 'links' || change.kind !== 'links') return;
-  const { numbers, node, others, connected, time } = before;
-  if (connected !== change.connected || Math.abs(change.time - time) > TOGETHER) return;
-  if (others.length === 0 && node.id === change.node.id)
-    return { ...before, numbers: [...new Set([...numbers, ...change.numbers])].sort() };
-  if (`${numbers}` !== `${change.numbers}`) return;
-  const isKnown = [node, ...others].some(({ id }) => id === change.node.id);
-  return isKnown ? before : { ...before, others: [...others, change.node] };
 }

@@ -46,7 +46,7 @@ export function historyOf(
 function clusterIn(rings: readonly Ring[]): readonly Ring[] {
   const quorate = rings.filter((ring) => ring.quorate);
   const meets = (a: Ring, b: Ring) => a.members.some((id) => has(id)(b));
-  const endOf = (side: Ring, other: Ring) => {
+  const lastedUntil = (side: Ring, other: Ring) => {
     const meeting = rings
       .slice(Math.max(side.order, other.order) + 1)
       .find((ring) => meets(ring, side) && meets(ring, other));
@@ -57,7 +57,8 @@ function clusterIn(rings: readonly Ring[]): readonly Ring[] {
     ring.from <= other.to &&
     !meets(other, ring) &&
     // If both lasted, it is the one that was there first.
-    (endOf(other, ring) - endOf(ring, other) || ring.order - other.order) > 0;
+    (lastedUntil(other, ring) - lastedUntil(ring, other) || ring.order - other.order) >
+      0;
   return quorate.filter((ring) => !quorate.some((other) => beats(other, ring)));
 }
 
