@@ -4,12 +4,12 @@ import { CorosyncError, CsError } from '../../src/index.ts';
 import { corosync, pass, read, scrape } from './simulation.ts';
 
 /** Processes of a daemon of Pacemaker, as its group counts them. */
-const processes = async (nodeid: number) =>
+const processes = async (nodeid: number, group = 'attrd') =>
   (await scrape())(
-    `corosync_cpg_group_members{group="crmd",node_id="${nodeid}",node="node${nodeid}"}`,
+    `corosync_cpg_group_members{group="${group}",node_id="${nodeid}",node="node${nodeid}"}`,
   );
 const run = (...processes: readonly (readonly [nodeid: number, count: number])[]) =>
-  corosync.groups.set('crmd\0', new Map(processes));
+  corosync.groups.set('attrd\0', new Map(processes));
 
 test('a new process group is shown within a minute, and its name has no NUL', async () => {
   await pass(20);
@@ -24,6 +24,13 @@ test('a new process group is shown within a minute, and its name has no NUL', as
     1,
     2,
   ]);
+});
+
+test('the first controller of Pacemaker is shown at once', async () => {
+  await pass(20);
+  expect((await read()).groups?.map(({ name }) => name)).not.toContain('crmd');
+  corosync.groups.set('crmd\0', new Map([[1, 1]]));
+  expect(await processes(1, 'crmd')).toBe(1);
 });
 
 test('a process that has ended is shown as 0, also if it was the last one', async () => {
