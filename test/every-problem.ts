@@ -1,9 +1,9 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseAst } from 'vitest/node';
-import { patienceOf } from '../exporter/cluster/judge.ts';
-import { HOUR, type Problem } from '../exporter/report.ts';
-import { problemsOf, type Service } from '../exporter/services.ts';
+import { patienceOf } from '../exporter/health/alert-tracker.ts';
+import { HOUR_SECONDS, type Problem } from '../exporter/model/legacy-report.ts';
+import { problemsOf, type Service } from '../exporter/model/service.ts';
 
 // Reads the source, since no test has a cluster with every problem.
 
@@ -81,7 +81,9 @@ class Source {
       .flatMap((fate) => {
         const service = { names: [SOMETHING], parts: [], nodes: [] };
         const why = fate.cause && SOMETHING;
-        return [...problemsOf([{ ...service, fate: { why, ...fate } } as Service])];
+        return [
+          ...problemsOf([{ ...service, status: { reason: why, ...fate } } as Service]),
+        ];
       });
   }
 
@@ -151,7 +153,7 @@ class Source {
 
   /** The last declaration before. */
   #named({ name, start }: Syntax): Value[] {
-    if (name === 'HOUR') return [HOUR];
+    if (name === 'HOUR') return [HOUR_SECONDS];
     const isHere = ({ id }: Syntax) =>
       id.name === name || id.elements?.some((each: Syntax) => each?.name === name);
     const found = this.#nodes
@@ -224,5 +226,5 @@ export function urgencyOf(what: string, all: readonly Problem[]): string {
 
 function inWords(seconds: number): string {
   if (seconds < 120) return `${seconds} s`;
-  return seconds < HOUR ? `${seconds / 60} min` : `${seconds / HOUR} h`;
+  return seconds < HOUR_SECONDS ? `${seconds / 60} min` : `${seconds / HOUR_SECONDS} h`;
 }

@@ -21,19 +21,19 @@ export interface Scrape {
 }
 
 /** How its service starts it: with a folder that outlives restarts. */
-export const withMemory = (lab: Lab, nodeid: number): SpawnOptions => ({
+export const withStateDir = (lab: Lab, nodeid: number): SpawnOptions => ({
   env: { ...process.env, STATE_DIRECTORY: lab.node(nodeid).stateDir },
 });
 
 /** The settings of the exporter on a node, if it has any. */
-export const settingsOf = (lab: Lab, nodeid: number): string =>
+export const configFilePath = (lab: Lab, nodeid: number): string =>
   join(dirname(lab.node(nodeid).configFile), 'exporter.yml');
 
 const clock = new URL('clock.mjs', import.meta.url).href;
 
 /** Also with the clock of its node, which can be wrong. */
 export function withClock(lab: Lab, nodeid: number): SpawnOptions {
-  const { env } = withMemory(lab, nodeid);
+  const { env } = withStateDir(lab, nodeid);
   return { env: { ...env, NODE_OPTIONS: `--import ${clock}` } };
 }
 
@@ -54,7 +54,7 @@ export class Exporter {
   ) {
     this.#lab = lab;
     this.nodeid = nodeid;
-    const file = settingsOf(lab, nodeid);
+    const file = configFilePath(lab, nodeid);
     const flags = existsSync(file) ? [`--config.file=${file}`] : [];
     const [command = program, ...args] = [...prefix, program, ...flags];
     this.process = lab.spawn(nodeid, command, args, {
@@ -72,7 +72,7 @@ export class Exporter {
   /** Starts one on each node and waits until all of them have met. */
   static async onAll(
     lab: Lab,
-    options: typeof withMemory = () => ({}),
+    options: typeof withStateDir = () => ({}),
   ): Promise<Exporter[]> {
     const exporters = lab.nodes.map(
       ({ nodeid }) => new Exporter(lab, nodeid, options(lab, nodeid)),

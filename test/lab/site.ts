@@ -1,5 +1,5 @@
 import type { ChildProcess } from 'node:child_process';
-import { Exporter, withClock, withMemory } from './exporter.ts';
+import { Exporter, withClock, withStateDir } from './exporter.ts';
 import type { Lab } from './lab.ts';
 import { Pacemaker } from './pacemaker.ts';
 import { signal } from './processes.ts';
@@ -26,7 +26,7 @@ export interface Equipment {
 export interface Site {
   readonly lab: Lab;
   /** How exporters start. */
-  readonly options: typeof withMemory;
+  readonly options: typeof withStateDir;
   readonly exporters: Exporter[];
   readonly pacemakers: Pacemaker[];
   readonly qdevices: readonly ChildProcess[];
@@ -43,7 +43,7 @@ export async function siteOf(
 ): Promise<Site> {
   const ids = lab.nodes.map(({ nodeid }) => nodeid);
   if (qdevice) await startQnetd(lab, 1);
-  const options = clocks ? withClock : withMemory;
+  const options = clocks ? withClock : withStateDir;
   const site: Site = {
     lab,
     options,

@@ -1,0 +1,36 @@
+import { type Problem, warning } from '../../model/legacy-report.ts';
+import type { ResourceManager } from '../../model/service.ts';
+import { getLocalNodeName } from '../corosync/config.ts';
+import { getReadingValue, silence } from '../corosync/daemon.ts';
+import { outlookIn } from './failover-context.ts';
+import { metrics } from './metrics.ts';
+import { watchdogOf } from './problems.ts';
+import { daemon, isCutOff, ProxmoxReader } from './reader.ts';
+import { managerOf } from './services.ts';
+import type { ProxmoxCluster } from './state.ts';
+
+/** Proxmox VE, as the rest of the exporter sees it. */
+export const proxmox = {
+  open: () => new ProxmoxReader(),
+  metrics,
+
+  managerOf(cluster: ProxmoxCluster): ResourceManager {
+    const { proxmox, lastProxmox, localId } = cluster;
+    const watchdog = watchdogOf(getReadingValue(proxmox) ?? lastProxmox, localId);
+    if (typeof proxmox !== 'string')
+      return { ...managerOf(proxmox, outlookIn(cluster, proxmox)), watchdog };
+    const found =
+      proxmox === 'silent' && isCutOff(cluster)
+        ? [oldCopy(cluster)]
+        : silence(daemon, proxmox, cluster);
+    return { services: [], nodes: [], problems: [...found], watchdog };
+  },
+};
+
+const oldCopy = (cluster: ProxmoxCluster): Problem =>
+  warning(getLocalNodeName(cluster), 'has an old copy of /etc/pve', {
+    why: 'pve-cluster has left the others there, as it does if the disk is full',
+    command:
+      'df -h /var/lib/pve-cluster   # make room, then: systemctl restart pve-cluster. Guests keep running',
+    needed: 'all',
+  });

@@ -1,0 +1,18 @@
+import { readFile } from 'node:fs/promises';
+import { Cmap, Cpg, Quorum, Votequorum } from '../../src/index.ts';
+import { pollReadable } from '../../src/libc.ts';
+import { findChangedFiles } from '../collectors/corosync/config-drift.ts';
+import { canWrite } from '../collectors/corosync/state-dir.ts';
+import type { CorosyncClient } from './client.ts';
+
+export const nativeClient: CorosyncClient = {
+  quorum: () => Quorum.connect(),
+  votequorum: () => Votequorum.connect(),
+  cpg: () => Cpg.connect(),
+  cmap: (map) => Cmap.connect(map),
+  readable: pollReadable,
+  canWrite,
+  unreadFiles: findChangedFiles,
+  readFile: () =>
+    readFile('/etc/corosync/corosync.conf', 'utf8').catch(() => undefined),
+};

@@ -1,0 +1,76 @@
+import type { HelperOutput } from '../collectors/pacemaker/helper-client.ts';
+import { PacemakerReader } from '../collectors/pacemaker/reader.ts';
+
+/**
+ * The answers of crm_mon(8) in --demo. Somebody has moved the web server to node1, and
+ * left a ban behind for all other nodes. Last night, mail could not be stopped on
+ * node5, and node2 fenced node5 for that.
+ */
+export const createDemoPacemaker = (
+  members: () => readonly number[],
+): PacemakerReader => new PacemakerReader(simulateHelperOutput(members));
+
+export function simulateHelperOutput(members: () => readonly number[]): HelperOutput {
+  const night = new Date(Date.now() - 5 * 3_600_000).setUTCMinutes(12, 7);
+  return (name) => {
+    const online = members();
+    const texts = {
+      status: `<pacemaker-result>
+<summary><cluster_options stonith-enabled="true" no-quorum-policy="stop" maintenance-mode="false"/></summary>
+<nodes>${nodes(online)}</nodes><resources>${resources(online)}</resources>${history(night)}<bans>${bans}</bans>
+</pacemaker-result>`,
+      configuration: '',
+      reasons: '',
+      losses,
+    };
+    return { text: `${texts[name]}<!-- ${online.join()} -->`, age: 0 };
+  };
+}
+
+const nodes = (online: readonly number[]): string =>
+  [1, 2, 3, 4, 5]
+    .map(
+      (id) =>
+        `<node name="node${id}" id="${id}" type="member" online="${online.includes(id)}" is_dc="${id === online[0]}"/>`,
+    )
+    .join('');
+
+function resources(online: readonly number[]): string {
+  const resource = (id: string, agent: string, on: number, role = 'Started') => {
+    const active = online.length > 2 && online.includes(on);
+    return `<resource id="${id}" resource_agent="${agent}" role="${active ? role : 'Stopped'}" active="${active}" managed="true">
+  <node name="node${on}" cached="true"/></resource>`;
+  };
+  return `
+<group id="web">${resource('vip', 'ocf:heartbeat:IPaddr2', 1)}${resource('nginx', 'systemd:nginx', 1)}</group>
+${resource('mail', 'systemd:postfix', 4)}
+<clone id="db-clone" multi_state="true">
+${resource('db', 'ocf:heartbeat:pgsqlms', 2, 'Promoted')}${resource('db', 'ocf:heartbeat:pgsqlms', 3, 'Unpromoted')}
+</clone>
+${resource('fence', 'stonith:fence_ipmilan', 4)}`;
+}
+
+function history(night: number): string {
+  const at = (seconds: number) => new Date(night + 1000 * seconds).toISOString();
+  return `
+<node_history><node name="node4"><resource_history id="mail">
+  <operation_history task="start" rc="0" last-rc-change="${at(27)}" exec-time="900ms"/>
+  <operation_history task="monitor" rc="0" last-rc-change="${at(28)}" interval="10000ms"/></resource_history></node></node_history>
+<failures><failure op_key="mail_stop_0" task="stop" node="node5" status="complete" exitstatus="error"
+  exitreason="The queue is locked" last-rc-change="${at(0)}"/></failures>
+<fence_history><fence_event action="reboot" target="node5" delegate="node2" status="success" completed="${at(24)}"/></fence_history>`;
+}
+
+const bans = [2, 3, 4, 5]
+  .map(
+    (id) =>
+      `<ban id="cli-ban-vip-on-node${id}" resource="vip" node="node${id}" weight="-1000000"/>`,
+  )
+  .join('');
+
+const losses = ['vip', 'nginx']
+  .map(
+    (id) =>
+      `<reason resource="${id}" kind="ban" name="vip" nodes="node2 node3 node4 node5" effects=""/>`,
+  )
+  .join('');

@@ -1,0 +1,163 @@
+import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { Exporter, type Scrape } from '../../lab/exporter.ts';
+import { Lab } from '../../lab/lab.ts';
+import { address } from '../../lab/network.ts';
+import { Prometheus } from '../../lab/prometheus.ts';
+
+let lab: Lab;
+let exporters: Exporter[];
+const at = (nodeid: number) => exporters[nodeid - 1] as Exporter;
+beforeAll(async () => {
+  lab = await Lab.up({ nodes: 3, links: 2 });
+  exporters = await Exporter.onAll(lab);
+});
+afterAll(() => lab?.down());
+
+/** Edits corosync.conf on one node, or on all. */
+function edit(change: (text: string) => string, nodes = lab.nodes): void {
+  for (const node of nodes) node.configure(change);
+}
+
+const reload = (nodeid: number) => lab.exec(nodeid, 'corosync-cfgtool', ['-R']);
+
+test('a configuration that differs has another hash, until it is the same again', async () => {
+  const hashes = async () => {
+    const scrapes = await Promise.all(exporters.map((exporter) => exporter.scrape()));
+    return new Set(
+      scrapes.map(({ value }) => value('corosync_config_hash') ?? 'unknown'),
+    ).size;
+  };
+  const setVersion = (text: string) =>
+    text.replace('version: 2', 'version: 2\n  config_version: 5');
+  await expect.poll(hashes).toBe(1);
+  edit(setVersion, [lab.node(2)]);
+  await reload(2);
+  await at(2).until(({ value }) => value('corosync_config_version') === 5);
+  await expect.poll(hashes).toBe(2);
+  edit(setVersion, [lab.node(1), lab.node(3)]);
+  await reload(1);
+  await expect.poll(hashes).toBe(1);
+});
+
+test.each([
+  ['cannot read', 'nodelist {', 'nodelist'],
+  ['cannot apply', 'crypto_cipher: none', 'crypto_cipher: aes256'],
+])(
+  'a file that corosync %s is reported, until a reload works',
+  async (_, right, wrong) => {
+    edit((text) => text.replace(right, wrong), [lab.node(2)]);
+    expect((await reload(2)).code).not.toBe(0);
+    await at(2).until(({ value }) => value('corosync_config_reload_failed') === 1);
+    edit((text) => text.replace(wrong, right), [lab.node(2)]);
+    expect((await reload(2)).code).toBe(0);
+    await at(2).until(({ value }) => value('corosync_config_reload_failed') === 0);
+  },
+);
+
+test.each([
+  ['one nodeid is missing', 'nodeid: 2', 'node_id: 2'],
+  [
+    'the address of a link is missing',
+    /ring1_addr: (\S+)\.3\n/,
+    'ring1_address: $1.3\n',
+  ],
+  [
+    'a whole node is gone, and a value is nonsense',
+    /\n {2}node \{\n {4}nodeid: 3[^}]*\}/,
+    '\n  node {\n    ring0_addr: x\n  }',
+  ],
+])(
+  'after a reload that corosync refuses because %s, nodes, links and targets stay',
+  async (_, right, wrong) => {
+    const before = lab.nodes.map(({ configFile }) => readFileSync(configFile, 'utf8'));
+    edit((text) => text.replace(right, wrong));
+    expect((await reload(1)).code).not.toBe(0);
+    const isWhole = ({ value, body }: Scrape) =>
+      value('corosync_config_reload_failed') === 1 &&
+      value('corosync_membership_members') === 3 &&
+      body.match(/^corosync_membership_member\{.*\} 1$/gm)?.length === 3 &&
+      body.match(/^corosync_link_connected\{.*\} 1$/gm)?.length === 4;
+    await at(1).until(isWhole);
+    const targets = JSON.parse((await at(1).scrape('/http_sd?link=0')).body).flatMap(
+      (each: { targets: string[] }) => each.targets,
+    );
+    expect(targets).toEqual([1, 2, 3].map((nodeid) => `${address(nodeid, 0)}:15405`));
+    for (const [i, { configFile }] of lab.nodes.entries())
+      writeFileSync(configFile, before[i] as string);
+    expect((await reload(1)).code).toBe(0);
+    await at(1).until(({ value }) => value('corosync_config_reload_failed') === 0);
+  },
+);
+
+test('the labels say how corosync encrypts, as far as that is configured', async () => {
+  const key = randomBytes(1024);
+  for (const { configFile } of lab.nodes)
+    writeFileSync(join(dirname(configFile), 'authkey'), key, { mode: 0o400 });
+  const plain = / {2}secauth: off\n {2}crypto_cipher: none\n {2}crypto_hash: none\n/;
+  const none = '  secauth: off\n  crypto_cipher: none\n  crypto_hash: none\n';
+  const aes = '  crypto_cipher: aes256\n  crypto_hash: sha256\n';
+  const shows = (cipher: string) =>
+    at(1).until(({ body }) => body.includes(`crypto_cipher="${cipher}"`));
+  await shows('none');
+  edit((text) => text.replace(plain, aes));
+  await reload(1);
+  await shows('aes256');
+  edit((text) => text.replace(aes, ''));
+  await reload(1);
+  await shows('default');
+  edit((text) => text.replace('version: 2\n', `version: 2\n${none}`));
+  await reload(1);
+});
+
+/** The queries of the dashboards that have a result while all is well. */
+const panels: string[] = [];
+for (const name of ['cluster', 'clusters']) {
+  JSON.parse(readFileSync(`dashboards/corosync-${name}.json`, 'utf8'), (key, value) => {
+    const isQuiet =
+      /min_over_time|_errors_total|qdevice|last_transition|last_loss|ALERTS|pacemaker|< 1$/.test(
+        value,
+      );
+    if (key === 'expr' && !isQuiet) {
+      panels.push(
+        value
+          .replaceAll('$cluster', 'production')
+          .replaceAll(/\$__(range|rate_interval)/g, '1m'),
+      );
+    }
+    return value;
+  });
+}
+
+test('Prometheus finds the cluster, a new node, and even after a restart that all nodes are down', async () => {
+  const options = { interval: '1s', refresh: '2s' };
+  const prometheus = new Prometheus(lab, options);
+  const targets = async () =>
+    (await prometheus.query('up'))
+      .map(({ labels, value }) => `${labels.instance} ${value}`)
+      .sort();
+  await expect.poll(targets).toEqual(['node1 1', 'node2 1', 'node3 1']);
+  const emptyPanels = async () => {
+    const results = await Promise.all(panels.map((panel) => prometheus.query(panel)));
+    return panels.filter((_, i) => results[i]?.length === 0);
+  };
+  await expect.poll(emptyPanels).toEqual([]);
+
+  const four = `  node {\n    nodeid: 4\n    name: node4\n    ring0_addr: ${address(4, 0)}\n    ring1_addr: ${address(4, 1)}\n  }\n`;
+  edit((text) => text.replace('nodelist {\n', `nodelist {\n${four}`));
+  await reload(1);
+  await expect.poll(targets).toEqual(['node1 1', 'node2 1', 'node3 1', 'node4 0']);
+
+  // The nodes that list the cluster.
+  for (const nodeid of [1, 2]) await at(nodeid).end('SIGKILL');
+  await expect.poll(targets).toEqual(['node1 0', 'node2 0', 'node3 1', 'node4 0']);
+
+  await at(3).end('SIGKILL');
+  prometheus.process.kill();
+  await once(prometheus.process, 'exit');
+  const restarted = new Prometheus(lab, options);
+  await expect.poll(() => restarted.firing()).toContain('CorosyncSilent');
+});

@@ -1,0 +1,261 @@
+import { expect, test, vi } from 'vitest';
+import { nodeKeys } from '../../../exporter/demo/scenario.ts';
+import { ClusterMonitor } from '../../../exporter/monitor/cluster-monitor.ts';
+import { type QuorumEvent, VotequorumFlag } from '../../../src/index.ts';
+import {
+  changes,
+  cluster,
+  corosync,
+  member,
+  pass,
+  read,
+  scrape,
+  whileTimePasses,
+} from '../../support/simulation.ts';
+
+test('while the membership changes, votes are live and members are not known', async () => {
+  corosync.condition = 'syncing';
+  corosync.announceMembers([1, 2, 3]);
+  await pass(1);
+  const during = await scrape();
+  expect(during('corosync_sync_in_progress')).toBe(1);
+  expect(during('corosync_votequorum_total_votes')).toBe(3);
+  expect(during('corosync_membership_members')).toBeUndefined();
+  corosync.condition = 'running';
+  corosync.announceQuorum();
+  const after = await scrape();
+  expect(after('corosync_sync_in_progress')).toBe(0);
+  expect(after('corosync_membership_members')).toBe(3);
+  expect(after(member(4))).toBe(0);
+});
+
+test('a long membership change is no outage, also before the new members are announced', async () => {
+  corosync.condition = 'syncing';
+  for (let i = 0; i < 4; i += 1) {
+    expect(await read()).toMatchObject({
+      up: true,
+      syncing: true,
+      votes: { totalVotes: 5 },
+    });
+    await pass(3);
+  }
+});
+
+test('an exporter that starts during a membership change shows it', async () => {
+  corosync.condition = 'syncing';
+  corosync.announceMembers([1, 2, 3]);
+  const { up, syncing, votes, members } = await read(
+    new ClusterMonitor({ corosync, join: true }),
+  );
+  expect({ up, syncing, votes: votes?.totalVotes, members }).toEqual({
+    up: true,
+    syncing: true,
+    votes: 3,
+  });
+});
+
+test.each([
+  ['connects', 1, 'cmap'],
+  ['reads', 4, 'cmap_stats'],
+] as const)(
+  'a request that a membership change catches while an exporter %s does not wait for its end',
+  async (_, seconds, map) => {
+    corosync.delay = 100;
+    const caught = new ClusterMonitor({ corosync, join: true });
+    void caught.watch();
+    await pass(seconds);
+    corosync.condition = 'syncing';
+    corosync.delay = 0;
+    await pass(3);
+    const { services, syncing } = await read(caught);
+    expect([syncing, services[map].callErrors]).toEqual([
+      true,
+      { [map]: { CS_ERR_LIBRARY: 1 } },
+    ]);
+    corosync.condition = 'running';
+    await pass(3);
+    expect((await read(caught)).links).toHaveLength(8);
+  },
+);
+
+test('a long membership change after a restart of corosync does not end the exporter', async () => {
+  corosync.delay = 100;
+  await pass(3);
+  void cluster.read();
+  // The statistics are being read.
+  await pass(0.75);
+  corosync.condition = 'stopped';
+  corosync.condition = 'running';
+  await pass(0.3);
+  corosync.condition = 'syncing';
+  await pass(20);
+});
+
+test('without cpg.join, an exporter notices a membership change, too, and sends nothing', async () => {
+  const deliver = vi.spyOn(corosync, 'deliver');
+  const silent = new ClusterMonitor({ corosync, join: false });
+  expect(Object.keys((await read(silent)).views)).toEqual(['1']);
+  corosync.condition = 'syncing';
+  expect(await read(silent)).toMatchObject({ up: true, syncing: true });
+  expect(deliver).not.toHaveBeenCalled();
+});
+
+test('votes that a quorum device gives to the other nodes only are known', async () => {
+  corosync.configure({ 'quorum.device.model': 'net' });
+  const votequorum = await corosync.votequorum();
+  const getinfo = async (nodeid: number) => ({
+    ...(await votequorum.getinfo(0)),
+    totalVotes: nodeid === 2 ? 6 : 5,
+  });
+  vi.spyOn(corosync, 'votequorum').mockResolvedValueOnce({ ...votequorum, getinfo });
+  const other = new ClusterMonitor({ corosync, join: false });
+  await read(other);
+  expect(await read(other)).toMatchObject({
+    votes: { totalVotes: 5 },
+    votesOfOthers: 6,
+  });
+});
+
+test('a quorum device that does not vote any more is part of the story', async () => {
+  const votequorum = await corosync.votequorum();
+  let flags =
+    VotequorumFlag.VOTEQUORUM_INFO_QUORATE |
+    VotequorumFlag.VOTEQUORUM_INFO_QDEVICE_CAST_VOTE;
+  const getinfo = async (nodeid: number) => ({
+    ...(await votequorum.getinfo(nodeid)),
+    flags,
+  });
+  vi.spyOn(corosync, 'votequorum').mockResolvedValueOnce({ ...votequorum, getinfo });
+  const other = new ClusterMonitor({ corosync, join: false });
+  expect((await read(other)).changes).toEqual([]);
+  flags = VotequorumFlag.VOTEQUORUM_INFO_QUORATE;
+  await read(other);
+  expect((await read(other)).changes).toMatchObject([{ kind: 'device', votes: false }]);
+});
+
+test('corosync that dies during a membership change is not asked forever', async () => {
+  corosync.condition = 'syncing';
+  const dying = cluster.read();
+  await pass(0.5);
+  corosync.condition = 'stopped';
+  await whileTimePasses(dying);
+  await pass(10);
+  corosync.condition = 'running';
+  await pass(2);
+  expect((await scrape())('corosync_up')).toBe(1);
+});
+
+test('a queue that is full for a moment is no membership change', async () => {
+  await pass(2);
+  corosync.condition = 'syncing';
+  setTimeout(() => (corosync.condition = 'running'), 300);
+  expect(await read()).toMatchObject({ syncing: false, members: [1, 2, 3, 4, 5] });
+});
+
+test('members and quorum belong together when the membership changes during a scrape', async () => {
+  corosync.delay = 100;
+  await pass(3);
+  for (let delay = 50; delay < 1_500; delay += 100) {
+    setTimeout(() => {
+      corosync.condition = 'syncing';
+      corosync.announceMembers([1]);
+    }, delay);
+    const { members, quorum } = await read();
+    expect({ delay, members, quorate: quorum?.quorate }).not.toMatchObject({
+      members: [1],
+      quorate: true,
+    });
+    corosync.condition = 'running';
+    corosync.join([1, 2, 3, 4, 5]);
+    await pass(5);
+  }
+});
+
+test('quorum that is lost and regained between two scrapes shows on both counters', async () => {
+  corosync.join([1]);
+  await pass(1);
+  corosync.join([1, 2, 3, 4, 5]);
+  await pass(1);
+  const value = await scrape();
+  expect(value('corosync_quorum_transitions_total{to="inquorate"}')).toBe(1);
+  expect(value('corosync_quorum_transitions_total{to="quorate"}')).toBe(1);
+  expect(value('corosync_membership_node_leaves_total{node_id="2",node="node2"}')).toBe(
+    1,
+  );
+});
+
+test('the time without quorum counts from its loss, and quorum that stays lost is no further loss', async () => {
+  corosync.join([1, 2]);
+  await pass(30);
+  corosync.join([1]);
+  await pass(30);
+  const value = await scrape();
+  expect(value('corosync_quorum_lost_seconds')).toBeCloseTo(60, 0);
+  expect(value('corosync_quorum_transitions_total{to="inquorate"}')).toBe(1);
+  corosync.join([1, 2, 3]);
+  expect((await scrape())('corosync_quorum_lost_seconds')).toBe(0);
+});
+
+/** An exporter on a corosync whose libquorum reports something else. */
+async function whereQuorumReports(
+  change: (event: QuorumEvent) => readonly QuorumEvent[],
+  provider = true,
+) {
+  const quorum = await corosync.quorum();
+  const dispatch = (mode: 2 | 4) => {
+    const { code, events } = quorum.dispatch(mode);
+    return { code, events: events.flatMap(change) };
+  };
+  vi.spyOn(corosync, 'quorum').mockResolvedValueOnce({ ...quorum, dispatch, provider });
+  const other = new ClusterMonitor({ corosync, join: false });
+  expect(await read(other)).toMatchObject({ syncing: false, members: [1, 2, 3, 4, 5] });
+  return other;
+}
+/** How often each node joined and left. */
+const movesOf = async (other: ClusterMonitor) =>
+  (await read(other)).moves.map(({ joins, leaves }) => `${joins}/${leaves}`).join(' ');
+
+test('Corosync before 3.1.0, which sends no list of nodes, has members that come and go', async () => {
+  const other = await whereQuorumReports((event) =>
+    event.kind === 'quorum'
+      ? [{ ...event, ringId: { ...event.ringId, nodeid: undefined } }]
+      : [],
+  );
+  corosync.join([1, 2, 3]);
+  corosync.join([1, 2, 3, 4]);
+  expect(await movesOf(other)).toBe('0/0 0/0 0/0 1/1 0/1');
+});
+
+test('without a quorum provider, the exporter knows itself and the members, and claims no quorum', async () => {
+  const ringId = { nodeid: 0, seq: 0n };
+  const other = await whereQuorumReports(
+    (event) => [event.kind === 'quorum' ? { ...event, ringId, members: [] } : event],
+    false,
+  );
+  const { localId, quorum, transitions, problem } = await read(other);
+  expect({ localId, quorum, transitions, problem }).toEqual({ localId: 1 });
+});
+
+test('a node that restarts so fast that nobody misses it has left and joined', async () => {
+  let both: readonly number[] = [];
+  const other = await whereQuorumReports((event) => [
+    event.kind === 'quorum' ? event : { ...event, joined: both, left: both },
+  ]);
+  both = [2];
+  corosync.announceMembers([1, 2, 3, 4, 5]);
+  corosync.announceQuorum();
+  expect(await movesOf(other)).toBe('0/0 1/1 0/0 0/0 0/0');
+});
+
+test('a node that joins right after the reload that added it is counted and logged under its name', async () => {
+  corosync.configure(nodeKeys(6));
+  corosync.join([1, 2, 3, 4, 5, 6]);
+  await pass(1);
+  expect(
+    (await scrape())('corosync_membership_node_joins_total{node_id="6",node="node6"}'),
+  ).toBe(1);
+  expect(changes.at(-1)).toMatchObject({
+    kind: 'membership',
+    joined: [{ id: 6, name: 'node6' }],
+  });
+});

@@ -1,0 +1,72 @@
+import { readFileSync } from 'node:fs';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { Exporter, isUp, program, type Scrape } from '../../lab/exporter.ts';
+import { Lab } from '../../lab/lab.ts';
+import { note, since } from '../../lab/note.ts';
+import { addQdevice, startQdevice, startQnetd } from '../../lab/qdevice.ts';
+
+let lab: Lab;
+beforeAll(async () => (lab = await Lab.up({ nodes: 2, configure: addQdevice })));
+afterAll(() => lab?.down());
+
+test('while a membership change is held, corosync is up and idle, its votes are live, and scrapes are quick', async () => {
+  const total = 'corosync_votequorum_total_votes';
+  const exporter = new Exporter(lab, 1);
+  const device = (name: string) => `corosync_qdevice_${name}`;
+  await exporter.until(
+    ({ value }) =>
+      value(device('configured')) === 1 && value(device('registered')) === 0,
+  );
+  await startQnetd(lab, 1);
+  const other = startQdevice(lab, 2);
+  const votesOfOthers = async () =>
+    JSON.parse((await exporter.scrape('/api/v1/state')).body).votesOfOthers;
+  // The other node would keep quorum with the device's vote, which this node does not
+  // have.
+  await expect.poll(votesOfOthers).toBe(3);
+  expect((await exporter.scrape()).value(total)).toBe(2);
+  other.kill('SIGTERM');
+  const qdevice = startQdevice(lab, 1);
+  const votes = ['configured', 'registered', 'alive', 'cast_vote'].map(device);
+  await exporter.until(
+    ({ value }) => value(total) === 3 && votes.every((name) => value(name) === 1),
+  );
+  qdevice.kill('SIGSTOP');
+  await lab.node(2).stop();
+  await expect
+    .poll(() => readFileSync(lab.node(1).logFile, 'utf8'))
+    .toContain('waiting for quorum device');
+
+  const isHeld = (scrape: Scrape) =>
+    isUp(scrape) &&
+    scrape.value('corosync_sync_in_progress') === 1 &&
+    scrape.value(total) === 2 &&
+    scrape.took < 500;
+  const { took, body } = await exporter.until(isHeld);
+  expect(body).not.toMatch(
+    /^corosync_(membership_members?|link_connected|cpg_group_members)[ {]/m,
+  );
+  const [began, before] = [performance.now(), lab.node(1).cpuTime];
+  while (performance.now() < began + 2_000) await exporter.until(isHeld);
+  expect((lab.node(1).cpuTime - before) / (performance.now() - began)).toBeLessThan(
+    0.3,
+  );
+  // Somebody who looks only now does not take it for a frozen Corosync.
+  expect((await lab.exec(1, program, ['--once'])).stdout).toMatch(
+    /^corosync_sync_in_progress 1$/m,
+  );
+  expect((await lab.exec(1, program, ['doctor'])).stdout).toContain('Corosync answers');
+
+  qdevice.kill('SIGCONT');
+  const released = performance.now();
+  await exporter.until(
+    ({ value }) =>
+      value('corosync_membership_members') === 1 &&
+      value('corosync_sync_in_progress') === 0,
+  );
+  note(
+    'a quorum device holds a membership change',
+    `corosync_sync_in_progress 1, votes live; a scrape took ${Math.round(took)} ms`,
+    `complete after ${since(released)}`,
+  );
+});

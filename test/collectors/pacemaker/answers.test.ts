@@ -1,0 +1,52 @@
+import { renameSync, utimesSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test, vi } from 'vitest';
+import { isResponding } from '../../../exporter/collectors/corosync/daemon.ts';
+import { openHelperOutput } from '../../../exporter/collectors/pacemaker/helper-client.ts';
+import { PacemakerReader } from '../../../exporter/collectors/pacemaker/reader.ts';
+import { buildCluster } from '../../support/states.ts';
+import { tempDir } from '../../support/temp-dir.ts';
+import { answer } from './situation.ts';
+
+test('answers that are old, cut off or too large are not believed, whatever the clock does', async () => {
+  const pacemaker = new PacemakerReader(openHelperOutput(tempDir));
+  const up = async () => {
+    const { state } = await pacemaker.report(buildCluster());
+    return isResponding(state?.pacemaker ?? 'absent');
+  };
+  const write = (text: string, age: number) => {
+    for (const [name, content] of [
+      ['status.xml', text],
+      ['alive', ''],
+    ] as const) {
+      writeFileSync(join(tempDir, name), content);
+      utimesSync(join(tempDir, name), Date.now() / 1000 - age, Date.now() / 1000 - age);
+    }
+  };
+  expect(await up()).toBeUndefined();
+  write(answer('healthy-status'), 70);
+  expect(await up()).toBe(false);
+  write(answer('healthy-status'), 1);
+  expect(await up()).toBe(true);
+  vi.useFakeTimers({ now: Date.now() + 3_600_000, toFake: ['Date'] });
+  expect(await up()).toBe(true);
+  vi.useRealTimers();
+  write('', 2);
+  expect(await up()).toBe(false);
+  write(answer('healthy-status').slice(0, 800), 3);
+  expect(await up()).toBe(false);
+  write(answer('healthy-status') + ' '.repeat(5_000_000), 4);
+  expect(await up()).toBe(false);
+});
+
+test('each new status is announced once, so that nobody misses one', async () => {
+  const changed = vi.fn();
+  const read = openHelperOutput(tempDir, changed);
+  for (const number of [1, 2, 3]) {
+    read('status');
+    writeFileSync(join(tempDir, 'next'), `${number}`);
+    renameSync(join(tempDir, 'next'), join(tempDir, 'status.xml'));
+    await expect.poll(() => changed.mock.calls.length).toBe(number);
+    expect(read('status')?.text).toBe(`${number}`);
+  }
+});

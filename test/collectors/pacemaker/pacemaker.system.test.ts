@@ -1,0 +1,202 @@
+import type { ChildProcess } from 'node:child_process';
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
+import { Exporter, type Scrape } from '../../lab/exporter.ts';
+import { Lab } from '../../lab/lab.ts';
+import { Pacemaker } from '../../lab/pacemaker.ts';
+import { isPacemaker20 } from '../../lab/pacemaker-release.ts';
+import {
+  endStatus,
+  startServices,
+  startStatus,
+  statusProcesses,
+} from '../../lab/services.ts';
+
+// Whether the exporter follows Pacemaker: it shows nothing old, and nothing late.
+let lab: Lab;
+let pacemakers: Pacemaker[];
+let exporters: Exporter[];
+let scripts: ChildProcess[];
+beforeAll(async () => {
+  lab = await Lab.up({ nodes: 3 });
+  pacemakers = await startServices(lab);
+  scripts = await Promise.all(lab.nodes.map(({ nodeid }) => startStatus(lab, nodeid)));
+  exporters = lab.nodes.map(({ nodeid }) => new Exporter(lab, nodeid));
+});
+afterAll(() => lab?.down());
+
+/** The crm_mon of Pacemaker 2.0 cannot follow, so pacemaker-status asks this often. */
+const pause = isPacemaker20 ? 30_000 : 0;
+
+const isUp = ({ value }: Scrape) => value('pacemaker_up') === 1;
+const isDown = ({ value, took }: Scrape) => value('pacemaker_up') === 0 && took < 500;
+const runsOn = (node: string) =>
+  `pacemaker_resource_running{resource="vip",node="${node}",role="started"}`;
+const run = async (nodeid: number, command: string) =>
+  (await lab.exec(nodeid, 'bash', ['-c', command])).stdout;
+const read = (name: string) => {
+  const file = join(lab.node(1).runDir, 'corosync-exporter', `${name}.xml`);
+  return existsSync(file) ? readFileSync(file, 'utf8') : '';
+};
+
+/**
+ * Pacemaker has predicted what would happen now, which it does only if nothing has
+ * changed for a while.
+ */
+const isQuiet = () => {
+  const [status, failover] = ['status', 'losses'].map(
+    (name) => read(name).match(/<!-- .* -->/)?.[0],
+  );
+  return status !== undefined && status === failover;
+};
+
+test('each change of the configuration is known within seconds', async () => {
+  for (const tag of ['one', 'two', 'three', 'four']) {
+    await expect.poll(isQuiet).toBe(true);
+    const xml = `<tags><tag id="${tag}"><obj_ref id="vip"/></tag></tags>`;
+    await run(2, `cibadmin --modify --allow-create --scope tags --xml-text '${xml}'`);
+    await expect
+      .poll(() => read('configuration'), { timeout: pause + 5_000 })
+      .toContain(`<tag id="${tag}">`);
+  }
+});
+
+test('the prediction follows health attributes, which the crm_mon of Pacemaker 2.0 hides', async () => {
+  const ready = 'pacemaker_failover_ready{resource="vip",node="node1"}';
+  const role = 'crm_resource --resource everywhere --meta';
+  const setHealth = async (color: string) => {
+    for (const nodeid of [2, 3])
+      await run(nodeid, `attrd_updater --name '#health-disk' --update ${color}`);
+  };
+  onTestFinished(async () => {
+    await setHealth('green');
+    await run(2, `${role} --delete-parameter target-role`);
+  });
+  // The end of this clone on the other nodes would be a change, too.
+  await run(2, `${role} --set-parameter target-role --parameter-value Stopped`);
+  await run(2, 'crm_resource --wait --timeout 60');
+  await run(2, 'crm_attribute --name node-health-strategy --update migrate-on-red');
+  await expect.poll(() => read('configuration')).toContain('migrate-on-red');
+  await expect.poll(isQuiet).toBe(true);
+  await exporters[0]?.until(({ value }) => value(ready) === 1);
+  await setHealth('red');
+  await exporters[0]?.until(({ value }) => value(ready) === 0);
+});
+
+test('after a node has died, the others show the new place of its services as soon as crm_mon does', async () => {
+  const [first, ...others] = exporters as [Exporter, Exporter, Exporter];
+  await Promise.all(
+    exporters.map((each) => each.until(({ value }) => value(runsOn('node1')) === 1)),
+  );
+  await first.end('SIGKILL');
+  await pacemakers[0]?.killNode();
+  const timed = async (seen: Promise<unknown>) => {
+    await seen;
+    return performance.now();
+  };
+  const [known = 0, ...shown] = await Promise.all([
+    timed(
+      expect.poll(() => run(2, 'crm_mon --one-shot')).toMatch(/vip.*Started node2/),
+    ),
+    ...others.map((each) =>
+      timed(each.until(({ value }) => value(runsOn('node2')) === 1)),
+    ),
+  ]);
+  expect(Math.max(...shown) - known).toBeLessThan(pause + 3_000);
+  await lab.node(1).start();
+  pacemakers[0] = new Pacemaker(lab, 1);
+  exporters[0] = new Exporter(lab, 1);
+  await exporters[0].until(isUp);
+});
+
+test('a node that comes back alone does not repeat what its Pacemaker said before', async () => {
+  const exporter = exporters[2] as Exporter;
+  await exporter.until(isUp);
+  // It can take ten seconds to notice that Pacemaker has ended.
+  scripts[2]?.kill('SIGSTOP');
+  await pacemakers[2]?.killNode();
+  lab.partition([1, 2], [3]);
+  await lab.node(3).start();
+  const { body } = await exporter.until(
+    ({ value }) =>
+      value('corosync_membership_members') === 1 && value('pacemaker_up') !== undefined,
+  );
+  scripts[2]?.kill('SIGCONT');
+  lab.heal();
+  pacemakers[2] = new Pacemaker(lab, 3);
+  await exporter.until(isUp);
+  expect(body.match(/^pacemaker_.*/gm)).toEqual(['pacemaker_up 0']);
+});
+
+test('while Pacemaker is stopped or starts, and while Corosync is frozen, there is no old data', async () => {
+  const exporter = exporters[0] as Exporter;
+  const maintenance = async (on: boolean) => {
+    await run(2, `crm_attribute --name maintenance-mode --update ${on}`);
+    await exporters[1]?.until(
+      ({ value }) => value('pacemaker_maintenance_mode') === Number(on),
+    );
+  };
+  for (const on of [true, false]) {
+    await pacemakers[0]?.end();
+    const { body } = await exporter.until(isDown, 2_000);
+    expect(body.match(/^pacemaker_\w+/gm)).toEqual(['pacemaker_up']);
+    await maintenance(on);
+    pacemakers[0] = new Pacemaker(lab, 1);
+    const { value } = await exporter.until(isUp);
+    expect(value('pacemaker_maintenance_mode')).toBe(Number(on));
+  }
+  lab.node(1).freeze();
+  const { body } = await exporter.until(({ value }) => value('corosync_up') === 0);
+  expect(body).not.toMatch(/^pacemaker_/m);
+  lab.node(1).thaw();
+  await exporter.until(isUp);
+});
+
+test('a frozen Pacemaker is noticed within a minute, also if only its first daemon is frozen', async () => {
+  const [, second, third] = pacemakers as [Pacemaker, Pacemaker, Pacemaker];
+  second.freeze();
+  third.freeze(false);
+  await Promise.all(exporters.slice(1).map((each) => each.until(isDown, 60_000)));
+  for (const each of [second, third]) each.thaw();
+  await Promise.all(exporters.map((each) => each.until(isUp)));
+});
+
+test('what crashes crm_mon 2.1 does not stop the exporter from following', async () => {
+  const history =
+    '<lrm_resource id="gone" class="ocf" provider="pacemaker" type="Dummy"/>';
+  const state = `<node_state id="1"><lrm id="1"><lrm_resources>${history}</lrm_resources></lrm></node_state>`;
+  await run(
+    2,
+    `cibadmin --modify --allow-create --xml-text '<cib><status>${state}</status></cib>'`,
+  );
+  await run(2, 'crm_standby --node node1 --update on');
+  await Promise.all(
+    exporters.map((each) => each.until(({ value }) => value(runsOn('node2')) === 1)),
+  );
+  await run(
+    2,
+    `cibadmin --delete --xpath '//lrm_resource[@id="gone"]'; crm_standby --node node1 --delete`,
+  );
+});
+
+test('no password is in a file that the exporter can read', async () => {
+  const parameters = ['passwd', 'hostname'].map(
+    (name) => `<nvpair id="${name}" name="${name}" value="secret&#10;&gt;"/>`,
+  );
+  const device = `<primitive id="ipmi" class="stonith" type="fence_legacy" description="secret">
+    <instance_attributes id="ipmi-parameters">${parameters.join('')}</instance_attributes></primitive>`;
+  await run(1, `cibadmin --create --scope resources --xml-text '${device}'`);
+  expect(await run(1, 'cibadmin --query')).toMatch(/hostname.*secret/);
+  await expect.poll(() => read('configuration')).toMatch(/id="ipmi"/);
+  await expect.poll(isQuiet).toBe(true);
+  const answers = ['status', 'configuration', 'reasons', 'losses'].map(read);
+  expect(answers.join()).not.toContain('secret');
+});
+
+test('nothing is left of pacemaker-status after its end', async () => {
+  // Its crm_mon goes on running, except with Pacemaker 2.0.
+  expect(statusProcesses(lab, 1).length).toBeGreaterThan(isPacemaker20 ? 0 : 1);
+  await endStatus(scripts[0] as ChildProcess);
+  await expect.poll(() => statusProcesses(lab, 1), { timeout: 2_000 }).toEqual([]);
+});

@@ -1,0 +1,12 @@
+import { expect, test } from 'vitest';
+import { needsIn } from '../../../exporter/collectors/proxmox/parse/guest-config.ts';
+
+test('the properties of a device can be in any order', () => {
+  const values = (text: string) => needsIn(text).map((need) => need.values);
+  const disk = [['tank:vm-1-disk-0']];
+  expect(values('scsi0: tank:vm-1-disk-0,size=8G')).toEqual(disk);
+  expect(values('scsi0: cache=none,file=tank:vm-1-disk-0,size=8G')).toEqual(disk);
+  expect(needsIn('hostpci0: legacy-igd=1,mapping=gpu,pcie=1')).toMatchObject([
+    { name: 'hostpci0', kind: 'hostpci', mapping: 'gpu' },
+  ]);
+});

@@ -1,0 +1,158 @@
+import { copyFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { assert, asyncProperty, constantFrom, record, string } from 'fast-check';
+import { expect, test } from 'vitest';
+import { ConfigError } from '../../exporter/config/config-error.ts';
+import { describeAccess, readWebConfig } from '../../exporter/config/web-config.ts';
+import { tempDir } from '../support/temp-dir.ts';
+
+for (const name of ['server.pem', 'server.key', 'ca.pem', 'client.key']) {
+  copyFileSync(
+    new URL(`../http/certificates/${name}`, import.meta.url),
+    join(tempDir, name),
+  );
+}
+const hash = `$2y$10$${'a'.repeat(53)}`;
+const addUsers =
+  'write "basic_auth_users:", and below it, indented, NAME: HASH, with a space after the colon';
+const tls = 'tls_server_config:\n  cert_file: server.pem\n  key_file: server.key\n';
+
+test('what is empty is as if it were not there', async () => {
+  const file = join(tempDir, 'web.yml');
+  const empty =
+    'tls_server_config:\nbasic_auth_users: {}\nhttp_server_config:\n  http2: false\n  headers:\nrate_limit:\n';
+  for (const text of [
+    '',
+    empty,
+    'tls_server_config:\n  cert_file: ""\n  key_file:\n',
+  ]) {
+    writeFileSync(file, text);
+    expect(await readWebConfig(file)).toEqual(await readWebConfig(undefined));
+  }
+});
+
+test.each([
+  ['', 'HTTP, open to everybody who reaches the port'],
+  [`basic_auth_users:\n  me: ${hash}\n`, 'HTTP, with a password'],
+  [
+    `${tls}  client_auth_type: NoClientCert`,
+    'HTTPS, open to everybody who reaches the port',
+  ],
+  [
+    `${tls}  client_ca_file: ca.pem\n  client_auth_type: RequireAndVerifyClientCert`,
+    'HTTPS, with a client certificate',
+  ],
+])('the doctor says who gets in: %j', async (text, access) => {
+  writeFileSync(join(tempDir, 'web.yml'), text);
+  expect(describeAccess(await readWebConfig(join(tempDir, 'web.yml')))).toBe(access);
+});
+
+test.each([
+  [
+    'rate_limit:\n  burst: 5',
+    ':2: rate_limit.burst: this exporter does not support it. Remove the line',
+  ],
+  [
+    'http_server_config:\n  headers:\n    X Frame: deny',
+    ':3: http_server_config.headers.X Frame: write a valid HTTP header, in ASCII',
+  ],
+  ['basic_auth_users:\n  me:secret', `:1: basic_auth_users: ${addUsers}`],
+  [`basic_auth_users:\nme: ${hash}`, `:2: me: ${addUsers}`],
+  [`basic_auth:\n  username: me`, `:2: basic_auth.username: ${addUsers}`],
+  [
+    'tls_server_config:\ncert_file: server.pem',
+    ':2: cert_file: indent it below tls_server_config',
+  ],
+  [
+    'tls_config:\n  ca: ca.pem',
+    /^:2: tls_config.ca: unknown setting. Use one of tls_server_config.cert_file, /,
+  ],
+  [
+    'basic_auth_users:\n  me: secret',
+    ':2: basic_auth_users.me: write a bcrypt hash, as htpasswd -nB prints it',
+  ],
+  [
+    'tls_server_config:\n  cert_file: server.pem',
+    ':2: tls_server_config.cert_file: TLS needs both cert_file and key_file',
+  ],
+  [
+    `${tls}  client_auth_type: RequestClientCert`,
+    ':4: tls_server_config.client_auth_type: write RequireAndVerifyClientCert or NoClientCert',
+  ],
+  [
+    `${tls}  client_ca_file: ca.pem`,
+    ':4: tls_server_config.client_ca_file: set both client_ca_file and client_auth_type: RequireAndVerifyClientCert, or neither',
+  ],
+  [
+    `${tls}  cipher_suites: [RC4]`,
+    ':4: tls_server_config.cipher_suites: this exporter does not support it. Remove the line',
+  ],
+  [
+    `${tls}  min_version: TLS10`,
+    ':4: tls_server_config.min_version: write TLS12 or TLS13',
+  ],
+  [
+    'tls_server_config:\n  min_version: TLS13',
+    ':2: tls_server_config.min_version: TLS needs both cert_file and key_file',
+  ],
+  [
+    'basic_auth_users:\n  me:',
+    ':2: basic_auth_users.me: write a bcrypt hash, as htpasswd -nB prints it',
+  ],
+  [
+    tls.replace('.pem', '.KEY').replace('.key', '.pem').replace('.KEY', '.key'),
+    `:2: tls_server_config.cert_file: write a PEM file with a CERTIFICATE. ${tempDir}/server.key has none`,
+  ],
+  [
+    tls.replace('server.key', 'ca.pem'),
+    `:3: tls_server_config.key_file: write a PEM file with a PRIVATE KEY. ${tempDir}/ca.pem has none`,
+  ],
+  [
+    tls.replace('server.key', 'client.key'),
+    ':3: tls_server_config.key_file: write the key that belongs to cert_file',
+  ],
+  [
+    tls.replace('server.key', 'no.key'),
+    `:3: tls_server_config.key_file: ${tempDir}/no.key cannot be read (ENOENT). Check the path and the permissions`,
+  ],
+])(
+  'a mistake in the web configuration names the line and the remedy: %j',
+  async (text, message) => {
+    const file = join(tempDir, 'web.yml');
+    writeFileSync(file, text);
+    const error = await readWebConfig(file).then(
+      () => 'no error',
+      (error: Error) => error.message,
+    );
+    expect(error.replace(file, '')).toEqual(
+      typeof message === 'string' ? message : expect.stringMatching(message),
+    );
+  },
+);
+
+test('whoever has written a password needs it, however the lines around it are wrong', async () => {
+  const file = join(tempDir, 'web.yml');
+  const text = record({
+    group: constantFrom('basic_auth_users', 'basic_auth', 'rate_limit', 'users').chain(
+      (name) =>
+        constantFrom(name, `${name}:`, `- ${name}:`, `"${name}": `, `# ${name}:`),
+    ),
+    indent: constantFrom('', '  ', '\t', '- ', '  - ', '\xA0\xA0'),
+    user: string({ maxLength: 5 }),
+    colon: constantFrom(': ', ':', ' = ', ' : '),
+    end: constantFrom('\n', '\r\n', '\n\n---\n', '\n  '),
+  }).filter(({ user }) => !/[#&!]/.test(user));
+  await assert(
+    asyncProperty(text, async ({ group, indent, user, colon, end }) => {
+      writeFileSync(file, `${group}\n${indent}${user}${colon}${hash}${end}`);
+      const result = await readWebConfig(file).catch((error) => error);
+      if (result instanceof ConfigError) {
+        expect(result.message).toMatch(/^\S+web.yml:\d+: [^\n]+$/);
+        expect(result.message).not.toMatch(/remove/i);
+      } else {
+        expect(result.users.size).toBe(1);
+      }
+    }),
+    { seed: 1, numRuns: 200 },
+  );
+});

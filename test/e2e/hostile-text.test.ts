@@ -1,0 +1,142 @@
+import { execFileSync } from 'node:child_process';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { inspect } from 'node:util';
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { stringify } from 'yaml';
+import { readConfig, settings } from '../../exporter/config/config.ts';
+import { ConfigError } from '../../exporter/config/config-error.ts';
+import { readWebConfig } from '../../exporter/config/web-config.ts';
+import { sh } from '../../exporter/model/legacy-report.ts';
+import { tempDir } from '../support/temp-dir.ts';
+
+const {
+  anything,
+  array,
+  assert,
+  asyncProperty,
+  constantFrom,
+  integer,
+  ipV4,
+  ipV6,
+  oneof,
+  string,
+  uint8Array,
+} = fc;
+const file = join(tempDir, 'exporter.yml');
+const runs = { seed: 1, numRuns: 200 };
+const names = Object.keys(settings);
+const keys = [...names, 'basic_auth_users'];
+const groups = ['web', 'tls_server_config', 'basic_auth_users', 'http2'];
+const signs = [
+  ...':?-&*!|>#%@`{}[]"\'<~,\n\r\t\0',
+  ': ',
+  '\n  ',
+  ' &a ',
+  ' *a',
+  '<<',
+  '---\n',
+];
+/** Text of these parts and a few others. */
+const mixed = (...parts: readonly string[]) =>
+  array(
+    oneof(
+      { weight: 4, arbitrary: constantFrom(...parts) },
+      string({ unit: 'binary', maxLength: 3 }),
+    ),
+    {
+      maxLength: 15,
+    },
+  ).map((chosen) => chosen.join(''));
+
+async function isReadOrRefusedInOneLine(read: Promise<object>): Promise<void> {
+  const result = await read.catch((error: unknown) => error);
+  expect(inspect(result)).not.toContain('[object');
+  if (!(result instanceof Error)) return;
+  expect(result).toBeInstanceOf(ConfigError);
+  expect(result.message).toMatch(/^.+$/);
+}
+
+test('any text of a flag', async () => {
+  const text = mixed(
+    '[',
+    ']',
+    ':',
+    '::1',
+    'a',
+    '15405',
+    '65536',
+    '0',
+    '.',
+    '-',
+    '1',
+    'ms',
+    's',
+    '(',
+    '*',
+  );
+  const property = asyncProperty(constantFrom(...names), text, (name, value) =>
+    isReadOrRefusedInOneLine(readConfig({ [name]: value })),
+  );
+  await assert(property, runs);
+});
+
+test('every address and duration', async () => {
+  const [ports, times] = [
+    integer({ min: 0, max: 65_535 }),
+    integer({ min: 100, max: 15_000 }),
+  ];
+  const property = asyncProperty(
+    ipV4(),
+    ipV6(),
+    ports,
+    times,
+    async (v4, v6, port, time) => {
+      const read = async (address: string) =>
+        readConfig({
+          'web.listen-address': `${address}:${port}`,
+          'dispatch.interval': `${time}ms`,
+        });
+      const expected = { 'dispatch.interval': time };
+      expect(await read(v4)).toMatchObject({
+        ...expected,
+        'web.listen-address': { host: v4, port },
+      });
+      expect(await read(`[${v6}]`)).toMatchObject({
+        ...expected,
+        'web.listen-address': { host: v6, port },
+      });
+    },
+  );
+  await assert(property, runs);
+});
+
+test.each([
+  ['text', mixed(...names, ...groups, ...signs)],
+  ['bytes', uint8Array({ maxLength: 50 })],
+  [
+    'values',
+    anything().map((value) =>
+      stringify(Object.fromEntries(keys.map((name) => [name, value]))),
+    ),
+  ],
+])('any %s in a file', async (_, content) => {
+  const property = asyncProperty<[string | Uint8Array]>(content, async (written) => {
+    writeFileSync(file, written);
+    await isReadOrRefusedInOneLine(readConfig({}, file));
+    await isReadOrRefusedInOneLine(readWebConfig(file));
+  });
+  await assert(property, runs);
+});
+
+test('any name of a node stays one word of a command', () => {
+  const name = mixed(...'\'"\\$`;&|#~*! \n-', 'n1', '$(date)');
+  const names = fc.sample(
+    name.map((text) => text.replaceAll('\0', '')),
+    runs,
+  );
+  const script = names.map((each) => sh`printf '%s\\0' ${each}`).join('\n');
+  const printed = execFileSync('sh', ['-c', script], { encoding: 'utf8' });
+  expect(printed.split('\0').slice(0, -1)).toEqual(names);
+});

@@ -1,0 +1,104 @@
+import { existsSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { Exporter, program, withStateDir } from '../../lab/exporter.ts';
+import type { Lab } from '../../lab/lab.ts';
+import { processesOf } from '../../lab/network.ts';
+import { Pacemaker } from '../../lab/pacemaker.ts';
+import { signal, until } from '../../lab/processes.ts';
+import { startServices, startStatus } from '../../lab/services.ts';
+
+// The package's user is in the group that can read what startStatus() writes.
+// `shutdown` asks the test for a reboot, and nothing here may reset the machine. Root
+// has another home: a shell that is killed could leave locks in the real one.
+const install = `
+  mount -t tmpfs none /mnt && cp -a /etc/. /mnt && mount --move /mnt /etc
+  sed -i 's/^root:.*/root:x:0:0::\\/run:\\/bin\\/sh/' /etc/passwd
+  echo 'corosync-exporter:x:15405:65534::/:/usr/sbin/nologin' >>/etc/passwd
+  echo "127.0.0.1 $(hostname)" >>/etc/hosts
+  mkdir -p /run/bin /run/etc /run/sbin /run/sshd && cp -r /run/etc/. /etc
+  ln -sf "$1" /run/bin/corosync-exporter
+  install /dev/stdin /run/sbin/shutdown <<<$'#!/bin/sh\\ntouch /run/reboot'
+  mount -t overlay -o lowerdir=/run/bin:/usr/bin overlay /usr/bin
+  mount -t overlay -o lowerdir=/run/sbin:/usr/sbin overlay /usr/sbin
+  shift && exec setpriv --bounding-set -sys_boot -- "$@"`;
+
+/** Starts a command where the package is installed. */
+export const installed = ['-ec', install, 'installed', program] as const;
+
+/** Nodes with Pacemaker and sshd, which reboot when somebody tells them to. */
+export class Nodes {
+  /** Names of those that were shut down, in order. */
+  readonly reboots: string[] = [];
+  /** This one does not come back. */
+  broken?: string;
+  readonly #lab: Lab;
+  readonly #pacemakers: Pacemaker[];
+
+  private constructor(lab: Lab, pacemakers: Pacemaker[]) {
+    this.#lab = lab;
+    this.#pacemakers = pacemakers;
+  }
+
+  static async start(lab: Lab): Promise<Nodes> {
+    const key = join(lab.folder, 'key');
+    await lab.exec(1, 'ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-f', key]);
+    const nodes = new Nodes(lab, await startServices(lab));
+    for (const { nodeid } of lab.nodes) {
+      await nodes.#startServer(nodeid);
+      void nodes.#work(nodeid);
+    }
+    return nodes;
+  }
+
+  /** Environment of Ansible, outside of the cluster. */
+  get ansible(): Record<string, string> {
+    const { folder } = this.#lab;
+    return {
+      HOME: folder,
+      ANSIBLE_HOST_KEY_CHECKING: 'False',
+      ANSIBLE_PIPELINING: 'True',
+      ANSIBLE_PRIVATE_KEY_FILE: join(folder, 'key'),
+      ANSIBLE_REMOTE_TMP: '/run/ansible',
+      ANSIBLE_REMOTE_USER: 'root',
+      ANSIBLE_SSH_COMMON_ARGS: '-F none -o UserKnownHostsFile=/dev/null',
+    };
+  }
+
+  async #startServer(nodeid: number): Promise<void> {
+    await startStatus(this.#lab, nodeid);
+    new Exporter(this.#lab, nodeid, withStateDir(this.#lab, nodeid));
+    const key = join(this.#lab.folder, 'key');
+    const options = [
+      'UsePAM=no',
+      'StrictModes=no',
+      'Subsystem=sftp internal-sftp',
+      `AuthorizedKeysFile=${key}.pub`,
+      `SetEnv=STATE_DIRECTORY=${this.#lab.node(nodeid).stateDir}`,
+    ];
+    const sshd = ['/usr/sbin/sshd', '-D', '-f', '/dev/null', '-h', key];
+    this.#lab.spawn(
+      nodeid,
+      'bash',
+      [...installed, ...sshd, ...options.flatMap((option) => ['-o', option])],
+      { stdio: 'ignore' },
+    );
+  }
+
+  /** Does what `shutdown -r` does, each time that somebody types it. */
+  async #work(nodeid: number): Promise<void> {
+    const node = this.#lab.node(nodeid);
+    const request = join(node.runDir, 'reboot');
+    while (await until(() => existsSync(request), 3_600_000)) {
+      rmSync(request);
+      this.reboots.push(node.name);
+      await this.#pacemakers[nodeid - 1]?.end();
+      await node.stop();
+      for (const pid of processesOf(node.namespace)) signal(pid, 'SIGKILL');
+      if (node.name === this.broken) return;
+      node.reboot();
+      await node.start();
+      this.#pacemakers[nodeid - 1] = new Pacemaker(this.#lab, nodeid);
+      await this.#startServer(nodeid);
+    }
+  }
+}

@@ -1,0 +1,37 @@
+import { execFileSync } from 'node:child_process';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { Exporter, isUp } from '../lab/exporter.ts';
+import { Lab } from '../lab/lab.ts';
+import { tempDir } from '../support/temp-dir.ts';
+
+/** The oldest that is promised, and a recent one of each later line. */
+const versions = ['18.19.1', '22.23.3', '24.21.0', '26.10.0'];
+
+let lab: Lab;
+beforeAll(async () => {
+  // npm has the releases of Node.js as packages.
+  const packages = versions.map(
+    (version) => `node-${version}@npm:node-linux-${process.arch}@${version}`,
+  );
+  execFileSync('npm', [
+    'install',
+    '--prefix',
+    tempDir,
+    '--ignore-scripts',
+    '--no-audit',
+    '--no-fund',
+    ...packages,
+  ]);
+  lab = await Lab.up({ nodes: 1 });
+});
+afterAll(() => lab?.down());
+
+test.each(versions)('the exporter runs on Node.js %s', async (version) => {
+  const PATH = `${join(tempDir, 'node_modules', `node-${version}`, 'bin')}:${process.env.PATH}`;
+  const exporter = new Exporter(lab, 1, { env: { ...process.env, PATH } });
+  const { body } = await exporter.until(isUp);
+  expect(body).toContain(`node_version="${version}"`);
+  expect((await exporter.scrape('/')).body).toContain('<h1>Quorate</h1>');
+  await exporter.end('SIGTERM');
+});

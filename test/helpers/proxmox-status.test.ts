@@ -1,0 +1,145 @@
+import { readdirSync, readFileSync, readlinkSync, rmSync } from 'node:fs';
+import { expect, test } from 'vitest';
+import { failoverOf } from '../../exporter/collectors/proxmox/recovery.ts';
+import type { ProxmoxState } from '../../exporter/collectors/proxmox/state.ts';
+import { file, seconds, started, status } from '../collectors/proxmox/pve.ts';
+import {
+  pid,
+  places,
+  pve,
+  read,
+  settings,
+  start,
+  stop,
+  write,
+} from './proxmox-status.ts';
+
+test('a change of a guest is known with the next look', async () => {
+  const name = 'nodes/node3/qemu-server/100.conf';
+  const proxmox = start({
+    ...status({ 'vm:100': started('node3') }),
+    ...settings,
+    [name]: 'scsi0: ceph:vm-1-disk-0',
+  });
+  await read(proxmox).toMatchObject({ guests: [{ ties: [] }] });
+  write({ [name]: 'scsi0: tank:vm-1-disk-0' });
+  await read(proxmox).toMatchObject({ guests: [{ ties: [{ nodes: [] }] }] });
+  write({ 'replication.cfg': 'local: 100-0\n\ttarget node1\n' });
+  await read(proxmox).toMatchObject({ guests: [{ ties: [{ nodes: ['node1'] }] }] });
+});
+
+test('files can have the line ends of Windows', async () => {
+  const texts = { ...settings, 'nodes/node3/qemu-server/100.conf': 'scsi0: ceph:a\n' };
+  const files = Object.entries(texts).map(([name, text]) => [
+    name,
+    text?.replaceAll('\n', '\r\n'),
+  ]);
+  const proxmox = start({
+    ...status({ 'vm:100': started('node3') }),
+    ...Object.fromEntries(files),
+  });
+  await read(proxmox).toMatchObject({ guests: [{ ties: [] }] });
+});
+
+test('a clock that is wrong does not look like a dead manager', async () => {
+  const guests = { 'vm:100': started('node3') };
+  const proxmox = start(status(guests, { timestamp: seconds() - 100 }));
+  await read(proxmox).toMatchObject({ alive: false });
+  write(status(guests, { timestamp: seconds() - 90 }));
+  await read(proxmox).toMatchObject({ alive: true });
+});
+
+test('while it waits, it has no file of /etc/pve open, and no child', async () => {
+  const proxmox = start(status({ 'vm:100': started('node3') }), []);
+  await read(proxmox).toBeTypeOf('object');
+  const open = readdirSync(`/proc/${pid}/fd`).map((fd) =>
+    readlinkSync(`/proc/${pid}/fd/${fd}`),
+  );
+  expect(open.filter((name) => name.startsWith(pve))).toEqual([]);
+  expect(readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8')).toBe('');
+});
+
+test('without /etc/pve, there is no old data', async () => {
+  const proxmox = start(status({ 'vm:100': started('node3') }));
+  await read(proxmox).toBeTypeOf('object');
+  rmSync(pve, { recursive: true });
+  await read(proxmox).toBe('silent');
+  expect(proxmox.last?.guests).toEqual([]);
+  stop();
+  rmSync(file);
+  expect(proxmox.read([1, 2, 3])).toBe('absent');
+});
+
+/** What pvestatd sends: a node, its storages, and a guest, whose names are secret. */
+const nodeLine = (node: string, time: number) =>
+  `pve-node-9.0/${node}:5000:c:${time}:0.1:8:0.02\n`;
+const storageLine = (node: string, storage: string, time: number) =>
+  `pve-storage-9.0/${node}/${storage}:${time}:1000:500\n`;
+const guestLine = (id: number, state: string, time: number, template = 0) =>
+  `pve-vm-9.0/${id}:50:secret:${state}:${template}:${time}:2:0.1\n`;
+
+test('it tells what the nodes report, as long as they do', async () => {
+  // Clocks can be wrong.
+  const [now, wrong] = [seconds(), 1000];
+  const files = {
+    ...status({ 'vm:100': started('node1') }),
+    ...settings,
+    'nodes/node1/qemu-server/100.conf': 'scsi0: ceph:vm-100-disk-0',
+    '.vmlist': places('node1', 'node1', 'node1', 'node1', 'node2', 'node3', 'node3'),
+    '.rrd':
+      nodeLine('node1', now) +
+      nodeLine('node2', wrong) +
+      guestLine(100, 'io-error', now) +
+      guestLine(101, 'running', now) +
+      guestLine(102, 'running', now, 1) +
+      guestLine(103, 'stopped', now) +
+      guestLine(104, 'running', wrong).replace('secret', 'secret:secret:0:5:') +
+      // This node has sent nothing else.
+      guestLine(105, 'stopped', now) +
+      storageLine('node1', 'ceph', now) +
+      storageLine('node2', 'ceph', wrong - 200) +
+      storageLine('node2', 'local', wrong),
+  };
+  const proxmox = start(files);
+  await read(proxmox).toMatchObject({
+    guests: [{ id: 'vm:100', running: false, condition: 'io-error' }],
+    outside: { node1: 1, node2: 1, node3: 2 },
+  });
+  const text = readFileSync(file, 'utf8');
+  expect(text).toContain('\n==> reached\nnode1 ceph\nnode2 local\n');
+  expect(text).toContain('\nvm:102 node1 template\n');
+  expect(text).not.toContain('secret');
+  const state = proxmox.read([1, 2, 3]) as ProxmoxState;
+  expect(failoverOf('node1', state).get('vm:100')?.[0]).toBe(
+    'scsi0 is on ceph, which node2 cannot reach',
+  );
+});
+
+test('it understands what Proxmox VE 8 reports', async () => {
+  const now = seconds();
+  const lines = `pve2-node/node1:5000::${now}:0.1\npve2.3-vm/100:0:secret:stopped:0:${now}:2\n`;
+  const proxmox = start({
+    ...status({ 'vm:100': started('node1') }),
+    '.vmlist': places('node1'),
+    '.rrd': lines,
+  });
+  await read(proxmox).toMatchObject({ guests: [{ condition: 'stopped' }] });
+});
+
+test('it finds the server of the quorum device among the guests', async () => {
+  const device = (host: string) =>
+    `quorum {\n  device {\n    model: net\n    net {\n      host: ${host}\n    }\n  }\n}\n`;
+  const files = {
+    ...status({}),
+    '.vmlist': places('node1', 'node2', 'node3'),
+    'nodes/node1/qemu-server/100.conf': 'ipconfig0: ip=192.0.2.50/24\n',
+    'nodes/node2/qemu-server/101.conf': 'ipconfig0: gw=192.0.2.5,ip=192.0.2.5/24\n',
+    'nodes/node3/qemu-server/102.conf': 'name: qnetd\n',
+  };
+  const proxmox = start({ ...files, 'corosync.conf': device('192.0.2.5') });
+  await read(proxmox).toMatchObject({ device: { guest: 'vm:101', node: 'node2' } });
+  write({ 'corosync.conf': device('qnetd') });
+  await read(proxmox).toMatchObject({ device: { guest: 'vm:102', node: 'node3' } });
+  write({ 'corosync.conf': 'totem {\n}\n' });
+  await read(proxmox).toMatchObject({ device: undefined });
+});

@@ -1,0 +1,98 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { afterEach, beforeEach, expect, test } from 'vitest';
+import { Exporter, hasMetAll, withStateDir } from '../lab/exporter.ts';
+import { Lab } from '../lab/lab.ts';
+import { boot, cutPower, type Site, siteOf } from '../lab/site.ts';
+
+// Nights that nobody saw. What do the pages say in the morning, and does the alert
+// know?
+let lab: Lab;
+let site: Site;
+beforeEach(async () => {
+  lab = await Lab.up({ nodes: 3, links: 2 });
+  site = await siteOf(lab);
+  // Each exporter has given its first sign of life.
+  await sleep(1_000);
+});
+afterEach(() => lab?.down());
+
+const page = async (nodeid: number) =>
+  ((await site.exporters[nodeid - 1]?.scrape('/'))?.body ?? '')
+    .replace(/^.*<section id="changes">/s, '')
+    .replace(/<[^>]+>/g, ' ')
+    .replace(/\s+/g, ' ');
+const everyPage = (text: RegExp) =>
+  Promise.all([1, 2, 3].map((id) => expect.poll(() => page(id)).toMatch(text)));
+const age = (id: number) =>
+  `corosync_membership_node_loss_age_seconds{node_id="${id}",node="node${id}"}`;
+
+test('all nodes lose power at once', async () => {
+  await cutPower(site, 1, 2, 3);
+  await sleep(2_000);
+  await boot(site, 1, 2, 3);
+  await everyPage(/What happened \d\d:\d\d All 3 nodes died/);
+  for (const exporter of site.exporters) {
+    const { value } = await exporter.scrape();
+    for (const id of [1, 2, 3]) expect(value(age(id))).toBeLessThan(120);
+  }
+  // The update in the morning changes nothing.
+  const before = await page(1);
+  const known = (await site.exporters[0]?.scrape())?.value(age(2)) ?? Number.NaN;
+  expect(await site.exporters[0]?.end('SIGTERM')).toBe(0);
+  site.exporters[0] = new Exporter(lab, 1, withStateDir(lab, 1));
+  await site.exporters[0]?.until(hasMetAll(lab));
+  const after = await page(1);
+  for (const line of before.split(/(?= \d\d:\d\d:\d\d )/))
+    expect(after).toContain(line.replace(/ Watched.*/, ''));
+  expect((await site.exporters[0]?.scrape())?.value(age(2))).toBeGreaterThan(known);
+});
+
+test('the switch dies, and each node resets itself because it has no quorum', async () => {
+  lab.partition([1], [2], [3]);
+  for (const exporter of site.exporters)
+    await exporter.until(({ value }) => value('corosync_quorum_quorate') === 0);
+  await sleep(3_000);
+  await cutPower(site, 1, 2, 3);
+  lab.heal();
+  await boot(site, 1, 2, 3);
+  await everyPage(
+    /All 3 nodes died .* Links? .* down .* Quorum lost .* All 3 nodes died/,
+  );
+});
+
+test('two of three nodes die at once, and both are named', async () => {
+  await cutPower(site, 2, 3);
+  await site.exporters[0]?.until(({ value }) => value('corosync_quorum_quorate') === 0);
+  await boot(site, 2, 3);
+  await everyPage(/node2 and node3 died/);
+});
+
+test('a planned reboot of one node, and of all, is no loss', async () => {
+  for (const nodes of [[3], [1, 2, 3]]) {
+    for (const nodeid of nodes)
+      expect(await site.exporters[nodeid - 1]?.end('SIGTERM')).toBe(0);
+    await Promise.all(nodes.map((nodeid) => lab.node(nodeid).stop()));
+    await boot(site, ...nodes);
+    for (const exporter of site.exporters) await exporter.until(hasMetAll(lab));
+    await sleep(2_000);
+    for (const id of [1, 2, 3]) {
+      expect(await page(id)).not.toMatch(/died|vanished|lost/);
+      expect((await site.exporters[id - 1]?.scrape())?.body).not.toMatch(
+        /^corosync_membership_node_loss_age_seconds\{/m,
+      );
+    }
+  }
+});
+
+test('Corosync is stopped on one node after the other, and the exporters go on', async () => {
+  for (const node of lab.nodes) {
+    await node.stop();
+    await sleep(3_000);
+  }
+  for (const node of lab.nodes) {
+    await node.start();
+    await sleep(3_000);
+  }
+  await everyPage(/What happened \d\d:\d\d node3 left, node1 and node2 were stopped/);
+  for (const id of [1, 2, 3]) expect(await page(id)).not.toMatch(/died|vanished|away/);
+});

@@ -1,0 +1,397 @@
+import { once } from 'node:events';
+import {
+  copyFileSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs';
+import type { IncomingMessage, Server } from 'node:http';
+import { request } from 'node:https';
+import { type AddressInfo, connect } from 'node:net';
+import { join } from 'node:path';
+import type { TLSSocket } from 'node:tls';
+import express from 'express';
+import { array, assert, asyncProperty, constantFrom, oneof, string } from 'fast-check';
+import { afterEach, beforeAll, describe, expect, test, vi } from 'vitest';
+import { readWebConfig } from '../../exporter/config/web-config.ts';
+import { createDemo } from '../../exporter/demo/scenario.ts';
+import { createApp } from '../../exporter/http/app.ts';
+import { basicAuth } from '../../exporter/http/basic-auth.ts';
+import { createWebServer } from '../../exporter/http/server.ts';
+import type { Target } from '../../exporter/http/service-discovery.ts';
+import { ClusterMonitor } from '../../exporter/monitor/cluster-monitor.ts';
+import { log } from '../../exporter/util/log.ts';
+import { tempDir } from '../support/temp-dir.ts';
+
+const certificate = (name: string) => new URL(`certificates/${name}`, import.meta.url);
+for (const name of ['server.pem', 'server.key', 'ca.pem'])
+  copyFileSync(certificate(name), join(tempDir, name));
+
+const servers: Server[] = [];
+afterEach(() => {
+  for (const server of servers.splice(0)) server.close();
+});
+beforeAll(() => {
+  for (const level of ['info', 'warn'] as const) vi.spyOn(log, level).mockReturnValue();
+});
+
+/** Serves the simulated cluster with this web configuration, and returns the port. */
+async function serve(text = '', corosync = createDemo()): Promise<number> {
+  const file = join(tempDir, 'web.yml');
+  writeFileSync(file, text);
+  const config = await readWebConfig(file);
+  const cluster = new ClusterMonitor({ corosync, join: true });
+  const server = createWebServer(await createApp(cluster, 15405, config), config.tls);
+  servers.push(server);
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  return (server.address() as AddressInfo).port;
+}
+
+const tls = 'tls_server_config:\n  cert_file: server.pem\n  key_file: server.key\n';
+
+/**
+ * The name in the certificate of the server, the status of the answer, and its text.
+ */
+async function get(port: number, client?: string, path = '/-/healthy') {
+  const read = (name: string) => readFileSync(certificate(name));
+  const identity = client && {
+    cert: read(`${client}.pem`),
+    key: read(`${client}.key`),
+  };
+  const options = {
+    host: '127.0.0.1',
+    port,
+    path,
+    ca: read('ca.pem'),
+    agent: false,
+    ...identity,
+  };
+  const sent = request(options).on('error', () => {});
+  const [response] = (await once(sent.end(), 'response')) as [IncomingMessage];
+  const { subject } = (response.socket as TLSSocket).getPeerCertificate();
+  return [
+    subject.CN,
+    response.statusCode,
+    (await response.setEncoding('utf8').toArray()).join(''),
+  ] as const;
+}
+
+test('every page that version 0.1.0 offered is still there', async () => {
+  const url = `http://127.0.0.1:${await serve()}`;
+  for (const path of [
+    '/',
+    '/metrics',
+    '/http_sd',
+    '/http_sd?link=0',
+    '/api/v1/state',
+    '/-/healthy',
+    '/-/ready',
+  ]) {
+    expect((await fetch(url + path)).status, path).toBe(200);
+  }
+});
+
+test('while Corosync is stopped the exporter is not ready, and lists no nodes that it does not know', async () => {
+  const corosync = createDemo();
+  corosync.condition = 'stopped';
+  const url = `http://127.0.0.1:${await serve('', corosync)}`;
+  for (const path of ['/-/ready', '/http_sd'])
+    expect((await fetch(url + path)).status, path).toBe(503);
+});
+
+test('/api/v1/may-reboot answers 200 if the node may reboot, else 503', async () => {
+  const corosync = createDemo();
+  const url = `http://127.0.0.1:${await serve('', corosync)}/api/v1/may-reboot`;
+  const ask = async (query: string) => {
+    const response = await fetch(url + query);
+    return [response.status, await response.text()];
+  };
+  expect(await ask('?node=node2')).toEqual([
+    200,
+    '{"yes":true,"reason":"The other nodes can do without node2."}',
+  ]);
+  corosync.join([1, 2, 3, 4]);
+  expect(await ask('?node=node2')).toEqual([
+    503,
+    '{"yes":false,"reason":"node5 is missing."}',
+  ]);
+  for (const query of ['', '?name=node2', '?node=node1&node=node2'])
+    expect((await ask(query))[0], query).toBe(400);
+});
+
+test('clients that are slow, or do not read, are dropped', () => {
+  const { timeout, headersTimeout, requestTimeout } = createWebServer(
+    express(),
+    undefined,
+  );
+  expect(timeout).toBeGreaterThan(0);
+  expect(Math.max(headersTimeout, requestTimeout)).toBeLessThan(10_000);
+});
+
+test('a flood of passwords is refused instead of checked', async () => {
+  const auth = basicAuth(new Map([['me', `$2y$08$${'a'.repeat(53)}`]]));
+  const headers = {
+    authorization: `Basic ${Buffer.from('me:wrong').toString('base64')}`,
+  };
+  const statuses: number[] = [];
+  const response = {
+    status: (code: number) => statuses.push(code) && response,
+    set: () => response,
+    send: () => {},
+  };
+  const attempt = () =>
+    auth({ headers, socket: {} } as never, response as never, () => {});
+  await Promise.all(Array.from({ length: 30 }, attempt));
+  expect(statuses).toContain(503);
+});
+
+test('Prometheus gets its own text format', async () => {
+  const response = await fetch(`http://127.0.0.1:${await serve()}/metrics`);
+  expect(response.headers.get('content-type')).toBe(
+    'text/plain; version=0.0.4; charset=utf-8',
+  );
+  expect(await response.text()).toMatch(/^corosync_up 1$/m);
+});
+
+test('large metrics arrive whole, also with letters that need two bytes', async () => {
+  const corosync = createDemo();
+  const name = 'ö'.repeat(20_000);
+  corosync.configure({ 'nodelist.node.1.name': name });
+  const url = `http://127.0.0.1:${await serve('', corosync)}/metrics`;
+  for (const _ of ['written', 'remembered']) {
+    const text = await (await fetch(url)).text();
+    expect(text).toContain(`corosync_membership_member{node_id="2",node="${name}"} 1`);
+    const metrics = text.split('\n\n');
+    expect(Math.max(...metrics.map(({ length }) => length))).toBeGreaterThan(16_384);
+    for (const metric of metrics) expect(metric).toMatch(/^# HELP .*\n# TYPE /);
+    expect(metrics.at(-1)).toMatch(/process_open_fds \d+\n$/);
+  }
+});
+
+test('/http_sd lists the nodes by name or by the address of a link, and calls the cluster as you like', async () => {
+  const port = await serve();
+  const targets = async (query: string): Promise<Target[]> => {
+    const response = await fetch(`http://127.0.0.1:${port}/http_sd${query}`);
+    return (await response.json()) as Target[];
+  };
+  const labels = { cluster: 'demo', instance: 'node1' };
+  expect((await targets(''))[0]).toEqual({ targets: ['node1:15405'], labels });
+  expect((await targets('?link=1'))[0]).toEqual({
+    targets: ['192.0.2.11:15405'],
+    labels,
+  });
+  expect(await targets('')).toHaveLength(5);
+  const renamed = {
+    targets: ['192.0.2.11:15405'],
+    labels: { cluster: 'Köln & Bonn', instance: 'node1' },
+  };
+  expect((await targets('?link=1&cluster=K%C3%B6ln+%26+Bonn'))[0]).toEqual(renamed);
+  for (const query of [
+    'link=9',
+    'link=',
+    'cluster=',
+    'cluster=a&cluster=b',
+    'cluster=a%0Ab',
+    'cluster=K%F6ln',
+  ]) {
+    expect(
+      (await fetch(`http://127.0.0.1:${port}/http_sd?${query}`)).status,
+      query,
+    ).toBe(400);
+  }
+});
+
+describe('with users', () => {
+  /** Of the password "secret", made by another library. */
+  const hash = '$04$pIbO6vplLUa3eh01D8dwrOMqyhRkYK9NaCXcG4/JR.p5ut24QS6Cu';
+  const login = async (port: number, text?: string) => {
+    const headers =
+      text === undefined
+        ? {}
+        : { authorization: `Basic ${Buffer.from(text).toString('base64')}` };
+    return (await fetch(`http://127.0.0.1:${port}/metrics`, { headers })).status;
+  };
+
+  test.each(['$2a', '$2b', '$2y'])(
+    'only the right password gets in: %s',
+    async (version) => {
+      const port = await serve(`basic_auth_users:\n  prometheus: ${version}${hash}\n`);
+      expect(await login(port)).toBe(401);
+      expect(await login(port, 'prometheus:wrong')).toBe(401);
+      expect(await login(port, 'nobody:secret')).toBe(401);
+      expect(await login(port, 'prometheus:secret')).toBe(200);
+      expect(await login(port, 'prometheus:secret')).toBe(200);
+      expect(await login(port, 'prometheus:wrong')).toBe(401);
+    },
+  );
+
+  test('any other header does not', async () => {
+    const port = await serve(`basic_auth_users:\n  prometheus: $2b${hash}\n`);
+    const encoded = string({ unit: 'binary' }).map((text) =>
+      Buffer.from(text).toString('base64'),
+    );
+    const text = array(
+      oneof(constantFrom('Basic ', 'basic', ' ', '=', ':', 'prometheus:'), encoded),
+      { maxLength: 5 },
+    );
+    await assert(
+      asyncProperty(text, async (parts) => {
+        const headers = { authorization: parts.join('') };
+        expect(
+          (await fetch(`http://127.0.0.1:${port}/metrics`, { headers })).status,
+        ).toBe(401);
+      }),
+      { seed: 1, numRuns: 100 },
+    );
+  });
+
+  test('an unknown user takes as long as a known one', async () => {
+    const port = await serve(
+      `basic_auth_users:\n  prometheus: $2b$10$${hash.slice(4)}\n`,
+    );
+    const fastest = {
+      nobody: Number.POSITIVE_INFINITY,
+      prometheus: Number.POSITIVE_INFINITY,
+    };
+    for (let i = 0; i < 16; i += 1) {
+      const user = i % 2 ? 'nobody' : 'prometheus';
+      const start = performance.now();
+      await login(port, `${user}:wrong`);
+      fastest[user] = Math.min(fastest[user], performance.now() - start);
+    }
+    // Without a hash to check, it would take a fiftieth.
+    expect(fastest.nobody).toBeGreaterThan(fastest.prometheus / 4);
+  });
+});
+
+test('a client that sends many requests at once gets one answer at most', async () => {
+  const socket = connect(await serve(), '127.0.0.1');
+  socket.write('GET /metrics HTTP/1.1\r\nHost: a\r\n\r\n'.repeat(2_000));
+  let text = '';
+  socket
+    .on('error', () => {})
+    .setEncoding('utf8')
+    .on('data', (more) => (text += more));
+  await new Promise((resolve) => socket.on('close', resolve));
+  expect(text.match(/HTTP\/1.1/g)?.length ?? 0).toBeLessThanOrEqual(1);
+});
+
+test.each(['POST', 'OPTIONS', 'DELETE'])(
+  '%s gets 405 before its body is read',
+  async (method) => {
+    const socket = connect(await serve(), '127.0.0.1').setEncoding('utf8');
+    socket.write(
+      `${method} /metrics HTTP/1.1\r\nHost: a\r\nContent-Length: 1000000\r\n\r\n`,
+    );
+    expect((await socket.toArray()).join('')).toMatch(
+      /^HTTP\/1.1 405 .*^Allow: GET, HEAD\r$/ms,
+    );
+  },
+);
+
+test('HEAD gets what GET gets, without the body', async () => {
+  const head = await fetch(`http://127.0.0.1:${await serve()}/metrics`, {
+    method: 'HEAD',
+  });
+  expect([head.status, await head.text()]).toEqual([200, '']);
+});
+
+test('a connection stays open for the next scrape, unless the client wants its end', async () => {
+  const socket = connect(await serve(), '127.0.0.1').setEncoding('utf8');
+  const ask = (more = '') =>
+    socket.write(`GET /-/healthy HTTP/1.1\r\nHost: a\r\n${more}\r\n`);
+  ask();
+  expect((await once(socket, 'data'))[0]).toContain('Healthy');
+  ask('Connection: close\r\n');
+  expect((await socket.toArray()).join('')).toContain('Healthy');
+});
+
+test('an answer does not wait for the body of the request, and ends the connection', async () => {
+  const port = await serve(
+    'http_server_config:\n  headers:\n    Connection: keep-alive\n',
+  );
+  for (const [path, status] of Object.entries({ '/unknown': 404, '/-/healthy': 200 })) {
+    const socket = connect(port, '127.0.0.1').setEncoding('utf8');
+    socket.write(`GET ${path} HTTP/1.1\r\nHost: a\r\nContent-Length: 9\r\n\r\n`);
+    expect((await socket.toArray()).join('')).toMatch(
+      new RegExp(`^HTTP/1.1 ${status} .*Connection: close`, 's'),
+    );
+  }
+});
+
+test.each([
+  ['HTTP', ''],
+  ['HTTPS', tls],
+])('500 idle connections leave room for a scrape: %s', async (_, text) => {
+  const port = await serve(text);
+  const idle = await Promise.all(
+    Array.from({ length: 500 }, async () => {
+      const socket = connect(port, '127.0.0.1').on('error', () => {});
+      await once(socket, 'connect');
+      return socket;
+    }),
+  );
+  const scrape =
+    text === ''
+      ? fetch(`http://127.0.0.1:${port}/metrics`)
+      : get(port, undefined, '/metrics');
+  await expect(scrape).resolves.toBeDefined();
+  for (const socket of idle) socket.destroy();
+});
+
+describe('with TLS', () => {
+  test('a renewed certificate is served without a restart, and a broken one is not', async () => {
+    const port = await serve(tls);
+    expect(await get(port)).toEqual(['server', 200, 'Healthy\n']);
+    const replace = (from: string) => {
+      for (const end of ['pem', 'key'])
+        copyFileSync(certificate(`${from}.${end}`), join(tempDir, `server.${end}`));
+    };
+    replace('renewed');
+    expect(await get(port)).toEqual(['renewed', 200, 'Healthy\n']);
+    writeFileSync(join(tempDir, 'server.pem'), 'broken');
+    expect(await get(port)).toEqual(['renewed', 200, 'Healthy\n']);
+    // A loop, as root can read everything else.
+    rmSync(join(tempDir, 'server.pem'));
+    symlinkSync('server.pem', join(tempDir, 'server.pem'));
+    expect(await get(port)).toEqual(['renewed', 200, 'Healthy\n']);
+    rmSync(join(tempDir, 'server.pem'));
+    replace('server');
+    expect(await get(port)).toEqual(['server', 200, 'Healthy\n']);
+    // A key that could not be read, until somebody has corrected its permissions.
+    const key = join(tempDir, 'server.key');
+    const { mtime } = statSync(key);
+    copyFileSync(certificate('renewed.pem'), join(tempDir, 'server.pem'));
+    for (const [text, served] of [
+      ['', 'server'],
+      [readFileSync(certificate('renewed.key')), 'renewed'],
+    ] as const) {
+      writeFileSync(key, text);
+      utimesSync(key, mtime, mtime);
+      expect(await get(port)).toEqual([served, 200, 'Healthy\n']);
+    }
+    replace('server');
+  });
+
+  test('clients need a certificate of the authority if the configuration demands one', async () => {
+    const port = (ca: string) =>
+      serve(
+        `${tls}  client_ca_file: ${ca}\n  client_auth_type: RequireAndVerifyClientCert\n`,
+      );
+    expect(await get(await port('ca.pem'), 'client')).toEqual([
+      'server',
+      200,
+      'Healthy\n',
+    ]);
+    await expect(get(await port('ca.pem'))).rejects.toThrow();
+    await expect(get(await port('server.pem'), 'client')).rejects.toThrow();
+  });
+
+  test('service discovery tells Prometheus to use https', async () => {
+    const [, , body] = await get(await serve(tls), undefined, '/http_sd');
+    expect(JSON.parse(body)[0].labels).toMatchObject({ __scheme__: 'https' });
+  });
+});

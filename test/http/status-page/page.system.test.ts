@@ -1,0 +1,144 @@
+import { type ChildProcess, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import { createRequire } from 'node:module';
+import type { AddressInfo } from 'node:net';
+import puppeteer, { type Browser, type Page } from 'puppeteer-core';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import type { ClusterState } from '../../../exporter/collectors/index.ts';
+import {
+  contentSecurityPolicy,
+  renderPage,
+} from '../../../exporter/http/status-page/page.ts';
+import { program } from '../../lab/exporter.ts';
+import { buildCluster, buildPacemaker, resource } from '../../support/states.ts';
+
+const url = 'http://127.0.0.1:15499/';
+let exporter: ChildProcess;
+let browser: Browser;
+let page: Page;
+beforeAll(async () => {
+  browser = await puppeteer.launch({
+    executablePath: '/usr/bin/chromium',
+    args: ['--no-sandbox', '--disable-gpu', '--disable-background-networking'],
+  });
+  page = await browser.newPage();
+  const demo = spawn(program, ['--demo', '--web.listen-address=127.0.0.1:15499'], {
+    stdio: ['ignore', 'ignore', 'pipe'],
+  });
+  exporter = demo;
+  // Not the exporter of another test run.
+  expect(String((await once(demo.stderr, 'data'))[0])).toContain('Listening');
+  demo.stderr.resume();
+  await page.goto(url);
+});
+afterAll(async () => {
+  exporter?.kill();
+  await browser?.close();
+});
+
+const text = () => page.$eval('#verdict', (element) => element.textContent);
+
+test('the page draws the cluster, and shows a fault without being loaded again', async () => {
+  expect(await text()).toContain('web cannot fail over');
+  expect(await page.$$eval('line', (lines) => lines.length)).toBe(10);
+  await expect
+    .poll(text, { timeout: 30_000 })
+    .toMatch(/link 1 between node1 and node3 is down/i);
+  expect(await page.$$eval('line.degraded', (lines) => lines.length)).toBe(1);
+});
+
+/** Serves the page of a cluster that does not exist. */
+const cluster = createServer((_, response) => {
+  response
+    .setHeader('Content-Security-Policy', contentSecurityPolicy)
+    .end(renderPage(state));
+});
+let state: ClusterState;
+const services = Array.from({ length: 60 }, (_, i) => resource(`app-${i}`, ['node1']));
+beforeAll(() => once(cluster.listen(0, '127.0.0.1'), 'listening'));
+afterAll(() => void cluster.close());
+
+async function show(shown: ClusterState, width = 1100): Promise<Page> {
+  state = shown;
+  const visitor = await browser.newPage();
+  await visitor.setViewport({ width, height: 800 });
+  await visitor.goto(`http://127.0.0.1:${(cluster.address() as AddressInfo).port}/`);
+  return visitor;
+}
+
+test.each([
+  [8, 390],
+  [32, 390],
+  [32, 1100],
+])(
+  'the names of %i nodes do not cover each other on a screen of %i pixels',
+  async (nodes, width) => {
+    const visitor = await show(
+      buildCluster({ nodes, name: (id) => `db-${id}.dc1.example.com` }),
+      width,
+    );
+    const names = await visitor.$$eval('.node b, .node text:not(.note)', (elements) =>
+      elements.map((element) => {
+        const { left, right, top, bottom } = element.getBoundingClientRect();
+        return { left, right, top, bottom };
+      }),
+    );
+    expect(names).toHaveLength(nodes);
+    for (const [i, a] of names.entries()) {
+      expect(a.bottom - a.top).toBeGreaterThan(10);
+      const covers = (b: typeof a) =>
+        a.left < b.right && b.left < a.right && a.top < b.bottom && b.top < a.bottom;
+      expect(names.slice(i + 1).filter(covers)).toEqual([]);
+    }
+  },
+);
+
+test('an unfolded list stays unfolded while the page changes', async () => {
+  const visitor = await show(buildCluster({ pacemaker: buildPacemaker(services) }));
+  await visitor.focus('summary');
+  await visitor.keyboard.press('Enter');
+  state = buildCluster({
+    pacemaker: buildPacemaker(services),
+    notReady: { 1: ['app-7'] },
+  });
+  const title = () => visitor.$eval('h1', (element) => element.textContent);
+  await expect.poll(title, { timeout: 10_000 }).toContain('app-7 cannot fail over');
+  expect(await visitor.$eval('details', ({ open }) => open)).toBe(true);
+  expect(await visitor.$eval('summary', (summary) => summary.matches(':focus'))).toBe(
+    true,
+  );
+});
+
+test('axe finds nothing, in light and in dark', async () => {
+  const visitor = await show(
+    buildCluster({ nodes: 32, absent: [7], pacemaker: buildPacemaker(services) }),
+  );
+  await visitor.setBypassCSP(true);
+  for (const address of [visitor.url(), url]) {
+    for (const value of ['light', 'dark']) {
+      await visitor.emulateMediaFeatures([{ name: 'prefers-color-scheme', value }]);
+      await visitor.goto(address);
+      await visitor.addScriptTag({
+        path: createRequire(import.meta.url).resolve('axe-core'),
+      });
+      const violations = 'axe.run().then((result) => result.violations)';
+      expect(await visitor.evaluate(violations)).toEqual([]);
+    }
+  }
+});
+
+test('the page works without JavaScript', async () => {
+  const visitor = await browser.newPage();
+  await visitor.setJavaScriptEnabled(false);
+  await visitor.goto(url);
+  expect(await visitor.content()).toContain('<h1>Quorate');
+});
+
+test('the page says so when the exporter is gone', async () => {
+  await page.bringToFront(); // a hidden page does not fetch
+  exporter.kill();
+  await expect
+    .poll(text, { timeout: 10_000 })
+    .toContain('The exporter does not answer');
+});
