@@ -121,7 +121,7 @@ test('if it cannot write, drbd-status ends, and systemd makes its files again', 
   print([]);
   stop();
   mkdirSync(file);
-  const service = spawn('packaging/drbd-status', [tempDir, memory, proc], {
+  const service = spawn('python3', ['helpers/drbd_status.py', tempDir, memory, proc], {
     env,
     stdio: 'ignore',
   });

@@ -40,7 +40,7 @@ let service: ChildProcess | undefined;
 
 export function start(): void {
   stop();
-  const args = ['-c', withoutPause, 'packaging/drbd-status', tempDir, memory, proc];
+  const args = ['-c', withoutPause, 'helpers/drbd_status.py', tempDir, memory, proc];
   service = spawn('python3', args, { env, stdio: ['ignore', 'inherit', 'inherit'] });
 }
 

@@ -1,4 +1,4 @@
-import { type ChildProcess, spawn } from 'node:child_process';
+import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import {
   existsSync,
@@ -66,7 +66,8 @@ beforeAll(() => {
   }
   // The script looks for Pacemaker's daemons by their names.
   symlinkSync('/bin/bash', join(tempDir, 'bin/pacemaker-controld'));
-  const script = readFileSync('packaging/pacemaker-status', 'utf8')
+  execFileSync('node', ['helpers/build.mjs', join(tempDir, 'bin')]);
+  const script = readFileSync(join(tempDir, 'bin/pacemaker-status'), 'utf8')
     .replace(/\/(run|etc\/\w+)(?=\/sbd)/g, tempDir)
     .replace('PATIENCE = 60', 'PATIENCE = 3');
   writeFileSync(join(tempDir, 'bin/pacemaker-status'), script, { mode: 0o755 });

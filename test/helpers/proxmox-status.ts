@@ -26,7 +26,7 @@ export function start(files: Files, options = ['-c', withoutPause]): ProxmoxRead
   for (const each of [run, pve]) rmSync(each, { recursive: true, force: true });
   mkdirSync(run);
   write(files);
-  const paths = ['./packaging/proxmox-status', run, pve, replication];
+  const paths = ['helpers/proxmox_status.py', run, pve, replication];
   const service = spawn('python3', [...options, ...paths], { stdio: 'inherit' });
   stop = () => service.kill();
   pid = service.pid ?? 0;

@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url';
 import type { Lab } from './lab.ts';
 
 const script = fileURLToPath(
-  new URL('../../packaging/proxmox-status', import.meta.url),
+  new URL('../../dist/helpers/proxmox-status', import.meta.url),
 );
 
 interface Guest {

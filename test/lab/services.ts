@@ -8,7 +8,7 @@ import { Pacemaker } from './pacemaker.ts';
 import { read } from './processes.ts';
 
 const ourScript = fileURLToPath(
-  new URL('../../packaging/pacemaker-status', import.meta.url),
+  new URL('../../dist/helpers/pacemaker-status', import.meta.url),
 );
 
 /** Pacemaker on all nodes, with a group that prefers node1 and a clone. */

@@ -84,11 +84,8 @@ const cibOf = ({ nodes = 2, ...parts }: Configuration): string => {
 const sections =
   'summary,options,nodes,resources,attributes,bans,tickets,failures,failcounts,operations';
 
-/** Prints what an expression in Python gives, with the names of pacemaker-status. */
-const call = `import runpy, sys
-names = runpy.run_path('${resolve('packaging/pacemaker-status')}')
-names['text'] = lambda name: open(name + '.xml', 'rb').read()
-sys.stdout.buffer.write(eval(sys.argv[1], names))`;
+/** Runs one step of pacemaker-status on the files in the working directory. */
+const HELPER_STEP = resolve('test/helpers/run_pacemaker_step.py');
 
 /**
  * A cluster in a file, on which Pacemaker's scheduler does what it would do on a real
@@ -172,7 +169,7 @@ export class Scheduler {
   state(): PacemakerState {
     const reasons = this.#search('explain');
     const status = readFileSync(join(this.#folder, 'status.xml'), 'utf8');
-    const filtered = this.#call(`clean(ask('cibadmin', '--query', CONFIGURATION))`);
+    const filtered = this.#call('configuration');
     return parseStatus(status, filtered, undefined, reasons) as PacemakerState;
   }
 
@@ -189,12 +186,11 @@ export class Scheduler {
   #search(question: 'explain' | 'stops', without = ''): string {
     const show = `crm_mon --output-as=xml --inactive --exclude=all --include=${sections}`;
     this.#run('sh', ['-c', `${show} >status.xml`]);
-    const search = `Search(text('status'), text('cib'), set(), '${without}')`;
-    return this.#call(`in_lines(${search}.${question}())`);
+    return this.#call(question, without);
   }
 
-  #call(expression: string): string {
-    const { status, stdout, stderr } = this.#run('python3', ['-c', call, expression]);
+  #call(...args: readonly string[]): string {
+    const { status, stdout, stderr } = this.#run('python3', [HELPER_STEP, ...args]);
     if (status !== 0) throw new Error(stderr);
     return stdout;
   }

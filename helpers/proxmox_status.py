@@ -1,7 +1,3 @@
-#!/bin/sh
-"exec" "$(command -v python3 || echo /usr/libexec/platform-python)" "-IS" "$0" "$@"
-# The line above is a command for sh, and only a text for Python.
-#
 # Writes what Proxmox VE knows about its guests for corosync-exporter, which may not read /etc/pve:
 # proxmox-status [FOLDER] [PVE] [REPLICATION]
 # Only what is picked below can be read: no notes, passwords, keys or names of guests and files, and of a guest only what

@@ -1,7 +1,3 @@
-#!/bin/sh
-"exec" "$(command -v python3 || echo /usr/libexec/platform-python)" "-IS" "$0" "$@"
-# The line above is a command for sh, and only a text for Python. Red Hat 8 can have Python 3.6 only there.
-#
 # Writes what Pacemaker knows for corosync-exporter, which has no access to Pacemaker: pacemaker-status [FOLDER]
 #   status.xml         the cluster now
 #   configuration.xml  its configuration, without passwords

@@ -1,7 +1,3 @@
-#!/bin/sh
-"exec" "$(command -v python3 || echo /usr/libexec/platform-python)" "-IS" "$0" "$@"
-# The line above is a command for sh, and only a text for Python. Red Hat 8 can have Python 3.6 only there.
-#
 # Writes what DRBD on this node knows for corosync-exporter: drbd-status [FOLDER] [MEMORY] [PROC]
 #   the time
 #   since TIME RESOURCE VOLUME NODE   for exporters before version 0.6.0; "-" is this node
