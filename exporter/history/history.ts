@@ -8,6 +8,7 @@ import {
   type NodeFailure,
 } from '../model/event.ts';
 import type { Node } from '../model/legacy-report.ts';
+import type { ServiceEvent } from '../model/service.ts';
 import { memoizeLast } from '../util/memoize.ts';
 import { bootId } from './clock.ts';
 import { type History, historyOf } from './derive-events.ts';
@@ -25,13 +26,23 @@ const NEWS = 40;
 /** An older loss is not counted by an exporter that has just heard of it. */
 const RECENT = 3_600_000;
 
+/** Options of an `EventHistory`. */
+export interface EventHistoryOptions {
+  /** Called once for each new event, normally to log it. */
+  readonly onEvent?: ((event: ClusterEvent) => void) | undefined;
+  /** Holds the records. By default, they are kept in memory only. */
+  readonly store?: HistoryStore | undefined;
+  /** Looks up the name of a node. By default, a node is named after its ID. */
+  readonly resolveNode?: ((id: number) => Node) | undefined;
+}
+
 /** What happened to the cluster, as this exporter saw it and as others tell it. */
 export class EventHistory {
   readonly store: HistoryStore;
   readonly events: EventLog;
   readonly membershipLog: MembershipLog;
   /** Gives a node its name. */
-  nodeOf = (id: number): Node => ({ id, name: `${id}` });
+  nodeOf: (id: number) => Node;
   /** Id of this node. */
   #self: number | undefined;
   /** Before Corosync has said which node this is. */
@@ -52,10 +63,12 @@ export class EventHistory {
     return compose(history, changes.values(), current && this.nodeOf(current.by));
   });
 
-  constructor(
-    report: (change: ClusterEvent) => void = () => {},
-    memory = new HistoryStore(),
-  ) {
+  constructor({
+    onEvent: report = () => {},
+    store: memory = new HistoryStore(),
+    resolveNode = (id) => ({ id, name: `${id}` }),
+  }: EventHistoryOptions = {}) {
+    this.nodeOf = resolveNode;
     this.store = memory;
     this.events = new EventLog(memory, report);
     this.membershipLog = new MembershipLog(memory);
@@ -67,6 +80,54 @@ export class EventHistory {
   /** The last changes, newest first. */
   get list(): readonly ClusterEvent[] {
     return this.#listOf(this.#history, this.store.versions.changes);
+  }
+
+  /** When the history began, in milliseconds since the epoch. */
+  get since(): number {
+    return this.store.since;
+  }
+
+  /** The last membership that was recorded for this node in this boot. */
+  get currentMembership():
+    | {
+        readonly members: readonly number[];
+        readonly shutdownCount: number | undefined;
+      }
+    | undefined {
+    const { current } = this.store;
+    return current && { members: current.members, shutdownCount: current.stops };
+  }
+
+  getNodeServices(id: number): readonly string[] | undefined {
+    return this.membershipLog.places.get(id);
+  }
+
+  setNodeServices(id: number, services: readonly string[]): void {
+    this.membershipLog.places.set(id, services);
+  }
+
+  notePeerJoined(): void {
+    this.membershipLog.greetedAt = performance.now();
+  }
+
+  record(event: ClusterEvent): void {
+    this.events.add(event);
+  }
+
+  report(event: ClusterEvent): void {
+    this.events.report(event);
+  }
+
+  recordServiceEvents(events: readonly ServiceEvent[]): void {
+    this.events.remember(events);
+  }
+
+  recordHeartbeat(): void {
+    this.membershipLog.sign();
+  }
+
+  applyClockCorrection(): void {
+    this.store.correct();
   }
 
   get #history(): History {

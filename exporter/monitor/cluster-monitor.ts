@@ -47,7 +47,7 @@ export class ClusterMonitor {
   }: MonitorOptions) {
     this.#judge = judge;
     this.#settings = settings;
-    this.#story = new EventHistory(onChange, memory);
+    this.#story = new EventHistory({ onEvent: onChange, store: memory });
     this.#corosync = new CorosyncReader(options, this.#story, (id) =>
       this.#objectionTo(id),
     );

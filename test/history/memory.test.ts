@@ -70,7 +70,7 @@ test('a file of a real exporter of version 0.5.0 is opened whole, and an update 
   const stays = [];
   for (const last of ['01ba4c7e', bootId]) {
     const path = newFolder(text.replaceAll('01ba4c7e', last));
-    const story = new EventHistory(() => {}, await HistoryStore.open(path));
+    const story = new EventHistory({ store: await HistoryStore.open(path) });
     story.nodeOf = node;
     story.identify(2);
     story.enter({ ...arrivalOf(800, [1, 2, 3]), late: true });
@@ -83,7 +83,7 @@ test('a file of a real exporter of version 0.5.0 is opened whole, and an update 
 
 test('after an update and a crash, the page has the old story, and the death', async () => {
   const path = newFolder(readFileSync('test/history/released-0.4.0', 'utf8'));
-  const story = new EventHistory(() => {}, await HistoryStore.open(path));
+  const story = new EventHistory({ store: await HistoryStore.open(path) });
   story.nodeOf = node;
   story.identify(1);
   story.enter(arrivalOf(8, [1]));
@@ -142,7 +142,7 @@ test('whatever the file contains, the exporter starts and the page can be read',
   let read = 0;
   fc.assert(
     fc.property(fc.array(line), (all) => {
-      const { list } = new EventHistory(() => {}, new HistoryStore(all.join('\n')));
+      const { list } = new EventHistory({ store: new HistoryStore(all.join('\n')) });
       read += list.length;
       expect(renderPage(buildCluster({ changes: list }))).toContain('What happened');
     }),
@@ -153,7 +153,7 @@ test('whatever the file contains, the exporter starts and the page can be read',
 
 test('after a restart the story is the same, and a loss as old as before', async () => {
   const path = newFolder();
-  const before = new EventHistory(() => {}, await HistoryStore.open(path));
+  const before = new EventHistory({ store: await HistoryStore.open(path) });
   before.identify(1);
   before.enter(arrivalOf(8, [1, 2, 3]));
   before.enter(arrivalOf(12, [1, 2]));
@@ -164,7 +164,7 @@ test('after a restart the story is the same, and a loss as old as before', async
   await until(() => expect(stored(path)).toContain('No such file'));
 
   vi.setSystemTime(Date.now() + 10 * minute);
-  const after = new EventHistory(() => {}, await HistoryStore.open(path));
+  const after = new EventHistory({ store: await HistoryStore.open(path) });
   expect(after.list).toEqual(before.list);
   after.identify(1);
   after.notice();
@@ -193,7 +193,7 @@ test('what only one node can know reaches the others once, in the time of their 
 test('the file stays small, also in a month without a restart', async () => {
   const path = newFolder();
   const memory = await HistoryStore.open(path);
-  const story = new EventHistory(() => {}, memory);
+  const story = new EventHistory({ store: memory });
   story.events.add({ time: 1, kind: 'quorum', quorate: false });
   for (let i = 2; i < 8_000; i += 1) {
     story.events.add({
@@ -214,7 +214,7 @@ test('the file stays small, also in a month without a restart', async () => {
 test('a disk that takes nothing is one line in the log, and later the disk has everything', async () => {
   const warn = vi.spyOn(log, 'warn').mockReturnValue();
   const path = newFolder();
-  const story = new EventHistory(() => {}, await HistoryStore.open(path));
+  const story = new EventHistory({ store: await HistoryStore.open(path) });
   story.events.add({ time: 1, kind: 'quorum', quorate: false });
   await until(() => expect(stored(path)).toContain('quorum'));
   renameSync(path, `${path}-away`);
@@ -230,7 +230,7 @@ test('what happens while a disk fails for a moment is told once', async () => {
   vi.spyOn(log, 'warn').mockReturnValue();
   const path = newFolder();
   const memory = await HistoryStore.open(path);
-  const story = new EventHistory(() => {}, memory);
+  const story = new EventHistory({ store: memory });
   story.events.add({ time: 1, kind: 'pause', seconds: 1 });
   await memory.journal?.writing;
   // Nothing can be added to this file, and the next one replaces it.
@@ -239,14 +239,14 @@ test('what happens while a disk fails for a moment is told once', async () => {
   for (const time of [2, 3, 4])
     story.events.add({ time, kind: 'pause', seconds: time });
   await until(() => expect(stored(path)).toContain('"time":4'));
-  const { list } = new EventHistory(() => {}, await HistoryStore.open(path));
+  const { list } = new EventHistory({ store: await HistoryStore.open(path) });
   expect(list.map(({ time }) => time)).toEqual([4, 3, 2, 1]);
 });
 
 test('while a disk hangs, no signs of life wait for it', async () => {
   const path = newFolder();
   const memory = await HistoryStore.open(path);
-  const story = new EventHistory(() => {}, memory);
+  const story = new EventHistory({ store: memory });
   story.identify(1);
   story.enter(arrivalOf(8, [1]));
   story.membershipLog.places.set(1, ['web']);

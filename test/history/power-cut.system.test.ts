@@ -45,7 +45,7 @@ test('after a power cut, the disk has each change that happened before', async (
   run('mount', '-o', 'loop', disk, mounted);
   for (let times = 1; times <= 3; times += 1) {
     const memory = await HistoryStore.open(mounted);
-    const story = new EventHistory(() => {}, memory);
+    const story = new EventHistory({ store: memory });
     expect(story.list).toHaveLength(times - 1);
     story.events.add({ time: times, kind: 'pause', seconds: times });
     // A node without quorum has a minute, and a disk needs some milliseconds.
