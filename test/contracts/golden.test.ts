@@ -1,0 +1,58 @@
+import { afterAll, expect, test } from 'vitest';
+import { TestCluster } from './golden/cluster.ts';
+import { findDifferences } from './golden/compare.ts';
+import { isIntendedChange } from './golden/intended-changes.ts';
+import { type Output, readRecording, writeOutputs } from './golden/recordings.ts';
+import { type Scenario, scenarios } from './golden/scenarios.ts';
+
+// Runs the exporter through the scenarios in which the releases were recorded, and
+// compares everything that it serves, saves and sends. See golden/README.md.
+
+/** The release that applies where the releases differ. */
+const LATEST_RELEASE = '0.6.0';
+/** The release that is being recorded, if any. */
+const recordedVersion = process.env.GOLDEN_RECORD;
+
+const outputsByVersion = new Map<string, Record<string, Output>>();
+
+function getRecorded(version: string, scenario: string): Output {
+  const outputs = outputsByVersion.get(version) ?? readRecording(version, 'outputs');
+  outputsByVersion.set(version, outputs);
+  const output = outputs[scenario];
+  if (!output) throw new Error(`${scenario} was not recorded for ${version}`);
+  return output;
+}
+
+async function runScenario(scenario: Scenario): Promise<Output> {
+  const cluster = new TestCluster(scenario);
+  try {
+    await scenario.run(cluster, getRecorded);
+    return await cluster.captureOutput();
+  } finally {
+    cluster.machine.dispose();
+  }
+}
+
+if (recordedVersion) {
+  const outputs: Record<string, Output> = {};
+  outputsByVersion.set(recordedVersion, outputs);
+  const supported = scenarios.filter(
+    ([, { since = '' }]) =>
+      since.localeCompare(recordedVersion, 'en', { numeric: true }) <= 0,
+  );
+  test.each(supported)('records %s', async (name, scenario) => {
+    outputs[name] = await runScenario(scenario);
+  });
+  afterAll(() => writeOutputs(recordedVersion, outputs));
+} else {
+  test.each(scenarios)(
+    `%s: the output matches ${LATEST_RELEASE}`,
+    async (name, scenario) => {
+      const released = getRecorded(LATEST_RELEASE, name);
+      const differences = findDifferences(released, await runScenario(scenario))
+        .filter(({ path }) => !isIntendedChange(name, path))
+        .map(({ path, message }) => `${path} ${message}`);
+      expect(differences).toEqual([]);
+    },
+  );
+}

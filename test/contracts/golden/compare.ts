@@ -1,0 +1,151 @@
+import type { Json, JsonObject, Output } from './recordings.ts';
+
+/** A way in which an output breaks with a release. */
+export interface Difference {
+  /** Such as `state.drbd.resources[0].copies[1].complete`. */
+  readonly path: string;
+  readonly message: string;
+}
+
+/** Strings for people. They may be reworded, but not become empty or non-empty. */
+const PROSE_PATH = /\.(why|command|reason|blocked|detail|effects|reason\[[01]\])$/;
+/** Values that depend on how often the exporter sends and saves. Their type is fixed. */
+const VARIABLE_PATH =
+  /^state\.peers\.deliveries$|^metrics\.corosync_cpg_deliveries_total$|^problems\[.*\]\.ageSeconds$|\.stay\.lasted$|^report\.(clock|stays\[\d+\]\.lasted)$/;
+/** Metrics to which a later version may add series. */
+const PROBLEM_METRIC = /^corosync_exporter_(problem|alert)/;
+/** The keys that an entry of `alerts` can have in /api/v1/state. */
+const ALERT_KEYS = 'severity about what why command patience lasted later needed'.split(
+  ' ',
+);
+
+/** Lists everything that `actual` has lost or changed, compared with a release. */
+export function findDifferences(released: Output, actual: Output): Difference[] {
+  return [
+    ...compare('types', released.types, actual.types, true),
+    ...compare('metrics', released.metrics, actual.metrics, true),
+    ...findAddedSeries(released, actual),
+    ...compareState(released.state, actual.state),
+    ...compare('history', indexHistory(released), indexHistory(actual), true),
+    ...compare('problems', indexProblems(released), indexProblems(actual), true),
+    ...compare('report', parse(released.report), parse(actual.report), true),
+    ...compare('lock', indexLockMessages(released), indexLockMessages(actual), true),
+    ...compare('responses', released.responses, actual.responses, true),
+  ];
+}
+
+function* compare(
+  path: string,
+  released: Json | undefined,
+  actual: Json | undefined,
+  allowsNewKeys: boolean,
+): Generator<Difference> {
+  if (released === undefined && actual === undefined) return;
+  if (getType(released) !== getType(actual)) {
+    yield { path, message: `was ${show(released)}, is ${show(actual)}` };
+  } else if (Array.isArray(released) && Array.isArray(actual)) {
+    for (let i = 0; i < Math.max(released.length, actual.length); i += 1)
+      yield* compare(`${path}[${i}]`, released[i], actual[i], allowsNewKeys);
+  } else if (isObject(released) && isObject(actual)) {
+    for (const key of Object.keys(
+      allowsNewKeys ? released : { ...released, ...actual },
+    )) {
+      const child = key.startsWith('[') ? `${path}${key}` : `${path}.${key}`;
+      yield* compare(child, released[key], actual[key], allowsNewKeys);
+    }
+  } else if (released !== actual && !VARIABLE_PATH.test(path)) {
+    const isText = typeof actual === 'string' && released !== '' && actual !== '';
+    if (!(isText && PROSE_PATH.test(path)))
+      yield { path, message: `was ${show(released)}, is ${show(actual)}` };
+  }
+}
+
+/** A new series of a released metric would change the result of a query. */
+function* findAddedSeries(released: Output, actual: Output): Generator<Difference> {
+  for (const series of Object.keys(actual.metrics)) {
+    const [name = ''] = series.split('{');
+    if (
+      name in released.types &&
+      !(series in released.metrics) &&
+      !PROBLEM_METRIC.test(name)
+    )
+      yield {
+        path: `metrics.${series}`,
+        message: 'is a new series of a released metric',
+      };
+  }
+}
+
+/** The state is frozen, except that there may be additional alerts. */
+function* compareState(
+  released: JsonObject,
+  actual: JsonObject,
+): Generator<Difference> {
+  yield* compare(
+    'state',
+    { ...released, alerts: [] },
+    { ...actual, alerts: [] },
+    false,
+  );
+  if (!Array.isArray(released.alerts)) return;
+  if (!Array.isArray(actual.alerts)) {
+    yield { path: 'state.alerts', message: `is ${show(actual.alerts)}` };
+    return;
+  }
+  const before = indexBy(released.alerts, nameProblem);
+  const now = indexBy(actual.alerts, nameProblem);
+  for (const name of Object.keys({ ...before, ...now })) {
+    const path = `state.alerts${name}`;
+    if (name in before) yield* compare(path, before[name], now[name], false);
+    else
+      for (const key of Object.keys(Object(now[name])))
+        if (!ALERT_KEYS.includes(key))
+          yield { path: `${path}.${key}`, message: 'is a new key' };
+  }
+}
+
+/** The records of the history file. A later line replaces one with the same identity. */
+function indexHistory({ files }: Output): JsonObject {
+  const lines = (files.story ?? '').split('\n').filter((line) => line && line !== '{}');
+  return indexBy(lines.map(parse), ({ format, stay, id, kind, time }) => {
+    if (format !== undefined) return '[header]';
+    if (isObject(stay)) return `[ring ${stay.ring} by ${stay.by} in ${stay.boot}]`;
+    return `[${id ?? `${kind} ${time}`}]`;
+  });
+}
+
+/** The file `problems` is a list of pairs: a problem and its age. */
+function indexProblems({ files }: Output): JsonObject {
+  const pairs = parse(files.problems ?? '[]');
+  const entries = (Array.isArray(pairs) ? pairs : []).map((pair) =>
+    Array.isArray(pair) ? { ...Object(pair[0]), ageSeconds: pair[1] } : pair,
+  );
+  return indexBy(entries, nameProblem);
+}
+
+/** Release 0.6.0 ignores a message that does not start with this key. */
+function indexLockMessages({ lockMessages }: Output): JsonObject {
+  const understood = lockMessages.filter((text) => text.startsWith('{"question":'));
+  return indexBy(understood.map(parse), (message) => {
+    const kind = ['reboot', 'reason', 'over'].find((key) => key in message);
+    return `[${message.question} ${kind}]`;
+  });
+}
+
+const nameProblem = ({ about, what }: JsonObject): string => `[${about} ${what}]`;
+
+const indexBy = (list: Json[], getName: (item: JsonObject) => string): JsonObject =>
+  Object.fromEntries(list.map((item) => [getName(Object(item)), item]));
+
+const parse = (text: string | null): Json => JSON.parse(text ?? 'null');
+
+const isObject = (value: Json | undefined): value is JsonObject =>
+  getType(value) === 'object';
+
+function getType(value: Json | undefined): string {
+  if (value === null) return 'null';
+  return Array.isArray(value) ? 'array' : typeof value;
+}
+
+const show = (value: Json | undefined): string =>
+  JSON.stringify(value)?.slice(0, 200) ?? 'missing';

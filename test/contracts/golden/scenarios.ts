@@ -1,0 +1,333 @@
+import { VotequorumFlag } from '../../../src/index.ts';
+import type { ClusterOptions, TestCluster } from './cluster.ts';
+import { LOCK_GROUP } from './fake-corosync.ts';
+import { type Output, readRecording } from './recordings.ts';
+
+/** A sequence of inputs. The exporter's output is captured when `run` has finished. */
+export interface Scenario extends ClusterOptions {
+  /** The first release that can run it. */
+  readonly since?: string;
+  /** `getRecorded` returns what a release has produced in an earlier scenario. */
+  run(
+    cluster: TestCluster,
+    getRecorded: (version: string, scenario: string) => Output,
+  ): Promise<void>;
+}
+
+/** Long enough for every problem with a default delay to become a firing alert. */
+const ALERT_SECONDS = 340;
+
+const helperFiles = {
+  '0.5.0': readRecording('0.5.0', 'helper-files'),
+  '0.6.0': readRecording('0.6.0', 'helper-files'),
+};
+type Version = keyof typeof helperFiles;
+
+/** Lets the helpers of a release write these situations, and starts their daemons. */
+function useHelpers(cluster: TestCluster, version: Version, ...situations: string[]) {
+  cluster.helperFiles = {};
+  for (const situation of situations) {
+    const files = helperFiles[version][situation];
+    if (!files) throw new Error(`No helper output for ${situation}`);
+    cluster.helperFiles = { ...cluster.helperFiles, ...files };
+    const { groups } = cluster.corosync;
+    if (situation.startsWith('proxmox/')) groups.set('pve_dcdb_v1', cluster.ids);
+    if (situation.startsWith('pacemaker/'))
+      for (const group of ['crmd\0', 'stonith-ng\0']) groups.set(group, cluster.ids);
+  }
+}
+
+function enableTwoNode({ corosync }: TestCluster): void {
+  const flags = VotequorumFlag.VOTEQUORUM_INFO_TWONODE;
+  corosync.votes = { expected: 2, quorum: 1, flags, qdevice: 0 };
+}
+
+/** Starts with the given helper output, injects a fault, and waits for the alerts. */
+function withFault(
+  inject: (cluster: TestCluster) => unknown,
+  ...situations: string[]
+): Scenario {
+  return {
+    async run(cluster) {
+      useHelpers(cluster, '0.6.0', ...situations);
+      await cluster.start();
+      await inject(cluster);
+      await cluster.wait(ALERT_SECONDS);
+    },
+  };
+}
+
+const corosyncScenarios: Record<string, Scenario> = {
+  'corosync/healthy': {
+    run: (cluster) => cluster.start('--collector.stats=^stats.srp'),
+  },
+  'corosync/without CPG': { run: (cluster) => cluster.start('--cpg.join=false') },
+  'corosync/link down': withFault((cluster) => cluster.setLink(2, 1, false)),
+  'corosync/link down between peers': withFault(({ peerReports }) => {
+    peerReports.set(2, { down: { 3: [0] } }).set(3, { down: { 2: [0] } });
+  }),
+  'corosync/node fails': withFault((cluster) => cluster.setMembers([1, 2])),
+  'corosync/node is stopped': withFault((cluster) => {
+    cluster.corosync.setKeys({ 'runtime.services.cfg.2.rx': 1n });
+    cluster.setMembers([1, 2]);
+  }),
+  'corosync/node fails and reboots': withFault(async (cluster) => {
+    cluster.setMembers([1, 2]);
+    await cluster.wait(60);
+    cluster.peerReports.set(3, { boot: 'b0000003', age: 20 });
+    cluster.setMembers([1, 2, 3]);
+  }),
+  'corosync/quorum lost': withFault((cluster) => cluster.setMembers([1])),
+  'corosync/stopped': withFault(({ corosync }) => corosync.setCondition('stopped')),
+  'corosync/frozen': withFault(({ corosync }) => corosync.setCondition('frozen')),
+  'corosync/access denied': {
+    async run(cluster) {
+      cluster.corosync.setCondition('denied');
+      await cluster.start();
+      await cluster.wait(ALERT_SECONDS);
+    },
+  },
+  'corosync/scheduling delay': {
+    async run(cluster) {
+      await cluster.start();
+      cluster.machine.write('/proc/pressure/cpu', 'some avg10=85.00 avg60=9.00\n');
+      cluster.corosync.setKeys({
+        'stats.schedmiss.0.timestamp': BigInt(Date.now()),
+        'stats.schedmiss.0.delay': 2600,
+      });
+      await cluster.wait(40);
+    },
+  },
+  'corosync/reload failed': withFault(({ corosync }) =>
+    corosync.setKeys({ 'config.reload_status': 2 }),
+  ),
+  'corosync/faults of peers': withFault(({ peerReports }) => {
+    peerReports.set(2, { canWrite: false, hash: 1 });
+    peerReports.set(3, { unread: ['token', 'certificates', 'drbd'] });
+  }),
+  'corosync/read-only disk': withFault(({ machine }) =>
+    machine.write('/proc/self/mountinfo', '1 0 8:1 / / rw - ext4 /dev/sda1 ro\n'),
+  ),
+  'corosync/daemon missing on a node': withFault(
+    ({ corosync }) => corosync.groups.set('stonith-ng\0', [1, 2]),
+    'pacemaker/healthy',
+  ),
+  'corosync/no encryption': {
+    async run(cluster) {
+      cluster.corosync.setKeys({
+        'totem.crypto_cipher': 'none',
+        'totem.crypto_hash': 'none',
+      });
+      await cluster.start();
+    },
+  },
+  'corosync/quorum device stops voting': {
+    size: 2,
+    async run(cluster) {
+      const { corosync } = cluster;
+      const registered = VotequorumFlag.VOTEQUORUM_INFO_QDEVICE_REGISTERED;
+      const voting =
+        VotequorumFlag.VOTEQUORUM_INFO_QDEVICE_ALIVE |
+        VotequorumFlag.VOTEQUORUM_INFO_QDEVICE_CAST_VOTE;
+      corosync.setKeys({
+        'quorum.device.model': 'net',
+        'quorum.device.net.host': '192.0.2.99',
+      });
+      corosync.votes = {
+        expected: 3,
+        quorum: 2,
+        flags: registered | voting,
+        qdevice: 1,
+      };
+      await cluster.start();
+      corosync.votes.flags = registered;
+      await cluster.wait(ALERT_SECONDS);
+    },
+  },
+  'corosync/overrides': {
+    since: '0.6.0',
+    async run(cluster) {
+      const file = '/etc/corosync-exporter/exporter.yml';
+      const lines = 'problems:\n  node3 vanished: never\n  is missing: 10s\n';
+      cluster.machine.write(file, lines);
+      await cluster.start(`--config.file=${file}`);
+      cluster.setMembers([1, 2]);
+      await cluster.wait(60);
+    },
+  },
+};
+
+/** One scenario for each stored helper output of a release. */
+function createHelperScenarios(version: Version): [string, Scenario][] {
+  return Object.entries(helperFiles[version]).map(([situation, files]) => {
+    const hasTwoNodes =
+      situation.startsWith('drbd/8.4') ||
+      files['status.xml']?.includes('"node3"') === false;
+    const scenario: Scenario = {
+      size: hasTwoNodes ? 2 : 3,
+      async run(cluster) {
+        if (hasTwoNodes) enableTwoNode(cluster);
+        useHelpers(cluster, version, situation);
+        await cluster.start('--pacemaker.attributes=^(site|master-)');
+        await cluster.wait(ALERT_SECONDS);
+      },
+    };
+    return [
+      version === '0.6.0' ? situation : `helper ${version}/${situation}`,
+      scenario,
+    ];
+  });
+}
+
+const changeHelpers =
+  (...situations: string[]) =>
+  (cluster: TestCluster) =>
+    useHelpers(cluster, '0.6.0', ...situations);
+
+const allHelpers = ['pacemaker/rich', 'proxmox/healthy', 'drbd/9-connected'];
+
+const transitionScenarios: Record<string, Scenario> = {
+  'helpers/not installed': withFault(({ corosync, machine, ids }) => {
+    corosync.groups.set('crmd\0', ids).set('pve_dcdb_v1', ids);
+    machine.write('/proc/drbd', 'version: 9.2.17\n');
+  }),
+  'helpers/stopped': withFault(changeHelpers(), ...allHelpers),
+  'pacemaker/on broken DRBD': withFault(
+    changeHelpers('pacemaker/rich', 'drbd/9-diskless-secondary'),
+    'pacemaker/rich',
+    'drbd/9-connected',
+  ),
+  'proxmox/node is fenced': withFault(async (cluster) => {
+    cluster.setMembers([1, 3]);
+    useHelpers(cluster, '0.6.0', 'proxmox/fencing');
+    await cluster.wait(120);
+    useHelpers(cluster, '0.6.0', 'proxmox/recovered');
+  }, 'proxmox/healthy'),
+  'proxmox/guests break': withFault(changeHelpers('proxmox/broken'), 'proxmox/healthy'),
+  'proxmox/quorum lost': withFault(
+    (cluster) => cluster.setMembers([1]),
+    'proxmox/healthy',
+  ),
+  'proxmox/pve-cluster has left': withFault(
+    ({ corosync }) => corosync.groups.set('pve_dcdb_v1', [2, 3]),
+    'proxmox/healthy',
+  ),
+  'drbd/replica fails and recovers': withFault(async (cluster) => {
+    useHelpers(cluster, '0.6.0', 'drbd/9-cut3');
+    await cluster.wait(40);
+    useHelpers(cluster, '0.6.0', 'drbd/9-connected');
+  }, 'drbd/9-connected'),
+};
+
+/** The scenario whose state files and report are the input of the upgrade scenarios. */
+export const UPGRADE_SOURCE = 'upgrade/source';
+
+const upgradeSource: Scenario = {
+  localId: 2,
+  async run(cluster) {
+    useHelpers(cluster, '0.6.0', 'pacemaker/failures');
+    cluster.machine.write('/proc/pressure/io', 'some avg10=60.00 avg60=9.00\n');
+    await cluster.start();
+    cluster.setMembers([1, 2]);
+    await cluster.wait(60);
+    cluster.setMembers([1, 2, 3]);
+    await cluster.wait(60);
+    cluster.setLink(3, 1, false);
+    await cluster.wait(ALERT_SECONDS);
+  },
+};
+
+/** The exporter reads what a release has written or sent in `UPGRADE_SOURCE`. */
+function createUpgradeScenarios(version: Version): [string, Scenario][] {
+  const readStateFiles: Scenario = {
+    since: version,
+    localId: 2,
+    rebootedAfterSeconds: 600,
+    async run(cluster, getRecorded) {
+      const { files } = getRecorded(version, UPGRADE_SOURCE);
+      for (const [name, text] of Object.entries(files))
+        cluster.machine.write(`/var/lib/corosync-exporter/${name}`, text);
+      // The ring number keeps growing across a reboot.
+      for (const members of [[1, 3], [1, 3], [1, 3], cluster.ids])
+        cluster.corosync.setMembers(members);
+      // The fault persists, so its alert fires without another delay.
+      cluster.setLink(3, 1, false);
+      await cluster.start();
+      await cluster.wait(40);
+    },
+  };
+  const receiveReport: Scenario = {
+    since: version,
+    rebootedAfterSeconds: 480,
+    async run(cluster, getRecorded) {
+      cluster.peerReports.set(2, getRecorded(version, UPGRADE_SOURCE).report ?? '');
+      for (const members of [[2, 3], [2, 3], cluster.ids])
+        cluster.corosync.setMembers(members);
+      await cluster.start();
+    },
+  };
+  return [
+    [`upgrade/state files of ${version}`, readStateFiles],
+    [`upgrade/report of ${version}`, receiveReport],
+  ];
+}
+
+/** Lets the peers reply to lock requests as 0.6.0 does. An empty reason means yes. */
+function replyToLockRequests(
+  { corosync }: TestCluster,
+  reasons: Record<number, string>,
+) {
+  corosync.onMessage = (group, text) => {
+    const { question, reboot } = JSON.parse(text);
+    if (group !== LOCK_GROUP || reboot === undefined) return;
+    for (const [id, reason] of Object.entries(reasons))
+      corosync.deliver(Number(id), LOCK_GROUP, JSON.stringify({ question, reason }));
+  };
+}
+
+const requestLock = (reasons: Record<number, string>): Scenario => ({
+  async run(cluster) {
+    replyToLockRequests(cluster, reasons);
+    await cluster.start();
+    await cluster.requestReboot('node1');
+  },
+});
+
+/** Delivers lock messages of 0.6.0, each with the ID of its sender. */
+const receiveLockMessages = (...messages: [number, object][]): Scenario => ({
+  async run(cluster) {
+    await cluster.start();
+    for (const [id, message] of messages) {
+      cluster.corosync.deliver(id, LOCK_GROUP, JSON.stringify(message));
+      await cluster.wait(2);
+    }
+  },
+});
+
+const lockScenarios: Record<string, Scenario> = {
+  'lock/granted': requestLock({ 2: '', 3: '' }),
+  'lock/refused by a peer': requestLock({ 2: '', 3: 'node3 needs node1.' }),
+  'lock/peer does not reply': requestLock({ 2: '' }),
+  'lock/held by a peer': receiveLockMessages(
+    [2, { question: 'first', reboot: 2 }],
+    [3, { question: 'second', reboot: 3 }],
+    [3, { question: 'second', over: true }],
+  ),
+  'lock/released by a peer': receiveLockMessages(
+    [2, { question: 'first', reboot: 2 }],
+    [2, { question: 'first', over: true }],
+    [3, { question: 'second', reboot: 3 }],
+  ),
+};
+
+/** All scenarios by name. A scenario comes after those whose output it uses. */
+export const scenarios: readonly (readonly [string, Scenario])[] = [
+  ...Object.entries(corosyncScenarios),
+  ...createHelperScenarios('0.6.0'),
+  ...createHelperScenarios('0.5.0'),
+  ...Object.entries(transitionScenarios),
+  [UPGRADE_SOURCE, upgradeSource],
+  ...createUpgradeScenarios('0.5.0'),
+  ...createUpgradeScenarios('0.6.0'),
+  ...Object.entries(lockScenarios),
+];
