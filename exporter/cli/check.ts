@@ -1,18 +1,14 @@
 import { getLocalNodeName } from '../collectors/corosync/config.ts';
-import { type ClusterState, describeResourceManagers } from '../collectors/index.ts';
+import { listProblems } from '../health/evaluate.ts';
+import { groupIntoMessages, type ProblemMessage } from '../health/messages.ts';
+import { selectOwnedProblems } from '../health/ownership.ts';
+import { blocksReboot, describeUnknownNode } from '../health/reboot-blockers.ts';
 import {
-  blocksReboot,
-  evaluateChecks,
+  describeResourceManagers,
   findNodeAliases,
-  selectOwnedProblems,
-} from '../health/evaluate.ts';
-import { describeUnknownNode } from '../health/reboot-blockers.ts';
-import {
-  isUrgent,
-  type Message,
-  messagesOf,
-  type Problem,
-} from '../model/legacy-report.ts';
+} from '../health/resource-managers.ts';
+import type { ClusterState } from '../health/state.ts';
+import { needsAction, type Problem } from '../model/problem.ts';
 
 /**
  * What a plugin says to Icinga, Nagios, Checkmk or Zabbix. See
@@ -41,12 +37,14 @@ export function runCheck(state: ClusterState, node?: string, now = false): Check
     const known = state.configuration?.nodes.map(({ name }) => name);
     return resultOf('unknown', describeUnknownNode(known, node), []);
   }
-  const findAll = () => evaluateChecks(state).filter(isUrgent);
-  const problems = now ? findAll() : state.alerts;
+  const findAll = () => listProblems(state).filter(needsAction);
+  const problems = now
+    ? findAll()
+    : state.alerts.filter((alert) => alert.state === 'firing');
   const concerns = (problem: Problem) =>
     blocksReboot(names, problem) ||
-    names.some((name) => ` ${problem.about} `.includes(` ${name} `));
-  const messages = messagesOf(
+    names.some((name) => Object.values(problem.labels).includes(name));
+  const messages = groupIntoMessages(
     node === undefined
       ? selectOwnedProblems(state, problems)
       : problems.filter(concerns),
@@ -54,7 +52,7 @@ export function runCheck(state: ClusterState, node?: string, now = false): Check
   const [worst] = messages;
   if (worst) return resultOf(worst.severity, titleOf(messages), messages);
   if (node !== undefined) return resultOf('info', `${node} has no problems`, []);
-  const others = titleOf(messagesOf(findAll()));
+  const others = titleOf(groupIntoMessages(findAll()));
   const title =
     others === ''
       ? `${getLocalNodeName(state)} sees no problems`
@@ -62,17 +60,17 @@ export function runCheck(state: ClusterState, node?: string, now = false): Check
   return resultOf('info', title, []);
 }
 
-const titleOf = (messages: readonly Message[]): string =>
+const titleOf = (messages: readonly ProblemMessage[]): string =>
   messages.map(({ title }) => title).join(', ');
 
 /** One line, and then one for each problem. */
 function resultOf(
-  severity: Message['severity'],
+  severity: ProblemMessage['severity'],
   title: string,
-  messages: readonly Message[],
+  messages: readonly ProblemMessage[],
 ): CheckOutput {
   const [status, word] = states[severity];
-  const count = (each: Message['severity']) =>
+  const count = (each: ProblemMessage['severity']) =>
     messages.filter((message) => message.severity === each).length;
   const data = `critical=${count('critical')};;0 warning=${count('warning')};0`;
   const lines = messages.map(({ text, command }) =>

@@ -15,8 +15,8 @@ export async function createMonitor(
     join: config['cpg.join'],
     stats: config['collector.stats'],
     settings: {
-      problems: config.problems,
-      attributes: config['pacemaker.attributes'] !== undefined,
+      overrides: config.overrides,
+      selectsAttributes: config['pacemaker.attributes'] !== undefined,
     },
     ...more,
   };

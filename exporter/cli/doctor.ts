@@ -3,9 +3,10 @@ import { exitImmediately } from '../../src/libc.ts';
 import type { Config } from '../config/config.ts';
 import { ConfigError } from '../config/config-error.ts';
 import { describeAccess, readWebConfig } from '../config/web-config.ts';
-import { evaluateChecks } from '../health/evaluate.ts';
+import { listProblems } from '../health/evaluate.ts';
+import { groupIntoMessages } from '../health/messages.ts';
 import { type CorosyncOutage, outages } from '../model/event.ts';
-import { isUrgent, messagesOf } from '../model/legacy-report.ts';
+import { needsAction } from '../model/problem.ts';
 import { createMonitor } from './create-monitor.ts';
 
 const ACCOUNT = 'corosync-exporter';
@@ -93,7 +94,7 @@ async function corosync(config: Config): Promise<readonly Finding[]> {
     ...Object.entries(answers).flatMap(([name, answer]) =>
       typeof answer === 'string' ? [] : [['ok', `${name} answers`] as const],
     ),
-    ...messagesOf(evaluateChecks(state).filter(isUrgent)).map(
+    ...groupIntoMessages(listProblems(state).filter(needsAction)).map(
       ({ text, command }) => ['note', text, command] as const,
     ),
     ...unexpected.map((text) => ['FAIL', text] as const),

@@ -4,6 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { exitImmediately, returnLargeBlocks } from '../../src/libc.ts';
 import type { Config } from '../config/config.ts';
 import { describeAccess, readWebConfig, type WebConfig } from '../config/web-config.ts';
+import { AlertStore } from '../health/alert-store.ts';
 import { AlertTracker } from '../health/alert-tracker.ts';
 import { HistoryStore } from '../history/store.ts';
 import { createApp } from '../http/app.ts';
@@ -27,7 +28,7 @@ export async function serve(config: Config, demo: boolean): Promise<void> {
     (folder && (await Promise.race([HistoryStore.open(folder), sleep(DISK_LIMIT)]))) ||
     undefined;
   exitOnSignal(memory);
-  const judge = new AlertTracker(memory && folder);
+  const judge = new AlertTracker(memory && new AlertStore(folder));
   const cluster = await createMonitor(config, demo, {
     onChange: logEvent,
     memory,

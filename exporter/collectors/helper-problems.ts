@@ -1,4 +1,6 @@
-import { type Problem, sh, warning } from '../model/legacy-report.ts';
+import type { Problem } from '../model/problem.ts';
+import { warning } from '../model/transitional.ts';
+import { sh } from '../util/shell.ts';
 
 /**
  * People with containers copy the programs that write for the exporter to the host, and

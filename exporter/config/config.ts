@@ -1,9 +1,8 @@
 import { lstatSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import type { HealthSettings } from '../collectors/index.ts';
-import { knownProblems } from '../health/legacy-phrases.ts';
-import { toPlural } from '../model/legacy-report.ts';
+import type { CheckOverride } from '../health/overrides.ts';
 import { ConfigError } from './config-error.ts';
+import { parseDurationMs } from './duration.ts';
 import type { YamlSetting } from './yaml.ts';
 
 interface Setting {
@@ -58,9 +57,7 @@ export const settings = {
 type Name = keyof typeof settings;
 export type Config = {
   readonly [K in Name]: ReturnType<(typeof settings)[K]['parse']>;
-} & Pick<HealthSettings, 'problems'>;
-
-type Waits = HealthSettings['problems'];
+} & { readonly overrides: readonly CheckOverride[] };
 
 /**
  * Flags win over the file. Throws ConfigError for anything that is not as it should be.
@@ -69,15 +66,15 @@ export async function readConfig(
   flags: Readonly<Record<string, string>>,
   file?: string,
 ): Promise<Config> {
-  const problems: Record<string, Waits[string]> = {};
-  const config: Record<string, unknown> = { problems };
+  const overrides: CheckOverride[] = [];
+  const config: Record<string, unknown> = { overrides };
   for (const [name, { default: text, parse }] of Object.entries<Setting>(settings))
     config[name] = text && parse(text);
   if (file !== undefined) {
     const { readYamlSettings } = await import('./yaml.ts');
+    const { isOverrideSetting, parseOverrides } = await import('./check-overrides.ts');
     for (const setting of await readYamlSettings(file)) {
-      if (/^problems(\.|$)/.test(setting.key))
-        Object.assign(problems, readWait(setting));
+      if (isOverrideSetting(setting)) overrides.push(...parseOverrides(setting));
       else if (isKnown(setting)) config[setting.key] = parse(setting, dirname(file));
     }
   }
@@ -101,7 +98,7 @@ function isKnown(setting: YamlSetting): setting is YamlSetting & { key: Name } {
   if (outer) throw error(`${outer} takes one value. Put it in quotes`);
   const full = names.find((name) => name.endsWith(`.${key}`));
   if (full) throw error(`indent it below its group, or write ${full}`);
-  throw error(`unknown setting. Use one of ${names.join(', ')}, problems`);
+  throw error(`unknown setting. Use one of ${names.join(', ')}, checks`);
 }
 
 function parse(
@@ -119,32 +116,6 @@ function parse(
   }
 }
 
-/** Such as `db and web cannot fail over: 1h`. Without a name, it is about all of them. */
-function readWait({ key, value, error }: YamlSetting): Waits {
-  const line = key.slice('problems.'.length);
-  if (value === undefined) return {};
-  const end = knownProblems
-    .flatMap((what) => [what, toPlural(what)])
-    // "would run twice" also ends in "run twice".
-    .sort((a, b) => b.length - a.length)
-    .find((each) => ` ${line}`.endsWith(` ${each}`));
-  if (end === undefined)
-    throw error(
-      'no problem has these words. Copy them from corosync-exporter check, as in "node1 is in standby: never"',
-    );
-  const wait = value === 'never' ? value : parseDuration(`${value}`) / 1000;
-  if (Number.isNaN(wait))
-    throw error(`write a time such as 20m, or never, not ${JSON.stringify(value)}`);
-  const names = line
-    .slice(0, -end.length)
-    .trim()
-    .split(/, | and /);
-  const lines = knownProblems
-    .filter((what) => what === end || toPlural(what) === end)
-    .flatMap((what) => names.map((name) => `${name} ${what}`.trim()));
-  return Object.fromEntries([line, ...lines].map((each) => [each, wait]));
-}
-
 export interface ListenAddress {
   readonly host?: string;
   readonly port: number;
@@ -158,15 +129,8 @@ function parseAddress(text: string): ListenAddress {
   return host ? { host, port: Number(port) } : { port: Number(port) };
 }
 
-/** Returns milliseconds, or NaN. */
-function parseDuration(text: string): number {
-  const [, amount, unit] = /^(\d+(?:\.\d+)?)(ms|s|m|h|d)$/.exec(text) ?? [];
-  const units = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 };
-  return Number(amount) * units[unit as keyof typeof units];
-}
-
 function parseInterval(text: string): number {
-  const milliseconds = parseDuration(text);
+  const milliseconds = parseDurationMs(text);
   if (!(milliseconds >= 100 && milliseconds <= 15_000))
     throw 'write a time between 100ms and 15s, such as 1s';
   return milliseconds;

@@ -1,6 +1,7 @@
 import type { Connection } from '../../src/connection.ts';
 import { CorosyncError, CsError, csErrorName, DispatchMode } from '../../src/index.ts';
-import type { Metrics, Sample } from '../model/legacy-report.ts';
+import type { Sample } from '../model/metric.ts';
+import type { Metrics } from '../model/transitional.ts';
 import type { CommonMethods } from './client.ts';
 
 export const connectionNames = [

@@ -1,111 +1,111 @@
-import { readFileSync, statSync } from 'node:fs';
-import { rename, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
-import { bySeverity, type Problem } from '../model/legacy-report.ts';
+import { type Alert, getProblemKey, type Problem } from '../model/problem.ts';
+import type { AlertStore } from './alert-store.ts';
+import type { Evaluation } from './evaluate.ts';
+import { getFiringSeverity, sortBySeverity } from './severity.ts';
 
-/** A problem, for how many seconds it has lasted, and when it was last seen. */
-interface Lasting {
+/** A timer survives while its check passes for this long, so flapping cannot hide a fault. */
+const FLAP_WINDOW_SECONDS = 90;
+/** An alert keeps its state for this long while its check is unknown or inhibited. */
+const MAX_HOLD_SECONDS = 300;
+
+/** The timer of one problem. Times are in seconds on the monotonic clock. */
+interface Timer {
+  /** The last failing result. */
   readonly problem: Problem;
-  readonly since: number;
-  readonly seen: number;
+  readonly firstFailedAt: number;
+  readonly lastFailedAt: number;
+  /** When the check was last seen failing or unknown. The flap window starts here. */
+  readonly lastActiveAt: number;
+  /** The check has passed since it last failed. */
+  readonly isResolved: boolean;
 }
 
-/** Seconds. Many a problem is away for a moment, as while Pacemaker thinks. */
-const OVER = 90;
-/** Seconds. It writes down since when problems last. */
-const STEP = 30;
-/** Seconds. After an update or a reboot, the exporter goes on where it was. */
-const BREAK = 600;
-
-const patience = { critical: 120, warning: 300, unknown: 300, info: Infinity };
-
-/** Knows since when each problem lasts, and so when somebody has to hear of it. */
+/**
+ * Tracks how long each problem has lasted. A problem is a pending alert until its delay has
+ * elapsed, and a firing alert after that. It resolves as soon as its check passes.
+ */
 export class AlertTracker {
-  readonly #file: string | undefined;
-  readonly #known = new Map<string, Lasting>();
-  /** What there was before a restart. It goes on if it is found again. */
-  readonly #before = new Map<string, Lasting>();
-  readonly #started = now();
-  #written = 0;
+  readonly #store: AlertStore | undefined;
+  readonly #timers = new Map<string, Timer>();
 
-  /** `folder` is what the service manager keeps for the exporter. */
-  constructor(folder?: string) {
-    this.#file = folder && join(folder, 'problems');
-    // What had just begun can be a part of the restart.
-    for (const [problem, age] of readAges(this.#file)) {
-      const since = now() - age;
-      if (age > OVER)
-        this.#before.set(nameOf(problem), { problem, since, seen: now() });
-    }
+  /** With a store, timers survive a restart of the exporter. */
+  constructor(store?: AlertStore) {
+    this.#store = store;
   }
 
-  /** Returns the problems that somebody has to hear of. `found` has the worst first. */
-  judge(found: readonly Problem[]): readonly Problem[] {
-    for (const [name, { seen }] of this.#known)
-      if (now() - seen > OVER) this.#known.delete(name);
-    if (now() - this.#started > OVER) this.#before.clear();
-    // Two sources can say the same.
-    const heard = new Set<string>();
-    for (const problem of found) {
-      if (!heard.has(nameOf(problem))) this.#hear(problem);
-      heard.add(nameOf(problem));
+  /** Advances the timers, and returns the pending and firing alerts, the most severe first. */
+  update({ problems, isUnknown }: Pick<Evaluation, 'problems' | 'isUnknown'>): Alert[] {
+    const now = performance.now() / 1000;
+    this.#expireTimers(now);
+    const failing = new Map<string, Timer>();
+    for (const problem of problems) {
+      const key = getTimerKey(problem);
+      if (problem.forSeconds !== Infinity && !failing.has(key))
+        failing.set(key, this.#recordFailure(key, problem, now));
     }
-    void this.#write();
-    const told = [...this.#known.values()].filter(isTold);
-    return bySeverity(
-      told.map(({ problem, since }) => ({
-        ...problem,
-        severity: problem.later ?? problem.severity,
-        lasted: 60 * Math.floor((now() - since) / 60),
+    const alerts = Array.from(failing.values(), (timer) => toAlert(timer, now, false));
+    const failingKeys = new Set(problems.map(getProblemKey));
+    for (const [key, timer] of this.#timers) {
+      if (failing.has(key) || timer.isResolved) continue;
+      const isHeld =
+        !failingKeys.has(getProblemKey(timer.problem)) && isUnknown(timer.problem);
+      this.#timers.set(
+        key,
+        isHeld ? { ...timer, lastActiveAt: now } : { ...timer, isResolved: true },
+      );
+      if (isHeld) alerts.push(toAlert(timer, now, true));
+    }
+    this.#store?.save(() =>
+      Array.from(this.#timers.values(), ({ problem, firstFailedAt }) => ({
+        problem,
+        activeSeconds: now - firstFailedAt,
       })),
     );
+    return sortBySeverity(alerts);
   }
 
-  #hear(problem: Problem): void {
-    const name = nameOf(problem);
-    const before = this.#known.get(name) ?? this.#before.get(name);
-    // When somebody has ended his work, what he left behind might be over in a moment.
-    const goesOn =
-      before && (isTold(before) || patienceOf(before.problem) <= patienceOf(problem));
-    this.#known.set(name, {
-      problem,
-      since: goesOn ? before.since : now(),
-      seen: now(),
-    });
+  #expireTimers(now: number): void {
+    for (const [key, { lastActiveAt, lastFailedAt }] of this.#timers)
+      if (
+        now - lastActiveAt > FLAP_WINDOW_SECONDS ||
+        now - lastFailedAt > MAX_HOLD_SECONDS
+      )
+        this.#timers.delete(key);
   }
 
-  /** For the next start. */
-  async #write(): Promise<void> {
-    if (!this.#file || now() - this.#written < STEP) return;
-    // A disk can hang.
-    this.#written = Infinity;
-    const ages = [...this.#known.values()].map(({ problem, since }) => [
+  #recordFailure(key: string, problem: Problem, now: number): Timer {
+    const firstFailedAt =
+      this.#timers.get(key)?.firstFailedAt ??
+      this.#store?.findStartTime(problem) ??
+      now;
+    const timer = {
       problem,
-      Math.round(now() - since),
-    ]);
-    await writeFile(`${this.#file}.new`, JSON.stringify(ages))
-      .then(() => rename(`${this.#file}.new`, `${this.#file}`))
-      .catch(() => {});
-    this.#written = now();
+      firstFailedAt,
+      lastFailedAt: now,
+      lastActiveAt: now,
+      isResolved: false,
+    };
+    this.#timers.set(key, timer);
+    return timer;
   }
 }
 
-export const nameOf = ({ about, what }: Problem): string => `${about}\0${what}`;
+/**
+ * The delay is part of the key, so time spent under a long delay does not count towards a
+ * short one. After planned work, Pacemaker gets the full delay to move everything back.
+ */
+const getTimerKey = (problem: Problem): string =>
+  `${getProblemKey(problem)}\0${problem.forSeconds}`;
 
-const isTold = ({ problem, since, seen }: Lasting): boolean =>
-  seen - since >= patienceOf(problem);
-
-/** Seconds after which somebody has to hear of it. */
-export const patienceOf = ({ severity, patience: own, later }: Problem): number =>
-  severity === 'info' && !later ? Infinity : (own ?? patience[severity]);
-
-const now = () => performance.now() / 1000;
-
-function readAges(file = ''): [Problem, age: number][] {
-  try {
-    const age = (Date.now() - statSync(file).mtimeMs) / 1000;
-    return age < BREAK ? [...JSON.parse(readFileSync(file, 'utf8'))] : [];
-  } catch {
-    return [];
-  }
+function toAlert(timer: Timer, now: number, isHeld: boolean): Alert {
+  const { problem, firstFailedAt, lastFailedAt } = timer;
+  // Measured to the last failure, so that a held alert cannot start firing.
+  const isFiring = lastFailedAt - firstFailedAt >= problem.forSeconds;
+  return {
+    ...problem,
+    severity: isFiring ? getFiringSeverity(problem.check) : problem.severity,
+    state: isFiring ? 'firing' : 'pending',
+    activeSeconds: now - firstFailedAt,
+    isHeld,
+  };
 }

@@ -1,90 +1,134 @@
+import type { Severity } from '../model/check.ts';
+import type { Alert, Problem } from '../model/problem.ts';
+import { fillTemplate } from '../util/text.ts';
+import { allChecks } from './catalog.ts';
+import { getFiringSeverity } from './severity.ts';
+
+// Releases 0.5.0 and 0.6.0 identified a problem by an English phrase and its subject, such
+// as "node3" and "is missing". Metrics, settings and files of those releases still use them.
+
+/** The labels with which releases before 0.7.0 identified a problem. */
+export interface LegacyLabels {
+  readonly about: string;
+  readonly problem: string;
+}
+
+/** Returns the legacy labels of a problem. A check without a phrase uses its ID instead. */
+export function getLegacyLabels({ check, labels, legacyAbout }: Problem): LegacyLabels {
+  const [template, phrase = check.id] = check.legacy ?? [];
+  const about =
+    template === undefined
+      ? Object.values(labels).join(' ') || 'Cluster'
+      : fillTemplate(template, (name) => labels[name] ?? '');
+  return { about: legacyAbout ?? about, problem: phrase };
+}
+
+/** Selects problems by a phrase of release 0.6.0, as in `node3 is in standby`. */
+export interface LegacySelector {
+  readonly phrase: string;
+  /** The text before the phrase. Undefined selects every subject. */
+  readonly subject?: string | undefined;
+}
+
+/** Whether a problem has the phrase, and the subject if any, of a legacy override. */
+export function matchesLegacySelector(
+  { phrase, subject }: LegacySelector,
+  problem: Problem,
+): boolean {
+  if (problem.check.legacy?.[1] !== phrase) return false;
+  return subject === undefined || subject === getLegacyLabels(problem).about;
+}
+
 /**
- * What can follow the name of a node, a service or anything else, in the order of
- * docs/problems.md.
+ * Parses a key such as `web and db cannot fail over`, which operators copied from the page
+ * of release 0.6.0. The result is empty if the key does not end in a known phrase.
  */
-export const knownProblems: readonly string[] = [
-  // Corosync
-  'has no quorum',
-  'does not answer',
-  'does not answer the exporter',
-  'does not answer everything',
-  'does not say which nodes are here',
-  'is changing its members',
-  'is not in corosync.conf',
-  'is missing',
-  'is about to reboot',
-  'might run the same services',
-  'is there twice',
-  'vanished',
-  'must not fail',
-  'might be needed',
-  'has no vote from the quorum device',
-  'expects too few votes',
-  'is faulty',
-  'loses packets',
-  'had no CPU time for Corosync',
-  'cannot write to disk',
-  'lacks a daemon',
-  'has not read corosync.conf',
-  'has not read new certificates',
-  'would start without DRBD',
-  'has another corosync.conf',
-  'has failed to reload corosync.conf',
-  // Services
-  'is down',
-  'is blocked',
-  'is failing',
-  'is incomplete',
-  'is not promoted',
-  'is in error',
-  'is starting',
-  'is moving',
-  'runs twice',
-  'is promoted twice',
-  'keeps failing',
-  'cannot fail over',
-  'might not fail over',
-  'would run twice',
-  'would stop',
-  'is missing on a node',
-  'is not promoted on a node',
-  // Pacemaker
-  'is not fenced',
-  'has not finished joining',
-  'recovers nothing',
-  'is in standby',
-  'is in maintenance',
-  'is in maintenance mode',
-  'is still listed by Pacemaker',
-  'does not fence',
-  'could switch off both nodes',
-  'is not ready to fence',
-  'ignores fencing',
-  'does not answer sbd',
-  'has no recurring monitor',
-  'restarts on all nodes when a node comes back',
-  // Proxmox VE
-  'has no LRM',
-  'is shutting down',
-  'is not ready for a failure',
-  'waits for the HA manager',
-  'is locked',
-  'has an old copy of /etc/pve',
-  'is in HA',
-  // DRBD
-  'might have a split brain',
-  'cannot be used',
-  'cannot be promoted',
-  'cannot lose another node',
-  'is not up to date',
-  'might be old',
-  'has no disk',
-  'has only one copy',
-  'is not connected',
-  'differs',
-  // The exporter
-  'is not watched',
-  'is older than this exporter',
-  'cannot judge',
-  'selects nothing',
-];
+export function parseLegacyKey(key: string): readonly LegacySelector[] {
+  const phrases = [...new Set(allChecks.flatMap(({ legacy }) => legacy?.[1] ?? []))];
+  const ending = phrases
+    .flatMap((phrase) => [phrase, toPlural(phrase)])
+    // The longest match wins: "would run twice" also ends in "run twice".
+    .sort((a, b) => b.length - a.length)
+    .find((phrase) => ` ${key}`.endsWith(` ${phrase}`));
+  if (ending === undefined) return [];
+  const prefix = key.slice(0, -ending.length).trim();
+  // The "and" in "Link 0 between node1 and node2" does not separate two subjects.
+  const subjects = new Set([prefix, ...prefix.split(/, | and /)]);
+  return phrases
+    .filter((phrase) => phrase === ending || toPlural(phrase) === ending)
+    .flatMap((phrase) =>
+      Array.from(subjects, (subject) => ({ phrase, subject: subject || undefined })),
+    );
+}
+
+const IRREGULAR_PLURALS: Readonly<Record<string, string>> = {
+  is: 'are',
+  has: 'have',
+  does: 'do',
+};
+
+const toPlural = (phrase: string): string =>
+  phrase.replace(/^\w+/, (verb) => IRREGULAR_PLURALS[verb] ?? verb.replace(/s$/, ''));
+
+/** Whether the subject of a legacy override names only objects that exist. */
+export function isKnownLegacySubject(
+  { phrase, subject = '' }: LegacySelector,
+  knownNames: ReadonlySet<string>,
+): boolean {
+  return allChecks.some(({ legacy }) => {
+    if (legacy?.[1] !== phrase) return false;
+    const [, ...names] = new RegExp(`^${fillTemplate(legacy[0], () => '(.+?)')}$`).exec(
+      subject,
+    ) ?? ['', ''];
+    return names.every((name) => knownNames.has(name));
+  });
+}
+
+/** A problem in the JSON form of release 0.6.0. */
+export interface LegacyProblem {
+  readonly severity: Severity;
+  readonly about: string;
+  readonly what: string;
+  readonly why?: string | undefined;
+  readonly command: string;
+  readonly needed: Problem['blocksRebootOf'];
+  readonly patience?: number | undefined;
+  readonly later?: Severity | undefined;
+  readonly lasted?: number | undefined;
+}
+
+/** Serializes a problem for the alert timer file. */
+export function serializeLegacyProblem(problem: Problem): LegacyProblem {
+  const { about, problem: what } = getLegacyLabels(problem);
+  const { check, severity, forSeconds } = problem;
+  const isEscalated = check.pendingSeverity !== undefined || check.severity === 'info';
+  return {
+    severity,
+    about,
+    what,
+    why: problem.cause,
+    command: problem.command,
+    needed: problem.blocksRebootOf,
+    patience: forSeconds,
+    later: isEscalated ? getFiringSeverity(check) : undefined,
+  };
+}
+
+/** Serializes a firing alert for /api/v1/state. */
+export const serializeLegacyAlert = (alert: Alert): LegacyProblem => ({
+  ...serializeLegacyProblem(alert),
+  lasted: getLegacyDuration(alert),
+});
+
+/** Returns the duration of an alert in seconds, rounded down to minutes as in 0.6.0. */
+export const getLegacyDuration = ({ activeSeconds }: Alert): number =>
+  60 * Math.floor(activeSeconds / 60);
+
+/** Keeps the first of several problems that have the same legacy labels. */
+export function dedupeByLegacyLabels<T extends Problem>(problems: readonly T[]): T[] {
+  const seen = new Set<string>();
+  return problems.filter((problem) => {
+    const key = Object.values(getLegacyLabels(problem)).join('\0');
+    return !seen.has(key) && seen.add(key);
+  });
+}

@@ -1,88 +1,115 @@
 import { getReadingValue } from '../collectors/corosync/daemon.ts';
 import { findAbsentNodes } from '../collectors/corosync/membership.ts';
-import { type ClusterState, describeResourceManagers } from '../collectors/index.ts';
-import { formatList, messagesOf } from '../model/legacy-report.ts';
+import type { Problem } from '../model/problem.ts';
 import type { ResourceManager } from '../model/service.ts';
-import { blocksReboot, evaluateChecks, findNodeAliases } from './evaluate.ts';
+import { formatList } from '../util/text.ts';
+import { evaluateChecks } from './evaluate.ts';
+import { groupIntoMessages } from './messages.ts';
+import { describeResourceManagers, findNodeAliases } from './resource-managers.ts';
+import type { ClusterState } from './state.ts';
 
-/** May a node reboot now? What is not known counts as no. */
+/** Whether a node may reboot, and why. This is also the body of /api/v1/may-reboot. */
 export interface RebootDecision {
   readonly yes: boolean;
   readonly reason: string;
 }
 
 /**
- * `node` is its name for Corosync, Pacemaker or Proxmox VE; without one, this node is
- * meant.
+ * Decides from one snapshot whether a node can reboot without an outage. Anything unknown
+ * is a refusal. `node` is a name in Corosync, Pacemaker or Proxmox VE, and defaults to the
+ * local node.
  */
 export function decideReboot(state: ClusterState, node?: string): RebootDecision {
   const manager = describeResourceManagers(state);
-  const names = findNodeAliases(state, manager, node);
-  const objection =
-    whyUnknown(names, state, node) ??
-    whyNeeded(names, state, manager) ??
-    whyUncertain(state);
-  return objection === undefined
-    ? { yes: true, reason: consent(names, manager) }
-    : { yes: false, reason: objection };
+  const aliases = findNodeAliases(state, manager, node);
+  const refusal =
+    refuseUnlistedNode(aliases, state, manager, node) ??
+    refuseForProblems(aliases, state) ??
+    refuseDuringTransition(state);
+  return refusal === undefined
+    ? { yes: true, reason: describeApproval(aliases, manager) }
+    : { yes: false, reason: refusal };
 }
 
-/** While Corosync is stopped, nobody knows the names. */
-function whyUnknown(
-  names: readonly string[],
+/** Whether a problem forbids rebooting the node that has these names. */
+export function blocksReboot(
+  aliases: readonly string[],
+  { labels, blocksRebootOf }: Problem,
+): boolean {
+  if (blocksRebootOf === 'all') return true;
+  if (blocksRebootOf === 'others') return !aliases.some((name) => name === labels.node);
+  return blocksRebootOf.some((name) => aliases.includes(name));
+}
+
+/** Lists the problems that forbid rebooting the node that has these names. */
+export function findRebootBlockers(
+  aliases: readonly string[],
+  state: ClusterState,
+): readonly Problem[] {
+  // A node that is already offline takes no service with it.
+  const isOffline = findAbsentNodes(state).some(({ name }) => aliases.includes(name));
+  return evaluateChecks(state)
+    .problems.filter((problem) => blocksReboot(aliases, problem))
+    .filter(({ blocksRebootOf }) => !isOffline || typeof blocksRebootOf === 'string');
+}
+
+/** Returns Corosync's ID of the node with this name, or of the local node. */
+export function findNodeId(state: ClusterState, name?: string): number | undefined {
+  const aliases = findNodeAliases(state, describeResourceManagers(state), name);
+  return state.configuration?.nodes.find((node) => aliases.includes(node.name))?.id;
+}
+
+/** Returns the error message for a node name that is not in the cluster. */
+export const describeUnknownNode = (nodes: readonly string[] = [], name = ''): string =>
+  `Unknown node ${JSON.stringify(name)}. The cluster nodes are ${formatList(nodes)}.`;
+
+function refuseUnlistedNode(
+  aliases: readonly string[],
   { up, configuration }: ClusterState,
+  manager: ResourceManager,
   node?: string,
 ): string | undefined {
-  // A node that only Pacemaker lists was removed.
+  // While Corosync is down, the names may be unknown, and CorosyncDown refuses anyway.
+  if (!up) return undefined;
+  // A node that only Pacemaker still lists has been removed.
   const listed = configuration?.nodes.map(({ name }) => name) ?? [];
-  const isListed = listed.some((name) => names.includes(name));
-  return up && !isListed ? describeUnknownNode(listed, node) : undefined;
+  if (listed.some((name) => aliases.includes(name))) return undefined;
+  return manager.nodes.some(({ id, name }) => name === node && id === undefined)
+    ? `${node} is a Pacemaker remote node, and may-reboot covers Corosync nodes only. Put it in standby, and wait until its resources have moved.`
+    : describeUnknownNode(listed, node);
 }
 
-function whyNeeded(
-  names: readonly string[],
+function refuseForProblems(
+  aliases: readonly string[],
   state: ClusterState,
-  manager: ResourceManager,
 ): string | undefined {
-  // Who is away already takes nothing along.
-  const isAway = findAbsentNodes(state).some(({ name }) => names.includes(name));
-  const reasons = evaluateChecks({ ...state, alerts: [] }, manager)
-    .filter((problem) => blocksReboot(names, problem))
-    .filter(({ needed }) => !isAway || typeof needed === 'string');
-  const texts = messagesOf(reasons).map(({ text }) => text);
-  return texts.join(' ') || undefined;
+  const messages = groupIntoMessages(findRebootBlockers(aliases, state));
+  if (messages.length === 0) return undefined;
+  const reasons = messages.map(({ text }) => text).join(' ');
+  return `Do not reboot ${aliases[0] ?? 'this node'}. ${reasons}`;
 }
 
-/** A service can be on its way, and perhaps it cannot start where it goes. */
-const whyUncertain = ({ pacemaker }: ClusterState): string | undefined =>
+/** A resource may be moving, and it is not yet known whether it starts on its target. */
+const refuseDuringTransition = ({ pacemaker }: ClusterState): string | undefined =>
   getReadingValue(pacemaker)?.settling
-    ? 'Something has just changed in Pacemaker. Ask again in some seconds.'
+    ? 'Pacemaker has just changed, and the failover simulation is still running. Try again in 10 s.'
     : undefined;
 
-/** Names the services that may run on this node only, and so stop with it. */
-function consent(names: readonly string[], { services }: ResourceManager): string {
+/**
+ * Names the pinned services, which stop with the node. The released playbooks run every
+ * line that starts with `ha-manager`, so only the stop commands may have their own line.
+ */
+function describeApproval(
+  aliases: readonly string[],
+  { services }: ResourceManager,
+): string {
   const pinned = services.filter(
-    ({ status: fate, nodes }) =>
-      fate.level === 'off' && nodes.some((node) => names.includes(node)),
+    ({ status, nodes }) =>
+      status.level === 'off' && nodes.some((node) => aliases.includes(node)),
   );
-  const stopping = pinned.flatMap((service) => service.names);
-  const stop = stopping.length > 1 ? 'stop' : 'stops';
-  const meanwhile =
-    stopping.length > 0 ? ` ${formatList(stopping)} ${stop} meanwhile.` : '';
-  // Proxmox VE does not stop them for its maintenance, and waits.
-  const first = pinned
-    .map(({ status: fate }) => fate.command ?? '')
-    .filter((command) => command.startsWith('ha-manager set '));
-  return [`The other nodes can do without ${names[0]}.${meanwhile}`, ...first].join(
-    '\n',
-  );
+  const names = pinned.flatMap((service) => service.names);
+  const outage =
+    names.length > 0 ? ` ${formatList(names)} will be down until it returns.` : '';
+  const commands = pinned.flatMap(({ status }) => status.stopCommand ?? []);
+  return [`${aliases[0]} may reboot.${outage}`, ...commands].join('\n');
 }
-
-/** Corosync's id of the node; undefined if nobody knows the name. */
-export function findNodeId(state: ClusterState, name?: string): number | undefined {
-  const names = findNodeAliases(state, describeResourceManagers(state), name);
-  return state.configuration?.nodes.find((node) => names.includes(node.name))?.id;
-}
-
-export const describeUnknownNode = (nodes: readonly string[] = [], name = ''): string =>
-  `No node is called "${name}". There are ${formatList(nodes)}.`;

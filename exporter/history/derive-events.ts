@@ -1,5 +1,5 @@
 import type { ClusterEvent, NodeDeparture } from '../model/event.ts';
-import type { Node } from '../model/legacy-report.ts';
+import type { Node } from '../model/node.ts';
 import type { MembershipRecord } from './membership-record.ts';
 import { type Absence, absencesOf } from './node-outages.ts';
 import { has, isShared, type Ring, ringsOf } from './rings.ts';

@@ -4,7 +4,7 @@ import {
   isNodeDeparture,
   isNodeFailure,
 } from '../model/event.ts';
-import type { Node } from '../model/legacy-report.ts';
+import type { Node } from '../model/node.ts';
 import type { ServiceEvent } from '../model/service.ts';
 import { bootId } from './clock.ts';
 import type { MembershipRecord } from './membership-record.ts';

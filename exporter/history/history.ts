@@ -7,7 +7,7 @@ import {
   type NodeDeparture,
   type NodeFailure,
 } from '../model/event.ts';
-import type { Node } from '../model/legacy-report.ts';
+import type { Node } from '../model/node.ts';
 import type { ServiceEvent } from '../model/service.ts';
 import { memoizeLast } from '../util/memoize.ts';
 import { bootId } from './clock.ts';

@@ -1,4 +1,4 @@
-import type { ClusterState } from '../collectors/index.ts';
+import type { ClusterState } from '../health/state.ts';
 import {
   type ClusterEvent,
   describeEvent,
@@ -9,8 +9,8 @@ import {
   isNodeFailure,
   type NodeDeparture,
 } from '../model/event.ts';
-import { formatList, formatListWithVerb, pluralize } from '../model/legacy-report.ts';
 import type { ResourceManager } from '../model/service.ts';
+import { formatList, formatListWithVerb, pluralize } from '../util/text.ts';
 import { describeDowntime } from './downtime.ts';
 
 /** Changes that belong together: a failure, what it led to, and how it ended. */

@@ -9,7 +9,7 @@ import {
   type NodeDeparture,
   redate,
 } from '../model/event.ts';
-import type { Node } from '../model/legacy-report.ts';
+import type { Node } from '../model/node.ts';
 import type { History } from './derive-events.ts';
 import { DELAY } from './rings.ts';
 

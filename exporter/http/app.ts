@@ -6,10 +6,10 @@ import express, {
 } from 'express';
 import type { WebConfig } from '../config/web-config.ts';
 import {
-  contentType,
   createExposition,
   type ExpositionChunks,
-} from '../metrics/registry.ts';
+  METRICS_CONTENT_TYPE,
+} from '../metrics/exposition.ts';
 import type { ClusterMonitor } from '../monitor/cluster-monitor.ts';
 import { log } from '../util/log.ts';
 import { basicAuth } from './basic-auth.ts';
@@ -78,7 +78,7 @@ const sendMetrics =
   async (_, response) => {
     const parts = await expose();
     const length = parts.reduce((sum, part) => sum + Buffer.byteLength(part), 0);
-    response.set({ 'Content-Type': contentType, 'Content-Length': length });
+    response.set({ 'Content-Type': METRICS_CONTENT_TYPE, 'Content-Length': length });
     for (const part of parts) response.write(part);
     response.end();
   };

@@ -1,13 +1,31 @@
 import { getReadingValue, isResponding } from '../collectors/corosync/daemon.ts';
-import type { ClusterState } from '../collectors/index.ts';
+import {
+  dedupeByLegacyLabels,
+  serializeLegacyAlert,
+} from '../health/legacy-phrases.ts';
+import type { ClusterState, HealthSettings } from '../health/state.ts';
 
 /**
  * What /api/v1/state shows: everything that is known, with two keys for each of these.
  */
 export function serializeStateV1(state: ClusterState): object {
-  const { pacemaker, proxmox, lastProxmox, views, ...rest } = state;
+  const {
+    pacemaker,
+    proxmox,
+    lastProxmox,
+    views,
+    alerts,
+    settings,
+    collectorErrors,
+    collectorSeconds,
+    ...rest
+  } = state;
   return {
     ...rest,
+    alerts: dedupeByLegacyLabels(
+      alerts.filter((alert) => alert.state === 'firing'),
+    ).map(serializeLegacyAlert),
+    settings: serializeLegacySettings(settings),
     // What follows from the stays is in the changes.
     views: Object.fromEntries(
       Object.entries(views).map(([id, { stays, ...view }]) => [id, view]),
@@ -17,4 +35,17 @@ export function serializeStateV1(state: ClusterState): object {
     proxmoxUp: isResponding(proxmox),
     proxmox: getReadingValue(proxmox) ?? lastProxmox,
   };
+}
+
+function serializeLegacySettings({
+  overrides,
+  selectsAttributes,
+}: HealthSettings): object {
+  const entries = overrides.flatMap(({ key, selector, forSeconds }) => {
+    const value = forSeconds === Infinity ? 'never' : forSeconds;
+    const singular =
+      'phrase' in selector ? `${selector.subject ?? ''} ${selector.phrase}` : key;
+    return [key, singular.trim()].map((name) => [name, value]);
+  });
+  return { problems: Object.fromEntries(entries), attributes: selectsAttributes };
 }

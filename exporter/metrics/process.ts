@@ -1,35 +1,68 @@
 import { readdirSync } from 'node:fs';
-import type { CorosyncState } from '../collectors/corosync/state.ts';
-import type { Metrics } from '../model/legacy-report.ts';
+import { collectors } from '../collectors/index.ts';
+import type { ClusterState } from '../health/state.ts';
+import type { MetricDefinition } from '../model/metric.ts';
 import { version } from '../util/version.ts';
 
-/** What does the exporter itself cost? */
-export function metrics({ simulated }: CorosyncState): Metrics {
-  const { user, system } = process.cpuUsage();
-  return {
-    corosync_exporter_build_info: [
-      'The version of the exporter and of Node.js. Always 1.',
-      [[{ version, node_version: process.versions.node }, 1]],
-    ],
-    corosync_exporter_simulated: [
-      '1 if the exporter shows the cluster of --demo, else 0.',
-      simulated,
-    ],
-    process_cpu_seconds_total: [
-      'CPU time that the exporter used.',
-      (user + system) / 1e6,
-    ],
-    process_resident_memory_bytes: [
-      'Resident memory of the exporter.',
-      process.memoryUsage.rss(),
-    ],
-    process_start_time_seconds: [
-      'When the exporter started, in seconds since 1970.',
-      performance.timeOrigin / 1000,
-    ],
-    process_open_fds: [
-      'Open file descriptors of the exporter.',
-      readdirSync('/proc/self/fd').length,
-    ],
-  };
-}
+/** The metrics about the exporter itself: its version, its collectors and its resource use. */
+export const processMetrics: readonly MetricDefinition<ClusterState>[] = [
+  {
+    name: 'corosync_exporter_build_info',
+    type: 'gauge',
+    help: 'The versions of the exporter and of Node.js. Always 1.',
+    labelNames: ['version', 'node_version'],
+    read: () => [[{ version, node_version: process.versions.node }, 1]],
+  },
+  {
+    name: 'corosync_exporter_simulated',
+    type: 'gauge',
+    help: '1 if the metrics describe the simulated cluster of --demo, else 0.',
+    read: ({ simulated }) => simulated,
+  },
+  {
+    name: 'corosync_exporter_collector_success',
+    type: 'gauge',
+    help: '1 if the collector ran without an internal error, else 0.',
+    labelNames: ['collector'],
+    read: ({ collectorErrors }) =>
+      collectors.map(({ name }) => [{ collector: name }, !(name in collectorErrors)]),
+  },
+  {
+    name: 'corosync_exporter_collector_duration_seconds',
+    type: 'gauge',
+    help: 'Time that the collector took to read its component, in seconds.',
+    labelNames: ['collector'],
+    read: ({ collectorSeconds }) =>
+      Object.entries(collectorSeconds).map(([collector, seconds]) => [
+        { collector },
+        seconds,
+      ]),
+  },
+  {
+    name: 'process_cpu_seconds_total',
+    type: 'counter',
+    help: 'User and system CPU time of the exporter, in seconds.',
+    read: () => {
+      const { user, system } = process.cpuUsage();
+      return (user + system) / 1e6;
+    },
+  },
+  {
+    name: 'process_resident_memory_bytes',
+    type: 'gauge',
+    help: 'Resident memory of the exporter, in bytes.',
+    read: () => process.memoryUsage.rss(),
+  },
+  {
+    name: 'process_start_time_seconds',
+    type: 'gauge',
+    help: 'Start time of the exporter, in seconds since the Unix epoch.',
+    read: () => performance.timeOrigin / 1000,
+  },
+  {
+    name: 'process_open_fds',
+    type: 'gauge',
+    help: 'Number of open file descriptors of the exporter.',
+    read: () => readdirSync('/proc/self/fd').length,
+  },
+];

@@ -1,108 +1,76 @@
-import { type Metric, Registry } from 'prom-client';
-import { subjects as ofCorosync } from '../collectors/corosync/state.ts';
-import { type ClusterState, sources } from '../collectors/index.ts';
-import * as problems from '../health/evaluate.ts';
-import type { Metrics } from '../model/legacy-report.ts';
-import type { ClusterMonitor } from '../monitor/cluster-monitor.ts';
-import { log } from '../util/log.ts';
-import * as cost from './process.ts';
+import { Counter, Gauge, Registry } from 'prom-client';
+import type { MetricDefinition, Sample } from '../model/metric.ts';
 
-/** In the order of the output. */
-const subjects: Readonly<Record<string, { metrics(state: ClusterState): Metrics }>> = {
-  ...ofCorosync,
-  ...sources,
-  problems,
-  alerts: problems.alerts,
-  cost,
-};
+/** A metric's text of this length or more is kept as a buffer, outside the V8 heap. */
+const LARGE_TEXT_LENGTH = 16_384;
 
-export const contentType = Registry.PROMETHEUS_CONTENT_TYPE;
+/** The declaration of a metric, without the function that reads it. */
+export type MetricDescriptor = Omit<MetricDefinition<never>, 'read'>;
 
-/** The parts of a text. Large ones are not copied, which would wake the garbage collector. */
-export type ExpositionChunks = readonly (string | Buffer)[];
-const LARGE = 16_384;
-
-/**
- * Returns a function that reads the cluster and writes its metrics in Prometheus' text
- * format.
- */
-export function createExposition(
-  cluster: ClusterMonitor,
-): () => Promise<ExpositionChunks> {
-  let running: Promise<ExpositionChunks> | undefined;
-  // Concurrent scrapes share one exposition.
-  return () => {
-    running ??= cluster
-      .read()
-      .then(write)
-      .finally(() => {
-        running = undefined;
-      });
-    return running;
-  };
-}
-
-/** What prom-client has last written, by the name of the metric. */
-const written = new Map<string, Written>();
-
-interface Written {
-  readonly metric: Metrics[string];
-  readonly of: string;
+interface RenderedMetric {
+  readonly samples: readonly Sample[];
   readonly text: string | Buffer;
 }
 
-async function write(state: ClusterState): Promise<ExpositionChunks> {
-  const metrics = Object.keys(subjects).flatMap((subject) => measure(subject, state));
-  const parts: (string | Buffer)[] = [];
-  let small = '';
-  for (const [name, metric] of metrics) {
-    // Most metrics say the same in each scrape, and large ones are the same object.
-    const last = written.get(name);
-    const of = last?.metric === metric ? last.of : JSON.stringify(metric);
-    const text = last?.of === of ? last.text : await format(name, metric);
-    written.set(name, { metric, of, text });
-    if (typeof text !== 'string') parts.push(small, text);
-    small = typeof text === 'string' ? `${small}${text}\n\n` : '\n\n';
-  }
-  return [...parts, small.slice(0, -1)];
-}
-
 /**
- * Each time with a new registry: prom-client's own metrics would keep their values from
- * one scrape to the next.
+ * Formats metrics with prom-client. Most metrics are the same in every scrape, so the text
+ * of each one is kept until its samples change.
  */
-async function format(
-  name: string,
-  [help, found]: Metrics[string],
-): Promise<Written['text']> {
-  const type = name.endsWith('_total') ? 'counter' : 'gauge';
-  const samples = typeof found === 'object' ? found : [[{}, found] as const];
-  // Prometheus refuses a series that appears twice.
-  const series = new Map(
-    samples.map((sample) => [Object.values(sample[0]).join('\0'), sample]),
-  );
-  const values = [...series.values()].flatMap(([labels, value]) =>
-    value === undefined ? [] : { labels, value: Number(value) },
-  );
-  const registry = new Registry();
-  registry.registerMetric({
-    name,
-    get: async () => ({ name, help, type, values }),
-  } as unknown as Metric);
-  const text = await registry.getSingleMetricAsString(name);
-  return text.length < LARGE ? text : Buffer.from(text);
+export class MetricRegistry {
+  readonly #registry = new Registry();
+  readonly #rendered = new Map<string, RenderedMetric>();
+
+  /** Returns one metric in the Prometheus text format, without a final newline. */
+  render(
+    descriptor: MetricDescriptor,
+    samples: readonly Sample[],
+  ): string | Buffer | Promise<string | Buffer> {
+    const last = this.#rendered.get(descriptor.name);
+    if (last === undefined || !areSamplesEqual(last.samples, samples))
+      return this.#format(descriptor, samples);
+    // The next comparison is immediate if the collector returns this array again.
+    if (last.samples !== samples)
+      this.#rendered.set(descriptor.name, { samples, text: last.text });
+    return last.text;
+  }
+
+  async #format(
+    descriptor: MetricDescriptor,
+    samples: readonly Sample[],
+  ): Promise<string | Buffer> {
+    const metric = this.#getMetric(descriptor);
+    metric.reset();
+    // After reset(), a metric without labels reports 0. An unknown quorum would read as lost.
+    if (!descriptor.labelNames?.length) metric.remove({});
+    for (const [labels, value] of samples)
+      if (value !== undefined) setValue(metric, labels, Number(value));
+    const formatted = await this.#registry.getSingleMetricAsString(descriptor.name);
+    metric.reset();
+    const text =
+      formatted.length < LARGE_TEXT_LENGTH ? formatted : Buffer.from(formatted);
+    this.#rendered.set(descriptor.name, { samples, text });
+    return text;
+  }
+
+  #getMetric({ name, help, type, labelNames = [] }: MetricDescriptor): Gauge | Counter {
+    const known = this.#registry.getSingleMetric(name);
+    if (known instanceof Gauge || known instanceof Counter) return known;
+    const options = { name, help, labelNames, registers: [this.#registry] };
+    return type === 'counter' ? new Counter(options) : new Gauge(options);
+  }
 }
 
-const broken = new Set<string>();
-
-/** A subject that fails takes only itself away, and says so once. */
-function measure(subject: string, state: ClusterState): [string, Metrics[string]][] {
-  try {
-    return Object.entries(subjects[subject]?.metrics(state) ?? {});
-  } catch (error) {
-    if (!broken.has(subject))
-      log.error('Some metrics are missing', { subject, error: String(error) });
-    broken.add(subject);
-    return [];
+function setValue(metric: Gauge | Counter, labels: Sample[0], value: number): void {
+  if (metric instanceof Gauge) {
+    metric.set(labels, value);
+    return;
   }
+  // A counter can only be incremented, and a repeated label set must not add up.
+  metric.remove(labels);
+  metric.inc(labels, value);
+}
+
+function areSamplesEqual(a: readonly Sample[], b: readonly Sample[]): boolean {
+  if (a === b) return true;
+  return a.length === b.length && JSON.stringify(a) === JSON.stringify(b);
 }

@@ -1,5 +1,6 @@
 import { log } from '../util/log.ts';
-import { formatList, type Node, pluralize } from './legacy-report.ts';
+import { formatList, pluralize } from '../util/text.ts';
+import type { Node } from './node.ts';
 import type { ServiceEvent } from './service.ts';
 
 /**

@@ -1,177 +1,119 @@
-import {
-  HOUR_SECONDS,
-  info,
-  type Problem,
-  type Problems,
-  problem,
-  warning,
-} from './legacy-report.ts';
-
 /**
- * What runs services in a cluster, such as Pacemaker: all that the page, its verdict
- * and its story know about it. Nodes have the manager's own names.
+ * What Pacemaker or the Proxmox VE HA manager runs, and how it behaves without quorum,
+ * in a form that is common to both. Nodes have the resource manager's own names.
  */
 export interface ResourceManager {
-  /** In any order. */
+  /** The managed services, in any order. */
   readonly services: readonly Service[];
-  /** All but those of single services. */
-  readonly problems: readonly Problem[];
-  /** `id` is Corosync's, and `note` says why the node takes no services. */
-  readonly nodes: readonly {
-    readonly id?: number | undefined;
-    readonly name: string;
-    readonly note?: string;
-  }[];
-  /** It runs services without quorum, too. */
+  readonly nodes: readonly ManagedNode[];
+  /** Services keep running, and are recovered, without quorum. */
   readonly ignoresQuorum?: boolean;
-  /** Without quorum, it leaves running services alone, and does nothing else. */
+  /** Without quorum, running services are left alone, but none is recovered. */
   readonly freezesWithoutQuorum?: boolean;
-  /** It never switches a node off. */
+  /** The resource manager never fences a node. */
   readonly fencingDisabled?: boolean;
-  /** What the watchdog of this node does without quorum, in a sentence. */
+  /** One sentence on what the local watchdog does without quorum. */
   readonly watchdog?: string | undefined;
 }
 
-/**
- * A guest, a group, a bundle, another resource, or several services that share a fate.
- */
+/** A node that a resource manager can run services on. */
+export interface ManagedNode {
+  /** Corosync's node ID. A Pacemaker remote node has none. */
+  readonly id?: number | undefined;
+  readonly name: string;
+  /** Why the node accepts no services, such as `standby`. */
+  readonly note?: string;
+}
+
+/** A unit of failover: a Proxmox VE guest, or a Pacemaker group, bundle or resource. */
 export interface Service {
+  /** One name, or several where the page merges services that have the same status. */
   readonly names: readonly string[];
   readonly parts: readonly ServicePart[];
+  /** The nodes on which the service is active. */
   readonly nodes: readonly string[];
+  /** The nodes on which it is promoted. */
   readonly promoted?: readonly string[];
+  /** The service is a clone that runs on every available node. */
   readonly everywhere?: boolean;
-  /** The resources of DRBD that have its data, if that is known. */
+  /** The DRBD resources that hold its data, as far as they are known. */
   readonly drbdResources?: readonly string[] | undefined;
   readonly status: ServiceStatus;
 }
 
+/** One resource of a service, such as a member of a Pacemaker group. */
 export interface ServicePart {
   readonly id: string;
-  /** The event that ends an outage; undefined if other instances go on meanwhile. */
+  /** The event that ends an outage. Undefined for a clone, whose other instances go on. */
   readonly recoveryEvent?: 'started' | 'promoted' | undefined;
-  /** It does not serve anybody, although it should. */
+  /** The resource should be serving clients, but is not. */
   readonly isUnavailable: boolean;
 }
 
-/** How a service is, or would be after a failure. */
+/** The health of a service now, and whether it could fail over. */
 export interface ServiceStatus {
-  /** `bad`: now. `warning`: after a failure. `off`: somebody wants that. */
+  /**
+   * `bad`: the service is down. `warning`: it is starting, or cannot fail over. `off`: the
+   * operator has stopped it, or pinned it to one node.
+   */
   readonly level: 'bad' | 'warning' | 'unknown' | 'good' | 'off';
+  /** The status in a few words that follow the service's name, such as "can fail over". */
   readonly text: string;
-  /** The node that must not fail. */
+  /** The node whose failure the service would not survive. */
   readonly node?: string;
-  /** Half a sentence that can follow "because", and what to type. */
+  /** The evidence, as a clause without a final period. */
   readonly reason?: string | undefined;
+  /** The suggested next step, as a shell command. */
   readonly command?: string | undefined;
-  /** Seconds that this has to last before somebody is called. */
+  /** The command that the operator must run before the service's node can reboot. */
+  readonly stopCommand?: string | undefined;
   readonly forSeconds?: number | undefined;
 }
 
-/** What a source gets when it opens. */
-export interface CollectorOptions {
-  /** Selects Pacemaker's node attributes by their name. */
-  readonly attributes?: RegExp | undefined;
-  /** The source has something new. */
-  readonly onChange?: () => void;
-}
-
-/** What somebody who runs services adds to what Corosync says. */
-export interface CollectorReport<State> {
-  /** Its part of the state. */
-  readonly state?: Partial<State>;
-  /** What happened, in any order. */
-  readonly events?: readonly ServiceEvent[] | undefined;
-  /** What runs only on one node. Those that are offline are missing. */
-  readonly places?: readonly {
-    readonly id?: number | undefined;
-    readonly services: readonly string[];
-  }[];
-  /**
-   * What runs on this node, and would not run again if it failed now; undefined if not
-   * known.
-   */
-  readonly notReady?: readonly string[] | undefined;
-  readonly losses?: readonly FailoverBlocker[] | undefined;
-}
-
-/** Why some resources would not run again. */
+/** Why some resources would not start elsewhere if their node failed. */
 export interface FailoverBlocker {
   readonly resources: readonly string[];
+  /** The evidence, as a clause without a final period. */
   readonly why: string;
   readonly command: string;
   /** The fence device that would not work. */
   readonly device?: string | undefined;
-  /** Somebody wants them to run on this node only. */
+  /** The operator has pinned the resources to this node on purpose. */
   readonly isMeant?: boolean | undefined;
 }
 
-/** Something that a manager remembers, or that changed in what it says. */
+/** An event that a resource manager recorded, or a change between two of its snapshots. */
 export type ServiceEvent = { readonly time: number; readonly node: string } & (
   | {
       readonly kind: 'started' | 'promoted' | 'demoted' | 'stopped';
       readonly resource: string;
     }
-  /** `reason` is what the agent of the resource said. */
+  /** `reason` is the exit reason of the resource agent. */
   | { readonly kind: 'failed'; readonly resource: string; readonly reason: string }
-  /** It ran on another node, too, although it may on one only. */
+  /** A resource that may run on one node only was also active on `other`. */
   | { readonly kind: 'duplicate'; readonly resource: string; readonly other: string }
   | { readonly kind: 'fenced' | 'fencingFailed'; readonly by: string }
-  /** In words of its own. The importance is that of `describe()` in the story. */
+  /** Any other event, with its own text. `importance` has the scale of `describeEvent()`. */
   | {
       readonly kind: 'note';
       readonly text: string;
       readonly importance: number;
       readonly detail?: string;
-      /** The text of another note that is over now, however long that took. */
+      /** The text of an earlier note that this one ends, however long ago that was. */
       readonly ends?: string;
     }
 );
 
-/** The most important first. */
-export function sortByStatus(services: readonly Service[]): readonly Service[] {
-  const order = ['bad', 'warning', 'unknown', 'good', 'off'];
-  return [...services].sort(
-    (a, b) => order.indexOf(a.status.level) - order.indexOf(b.status.level),
+const LEVEL_ORDER: readonly ServiceStatus['level'][] = [
+  'bad',
+  'warning',
+  'unknown',
+  'good',
+  'off',
+];
+
+/** Sorts services by their status, the worst first. */
+export const sortByStatus = (services: readonly Service[]): readonly Service[] =>
+  [...services].sort(
+    (a, b) => LEVEL_ORDER.indexOf(a.status.level) - LEVEL_ORDER.indexOf(b.status.level),
   );
-}
-
-/** What is wrong with single services, or would be after a failure. */
-export function* problemsOf(services: readonly Service[]): Problems {
-  for (const service of services) {
-    if (service.status.level === 'good' || service.status.level === 'off') continue;
-    for (const about of service.names) yield* problemOf(about, service);
-  }
-}
-
-function* problemOf(about: string, service: Service): Problems {
-  const { nodes, promoted = [], status: fate } = service;
-  const { level, text, node, reason: why, command = '', forSeconds: patience } = fate;
-  const serving = promoted.length > 0 ? promoted : nodes;
-  const needed = node === undefined ? serving : [node];
-  const details = { why, command, needed, patience };
-  // Large databases can need several minutes.
-  const onItsWay = {
-    ...details,
-    // Nobody knows yet whether it starts there.
-    needed: 'all',
-    patience: HOUR_SECONDS / 4,
-    later: 'critical',
-  } as const;
-  if (level === 'unknown')
-    yield info(about, 'might not fail over', {
-      ...details,
-      why: why ?? text,
-      patience: HOUR_SECONDS,
-      later: 'unknown',
-    });
-  else if (node !== undefined)
-    yield warning(about, 'cannot fail over', {
-      ...details,
-      patience: patience ?? HOUR_SECONDS / 4,
-    });
-  else if (why !== undefined)
-    yield level === 'bad'
-      ? problem('critical', about, `is ${text}`, details)
-      : warning(about, `is ${text}`, onItsWay);
-}

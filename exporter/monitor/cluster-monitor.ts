@@ -1,12 +1,7 @@
+import type { CollectorReader, CollectorReport } from '../collectors/collector.ts';
 import { CorosyncReader, type ReaderOptions } from '../collectors/corosync/reader.ts';
 import type { CorosyncState } from '../collectors/corosync/state.ts';
-import {
-  type ClusterState,
-  type CollectorReader,
-  type HealthSettings,
-  nothing,
-  type Report,
-} from '../collectors/index.ts';
+import { collectors } from '../collectors/index.ts';
 import { AlertTracker } from '../health/alert-tracker.ts';
 import { evaluateChecks } from '../health/evaluate.ts';
 import {
@@ -14,10 +9,12 @@ import {
   findNodeId,
   type RebootDecision,
 } from '../health/reboot-blockers.ts';
+import type { ClusterState, HealthSettings } from '../health/state.ts';
 import { EventHistory } from '../history/history.ts';
 import type { HistoryStore } from '../history/store.ts';
 import type { ClusterEvent } from '../model/event.ts';
-import { critical, type Problem } from '../model/legacy-report.ts';
+
+type Report = CollectorReport<ClusterState>;
 
 export interface MonitorOptions extends ReaderOptions {
   /** What else is asked on this node. */
@@ -36,12 +33,13 @@ export class ClusterMonitor {
   readonly #story: EventHistory;
   readonly #judge: AlertTracker;
   readonly #settings: HealthSettings;
+  #metricErrors: Readonly<Record<string, string>> = {};
 
   constructor({
     sources = [],
     memory,
     judge = new AlertTracker(),
-    settings = nothing.settings,
+    settings = { overrides: [] },
     onChange,
     ...options
   }: MonitorOptions) {
@@ -62,7 +60,9 @@ export class ClusterMonitor {
   async read(): Promise<ClusterState> {
     const { store: memory, membershipLog: stays, events } = this.#story;
     memory.correct();
+    const startedAt = performance.now();
     const corosync = await this.#corosync.read();
+    const collectorSeconds = { corosync: (performance.now() - startedAt) / 1000 };
     if (corosync.localId !== undefined) this.#story.identify(corosync.localId);
     if (corosync.up) stays.sign();
     const reports = await Promise.all(
@@ -77,13 +77,27 @@ export class ClusterMonitor {
     const states = reports.map(({ state }) => state);
     const state: ClusterState = {
       ...corosync,
-      ...nothing,
+      ...(Object.fromEntries(
+        collectors
+          .filter((each) => each.createReader)
+          .map(({ name }) => [name, 'absent']),
+      ) as Record<'pacemaker' | 'proxmox' | 'drbd', 'absent'>),
+      alerts: [],
+      collectorErrors: this.#metricErrors,
+      collectorSeconds,
       ...(Object.assign({}, ...states) as Partial<ClusterState>),
       settings: this.#settings,
       changes: this.#story.list,
       views: corosync.up ? this.#corosync.views : {},
     };
-    return { ...state, alerts: this.#alertsIn(state) };
+    const evaluation = evaluateChecks(state);
+    const { collectorErrors } = evaluation;
+    return { ...state, collectorErrors, alerts: this.#judge.update(evaluation) };
+  }
+
+  /** Notes which collectors failed to produce their metrics in the last scrape. */
+  recordMetricErrors(errors: Readonly<Record<string, string>>): void {
+    this.#metricErrors = errors;
   }
 
   /**
@@ -103,21 +117,10 @@ export class ClusterMonitor {
 
   /** Why this node cannot do without another one, or itself; empty if it can. */
   async #objectionTo(id: number): Promise<string> {
-    const doubts = await Promise.all(this.#sources.map((source) => source.renew?.()));
+    const doubts = await Promise.all(this.#sources.map((source) => source.refresh?.()));
     const state = await this.read();
     const { yes, reason } = answerIn(state, this.#story.nodeOf(id).name);
     return yes ? doubts.filter(Boolean).join(' ') : reason;
-  }
-
-  /** Nobody else would call somebody if this failed. */
-  #alertsIn(state: ClusterState): readonly Problem[] {
-    try {
-      return this.#judge.judge(evaluateChecks(state));
-    } catch (error) {
-      const command = 'journalctl -u corosync-exporter -n 20';
-      const details = { why: `${error}`, command, patience: 0 };
-      return [critical('The exporter', 'cannot judge', details)];
-    }
   }
 
   /** Hears what the other exporters tell, and tells them what this node knows. */

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import type { MembershipState } from '../collectors/corosync/membership.ts';
-import { critical, type Metrics, type Problems, sh } from '../model/legacy-report.ts';
+import { critical, type Metrics, type Problems } from '../model/transitional.ts';
+import { sh } from '../util/shell.ts';
 import type { PeerReport } from './exchange.ts';
 
 export interface DuplicateNodeState extends MembershipState {

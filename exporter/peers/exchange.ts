@@ -4,8 +4,8 @@ import type { CpgConnection } from '../corosync-client/client.ts';
 import type { HistorySync } from '../history/event-log.ts';
 import { isMembershipRecord } from '../history/membership-record.ts';
 import { isClusterEvent } from '../model/event.ts';
-import type { Metrics } from '../model/legacy-report.ts';
 import type { FailoverBlocker } from '../model/service.ts';
+import type { Metrics } from '../model/transitional.ts';
 import {
   isBoolean,
   isListOf,

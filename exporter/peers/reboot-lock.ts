@@ -1,7 +1,9 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { CpgEvent } from '../../src/index.ts';
-import { info, type Node, type Problems, sh } from '../model/legacy-report.ts';
+import type { Node } from '../model/node.ts';
+import { info, type Problems } from '../model/transitional.ts';
+import { sh } from '../util/shell.ts';
 import type { PeerReport } from './exchange.ts';
 
 export interface RebootLockState {

@@ -5,7 +5,7 @@ import { promisify } from 'node:util';
 import { expect, test, vi } from 'vitest';
 import * as plugin from '../../exporter/cli/check.ts';
 import { serveControlSocket } from '../../exporter/cli/control-socket.ts';
-import type { ClusterState } from '../../exporter/collectors/index.ts';
+import type { ClusterState } from '../../exporter/health/state.ts';
 import { everyProblem, everyText } from '../every-problem.ts';
 import { program } from '../lab/exporter.ts';
 import {

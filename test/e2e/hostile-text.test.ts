@@ -8,7 +8,7 @@ import { stringify } from 'yaml';
 import { readConfig, settings } from '../../exporter/config/config.ts';
 import { ConfigError } from '../../exporter/config/config-error.ts';
 import { readWebConfig } from '../../exporter/config/web-config.ts';
-import { sh } from '../../exporter/model/legacy-report.ts';
+import { sh } from '../../exporter/util/shell.ts';
 import { tempDir } from '../support/temp-dir.ts';
 
 const {

@@ -3,15 +3,14 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { runCheck } from '../../exporter/cli/check.ts';
-import {
-  type ClusterState,
-  describeResourceManagers,
-} from '../../exporter/collectors/index.ts';
 import { AlertTracker } from '../../exporter/health/alert-tracker.ts';
-import { evaluateChecks, selectOwnedProblems } from '../../exporter/health/evaluate.ts';
+import { listProblems } from '../../exporter/health/evaluate.ts';
+import { selectOwnedProblems } from '../../exporter/health/ownership.ts';
 import { decideReboot } from '../../exporter/health/reboot-blockers.ts';
+import { describeResourceManagers } from '../../exporter/health/resource-managers.ts';
+import type { ClusterState } from '../../exporter/health/state.ts';
 import { summarizeHealth } from '../../exporter/http/status-page/summary.ts';
-import { critical, info, warning } from '../../exporter/model/legacy-report.ts';
+import { critical, info, warning } from '../../exporter/model/transitional.ts';
 import { buildCluster, buildPacemaker, resource } from '../support/states.ts';
 import { tempDir } from '../support/temp-dir.ts';
 
@@ -67,10 +66,10 @@ test('check and the page say what the exporter has judged, also after its restar
   const file = join(place, 'problems');
   const state = buildCluster({ absent: [3] });
   const wait = async (judge: AlertTracker, seconds: number) => {
-    let alerts = judge.judge(evaluateChecks(state));
+    let alerts = judge.judge(listProblems(state));
     for (let second = 0; second < seconds; second += 10) {
       vi.advanceTimersByTime(10_000);
-      alerts = judge.judge(evaluateChecks(state));
+      alerts = judge.judge(listProblems(state));
       // It writes them down.
       await sleep(5);
     }
@@ -85,7 +84,7 @@ test('check and the page say what the exporter has judged, also after its restar
   const worse = 'WARNING - node3 is missing, node1 must not fail';
   expect(titleOf(next)).toBe(worse);
   expect(runCheck(next, 'node2').output).toContain('node2 must not fail');
-  for (const { severity, lasted } of evaluateChecks(next)) {
+  for (const { severity, lasted } of listProblems(next)) {
     expect(severity).toBe('warning');
     expect(lasted).toBeOneOf([300, 360]);
   }
@@ -113,7 +112,7 @@ test('the settings say what is meant to be, and what may last longer', () => {
     const judge = new AlertTracker();
     const heard = new Set<string>();
     for (let second = 0; second < 1000; second += 10) {
-      for (const { about, what } of judge.judge(evaluateChecks(state)))
+      for (const { about, what } of judge.judge(listProblems(state)))
         heard.add(`${about} ${what}`);
       vi.advanceTimersByTime(10_000);
     }
@@ -121,7 +120,7 @@ test('the settings say what is meant to be, and what may last longer', () => {
   };
   expect(told()).toEqual(['node1 must not fail', 'node2 must not fail']);
   // The page shows it, and another node does not reboot.
-  expect(evaluateChecks(state)).toContainEqual({
+  expect(listProblems(state)).toContainEqual({
     about: 'node3',
     what: 'is missing',
     severity: 'info',
@@ -142,7 +141,7 @@ test('a node that is off on purpose does not delay what else is wrong', () => {
   const options = { absent: [3], pacemaker, notReady: { 1: ['vip'] } };
   const cause = { kind: 'noNode' };
   const patienceWith = (problems: ClusterState['settings']['problems']) =>
-    evaluateChecks({
+    listProblems({
       ...buildCluster({ ...options, cause }),
       settings: { problems },
     }).find(({ what }) => what === 'cannot fail over')?.patience;
@@ -173,7 +172,7 @@ test('of two sources that say the same, the worse one counts', () => {
 
 test('a selection that finds nothing says so', () => {
   const titles = (more: object) =>
-    evaluateChecks({ ...buildCluster(), ...more }).map(
+    listProblems({ ...buildCluster(), ...more }).map(
       ({ about, what }) => `${about} ${what}`,
     );
   const settings = { problems: {}, attributes: true };
@@ -200,7 +199,7 @@ test('a service that is down is reported by its node, or by all if that is gone'
 test('nobody hears that a node vanished if its exporter knows better a moment later', () => {
   const node = { id: 2, name: 'node2' };
   const moves = [{ node, joins: 1, leaves: 1, lastLoss: Date.now(), lossAge: 1 }];
-  const [vanished = down] = evaluateChecks({ ...buildCluster(), moves });
+  const [vanished = down] = listProblems({ ...buildCluster(), moves });
   expect(vanished.what).toBe('vanished');
   expect(hear(new AlertTracker(), vanished, 5)).toEqual([]);
   expect(hear(new AlertTracker(), vanished, 20)).toEqual([10, 100]);

@@ -2,7 +2,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { chmodSync, existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, expect } from 'vitest';
-import type { ClusterState } from '../../exporter/collectors/index.ts';
+import type { ClusterState } from '../../exporter/health/state.ts';
 import { file, proc, stateIn } from '../collectors/drbd/states.ts';
 import { tempDir } from '../support/temp-dir.ts';
 

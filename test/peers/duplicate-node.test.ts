@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { evaluateChecks } from '../../exporter/health/evaluate.ts';
+import { listProblems } from '../../exporter/health/evaluate.ts';
 import { corosync, pass, read } from '../support/simulation.ts';
 
 const view = (boot: string, age: number) =>
@@ -19,7 +19,7 @@ test.each([
   corosync.deliver(2, view('second', age));
   await pass(1);
   const twice = expect.objectContaining({ about: 'node2', what: 'is there twice' });
-  const problems = evaluateChecks(await read());
+  const problems = listProblems(await read());
   if (isCopy) expect(problems).toContainEqual(twice);
   else expect(problems).not.toContainEqual(twice);
 });
@@ -32,5 +32,5 @@ test('a node that was paused accuses nobody', async () => {
   corosync.deliver(2, view('second', 600));
   await pass(1);
   const twice = expect.objectContaining({ what: 'is there twice' });
-  expect(evaluateChecks(await read())).not.toContainEqual(twice);
+  expect(listProblems(await read())).not.toContainEqual(twice);
 });

@@ -1,4 +1,4 @@
-import { createExposition } from '../../exporter/metrics/registry.ts';
+import { createExposition } from '../../exporter/metrics/exposition.ts';
 import type { ClusterMonitor } from '../../exporter/monitor/cluster-monitor.ts';
 
 /** Returns a function that scrapes the cluster. */

@@ -1,6 +1,5 @@
 import { beforeEach } from 'vitest';
 import type { Configuration } from '../../exporter/collectors/corosync/config.ts';
-import type { ClusterState } from '../../exporter/collectors/index.ts';
 import {
   type Cause,
   explainCause,
@@ -12,6 +11,7 @@ import type {
   Resource,
 } from '../../exporter/collectors/pacemaker/state.ts';
 import { createDemo } from '../../exporter/demo/scenario.ts';
+import type { ClusterState } from '../../exporter/health/state.ts';
 import type { FailoverBlocker } from '../../exporter/model/service.ts';
 import { ClusterMonitor } from '../../exporter/monitor/cluster-monitor.ts';
 import { VotequorumFlag } from '../../src/index.ts';

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { type CmapEvent, CmapTrack, CsError } from '../../../src/index.ts';
 import type { CmapConnection } from '../../corosync-client/client.ts';
 import type { ManagedConnection } from '../../corosync-client/connection.ts';
-import type { Node } from '../../model/legacy-report.ts';
+import type { Node } from '../../model/node.ts';
 import type { Configuration, ConfiguredNode } from './config.ts';
 import {
   type CmapSettings,

@@ -1,14 +1,13 @@
+import { type Node, nodeLabels } from '../../model/node.ts';
 import {
   critical,
-  formatList,
   type Metrics,
-  type Node,
-  nodeLabels,
   type Problems,
-  sh,
   warning,
-} from '../../model/legacy-report.ts';
+} from '../../model/transitional.ts';
 import type { PeersState } from '../../peers/exchange.ts';
+import { sh } from '../../util/shell.ts';
+import { formatList } from '../../util/text.ts';
 
 export interface ConfigurationState {
   /** The id of this node. Kept while corosync is down, like the configuration. */

@@ -1,15 +1,9 @@
 import { CpgIterationType } from '../../../src/index.ts';
 import type { CpgConnection } from '../../corosync-client/client.ts';
-import {
-  commandOnNode,
-  formatListWithVerb,
-  type Metrics,
-  type Node,
-  nodeLabels,
-  type Problems,
-  type Sample,
-  warning,
-} from '../../model/legacy-report.ts';
+import type { Sample } from '../../model/metric.ts';
+import { commandOnNode, type Node, nodeLabels } from '../../model/node.ts';
+import { type Metrics, type Problems, warning } from '../../model/transitional.ts';
+import { formatListWithVerb } from '../../util/text.ts';
 import type { MembershipState } from './membership.ts';
 
 export interface CpgGroupsState extends MembershipState {

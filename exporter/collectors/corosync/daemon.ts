@@ -1,4 +1,4 @@
-import { type Problems, problem, warning } from '../../model/legacy-report.ts';
+import { type Problems, problem, warning } from '../../model/transitional.ts';
 import { getLocalNodeName } from './config.ts';
 import { type CpgGroupsState, findNodesInGroup } from './cpg-groups.ts';
 

@@ -1,15 +1,13 @@
 import type { ClusterEvent } from '../../model/event.ts';
+import { commandOnNode, type Node, nodeLabels } from '../../model/node.ts';
 import {
-  commandOnNode,
   critical,
   type Metrics,
-  type Node,
-  nodeLabels,
   type Problems,
-  sh,
   warning,
-} from '../../model/legacy-report.ts';
+} from '../../model/transitional.ts';
 import type { PeerReport } from '../../peers/exchange.ts';
+import { sh } from '../../util/shell.ts';
 import {
   type ConfiguredNode,
   getFailureDetectionSeconds,

@@ -5,7 +5,7 @@ import {
   type Problems,
   problem,
   warning,
-} from '../../model/legacy-report.ts';
+} from '../../model/transitional.ts';
 import { type ConfigurationState, getLocalNodeName } from './config.ts';
 
 export interface LivenessState {

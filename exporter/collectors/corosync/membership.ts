@@ -2,17 +2,16 @@ import type { QuorumEvent } from '../../../src/index.ts';
 import type { CleanShutdownDetector } from '../../history/clean-shutdown.ts';
 import type { RingEntry } from '../../history/membership-log.ts';
 import type { ClusterEvent } from '../../model/event.ts';
+import { type Node, nodeLabels } from '../../model/node.ts';
 import {
-  HOUR_SECONDS,
   info,
   type Metrics,
-  type Node,
-  nodeLabels,
   type Problems,
-  sh,
   warning,
-} from '../../model/legacy-report.ts';
+} from '../../model/transitional.ts';
 import type { PeersState } from '../../peers/exchange.ts';
+import { sh } from '../../util/shell.ts';
+import { HOUR_SECONDS } from '../../util/time.ts';
 import type { ConfigurationState } from './config.ts';
 
 /** The nodes: which there are, which are here, and what they report. */

@@ -1,13 +1,9 @@
 import { readFileSync } from 'node:fs';
 import { stat, statfs } from 'node:fs/promises';
-import {
-  commandOnNode,
-  type Metrics,
-  type Problems,
-  sh,
-  warning,
-} from '../../model/legacy-report.ts';
+import { commandOnNode } from '../../model/node.ts';
+import { type Metrics, type Problems, warning } from '../../model/transitional.ts';
 import { memoizeLast } from '../../util/memoize.ts';
+import { sh } from '../../util/shell.ts';
 import type { MembershipState } from './membership.ts';
 
 export interface StateDirState extends MembershipState {

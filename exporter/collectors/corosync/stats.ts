@@ -1,6 +1,7 @@
 import { CmapTrack, type CmapValue } from '../../../src/index.ts';
 import type { CmapConnection } from '../../corosync-client/client.ts';
-import type { Metrics, Sample } from '../../model/legacy-report.ts';
+import type { Sample } from '../../model/metric.ts';
+import type { Metrics } from '../../model/transitional.ts';
 
 export interface StatisticsState {
   /** Every numeric key of the statistics map that --collector.stats selects. */

@@ -1,12 +1,8 @@
 import type { CmapValue } from '../../../src/index.ts';
 import type { CmapConnection } from '../../corosync-client/client.ts';
 import type { ClusterEvent } from '../../model/event.ts';
-import {
-  commandOnNode,
-  type Metrics,
-  type Problems,
-  warning,
-} from '../../model/legacy-report.ts';
+import { commandOnNode } from '../../model/node.ts';
+import { type Metrics, type Problems, warning } from '../../model/transitional.ts';
 import type { ConfigurationState } from './config.ts';
 import type { StatsMap } from './stats.ts';
 

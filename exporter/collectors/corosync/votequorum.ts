@@ -1,16 +1,16 @@
 import { VotequorumFlag, type VotequorumInfo } from '../../../src/index.ts';
 import type { ClusterEvent } from '../../model/event.ts';
+import type { ResourceManager } from '../../model/service.ts';
 import {
   critical,
-  formatList,
   info,
   type Metrics,
   type Problems,
-  sh,
   warning,
-} from '../../model/legacy-report.ts';
-import type { ResourceManager } from '../../model/service.ts';
+} from '../../model/transitional.ts';
 import { memoizeLast } from '../../util/memoize.ts';
+import { sh } from '../../util/shell.ts';
+import { formatList } from '../../util/text.ts';
 import {
   type Configuration,
   compareWith,

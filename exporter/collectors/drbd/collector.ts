@@ -1,18 +1,27 @@
-import { type Problems, problem, warning } from '../../model/legacy-report.ts';
-import type { ResourceManager } from '../../model/service.ts';
+import { listChecks } from '../../model/check.ts';
+import type { Manager } from '../../model/transitional.ts';
+import {
+  type Problems,
+  problem,
+  problemsOf as serviceProblems,
+  toDefinitions,
+  warning,
+} from '../../model/transitional.ts';
+import type { Collector } from '../collector.ts';
 import { getLocalNodeName } from '../corosync/config.ts';
 import { oldHelper } from '../helper-problems.ts';
+import * as checks from './checks.ts';
 import { metrics } from './metrics.ts';
 import { problemsIn } from './problems.ts';
 import { DrbdReader } from './reader.ts';
 import type { DrbdCluster } from './state.ts';
 
 /** DRBD, as the rest of the exporter sees it. It runs nothing itself. */
-export const drbd = {
+const drbd = {
   open: () => new DrbdReader(),
   metrics,
 
-  managerOf(cluster: DrbdCluster): ResourceManager {
+  managerOf(cluster: DrbdCluster): Manager {
     return { services: [], nodes: [], problems: [...problemsOf(cluster)] };
   },
 };
@@ -37,3 +46,16 @@ function* problemsOf(cluster: DrbdCluster): Problems {
     });
   }
 }
+
+export const drbdCollector: Collector<DrbdCluster> = {
+  name: 'drbd',
+  metrics: [],
+  checks: listChecks(checks),
+  createReader: drbd.open,
+  discoverMetrics: (state) => toDefinitions(drbd.metrics(state)),
+  describeServices: drbd.managerOf,
+  findProblems(state) {
+    const { problems, services } = drbd.managerOf(state);
+    return [...problems, ...serviceProblems(services)];
+  },
+};

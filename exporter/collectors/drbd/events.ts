@@ -1,5 +1,5 @@
-import { formatList } from '../../model/legacy-report.ts';
 import type { ServiceEvent } from '../../model/service.ts';
+import { formatList } from '../../util/text.ts';
 import { isAlone } from './problems.ts';
 import type { DrbdState, Replica } from './state.ts';
 

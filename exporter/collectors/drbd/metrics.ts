@@ -1,4 +1,5 @@
-import type { Metrics, Sample } from '../../model/legacy-report.ts';
+import type { Sample } from '../../model/metric.ts';
+import type { Metrics } from '../../model/transitional.ts';
 import { getReadingValue, isResponding } from '../corosync/daemon.ts';
 import type { DrbdCluster, Replica } from './state.ts';
 

@@ -1,14 +1,14 @@
+import type { Problem } from '../../model/problem.ts';
 import {
   critical,
-  formatList,
-  HOUR_SECONDS,
   info,
-  type Problem,
   type Problems,
   problem,
-  sh,
   warning,
-} from '../../model/legacy-report.ts';
+} from '../../model/transitional.ts';
+import { sh } from '../../util/shell.ts';
+import { formatList } from '../../util/text.ts';
+import { HOUR_SECONDS } from '../../util/time.ts';
 import { getLocalNodeName } from '../corosync/config.ts';
 import { findAbsentNodes } from '../corosync/membership.ts';
 import type { DrbdCluster, DrbdResource, DrbdState, Replica } from './state.ts';

@@ -1,5 +1,5 @@
 import { existsSync, readFileSync, statSync } from 'node:fs';
-import type { CollectorReport } from '../../model/service.ts';
+import type { CollectorReport } from '../collector.ts';
 import type { Reading } from '../corosync/daemon.ts';
 import type { CorosyncState } from '../corosync/state.ts';
 import { eventsIn } from './events.ts';
@@ -14,6 +14,7 @@ const MAX_AGE = 30_000;
  * `proc` is there while DRBD is loaded.
  */
 export class DrbdReader {
+  readonly name = 'drbd';
   readonly #file: string;
   readonly #proc: string;
   #last: DrbdState | undefined;

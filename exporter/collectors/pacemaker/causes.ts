@@ -1,4 +1,5 @@
-import { formatList, formatListWithVerb, sh } from '../../model/legacy-report.ts';
+import { sh } from '../../util/shell.ts';
+import { formatList, formatListWithVerb } from '../../util/text.ts';
 
 /** Why something does not run, or would not run again. Data until somebody reads it. */
 export interface Cause extends Partial<Subject> {

@@ -1,8 +1,18 @@
-import { type Metrics, type Problem, sh, warning } from '../../model/legacy-report.ts';
-import type { CollectorOptions, ResourceManager } from '../../model/service.ts';
+import { listChecks } from '../../model/check.ts';
+import type { Problem } from '../../model/problem.ts';
+import type { Manager } from '../../model/transitional.ts';
+import {
+  type Metrics,
+  problemsOf as serviceProblems,
+  toDefinitions,
+  warning,
+} from '../../model/transitional.ts';
 import { memoizeLast } from '../../util/memoize.ts';
+import { sh } from '../../util/shell.ts';
+import type { Collector, CollectorOptions } from '../collector.ts';
 import { silence } from '../corosync/daemon.ts';
 import { oldHelper } from '../helper-problems.ts';
+import * as checks from './checks.ts';
 import { race } from './fencing.ts';
 import { openHelperOutput, requestRefresh } from './helper-client.ts';
 import { metrics } from './metrics.ts';
@@ -13,7 +23,7 @@ import { managerOf } from './services.ts';
 import type { PacemakerCluster, PacemakerState } from './state.ts';
 
 /** Pacemaker, as the rest of the exporter sees it. */
-export const pacemaker = {
+const pacemaker = {
   open: ({ attributes, onChange }: CollectorOptions) =>
     new PacemakerReader(
       openHelperOutput(undefined, onChange),
@@ -26,7 +36,7 @@ export const pacemaker = {
     ...sbd.metrics(cluster),
   }),
 
-  managerOf(cluster: PacemakerCluster): ResourceManager {
+  managerOf(cluster: PacemakerCluster): Manager {
     const { services, nodes, problems, ...rest } = managerIn(cluster);
     return {
       services,
@@ -37,7 +47,7 @@ export const pacemaker = {
   },
 };
 
-function managerIn(cluster: PacemakerCluster): ResourceManager {
+function managerIn(cluster: PacemakerCluster): Manager {
   const { pacemaker } = cluster;
   if (typeof pacemaker === 'string') {
     return {
@@ -76,7 +86,20 @@ const leftOver = (name: string): Problem =>
   });
 
 /** With many resources that takes long, and the answer stays the same for hours. */
-const judge = memoizeLast((state: PacemakerState, views: string): ResourceManager => {
+const judge = memoizeLast((state: PacemakerState, views: string): Manager => {
   const known = JSON.parse(views);
   return managerOf(state, (id) => known[id]);
 });
+
+export const pacemakerCollector: Collector<PacemakerCluster> = {
+  name: 'pacemaker',
+  metrics: [],
+  checks: listChecks(checks),
+  createReader: pacemaker.open,
+  discoverMetrics: (state) => toDefinitions(pacemaker.metrics(state)),
+  describeServices: pacemaker.managerOf,
+  findProblems(state) {
+    const { problems, services } = pacemaker.managerOf(state);
+    return [...problems, ...serviceProblems(services)];
+  },
+};

@@ -1,4 +1,6 @@
-import { HOUR_SECONDS, info, type Problems, sh } from '../../model/legacy-report.ts';
+import { info, type Problems } from '../../model/transitional.ts';
+import { sh } from '../../util/shell.ts';
+import { HOUR_SECONDS } from '../../util/time.ts';
 import type { CorosyncState } from '../corosync/state.ts';
 import type { Cause } from './causes.ts';
 import type { Cib } from './parse/cib.ts';

@@ -1,5 +1,6 @@
-import type { Metrics, Sample } from '../../model/legacy-report.ts';
+import type { Sample } from '../../model/metric.ts';
 import type { ServiceEvent } from '../../model/service.ts';
+import type { Metrics } from '../../model/transitional.ts';
 import { memoizeLast } from '../../util/memoize.ts';
 import { getReadingValue, isResponding } from '../corosync/daemon.ts';
 import { runningOn } from './failover.ts';

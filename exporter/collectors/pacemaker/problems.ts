@@ -1,13 +1,8 @@
-import {
-  critical,
-  formatList,
-  HOUR_SECONDS,
-  info,
-  type Problem,
-  type Problems,
-  sh,
-  warning,
-} from '../../model/legacy-report.ts';
+import type { Problem } from '../../model/problem.ts';
+import { critical, info, type Problems, warning } from '../../model/transitional.ts';
+import { sh } from '../../util/shell.ts';
+import { formatList } from '../../util/text.ts';
+import { HOUR_SECONDS } from '../../util/time.ts';
 import { explainCause } from './causes.ts';
 import { runningOn } from './failover.ts';
 import type { Group } from './groups.ts';

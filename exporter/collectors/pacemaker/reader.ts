@@ -1,5 +1,5 @@
-import type { CollectorReport } from '../../model/service.ts';
 import { memoizeLast } from '../../util/memoize.ts';
+import type { CollectorReport } from '../collector.ts';
 import { classifyUnreported, type Daemon, type Reading } from '../corosync/daemon.ts';
 import type { CorosyncState } from '../corosync/state.ts';
 import { hasQuorumWithout } from '../corosync/votequorum.ts';
@@ -31,6 +31,7 @@ const MAX_AGE = 45_000;
  * for it or needs access to it.
  */
 export class PacemakerReader {
+  readonly name = 'pacemaker';
   readonly #answers: HelperOutput;
   readonly #ask: () => Promise<boolean>;
   readonly #parseStatus: ReturnType<typeof createParser>;
@@ -67,7 +68,7 @@ export class PacemakerReader {
     };
   }
 
-  async renew(): Promise<string> {
+  async refresh(): Promise<string> {
     // Where nobody asks Pacemaker, report() says so.
     const isRenewed = this.#answers('status') === undefined || (await this.#ask());
     return isRenewed ? '' : 'Pacemaker does not answer in time. Ask again.';

@@ -1,9 +1,5 @@
-import {
-  commandOnNode,
-  type Metrics,
-  type Problems,
-  problem,
-} from '../../model/legacy-report.ts';
+import { commandOnNode } from '../../model/node.ts';
+import { type Metrics, type Problems, problem } from '../../model/transitional.ts';
 import type { PacemakerCluster } from './state.ts';
 
 export const metrics = ({ sbd }: PacemakerCluster): Metrics => ({

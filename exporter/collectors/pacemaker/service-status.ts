@@ -1,5 +1,6 @@
-import { formatList } from '../../model/legacy-report.ts';
-import type { CollectorReport, ServiceStatus } from '../../model/service.ts';
+import type { ServiceStatus } from '../../model/service.ts';
+import { formatList } from '../../util/text.ts';
+import type { CollectorReport } from '../collector.ts';
 import type { Cause } from './causes.ts';
 import { goesOn } from './failover.ts';
 import { whyUnfenceable } from './fencing.ts';

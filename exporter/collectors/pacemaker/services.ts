@@ -1,5 +1,6 @@
-import { HOUR_SECONDS } from '../../model/legacy-report.ts';
-import type { ResourceManager, Service, ServicePart } from '../../model/service.ts';
+import type { Service, ServicePart } from '../../model/service.ts';
+import type { Manager } from '../../model/transitional.ts';
+import { HOUR_SECONDS } from '../../util/time.ts';
 import { explainCause } from './causes.ts';
 import { type Group, groupsIn } from './groups.ts';
 import { problemsIn } from './problems.ts';
@@ -8,7 +9,7 @@ import { type Found, fateOf, type Outlook } from './service-status.ts';
 import type { PacemakerNode, PacemakerState, Resource } from './state.ts';
 
 /** What Pacemaker runs, and what is wrong. */
-export function managerOf(state: PacemakerState, outlook: Outlook): ResourceManager {
+export function managerOf(state: PacemakerState, outlook: Outlook): Manager {
   const found = groupsIn(state).map((group) => ({
     group,
     fate: fateOf(group, state, outlook),
@@ -72,11 +73,7 @@ function partOf(resource: Resource): ServicePart {
   return { id, isUnavailable: isIdle(resource), recoveryEvent: back };
 }
 
-const nodeOf = ({
-  id,
-  name,
-  standby,
-}: PacemakerNode): ResourceManager['nodes'][number] => ({
+const nodeOf = ({ id, name, standby }: PacemakerNode): Manager['nodes'][number] => ({
   id,
   name,
   ...(standby && { note: 'standby' }),

@@ -1,7 +1,15 @@
-import { type Problem, warning } from '../../model/legacy-report.ts';
-import type { ResourceManager } from '../../model/service.ts';
+import { listChecks } from '../../model/check.ts';
+import type { Problem } from '../../model/problem.ts';
+import type { Manager } from '../../model/transitional.ts';
+import {
+  problemsOf as serviceProblems,
+  toDefinitions,
+  warning,
+} from '../../model/transitional.ts';
+import type { Collector } from '../collector.ts';
 import { getLocalNodeName } from '../corosync/config.ts';
 import { getReadingValue, silence } from '../corosync/daemon.ts';
+import * as checks from './checks.ts';
 import { outlookIn } from './failover-context.ts';
 import { metrics } from './metrics.ts';
 import { watchdogOf } from './problems.ts';
@@ -10,11 +18,11 @@ import { managerOf } from './services.ts';
 import type { ProxmoxCluster } from './state.ts';
 
 /** Proxmox VE, as the rest of the exporter sees it. */
-export const proxmox = {
+const proxmox = {
   open: () => new ProxmoxReader(),
   metrics,
 
-  managerOf(cluster: ProxmoxCluster): ResourceManager {
+  managerOf(cluster: ProxmoxCluster): Manager {
     const { proxmox, lastProxmox, localId } = cluster;
     const watchdog = watchdogOf(getReadingValue(proxmox) ?? lastProxmox, localId);
     if (typeof proxmox !== 'string')
@@ -34,3 +42,16 @@ const oldCopy = (cluster: ProxmoxCluster): Problem =>
       'df -h /var/lib/pve-cluster   # make room, then: systemctl restart pve-cluster. Guests keep running',
     needed: 'all',
   });
+
+export const proxmoxCollector: Collector<ProxmoxCluster> = {
+  name: 'proxmox',
+  metrics: [],
+  checks: listChecks(checks),
+  createReader: proxmox.open,
+  discoverMetrics: (state) => toDefinitions(proxmox.metrics(state)),
+  describeServices: proxmox.managerOf,
+  findProblems(state) {
+    const { problems, services } = proxmox.managerOf(state);
+    return [...problems, ...serviceProblems(services)];
+  },
+};

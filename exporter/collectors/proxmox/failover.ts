@@ -1,5 +1,5 @@
-import { sh } from '../../model/legacy-report.ts';
 import { memoizeLast } from '../../util/memoize.ts';
+import { sh } from '../../util/shell.ts';
 import type { Outlook } from './failover-context.ts';
 import { type Failover, failoverOf } from './recovery.ts';
 import type { Guest, ProxmoxState, Reason } from './state.ts';

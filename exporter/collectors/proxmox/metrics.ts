@@ -1,4 +1,4 @@
-import type { Metrics } from '../../model/legacy-report.ts';
+import type { Metrics } from '../../model/transitional.ts';
 import { getReadingValue, isResponding } from '../corosync/daemon.ts';
 import { readinessOn } from './failover.ts';
 import { outlookIn } from './failover-context.ts';

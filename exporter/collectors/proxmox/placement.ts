@@ -1,4 +1,5 @@
-import { formatList, sh } from '../../model/legacy-report.ts';
+import { sh } from '../../util/shell.ts';
+import { formatList } from '../../util/text.ts';
 import { type Need, needsIn } from './parse/guest-config.ts';
 import { replicasIn } from './parse/replication.ts';
 import { storagesIn } from './parse/storage.ts';

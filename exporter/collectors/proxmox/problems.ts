@@ -1,13 +1,7 @@
-import {
-  formatList,
-  HOUR_SECONDS,
-  info,
-  type Problems,
-  pluralize,
-  problem,
-  sh,
-  warning,
-} from '../../model/legacy-report.ts';
+import { info, type Problems, problem, warning } from '../../model/transitional.ts';
+import { sh } from '../../util/shell.ts';
+import { formatList, pluralize } from '../../util/text.ts';
+import { HOUR_SECONDS } from '../../util/time.ts';
 import { forecastOf } from './failover.ts';
 import type { Outlook } from './failover-context.ts';
 import { countByNode } from './parse/guests.ts';

@@ -1,6 +1,6 @@
 import { readFileSync, statSync } from 'node:fs';
-import type { CollectorReport } from '../../model/service.ts';
 import { memoizeLast } from '../../util/memoize.ts';
+import type { CollectorReport } from '../collector.ts';
 import { type CpgGroupsState, findNodesInGroup } from '../corosync/cpg-groups.ts';
 import { classifyUnreported, type Daemon, type Reading } from '../corosync/daemon.ts';
 import type { CorosyncState } from '../corosync/state.ts';
@@ -36,6 +36,7 @@ const MAX_AGE = 30_000;
  * for that or needs access to it.
  */
 export class ProxmoxReader {
+  readonly name = 'proxmox';
   readonly #path: string;
   /** The last complete text. */
   #text = '';

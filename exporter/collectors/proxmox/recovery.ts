@@ -1,4 +1,5 @@
-import { formatList, formatListWithVerb, sh } from '../../model/legacy-report.ts';
+import { sh } from '../../util/shell.ts';
+import { formatList, formatListWithVerb } from '../../util/text.ts';
 import { effectOf } from './affinity.ts';
 import { tieAt } from './placement.ts';
 import type { Guest, ProxmoxNode, ProxmoxState, Reason, Rule, Tie } from './state.ts';

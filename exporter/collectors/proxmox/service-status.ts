@@ -1,5 +1,5 @@
-import { sh } from '../../model/legacy-report.ts';
 import type { ServiceStatus } from '../../model/service.ts';
+import { sh } from '../../util/shell.ts';
 import { giveUp } from './recovery.ts';
 import type { Guest, ProxmoxNode, ProxmoxState, Reason } from './state.ts';
 
@@ -48,6 +48,7 @@ function forecast({ id, node }: Guest, failover: Reason | undefined): ServiceSta
       text: 'meant for one node',
       reason: why,
       command: stopFor(id),
+      stopCommand: stopFor(id),
     };
   if (kind === 'unknown') return { level: 'unknown', text: why, command };
   return { level: 'warning', text: 'would not run again', node, reason: why, command };

@@ -1,4 +1,5 @@
-import type { ResourceManager, Service } from '../../model/service.ts';
+import type { Service } from '../../model/service.ts';
+import type { Manager } from '../../model/transitional.ts';
 import { type Forecast, forecastOf } from './failover.ts';
 import type { Outlook } from './failover-context.ts';
 import { problemsIn } from './problems.ts';
@@ -9,7 +10,7 @@ import type { Guest, ProxmoxState } from './state.ts';
 const known = new WeakMap<Forecast, readonly Service[]>();
 
 /** What Proxmox's HA manager runs. */
-export function managerOf(state: ProxmoxState, outlook: Outlook): ResourceManager {
+export function managerOf(state: ProxmoxState, outlook: Outlook): Manager {
   const forecast = forecastOf(state, outlook);
   const services = known.get(forecast) ?? servicesIn(state, forecast);
   known.set(forecast, services);

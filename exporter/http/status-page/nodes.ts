@@ -1,5 +1,5 @@
 import { isIP } from 'node:net';
-import type { ClusterState } from '../../collectors/index.ts';
+import type { ClusterState } from '../../health/state.ts';
 import type { ResourceManager } from '../../model/service.ts';
 
 /** A node as the page shows it. */

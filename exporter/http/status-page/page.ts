@@ -2,13 +2,14 @@ import { createHash } from 'node:crypto';
 import { getLocalNodeName } from '../../collectors/corosync/config.ts';
 import { getReadingValue } from '../../collectors/corosync/daemon.ts';
 import { listNodePairLinks } from '../../collectors/corosync/links.ts';
-import { type ClusterState, describeResourceManagers } from '../../collectors/index.ts';
+import type { ProblemMessage } from '../../health/messages.ts';
+import { describeResourceManagers } from '../../health/resource-managers.ts';
+import type { ClusterState } from '../../health/state.ts';
 import {
   findWorstIncident,
   groupIncidents,
   type Incident,
 } from '../../history/incidents.ts';
-import type { Message } from '../../model/legacy-report.ts';
 import {
   type ResourceManager,
   type Service,
@@ -90,7 +91,7 @@ ${text && html`<p>${text}</p>`}
 ${command && html`<p>Next step: <code>${command}</code></p>`}
 <ul>${more.map(item)}</ul></div>`;
 
-const item = ({ severity, text, command }: Message): Html =>
+const item = ({ severity, text, command }: ProblemMessage): Html =>
   html`<li>${text} ${severity !== 'info' && html`<code>${command}</code>`}</li>`;
 
 function drawing(

@@ -1,5 +1,5 @@
-import { formatList } from '../../model/legacy-report.ts';
 import type { Service } from '../../model/service.ts';
+import { formatList } from '../../util/text.ts';
 import { type Html, html } from './html.ts';
 
 const FEW = 10;

@@ -1,9 +1,10 @@
 import { findAbsentNodes } from '../../collectors/corosync/membership.ts';
 import { countSpareVotes } from '../../collectors/corosync/votequorum.ts';
-import type { ClusterState } from '../../collectors/index.ts';
-import { evaluateChecks } from '../../health/evaluate.ts';
-import { type Message, messagesOf, pluralize } from '../../model/legacy-report.ts';
+import { listProblems } from '../../health/evaluate.ts';
+import { groupIntoMessages, type ProblemMessage } from '../../health/messages.ts';
+import type { ClusterState } from '../../health/state.ts';
 import type { ResourceManager } from '../../model/service.ts';
+import { pluralize } from '../../util/text.ts';
 
 /** What is going on, in a title and a few sentences, and what to type next. */
 export interface HealthSummary {
@@ -12,7 +13,7 @@ export interface HealthSummary {
   readonly text: string;
   readonly command?: string;
   /** What matters less. */
-  readonly more: readonly Message[];
+  readonly more: readonly ProblemMessage[];
 }
 
 const levels = {
@@ -26,7 +27,7 @@ export function summarizeHealth(
   state: ClusterState,
   manager: ResourceManager,
 ): HealthSummary {
-  const messages = messagesOf(evaluateChecks(state, manager));
+  const messages = groupIntoMessages(listProblems(state));
   const [first, ...others] = messages;
   // Nobody has to do anything.
   if (first === undefined || first.severity === 'info') {
@@ -36,7 +37,7 @@ export function summarizeHealth(
       text: join(
         state.members && findAbsentNodes(state).length === 0 && 'All nodes are here.',
         spare(state),
-        readiness(manager),
+        messages.length === 0 && readiness(manager),
       ),
       more: messages,
     };
@@ -44,7 +45,7 @@ export function summarizeHealth(
   return {
     level: levels[first.severity],
     title: titleOf(first, state),
-    text: join(first.why && `Why: ${first.why}.`, spare(state)),
+    text: join(first.cause && `Why: ${first.cause}.`, spare(state)),
     command: first.command,
     more: others,
   };
@@ -56,7 +57,10 @@ const join = (...sentences: readonly (string | false | undefined)[]) =>
 /**
  * While Corosync agrees on its members, nobody knows whether the new ones have quorum.
  */
-const titleOf = ({ title }: Message, { quorum, syncing }: ClusterState): string =>
+const titleOf = (
+  { title }: ProblemMessage,
+  { quorum, syncing }: ClusterState,
+): string =>
   quorum?.quorate && !syncing
     ? `Quorate, but ${title.replace(/^Link(?=s? (\d|between))/, 'link')}`
     : title;
@@ -70,13 +74,11 @@ function spare(state: ClusterState): string | undefined {
 }
 
 /** Not if somebody has to know more, such as that not all guests are in HA. */
-function readiness({ services, problems }: ResourceManager): string | false {
+function readiness({ services }: ResourceManager): string | false {
   const running = services.filter(
     ({ nodes, status: fate }) => nodes.length > 0 || fate.level !== 'off',
   );
   const isReady =
-    problems.length === 0 &&
-    running.length > 0 &&
-    running.every(({ status: fate }) => fate.level === 'good');
+    running.length > 0 && running.every(({ status: fate }) => fate.level === 'good');
   return isReady && 'All services would run again if a node failed.';
 }

@@ -1,7 +1,7 @@
 import { expect, test, vi } from 'vitest';
 import type { Configuration } from '../../../exporter/collectors/corosync/config.ts';
 import { nodeKeys, setLink } from '../../../exporter/demo/scenario.ts';
-import { evaluateChecks } from '../../../exporter/health/evaluate.ts';
+import { listProblems } from '../../../exporter/health/evaluate.ts';
 import { ClusterMonitor } from '../../../exporter/monitor/cluster-monitor.ts';
 import { CsError } from '../../../src/index.ts';
 import { corosync, member, pass, read, scrape } from '../../support/simulation.ts';
@@ -97,7 +97,7 @@ test('a node that was removed from corosync.conf is shown as long as it is a mem
   expect((await scrape())(member(5))).toBe(1);
   // Its links are gone, and nobody has to ping it.
   const silent = expect.objectContaining({ what: 'does not answer' });
-  expect(evaluateChecks(await read())).not.toContainEqual(silent);
+  expect(listProblems(await read())).not.toContainEqual(silent);
   corosync.join([1, 2, 3, 4]);
   await pass(1);
   expect((await scrape())(member(5))).toBeUndefined();
@@ -171,7 +171,7 @@ test('the page names a node whose corosync.conf differs', async () => {
   const tell = (id: number, hash: number | undefined) =>
     corosync.deliver(id, JSON.stringify({ quorate: true, hash }));
   const problems = async () =>
-    evaluateChecks(await read()).map(
+    listProblems(await read()).map(
       ({ about, what, why }) => `${about} ${what}: ${why}`,
     );
   const other = (name: string, usual: string) =>
@@ -196,7 +196,7 @@ test('a node that was removed is told so before Corosync there misses the others
   }));
   const configuration = { ...state.configuration, nodes } as Configuration;
   const links = state.links?.map((link) => ({ ...link, connected: false }));
-  expect(evaluateChecks({ ...state, configuration, links })).toEqual([
+  expect(listProblems({ ...state, configuration, links })).toEqual([
     expect.objectContaining({ about: 'node1', what: 'is not in corosync.conf' }),
   ]);
 });

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { setLink } from '../../../exporter/demo/scenario.ts';
-import { evaluateChecks } from '../../../exporter/health/evaluate.ts';
+import { listProblems } from '../../../exporter/health/evaluate.ts';
 import { CsError } from '../../../src/index.ts';
 import { corosync, pass, read } from '../../support/simulation.ts';
 import { buildCluster } from '../../support/states.ts';
@@ -54,7 +54,7 @@ test('links that go down together are one change, and do not push out the loss o
 
 test('a link of one node, or of all, is one problem', () => {
   const broken = (nodes: number, ...pairs: (readonly [number, number])[]) =>
-    evaluateChecks(buildCluster({ nodes, broken: pairs }))
+    listProblems(buildCluster({ nodes, broken: pairs }))
       .filter(({ severity }) => severity === 'warning')
       .map(({ about }) => about);
   expect(broken(4, [1, 3], [2, 3], [3, 4])).toEqual(['Link 0 of node3']);

@@ -5,7 +5,7 @@ import {
 } from '../../../exporter/collectors/corosync/stats.ts';
 import { ManagedConnection } from '../../../exporter/corosync-client/connection.ts';
 import { createDemoPacemaker } from '../../../exporter/demo/simulated-pacemaker.ts';
-import { evaluateChecks } from '../../../exporter/health/evaluate.ts';
+import { listProblems } from '../../../exporter/health/evaluate.ts';
 import type { ClusterEvent } from '../../../exporter/model/event.ts';
 import { ClusterMonitor } from '../../../exporter/monitor/cluster-monitor.ts';
 import { CorosyncError, CsError } from '../../../src/index.ts';
@@ -83,7 +83,7 @@ test('while the membership changes, Pacemaker might answer with old data', async
 
 test('a network that loses packets is a problem, unless a node has joined or left', async () => {
   const trouble = async () =>
-    evaluateChecks(await read()).find(({ what }) => what === 'loses packets')?.why;
+    listProblems(await read()).find(({ what }) => what === 'loses packets')?.why;
   // The nodes have joined.
   await pass(600);
   corosync.count({ 'stats.srp.mcast_retx': 100 });
@@ -113,7 +113,7 @@ test('a node on which Corosync has just waited for the CPU is named', () => {
       { ...pause, time },
       { ...pause, time, from },
     ];
-    return evaluateChecks({ ...state, changes }).map(({ about, command }) => [
+    return listProblems({ ...state, changes }).map(({ about, command }) => [
       about,
       command,
     ]);
@@ -145,7 +145,7 @@ test('links that go down with a node, or that others tell of, are no sign of a b
     left: [node(id)],
   });
   const isBad = (changes: ClusterEvent[]) =>
-    evaluateChecks({ ...state, changes }).some(({ what }) => what === 'loses packets');
+    listProblems({ ...state, changes }).some(({ what }) => what === 'loses packets');
   const ids = [2, 3, 4, 5];
   expect(isBad(ids.map((id) => down(id, 1)))).toBe(true);
   expect(isBad(ids.map((id) => down(6, id)))).toBe(false);
@@ -155,6 +155,6 @@ test('links that go down with a node, or that others tell of, are no sign of a b
 test('a split in which nobody has quorum costs tokens, too', () => {
   const state = { ...buildCluster(), trouble: { tokenLosses: 1, retransmits: 0 } };
   const back = { time: state.time, kind: 'quorum', quorate: true } as const;
-  expect(evaluateChecks(state).map(({ what }) => what)).toEqual(['loses packets']);
-  expect(evaluateChecks({ ...state, changes: [back] })).toEqual([]);
+  expect(listProblems(state).map(({ what }) => what)).toEqual(['loses packets']);
+  expect(listProblems({ ...state, changes: [back] })).toEqual([]);
 });

@@ -1,6 +1,6 @@
 import { beforeEach, expect, test } from 'vitest';
 import { lacksDrbd } from '../../../exporter/collectors/corosync/config-drift.ts';
-import { evaluateChecks } from '../../../exporter/health/evaluate.ts';
+import { listProblems } from '../../../exporter/health/evaluate.ts';
 import { corosync, pass, read } from '../../support/simulation.ts';
 
 /** The corosync.conf that Corosync has read. */
@@ -31,7 +31,7 @@ ${[1, 2, 3, 4, 5]
 `;
 const problems = async () => {
   await pass(62);
-  return evaluateChecks(await read()).map(
+  return listProblems(await read()).map(
     ({ about, what, why }) => `${about} ${what}: ${why}`,
   );
 };
@@ -54,7 +54,7 @@ test('a corosync.conf that Corosync has not read is named, until it has', async 
   expect(await problems()).toEqual([`node1 has not read corosync.conf: ${text}`]);
   corosync.configure({ 'totem.config_version': 8, 'totem.token': 5000 });
   await pass(1);
-  expect(evaluateChecks(await read())).toEqual([]);
+  expect(listProblems(await read())).toEqual([]);
 });
 
 test.each([
@@ -70,7 +70,7 @@ test.each([
 test('a reload does not help if Corosync has to start for that', async () => {
   corosync.file = conf.replace('name: demo', 'name: new');
   await pass(62);
-  const [problem] = evaluateChecks(await read());
+  const [problem] = listProblems(await read());
   expect(problem?.command).toContain('stop Corosync on all nodes');
   expect(problem?.needed).toEqual(['node1']);
 });
@@ -92,7 +92,7 @@ test('all nodes hear which other files a node has not read', async () => {
     JSON.stringify({ quorate: true, unread: ['certificates', 'drbd'] }),
   );
   expect(
-    evaluateChecks(await read()).map(({ about, what }) => `${about} ${what}`),
+    listProblems(await read()).map(({ about, what }) => `${about} ${what}`),
   ).toEqual(['node2 has not read new certificates', 'node2 would start without DRBD']);
 });
 

@@ -4,8 +4,8 @@ import {
   canSplit,
   hasQuorumWithout,
 } from '../../../exporter/collectors/corosync/votequorum.ts';
-import { describeResourceManagers } from '../../../exporter/collectors/index.ts';
-import { evaluateChecks } from '../../../exporter/health/evaluate.ts';
+import { listProblems } from '../../../exporter/health/evaluate.ts';
+import { describeResourceManagers } from '../../../exporter/health/resource-managers.ts';
 import { VotequorumFlag as Flag } from '../../../src/index.ts';
 import { buildCluster, buildPacemaker, resource } from '../../support/states.ts';
 
@@ -117,7 +117,7 @@ test('expected votes in corosync.conf count again after a restart, although they
   const said = (nodes: number, expectedVotes: number, options = {}) => {
     const state = buildCluster({ nodes, ...options });
     const configuration = { ...(state.configuration as Configuration), expectedVotes };
-    return evaluateChecks({ ...state, configuration })
+    return listProblems({ ...state, configuration })
       .filter(({ what }) => what === 'expects too few votes')
       .map(({ why }) => why);
   };
@@ -134,7 +134,7 @@ test('expected votes in corosync.conf count again after a restart, although they
 test('two_node is for two nodes', () => {
   const flags = Flag.VOTEQUORUM_INFO_TWONODE;
   const problems = (nodes: number) =>
-    evaluateChecks(buildCluster({ nodes, flags, needed: 1 }));
+    listProblems(buildCluster({ nodes, flags, needed: 1 }));
   expect(problems(3)).toContainEqual(
     expect.objectContaining({ what: 'expects too few votes' }),
   );
@@ -149,7 +149,7 @@ test('without a list of nodes, one that was replaced does not count for two_node
     hasNodeList: false,
     expectedVotes: 2,
   };
-  const found = evaluateChecks({ ...state, configuration }).map(({ what }) => what);
+  const found = listProblems({ ...state, configuration }).map(({ what }) => what);
   expect(found).not.toContain('expects too few votes');
 });
 
@@ -157,7 +157,7 @@ test('a missing node that nobody fences, and that has quorum alone, runs everyth
   const flags = Flag.VOTEQUORUM_INFO_TWONODE;
   const web = [resource('web', ['node1'])];
   const said = (options: Parameters<typeof buildCluster>[0], fencing = false) =>
-    evaluateChecks(
+    listProblems(
       buildCluster({
         pacemaker: buildPacemaker(web, { fencing }, 2),
         absent: [2],
@@ -189,13 +189,13 @@ test('guests of Proxmox VE run twice after somebody has lowered the expected vot
     watchdog: 'It resets this node.',
   };
   const twice = expect.objectContaining({ what: 'might run the same services' });
-  expect(evaluateChecks(state, manager)).toContainEqual(twice);
-  expect(evaluateChecks(state, { ...manager, services: [] })).not.toContainEqual(twice);
+  expect(listProblems(state, manager)).toContainEqual(twice);
+  expect(listProblems(state, { ...manager, services: [] })).not.toContainEqual(twice);
 });
 
 test('a node that lost quorum says which votes are missing, and what to type', () => {
   const first = (options: Parameters<typeof buildCluster>[0]) =>
-    evaluateChecks(buildCluster(options))[0];
+    listProblems(buildCluster(options))[0];
   expect(first({ nodes: 2, device: 1, absent: [2] })?.why).toContain(
     'it does not hear node2 and the quorum device',
   );

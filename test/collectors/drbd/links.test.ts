@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { describeResourceManagers } from '../../../exporter/collectors/index.ts';
 import { parseStatus } from '../../../exporter/collectors/pacemaker/parse/crm-mon.ts';
+import { describeResourceManagers } from '../../../exporter/health/resource-managers.ts';
 import { read as readFrom, start } from '../../helpers/proxmox-status.ts';
 import { started, status } from '../proxmox/pve.ts';
 import { json, read, resourceOf, since, textOf } from './states.ts';

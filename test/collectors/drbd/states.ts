@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { beforeEach } from 'vitest';
 import { runCheck as checkLater } from '../../../exporter/cli/check.ts';
 import { DrbdReader } from '../../../exporter/collectors/drbd/reader.ts';
-import type { ClusterState } from '../../../exporter/collectors/index.ts';
+import type { ClusterState } from '../../../exporter/health/state.ts';
 import { renderPage } from '../../../exporter/http/status-page/page.ts';
 import { buildCluster } from '../../support/states.ts';
 import { tempDir } from '../../support/temp-dir.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { messagesOf } from '../../../exporter/model/legacy-report.ts';
+import { groupIntoMessages } from '../../../exporter/health/messages.ts';
 import type { Service } from '../../../exporter/model/service.ts';
 import { clone, group, primitive, Scheduler, type Values } from './scheduler.ts';
 
@@ -300,7 +300,7 @@ test('where an agent refuses each action, also to look, nothing runs twice', () 
 
 test('clones restart with others unless they are interleaved, also by default', () => {
   const textsWith = (meta: Values, defaults?: Values) =>
-    messagesOf(
+    groupIntoMessages(
       new Scheduler({
         resources:
           clone('dlm-clone', primitive('dlm'), { interleave: 'true' }) +

@@ -6,8 +6,8 @@ import type {
   PacemakerState,
   Resource,
 } from '../../../exporter/collectors/pacemaker/state.ts';
-import { evaluateChecks } from '../../../exporter/health/evaluate.ts';
-import { messagesOf } from '../../../exporter/model/legacy-report.ts';
+import { listProblems } from '../../../exporter/health/evaluate.ts';
+import { groupIntoMessages } from '../../../exporter/health/messages.ts';
 import { buildCluster, buildPacemaker, resource } from '../../support/states.ts';
 import { answer } from './situation.ts';
 
@@ -58,7 +58,7 @@ describe('what runs twice', () => {
     );
     const state = parseStatus(change(status), configuration);
     const { problems } = managerOf(state as PacemakerState, () => ({ notReady: [] }));
-    const [problem] = messagesOf(problems);
+    const [problem] = groupIntoMessages(problems);
     expect([problem?.text, problem?.command]).toEqual([text, command]);
   });
 });
@@ -74,7 +74,7 @@ test('a fence device that Pacemaker tries to start again is not ready', () => {
   const device = { agent: 'stonith:fence_ipmilan', starting: ['node2'] };
   const state = buildPacemaker([resource('ipmi', [], device)], { events: [failure] });
   const { problems } = managerOf(state, () => ({ notReady: [] }));
-  expect(messagesOf(problems).map(({ text }) => text)).toEqual([
+  expect(groupIntoMessages(problems).map(({ text }) => text)).toEqual([
     'ipmi is not ready to fence: ipmi has failed on node2 (start: error), and Pacemaker tries again. Perhaps a node cannot be fenced.',
   ]);
 });
@@ -85,7 +85,7 @@ test('what the scheduler has found, unless it is over', () => {
   const problemsWith = (found: string, ...resources: Resource[]) => {
     const state = buildPacemaker(resources, { findings: readFindings(`<${found}/>`) });
     const { problems } = managerOf(state, () => ({ notReady: [] }));
-    return messagesOf(problems).map(({ text }) => text);
+    return groupIntoMessages(problems).map(({ text }) => text);
   };
   expect(problemsWith(failed, resource('fs', ['node1', 'node2']))).toEqual([
     'fs is missing on a node: fs has failed on node3.',
@@ -112,7 +112,7 @@ test('running resources without a recurring monitor are named', () => {
       );
     const state = parseStatus(xml) as PacemakerState;
     const { problems } = managerOf(state, () => ({ notReady: [] }));
-    return messagesOf(problems).map(({ text }) => text);
+    return groupIntoMessages(problems).map(({ text }) => text);
   };
   const start = '<operation_history task="start" rc="0"/>';
   expect(problemsWith(start)).toEqual([
@@ -167,7 +167,7 @@ test('what only a clean stop of a node takes away needs that node', () => {
 
 test('a node that only Pacemaker still lists has the command that removes it', () => {
   const pacemaker = buildPacemaker([resource('vip', ['node1'])], {}, 3);
-  expect(evaluateChecks(buildCluster({ nodes: 2, pacemaker }))).toContainEqual(
+  expect(listProblems(buildCluster({ nodes: 2, pacemaker }))).toContainEqual(
     expect.objectContaining({
       what: 'is still listed by Pacemaker',
       command: 'crm_node --force --remove node3',

@@ -4,8 +4,9 @@ import type { Outlook } from '../../../exporter/collectors/proxmox/failover-cont
 import { ProxmoxReader } from '../../../exporter/collectors/proxmox/reader.ts';
 import { managerOf } from '../../../exporter/collectors/proxmox/services.ts';
 import type { ProxmoxState } from '../../../exporter/collectors/proxmox/state.ts';
-import { isUrgent, messagesOf } from '../../../exporter/model/legacy-report.ts';
-import { problemsOf } from '../../../exporter/model/service.ts';
+import { groupIntoMessages } from '../../../exporter/health/messages.ts';
+import { needsAction } from '../../../exporter/model/problem.ts';
+import { problemsOf } from '../../../exporter/model/transitional.ts';
 import { tempDir } from '../../support/temp-dir.ts';
 
 /** By their path in /etc/pve. */
@@ -105,9 +106,9 @@ export function messages(
     lost: [],
     ...outlook,
   }));
-  return messagesOf(
+  return groupIntoMessages(
     [...problems, ...problemsOf(services)].filter(
-      (each) => isComplete || isUrgent(each),
+      (each) => isComplete || needsAction(each),
     ),
   );
 }

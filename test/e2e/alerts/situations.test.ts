@@ -3,10 +3,8 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { PacemakerReader } from '../../../exporter/collectors/pacemaker/reader.ts';
 import { createDemo } from '../../../exporter/demo/scenario.ts';
 import { AlertTracker } from '../../../exporter/health/alert-tracker.ts';
-import {
-  evaluateChecks,
-  selectOwnedProblems,
-} from '../../../exporter/health/evaluate.ts';
+import { listProblems } from '../../../exporter/health/evaluate.ts';
+import { selectOwnedProblems } from '../../../exporter/health/ownership.ts';
 import { ClusterMonitor } from '../../../exporter/monitor/cluster-monitor.ts';
 
 // Somebody is called when that is right, and hears nothing of planned work. `check` and
@@ -279,5 +277,5 @@ async function problemsOf([answer, from = '', to = '', ...failed]: Situation) {
     sources: [pacemaker],
     join: true,
   }).read();
-  return selectOwnedProblems(state, evaluateChecks(state));
+  return selectOwnedProblems(state, listProblems(state));
 }

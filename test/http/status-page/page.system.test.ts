@@ -5,7 +5,7 @@ import { createRequire } from 'node:module';
 import type { AddressInfo } from 'node:net';
 import puppeteer, { type Browser, type Page } from 'puppeteer-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { ClusterState } from '../../../exporter/collectors/index.ts';
+import type { ClusterState } from '../../../exporter/health/state.ts';
 import {
   contentSecurityPolicy,
   renderPage,

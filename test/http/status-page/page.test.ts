@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { ProxmoxState } from '../../../exporter/collectors/proxmox/state.ts';
-import { evaluateChecks } from '../../../exporter/health/evaluate.ts';
+import { listProblems } from '../../../exporter/health/evaluate.ts';
 import { renderPage } from '../../../exporter/http/status-page/page.ts';
 import type { ClusterEvent } from '../../../exporter/model/event.ts';
 import {
@@ -35,7 +35,7 @@ function read(state: ReturnType<typeof buildCluster>) {
 }
 
 const _commandsIn = (state: ReturnType<typeof buildCluster>) =>
-  evaluateChecks(state).map(({ command }) => command);
+  listProblems(state).map(({ command }) => command);
 
 const web = [
   resource('vip', ['node1'], { group: 'web' }),

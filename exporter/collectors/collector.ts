@@ -1,0 +1,76 @@
+import type { CheckDefinition } from '../model/check.ts';
+import type { MetricDefinition } from '../model/metric.ts';
+import type { Problem } from '../model/problem.ts';
+import type {
+  FailoverBlocker,
+  ResourceManager,
+  ServiceEvent,
+} from '../model/service.ts';
+import type { CorosyncState } from './corosync/state.ts';
+
+/**
+ * Monitors one component of the cluster, such as Pacemaker or DRBD. Apart from its reader,
+ * a collector is a set of pure functions over a snapshot. If it throws, only its own
+ * results are lost.
+ */
+export interface Collector<State extends CorosyncState = CorosyncState> {
+  /** The value of the labels `collector` and `component`, and the key in the snapshot. */
+  readonly name: string;
+  readonly metrics: readonly MetricDefinition<State>[];
+  readonly checks: readonly CheckDefinition[];
+  /** Opens the component. Corosync has no reader here, because it is read before the rest. */
+  createReader?(options: CollectorOptions): CollectorReader<State>;
+  /** Runs the checks. `manager` combines the resource managers of all collectors. */
+  findProblems(state: State, manager: ResourceManager): Iterable<Problem>;
+  /** Lists the checks that cannot be evaluated now. Their alerts keep their state. */
+  findUnknownChecks?(state: State): readonly CheckDefinition[];
+  /** Describes the services and nodes, if the component is a resource manager. */
+  describeServices?(state: State): ResourceManager | undefined;
+  /**
+   * Lists the label values that its checks can have, apart from nodes and services, so that
+   * a misspelled name in exporter.yml can be reported.
+   */
+  listSubjects?(state: State): readonly string[];
+  /** Declares metrics whose names are only known at run time. */
+  discoverMetrics?(state: State): readonly MetricDefinition<State>[];
+}
+
+/** The settings and callbacks with which a collector opens its component. */
+export interface CollectorOptions {
+  /** Selects Pacemaker's node attributes by name. */
+  readonly attributes?: RegExp | undefined;
+  /** Called when the component has new data that should be read before the next scrape. */
+  readonly onChange?: () => void;
+}
+
+/** Reads one component on the local node, and owns the caches for it. */
+export interface CollectorReader<State extends CorosyncState = CorosyncState> {
+  /** The name of its collector. */
+  readonly name: string;
+  /** Takes a snapshot. It is called after Corosync has been read, even if that failed. */
+  report(
+    corosync: CorosyncState,
+  ): CollectorReport<State> | Promise<CollectorReport<State>>;
+  /**
+   * Brings the component's data up to date before a reboot is approved. Resolves to the
+   * reason if that fails, and to an empty string otherwise.
+   */
+  refresh?(): Promise<string>;
+}
+
+/** The result of reading one component: its snapshot, events and failover prediction. */
+export interface CollectorReport<State> {
+  /** The collector's part of the cluster snapshot. */
+  readonly state?: Partial<State>;
+  /** Events for the history, in any order. */
+  readonly events?: readonly ServiceEvent[] | undefined;
+  /** For each online node, by its Corosync ID: the services that run only there. */
+  readonly places?: readonly {
+    readonly id?: number | undefined;
+    readonly services: readonly string[];
+  }[];
+  /** The local resources that could not fail over now. Undefined if that is unknown. */
+  readonly notReady?: readonly string[] | undefined;
+  /** Why the resources in `notReady` could not fail over. */
+  readonly losses?: readonly FailoverBlocker[] | undefined;
+}

@@ -1,0 +1,139 @@
+import { defineCheck, defineCheckVariants } from '../../model/check.ts';
+import { HOUR_SECONDS, MINUTE_SECONDS } from '../../util/time.ts';
+
+/** Fails when the DRBD module is loaded on the local node, but its status cannot be read. */
+export const DrbdDown = defineCheck({
+  id: 'DrbdDown',
+  severity: 'warning',
+  forSeconds: 5 * MINUTE_SECONDS,
+  labels: ['node'],
+  summary: 'DRBD on {node} is not responding',
+  impact: 'It is unknown whether the replicas on {node} are up to date.',
+  perInstance: true,
+  blocksRebootOf: 'all',
+  legacy: ['DRBD on {node}', 'does not answer'],
+});
+
+/** Fails when no replica of a volume is known to have all of its data. */
+export const DrbdNoCompleteCopy = defineCheckVariants(
+  {
+    id: 'DrbdNoCompleteCopy',
+    severity: 'critical',
+    forSeconds: 2 * MINUTE_SECONDS,
+    labels: ['resource', 'volume'],
+    impact: 'The volume cannot be used until the node with the current data returns.',
+    blocksRebootOf: 'all',
+  },
+  {
+    splitBrain: {
+      summary: 'Possible DRBD split brain on {resource}',
+      impact:
+        'Both nodes may have written independently. The changes of one of them will have to be discarded.',
+      legacy: ['{resource}', 'might have a split brain'],
+    },
+    noData: {
+      summary: 'No replica of {resource} is up to date',
+      legacy: ['{resource}', 'cannot be used'],
+    },
+  },
+);
+
+/** Fails when DRBD suspends or fails I/O on the primary. */
+export const DrbdBlocked = defineCheck({
+  id: 'DrbdBlocked',
+  severity: 'critical',
+  forSeconds: 2 * MINUTE_SECONDS,
+  labels: ['resource'],
+  summary: 'DRBD blocks I/O on {resource}',
+  impact: 'The service that uses it hangs or gets I/O errors.',
+  blocksRebootOf: 'all',
+  legacy: ['{resource}', 'cannot be used'],
+});
+
+/** Fails when the local secondary could not become primary. */
+export const DrbdCannotPromote = defineCheck({
+  id: 'DrbdCannotPromote',
+  severity: 'warning',
+  forSeconds: 5 * MINUTE_SECONDS,
+  labels: ['resource', 'node'],
+  summary: '{resource} cannot be promoted on {node}',
+  impact: 'The service that uses it cannot fail over to {node}.',
+  legacy: ['{resource} on {node}', 'cannot be promoted'],
+});
+
+/** Fails when a resource would lose DRBD quorum with one more node. */
+export const DrbdQuorumAtRisk = defineCheck({
+  id: 'DrbdQuorumAtRisk',
+  severity: 'warning',
+  pendingSeverity: 'info',
+  forSeconds: HOUR_SECONDS,
+  labels: ['resource'],
+  summary: '{resource} has no DRBD quorum to spare',
+  impact: 'If another of its nodes fails, DRBD blocks all writes.',
+  legacy: ['{resource}', 'cannot lose another node'],
+});
+
+/** Fails when a replica is not up to date, and no resync is making progress. */
+export const DrbdCopyOld = defineCheckVariants(
+  {
+    id: 'DrbdCopyOld',
+    severity: 'warning',
+    forSeconds: 5 * MINUTE_SECONDS,
+    labels: ['resource', 'volume', 'node'],
+    impact:
+      'After a failover to {node}, the service would not start, or would use old data.',
+  },
+  {
+    outdated: {
+      summary: '{resource} on {node} is not up to date',
+      legacy: ['{resource} on {node}', 'is not up to date'],
+    },
+    uncertain: {
+      summary: '{resource} on {node} may be outdated',
+      legacy: ['{resource} on {node}', 'might be old'],
+    },
+    diskless: {
+      summary: '{resource} on {node} has lost its disk',
+      impact:
+        'The data has one replica less, and {node} depends on the network for all I/O.',
+      legacy: ['{resource} on {node}', 'has no disk'],
+    },
+    disconnected: {
+      summary: '{resource} on {node} is disconnected',
+      legacy: ['{resource} on {node}', 'is not connected'],
+    },
+  },
+);
+
+/** Fails when an online verification has found blocks that differ between up-to-date replicas. */
+export const DrbdReplicaMismatch = defineCheck({
+  id: 'DrbdReplicaMismatch',
+  severity: 'warning',
+  forSeconds: 5 * MINUTE_SECONDS,
+  labels: ['resource', 'volume', 'node'],
+  summary: '{resource} on {node} has out-of-sync blocks',
+  impact: 'After a failover, the service would read different data.',
+  legacy: ['{resource} on {node}', 'differs'],
+});
+
+/** Fails when a volume that is in use has only one replica. */
+export const DrbdSingleReplica = defineCheck({
+  id: 'DrbdSingleReplica',
+  severity: 'info',
+  labels: ['resource', 'node'],
+  summary: '{resource} has only one replica',
+  impact:
+    'Its data is unavailable without {node}, so a reboot of that node is refused.',
+  legacy: ['{resource}', 'has only one copy'],
+});
+
+/** Fails when the newest installed kernel of a node lacks the DRBD module that is running now. */
+export const DrbdKernelModuleMissing = defineCheck({
+  id: 'DrbdKernelModuleMissing',
+  severity: 'warning',
+  forSeconds: 5 * MINUTE_SECONDS,
+  labels: ['node'],
+  summary: 'The next kernel of {node} lacks DRBD',
+  impact: 'After a reboot, the replicas on {node} would be unavailable.',
+  legacy: ['{node}', 'would start without DRBD'],
+});

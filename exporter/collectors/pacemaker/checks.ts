@@ -1,0 +1,414 @@
+import { defineCheck, defineCheckVariants } from '../../model/check.ts';
+import { HOUR_SECONDS, MINUTE_SECONDS } from '../../util/time.ts';
+import { WITHOUT_COROSYNC, WITHOUT_QUORUM } from '../corosync/inhibitors.ts';
+
+/** Fails when Corosync runs on the local node, but Pacemaker does not respond there. */
+export const PacemakerDown = defineCheck({
+  id: 'PacemakerDown',
+  severity: 'warning',
+  forSeconds: 5 * MINUTE_SECONDS,
+  labels: ['node'],
+  summary: 'Pacemaker on {node} is not responding',
+  impact: 'The node cannot run or take over resources.',
+  inhibitedBy: WITHOUT_QUORUM,
+  perInstance: true,
+  blocksRebootOf: 'all',
+  legacy: ['Pacemaker on {node}', 'does not answer'],
+});
+
+/** Fails when the partition has no Designated Controller. */
+export const PacemakerNoDc = defineCheck({
+  id: 'PacemakerNoDc',
+  severity: 'warning',
+  forSeconds: 5 * MINUTE_SECONDS,
+  labels: [],
+  summary: 'Pacemaker has no Designated Controller',
+  impact: 'Running resources continue, but none is started or recovered.',
+  inhibitedBy: WITHOUT_QUORUM,
+  blocksRebootOf: 'all',
+  legacy: ['Pacemaker', 'recovers nothing'],
+});
+
+/** Fails when Pacemaker is waiting for a node to be fenced, or to finish joining. */
+export const PacemakerNodeUnclean = defineCheckVariants(
+  {
+    id: 'PacemakerNodeUnclean',
+    severity: 'critical',
+    forSeconds: 2 * MINUTE_SECONDS,
+    labels: ['node'],
+    impact: 'Pacemaker does not recover the resources that might still run on {node}.',
+    inhibitedBy: WITHOUT_QUORUM,
+    blocksRebootOf: 'all',
+  },
+  {
+    unfenced: {
+      summary: '{node} is unclean and has not been fenced',
+      legacy: ['{node}', 'is not fenced'],
+    },
+    unconfirmed: {
+      summary: '{node} is unclean, and fencing is disabled',
+      legacy: ['{node}', 'has not finished joining'],
+    },
+    joining: {
+      pendingSeverity: 'info',
+      summary: '{node} has not finished joining',
+      impact: 'Pacemaker starts nothing on {node}, and recovers nothing from it.',
+      blocksRebootOf: 'others',
+      legacy: ['{node}', 'has not finished joining'],
+    },
+  },
+);
+
+/** Fails when a resource that should be running is stopped, blocked or failed. */
+export const PacemakerResourceDown = defineCheckVariants(
+  {
+    id: 'PacemakerResourceDown',
+    severity: 'critical',
+    forSeconds: 2 * MINUTE_SECONDS,
+    labels: ['resource'],
+    impact: 'Clients cannot use {resource}.',
+    inhibitedBy: [
+      ...WITHOUT_QUORUM,
+      { id: 'PacemakerResourceStarting', equal: 'resource' },
+    ],
+  },
+  {
+    stopped: {
+      summary: '{resource} is down',
+      legacy: ['{resource}', 'is down'],
+    },
+    blocked: {
+      summary: '{resource} is blocked',
+      impact: 'Pacemaker cannot stop {resource}, so it does not recover it.',
+      legacy: ['{resource}', 'is blocked'],
+    },
+    failed: {
+      summary: '{resource} has failed',
+      legacy: ['{resource}', 'is failing'],
+    },
+    partial: {
+      summary: '{resource} is only partly running',
+      impact: 'Clients cannot use the members of {resource} that are stopped.',
+      legacy: ['{resource}', 'is incomplete'],
+    },
+    unpromoted: {
+      summary: '{resource} has no promoted instance',
+      impact: 'Clients that need the primary of {resource} cannot use it.',
+      legacy: ['{resource}', 'is not promoted'],
+    },
+  },
+);
+
+/** Fails when a resource is starting or moving. It fires only if that does not finish. */
+export const PacemakerResourceStarting = defineCheckVariants(
+  {
+    id: 'PacemakerResourceStarting',
+    severity: 'critical',
+    pendingSeverity: 'warning',
+    forSeconds: 15 * MINUTE_SECONDS,
+    labels: ['resource'],
+    impact: 'Clients cannot use {resource} until it has started.',
+    inhibitedBy: WITHOUT_QUORUM,
+    blocksRebootOf: 'all',
+  },
+  {
+    starting: {
+      summary: '{resource} is still starting',
+      legacy: ['{resource}', 'is starting'],
+    },
+    moving: {
+      summary: '{resource} is still moving',
+      legacy: ['{resource}', 'is moving'],
+    },
+  },
+);
+
+/** Fails when a resource is active or promoted on more nodes than allowed. */
+export const PacemakerResourceDuplicate = defineCheckVariants(
+  {
+    id: 'PacemakerResourceDuplicate',
+    severity: 'critical',
+    forSeconds: 2 * MINUTE_SECONDS,
+    labels: ['resource'],
+    impact: 'The instances can write to the same data and corrupt it.',
+    inhibitedBy: WITHOUT_QUORUM,
+    blocksRebootOf: 'all',
+  },
+  {
+    active: {
+      summary: '{resource} is running on several nodes',
+      legacy: ['{resource}', 'runs twice'],
+    },
+    promoted: {
+      summary: '{resource} is promoted on several nodes',
+      legacy: ['{resource}', 'is promoted twice'],
+    },
+  },
+);
+
+/** Fails when a resource has failed at least twice on a node, most recently within the last hour. */
+export const PacemakerResourceFailing = defineCheck({
+  id: 'PacemakerResourceFailing',
+  severity: 'warning',
+  forSeconds: 0,
+  labels: ['resource', 'node'],
+  summary: '{resource} keeps failing on {node}',
+  impact:
+    'Each failure interrupts it. At migration-threshold, Pacemaker bans it from {node}.',
+  inhibitedBy: WITHOUT_QUORUM,
+  legacy: ['{resource} on {node}', 'keeps failing'],
+});
+
+/** Fails when one instance of a clone is stopped or cannot be promoted, while the others work. */
+export const PacemakerCloneDegraded = defineCheckVariants(
+  {
+    id: 'PacemakerCloneDegraded',
+    severity: 'warning',
+    forSeconds: 5 * MINUTE_SECONDS,
+    labels: ['resource', 'node'],
+    impact: 'The other instances continue, with less redundancy.',
+    inhibitedBy: WITHOUT_QUORUM,
+  },
+  {
+    stopped: {
+      summary: '{resource} is not running on {node}',
+      legacy: ['{resource}', 'is missing on a node'],
+    },
+    unpromoted: {
+      summary: '{resource} is not promoted on {node}',
+      legacy: ['{resource}', 'is not promoted on a node'],
+    },
+  },
+);
+
+/** Fails when a running resource would not start elsewhere if its node failed. */
+export const PacemakerFailoverNotReady = defineCheck({
+  id: 'PacemakerFailoverNotReady',
+  severity: 'warning',
+  forSeconds: 15 * MINUTE_SECONDS,
+  forSecondsDuringPlannedWork: 72 * HOUR_SECONDS,
+  labels: ['resource', 'node'],
+  summary: '{resource} cannot fail over',
+  impact: 'The resource would stay down if {node} failed.',
+  inhibitedBy: [
+    ...WITHOUT_QUORUM,
+    { id: 'PacemakerFailoverUnknown', equal: 'resource' },
+  ],
+  legacy: ['{resource}', 'cannot fail over'],
+});
+
+/** Fails when the exporter cannot determine whether a resource could fail over. */
+export const PacemakerFailoverUnknown = defineCheck({
+  id: 'PacemakerFailoverUnknown',
+  severity: 'unknown',
+  pendingSeverity: 'info',
+  forSeconds: HOUR_SECONDS,
+  labels: ['resource'],
+  summary: 'Failover of {resource} is uncertain',
+  impact:
+    'The resource might stay down if its node failed, and a reboot of that node is refused.',
+  inhibitedBy: WITHOUT_QUORUM,
+  legacy: ['{resource}', 'might not fail over'],
+});
+
+/** Fails when a reboot of a node in maintenance would start one of its resources a second time. */
+export const PacemakerRebootWouldDuplicateResource = defineCheck({
+  id: 'PacemakerRebootWouldDuplicateResource',
+  severity: 'info',
+  labels: ['resource', 'node'],
+  summary: 'Rebooting {node} would run {resource} twice',
+  impact: 'Both instances could write to the same data, so the reboot is refused.',
+  inhibitedBy: WITHOUT_QUORUM,
+  legacy: ['{resource}', 'would run twice'],
+});
+
+/** Fails when a clean shutdown of a node would stop a resource in the whole cluster. */
+export const PacemakerRebootWouldStopResource = defineCheck({
+  id: 'PacemakerRebootWouldStopResource',
+  severity: 'info',
+  labels: ['resource', 'node'],
+  summary: 'Rebooting {node} would stop {resource}',
+  impact:
+    'The resource would be down until the node returns, so the reboot is refused.',
+  inhibitedBy: WITHOUT_QUORUM,
+  legacy: ['{resource}', 'would stop'],
+});
+
+/** Fails when a node, a resource or the cluster is in standby, in maintenance or unmanaged. */
+export const PacemakerUnattended = defineCheckVariants(
+  {
+    id: 'PacemakerUnattended',
+    severity: 'warning',
+    pendingSeverity: 'info',
+    forSeconds: 4 * HOUR_SECONDS,
+    labels: ['node'],
+    impact: 'Pacemaker does not recover the affected resources after a failure.',
+    inhibitedBy: WITHOUT_QUORUM,
+  },
+  {
+    standby: {
+      isPlannedWork: true,
+      summary: '{node} is in standby',
+      impact: 'The node runs no resources, and cannot take over any.',
+      blocksRebootOf: 'others',
+      legacy: ['{node}', 'is in standby'],
+    },
+    maintenance: {
+      isPlannedWork: true,
+      summary: '{node} is in maintenance',
+      impact: 'Pacemaker does not monitor or recover the resources on {node}.',
+      blocksRebootOf: 'others',
+      legacy: ['{node}', 'is in maintenance'],
+    },
+    cluster: {
+      isPlannedWork: true,
+      labels: [],
+      summary: 'The cluster is in maintenance mode',
+      impact: 'Pacemaker does not monitor or recover any resource.',
+      legacy: ['Pacemaker', 'is in maintenance mode'],
+    },
+    unmanaged: {
+      labels: ['resource'],
+      summary: '{resource} is unmanaged',
+      impact: 'Pacemaker does not recover {resource} after a failure.',
+    },
+  },
+);
+
+/** Fails when Pacemaker is shutting down on a node. It fires only if that does not finish. */
+export const PacemakerNodeShuttingDown = defineCheck({
+  id: 'PacemakerNodeShuttingDown',
+  severity: 'warning',
+  pendingSeverity: 'info',
+  forSeconds: 15 * MINUTE_SECONDS,
+  labels: ['node'],
+  summary: 'Pacemaker on {node} is still shutting down',
+  impact: 'The node cannot reboot until its resources have stopped.',
+  inhibitedBy: WITHOUT_QUORUM,
+  blocksRebootOf: 'others',
+  legacy: ['{node}', 'is shutting down'],
+});
+
+/** Fails when Pacemaker still lists a node that was removed from corosync.conf. */
+export const PacemakerStaleNode = defineCheck({
+  id: 'PacemakerStaleNode',
+  severity: 'warning',
+  forSeconds: 5 * MINUTE_SECONDS,
+  labels: ['node'],
+  summary: 'Pacemaker still lists the removed node {node}',
+  impact: 'Pacemaker may try to fence it before it starts resources.',
+  inhibitedBy: WITHOUT_QUORUM,
+  legacy: ['{node}', 'is still listed by Pacemaker'],
+});
+
+/** Fails when fencing is disabled in the cluster options. */
+export const PacemakerFencingDisabled = defineCheck({
+  id: 'PacemakerFencingDisabled',
+  severity: 'warning',
+  pendingSeverity: 'info',
+  forSeconds: HOUR_SECONDS,
+  labels: [],
+  summary: 'Fencing is disabled',
+  impact: 'After a failure, two nodes can run the same resource and corrupt its data.',
+  inhibitedBy: WITHOUT_QUORUM,
+  legacy: ['Pacemaker', 'does not fence'],
+});
+
+/** Fails when a two-node cluster has neither a fencing delay nor a tie-breaker. */
+export const PacemakerFenceRace = defineCheck({
+  id: 'PacemakerFenceRace',
+  severity: 'warning',
+  pendingSeverity: 'info',
+  forSeconds: HOUR_SECONDS,
+  labels: [],
+  summary: 'Both nodes could fence each other',
+  impact: 'A network failure can power off both nodes at the same time.',
+  inhibitedBy: WITHOUT_QUORUM,
+  legacy: ['Pacemaker', 'could switch off both nodes'],
+});
+
+/** Fails when a fence device has failed or is disabled. */
+export const PacemakerFenceDeviceUnavailable = defineCheck({
+  id: 'PacemakerFenceDeviceUnavailable',
+  severity: 'warning',
+  forSeconds: 5 * MINUTE_SECONDS,
+  labels: ['resource'],
+  summary: 'Fence device {resource} is unavailable',
+  impact: 'If a node cannot be fenced, Pacemaker does not recover its resources.',
+  inhibitedBy: WITHOUT_QUORUM,
+  legacy: ['{resource}', 'is not ready to fence'],
+});
+
+/** Fails when sbd has stopped on a node that still runs Pacemaker. */
+export const PacemakerSbdDown = defineCheck({
+  id: 'PacemakerSbdDown',
+  severity: 'critical',
+  forSeconds: 2 * MINUTE_SECONDS,
+  labels: ['node', 'node_id', 'group'],
+  summary: 'sbd has stopped on {node}',
+  impact:
+    'Fencing {node} would appear to succeed while it keeps running, so resources could run twice.',
+  inhibitedBy: WITHOUT_QUORUM,
+  legacy: ['{node}', 'ignores fencing'],
+});
+
+/** Fails when other nodes run sbd, but a Pacemaker node has never been seen with it. */
+export const PacemakerSbdMissing = defineCheck({
+  id: 'PacemakerSbdMissing',
+  severity: 'warning',
+  forSeconds: 5 * MINUTE_SECONDS,
+  labels: ['node', 'node_id', 'group'],
+  summary: '{node} runs Pacemaker without sbd',
+  impact: 'The node would ignore a fencing request through SBD.',
+  inhibitedBy: WITHOUT_QUORUM,
+  legacy: ['{node}', 'ignores fencing'],
+});
+
+/** Fails when half of the local node's SBD devices or more are lost. */
+export const PacemakerSbdCannotFence = defineCheck({
+  id: 'PacemakerSbdCannotFence',
+  severity: 'critical',
+  forSeconds: 2 * MINUTE_SECONDS,
+  labels: ['device', 'node'],
+  summary: '{node} cannot fence: SBD device {device} is lost',
+  impact:
+    'A fencing message must reach more than half of the SBD devices, so {node} can fence no other node.',
+  inhibitedBy: WITHOUT_COROSYNC,
+  perInstance: true,
+  legacy: ['{device}', 'does not answer sbd'],
+});
+
+/** Fails when an SBD device is lost on the local node, but more than half of them still work. */
+export const PacemakerSbdDeviceDown = defineCheck({
+  id: 'PacemakerSbdDeviceDown',
+  severity: 'warning',
+  forSeconds: 5 * MINUTE_SECONDS,
+  labels: ['device', 'node'],
+  summary: 'SBD device {device} is lost on {node}',
+  impact: 'Fencing has lost redundancy, and may wait for the device.',
+  inhibitedBy: WITHOUT_COROSYNC,
+  perInstance: true,
+  legacy: ['{device}', 'does not answer sbd'],
+});
+
+/** Fails when a resource has no recurring monitor operation. */
+export const PacemakerMonitorMissing = defineCheck({
+  id: 'PacemakerMonitorMissing',
+  severity: 'info',
+  labels: ['resource'],
+  summary: '{resource} has no recurring monitor',
+  impact: 'Pacemaker does not notice if it crashes.',
+  inhibitedBy: WITHOUT_QUORUM,
+  legacy: ['{resource}', 'has no recurring monitor'],
+});
+
+/** Fails when a clone that depends on another clone is not interleaved. */
+export const PacemakerCloneNotInterleaved = defineCheck({
+  id: 'PacemakerCloneNotInterleaved',
+  severity: 'info',
+  labels: ['resource'],
+  summary: 'The clone of {resource} is not interleaved',
+  impact: 'It restarts on all nodes whenever one node rejoins.',
+  inhibitedBy: WITHOUT_QUORUM,
+  legacy: ['{resource}', 'restarts on all nodes when a node comes back'],
+});

@@ -1,0 +1,204 @@
+import { defineCheck, defineCheckVariants } from '../../model/check.ts';
+import { HOUR_SECONDS, MINUTE_SECONDS } from '../../util/time.ts';
+import { WITHOUT_QUORUM } from '../corosync/inhibitors.ts';
+
+/** Fails when the HA manager or a node's local resource manager (LRM) is not working. */
+export const ProxmoxHaDown = defineCheckVariants(
+  {
+    id: 'ProxmoxHaDown',
+    severity: 'warning',
+    forSeconds: 5 * MINUTE_SECONDS,
+    labels: ['node'],
+    impact: 'Guests are not recovered after a failure.',
+    inhibitedBy: WITHOUT_QUORUM,
+    perInstance: true,
+  },
+  {
+    unresponsive: {
+      summary: 'Proxmox VE on {node} is not responding',
+      impact:
+        'The state of the HA guests is unknown, and they may not be recovered after a failure.',
+      blocksRebootOf: 'all',
+      legacy: ['Proxmox VE on {node}', 'does not answer'],
+    },
+    manager: {
+      labels: [],
+      summary: 'The HA manager is not active',
+      blocksRebootOf: 'all',
+      legacy: ['HA', 'recovers nothing'],
+    },
+    lrm: {
+      summary: 'pve-ha-lrm is not running on {node}',
+      impact: 'The HA manager cannot start guests on {node}.',
+      legacy: ['{node}', 'has no LRM'],
+    },
+  },
+);
+
+/** Fails when an HA guest that should be running is stopped, paused or in the error state. */
+export const ProxmoxGuestDown = defineCheckVariants(
+  {
+    id: 'ProxmoxGuestDown',
+    severity: 'critical',
+    forSeconds: 5 * MINUTE_SECONDS,
+    labels: ['guest'],
+    impact: 'Clients cannot use {guest}.',
+    inhibitedBy: WITHOUT_QUORUM,
+  },
+  {
+    stopped: {
+      summary: '{guest} is down',
+      legacy: ['{guest}', 'is down'],
+    },
+    error: {
+      summary: '{guest} is in the error state',
+      impact:
+        'Clients cannot use {guest}, and the HA manager no longer tries to start it.',
+      legacy: ['{guest}', 'is in error'],
+    },
+    starting: {
+      pendingSeverity: 'warning',
+      forSeconds: 15 * MINUTE_SECONDS,
+      summary: '{guest} is still starting',
+      blocksRebootOf: 'all',
+      legacy: ['{guest}', 'is starting'],
+    },
+    relocating: {
+      pendingSeverity: 'warning',
+      forSeconds: 15 * MINUTE_SECONDS,
+      summary: '{guest} is down while it relocates',
+      blocksRebootOf: 'all',
+      legacy: ['{guest}', 'is down'],
+    },
+  },
+);
+
+/** Fails when a running HA guest would not start elsewhere if its node failed. */
+export const ProxmoxFailoverNotReady = defineCheck({
+  id: 'ProxmoxFailoverNotReady',
+  severity: 'warning',
+  forSeconds: 15 * MINUTE_SECONDS,
+  forSecondsDuringPlannedWork: 72 * HOUR_SECONDS,
+  labels: ['guest', 'node'],
+  summary: '{guest} cannot fail over',
+  impact: 'The guest would stay down if {node} failed.',
+  inhibitedBy: [...WITHOUT_QUORUM, { id: 'ProxmoxFailoverUnknown', equal: 'guest' }],
+  legacy: ['{guest}', 'cannot fail over'],
+});
+
+/** Fails when the exporter cannot determine whether an HA guest could fail over. */
+export const ProxmoxFailoverUnknown = defineCheck({
+  id: 'ProxmoxFailoverUnknown',
+  severity: 'unknown',
+  pendingSeverity: 'info',
+  forSeconds: HOUR_SECONDS,
+  labels: ['guest'],
+  summary: 'Failover of {guest} is uncertain',
+  impact:
+    'The guest might stay down if its node failed, and a reboot of that node is refused.',
+  inhibitedBy: WITHOUT_QUORUM,
+  legacy: ['{guest}', 'might not fail over'],
+});
+
+/** Fails when a node is in HA maintenance mode. */
+export const ProxmoxMaintenance = defineCheck({
+  id: 'ProxmoxMaintenance',
+  severity: 'warning',
+  pendingSeverity: 'info',
+  forSeconds: 4 * HOUR_SECONDS,
+  isPlannedWork: true,
+  labels: ['node'],
+  summary: '{node} is in maintenance',
+  impact: 'The node runs no HA guests, and cannot take over any.',
+  inhibitedBy: WITHOUT_QUORUM,
+  perInstance: true,
+  blocksRebootOf: 'others',
+  legacy: ['{node}', 'is in maintenance'],
+});
+
+/** Fails when a node's LRM is shutting down or restarting. It fires only if that does not finish. */
+export const ProxmoxNodeShuttingDown = defineCheck({
+  id: 'ProxmoxNodeShuttingDown',
+  severity: 'warning',
+  pendingSeverity: 'info',
+  forSeconds: 4 * HOUR_SECONDS,
+  labels: ['node'],
+  summary: '{node} is still shutting down',
+  impact: 'The node cannot take over guests.',
+  inhibitedBy: WITHOUT_QUORUM,
+  blocksRebootOf: 'others',
+  legacy: ['{node}', 'is shutting down'],
+});
+
+/** Fails when HA is in use, and the failure of any node would lose quorum. */
+export const ProxmoxNoQuorumMargin = defineCheck({
+  id: 'ProxmoxNoQuorumMargin',
+  severity: 'warning',
+  forSeconds: 5 * MINUTE_SECONDS,
+  labels: [],
+  summary: 'HA cannot survive another node failure',
+  impact: 'Quorum would be lost, and every node with HA guests would reset itself.',
+  inhibitedBy: WITHOUT_QUORUM,
+  legacy: ['HA', 'is not ready for a failure'],
+});
+
+/** Fails when the quorum server is a guest of the cluster, and its node's failure would lose quorum. */
+export const ProxmoxQdeviceInCluster = defineCheck({
+  id: 'ProxmoxQdeviceInCluster',
+  severity: 'warning',
+  forSeconds: 5 * MINUTE_SECONDS,
+  labels: ['node'],
+  summary: 'The quorum server runs on {node}',
+  impact: 'If {node} fails, the cluster loses two votes and its quorum.',
+  inhibitedBy: WITHOUT_QUORUM,
+  legacy: ['{node}', 'must not fail'],
+});
+
+/** Fails when pmxcfs on the local node no longer synchronizes with the other nodes. */
+export const ProxmoxClusterFilesystemStale = defineCheck({
+  id: 'ProxmoxClusterFilesystemStale',
+  severity: 'warning',
+  forSeconds: 5 * MINUTE_SECONDS,
+  labels: ['node'],
+  summary: '/etc/pve on {node} is out of date',
+  impact:
+    'The node cannot change or start guests, and may reset itself if it runs HA guests.',
+  inhibitedBy: WITHOUT_QUORUM,
+  blocksRebootOf: 'all',
+  legacy: ['{node}', 'has an old copy of /etc/pve'],
+});
+
+/** Fails when the HA manager has not yet picked up a guest that was added to HA. */
+export const ProxmoxGuestQueued = defineCheck({
+  id: 'ProxmoxGuestQueued',
+  severity: 'warning',
+  forSeconds: 5 * MINUTE_SECONDS,
+  labels: ['guest'],
+  summary: '{guest} is waiting for the HA manager',
+  impact: 'The guest is not yet protected by HA.',
+  inhibitedBy: WITHOUT_QUORUM,
+  legacy: ['{guest}', 'waits for the HA manager'],
+});
+
+/** Fails when a running HA guest is locked, for example by a backup. */
+export const ProxmoxGuestLocked = defineCheck({
+  id: 'ProxmoxGuestLocked',
+  severity: 'info',
+  labels: ['guest', 'node'],
+  summary: '{guest} is locked',
+  impact:
+    'Proxmox VE does not migrate, stop or start it, so a reboot of {node} is refused.',
+  inhibitedBy: WITHOUT_QUORUM,
+  legacy: ['{guest}', 'is locked'],
+});
+
+/** Fails when a node runs guests that the HA manager does not manage. */
+export const ProxmoxGuestsOutsideHa = defineCheck({
+  id: 'ProxmoxGuestsOutsideHa',
+  severity: 'info',
+  labels: ['node'],
+  summary: '{node} runs guests outside HA',
+  impact: 'These guests stay down if {node} fails.',
+  inhibitedBy: WITHOUT_QUORUM,
+  legacy: ['{node}', 'is in HA'],
+});

@@ -1,0 +1,42 @@
+import { allChecks, PROMETHEUS_ONLY_ALERTS } from '../health/catalog.ts';
+import { parseLegacyKey } from '../health/legacy-phrases.ts';
+import type { CheckOverride, CheckSelector } from '../health/overrides.ts';
+import { parseDurationMs } from './duration.ts';
+import type { YamlSetting } from './yaml.ts';
+
+/** The sections of exporter.yml that hold overrides. `problems` is the name in 0.6.0. */
+const SECTIONS: readonly string[] = ['checks', 'problems'];
+
+/** Whether a setting belongs to the section `checks` or `problems`. */
+export const isOverrideSetting = ({ key }: YamlSetting): boolean =>
+  SECTIONS.includes(key.split('.')[0] ?? '');
+
+/**
+ * Parses one line such as `PacemakerResourceStarting db: 20m`. The subject can also be a
+ * nested key, and the key can be a phrase of release 0.6.0. Throws a ConfigError.
+ */
+export function parseOverrides({
+  key: path,
+  value,
+  error,
+}: YamlSetting): CheckOverride[] {
+  if (value === undefined) return [];
+  const key = path.replace(/^[^.]*\.?/, '');
+  const [, checkId = '', subject] = /^(\w+)(?:[ .]\s*(.+))?$/s.exec(key) ?? [];
+  const selectors = allChecks.some(({ id }) => id === checkId)
+    ? [{ checkId, subject } satisfies CheckSelector]
+    : parseLegacyKey(key);
+  if (selectors.length === 0) throw error(explainUnknownCheck(checkId));
+  const forSeconds = value === 'never' ? Infinity : parseDurationMs(`${value}`) / 1000;
+  if (Number.isNaN(forSeconds))
+    throw error(`write a duration such as 20m, or never, not ${JSON.stringify(value)}`);
+  return selectors.map((selector) => ({ key, selector, forSeconds }));
+}
+
+function explainUnknownCheck(name: string): string {
+  if (PROMETHEUS_ONLY_ALERTS.some((alert) => alert === name))
+    return 'Prometheus evaluates this alert, not the exporter. Silence or route it in Alertmanager';
+  const similar = allChecks.find(({ id }) => id.toLowerCase() === name.toLowerCase());
+  if (similar) return `unknown check. Write ${similar.id}`;
+  return 'unknown check. Use the ID that corosync-exporter check prints, as in "PacemakerUnattended node3: never"';
+}

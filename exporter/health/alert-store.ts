@@ -1,0 +1,81 @@
+import { readFileSync, statSync } from 'node:fs';
+import { rename, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { Problem } from '../model/problem.ts';
+import { log } from '../util/log.ts';
+import {
+  type ActiveProblem,
+  getStoredKey,
+  parseTimerFile,
+  type StoredTimer,
+  serializeTimerFile,
+} from './legacy-timer-file.ts';
+
+const SAVE_INTERVAL_SECONDS = 30;
+/** The timers are discarded after a longer downtime than that of an update or a reboot. */
+const MAX_DOWNTIME_SECONDS = 600;
+/** A problem that began this shortly before the exporter stopped may be part of the restart. */
+const MIN_RESTORED_SECONDS = 90;
+/** A stored timer continues only if its problem is found again this soon after the start. */
+const RESTORE_WINDOW_SECONDS = 90;
+/** A larger file would not fit into the exporter's heap. */
+const MAX_FILE_BYTES = 8 * 1024 * 1024;
+
+/** Keeps the alert timers in the file `problems`, so that they survive a restart. */
+export class AlertStore {
+  readonly #file: string;
+  readonly #loadedAt = getSeconds();
+  readonly #restored: Map<string, StoredTimer>;
+  #nextSaveAt = SAVE_INTERVAL_SECONDS;
+
+  constructor(stateDirectory: string) {
+    this.#file = join(stateDirectory, 'problems');
+    const timers = readTimers(this.#file).filter(
+      ({ activeSeconds }) => activeSeconds > MIN_RESTORED_SECONDS,
+    );
+    this.#restored = new Map(timers.map((timer) => [timer.key, timer]));
+  }
+
+  /** Returns when a problem began, if it was already active before the restart. */
+  findStartTime(problem: Problem): number | undefined {
+    if (getSeconds() - this.#loadedAt > RESTORE_WINDOW_SECONDS) this.#restored.clear();
+    const timer = this.#restored.get(getStoredKey(problem));
+    if (timer === undefined) return undefined;
+    // Time spent pending under a longer delay, as during planned work, does not count.
+    const { activeSeconds, forSeconds } = timer;
+    const continues = activeSeconds >= forSeconds || forSeconds <= problem.forSeconds;
+    return continues ? this.#loadedAt - activeSeconds : undefined;
+  }
+
+  /** Writes the timers in the background, at most every 30 seconds. */
+  save(listActive: () => readonly ActiveProblem[]): void {
+    if (getSeconds() < this.#nextSaveAt) return;
+    // A disk can hang, so only one write runs at a time.
+    this.#nextSaveAt = Infinity;
+    void writeFile(`${this.#file}.new`, serializeTimerFile(listActive()))
+      .then(() => rename(`${this.#file}.new`, this.#file))
+      // The event history is on the same disk, and already logs that it is unwritable.
+      .catch(() => {})
+      .finally(() => {
+        this.#nextSaveAt = getSeconds() + SAVE_INTERVAL_SECONDS;
+      });
+  }
+}
+
+const getSeconds = (): number => performance.now() / 1000;
+
+function readTimers(file: string): readonly StoredTimer[] {
+  try {
+    const { mtimeMs, size } = statSync(file);
+    if (Date.now() - mtimeMs >= MAX_DOWNTIME_SECONDS * 1000) return [];
+    if (size > MAX_FILE_BYTES) throw new Error(`larger than ${MAX_FILE_BYTES} bytes`);
+    return parseTimerFile(readFileSync(file, 'utf8'));
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'ENOENT')
+      log.warn('Cannot read the alert timers; alerts start as pending', {
+        file,
+        error: String(error),
+      });
+    return [];
+  }
+}

@@ -1,0 +1,32 @@
+import * as helperChecks from '../collectors/helper-checks.ts';
+import { collectors } from '../collectors/index.ts';
+import { type CheckDefinition, listChecks } from '../model/check.ts';
+import * as exporterChecks from './checks.ts';
+
+/** The health checks of one component, which is also the `component` label of their alerts. */
+export interface ComponentChecks {
+  readonly name: string;
+  readonly checks: readonly CheckDefinition[];
+}
+
+/** The health checks of each collector, followed by those of the exporter itself. */
+export const checksByComponent: readonly ComponentChecks[] = [
+  ...collectors,
+  { name: 'exporter', checks: listChecks({ ...helperChecks, ...exporterChecks }) },
+];
+
+/** Every health check, with one entry per variant. */
+export const allChecks: readonly CheckDefinition[] = checksByComponent.flatMap(
+  ({ checks }) => checks,
+);
+
+/** The alerts that only Prometheus can evaluate, because they compare several exporters. */
+export const PROMETHEUS_ONLY_ALERTS = [
+  'CorosyncQuorumLost',
+  'CorosyncSilent',
+  'CorosyncNoTargets',
+  'CorosyncSplitBrain',
+  'CorosyncExporterDown',
+  'CorosyncExporterOld',
+  'CorosyncProblem',
+] as const;

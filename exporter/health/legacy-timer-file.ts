@@ -1,0 +1,49 @@
+import type { Problem } from '../model/problem.ts';
+import { getLegacyLabels, serializeLegacyProblem } from './legacy-phrases.ts';
+
+// The alert timer file keeps the format of release 0.6.0, so that timers survive both an
+// upgrade and a downgrade. See docs/formats/alert-timers.md.
+
+/** A problem and the time since it first failed. */
+export interface ActiveProblem {
+  readonly problem: Problem;
+  readonly activeSeconds: number;
+}
+
+/** One entry of the alert timer file. */
+export interface StoredTimer {
+  /** Identifies the problem; see `getStoredKey()`. */
+  readonly key: string;
+  readonly activeSeconds: number;
+  /** The delay that applied when the file was written. */
+  readonly forSeconds: number;
+}
+
+/** Returns the key under which a problem's timer is stored. */
+export function getStoredKey(problem: Problem): string {
+  const { about, problem: phrase } = getLegacyLabels(problem);
+  return `${about}\0${phrase}`;
+}
+
+/** Returns the text of the alert timer file. */
+export const serializeTimerFile = (active: readonly ActiveProblem[]): string =>
+  JSON.stringify(
+    active.map(({ problem, activeSeconds }) => [
+      serializeLegacyProblem(problem),
+      Math.round(activeSeconds),
+    ]),
+  );
+
+/** Parses the alert timer file. Malformed entries are skipped; a malformed file throws. */
+export function parseTimerFile(text: string): readonly StoredTimer[] {
+  const entries: unknown = JSON.parse(text);
+  if (!Array.isArray(entries)) throw new Error('not a JSON array');
+  return entries.filter(Array.isArray).flatMap(([problem, activeSeconds]) => {
+    const { about, what, patience } = Object(problem);
+    if (typeof about !== 'string' || typeof what !== 'string') return [];
+    if (!Number.isFinite(activeSeconds)) return [];
+    // Release 0.6.0 omits the delay where it is the default of the severity.
+    const forSeconds = Number.isFinite(patience) ? patience : 0;
+    return { key: `${about}\0${what}`, activeSeconds, forSeconds };
+  });
+}

@@ -1,0 +1,51 @@
+import type { Severity } from '../model/check.ts';
+import { formatImpact, formatSummary, type Problem } from '../model/problem.ts';
+import { formatList } from '../util/text.ts';
+
+/** The text for one or more problems that have the same check and cause. */
+export interface ProblemMessage {
+  readonly checkId: string;
+  readonly severity: Severity;
+  /** The summary, such as "web cannot fail over (also db and vip)". */
+  readonly title: string;
+  /** The title and the cause, as one sentence. */
+  readonly text: string;
+  readonly cause?: string | undefined;
+  /** The impact and the next step of the first problem. */
+  readonly impact: string;
+  readonly command: string;
+}
+
+/** Groups problems into messages, so that one cause is stated once for all it affects. */
+export function groupIntoMessages(
+  problems: readonly Problem[],
+): readonly ProblemMessage[] {
+  const groups = new Map<string, { first: Problem; subjects: Set<string> }>();
+  for (const problem of problems) {
+    const { check, labels, severity, cause } = problem;
+    const [subjectLabel = ''] = check.labels;
+    const summary = formatSummary({
+      ...problem,
+      labels: { ...labels, [subjectLabel]: '' },
+    });
+    const key = [check.id, summary, severity, cause].join('\0');
+    const group = groups.get(key) ?? { first: problem, subjects: new Set<string>() };
+    group.subjects.add(labels[subjectLabel] ?? '');
+    groups.set(key, group);
+  }
+  return Array.from(groups.values(), ({ first, subjects }) =>
+    createMessage(first, [...subjects].slice(1)),
+  );
+}
+
+function createMessage(
+  problem: Problem,
+  otherSubjects: readonly string[],
+): ProblemMessage {
+  const { check, severity, cause, command } = problem;
+  const others = otherSubjects.length > 0 ? ` (also ${formatList(otherSubjects)})` : '';
+  const title = formatSummary(problem) + others;
+  const text = cause ? `${title}: ${cause}.` : `${title}.`;
+  const impact = formatImpact(problem);
+  return { checkId: check.id, severity, title, text, cause, impact, command };
+}

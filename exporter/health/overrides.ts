@@ -1,0 +1,50 @@
+import type { Problem } from '../model/problem.ts';
+import { type LegacySelector, matchesLegacySelector } from './legacy-phrases.ts';
+
+/** Selects the results of one check, optionally only those for one node or resource. */
+export interface CheckSelector {
+  readonly checkId: string;
+  /** The value of one of the check's labels. */
+  readonly subject?: string | undefined;
+}
+
+/** A line of exporter.yml that changes how long a check must fail before it fires. */
+export interface CheckOverride {
+  /** The key as the operator wrote it. */
+  readonly key: string;
+  readonly selector: CheckSelector | LegacySelector;
+  /** The new delay. Infinity mutes the check. */
+  readonly forSeconds: number;
+}
+
+const MUTED = 'muted in exporter.yml';
+
+/**
+ * Applies the operator's delay to a problem. An override for one subject wins over a general
+ * one, and a check ID over a legacy phrase. A muted problem becomes informational: it
+ * remains on the page, and still blocks reboots.
+ */
+export function applyOverrides(
+  problem: Problem,
+  overrides: readonly CheckOverride[],
+): Problem {
+  const matching = overrides.filter(({ selector }) => matches(selector, problem));
+  const [override] = matching.sort((a, b) => getSpecificity(b) - getSpecificity(a));
+  if (override === undefined) return problem;
+  const { forSeconds } = override;
+  if (forSeconds !== Infinity) return { ...problem, forSeconds };
+  const cause = problem.cause ? `${problem.cause} (${MUTED})` : MUTED;
+  return { ...problem, forSeconds, severity: 'info', cause };
+}
+
+function matches(selector: CheckOverride['selector'], problem: Problem): boolean {
+  if (!('checkId' in selector)) return matchesLegacySelector(selector, problem);
+  const { checkId, subject } = selector;
+  return (
+    checkId === problem.check.id &&
+    (subject === undefined || Object.values(problem.labels).includes(subject))
+  );
+}
+
+const getSpecificity = ({ selector }: CheckOverride): number =>
+  (selector.subject === undefined ? 0 : 2) + ('checkId' in selector ? 1 : 0);

@@ -1,0 +1,99 @@
+import { getLocalNodeName } from '../collectors/corosync/config.ts';
+import { getReadingValue } from '../collectors/corosync/daemon.ts';
+import { collectors } from '../collectors/index.ts';
+import { createProblem, type Problem } from '../model/problem.ts';
+import type { ResourceManager } from '../model/service.ts';
+import * as checks from './checks.ts';
+import { isKnownLegacySubject } from './legacy-phrases.ts';
+import type { CheckOverride } from './overrides.ts';
+import type { ClusterState } from './state.ts';
+
+/** Runs the checks that concern the exporter itself: failed collectors and unused settings. */
+export function* findExporterProblems(
+  state: ClusterState,
+  manager: ResourceManager,
+): Iterable<Problem> {
+  for (const [collector, cause] of Object.entries(state.collectorErrors))
+    yield reportCollectorFailure(state, collector, cause);
+  yield* findEmptySelections(state);
+  yield* findUnusedOverrides(state, manager);
+}
+
+/** Creates the problem for a collector that has thrown an error. */
+export const reportCollectorFailure = (
+  state: ClusterState,
+  collector: string,
+  cause: string,
+): Problem =>
+  createProblem(
+    checks.CorosyncExporterCollectorFailed,
+    { collector, node: getLocalNodeName(state) },
+    { cause, command: 'journalctl -u corosync-exporter -n 20' },
+  );
+
+/** A typical mistake is `true`, or a pattern in the syntax of another program. */
+function* findEmptySelections(state: ClusterState): Iterable<Problem> {
+  const report = (setting: string, command: string): Problem =>
+    createProblem(
+      checks.CorosyncExporterEmptySelection,
+      { setting },
+      { cause: 'the regular expression matches no name', command },
+    );
+  if (state.stats && Object.keys(state.stats).length === 0)
+    yield report('collector.stats', 'corosync-cmapctl -m stats');
+  const pacemaker = getReadingValue(state.pacemaker);
+  if (!state.settings.selectsAttributes || pacemaker === undefined) return;
+  if (pacemaker.attributes.length === 0 && !pacemaker.clusterAttributes?.length)
+    yield report('pacemaker.attributes', 'crm_mon --one-shot --show-node-attributes');
+}
+
+function* findUnusedOverrides(
+  state: ClusterState,
+  manager: ResourceManager,
+): Iterable<Problem> {
+  const specific = state.settings.overrides.filter(({ selector }) => selector.subject);
+  if (specific.length === 0 || !areAllNamesKnown(state)) return;
+  const names = listKnownNames(state, manager);
+  const isUsed = ({ selector }: CheckOverride): boolean =>
+    'checkId' in selector
+      ? names.has(selector.subject ?? '')
+      : isKnownLegacySubject(selector, names);
+  // One legacy key can stand for several selectors, of which only some are meaningful.
+  const usedKeys = new Set(specific.filter(isUsed).map(({ key }) => key));
+  for (const key of new Set(specific.map((override) => override.key))) {
+    if (usedKeys.has(key)) continue;
+    yield createProblem(
+      checks.CorosyncExporterUnusedOverride,
+      { setting: key },
+      {
+        cause:
+          'no node, resource, guest or device has that name. Names are case-sensitive',
+        command: 'less /etc/corosync-exporter/exporter.yml',
+      },
+    );
+  }
+}
+
+/** While a component cannot be read, its names are missing, but are not misspelled. */
+function areAllNamesKnown(state: ClusterState): boolean {
+  const readings = [state.pacemaker, state.proxmox, state.drbd];
+  return (
+    state.configuration !== undefined &&
+    Object.keys(state.collectorErrors).length === 0 &&
+    readings.every((reading) => reading === 'absent' || typeof reading === 'object')
+  );
+}
+
+function listKnownNames(state: ClusterState, manager: ResourceManager): Set<string> {
+  const nodes = [...(state.configuration?.nodes ?? []), ...manager.nodes];
+  return new Set([
+    ...nodes.map(({ name }) => name),
+    ...manager.services.flatMap(({ names, parts }) => [
+      ...names,
+      ...parts.map(({ id }) => id),
+    ]),
+    ...collectors.flatMap((each) => [each.name, ...(each.listSubjects?.(state) ?? [])]),
+    'collector.stats',
+    'pacemaker.attributes',
+  ]);
+}

@@ -1,0 +1,56 @@
+import { getReadingValue } from '../collectors/corosync/daemon.ts';
+import { applyReplicaState } from '../collectors/drbd/service-data.ts';
+import { collectors } from '../collectors/index.ts';
+import type { ResourceManager } from '../model/service.ts';
+import type { ClusterState } from './state.ts';
+
+/**
+ * Combines the resource managers of all collectors, since a Proxmox VE host can also run
+ * Pacemaker. A collector that throws is left out, and passed to `onError`.
+ */
+export function describeResourceManagers(
+  state: ClusterState,
+  onError: (collector: string, error: unknown) => void = () => {},
+): ResourceManager {
+  const attempt = <T>(collector: string, task: () => T): T | undefined => {
+    try {
+      return task();
+    } catch (error) {
+      onError(collector, error);
+      return undefined;
+    }
+  };
+  const managers = collectors.flatMap(
+    (collector) =>
+      attempt(collector.name, () => collector.describeServices?.(state)) ?? [],
+  );
+  const services = managers.flatMap((manager) => manager.services);
+  const drbd = getReadingValue(state.drbd);
+  const withReplicas =
+    drbd &&
+    attempt('drbd', () => services.map((each) => applyReplicaState(each, drbd)));
+  return {
+    services: withReplicas ?? services,
+    nodes: managers.flatMap(({ nodes }) => nodes),
+    ignoresQuorum: managers.some((manager) => manager.ignoresQuorum),
+    freezesWithoutQuorum: managers.some((manager) => manager.freezesWithoutQuorum),
+    fencingDisabled: managers.some((manager) => manager.fencingDisabled),
+    watchdog: managers.find((manager) => manager.watchdog)?.watchdog,
+  };
+}
+
+/**
+ * Returns all names of a node, since Corosync and each resource manager can have their own.
+ * Without `name`, the local node is used. The result is empty if no node has that name.
+ */
+export function findNodeAliases(
+  { configuration, localId }: ClusterState,
+  manager: ResourceManager,
+  name?: string,
+): readonly string[] {
+  const nodes = [...(configuration?.nodes ?? []), ...manager.nodes];
+  const id =
+    name === undefined ? localId : nodes.find((node) => node.name === name)?.id;
+  if (id === undefined) return [];
+  return nodes.filter((node) => node.id === id).map((node) => node.name);
+}

@@ -1,0 +1,21 @@
+import type { CheckDefinition, Severity } from '../model/check.ts';
+import type { Problem } from '../model/problem.ts';
+
+const SEVERITY_ORDER: readonly Severity[] = ['critical', 'warning', 'unknown', 'info'];
+
+/** Sorts problems by severity, the worst first. The order within a severity is kept. */
+export const sortBySeverity = <T extends Problem>(problems: readonly T[]): T[] =>
+  SEVERITY_ORDER.flatMap((severity) =>
+    problems.filter((problem) => problem.severity === severity),
+  );
+
+/**
+ * Returns the severity of a check's alert in Prometheus. An informational check fires only
+ * if exporter.yml gives it a delay, and is a warning then.
+ */
+export const getAlertSeverity = ({ severity }: CheckDefinition): Severity =>
+  severity === 'info' ? 'warning' : severity;
+
+/** Returns the severity that the page and `check` show once the alert fires. */
+export const getFiringSeverity = (check: CheckDefinition): Severity =>
+  check.statusSeverity ?? getAlertSeverity(check);

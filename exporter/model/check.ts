@@ -1,0 +1,97 @@
+/**
+ * How serious a problem is. `unknown` means that the exporter cannot see something that
+ * matters, and `info` that no action is needed now.
+ */
+export type Severity = 'critical' | 'warning' | 'unknown' | 'info';
+
+/**
+ * A check whose failure suppresses another check: its ID, or its ID and a label that
+ * must be equal in both results.
+ */
+export type Inhibitor = string | { readonly id: string; readonly equal: string };
+
+/**
+ * Declares a health check. The alert rules, the alert reference and the validation of
+ * exporter.yml are generated from these declarations.
+ */
+export interface CheckDefinition<Label extends string = string> {
+  /** The stable ID. It is also the alert name, the metric label and the settings key. */
+  readonly id: string;
+  /** Names the form of the fault, if the check has several. It becomes a label. */
+  readonly variant?: string;
+  /** The severity of the alert. A check with `info` never fires by default. */
+  readonly severity: Severity;
+  /** The severity that the page and `check --now` show before the alert fires. */
+  readonly pendingSeverity?: Severity;
+  /** Replaces `severity` outside of Prometheus, where the fault may not be real. */
+  readonly statusSeverity?: Severity;
+  /** How long the check must fail before it fires. Omitted with severity `info`. */
+  readonly forSeconds?: number;
+  /** Replaces `forSeconds` while a check with `isPlannedWork` is failing. */
+  readonly forSecondsDuringPlannedWork?: number;
+  /** The check reports that a node is out of service, usually on purpose. */
+  readonly isPlannedWork?: boolean;
+  /** The labels that identify the affected object, the most important one first. */
+  readonly labels: readonly Label[];
+  /** The fact, in a few words. `{name}` stands for the value of a label. */
+  readonly summary: string;
+  /** The consequence, in full sentences. `{name}` stands for the value of a label. */
+  readonly impact: string;
+  /** The alert is raised per exporter and keeps `instance`, instead of once per cluster. */
+  readonly perInstance?: boolean;
+  /** Checks whose failure explains this one, or makes its result unreliable. */
+  readonly inhibitedBy?: readonly Inhibitor[];
+  /** The fault often causes others, so it is listed first within its severity. */
+  readonly isLikelyCause?: boolean;
+  /** Which nodes may not reboot meanwhile. `others`: all except the one in `node`. */
+  readonly blocksRebootOf?: 'all' | 'others';
+  /**
+   * How releases before 0.7.0 identified the problem: a template for the label `about`,
+   * and the phrase in the label `problem`. A new check omits this.
+   */
+  readonly legacy?: readonly [about: string, phrase: string];
+}
+
+/** Declares a check, and keeps its label names in its type. */
+export const defineCheck = <const Label extends string = never>(
+  definition: CheckDefinition<Label>,
+): CheckDefinition<Label> => definition;
+
+/** The fields of a check in which its variants can differ. */
+export type CheckVariant = Pick<CheckDefinition, 'summary'> &
+  Partial<Omit<CheckDefinition, 'id' | 'variant' | 'severity' | 'perInstance'>>;
+
+/**
+ * Declares a check for several forms of one fault. They share one alert, because an
+ * operator handles them alike, but each has its own text.
+ */
+export function defineCheckVariants<
+  const Label extends string,
+  const Variants extends Readonly<Record<string, CheckVariant>>,
+>(
+  common: Omit<CheckDefinition<Label>, 'summary'>,
+  variants: Variants,
+): {
+  readonly [Name in keyof Variants]: CheckDefinition<
+    Variants[Name] extends { labels: readonly (infer Own extends string)[] }
+      ? Own
+      : Label
+  >;
+} {
+  const entries = Object.entries(variants).map(([variant, own]) => [
+    variant,
+    { ...common, ...own, variant },
+  ]);
+  return Object.fromEntries(entries);
+}
+
+/** Lists the definitions that a `checks.ts` module exports, with one entry per variant. */
+export function listChecks(
+  module: Readonly<
+    Record<string, CheckDefinition | Readonly<Record<string, CheckDefinition>>>
+  >,
+): readonly CheckDefinition[] {
+  return Object.values(module).flatMap((entry) =>
+    typeof entry.id === 'string' ? [entry as CheckDefinition] : Object.values(entry),
+  );
+}
