@@ -1,0 +1,1 @@
+"""The pacemaker-status helper. The entry point is __main__.py."""

@@ -69,7 +69,7 @@ beforeAll(() => {
   execFileSync('node', ['helpers/build.mjs', join(tempDir, 'bin')]);
   const script = readFileSync(join(tempDir, 'bin/pacemaker-status'), 'utf8')
     .replace(/\/(run|etc\/\w+)(?=\/sbd)/g, tempDir)
-    .replace('PATIENCE = 60', 'PATIENCE = 3');
+    .replace('SETTLE_TIMEOUT_SECONDS = 60', 'SETTLE_TIMEOUT_SECONDS = 3');
   writeFileSync(join(tempDir, 'bin/pacemaker-status'), script, { mode: 0o755 });
 });
 const start = () =>

@@ -9,12 +9,16 @@ import sys
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../../helpers'))
-from pacemaker_status.__main__ import CONFIGURATION, Search, ask, clean, in_lines  # noqa: E402
+from pacemaker_status.prediction import serialize_findings  # noqa: E402
+from pacemaker_status.redact import redact_configuration  # noqa: E402
+from pacemaker_status.search import CauseSearch  # noqa: E402
+from pacemaker_status.status import CIB_QUERY  # noqa: E402
+from pacemaker_status.system import run_tool  # noqa: E402
 
 step, node = [*sys.argv[1:], ''][:2]
 if step == 'configuration':
-    output = clean(ask('cibadmin', '--query', CONFIGURATION))
+    output = redact_configuration(run_tool('cibadmin', '--query', CIB_QUERY))
 else:
-    search = Search(open('status.xml', 'rb').read(), open('cib.xml', 'rb').read(), set(), node)
-    output = in_lines(getattr(search, step)())
+    search = CauseSearch(open('status.xml', 'rb').read(), open('cib.xml', 'rb').read(), set(), node)
+    output = serialize_findings({'explain': search.explain, 'stops': search.find_stopped_by_shutdown}[step]())
 sys.stdout.buffer.write(output)

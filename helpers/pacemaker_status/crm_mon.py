@@ -1,0 +1,105 @@
+"""Runs crm_mon as a daemon and reads its status reports."""
+import os
+import subprocess
+from contextlib import suppress
+from time import monotonic
+from typing import List, Optional
+
+from .system import kill_process_group, run_tool
+
+BASE_SECTIONS = 'summary,options,nodes,resources,attributes,bans,tickets,failures,fencing,times'
+# These sections can crash crm_mon 2.1.0 to 2.1.8.
+HISTORY_SECTIONS = 'failcounts,operations'
+END_OF_REPORT = b'</pacemaker-result>\n'
+
+RETRY_SECONDS = 30
+MAX_LIFETIME_SECONDS = 3600
+
+
+class CrmMonStream:
+    """A crm_mon process that writes the complete status to a pipe after each change.
+
+    crm_mon batches changes, so a report can be up to twenty seconds late. The first report after a start is current.
+    """
+
+    def __init__(self) -> None:
+        usage = run_tool('crm_mon', '--help-all')
+        # Pacemaker 2.0.3 always writes all sections.
+        self.can_select_sections = b'--exclude' in usage
+        # Pacemaker 3.0.2 no longer has this option.
+        self.pid_file_options = ['--pid-file', 'pid'] if b'--pid-file' in usage else []
+        self.process: Optional['subprocess.Popen[bytes]'] = None
+        self.pipe = -1
+        self.partial_report = b''
+        self.omits_history = False
+        self.has_reported = False
+        # Both are monotonic times.
+        self.started_at = 0.0
+        self.restart_at = 0.0
+
+    def start(self, omit_history: bool = False) -> None:
+        """Starts a new crm_mon, and stops the previous one."""
+        self.stop()
+        with suppress(FileNotFoundError):
+            os.remove('pid')
+        sections = BASE_SECTIONS if omit_history else f'{BASE_SECTIONS},{HISTORY_SECTIONS}'
+        command = ['crm_mon', '--daemonize', *self.pid_file_options, '--interval=1', '--inactive', '--fence-history=2']
+        if self.can_select_sections:
+            command += ['--exclude=all', f'--include={sections}']
+        self.pipe, write_end = os.pipe()
+        self.process = subprocess.Popen(
+            [*command, '--output-as=xml', f'--output-to=/dev/fd/{write_end}'],
+            stdout=subprocess.DEVNULL,
+            stderr=subprocess.DEVNULL,
+            pass_fds=[write_end],
+            # The daemon is not a child of this process, but it remains in the new process group.
+            start_new_session=True,
+        )
+        os.close(write_end)
+        self.partial_report, self.omits_history, self.has_reported = b'', omit_history, False
+        self.started_at = monotonic()
+        self.restart_at = self.started_at + MAX_LIFETIME_SECONDS
+
+    def stop(self) -> None:
+        """Kills crm_mon, if it is running."""
+        if self.process:
+            kill_process_group(self.process.pid)
+            self.process.wait()
+            os.close(self.pipe)
+            self.process = None
+
+    def schedule_retry(self) -> None:
+        """Schedules a restart, which produces a new report even if the cluster does not change."""
+        self.restart_at = monotonic() + RETRY_SECONDS
+
+    def get_descriptors(self) -> List[int]:
+        """Returns the file descriptors that become readable when read_report() has work to do."""
+        return [self.pipe] if self.process else []
+
+    def reap_launcher(self) -> None:
+        """Collects the exit status of the process that forked the daemon, which exits immediately."""
+        if self.process:
+            self.process.poll()
+
+    def read_report(self) -> Optional[bytes]:
+        """Reads from the pipe, and returns the newest complete report, if there is one.
+
+        Raises EOFError if crm_mon has exited without any report.
+        """
+        chunk = os.read(self.pipe, 1 << 20)
+        if not chunk:
+            # Before 2.1.0, crm_mon always exits after one report.
+            self.stop()
+            self.restart_at = self.started_at + RETRY_SECONDS
+            if self.has_reported:
+                return None
+            if not self.omits_history:
+                self.start(omit_history=True)
+            raise EOFError
+        *bodies, self.partial_report = (self.partial_report + chunk).split(END_OF_REPORT)
+        # Reports are empty while Pacemaker starts, and so is the last report of crm_mon 2.0.
+        reports = [body + END_OF_REPORT for body in bodies if b'<node ' in body]
+        if not reports:
+            return None
+        self.has_reported = True
+        return reports[-1]

@@ -1,0 +1,98 @@
+"""Detects frozen Pacemaker daemons and unresponsive SBD devices.
+
+Both checks compare the kernel's scheduling statistics of a process between two calls. That is much cheaper than sending
+the process a request, and it cannot hang.
+"""
+import os
+import re
+from contextlib import suppress
+from typing import Dict, List
+
+from .system import read_text
+
+# The kernel truncates process names to 15 characters.
+DAEMON_NAME = 'pacemaker(d|-based|-fence|-execd|-attrd|-sched|-contr)'
+CONTROLLER_NAME = 'pacemaker-contr'
+
+
+def read_timeslice_count(pid: str) -> str:
+    """Returns how often the kernel has scheduled a process."""
+    return read_text(f'/proc/{pid}/schedstat').split()[2]
+
+
+class PacemakerDaemons:
+    """The Pacemaker daemons on this node. Each one wakes up at least twice a second, unless it is frozen."""
+
+    def __init__(self) -> None:
+        self.timeslices_by_pid: Dict[str, str] = {}
+        # Empty while pacemaker-controld is not running.
+        self.controller_pid = ''
+
+    def rescan_if_changed(self) -> bool:
+        """Looks for the daemons again if one has exited or the controller is missing. Returns whether it did."""
+        if self.controller_pid and all(os.path.exists(f'/proc/{pid}') for pid in self.timeslices_by_pid):
+            return False
+        self.timeslices_by_pid, self.controller_pid = {}, ''
+        for pid in filter(str.isdigit, os.listdir('/proc')):
+            with suppress(OSError):
+                name = read_text(f'/proc/{pid}/comm')
+                # Daemons in another network namespace belong to a container.
+                if re.match(DAEMON_NAME, name) and os.path.samefile(f'/proc/{pid}/net/unix', '/proc/self/net/unix'):
+                    self.timeslices_by_pid[pid] = ''
+                    if name.startswith(CONTROLLER_NAME):
+                        self.controller_pid = pid
+        return True
+
+    def check_responsive(self) -> bool:
+        """Returns whether the controller exists and every daemon has been scheduled since the previous call."""
+        previous = self.timeslices_by_pid
+        self.timeslices_by_pid = {pid: read_timeslice_count(pid) for pid in previous}
+        return self.controller_pid != '' and all(self.timeslices_by_pid[pid] != previous[pid] for pid in previous)
+
+
+class SbdWatchers:
+    """The watcher processes of sbd: one per device, with the device's path in the process title.
+
+    A watcher wakes up several times a second, unless its device hangs. If the device is lost, the watcher exits, and sbd
+    starts a short-lived replacement every few seconds.
+    """
+
+    def __init__(self) -> None:
+        self.sbd_pid = ''
+        self.timeslices_by_pid: Dict[str, str] = {}
+        self.devices: List[str] = []
+
+    def check_devices(self) -> List[str]:
+        """Returns a line per device: "1 PATH" if it responds, otherwise "0 PATH". Returns no lines if that is unknown."""
+        try:
+            sbd_pid = read_text('/run/sbd.pid').strip()
+            # This also fails if /proc is mounted with hidepid=.
+            watcher_pids = read_text(f'/proc/{sbd_pid}/task/{sbd_pid}/children').split()
+        except OSError:
+            return []
+        previous, self.timeslices_by_pid = self.timeslices_by_pid, {}
+        responsive = set()
+        for pid in watcher_pids:
+            with suppress(OSError):
+                timeslices = self.timeslices_by_pid[pid] = read_timeslice_count(pid)
+                title = re.match('sbd: watcher: (.*?) - ', read_text(f'/proc/{pid}/cmdline'))
+                if title and timeslices != previous.get(pid, timeslices):
+                    responsive.add(title.group(1))
+        if sbd_pid == self.sbd_pid:
+            return [f'{int(device in responsive)} {device}' for device in self.devices]
+        # The first check of a new sbd has no earlier counts to compare with. sbd reads its configuration only when it
+        # starts, so this does the same.
+        self.sbd_pid, self.devices = sbd_pid, read_sbd_devices()
+        return []
+
+
+def read_sbd_devices() -> List[str]:
+    """Returns the device paths in sbd's configuration file."""
+    for path in ('/etc/sysconfig/sbd', '/etc/default/sbd'):
+        with suppress(OSError):
+            settings = dict(re.findall(r'^ *(\w+)=["\']?([^"\'\n]*)', read_text(path), re.MULTILINE))
+            devices: List[str] = settings.get('SBD_DEVICE', '').replace(';', ' ').split()
+            devices += re.findall(r'(?:^| )-d *(\S+)', settings.get('SBD_OPTS', ''))
+            if devices:
+                return devices
+    return []

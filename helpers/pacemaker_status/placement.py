@@ -1,0 +1,59 @@
+"""Extracts from a crm_mon report where each resource is active."""
+import re
+from typing import Dict, Set, Tuple
+from xml.etree.ElementTree import fromstring
+
+PROMOTED_ROLES = ('Promoted', 'Master')
+UNPROMOTED_ROLES = ('Unpromoted', 'Slave')
+
+
+def strip_instance_number(instance_id: str) -> str:
+    """Turns the ID of a clone instance, such as "db:0", into the ID of its resource."""
+    return re.sub(r':\d+$', '', instance_id)
+
+
+class ResourcePlacement:
+    """The current location of all resources. A resource is serving if it is active and, where promotable, promoted."""
+
+    def __init__(self, report: bytes) -> None:
+        root = fromstring(report)
+        self.is_maintenance_mode = root.find('.//cluster_options[@maintenance-mode="true"]') is not None
+        promotable = root.findall('.//clone[@multi_state="true"]//resource')
+        # crm_mon does not mark a bundle as promotable, so only the roles show it.
+        promotable += [each for each in root.iter('resource') if each.get('role') in PROMOTED_ROLES + UNPROMOTED_ROLES]
+        self.promotable = {strip_instance_number(each.get('id', '')) for each in promotable}
+        self.cloned = {strip_instance_number(each.get('id', '')) for each in root.iterfind('.//clone//resource')}
+        # The containers of a bundle count as its instances.
+        self.bundle_by_container = {
+            f"{bundle.get('id')}-{bundle.get('type')}-{replica.get('id')}": bundle.get('id', '')
+            for bundle in root.iter('bundle')
+            for replica in bundle
+        }
+        # Both hold pairs of node and resource. A resource on a guest node is also active on that node's host.
+        self.active: Set[Tuple[str, str]] = set()
+        self.unmanaged: Set[Tuple[str, str]] = set()
+        # Has an entry for every resource, which is empty if the resource is not serving.
+        self.serving_nodes: Dict[str, Set[str]] = {}
+        # A guest node is a container or virtual machine that is itself a Pacemaker node.
+        self.hosts_by_guest_node: Dict[str, Set[str]] = {}
+
+        guest_node_by_resource = {
+            node.get('id_as_resource'): node.get('name', '') for node in root.iterfind('nodes/node[@id_as_resource]')
+        }
+        for instance in root.iter('resource'):
+            resource = self.resolve_resource(instance.get('id', ''))
+            serving_nodes = self.serving_nodes.setdefault(resource, set())
+            # "cached" means that the node is online. What runs on other nodes is unknown.
+            nodes = {node.get('name', '') for node in instance.iterfind('node[@cached="true"]')}
+            self.active |= {(node, resource) for node in nodes}
+            if instance.get('id') in guest_node_by_resource:
+                self.hosts_by_guest_node[guest_node_by_resource[instance.get('id')]] = nodes
+            if instance.get('role') not in UNPROMOTED_ROLES:
+                serving_nodes |= nodes
+            if instance.get('managed') == 'false' and not instance.get('resource_agent', '').startswith('stonith:'):
+                self.unmanaged |= {(node, resource) for node in nodes}
+        self.active |= {(host, name) for node, name in self.active for host in self.hosts_by_guest_node.get(node, ())}
+
+    def resolve_resource(self, instance_id: str) -> str:
+        """Returns the ID of the resource to which a clone instance or a bundle's container belongs."""
+        return self.bundle_by_container.get(instance_id, strip_instance_number(instance_id))

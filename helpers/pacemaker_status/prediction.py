@@ -1,0 +1,137 @@
+"""Decides when to run a prediction, limits its CPU time, and publishes reasons.xml and losses.xml."""
+import os
+import re
+import sys
+from contextlib import suppress
+from time import monotonic
+from typing import Iterable, Set
+from xml.etree.ElementTree import Element, tostring
+
+from .search import CauseSearch
+from .status import SETTLE_SECONDS, StatusPublisher
+from .system import EXPECTED_ERRORS, kill_process_group, publish_file, read_text, run_tool
+
+# The longest wait for the cluster to settle, and also the lifetime of a provisional prediction.
+SETTLE_TIMEOUT_SECONDS = 60
+# Rules can depend on the time, so a prediction is repeated even if nothing changes.
+REPEAT_SECONDS = 600
+MAX_IDLE_SECONDS = 10
+
+# A prediction can take seconds of CPU time, so a token bucket limits the rate. It gains one token a second. With these
+# values, a large cluster gets ten predictions in a row, and then one a minute.
+MAX_TOKENS = 600.0
+TOKENS_PER_CPU_SECOND = 30
+MAX_TOKENS_PER_PREDICTION = 60
+FAILURE_PENALTY_TOKENS = 300
+
+
+class Predictor:
+    """Runs a prediction in a child process after the cluster has changed and settled.
+
+    A cluster may never settle, for example while a resource fails repeatedly. The prediction then runs after a timeout,
+    and is provisional: it is valid until the next timeout, unless a node, a ban or the configuration changes, or the
+    exporter requests a refresh.
+    """
+
+    def __init__(self, status: StatusPublisher) -> None:
+        self.status = status
+        # Zero while no prediction is running.
+        self.child_pid = 0
+        self.predicted_generation = 0
+        self.tokens = MAX_TOKENS
+        # All three are monotonic times.
+        self.refilled_at = 0.0
+        self.repeat_at = 0.0
+        self.started_at = monotonic()
+
+    def get_idle_seconds(self) -> float:
+        """Returns how long the main loop may sleep before it calls start_if_due() again."""
+        if self.status.generation == self.predicted_generation:
+            return MAX_IDLE_SECONDS
+        return min(MAX_IDLE_SECONDS, max(1, self.status.changed_at + SETTLE_SECONDS - monotonic()))
+
+    def reset_rate_limit(self) -> None:
+        """Fills the token bucket."""
+        self.tokens = MAX_TOKENS
+
+    def start_if_due(self) -> None:
+        """Starts a prediction if the last one is outdated, none is running, and the rate limit allows it."""
+        status, now = self.status, monotonic()
+        if self.child_pid and not self.reap_child():
+            return
+        if status.generation == self.predicted_generation and now < self.repeat_at:
+            return
+        self.tokens, self.refilled_at = min(MAX_TOKENS, self.tokens + now - self.refilled_at), now
+        if self.tokens <= 0 or not status.inputs:
+            return
+        if now >= status.changed_at + SETTLE_SECONDS:
+            status.provisional_inputs, self.repeat_at = None, now + REPEAT_SECONDS
+        elif now >= self.started_at + SETTLE_TIMEOUT_SECONDS:
+            status.provisional_inputs, self.repeat_at = status.major_inputs, now + SETTLE_TIMEOUT_SECONDS
+        else:
+            return
+        self.predicted_generation, self.started_at = status.generation, now
+        self.fork_child()
+
+    def stop(self) -> None:
+        """Kills the running prediction, if there is one."""
+        if self.child_pid:
+            kill_process_group(self.child_pid)
+
+    def reap_child(self) -> bool:
+        """Charges a finished prediction to the rate limit and removes its files. Returns False if it is still running."""
+        pid, wait_status, usage = os.wait4(self.child_pid, os.WNOHANG)
+        if pid == 0:
+            return False
+        self.tokens -= min(MAX_TOKENS_PER_PREDICTION, TOKENS_PER_CPU_SECOND * (usage.ru_utime + usage.ru_stime))
+        if wait_status != 0:
+            self.predicted_generation = 0
+            self.tokens -= FAILURE_PENALTY_TOKENS
+        self.child_pid = 0
+        for name in os.listdir('.'):
+            if name.startswith('shadow.'):
+                os.remove(name)
+        return True
+
+    def fork_child(self) -> None:
+        """Predicts in a child process, which frees all its memory on exit, and can be killed with the tools it runs."""
+        self.child_pid = os.fork()
+        # Parent and child both set the process group, because either can run first.
+        with suppress(OSError):
+            os.setpgid(self.child_pid, self.child_pid)
+        if self.child_pid:
+            return
+        exit_status = 1
+        try:
+            publish_prediction(self.status)
+            exit_status = 0
+        except Exception as error:
+            if not isinstance(error, EXPECTED_ERRORS):
+                sys.excepthook(type(error), error, error.__traceback__)
+        finally:
+            os._exit(exit_status)
+
+
+def publish_prediction(status: StatusPublisher) -> None:
+    """Simulates the current cluster and the failure of this node, and writes the results."""
+    local_node = run_tool('crm_node', '--name').decode().strip()
+    cib = run_tool('cibadmin', '--query')
+    node_ids = read_corosync_node_ids()
+    os.nice(10)
+    current = CauseSearch(status.report, cib, node_ids)
+    after_failure = CauseSearch(status.report, cib, node_ids, local_node)
+    findings = [*current.explain(), *after_failure.find_stopped_by_shutdown()]
+    publish_file('reasons.xml', serialize_findings(findings) + status.format_generation())
+    publish_file('losses.xml', serialize_findings(after_failure.explain()) + status.format_generation())
+
+
+def read_corosync_node_ids() -> Set[str]:
+    """Returns the node IDs in corosync.conf, or an empty set if they are unknown."""
+    with suppress(OSError):
+        return set(re.findall(r'^\s*nodeid:\s*(\d+)', read_text('/etc/corosync/corosync.conf'), re.MULTILINE))
+    return set()
+
+
+def serialize_findings(findings: Iterable[Element]) -> bytes:
+    """Returns the XML of the elements, one per line."""
+    return b''.join(tostring(finding) + b'\n' for finding in findings)

@@ -1,0 +1,118 @@
+"""Publishes status.xml and configuration.xml, and detects the changes that invalidate a prediction."""
+import os
+import re
+from contextlib import suppress
+from time import monotonic
+from typing import List, Optional
+
+from .redact import redact_configuration
+from .system import EXPECTED_ERRORS, output_path, publish_file, run_tool
+
+# crm_mon hides node attributes such as #health-cpu, so they are read together with the configuration.
+CIB_QUERY = '--xpath=/cib/configuration | /cib/status/*/transient_attributes/*/nvpair[starts-with(@name, "#")]'
+
+# The cluster counts as settled after this time without a change.
+SETTLE_SECONDS = 3
+
+# Lines that can change constantly without affecting placement. The SAP HANA agents write a timestamp to the
+# configuration once a minute, as ..._lpt.
+VOLATILE_LINE = re.compile(
+    b'<(!--|(attribute|last_update|last_change|operation_history|failure|fence_event) )| name="[^"]*_lpt'
+)
+# Node attributes that do affect placement: promotion scores, and the connectivity that ocf:pacemaker:ping measures.
+PLACEMENT_ATTRIBUTE_LINE = re.compile(b'"master-| expected=')
+# Lines whose change invalidates even a provisional prediction.
+MAJOR_LINE = re.compile(b'<(cluster_options|ban|node .* online=)')
+
+
+class StatusPublisher:
+    """The most recently published status and configuration.
+
+    The generation is a counter that increases whenever an input of the prediction changes. The status and the prediction
+    files end with it, so that the exporter can check that they belong together.
+
+    A prediction is provisional if it was made while the cluster kept changing. It remains valid during further minor
+    changes, which then do not increase the generation.
+    """
+
+    def __init__(self) -> None:
+        self.report = b''
+        # As cibadmin returned it, not redacted.
+        self.configuration = b''
+        self.generation = 0
+        # The lines of the report and the configuration on which a prediction depends. Empty if the status is unknown.
+        self.inputs: List[bytes] = []
+        # The monotonic time of their last change.
+        self.changed_at = 0.0
+        # The lines about nodes, bans, cluster options and the configuration.
+        self.major_inputs: List[bytes] = []
+        # The major inputs of the last prediction, if it is provisional.
+        self.provisional_inputs: Optional[List[bytes]] = None
+
+    def invalidate(self) -> None:
+        """Marks the status as unknown, by publishing an empty file."""
+        self.inputs = []
+        path = output_path('status.xml')
+        # The directory can be full.
+        with suppress(OSError):
+            # Every write wakes the exporter, so an empty file is not written again.
+            if not os.path.exists(path) or os.path.getsize(path) > 0:
+                publish_file('status.xml', b'')
+
+    def update(self, report: bytes, discard_provisional: bool) -> bool:
+        """Publishes a crm_mon report and the current configuration. Returns False if reading the configuration failed.
+
+        crm_mon dates a configuration change too late, so the configuration is read after every report. The report is
+        published first, so that a slow cibadmin does not delay it.
+        """
+        if discard_provisional and self.provisional_inputs is not None:
+            self.provisional_inputs, self.inputs = None, []
+        if not self.configuration:
+            self.refresh_configuration()
+        self.publish_report(report)
+        try:
+            if self.refresh_configuration():
+                self.publish_report(report)
+        except EXPECTED_ERRORS:
+            return False
+        return True
+
+    def refresh_configuration(self) -> bool:
+        """Reads the configuration, and publishes it if it has changed. Returns whether it has."""
+        configuration = run_tool('cibadmin', '--query', CIB_QUERY)
+        if configuration == self.configuration:
+            return False
+        publish_file('configuration.xml', redact_configuration(configuration))
+        self.configuration = configuration
+        return True
+
+    def publish_report(self, report: bytes) -> None:
+        """Writes status.xml, with a new generation if an input of the prediction has changed."""
+        configuration_lines = self.configuration.splitlines()
+        lines = report.splitlines() + configuration_lines
+        inputs = self.select_inputs(lines)
+        if inputs != self.inputs:
+            self.major_inputs = [line for line in lines if MAJOR_LINE.search(line)]
+            self.major_inputs += [line for line in configuration_lines if b'_lpt' not in line]
+            if monotonic() >= self.changed_at + SETTLE_SECONDS or self.provisional_inputs != self.major_inputs:
+                self.provisional_inputs = None
+                self.generation += 1
+            self.inputs, self.changed_at = inputs, monotonic()
+        self.report = report
+        publish_file('status.xml', report + self.format_generation())
+
+    def select_inputs(self, lines: List[bytes]) -> List[bytes]:
+        """Returns the lines that can affect a prediction."""
+        # A constraint can refer to any node attribute, such as the state of a network interface.
+        referenced = [b' name="%s"' % name for name in set(re.findall(b'[ -]attribute="([^"]+)"', self.configuration))]
+        return [
+            line
+            for line in lines
+            if PLACEMENT_ATTRIBUTE_LINE.search(line)
+            or not VOLATILE_LINE.search(line)
+            or any(name in line for name in referenced)
+        ]
+
+    def format_generation(self) -> bytes:
+        """Returns the XML comment that ends status.xml, reasons.xml and losses.xml."""
+        return b'<!-- %d -->\n' % self.generation

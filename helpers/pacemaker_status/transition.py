@@ -1,0 +1,113 @@
+"""Parses the output of crm_simulate into the actions that Pacemaker would execute."""
+import re
+from typing import Callable, Dict, Iterable, List, NamedTuple, Optional, Set, Tuple
+from xml.etree.ElementTree import Element, fromstring
+
+# Maps the ID of a clone instance or a bundle's container to the ID of its resource.
+ResourceResolver = Callable[[str], str]
+
+
+class Action(NamedTuple):
+    """One line of the transition summary: something that Pacemaker would do immediately."""
+
+    # A key of ACTION_PHRASES, such as "Start".
+    kind: str
+    # The resource or, for fencing and unfencing, the node.
+    subject: str
+    # The node on which the action takes effect. For a move, this is the destination.
+    node: str
+    # Whether the resource is promoted after the action.
+    is_promoted: bool
+
+
+ROLES = {'Promoted', 'Master', 'Unpromoted', 'Slave', 'Started', 'Stopped'}
+# "*" stands for the subjects, and "{}" for the node.
+ACTION_PHRASES = {
+    'Start': 'starts * on {}',
+    'Stop': 'stops *',
+    'Move': 'moves * to {}',
+    'Migrate': 'moves * to {}',
+    'Restart': 'restarts *',
+    'Recover': 'restarts *',
+    'Promote': 'promotes * on {}',
+    'Demote': 'demotes * on {}',
+    'Fence': 'fences *',
+    'Unfence': 'unfences *',
+}
+ACTION_LINE = re.compile(rf' +\* ({"|".join(ACTION_PHRASES)}) +(?:\(\w+\) )?(\S+)(?: +\( *(.*?) +\))?')
+
+
+def parse_transition(output: str, resolve: ResourceResolver) -> List[Action]:
+    """Returns the executable actions in the output of `crm_simulate --run --save-graph=/dev/stdout`."""
+    # The graph can appear in the middle of a line of the summary.
+    graph_xml = ''.join(re.findall(r'<transition_graph (?:[^>]*/>|.*</transition_graph>)\n?', output, re.DOTALL))
+    # Resource parameters become XML attributes, even if their names are not valid in XML.
+    graph = fromstring(re.sub('<attributes .*"', '<attributes', graph_xml))
+    return remove_blocked_actions(parse_summary(output.replace(graph_xml, ''), resolve), graph, resolve)
+
+
+def parse_summary(summary: str, resolve: ResourceResolver) -> List[Action]:
+    """Parses lines such as `  * Move    db:0    ( Unpromoted node1 -> Promoted node2 )`."""
+    actions = []
+    for line in summary.replace('Fence (on)', 'Unfence').splitlines():
+        match = ACTION_LINE.match(line)
+        if match and not line.endswith(('(blocked)', ' blocked')):
+            kind, subject, change = match.groups('')
+            destination = change.split('->')[-1].split()
+            nodes = [word for word in destination if word not in ROLES]
+            is_promoted = 'Promoted' in destination or 'Master' in destination
+            actions.append(Action(kind, subject if kind == 'Fence' else resolve(subject), ''.join(nodes[-1:]), is_promoted))
+    return actions
+
+
+def remove_blocked_actions(actions: List[Action], graph: Element, resolve: ResourceResolver) -> List[Action]:
+    """Removes the actions whose prerequisites in the transition graph can never complete.
+
+    The summary lists a start even if it waits for something that never happens, such as the stop of an unmanaged
+    resource. `crm_simulate --simulate` would detect that, but it takes minutes on a large cluster.
+    """
+    pending = {
+        step: {trigger.get('id') for trigger in synapse.iterfind('inputs/trigger/*')}
+        for synapse in graph
+        for step in synapse.iterfind('action_set/*')
+    }
+    completed: Dict[Optional[str], Element] = {}
+    previous_count = 0
+    while previous_count != len(pending):
+        previous_count = len(pending)
+        for step, prerequisites in [*pending.items()]:
+            if prerequisites <= completed.keys():
+                completed[step.get('id')] = step
+                del pending[step]
+
+    def find_resources_and_nodes(steps: Iterable[Element], *operations: str) -> Set[Tuple[str, str]]:
+        return {
+            (resolve(resource.get('id', '')), step.get('on_node', ''))
+            for step in steps
+            for resource in step.iterfind('primitive')
+            if step.get('operation') in operations
+        }
+
+    blocked = find_resources_and_nodes(pending, 'start', 'promote', 'migrate_from')
+    blocked_resources = {resource for resource, _ in blocked}
+    executable = [each for each in actions if each.kind in ('Stop', 'Demote') or (each.subject, each.node) not in blocked]
+    # A move whose start is blocked can still stop the resource.
+    stopped = sorted(find_resources_and_nodes(completed.values(), 'stop'))
+    stops = [Action('Stop', resource, node, False) for resource, node in stopped if resource in blocked_resources]
+    return executable + stops
+
+
+def describe_actions(actions: Iterable[Action]) -> str:
+    """Returns a text such as "starts vip and nginx on node1, stops test"."""
+    subjects_by_phrase: Dict[str, List[str]] = {}
+    for action in actions:
+        subjects = subjects_by_phrase.setdefault(ACTION_PHRASES[action.kind].format(action.node), [])
+        if action.subject not in subjects:
+            subjects.append(action.subject)
+    return ', '.join(phrase.replace('*', format_names(subjects)) for phrase, subjects in subjects_by_phrase.items())
+
+
+def format_names(names: List[str]) -> str:
+    """Returns "a, b and c". Five or more names are shortened to "a, b, c and 2 others"."""
+    shown = names if len(names) < 5 else [*names[:3], f'{len(names) - 3} others']
+    return ' and '.join(filter(None, [', '.join(shown[:-1]), shown[-1]]))
