@@ -1,12 +1,9 @@
-# Writes what DRBD on this node knows for corosync-exporter: drbd-status [FOLDER] [MEMORY] [PROC]
-#   the time
-#   since TIME RESOURCE VOLUME NODE   for exporters before version 0.6.0; "-" is this node
-#   what `drbdsetup status --json` of DRBD 9 says, or the same about DRBD 8.4, and more:
-#     "since"  when a copy was up to date for the last time. The file MEMORY keeps that while the node is off
-#     "still"  for how many seconds the difference to another copy has not changed
-#     "votes"  which nodes a resource needs, if DRBD decides that
-#   ==> the same time, so the exporter knows that the file is complete
-# The kernel answers everybody, so this needs no privileges.
+"""Publishes the state of DRBD on this node for corosync-exporter.
+
+Usage: drbd-status [OUTPUT_DIRECTORY] [STATE_FILE] [PROC_DRBD]
+
+The kernel reports this state to any user, so the helper needs no privileges. helpers/README.md specifies the output.
+"""
 import json
 import os
 import re
@@ -14,116 +11,123 @@ import subprocess
 import sys
 from contextlib import suppress
 from time import monotonic, sleep, time
-from typing import Any, Callable, Dict, Iterator, List, Tuple
+from typing import Any, Callable, Dict, Iterator, List, Optional, Tuple
 
 Json = Dict[str, Any]
 
-KEEP = 90 * 86400
+INTERVAL_SECONDS = 10
+SETTINGS_TTL_SECONDS = 60
+# How long the state file remembers a replica that drbdsetup no longer lists, for example because its resource is down.
+RETENTION_SECONDS = 90 * 86400
 
-
-def ask(*options: str) -> str:
-    """What drbdsetup says. It can hang in the kernel."""
-    command = ['drbdsetup', *options]
-    done = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, timeout=5, check=True)
-    return done.stdout.decode()
-
-
-def read(path: str) -> str:
-    with suppress(FileNotFoundError), open(path, encoding='utf-8') as file:
-        return file.read()
-    return ''
-
-
-def write(path: str, text: str) -> None:
-    """Into the file that is there: the folder belongs to somebody else."""
-    with open(os.open(path, os.O_WRONLY | os.O_CREAT, 0o640), 'w', encoding='utf-8') as file:
-        file.write(text)
-        file.truncate()
-
-
-class Settings:
-    """What seldom changes. Asked each minute, and when there is something new."""
-
-    def __init__(self, learn: Callable[[], Json]) -> None:
-        self.learn = learn
-        self.about: List[str] = []
-        self.until = 0.0
-        self.known: Json = {}
-
-    def of(self, about: List[str]) -> Json:
-        if about != self.about or monotonic() > self.until:
-            self.known = self.learn()
-            self.about, self.until = about, monotonic() + 60
-        return self.known
-
-
-NO_VOTE = re.compile(r'\s(peer-tiebreaker|allow-remote-read)\s+no;')
-
-
-def votes() -> Json:
-    """The quorum that DRBD 9 can have, by resource. Before drbd-utils 9.33, `show --json` was no JSON in some cases."""
-    found = {}
-    for name, text in re.findall(r'^resource "?(.*?)"? \{\n(.*?)^\}', ask('show'), re.M | re.S):
-        options = dict(re.findall(r'^\s+(quorum\S*)\s+(\S+);', text, re.M))
-        peers = re.findall(r'_peer_node_id (\d+);(.*?)(?=_peer_node_id|\Z)', text, re.S)
-        if options.get('quorum', 'off') != 'off':
-            found[name] = {
-                'needed': options['quorum'],
-                'complete': options.get('quorum-minimum-redundancy', 'off'),
-                'without': [int(id) for id, peer in peers if NO_VOTE.search(peer)],
-            }
-    return found
-
-
-def status(settings: Settings) -> List[Json]:
-    resources: List[Json] = json.loads(ask('status', '--json'))
-    known = settings.of([resource['name'] for resource in resources])
-    for resource in resources:
-        resource['votes'] = known.get(resource['name'])
-        for peer in resource['connections'] if resource['role'] == 'Primary' else []:
-            for device in peer['peer_devices']:
-                # After a reconnect, DRBD 9 can call a copy outdated for minutes that lacks nothing. It knows better.
-                if (device['replication-state'], device['out-of-sync']) == ('Established', 0):
-                    device['peer-disk-state'] = device['peer-disk-state'].replace('Outdated', 'UpToDate')
-    return resources
-
-
-def volumes() -> Json:
-    """The name, the number and the size of each volume of DRBD 8.4, by its minor number."""
-    return {
-        minor: (name, int(volume), int(size))
-        for name, text in re.findall(r'^(\S+) (.*?)(?=^\S|\Z)', ask('status', '--verbose', '--statistics'), re.M | re.S)
-        for volume, minor, size in re.findall(r'volume:(\d+) minor:(\d+).*?\bsize:(\d+)', text, re.S)
-    }
-
-
-# What DRBD 8.4 calls a connection while there is none.
-LOST = (
+# Options that take a peer out of the quorum calculation.
+NON_VOTING_OPTION = re.compile(r'\s(peer-tiebreaker|allow-remote-read)\s+no;')
+# The connection states of DRBD 8.4 in which the peer is not connected.
+DISCONNECTED_STATES = (
     'Unconfigured StandAlone Disconnecting Unconnected Timeout BrokenPipe NetworkFailure ProtocolError TearDown'
     ' WFConnection WFReportParams'
 ).split()
 
 
-def status_84(text: str, settings: Settings) -> List[Json]:
-    """DRBD 8.4 has a text without names, and two nodes."""
-    found: Dict[str, Json] = {}
-    lines = re.split(r'\n *(?=\d+: cs:)', text)[1:]
-    known = settings.of([line.split(':')[0] for line in lines])
-    for line in lines:
-        minor, state = re.findall(r'(\d+): cs:(\w+)', line)[0]
-        name, volume, size = known.get(minor, (f'drbd{minor}', 0, 0))
-        # A volume without disk and connection has no more than that, such as after a start at which the disk was missing.
-        states = re.search(r' ro:(\w+)/(\w+) ds:(\w+)/(\w+) . (\S+)', line)
+def run_drbdsetup(*arguments: str) -> str:
+    """Returns the output of drbdsetup, with a timeout because it can hang in the kernel."""
+    command = ['drbdsetup', *arguments]
+    result = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, timeout=5, check=True)
+    return result.stdout.decode()
+
+
+def read_if_exists(path: str) -> str:
+    """Returns the content of a file, or an empty string if it does not exist."""
+    with suppress(FileNotFoundError), open(path, encoding='utf-8') as file:
+        return file.read()
+    return ''
+
+
+def overwrite(path: str, text: str) -> None:
+    """Writes a file in place. An atomic rename is impossible, because the directory belongs to another user."""
+    with open(os.open(path, os.O_WRONLY | os.O_CREAT, 0o640), 'w', encoding='utf-8') as file:
+        file.write(text)
+        file.truncate()
+
+
+class SettingsCache:
+    """Caches settings that rarely change, for a minute or until the list of resources or volumes changes."""
+
+    def __init__(self, load: Callable[[], Json]) -> None:
+        self.load = load
+        self.names: List[str] = []
+        self.expires_at = 0.0
+        self.settings: Json = {}
+
+    def get(self, names: List[str]) -> Json:
+        """Returns the settings. `names` are the resources or volumes that exist now."""
+        if names != self.names or monotonic() > self.expires_at:
+            self.settings = self.load()
+            self.names, self.expires_at = names, monotonic() + SETTINGS_TTL_SECONDS
+        return self.settings
+
+
+def read_quorum_settings() -> Json:
+    """Returns the quorum settings of each DRBD 9 resource that has quorum enabled, by resource name."""
+    settings = {}
+    # Before drbd-utils 9.33, `show --json` printed invalid JSON in some cases.
+    for name, text in re.findall(r'^resource "?(.*?)"? \{\n(.*?)^\}', run_drbdsetup('show'), re.M | re.S):
+        options = dict(re.findall(r'^\s+(quorum\S*)\s+(\S+);', text, re.M))
+        peers = re.findall(r'_peer_node_id (\d+);(.*?)(?=_peer_node_id|\Z)', text, re.S)
+        if options.get('quorum', 'off') != 'off':
+            settings[name] = {
+                'needed': options['quorum'],
+                'complete': options.get('quorum-minimum-redundancy', 'off'),
+                'without': [int(node_id) for node_id, peer in peers if NON_VOTING_OPTION.search(peer)],
+            }
+    return settings
+
+
+def read_drbd9_status(quorum_cache: SettingsCache) -> List[Json]:
+    """Returns the resources that `drbdsetup status --json` lists, with their quorum settings."""
+    resources: List[Json] = json.loads(run_drbdsetup('status', '--json'))
+    quorum_settings = quorum_cache.get([resource['name'] for resource in resources])
+    for resource in resources:
+        resource['votes'] = quorum_settings.get(resource['name'])
+        for peer in resource['connections'] if resource['role'] == 'Primary' else []:
+            for device in peer['peer_devices']:
+                # After a reconnect, a primary can report a peer as Outdated for minutes, although its own counter shows
+                # that the peer is in sync.
+                if (device['replication-state'], device['out-of-sync']) == ('Established', 0):
+                    device['peer-disk-state'] = device['peer-disk-state'].replace('Outdated', 'UpToDate')
+    return resources
+
+
+def read_drbd84_volumes() -> Json:
+    """Returns the resource name, volume number and size of each DRBD 8.4 volume, by minor number."""
+    status = run_drbdsetup('status', '--verbose', '--statistics')
+    return {
+        minor: (name, int(volume), int(size))
+        for name, text in re.findall(r'^(\S+) (.*?)(?=^\S|\Z)', status, re.M | re.S)
+        for volume, minor, size in re.findall(r'volume:(\d+) minor:(\d+).*?\bsize:(\d+)', text, re.S)
+    }
+
+
+def parse_drbd84_status(proc_drbd: str, volume_cache: SettingsCache) -> List[Json]:
+    """Converts /proc/drbd of DRBD 8.4 to the JSON of DRBD 9. That file has no names, and there is always one peer."""
+    resources: Dict[str, Json] = {}
+    entries = re.split(r'\n *(?=\d+: cs:)', proc_drbd)[1:]
+    volumes = volume_cache.get([entry.split(':')[0] for entry in entries])
+    for entry in entries:
+        minor, state = re.findall(r'(\d+): cs:(\w+)', entry)[0]
+        name, volume, size = volumes.get(minor, (f'drbd{minor}', 0, 0))
+        # A volume with neither disk nor connection has only "cs:", for example if its disk was missing when it started.
+        states = re.search(r' ro:(\w+)/(\w+) ds:(\w+)/(\w+) . (\S+)', entry)
         role, peer_role, disk, peer_disk, flags = states.groups() if states else ('', '', 'Diskless', 'DUnknown', '')
-        missing = int((re.findall(r' oos:(\d+)', line) or [0])[0])
+        out_of_sync = int((re.findall(r' oos:(\d+)', entry) or [0])[0])
         peer: Json = {
             'name': 'peer',
-            'connection-state': state if state in LOST else 'Connected',
+            'connection-state': state if state in DISCONNECTED_STATES else 'Connected',
             'peer-role': peer_role,
             'peer_devices': [],
         }
-        new = {'name': name, 'role': role, 'votes': None, 'devices': [], 'connections': [peer]}
-        resource = found.setdefault(name, new)
+        new_resource = {'name': name, 'role': role, 'votes': None, 'devices': [], 'connections': [peer]}
+        resource = resources.setdefault(name, new_resource)
         resource['suspended'] = flags.startswith('s')
         resource['devices'].append({'volume': volume, 'minor': int(minor), 'disk-state': disk})
         resource['connections'][0]['peer_devices'].append(
@@ -132,16 +136,40 @@ def status_84(text: str, settings: Settings) -> List[Json]:
                 'replication-state': state,
                 'peer-disk-state': peer_disk,
                 'resync-suspended': 'user' if 'u' in flags else 'peer' if 'p' in flags else 'no',
-                'out-of-sync': missing,
-                # "sync'ed" is the part of what this copying has to do, and not there during a pause.
-                'percent-in-sync': 100 * (1 - missing / (size or missing or 1)),
+                'out-of-sync': out_of_sync,
+                # DRBD's own "sync'ed" is the progress of the current resync only, and is missing while that is paused.
+                'percent-in-sync': 100 * (1 - out_of_sync / (size or out_of_sync or 1)),
             }
         )
-    return list(found.values())
+    return list(resources.values())
 
 
-def copies(resources: List[Json]) -> Iterator[Tuple[str, str, Json]]:
-    """Each with its disk. Clients have none on purpose."""
+class StatusReader:
+    """Reads the resources from DRBD 8.4 or 9, whichever is loaded."""
+
+    def __init__(self, proc_path: str) -> None:
+        self.proc_path = proc_path
+        self.volume_cache = SettingsCache(read_drbd84_volumes)
+        self.quorum_cache = SettingsCache(read_quorum_settings)
+
+    def read(self) -> Optional[List[Json]]:
+        """Returns the resources, or None if the kernel module is not loaded or drbdsetup fails."""
+        proc_drbd = read_if_exists(self.proc_path)
+        # Running drbdsetup would load the module.
+        if not proc_drbd:
+            return None
+        with suppress(OSError, ValueError, subprocess.SubprocessError):
+            if proc_drbd.startswith('version: 8'):
+                return parse_drbd84_status(proc_drbd, self.volume_cache)
+            return read_drbd9_status(self.quorum_cache)
+        return None
+
+
+def list_replicas(resources: List[Json]) -> Iterator[Tuple[str, str, Json]]:
+    """Yields the key, disk state and JSON object of each replica, except for intentionally diskless clients.
+
+    The key is "RESOURCE VOLUME NODE", with "-" for this node.
+    """
     for resource in resources:
         for device in resource['devices']:
             if not device.get('client'):
@@ -152,44 +180,65 @@ def copies(resources: List[Json]) -> Iterator[Tuple[str, str, Json]]:
                     yield f"{resource['name']} {device['volume']} {peer['name']}", device['peer-disk-state'], device
 
 
+class ReplicaHistory:
+    """Tracks since when each replica has not been UpToDate, and for how long its resync has made no progress.
+
+    The first of these is kept in a state file, so that it survives a reboot.
+    """
+
+    def __init__(self, state_path: str) -> None:
+        self.state_path = state_path
+        self.saved_text = read_if_exists(state_path)
+        # Unix times, by replica key.
+        self.stale_since = {key: int(since) for since, key in re.findall(r'^since (\d+) (.*)$', self.saved_text, re.M)}
+        # The out-of-sync counter and the monotonic time of its last change, by replica key.
+        self.progress: Dict[str, Tuple[int, float]] = {}
+
+    def annotate(self, resources: List[Json], now: int) -> None:
+        """Records the current state, and adds the keys "still" and "since" to the replicas."""
+        listed = set()
+        for key, disk_state, device in list_replicas(resources):
+            listed.add(key)
+            out_of_sync = device.get('out-of-sync', 0)
+            if key not in self.progress or self.progress[key][0] != out_of_sync:
+                self.progress[key] = out_of_sync, monotonic()
+            device['still'] = int(monotonic() - self.progress[key][1])
+            if disk_state == 'UpToDate':
+                self.stale_since.pop(key, None)
+            else:
+                device['since'] = self.stale_since.setdefault(key, now)
+        self.stale_since = {
+            key: since for key, since in self.stale_since.items() if key in listed or now - since < RETENTION_SECONDS
+        }
+
+    def serialize(self) -> str:
+        """Returns the content of the state file. Exporters before 0.6.0 read the same lines in the output file."""
+        return ''.join(f'since {since} {key}\n' for key, since in sorted(self.stale_since.items()))
+
+    def save(self) -> None:
+        """Writes the state file, if its content has changed."""
+        text = self.serialize()
+        if text != self.saved_text:
+            overwrite(self.state_path, text)
+            self.saved_text = text
+
+
 def main(
-    folder: str = '/run/corosync-exporter',
-    memory: str = '/var/lib/corosync-exporter/drbd',
-    proc: str = '/proc/drbd',
+    output_directory: str = '/run/corosync-exporter',
+    state_path: str = '/var/lib/corosync-exporter/drbd',
+    proc_path: str = '/proc/drbd',
 ) -> None:
-    settings = Settings(volumes), Settings(votes)
-    differences: Dict[str, Tuple[int, float]] = {}
-    before = read(memory)
-    since = {copy: int(date) for date, copy in re.findall(r'^since (\d+) (.*)$', before, re.M)}
+    """Writes the output file every ten seconds."""
+    reader, history = StatusReader(proc_path), ReplicaHistory(state_path)
     while True:
         now = int(time())
-        # drbdsetup would load the module.
-        module = read(proc)
-        resources = None
-        # Without an answer, the file becomes too old.
-        with suppress(OSError, ValueError, subprocess.SubprocessError):
-            if module:
-                resources = status_84(module, settings[0]) if module.startswith('version: 8') else status(settings[1])
+        resources = reader.read()
+        # Without a status, the file is left alone, and the exporter notices its age.
         if resources is not None:
-            seen = set()
-            for copy, disk, device in copies(resources):
-                seen.add(copy)
-                difference = device.get('out-of-sync', 0)
-                if differences.get(copy, (-1,))[0] != difference:
-                    differences[copy] = difference, monotonic()
-                device['still'] = int(monotonic() - differences[copy][1])
-                if disk == 'UpToDate':
-                    since.pop(copy, None)
-                else:
-                    device['since'] = since.setdefault(copy, now)
-            # Those of a resource that is stopped stay.
-            since = {copy: date for copy, date in since.items() if copy in seen or now - date < KEEP}
-            after = ''.join(f'since {date} {copy}\n' for copy, date in sorted(since.items()))
-            if after != before:
-                write(memory, after)
-            before = after
-            write(f'{folder}/drbd', f'{now}\n{after}{json.dumps(resources)}\n==> {now}\n')
-        sleep(10)
+            history.annotate(resources, now)
+            history.save()
+            overwrite(f'{output_directory}/drbd', f'{now}\n{history.serialize()}{json.dumps(resources)}\n==> {now}\n')
+        sleep(INTERVAL_SECONDS)
 
 
 if __name__ == '__main__':

@@ -1,7 +1,11 @@
-# Writes what Proxmox VE knows about its guests for corosync-exporter, which may not read /etc/pve:
-# proxmox-status [FOLDER] [PVE] [REPLICATION]
-# Only what is picked below can be read: no notes, passwords, keys or names of guests and files, and of a guest only what
-# can keep it on its node. It is one process that starts no other.
+"""Publishes the state of Proxmox VE's HA manager and guests for corosync-exporter, which may not read /etc/pve.
+
+Usage: proxmox-status [OUTPUT_DIRECTORY] [PVE_DIRECTORY] [REPLICATION_STATE_FILE]
+
+Configuration files are reduced to an allow-list. The output has no notes, passwords, keys, guest names or file names, and
+of a guest's configuration only what can restrict it to a node. The helper starts no other process. helpers/README.md
+specifies the output.
+"""
 import json
 import os
 import re
@@ -11,239 +15,288 @@ from time import sleep, time
 from typing import Any, Callable, Dict, Iterator, List, Optional, Tuple
 
 Json = Dict[str, Any]
+# The name and the text of one section of the output file.
+Section = Tuple[str, str]
+
+INTERVAL_SECONDS = 10
 
 
-def read(path: str) -> str:
-    """Open for a moment only: if the HA manager replaces a file that is open, all nodes have to write. Only .rrd can be
-    larger than 1 MiB."""
-    file = os.open(path, os.O_RDONLY)
+def read_file(path: str) -> str:
+    """Reads a file with a single system call.
+
+    The file must be open only briefly: if the HA manager replaces an open file, all nodes have to write. No file in
+    /etc/pve except .rrd can exceed 1 MiB.
+    """
+    descriptor = os.open(path, os.O_RDONLY)
     try:
-        return os.read(file, 1 << 23).decode(errors='surrogateescape')
+        return os.read(descriptor, 1 << 23).decode(errors='surrogateescape')
     finally:
-        os.close(file)
+        os.close(descriptor)
 
 
-def parse(text: str) -> Json:
+def parse_object(text: str) -> Json:
+    """Parses a JSON object. Any other text gives an empty object."""
     with suppress(ValueError):
-        found = json.loads(text)
-        if isinstance(found, dict):
-            return found
+        value = json.loads(text)
+        if isinstance(value, dict):
+            return value
     return {}
 
 
-class Pve:
-    """The files in /etc/pve."""
+class ClusterFilesystem:
+    """Reads and caches the files of pmxcfs, the file system at /etc/pve."""
 
-    def __init__(self, folder: str) -> None:
-        self.folder = folder
+    def __init__(self, directory: str) -> None:
+        self.directory = directory
+        # The content of .version: a change counter for each well-known file.
         self.versions: Json = {}
-        self.kept: Dict[str, Tuple[object, str]] = {}
-        self.written: Dict[str, Tuple[int, int]] = {}
+        # The version and the filtered text, by file name.
+        self.cache: Dict[str, Tuple[object, str]] = {}
+        # The timestamp in a status file and the local time of its last change, by file name.
+        self.heartbeats: Dict[str, Tuple[int, int]] = {}
 
-    def content(self, name: str) -> str:
+    def read(self, name: str) -> str:
+        """Returns the content of a file, or an empty string if it cannot be read."""
         with suppress(OSError):
-            return read(f'{self.folder}/{name}')
+            return read_file(f'{self.directory}/{name}')
         return ''
 
-    def current(self, name: str, pick: Callable[[str], str], version: object = None) -> str:
-        """Reads a file again if pmxcfs has counted a change. So it seldom looks for one that is missing, which hangs
-        while Corosync does."""
+    def refresh_versions(self) -> None:
+        """Reads the change counters that read_cached() compares."""
+        self.versions = parse_object(self.read('.version'))
+
+    def read_cached(self, name: str, filter_text: Callable[[str], str], version: object = None) -> str:
+        """Returns the filtered content of a file, which is read again only if its version has changed or is unknown.
+
+        The cache also avoids most lookups of missing files, which hang while Corosync hangs.
+        """
         version = version or self.versions.get(name)
         key = version and (self.versions.get('starttime'), version)
-        if not key or self.kept.get(name, ('',))[0] != key:
-            # Proxmox VE accepts the line ends of Windows.
-            self.kept[name] = key, pick(self.content(name).replace('\r\n', '\n'))
-        return self.kept[name][1]
+        if not key or name not in self.cache or self.cache[name][0] != key:
+            # Proxmox VE accepts Windows line endings.
+            self.cache[name] = key, filter_text(self.read(name).replace('\r\n', '\n'))
+        return self.cache[name][1]
 
-    def status(self, name: str, quorate: bool) -> str:
-        """That of a daemon. Its time becomes that of the change here, because the clock of another node can be wrong."""
-        text, now = self.content(name), int(time())
-        status = parse(text)
-        stamp = status.get('timestamp')
-        if not isinstance(stamp, int):
+    def read_daemon_status(self, name: str, is_quorate: bool) -> str:
+        """Returns the status file of the CRM or of an LRM.
+
+        The timestamp is replaced with the local time of its last change, because another node's clock can be wrong.
+        """
+        text, now = self.read(name), int(time())
+        status = parse_object(text)
+        timestamp = status.get('timestamp')
+        if not isinstance(timestamp, int):
             return text
-        last, seen = self.written.get(name, (stamp, min(stamp, now)))
-        # Without quorum, nobody can write it.
-        if last != stamp or not quorate:
-            seen = now
-        self.written[name] = stamp, seen
-        return json.dumps({**status, 'results': {}, 'timestamp': seen}, sort_keys=True)
+        previous_timestamp, changed_at = self.heartbeats.get(name, (timestamp, min(timestamp, now)))
+        # Without quorum the daemon cannot write, so that time does not count as a missed heartbeat.
+        if previous_timestamp != timestamp or not is_quorate:
+            changed_at = now
+        self.heartbeats[name] = timestamp, changed_at
+        return json.dumps({**status, 'results': {}, 'timestamp': changed_at}, sort_keys=True)
 
 
-SETTING = '(?:state|group|max_relocate|nodes|restricted|resources|affinity|strict|disable|shared|target)'
-SECTION = re.compile(rf'^([^\s#=]\S*(?: +\S+)? *$|[ \t]+{SETTING}(?!\S).*|\tmap [^,\n]+)', re.M)
+ALLOWED_PROPERTIES = '(?:state|group|max_relocate|nodes|restricted|resources|affinity|strict|disable|shared|target)'
+ALLOWED_CONFIG_LINE = re.compile(rf'^([^\s#=]\S*(?: +\S+)? *$|[ \t]+{ALLOWED_PROPERTIES}(?!\S).*|\tmap [^,\n]+)', re.M)
+# The files that are published through filter_section_config(), apart from ha/resources.cfg.
+SECTION_CONFIGS = 'ha/groups ha/rules storage replication mapping/pci mapping/usb mapping/directory'.split()
 
 
-def sections(text: str) -> str:
-    """Such as "vm: 100", and the settings that matter, such as "state started"."""
-    return '\n'.join(SECTION.findall(re.sub(r'^\s+map .*?(?=node=)', '\tmap ', text, flags=re.M)))
+def filter_section_config(text: str) -> str:
+    """Keeps section headers ("vm: 100"), allowed properties ("state started") and the node of each device mapping."""
+    return '\n'.join(ALLOWED_CONFIG_LINE.findall(re.sub(r'^\s+map .*?(?=node=)', '\tmap ', text, flags=re.M)))
 
 
-def server(text: str) -> str:
-    """That of the quorum device. It can be a guest of this cluster."""
-    found = re.search(r'\bdevice\s*\{.*?^\s*host:\s*(\S+)', text, re.M | re.S)
-    return found.group(1) if found else ''
+def parse_qnetd_host(corosync_conf: str) -> str:
+    """Returns the address of the quorum device's server, or an empty string. The server can be a guest of this cluster."""
+    match = re.search(r'\bdevice\s*\{.*?^\s*host:\s*(\S+)', corosync_conf, re.M | re.S)
+    return match.group(1) if match else ''
 
 
-NEED = re.compile(
+# Guest options that can depend on the node.
+DEPENDENCY_OPTION = re.compile(
     r'^(lock|rootfs|hookscript|cicustom'
     r'|(?:hostpci|usb|virtiofs|dev|serial|parallel|ide|sata|scsi|virtio|efidisk|tpmstate|mp)\d+): *(.*)',
     re.M,
 )
-# Another way to give folders and devices to a container.
-MOUNT = re.compile(r'^(lxc\.mount\.entry)(?::|\s*=)\s*(/\S+)(?!.*optional)', re.M)
-# Every machine has these folders and devices.
-COMMON = re.compile(
+# A raw LXC mount is another way to pass a directory or a device to a container.
+REQUIRED_LXC_MOUNT = re.compile(r'^(lxc\.mount\.entry)(?::|\s*=)\s*(/\S+)(?!.*optional)', re.M)
+# Directories and devices that exist on every node.
+UNIVERSAL_PATH = re.compile(
     r'/(?:dev/(?:cuse|dri|fuse|kvm|loop-control|net|null|ppp|shm|u?random|uhid|uinput|vhost-net|zero)'
     r'|etc/(?:localtime|timezone)|lib/modules|proc|sys)(?![^/])'
 )
+# Marks the filtered configuration of the guest that runs the quorum device's server. The marker is not published.
+QNETD_MARKER = 'quorum: device'
 
 
-def needs(text: str, host: str) -> str:
-    """What a guest needs of its node, without the snapshots that follow."""
+def filter_guest_config(text: str, qnetd_host: str) -> str:
+    """Keeps what a guest needs from its node. The first line is QNETD_MARKER if the guest has that address or name."""
+    # The snapshots follow the current configuration.
     text = re.split(r'^\[', text, maxsplit=1, flags=re.M)[0]
-    address = rf'^(?:(?:net|ipconfig)\d+: .*\bip6?=|(?:host)?name: *){re.escape(host)}(?:[/,\s]|$)'
-    found = ['quorum: device'] if host and re.search(address, text, re.M) else []
-    for name, values in NEED.findall(text) + MOUNT.findall(text):
-        found.append(f"{name}: {','.join(each for value in values.split(',') for each in public(name, value))}")
-    return '\n'.join(found)
+    address = rf'^(?:(?:net|ipconfig)\d+: .*\bip6?=|(?:host)?name: *){re.escape(qnetd_host)}(?:[/,\s]|$)'
+    lines = [QNETD_MARKER] if qnetd_host and re.search(address, text, re.M) else []
+    for option, values in DEPENDENCY_OPTION.findall(text) + REQUIRED_LXC_MOUNT.findall(text):
+        redacted = (redact_guest_value(option, value) for value in values.split(','))
+        lines.append(f"{option}: {','.join(value for value in redacted if value is not None)}")
+    return '\n'.join(lines)
 
 
-def public(name: str, value: str) -> Iterator[str]:
-    """ "tank:iso/debian.iso" becomes "tank:", and "/dev/ttyUSB0" becomes "/dev/". Storages are in /mnt/pve. DRBD uses the
-    names of disks that LINSTOR has made, such as "pm-1a2b3c4d_100", or "vm-100-disk-1" before 2024."""
+def redact_guest_value(option: str, value: str) -> Optional[str]:
+    """Returns the public part of one comma-separated value of a guest option, or None if it has none.
+
+    A volume such as "tank:iso/debian.iso" becomes "tank:", and a device such as "/dev/ttyUSB0" becomes "/dev/".
+    """
     if re.match(r'(?:mapping|dirid)=|(?:replicate=0|shared=1)$', value):
-        yield value
-        return
+        return value
     value = re.sub('^(?:file|volume|path|host|user|network|meta|vendor)=', '', value)
+    # Storages are mounted in /mnt/pve.
     path = re.match(r'/dev/|/mnt/pve/[\w.-]+|/', value)
-    storage, colon, volume = value.partition(':')
     if path:
-        if not COMMON.match(value):
-            yield path.group()
-    elif colon and '=' not in storage:
+        return None if UNIVERSAL_PATH.match(value) else path.group()
+    storage, colon, volume = value.partition(':')
+    if colon and '=' not in storage:
+        # LINSTOR names a DRBD resource after its disk: "pm-1a2b3c4d_100", or "vm-100-disk-1" before 2024.
         disk = re.search(r'^pm-[0-9a-f]{8}_|vm-\d+-(?:disk-\d+|cloudinit)', volume)
-        yield f"{storage}:{disk.group() if disk else ''}"
-    elif name.startswith(('lock', 'virtiofs')) and '=' not in value:
-        yield value
+        return f"{storage}:{disk.group() if disk else ''}"
+    return value if option.startswith(('lock', 'virtiofs')) and '=' not in value else None
 
 
-NODE = re.compile(r'pve[\w.-]*-node[\w.-]*/([^:]+):\w*:[^:]*:(\d+):')
-GUEST = re.compile(r'pve[\w.-]*-vm[\w.-]*/(\d+):\w*:[^:]*:([\w-]+):([01]):(\d+):')
-STORAGE = re.compile(r'pve[\w.-]*-storage[\w.-]*/([^/]+)/([^:]+):(\d+):')
-# Those that need no explanation, and those in which a guest stands still.
-CONDITIONS = 'running stopped shutdown io-error internal-error guest-panicked'.split()
-SILENCE = 60
-SLOW = 120
+RRD_NODE_LINE = re.compile(r'pve[\w.-]*-node[\w.-]*/([^:]+):\w*:[^:]*:(\d+):')
+RRD_GUEST_LINE = re.compile(r'pve[\w.-]*-vm[\w.-]*/(\d+):\w*:[^:]*:([\w-]+):([01]):(\d+):')
+RRD_STORAGE_LINE = re.compile(r'pve[\w.-]*-storage[\w.-]*/([^/]+)/([^:]+):(\d+):')
+# The ordinary states, and the errors that halt a guest.
+PUBLISHED_GUEST_STATES = 'running stopped shutdown io-error internal-error guest-panicked'.split()
+# A node's lines are ignored if its own line has not changed for this long.
+NODE_TIMEOUT_SECONDS = 60
+# A guest or storage line is ignored if it is this much older than the line of its node.
+MAX_LAG_SECONDS = 120
 
 
-class Reports:
-    """What pvestatd on each node says, as long as it does: the state of each guest, and the storages that the node
-    reaches. Times are compared only with others of the same clock."""
+class PvestatdReports:
+    """The guest states and active storages that pvestatd on each node has recently reported in /etc/pve/.rrd.
+
+    A timestamp is compared only with others from the same clock.
+    """
 
     def __init__(self) -> None:
-        self.beats: Dict[str, Tuple[int, float]] = {}
-        self.conditions: Dict[str, str] = {}
-        self.reached: Dict[str, List[str]] = {}
+        # The newest timestamp of a node and the local time at which it appeared, by node name.
+        self.heartbeats: Dict[str, Tuple[int, float]] = {}
+        self.states_by_vmid: Dict[str, str] = {}
+        self.storages_by_node: Dict[str, List[str]] = {}
 
-    def read(self, text: str, places: Json) -> None:
-        self.conditions, self.reached = {}, {}
-        lines = text.splitlines()
-        for node, stamp in (found.groups() for found in map(NODE.match, lines) if found):
-            if self.beats.get(node, (0,))[0] != int(stamp):
-                self.beats[node] = int(stamp), time()
-        for guest, state, template, stamp in (found.groups() for found in map(GUEST.match, lines) if found):
-            if self.is_fresh(places.get(guest, {}).get('node', ''), stamp):
-                self.conditions[guest] = 'template' if template == '1' else state if state in CONDITIONS else ''
-        for node, storage, stamp in (found.groups() for found in map(STORAGE.match, lines) if found):
-            if self.is_fresh(node, stamp):
-                self.reached.setdefault(node, []).append(storage)
+    def update(self, rrd: str, vmlist: Json) -> None:
+        """Replaces the states and storages with those in the text of .rrd."""
+        self.states_by_vmid, self.storages_by_node = {}, {}
+        lines = rrd.splitlines()
+        for node, timestamp in (match.groups() for match in map(RRD_NODE_LINE.match, lines) if match):
+            if self.heartbeats.get(node, (0,))[0] != int(timestamp):
+                self.heartbeats[node] = int(timestamp), time()
+        for vmid, state, template, timestamp in (match.groups() for match in map(RRD_GUEST_LINE.match, lines) if match):
+            if self.is_recent(vmlist.get(vmid, {}).get('node', ''), timestamp):
+                published_state = state if state in PUBLISHED_GUEST_STATES else ''
+                self.states_by_vmid[vmid] = 'template' if template == '1' else published_state
+        for node, storage, timestamp in (match.groups() for match in map(RRD_STORAGE_LINE.match, lines) if match):
+            if self.is_recent(node, timestamp):
+                self.storages_by_node.setdefault(node, []).append(storage)
 
-    def is_fresh(self, node: str, stamp: str) -> bool:
-        last, seen = self.beats.get(node, (0, 0.0))
-        return time() - seen <= SILENCE and last - int(stamp) <= SLOW
+    def is_recent(self, node: str, timestamp: str) -> bool:
+        """Returns whether a node still reports, and a line with this timestamp belongs to one of its recent reports."""
+        newest_timestamp, seen_at = self.heartbeats.get(node, (0, 0.0))
+        return time() - seen_at <= NODE_TIMEOUT_SECONDS and newest_timestamp - int(timestamp) <= MAX_LAG_SECONDS
 
 
-def replicas(path: str) -> Optional[str]:
-    """Which replicas the guests of this node have, how many days old, and whether the last try to renew them failed."""
+def read_replication_jobs(path: str) -> Optional[str]:
+    """Returns a line per replication job of this node: guest, target, age in days and last result. None if unreadable."""
     try:
-        jobs = parse(read(path))
+        jobs = parse_object(read_file(path))
     except FileNotFoundError:
         jobs = {}
     except OSError:
         return None
-    found = []
-    for guest, targets in jobs.items():
+    lines = []
+    for vmid, targets in jobs.items():
         for target, job in targets.items():
-            last = int(job.get('last_sync') or 0)
-            age = int((time() - last) / 86400) if last else 'never'
+            last_sync = int(job.get('last_sync') or 0)
+            age_days = int((time() - last_sync) / 86400) if last_sync else 'never'
             result = 'failed' if int(job.get('fail_count') or 0) else 'good'
-            found.append(f"{guest} {target.replace('local/', '')} {age} {result}")
-    return '\n'.join(sorted(found))
+            lines.append(f"{vmid} {target.replace('local/', '')} {age_days} {result}")
+    return '\n'.join(sorted(lines))
 
 
-def look(pve: Pve, reports: Reports, replication: str) -> Iterator[Tuple[str, str]]:
-    """The parts of the file, in an order on which the exporter relies."""
-    text = pve.content('.members')
-    members = parse(text)
-    quorate = members.get('cluster', {}).get('quorate') == 1
-    pve.versions = parse(pve.content('.version'))
-    yield '.members', text
-    status = pve.status('ha/manager_status', quorate)
-    yield 'ha/manager_status', status
+def collect_sections(pve: ClusterFilesystem, reports: PvestatdReports, replication_path: str) -> Iterator[Section]:
+    """Yields the sections of the output file. The exporter relies on their order."""
+    members_text = pve.read('.members')
+    members = parse_object(members_text)
+    is_quorate = members.get('cluster', {}).get('quorate') == 1
+    pve.refresh_versions()
+    yield '.members', members_text
+    manager_status = pve.read_daemon_status('ha/manager_status', is_quorate)
+    yield 'ha/manager_status', manager_status
     for node in members.get('nodelist', {}):
-        yield f'nodes/{node}/lrm_status', pve.status(f'nodes/{node}/lrm_status', quorate)
-    places: Json = parse(pve.current('.vmlist', str, pve.versions.get('vmlist'))).get('ids', {})
-    reports.read(pve.content('.rrd'), places)
-    guests = {f"{'ct' if places[id].get('type') == 'lxc' else 'vm'}:{id}": places[id] for id in sorted(places, key=int)}
-    lines = [f"{id} {place['node']} {reports.conditions.get(id[3:], '')}" for id, place in guests.items()]
-    yield 'guests', '\n'.join(lines)
+        yield f'nodes/{node}/lrm_status', pve.read_daemon_status(f'nodes/{node}/lrm_status', is_quorate)
+    vmlist: Json = parse_object(pve.read_cached('.vmlist', str, pve.versions.get('vmlist'))).get('ids', {})
+    reports.update(pve.read('.rrd'), vmlist)
+    # A service ID is the HA manager's name for a guest, such as "vm:100".
+    vmids_by_service_id = {
+        f"{'ct' if vmlist[vmid].get('type') == 'lxc' else 'vm'}:{vmid}": vmid for vmid in sorted(vmlist, key=int)
+    }
+    yield 'guests', '\n'.join(
+        f"{service_id} {vmlist[vmid]['node']} {reports.states_by_vmid.get(vmid, '')}"
+        for service_id, vmid in vmids_by_service_id.items()
+    )
 
-    # From here on, it seldom changes.
-    resources = pve.current('ha/resources.cfg', sections)
-    yield 'ha/resources.cfg', resources
-    for name in 'ha/groups ha/rules storage replication mapping/pci mapping/usb mapping/directory'.split():
-        yield f'{name}.cfg', pve.current(f'{name}.cfg', sections)
-    yield 'reached', '\n'.join(' '.join([node, *sorted(found)]) for node, found in sorted(reports.reached.items()))
-    copies = replicas(replication)
-    if copies is not None and 'nodename' in members:
-        yield 'replicas', f"{members['nodename']}\n{copies}"
+    # The remaining sections rarely change.
+    ha_resources = pve.read_cached('ha/resources.cfg', filter_section_config)
+    yield 'ha/resources.cfg', ha_resources
+    for name in SECTION_CONFIGS:
+        yield f'{name}.cfg', pve.read_cached(f'{name}.cfg', filter_section_config)
+    yield 'reached', '\n'.join(' '.join([node, *sorted(names)]) for node, names in sorted(reports.storages_by_node.items()))
+    jobs = read_replication_jobs(replication_path)
+    if jobs is not None and 'nodename' in members:
+        yield 'replicas', f"{members['nodename']}\n{jobs}"
+    ha_services: Json = dict.fromkeys(map(':'.join, re.findall(r'^(vm|ct): *(\d+)', ha_resources, re.M)), {})
+    ha_services.update(parse_object(manager_status).get('service_status', {}))
+    yield from collect_guest_sections(pve, vmlist, ha_services, list(vmids_by_service_id))
 
-    managed: Json = dict.fromkeys(map(':'.join, re.findall(r'^(vm|ct): *(\d+)', resources, re.M)), {})
-    managed.update(parse(status).get('service_status', {}))
-    host = pve.current('corosync.conf', server)
-    device = ''
-    # Any guest can be the server.
-    for guest in sorted({*managed, *(guests if host else ())}):
-        kind, id = guest.split(':')
-        place = places.get(id) or managed[guest]
-        if place.get('node'):
-            name = f"nodes/{place['node']}/{'qemu-server' if kind == 'vm' else 'lxc'}/{id}.conf"
-            version = pve.versions.get('vmlist') and (str(place), host)
-            found = pve.current(name, lambda text: needs(text, host), version)
-            if found.startswith('quorum: device'):
-                device, found = f"{guest} {place['node']}", found[15:]
-            if guest in managed:
-                yield f'{id}.conf', found
-    yield 'device', device
+
+def collect_guest_sections(pve: ClusterFilesystem, vmlist: Json, ha_services: Json, all_ids: List[str]) -> Iterator[Section]:
+    """Yields the filtered configuration of each HA guest, and then the guest that runs the quorum device's server."""
+    qnetd_host = pve.read_cached('corosync.conf', parse_qnetd_host)
+    qnetd_guest = ''
+    # Any guest can be the server, so with a quorum device the guests without HA are read too.
+    for service_id in sorted({*ha_services, *(all_ids if qnetd_host else ())}):
+        kind, vmid = service_id.split(':')
+        entry = vmlist.get(vmid) or ha_services[service_id]
+        if not entry.get('node'):
+            continue
+        name = f"nodes/{entry['node']}/{'qemu-server' if kind == 'vm' else 'lxc'}/{vmid}.conf"
+        # A guest's entry in .vmlist contains the change counter of its configuration.
+        version = pve.versions.get('vmlist') and (str(entry), qnetd_host)
+        config = pve.read_cached(name, lambda text: filter_guest_config(text, qnetd_host), version)
+        if config.startswith(QNETD_MARKER):
+            qnetd_guest, config = f"{service_id} {entry['node']}", config.partition('\n')[2]
+        if service_id in ha_services:
+            yield f'{vmid}.conf', config
+    yield 'device', qnetd_guest
 
 
 def main(
-    folder: str = '/run/corosync-exporter',
-    pve: str = '/etc/pve',
-    replication: str = '/var/lib/pve-manager/pve-replication-state.json',
+    output_directory: str = '/run/corosync-exporter',
+    pve_directory: str = '/etc/pve',
+    replication_path: str = '/var/lib/pve-manager/pve-replication-state.json',
 ) -> None:
-    files, reports = Pve(pve), Reports()
+    """Writes the output file every ten seconds."""
+    pve, reports = ClusterFilesystem(pve_directory), PvestatdReports()
     while True:
         now = int(time())
-        parts = ''.join(f'==> {name}\n{text}\n' for name, text in look(files, reports, replication))
-        # The exporter can read it meanwhile. It is complete if it begins and ends with the same time.
-        text = f'{now}\n{parts}==> {now}'.encode(errors='surrogateescape')
-        # The folder belongs to somebody else.
-        with open(os.open(f'{folder}/proxmox', os.O_WRONLY | os.O_CREAT, 0o640), 'wb') as file:
-            file.write(text)
+        sections = ''.join(f'==> {name}\n{text}\n' for name, text in collect_sections(pve, reports, replication_path))
+        # The exporter can read the file during the write. It is complete if it begins and ends with the same time.
+        content = f'{now}\n{sections}==> {now}'.encode(errors='surrogateescape')
+        # An atomic rename is impossible, because the directory belongs to another user.
+        with open(os.open(f'{output_directory}/proxmox', os.O_WRONLY | os.O_CREAT, 0o640), 'wb') as file:
+            file.write(content)
             file.truncate()
-        sleep(10)
+        sleep(INTERVAL_SECONDS)
 
 
 if __name__ == '__main__':
