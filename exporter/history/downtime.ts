@@ -1,96 +1,115 @@
 import { type ClusterEvent, formatDuration } from '../model/event.ts';
 import type { Service, ServicePart } from '../model/service.ts';
 
-/** What is needed to say how long services were away. */
-interface Situation {
+/** The cluster data from which service downtime is calculated. */
+export interface DowntimeContext {
   readonly services: readonly Service[];
-  /** All that happened, the newest first. */
-  readonly changes: readonly ClusterEvent[];
-  readonly time: number;
-  /** How long Corosync waits for a silent node, in seconds. */
-  readonly tokenTimeout?: number | undefined;
+  /** The whole event history, newest first. */
+  readonly events: readonly ClusterEvent[];
+  /** The current time, in milliseconds since the epoch. */
+  readonly now: number;
+  /** Corosync's token timeout; 0 if it is unknown. */
+  readonly tokenTimeoutSeconds: number;
 }
 
-interface Outage {
-  readonly from: number;
-  readonly to: number;
+interface Interval {
+  readonly start: number;
+  readonly end: number;
 }
 
-/** How long an incident took services away, such as "web away for 25 s". */
+/** Shorter downtime is not reported: such a service was running a moment ago. */
+const MIN_DOWNTIME_MS = 1_000;
+/** If more services were down, they are counted instead of named. */
+const MAX_NAMED_SERVICES = 3;
+/**
+ * Corosync declares a node lost after the token timeout plus the consensus timeout, which
+ * is 1.2 times as long.
+ */
+const DETECTION_MS_PER_TOKEN_SECOND = 2_200;
+
+/**
+ * Says how long services were down because of an incident, such as "web down for 25 s".
+ * Returns an empty string if no service was affected.
+ */
 export function describeDowntime(
   incident: readonly ClusterEvent[],
-  situation: Situation,
+  context: DowntimeContext,
 ): string {
-  const times = situation.services
+  const downtimes = context.services
     .map(({ names: [name], parts }) => {
-      const outages = parts.flatMap((part) => outagesOf(part, incident, situation));
-      return { name, length: lengthOf(outages) };
+      const intervals = parts.flatMap((part) => findDowntime(part, incident, context));
+      return { name, durationMs: measureUnionMs(intervals) };
     })
-    // A moment ago, it was still there.
-    .filter(({ length }) => length >= 1_000);
-  const longest = Math.max(...times.map(({ length }) => length));
-  return times.length > 3
-    ? `${times.length} services away for up to ${formatDuration(longest)}`
-    : times
-        .map(({ name, length }) => `${name} away for ${formatDuration(length)}`)
-        .join(', ');
+    .filter(({ durationMs }) => durationMs >= MIN_DOWNTIME_MS);
+  if (downtimes.length > MAX_NAMED_SERVICES) {
+    const longestMs = Math.max(...downtimes.map(({ durationMs }) => durationMs));
+    return `${downtimes.length} services down for up to ${formatDuration(longestMs)}`;
+  }
+  return downtimes
+    .map(({ name, durationMs }) => `${name} down for ${formatDuration(durationMs)}`)
+    .join(', ');
 }
 
-function outagesOf(
+function findDowntime(
   part: ServicePart,
   incident: readonly ClusterEvent[],
-  { changes, time, tokenTimeout = 0 }: Situation,
-): readonly Outage[] {
-  // Other instances go on meanwhile.
+  { events, now, tokenTimeoutSeconds }: DowntimeContext,
+): readonly Interval[] {
+  // Without a recovery event, the resource has other instances that keep serving.
   if (part.recoveryEvent === undefined) return [];
-  const isReturn = (change: ClusterEvent) =>
-    change.kind === part.recoveryEvent &&
-    'resource' in change &&
-    change.resource === part.id;
-  const returns = changes.filter(isReturn);
+  const recoveries = events.filter(
+    (event) =>
+      event.kind === part.recoveryEvent &&
+      'resource' in event &&
+      event.resource === part.id,
+  );
+  const detectionMs = DETECTION_MS_PER_TOKEN_SECOND * tokenTimeoutSeconds;
   return incident
-    .filter((change) => takes(change, part, returns))
-    .map((change) => {
-      // Corosync waits for the token, and 1.2 times as long for the other nodes, before
-      // it calls a node lost.
-      const from = change.time - (change.kind === 'loss' ? 2200 * tokenTimeout : 0);
-      // A node can be off for longer than the incident. Without quorum, the same node
-      // starts a service again, if it had stopped it at all.
-      const later = returns.filter(
-        (each) =>
-          each.time >= from && (change.kind !== 'quorum' || incident.includes(each)),
-      );
-      return { from, to: later.at(-1)?.time ?? (part.isUnavailable ? time : from) };
+    .filter((event) => interruptsResource(event, part, recoveries))
+    .map((event) => {
+      const start = event.time - (event.kind === 'loss' ? detectionMs : 0);
+      // A node can be offline for longer than the incident lasts, so a later recovery
+      // counts. After a loss of quorum it does not: the same node restarts the resource
+      // when quorum returns, if it had stopped the resource at all.
+      const firstRecovery = recoveries
+        .filter(
+          (recovery) =>
+            recovery.time >= start &&
+            (event.kind !== 'quorum' || incident.includes(recovery)),
+        )
+        .at(-1);
+      return { start, end: firstRecovery?.time ?? (part.isUnavailable ? now : start) };
     });
 }
 
-/** `returns`: when it began to serve, the last time first. */
-function takes(
-  change: ClusterEvent,
-  { id, recoveryEvent: back }: ServicePart,
-  returns: readonly ClusterEvent[],
+/** `recoveries` are the events in which the resource began to serve, newest first. */
+function interruptsResource(
+  event: ClusterEvent,
+  { id, recoveryEvent }: ServicePart,
+  recoveries: readonly ClusterEvent[],
 ): boolean {
-  const last = returns.find(({ time }) => time <= change.time);
-  const ranOn = (name: string | undefined) =>
-    last !== undefined && 'node' in last && last.node === name;
-  if (!('resource' in change)) {
-    const isThere = 'resources' in change && change.resources?.includes(id) === true;
-    // Before somebody stops a node, its services move, if they can.
-    return isThere && (change.kind !== 'membership' || ranOn(change.left[0]?.name));
+  const previous = recoveries.find(({ time }) => time <= event.time);
+  const servedOn = (nodeName: string | undefined) =>
+    previous !== undefined && 'node' in previous && previous.node === nodeName;
+  if (!('resource' in event)) {
+    const isListed = 'resources' in event && event.resources?.includes(id) === true;
+    // Before a clean shutdown, resources move to another node if they can.
+    return isListed && (event.kind !== 'membership' || servedOn(event.left[0]?.name));
   }
-  if (change.resource !== id) return false;
-  // An instance that was not promoted can stop, too.
-  return change.kind === 'stopped'
-    ? back === 'started' || ranOn(change.node)
-    : change.kind === 'failed' || change.kind === 'demoted';
+  if (event.resource !== id) return false;
+  // Stopping an unpromoted instance does not interrupt a promotable resource.
+  return event.kind === 'stopped'
+    ? recoveryEvent === 'started' || servedOn(event.node)
+    : event.kind === 'failed' || event.kind === 'demoted';
 }
 
-/** The time that they cover together. */
-function lengthOf(outages: readonly Outage[]): number {
-  let [length, end] = [0, 0];
-  for (const { from, to } of [...outages].sort((a, b) => a.from - b.from)) {
-    length += Math.max(0, to - Math.max(from, end));
-    end = Math.max(end, to);
+/** The total time that the intervals cover, counting overlaps once. */
+function measureUnionMs(intervals: readonly Interval[]): number {
+  let totalMs = 0;
+  let coveredUntil = 0;
+  for (const { start, end } of [...intervals].sort((a, b) => a.start - b.start)) {
+    totalMs += Math.max(0, end - Math.max(start, coveredUntil));
+    coveredUntil = Math.max(coveredUntil, end);
   }
-  return length;
+  return totalMs;
 }

@@ -1,278 +1,358 @@
-import type { ClusterState } from '../health/state.ts';
 import {
   type ClusterEvent,
+  type DepartureKind,
+  describeDeparture,
   describeEvent,
+  formatLinks,
   getDepartedNode,
   getDepartureKind,
   getImportance,
   isNodeDeparture,
   isNodeFailure,
-  type NodeDeparture,
 } from '../model/event.ts';
-import type { ResourceManager } from '../model/service.ts';
-import { formatList, formatListWithVerb, pluralize } from '../util/text.ts';
+import type { Node } from '../model/node.ts';
+import type { Service } from '../model/service.ts';
+import { formatListWithVerb } from '../util/text.ts';
 import { describeDowntime } from './downtime.ts';
 
-/** Changes that belong together: a failure, what it led to, and how it ended. */
+/** A group of related events: a failure, its consequences and the recovery. */
 export interface Incident {
-  /** The worst that happened, and when. */
+  /** Describes the most important event. */
   readonly title: string;
+  /** When the event in the title happened. */
   readonly time: number;
+  /** How the status page highlights the incident; empty for not at all. */
   readonly level: 'bad' | 'warning' | '';
-  /** Such as "web away for 25 s". */
+  /** The impact, such as "web down for 25 s, node2 is still offline". May be empty. */
   readonly cost: string;
-  /** The oldest first. */
-  readonly lines: readonly Line[];
-  /** So many lines are left out. */
+  /** The events, oldest first. */
+  readonly lines: readonly IncidentLine[];
+  /** The number of less important lines that were omitted. */
   readonly more: number;
-  /** From 0 to 7. */
+  /** From 0 to 7, as in `getImportance`. */
   readonly importance: number;
 }
 
-interface Line {
+/** One line in the event list of an incident. It may summarize several similar events. */
+export interface IncidentLine {
   readonly time: number;
   readonly text: string;
   readonly detail: string | undefined;
   readonly importance: number;
 }
 
-/** After this time without a change, an incident is over. */
-const QUIET = 10 * 60_000;
-const MINUTE = 60_000;
-const DAY = 24 * 3_600_000;
-const MAX_LINES = 12;
-/** What several nodes do within this time is one line. */
-const TOGETHER = 120_000;
-/** Links that fail within this time do so for one reason. */
-const MOMENT = 10_000;
-
-/** node2 before node10. Intl.Collator would do it, and keep 3 MB of memory. */
-const byNumber = (a: string, b: string): number => (padded(a) < padded(b) ? -1 : 1);
-const padded = (name: string): string =>
-  name.replace(/\d+/g, (digits) => digits.padStart(20, '0'));
-
-/** A title names everybody. */
-const allOf = (names: readonly string[]): string =>
-  [...names]
-    .sort(byNumber)
-    .join(', ')
-    .replace(/, ([^,]+)$/, ' and $1');
-
-/** The incidents of the cluster, the newest first. */
-export function groupIncidents(
-  state: ClusterState,
-  manager: ResourceManager,
-): readonly Incident[] {
-  const incidents: ClusterEvent[][] = [];
-  for (const change of [...state.changes].reverse()) {
-    if (!isWorthTelling(change, manager)) continue;
-    const last = incidents.at(-1);
-    if (last && belongsTo(change, last)) last.push(change);
-    // That a service has started, or a node is back, is no news by itself.
-    else if (getImportance(change) > 1) incidents.push([change]);
-  }
-  return incidents.reverse().map((changes) => summarize(changes, state, manager));
+/** The part of the cluster state from which incidents are built. */
+export interface IncidentInput {
+  /** The current time, in milliseconds since the epoch. */
+  readonly time: number;
+  /** The event history, newest first. */
+  readonly changes: readonly ClusterEvent[];
+  /** IDs of the current members; undefined if they are unknown. */
+  readonly members?: readonly number[] | undefined;
+  readonly configuration?:
+    | {
+        readonly nodes: readonly Node[];
+        /** In seconds. */
+        readonly tokenTimeout?: number | undefined;
+      }
+    | undefined;
 }
 
-/** The newest of the worst ones of the last day, or of all if that was quiet. */
+/** Events that are shown as one line. */
+type EventGroup = [ClusterEvent, ...ClusterEvent[]];
+
+/** An incident ends after this long without an event. */
+const QUIET_PERIOD_MS = 10 * 60_000;
+/** Nodes that leave in the same way within this time share a line. */
+const DEPARTURE_WINDOW_MS = 120_000;
+/** Links that change within this time are assumed to have one cause. */
+const LINK_WINDOW_MS = 10_000;
+/** A scheduling delay this close to a node's return belongs to the node's outage. */
+const RESUME_WINDOW_MS = 60_000;
+const DAY_MS = 24 * 3_600_000;
+const MAX_LINES = 12;
+
+/** Events in which a resource starts or stops serving without a failure. */
+const RESOURCE_TRANSITIONS: ReadonlySet<ClusterEvent['kind']> = new Set([
+  'started',
+  'promoted',
+  'stopped',
+  'demoted',
+]);
+
+/** The order in which a title lists the ways in which nodes left. */
+const TITLE_ORDER: readonly DepartureKind[] = [
+  'crashed',
+  'left',
+  'leftUnexpectedly',
+  'isolated',
+  'shutDown',
+];
+
+/** Groups the event history into incidents, newest first. */
+export function groupIncidents(
+  input: IncidentInput,
+  { services }: { readonly services: readonly Service[] },
+): readonly Incident[] {
+  const incidents: ClusterEvent[][] = [];
+  for (const event of [...input.changes].reverse()) {
+    if (!isRelevant(event, services)) continue;
+    const latest = incidents.at(-1);
+    if (latest && belongsToIncident(event, latest)) latest.push(event);
+    // A resource that starts, or a node that joins, does not open an incident.
+    else if (getImportance(event) > 1) incidents.push([event]);
+  }
+  return incidents.reverse().map((events) => summarize(events, input, services));
+}
+
+/**
+ * Returns the most important incident of the last 24 hours, or of the whole history if
+ * there was none in that time. Of equally important incidents, the newest wins.
+ */
 export function findWorstIncident(
   incidents: readonly Incident[],
   now: number,
 ): Incident | undefined {
-  const lately = incidents.filter(({ time }) => now - time < DAY);
-  const all = lately.length > 0 ? lately : incidents;
-  const most = Math.max(...all.map(({ importance }) => importance));
-  return all.find(({ importance }) => importance === most);
+  const recent = incidents.filter(({ time }) => now - time < DAY_MS);
+  const candidates = recent.length > 0 ? recent : incidents;
+  const highest = Math.max(...candidates.map(({ importance }) => importance));
+  return candidates.find(({ importance }) => importance === highest);
 }
 
-/** When one instance of a clone moves, the others go on. Fence devices need not run. */
-function isWorthTelling(change: ClusterEvent, { services }: ResourceManager): boolean {
-  if (!/^(started|promoted|stopped|demoted)$/.test(change.kind)) return true;
-  return services
-    .flatMap(({ parts }) => parts)
-    .some(
-      ({ id, recoveryEvent: back }) =>
-        back && 'resource' in change && id === change.resource,
-    );
+/**
+ * Starts and stops matter only if they interrupt a service. When one instance of a clone
+ * moves, the others keep serving, and a fence device works without being started.
+ */
+function isRelevant(event: ClusterEvent, services: readonly Service[]): boolean {
+  if (!RESOURCE_TRANSITIONS.has(event.kind)) return true;
+  const resource = 'resource' in event ? event.resource : undefined;
+  return services.some(({ parts }) =>
+    parts.some(({ id, recoveryEvent }) => recoveryEvent && id === resource),
+  );
 }
 
-function belongsTo(change: ClusterEvent, incident: readonly ClusterEvent[]): boolean {
+function belongsToIncident(
+  event: ClusterEvent,
+  incident: readonly ClusterEvent[],
+): boolean {
   const { time } = incident.at(-1) as ClusterEvent;
-  return change.time - time < QUIET || incident.some((each) => ends(change, each));
+  return (
+    event.time - time < QUIET_PERIOD_MS ||
+    incident.some((earlier) => isRecoveryFrom(event, earlier))
+  );
 }
 
-/** Whether something is whole again, however long that took. */
-function ends(change: ClusterEvent, before: ClusterEvent): boolean {
-  if (change.kind === 'quorum') return change.quorate && before.kind === 'quorum';
-  if (change.kind === 'up') return before.kind === 'down';
-  // A node that stood still notices that when it goes on.
-  if (change.kind === 'pause')
-    return (
-      isNodeDeparture(before) && Math.abs(change.time - (before.until ?? 0)) < MINUTE
-    );
-  if (change.kind === 'note')
-    return before.kind === 'note' && change.ends === before.text;
-  if (change.kind !== 'membership' || !isNodeDeparture(before)) return false;
-  return change.joined.some(({ id }) => id === getDepartedNode(before).id);
+/** Whether `event` ends the fault that began with `earlier`, however long that took. */
+function isRecoveryFrom(event: ClusterEvent, earlier: ClusterEvent): boolean {
+  switch (event.kind) {
+    case 'quorum':
+      return event.quorate && earlier.kind === 'quorum';
+    case 'up':
+      return earlier.kind === 'down';
+    case 'pause':
+      // A paused node reports the scheduling delay only when it resumes.
+      return (
+        isNodeDeparture(earlier) &&
+        Math.abs(event.time - (earlier.until ?? 0)) < RESUME_WINDOW_MS
+      );
+    case 'note':
+      return earlier.kind === 'note' && event.ends === earlier.text;
+    case 'membership':
+      return (
+        isNodeDeparture(earlier) &&
+        event.joined.some(({ id }) => id === getDepartedNode(earlier).id)
+      );
+    default:
+      return false;
+  }
 }
 
 function summarize(
-  changes: readonly ClusterEvent[],
-  state: ClusterState,
-  { services }: ResourceManager,
+  events: readonly ClusterEvent[],
+  input: IncidentInput,
+  services: readonly Service[],
 ): Incident {
-  const { nodes, tokenTimeout } = state.configuration ?? {};
-  const size = nodes?.length;
-  // Then nobody needs quorum.
-  const isOff = wereOff(changes, size);
-  const all = groupsIn(changes).map((group): Line => {
-    const [{ time, kind }] = group;
-    const [, rank, detail] = describeEvent(group[0]);
-    const importance = isOff && kind === 'quorum' ? 1 : rank;
-    return { time, text: textOf(group, size), detail, importance };
+  const clusterSize = input.configuration?.nodes.length;
+  // A cluster that was shut down completely does not need quorum.
+  const ignoresQuorum = wasClusterShutDown(events, clusterSize);
+  const allLines = groupSimilarEvents(events).map((group): IncidentLine => {
+    const [first] = group;
+    const [, detail] = describeEvent(first);
+    return {
+      time: first.time,
+      text: describeGroup(group, clusterSize),
+      detail,
+      importance: ignoresQuorum && first.kind === 'quorum' ? 1 : getImportance(first),
+    };
   });
-  const counted = countSame(all).sort((a, b) => b.importance - a.importance);
-  const lines = all.length > MAX_LINES ? counted : all;
-  const { text, time, importance } = titleIn(counted, changes, size);
-  const away = describeDowntime(changes, { ...state, services, tokenTimeout });
+  const ranked = collapseRepeats(allLines).sort((a, b) => b.importance - a.importance);
+  const lines = allLines.length > MAX_LINES ? ranked : allLines;
+  const { text, time, importance } = chooseTitle(ranked, events, clusterSize);
+  const downtime = describeDowntime(events, {
+    services,
+    events: input.changes,
+    now: input.time,
+    tokenTimeoutSeconds: input.configuration?.tokenTimeout ?? 0,
+  });
   return {
     title: text,
     time,
     importance,
     level: importance > 3 ? 'bad' : importance === 3 ? 'warning' : '',
-    cost: [away, missingSince(changes, state)].filter(Boolean).join(', '),
+    cost: [downtime, describeOfflineNodes(events, input)].filter(Boolean).join(', '),
     lines: lines.slice(0, MAX_LINES).sort((a, b) => a.time - b.time),
     more: Math.max(0, lines.length - MAX_LINES),
   };
 }
 
-/** All nodes were gone at the same time, and none had failed. */
-function wereOff(changes: readonly ClusterEvent[], nodes: number | undefined): boolean {
-  const ends = changes.filter(isNodeDeparture).filter((end) => !isNodeFailure(end));
-  const goneAt = (moment: number) =>
-    ends.filter(({ time, until = Infinity }) => time <= moment && moment < until);
-  return ends.some(
-    ({ time }) =>
-      new Set(goneAt(time).map((end) => getDepartedNode(end).id)).size === nodes,
-  );
+/** Whether all nodes were offline at the same time, and none of them had failed. */
+function wasClusterShutDown(
+  events: readonly ClusterEvent[],
+  clusterSize: number | undefined,
+): boolean {
+  const shutdowns = events
+    .filter(isNodeDeparture)
+    .filter((each) => !isNodeFailure(each));
+  const countOfflineAt = (moment: number) =>
+    new Set(
+      shutdowns
+        .filter(({ time, until = Infinity }) => time <= moment && moment < until)
+        .map((shutdown) => getDepartedNode(shutdown).id),
+    ).size;
+  return shutdowns.some(({ time }) => countOfflineAt(time) === clusterSize);
 }
 
-type Group = [ClusterEvent, ...ClusterEvent[]];
-
-/**
- * What several nodes did at about the same time is one group, which becomes one line.
- */
-function groupsIn(changes: readonly ClusterEvent[]): readonly Group[] {
-  const groups: Group[] = [];
-  for (const change of changes) {
-    const group = groups.find((each) =>
-      each.every((before) => belongTogether(before, change)),
+/** Groups the events in which several nodes did the same at about the same time. */
+function groupSimilarEvents(events: readonly ClusterEvent[]): readonly EventGroup[] {
+  const groups: EventGroup[] = [];
+  for (const event of events) {
+    const group = groups.find((candidate) =>
+      candidate.every((earlier) => canShareLine(earlier, event)),
     );
-    if (group) group.push(change);
-    else groups.push([change]);
+    if (group) group.push(event);
+    else groups.push([event]);
   }
   return groups;
 }
 
-function belongTogether(before: ClusterEvent, change: ClusterEvent): boolean {
-  const delay = change.time - before.time;
-  if (before.kind === 'links' && change.kind === 'links')
-    return before.connected === change.connected && delay < MOMENT;
+function canShareLine(earlier: ClusterEvent, event: ClusterEvent): boolean {
+  const delayMs = event.time - earlier.time;
+  if (earlier.kind === 'links' && event.kind === 'links')
+    return earlier.connected === event.connected && delayMs < LINK_WINDOW_MS;
   return (
-    isNodeDeparture(before) &&
-    isNodeDeparture(change) &&
-    delay < TOGETHER &&
-    getDepartureKind(before) === getDepartureKind(change) &&
-    getDepartedNode(before).id !== getDepartedNode(change).id &&
-    // If each node goes when the one before is back, they are never all off.
-    change.time < (before.until ?? Infinity)
+    isNodeDeparture(earlier) &&
+    isNodeDeparture(event) &&
+    delayMs < DEPARTURE_WINDOW_MS &&
+    getDepartureKind(earlier) === getDepartureKind(event) &&
+    getDepartedNode(earlier).id !== getDepartedNode(event).id &&
+    // In a rolling reboot, each node leaves after the previous one has rejoined.
+    event.time < (earlier.until ?? Infinity)
   );
 }
 
-/** Such as "node1 and node3 died", or "All 3 nodes died". */
-function textOf(group: Group, nodes: number | undefined): string {
+/** Such as "node1 and node3 crashed", or "All 3 nodes crashed". */
+function describeGroup(group: EventGroup, clusterSize: number | undefined): string {
   const [first] = group;
-  if (first.kind === 'links') return linksIn(group, first.connected);
-  if (group.length === 1) return describeEvent(first)[0];
-  const names = group.filter(isNodeDeparture).map((end) => getDepartedNode(end).name);
-  const deed = getDepartureKind(first as NodeDeparture).replace(/^was /, 'were ');
-  return group.length === nodes
-    ? `${nodes === 2 ? 'Both' : `All ${nodes}`} nodes ${deed}`
-    : `${allOf(names)} ${deed}`;
+  if (first.kind === 'links') return describeLinkGroup(group, first.connected);
+  if (group.length === 1 || !isNodeDeparture(first)) return describeEvent(first)[0];
+  const phrase = describeDeparture(getDepartureKind(first), group.length);
+  if (group.length === clusterSize)
+    return `${clusterSize === 2 ? 'Both' : `All ${clusterSize}`} nodes ${phrase}`;
+  const names = group.filter(isNodeDeparture).map((each) => getDepartedNode(each).name);
+  return `${formatAllNames(names)} ${phrase}`;
 }
 
-/** Both ends tell of a link. If all links have one end in common, that is to blame. */
-function linksIn(group: readonly ClusterEvent[], connected: boolean): string {
-  const links = group.filter((change) => change.kind === 'links');
-  const pairs = links.flatMap(({ from, node, others }) =>
+/**
+ * Both ends of a link report it. If all the links have one end in common, that node is the
+ * likely cause, and the only one that is named.
+ */
+function describeLinkGroup(group: readonly ClusterEvent[], connected: boolean): string {
+  const events = group.filter((event) => event.kind === 'links');
+  const pairs = events.flatMap(({ from, node, others }) =>
     [node, ...others].map(({ name }) => [name, from?.name ?? name]),
   );
   const names = [...new Set(pairs.flat())];
-  const ends = names.filter((name) => pairs.every((pair) => pair.includes(name)));
-  const numbers = [...new Set(links.flatMap((link) => link.numbers))].sort();
-  const which = `${pluralize('Link', numbers.length)} ${formatList(numbers.map(String))}`;
-  const where = ends.length === 1 ? `to ${ends[0]}` : `between ${allOf(names)}`;
-  return `${which} ${where} ${connected ? 'up' : 'down'}`;
+  const commonEnds = names.filter((name) => pairs.every((pair) => pair.includes(name)));
+  const numbers = [...new Set(events.flatMap((event) => event.numbers))].sort();
+  const location =
+    commonEnds.length === 1
+      ? `to ${commonEnds[0]}`
+      : `between ${formatAllNames(names)}`;
+  return `${formatLinks(numbers)} ${location} ${connected ? 'up' : 'down'}`;
 }
 
-/** If there is much to tell, the same text stands there once. */
-function countSame(lines: readonly Line[]): Line[] {
+/** Replaces lines that read the same with one line that has a count. */
+function collapseRepeats(lines: readonly IncidentLine[]): IncidentLine[] {
   return [...new Set(lines.map(({ text }) => text))].map((text) => {
-    const same = lines.filter((line) => line.text === text);
-    const [first, last] = [same[0] as Line, same.at(-1) as Line];
+    const repeats = lines.filter((line) => line.text === text);
+    const first = repeats[0] as IncidentLine;
+    if (repeats.length === 1) return first;
+    const last = repeats.at(-1) as IncidentLine;
     const until = new Date(last.time).toISOString().slice(11, 16);
-    return same.length === 1
-      ? first
-      : { ...first, text: `${text}, ${same.length} times until ${until}` };
+    return { ...first, text: `${text}, ${repeats.length} times until ${until}` };
   });
 }
 
 /**
- * The worst line. If nodes went, the title names each of them, and the worst that
- * happened to it.
+ * Returns the most important line. If that is about a node that left, the title names
+ * every such node, with the worst that happened to it.
  */
-function titleIn(
-  lines: readonly Line[],
-  changes: readonly ClusterEvent[],
-  nodes: number | undefined,
-): Line {
-  const worst = lines[0] as Line;
-  const ends = changes
+function chooseTitle(
+  rankedLines: readonly IncidentLine[],
+  events: readonly ClusterEvent[],
+  clusterSize: number | undefined,
+): IncidentLine {
+  const worst = rankedLines[0] as IncidentLine;
+  const departures = events
     .filter(isNodeDeparture)
     .sort((a, b) => getImportance(a) - getImportance(b));
-  const isBad = isNodeFailure(ends.at(-1));
-  if (!ends.some((end) => getImportance(end) === worst.importance)) return worst;
-  const byNode = new Map(
-    ends
-      .filter((end) => isNodeFailure(end) === isBad)
-      .map((end) => [getDepartedNode(end).id, end]),
+  if (!departures.some((each) => getImportance(each) === worst.importance))
+    return worst;
+  // If any node failed, the title omits the nodes that were shut down.
+  const hasFailure = isNodeFailure(departures.at(-1));
+  const worstByNode = new Map(
+    departures
+      .filter((departure) => isNodeFailure(departure) === hasFailure)
+      .map((departure) => [getDepartedNode(departure).id, departure]),
   );
-  const named = [...byNode.values()];
-  const text = [...new Set(named.map(getDepartureKind))]
-    .sort()
-    .map((deed) => {
-      const group = named.filter((end) => getDepartureKind(end) === deed) as Group;
-      // One after the other is not all at once.
-      return textOf(group, groupsIn(group).length === 1 ? nodes : undefined);
-    })
-    .join(', ');
-  // A line that says all of it also knows when, and how often.
-  const same = lines.find((line) => line.text.startsWith(text));
-  return { ...worst, text, ...same, importance: worst.importance };
+  const text = TITLE_ORDER.flatMap((kind) => {
+    const group = [...worstByNode.values()].filter(
+      (departure) => getDepartureKind(departure) === kind,
+    );
+    if (group.length === 0) return [];
+    // "All nodes" is reserved for nodes that were offline at the same time.
+    const isSimultaneous = groupSimilarEvents(group).length === 1;
+    return describeGroup(group as EventGroup, isSimultaneous ? clusterSize : undefined);
+  }).join(', ');
+  // A line that already reads like the title also has the right time and the count.
+  const sameLine = rankedLines.find((line) => line.text.startsWith(text));
+  return { ...worst, text, ...sameLine, importance: worst.importance };
 }
 
-/** Such as "node2 is not back". */
-function missingSince(
-  changes: readonly ClusterEvent[],
-  { members, configuration, changes: all }: ClusterState,
+/** Names the nodes that left in this incident and have not rejoined. */
+function describeOfflineNodes(
+  events: readonly ClusterEvent[],
+  { members, configuration, changes }: IncidentInput,
 ): string {
-  const missing = configuration?.nodes.flatMap(({ id, name }) => {
-    const last = all.find(
-      (change) => isNodeDeparture(change) && getDepartedNode(change).id === id,
+  const offline = (configuration?.nodes ?? []).filter(({ id }) => {
+    const lastDeparture = changes.find(
+      (event) => isNodeDeparture(event) && getDepartedNode(event).id === id,
     );
-    return last && changes.includes(last) && members?.includes(id) === false
-      ? name
-      : [];
+    return (
+      lastDeparture && events.includes(lastDeparture) && members?.includes(id) === false
+    );
   });
-  return missing?.length ? `${formatListWithVerb(missing)} not back` : '';
+  if (offline.length === 0) return '';
+  return `${formatListWithVerb(offline.map(({ name }) => name))} still offline`;
+}
+
+/** Lists every name, unlike `formatList`, with node2 before node10. */
+function formatAllNames(names: readonly string[]): string {
+  // Intl.Collator could sort numerically, but would keep 3 MB of memory.
+  const padNumbers = (name: string) =>
+    name.replace(/\d+/g, (digits) => digits.padStart(20, '0'));
+  return [...names]
+    .sort((a, b) => (padNumbers(a) < padNumbers(b) ? -1 : 1))
+    .join(', ')
+    .replace(/, ([^,]+)$/, ' and $1');
 }

@@ -43,9 +43,12 @@ export class Journal {
         this.#hasFailed = false;
       } catch (error) {
         if (!this.#hasFailed)
-          log.warn('A restart will forget what happens now', {
-            error: (error as Error).message,
-          });
+          log.warn(
+            'Cannot write the event history; new events will be lost on restart',
+            {
+              error: (error as Error).message,
+            },
+          );
         this.#hasFailed = true;
         // What is missing on the disk is written with everything else.
         this.#room = 0;

@@ -120,13 +120,13 @@ function gapOf(
 /** What its own exporter saw until it was back. */
 function whyAway(later: readonly Sighting[], from: number, next: Ring): string {
   if (later.some(({ order, stay }) => order <= next.order && stay.restarted))
-    return 'Corosync ended there, and was started again';
+    return 'Corosync exited and was restarted';
   const awake = later
     .filter(({ order }) => order < next.order)
     .reduce((sum, { stay }) => sum + stay.lasted, 0);
   return 2 * awake > next.from - from
-    ? 'it was cut off from the others'
-    : 'it stood still, as a machine that is paused';
+    ? 'it could not reach the other nodes'
+    : 'it was not running, like a paused virtual machine';
 }
 
 /** A boot has ended, or only Corosync, whoever had quorum. */

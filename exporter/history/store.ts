@@ -5,10 +5,10 @@ import {
   getEventId,
   getImportance,
   isClusterEvent,
-  redate,
 } from '../model/event.ts';
 import { parseJsonObject } from '../util/validate.ts';
 import { bootId, Clock } from './clock.ts';
+import { toLocalTime } from './clock-offset.ts';
 import { Journal } from './journal.ts';
 import {
   isMembershipRecord,
@@ -131,7 +131,7 @@ export class HistoryStore {
     if (step === 0) return;
     for (const [name, change] of this.changes)
       if (change.time >= since)
-        this.changes.set(name, redate(change, new Map([[bootId, -step]])));
+        this.changes.set(name, toLocalTime(change, new Map([[bootId, -step]])));
     for (const stay of this.own) {
       const { from, corrected = 0 } = stay;
       if (stay.boot === bootId && from >= since)

@@ -7,9 +7,9 @@ import {
   isNodeDeparture,
   isNodeFailure,
   type NodeDeparture,
-  redate,
 } from '../model/event.ts';
 import type { Node } from '../model/node.ts';
+import { toLocalTime } from './clock-offset.ts';
 import type { History } from './derive-events.ts';
 import { DELAY } from './rings.ts';
 
@@ -30,7 +30,7 @@ export function compose(
         ? { from: { ...self, time: change.time }, ...change }
         : change,
     )
-    .map((change) => redate(change, clocks))
+    .map((change) => toLocalTime(change, clocks))
     .filter((change) => !others.some((other) => isSame(change, other)));
   return newestFirst([...withOld(withoutEchoes(told), ends), ...others]);
 }
@@ -79,4 +79,4 @@ function withOld(
 
 /** Who heard a goodbye knows most. */
 const rankOf = (end: NodeDeparture): number =>
-  getDepartureKind(end) === 'was stopped' ? 8 : getImportance(end);
+  getDepartureKind(end) === 'shutDown' ? 8 : getImportance(end);

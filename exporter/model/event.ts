@@ -1,66 +1,79 @@
 import { log } from '../util/log.ts';
 import { formatList, pluralize } from '../util/text.ts';
+import {
+  isBoolean,
+  isListOf,
+  isNumberList,
+  isString,
+  isStringList,
+  type Validator,
+} from '../util/validate.ts';
+import {
+  getEventIdText,
+  hasCleanShutdownMarker,
+  type ShutdownMarker,
+} from './legacy-event.ts';
 import type { Node } from './node.ts';
 import type { ServiceEvent } from './service.ts';
 
 /**
- * Something that happened. Each one is a line in the log and on the page; the counters
- * count them.
+ * One entry of the event history, shown in the log and on the status page. Events appear
+ * unchanged in /api/v1/state, the history file and peer messages, so their keys and
+ * `kind` values must not be renamed.
  */
 export type ClusterEvent = (ServiceEvent | CorosyncEvent) & {
+  /** When it happened, in milliseconds since the epoch. */
   readonly time: number;
-  /** Its name, whoever tells it. */
+  /** Identifies the event, whichever exporter reports it. See `getEventId`. */
   readonly id?: string | undefined;
-  /** The clock that has dated it, by the name of the boot. */
+  /** Boot ID of the node whose clock `time` refers to. */
   readonly clock?: string | undefined;
-  /** The node that reported it, and what the clock there said. */
+  /** The peer that observed the event, and the time of the event on that peer's clock. */
   readonly from?: (Node & { readonly time: number }) | undefined;
-  /** The number of the first membership without a node, for other programs. */
+  /** For a departure, the number of the first ring without the node. For API clients. */
   readonly ring?: number | undefined;
 };
 
 type CorosyncEvent =
+  /** The local Corosync started to respond. */
   | { readonly kind: 'up' }
+  /** The exporter can no longer reach Corosync. */
   | { readonly kind: 'down'; readonly problem: CorosyncOutage }
-  /** Without quorum, Pacemaker stops what runs on the node. */
+  /** Quorum was lost or gained. */
   | {
       readonly kind: 'quorum';
       readonly quorate: boolean;
+      /** Resources on the nodes that lost quorum. Pacemaker stops them. */
       readonly resources?: readonly string[];
     }
-  /** Nodes joined or left. */
-  | {
+  /** Nodes joined, or left with no evidence of a failure. */
+  | (ShutdownMarker & {
       readonly kind: 'membership';
       readonly joined: readonly Node[];
       readonly left: readonly NodeBoot[];
-      /** They ran only on the one that was stopped. */
+      /** Resources that ran only on the node that left. */
       readonly resources?: readonly string[];
-      /** When the one that left was back, if it is. */
+      /** When the node that left rejoined, if it has. */
       readonly until?: number | undefined;
-      /** Who said goodbye before. Where Corosync does, somebody has stopped it. */
-      readonly goodbye?: 'corosync' | 'exporter';
-    }
-  /** Nobody had stopped Corosync on a node that left. */
+    })
+  /** A node left without a clean shutdown of Corosync. */
   | {
       readonly kind: 'loss';
       readonly node: NodeBoot;
-      /** When it was back, if it is. */
+      /** When the node rejoined, if it has. */
       readonly until?: number | undefined;
-      /** They ran only there. */
+      /** Resources that ran only on that node. */
       readonly resources: readonly string[];
-      /** The whole node died, not only Corosync: another boot followed. */
+      /** The whole node crashed, not only Corosync: it came back with a new boot ID. */
       readonly died?: boolean | undefined;
-      /** Percentage of its last seconds in which something waited. */
+      /** Percentage of its last seconds in which tasks stalled, by what they waited for. */
       readonly pressure?: Readonly<Record<string, number>> | undefined;
-      /** When somebody first knew of it. */
+      /** When the failure first became known to any exporter. */
       readonly noticed?: number | undefined;
-      /** Why it was away, in a sentence. */
+      /** For an isolated node, a sentence that explains the cause. */
       readonly why?: string | undefined;
     }
-  /**
-   * Links from this node to another one, and to `others` at about the same time, went
-   * down or up.
-   */
+  /** knet links to `node`, and to `others` at about the same time, went down or up. */
   | {
       readonly kind: 'links';
       readonly node: Node;
@@ -68,122 +81,217 @@ type CorosyncEvent =
       readonly numbers: readonly number[];
       readonly connected: boolean;
     }
-  /** The quorum device began or ended to vote for this node. */
+  /** The quorum device started or stopped voting for this node. */
   | { readonly kind: 'device'; readonly votes: boolean }
-  /** Corosync had to wait for the CPU. */
+  /** A scheduling delay: Corosync got no CPU time for this long. */
   | { readonly kind: 'pause'; readonly seconds: number };
 
-/** A node, and its boot: false if that goes on, and undefined if it is not known. */
-export type NodeBoot = Node & { readonly boot?: string | false | undefined };
-
-/** How a node went. */
-export type NodeDeparture = NodeFailure | Extract<ClusterEvent, { kind: 'membership' }>;
-export type NodeFailure = Extract<ClusterEvent, { kind: 'loss' }>;
-
-export const isNodeFailure = (
-  change: ClusterEvent | undefined,
-): change is NodeFailure => change?.kind === 'loss';
-
-export const isNodeDeparture = (change: ClusterEvent): change is NodeDeparture =>
-  isNodeFailure(change) ||
-  (change.kind === 'membership' &&
-    change.left.length === 1 &&
-    change.joined.length === 0);
-
-export const getDepartedNode = (end: NodeDeparture): NodeBoot =>
-  end.kind === 'loss' ? end.node : (end.left[0] as NodeBoot);
-
-/** Such as "died". */
-export const getDepartureKind = (end: NodeDeparture): string =>
-  describeEvent(end)[0].slice(`${getDepartedNode(end).name} `.length);
-
-/** The same for everybody who tells it, whatever the clocks say later. */
-export function getEventId(change: ClusterEvent): string {
-  const { id, from, time } = change;
-  return id ?? `${describeEvent(change)[0]} ${from?.time ?? time} ${from?.id ?? ''}`;
-}
-
-/** The same change in the time of this clock. */
-export function redate(
-  change: ClusterEvent,
-  clocks: ReadonlyMap<string, number>,
-): ClusterEvent {
-  const ahead = change.clock && clocks.get(change.clock);
-  return ahead ? { ...change, time: change.time - ahead } : change;
-}
-
-type Words = readonly [text: string, importance: number, detail?: string | undefined];
-type Kinds = { [Kind in ClusterEvent['kind']]: Extract<ClusterEvent, { kind: Kind }> };
+/**
+ * The process that announced a node's shutdown before the node left. `corosync` proves
+ * that Corosync was stopped on purpose. `exporter` means that the node's exporter left
+ * the CPG group first.
+ */
+export type ShutdownSignal = 'corosync' | 'exporter';
 
 /**
- * One line for the page and the log, how important it is, and details if there are any.
- * The importance goes from 0, what is no news by itself, to 7. From 2 on, it is a
- * warning in the log.
+ * A node that left the cluster, with the ID of the boot that ended. `boot` is false if the
+ * node did not reboot, and undefined if its boot ID is unknown.
  */
-export const describeEvent = (change: ClusterEvent): Words =>
-  (words[change.kind] as (change: ClusterEvent) => Words)(change);
+export type NodeBoot = Node & { readonly boot?: string | false | undefined };
 
-const words: { readonly [Kind in keyof Kinds]: (change: Kinds[Kind]) => Words } = {
-  up: () => ['Corosync answers', 0],
-  // Somebody can have stopped it. If not, the others tell that the node has vanished.
-  down: ({ from, problem }) => [
-    from ? `Corosync on ${from.name} did not answer` : outages[problem].title,
-    problem === 'stopped' ? 2 : 4,
-  ],
-  quorum({ from, quorate }) {
-    if (quorate) return ['Quorum gained', 1];
-    return from ? [`${from.name} lost quorum`, 4] : ['Quorum lost', 6];
-  },
-  membership({ joined, left, goodbye }) {
-    const went = goodbye === 'corosync' ? 'was stopped' : 'left';
-    if (joined.length === 0) return [`${namesOf(left)} ${went}`, 2.5];
-    if (left.length === 0) return [`${namesOf(joined)} joined`, 1];
-    return [`${namesOf(left)} ${went}, ${namesOf(joined)} joined`, 2];
-  },
-  loss({ node, died, pressure = {}, time, until = time, why }) {
-    if (node.boot === false) {
-      const detail = `for ${formatDuration(until - time)}, and went on: ${why}`;
-      return [`${node.name} was away`, 5, why ? detail : 'and went on'];
+/** An event in which one node left the cluster, cleanly or not. */
+export type NodeDeparture = NodeFailure | Extract<ClusterEvent, { kind: 'membership' }>;
+
+/** An event in which a node left the cluster without a clean shutdown. */
+export type NodeFailure = Extract<ClusterEvent, { kind: 'loss' }>;
+
+/**
+ * How a node left the cluster.
+ *
+ * - `crashed`: it came back with a new boot ID, without a clean shutdown.
+ * - `isolated`: the cluster continued without it, and it came back in the same boot.
+ * - `leftUnexpectedly`: there was no clean shutdown, and the cause is not known, because
+ *   the node is still offline or runs no exporter.
+ * - `shutDown`: Corosync was stopped cleanly, with or without the rest of the node.
+ * - `left`: no quorate partition saw it leave, so it may or may not have failed.
+ */
+export type DepartureKind =
+  | 'crashed'
+  | 'isolated'
+  | 'leftUnexpectedly'
+  | 'shutDown'
+  | 'left';
+
+/** Whether the event says that a node left the cluster without a clean shutdown. */
+export const isNodeFailure = (event: ClusterEvent | undefined): event is NodeFailure =>
+  event?.kind === 'loss';
+
+/** Whether the event says that exactly one node left the cluster, cleanly or not. */
+export const isNodeDeparture = (event: ClusterEvent): event is NodeDeparture =>
+  isNodeFailure(event) ||
+  (event.kind === 'membership' && event.left.length === 1 && event.joined.length === 0);
+
+/** Returns the node that left the cluster in a departure event. */
+export const getDepartedNode = (departure: NodeDeparture): NodeBoot =>
+  departure.kind === 'loss' ? departure.node : (departure.left[0] as NodeBoot);
+
+/** Classifies how a node left the cluster, such as `crashed` or `shutDown`. */
+export function getDepartureKind(departure: NodeDeparture): DepartureKind {
+  if (departure.kind === 'membership')
+    return hasCleanShutdownMarker(departure) ? 'shutDown' : 'left';
+  if (departure.node.boot === false) return 'isolated';
+  return departure.died ? 'crashed' : 'leftUnexpectedly';
+}
+
+/**
+ * Returns the ID by which events are deduplicated. It is the same on every exporter that
+ * reports the event, and does not change when a clock is corrected.
+ */
+export function getEventId(event: ClusterEvent): string {
+  const { id, from, time } = event;
+  return id ?? `${getEventIdText(event)} ${from?.time ?? time} ${from?.id ?? ''}`;
+}
+
+/**
+ * Rates an event from 0 (not worth reporting on its own) to 7 (a node crashed). From 2
+ * upwards, the event is logged as a warning.
+ */
+export function getImportance(event: ClusterEvent): number {
+  switch (event.kind) {
+    case 'up':
+    case 'started':
+    case 'promoted':
+      return 0;
+    case 'demoted':
+      return 1;
+    case 'stopped':
+      return 1.5;
+    case 'pause':
+      return 2;
+    case 'failed':
+      return 3;
+    case 'fenced':
+    case 'fencingFailed':
+      return 4;
+    case 'duplicate':
+      return 5;
+    case 'down':
+      // The operator may have stopped Corosync. If not, the peers report a node failure.
+      return event.problem === 'stopped' ? 2 : 4;
+    case 'quorum':
+      if (event.quorate) return 1;
+      return event.from ? 4 : 6;
+    case 'membership':
+      if (event.joined.length === 0) return 2.5;
+      return event.left.length === 0 ? 1 : 2;
+    case 'loss':
+      return getDepartureKind(event) === 'crashed' ? 7 : 5;
+    case 'links':
+      return event.connected ? 0 : 2;
+    case 'device':
+      return event.votes ? 1 : 3;
+    case 'note':
+      return event.importance;
+  }
+}
+
+/** Puts an event into words for the status page: a one-line title, and perhaps details. */
+export const describeEvent = (
+  event: ClusterEvent,
+): readonly [title: string, detail: string | undefined] => [
+  formatTitle(event),
+  formatDetail(event),
+];
+
+/** Returns the words that follow the node names in a title, such as "were shut down". */
+export function describeDeparture(kind: DepartureKind, nodeCount: number): string {
+  const was = nodeCount === 1 ? 'was' : 'were';
+  const phrases: Readonly<Record<DepartureKind, string>> = {
+    crashed: 'crashed',
+    isolated: `${was} isolated`,
+    leftUnexpectedly: 'left unexpectedly',
+    shutDown: `${was} shut down`,
+    left: 'left',
+  };
+  return phrases[kind];
+}
+
+function formatTitle(event: ClusterEvent): string {
+  const { from } = event;
+  switch (event.kind) {
+    case 'up':
+      return 'Corosync is responding';
+    case 'down':
+      return from
+        ? `Corosync on ${from.name} was not responding`
+        : outages[event.problem].title;
+    case 'quorum':
+      if (event.quorate) return 'Quorum gained';
+      return from ? `${from.name} lost quorum` : 'Quorum lost';
+    case 'membership': {
+      const phrase = describeDeparture(getDepartureKind(event), event.left.length);
+      const left = `${formatNames(event.left)} ${phrase}`;
+      const joined = `${formatNames(event.joined)} joined`;
+      if (event.joined.length === 0) return left;
+      return event.left.length === 0 ? joined : `${left}, ${joined}`;
     }
-    if (!died) return [`${node.name} vanished`, 5, 'nobody had stopped Corosync there'];
-    const waits = Object.entries(pressure).map(
-      ([what, share]) => `${share} % of the time for ${what}`,
-    );
-    const before = waits[0]
-      ? `; before that, programs waited ${formatList(waits)}`
-      : '';
-    return [`${node.name} died`, 7, `a crash, a reset or a power failure${before}`];
-  },
-  links({ node, others, numbers, connected }) {
-    const links = `${pluralize('Link', numbers.length)} ${formatList(numbers.map(String))}`;
-    const which = `${links} to ${namesOf([node, ...others])}`;
-    return connected ? [`${which} up`, 0] : [`${which} down`, 2];
-  },
-  device: ({ votes }) =>
-    votes
-      ? ['The quorum device votes', 1]
-      : ['The quorum device does not vote any more', 3],
-  pause({ from, seconds }) {
-    const who = from ? `Corosync on ${from.name}` : 'Corosync';
-    return [`${who} waited ${seconds.toFixed(1)} s for the CPU`, 2];
-  },
-  failed: ({ resource, node, reason }) => [`${resource} failed on ${node}`, 3, reason],
-  duplicate: ({ resource, node, other }) => [
-    `${resource} ran on ${node} and ${other} at the same time`,
-    5,
-  ],
-  fenced: ({ by, node }) => [`${by} fenced ${node}`, 4],
-  fencingFailed: ({ by, node }) => [`${by} could not fence ${node}`, 4],
-  started: ({ resource, node }) => [`${resource} started on ${node}`, 0],
-  promoted: ({ resource, node }) => [`${resource} promoted on ${node}`, 0],
-  demoted: ({ resource, node }) => [`${resource} demoted on ${node}`, 1],
-  stopped: ({ resource, node }) => [`${resource} stopped on ${node}`, 1.5],
-  note: ({ text, importance, detail }) => [text, importance, detail],
-};
+    case 'loss':
+      return `${event.node.name} ${describeDeparture(getDepartureKind(event), 1)}`;
+    case 'links': {
+      const nodes = formatNames([event.node, ...event.others]);
+      return `${formatLinks(event.numbers)} to ${nodes} ${event.connected ? 'up' : 'down'}`;
+    }
+    case 'device':
+      return `Quorum device ${event.votes ? 'started' : 'stopped'} voting`;
+    case 'pause': {
+      const subject = from ? `Corosync on ${from.name}` : 'Corosync';
+      return `${subject} was not scheduled for ${event.seconds.toFixed(1)} s`;
+    }
+    case 'duplicate':
+      return `${event.resource} ran on ${event.node} and ${event.other} at the same time`;
+    case 'fenced':
+      return `${event.by} fenced ${event.node}`;
+    case 'fencingFailed':
+      return `${event.by} could not fence ${event.node}`;
+    case 'failed':
+    case 'started':
+    case 'promoted':
+    case 'demoted':
+    case 'stopped':
+      return `${event.resource} ${event.kind} on ${event.node}`;
+    case 'note':
+      return event.text;
+  }
+}
 
-const namesOf = (nodes: readonly Node[]): string =>
+function formatDetail(event: ClusterEvent): string | undefined {
+  if (event.kind === 'failed') return event.reason;
+  if (event.kind === 'note') return event.detail;
+  if (event.kind !== 'loss') return undefined;
+  const { time, until = time, why, pressure = {} } = event;
+  const kind = getDepartureKind(event);
+  if (kind === 'isolated')
+    return why
+      ? `for ${formatDuration(until - time)}, without a reboot: ${why}`
+      : 'without a reboot';
+  if (kind !== 'crashed') return 'Corosync was not shut down cleanly on that node';
+  const cause = 'kernel crash, reset or power failure';
+  const stalls = Object.entries(pressure).map(
+    ([resource, percent]) => `${percent} % of the time for ${resource}`,
+  );
+  return stalls.length > 0
+    ? `${cause}; before that, tasks waited ${formatList(stalls)}`
+    : cause;
+}
+
+const formatNames = (nodes: readonly Node[]): string =>
   formatList(nodes.map(({ name }) => name));
 
+/** Formats knet link numbers as "Link 0" or "Links 0 and 1". */
+export const formatLinks = (numbers: readonly number[]): string =>
+  `${pluralize('Link', numbers.length)} ${formatList(numbers.map(String))}`;
+
+/** Formats a duration as "25 s", "3 min" or "5 h", rounded to one unit. */
 export function formatDuration(milliseconds: number): string {
   const seconds = Math.round(milliseconds / 1000);
   if (seconds < 120) return `${seconds} s`;
@@ -192,84 +300,216 @@ export function formatDuration(milliseconds: number): string {
     : `${Math.round(seconds / 3600)} h`;
 }
 
-export const getImportance = (change: ClusterEvent): number => describeEvent(change)[1];
+/** Writes one log line for an event: a constant message, with the data in fields. */
+export function logEvent(event: ClusterEvent): void {
+  const [message, fields] = toLogEntry(event);
+  // Without quorum, or with a frozen Corosync, this node will soon be fenced or reset
+  // itself. A critical line makes journald flush its buffers before that.
+  const expectsReset =
+    !event.from &&
+    ((event.kind === 'quorum' && !event.quorate) ||
+      (event.kind === 'down' && event.problem === 'frozen'));
+  const level = getImportance(event) >= 2 ? 'warn' : 'info';
+  log[expectsReset ? 'critical' : level](message, {
+    ...fields,
+    reason: formatDetail(event),
+    observer: event.from?.name,
+  });
+}
 
-/**
- * Whether something that was written down, or that another exporter has sent, is a
- * change that can be told. A later version can have other kinds.
- */
-export function isClusterEvent(value: unknown): value is ClusterEvent {
-  try {
-    const { time, joined = [], left = [], resources = [] } = Object(value);
-    return (
-      Number.isFinite(time) &&
-      [joined, left, resources].every(Array.isArray) &&
-      Object.hasOwn(words, (value as ClusterEvent).kind) &&
-      // What is missing shows in its words, unless somebody has written that.
-      (!/undefined/.test(`${describeEvent(value as ClusterEvent)}`) ||
-        /undefined/.test(JSON.stringify(value)))
-    );
-  } catch {
-    return false;
+const DEPARTURE_LOG_MESSAGES: Readonly<Record<DepartureKind, string>> = {
+  crashed: 'Node crashed',
+  isolated: 'Node was isolated',
+  leftUnexpectedly: 'Node left unexpectedly',
+  shutDown: 'Node shut down',
+  left: 'Node left',
+};
+
+function toLogEntry(
+  event: ClusterEvent,
+): readonly [message: string, fields: Readonly<Record<string, string>>] {
+  const joinNames = (nodes: readonly Node[]) => nodes.map(({ name }) => name).join();
+  switch (event.kind) {
+    case 'up':
+    case 'device':
+      return [formatTitle(event), {}];
+    case 'down': {
+      if (event.from) return ['Corosync was not responding on a peer', {}];
+      const { title, command } = outages[event.problem];
+      return [title, { run: command }];
+    }
+    case 'quorum':
+      if (event.quorate) return ['Quorum gained', {}];
+      return [event.from ? 'Peer lost quorum' : 'Quorum lost', {}];
+    case 'membership': {
+      const [left, joined] = [joinNames(event.left), joinNames(event.joined)];
+      if (event.joined.length === 0)
+        return [DEPARTURE_LOG_MESSAGES[getDepartureKind(event)], { node: left }];
+      return event.left.length === 0
+        ? ['Node joined', { node: joined }]
+        : ['Membership changed', { left, joined }];
+    }
+    case 'loss':
+      return [
+        DEPARTURE_LOG_MESSAGES[getDepartureKind(event)],
+        { node: event.node.name },
+      ];
+    case 'links':
+      return [
+        event.connected ? 'Link up' : 'Link down',
+        { node: joinNames([event.node, ...event.others]), link: event.numbers.join() },
+      ];
+    case 'pause':
+      return ['Corosync was not scheduled', { seconds: event.seconds.toFixed(1) }];
+    case 'duplicate':
+      return [
+        'Resource was active on two nodes',
+        { resource: event.resource, node: event.node, other_node: event.other },
+      ];
+    case 'fenced':
+      return ['Node fenced', { node: event.node, by: event.by }];
+    case 'fencingFailed':
+      return ['Fencing failed', { node: event.node, by: event.by }];
+    case 'failed':
+    case 'started':
+    case 'promoted':
+    case 'demoted':
+    case 'stopped':
+      return [`Resource ${event.kind}`, { resource: event.resource, node: event.node }];
+    case 'note':
+      return ['Cluster event', { node: event.node, event: event.text }];
   }
 }
 
-/** Writes one line for a change of the cluster. */
-export function logEvent(change: ClusterEvent): void {
-  const [text, importance, reason] = describeEvent(change);
-  const run = change.kind === 'down' ? outages[change.problem].command : undefined;
-  // Without quorum, or with a frozen Corosync, this node is fenced or resets itself soon.
-  const mightBeReset =
-    (change.kind === 'quorum' && !change.quorate) ||
-    (change.kind === 'down' && change.problem === 'frozen');
-  const level = importance >= 2 ? 'warn' : 'info';
-  log[mightBeReset && !change.from ? 'critical' : level](text, { reason, run });
+type FieldValidators = Readonly<Record<string, Validator>>;
+
+const optional =
+  (isValid: Validator): Validator =>
+  (value) =>
+    value === undefined || isValid(value);
+
+const hasFields = (value: unknown, fields: FieldValidators): boolean =>
+  Object.entries(fields).every(([key, isValid]) => isValid(Object(value)[key]));
+
+/** A number that `Date` can represent. */
+const isTimestamp: Validator = (value) =>
+  typeof value === 'number' && !Number.isNaN(new Date(value).getTime());
+const isNode: Validator = (value) =>
+  hasFields(value, { id: Number.isFinite, name: isString });
+const isNodeList = isListOf(isNode);
+
+const COMMON_FIELDS: FieldValidators = {
+  time: isTimestamp,
+  id: optional(isString),
+  clock: optional(isString),
+  from: optional(isNode),
+  until: optional(isTimestamp),
+  resource: optional(isString),
+  resources: optional(isStringList),
+};
+const RESOURCE_FIELDS: FieldValidators = { resource: isString, node: isString };
+const FENCING_FIELDS: FieldValidators = { by: isString, node: isString };
+
+const FIELDS_BY_KIND: Readonly<Record<ClusterEvent['kind'], FieldValidators>> = {
+  up: {},
+  down: {
+    problem: (value) => typeof value === 'string' && Object.hasOwn(outages, value),
+  },
+  quorum: { quorate: isBoolean },
+  membership: { joined: isNodeList, left: isNodeList },
+  loss: {
+    node: isNode,
+    died: optional(isBoolean),
+    pressure: optional(
+      (value) => value instanceof Object && isNumberList(Object.values(value)),
+    ),
+    noticed: optional(isTimestamp),
+    why: optional(isString),
+  },
+  links: {
+    node: isNode,
+    others: isNodeList,
+    numbers: isNumberList,
+    connected: isBoolean,
+  },
+  device: { votes: isBoolean },
+  pause: { seconds: Number.isFinite },
+  failed: { ...RESOURCE_FIELDS, reason: isString },
+  duplicate: { ...RESOURCE_FIELDS, other: isString },
+  started: RESOURCE_FIELDS,
+  promoted: RESOURCE_FIELDS,
+  demoted: RESOURCE_FIELDS,
+  stopped: RESOURCE_FIELDS,
+  fenced: FENCING_FIELDS,
+  fencingFailed: FENCING_FIELDS,
+  note: { text: isString, importance: Number.isFinite, detail: optional(isString) },
+};
+
+/**
+ * Whether a value from the history file or from a peer is a well-formed event of a kind
+ * that this version knows. Later versions may add kinds and keys.
+ */
+export function isClusterEvent(value: unknown): value is ClusterEvent {
+  const { kind } = Object(value);
+  return (
+    typeof kind === 'string' &&
+    Object.hasOwn(FIELDS_BY_KIND, kind) &&
+    hasFields(value, COMMON_FIELDS) &&
+    hasFields(value, FIELDS_BY_KIND[kind as ClusterEvent['kind']])
+  );
 }
 
 /**
- * `stopped`: nothing accepts connections. `refused`: corosync does not let this user
- * in. `frozen`: no answer in time. `isolated`: corosync's shared memory is not visible,
- * as in a container. `full`: there is no shared memory left.
+ * Why the exporter cannot reach the local Corosync.
+ *
+ * - `stopped`: nothing accepts connections.
+ * - `refused`: Corosync denies access to this user.
+ * - `frozen`: a request timed out.
+ * - `isolated`: Corosync's shared memory is not visible, as in a container.
+ * - `full`: no shared memory is left.
  */
 export type CorosyncOutage = 'stopped' | 'refused' | 'frozen' | 'isolated' | 'full';
 
-/**
- * Why corosync cannot be reached: a title, a reason, and what to type. `mightBeFine`:
- * only the exporter cannot see it.
- */
-export const outages: Readonly<
-  Record<
-    CorosyncOutage,
-    { title: string; why: string; command: string; mightBeFine: boolean }
-  >
-> = {
+/** What the operator is shown when the exporter cannot reach Corosync. */
+export interface OutageDescription {
+  readonly title: string;
+  /** The cause and its impact. */
+  readonly why: string;
+  /** The command to run next. */
+  readonly command: string;
+  /** Only the exporter's access is affected, so Corosync itself may be healthy. */
+  readonly mightBeFine: boolean;
+}
+
+/** Title, explanation and suggested command for each reason why Corosync is unreachable. */
+export const outages: Readonly<Record<CorosyncOutage, OutageDescription>> = {
   stopped: {
     title: 'Cannot connect to Corosync',
-    why: 'it is stopped, so the node takes no part in the cluster',
+    why: 'Corosync is stopped, so the node is not a cluster member',
     command: 'systemctl status corosync',
     mightBeFine: false,
   },
   refused: {
-    title: 'Corosync refuses the exporter',
-    why: 'it does not let this user in. Corosync itself might be fine',
+    title: 'Corosync denies access to the exporter',
+    why: "Corosync denies access to the exporter's user. Corosync itself may be healthy",
     command: 'corosync-exporter doctor',
     mightBeFine: true,
   },
   frozen: {
-    title: 'Corosync does not answer',
-    why: 'it is frozen or gets no CPU time, so the node takes no part in the cluster',
+    title: 'Corosync is not responding',
+    why: 'Corosync is frozen or gets no CPU time, so the node is not a cluster member',
     command: 'corosync-exporter doctor',
     mightBeFine: false,
   },
   isolated: {
-    title: 'The exporter cannot see Corosync',
-    why: 'the exporter has no access to its shared memory. Corosync itself might be fine',
+    title: 'Cannot access the shared memory of Corosync',
+    why: "the exporter cannot access Corosync's shared memory. Corosync itself may be healthy",
     command: 'corosync-exporter doctor   # in a container, use --ipc=host',
     mightBeFine: true,
   },
   full: {
-    title: 'The exporter cannot connect to Corosync',
-    why: 'there is no shared memory left for the exporter. Corosync itself might be fine',
+    title: 'No shared memory is left to connect to Corosync',
+    why: 'no shared memory is left for the exporter. Corosync itself may be healthy',
     command: 'df -h /dev/shm',
     mightBeFine: true,
   },

@@ -90,7 +90,7 @@ test('after an update and a crash, the page has the old story, and the death', a
   story.exchange({ 2: { stays: [] } }, 0);
   const texts = story.list.map((change) => describeEvent(change)[0]);
   expect(texts).toHaveLength(13);
-  expect(texts).toEqual(expect.arrayContaining(['node1 died', 'node3 died']));
+  expect(texts).toEqual(expect.arrayContaining(['node1 crashed', 'node3 crashed']));
   expect(story.list.find(({ time }) => time === 1_798_000_200_001)).toMatchObject({
     died: true,
     resources: ['web'],
@@ -134,10 +134,17 @@ test('whatever the file contains, the exporter starts and the page can be read',
     kind,
     ...Object.fromEntries(keys.map((key) => [key, value])),
   });
+  const validLines = readFileSync('test/history/released-0.4.0', 'utf8')
+    .trim()
+    .split('\n');
+  const damaged = fc
+    .tuple(fc.constantFrom(...validLines), fc.constantFrom(...keys), value)
+    .map(([valid, key, any]) => ({ ...JSON.parse(valid), [key]: any }));
   const line = fc.oneof(
     fc.string(),
     fc.anything().map((any) => `${JSON.stringify(any)}`),
     record.map((any) => JSON.stringify(any)),
+    damaged.map((any) => JSON.stringify(any)),
   );
   let read = 0;
   fc.assert(
@@ -185,7 +192,7 @@ test('what only one node can know reaches the others once, in the time of their 
     other.exchange({ 3: { ...own.exchange({}, 0), clock: 0 } }, 60 * minute);
   const told = other.list.map((change) => [change.time, describeEvent(change)[0]]);
   expect(told).toEqual([
-    [60 * minute + 5, 'Corosync on node3 waited 20.9 s for the CPU'],
+    [60 * minute + 5, 'Corosync on node3 was not scheduled for 20.9 s'],
   ]);
   expect(other.exchange({}, 0).news).toBeUndefined();
 });
@@ -291,7 +298,9 @@ test('the oldest stays are forgotten, also if others repeat them, but not how no
   vi.useRealTimers();
   const rings = Array.from(story.store.stays.values(), ({ ring }) => ring);
   expect(Math.min(...rings)).toBeGreaterThan(12);
-  expect(story.list.map((change) => describeEvent(change)[0])).toEqual(['3 vanished']);
+  expect(story.list.map((change) => describeEvent(change)[0])).toEqual([
+    '3 left unexpectedly',
+  ]);
 });
 
 test('version 0.5.0 wrote a line for each link, and these do not push out older changes', () => {

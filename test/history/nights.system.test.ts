@@ -30,7 +30,7 @@ test('all nodes lose power at once', async () => {
   await cutPower(site, 1, 2, 3);
   await sleep(2_000);
   await boot(site, 1, 2, 3);
-  await everyPage(/What happened \d\d:\d\d All 3 nodes died/);
+  await everyPage(/What happened \d\d:\d\d All 3 nodes crashed/);
   for (const exporter of site.exporters) {
     const { value } = await exporter.scrape();
     for (const id of [1, 2, 3]) expect(value(age(id))).toBeLessThan(120);
@@ -56,7 +56,7 @@ test('the switch dies, and each node resets itself because it has no quorum', as
   lab.heal();
   await boot(site, 1, 2, 3);
   await everyPage(
-    /All 3 nodes died .* Links? .* down .* Quorum lost .* All 3 nodes died/,
+    /All 3 nodes crashed .* Links? .* down .* Quorum lost .* All 3 nodes crashed/,
   );
 });
 
@@ -64,7 +64,7 @@ test('two of three nodes die at once, and both are named', async () => {
   await cutPower(site, 2, 3);
   await site.exporters[0]?.until(({ value }) => value('corosync_quorum_quorate') === 0);
   await boot(site, 2, 3);
-  await everyPage(/node2 and node3 died/);
+  await everyPage(/node2 and node3 crashed/);
 });
 
 test('a planned reboot of one node, and of all, is no loss', async () => {
@@ -76,7 +76,7 @@ test('a planned reboot of one node, and of all, is no loss', async () => {
     for (const exporter of site.exporters) await exporter.until(hasMetAll(lab));
     await sleep(2_000);
     for (const id of [1, 2, 3]) {
-      expect(await page(id)).not.toMatch(/died|vanished|lost/);
+      expect(await page(id)).not.toMatch(/crashed|left unexpectedly|lost/);
       expect((await site.exporters[id - 1]?.scrape())?.body).not.toMatch(
         /^corosync_membership_node_loss_age_seconds\{/m,
       );
@@ -93,6 +93,7 @@ test('Corosync is stopped on one node after the other, and the exporters go on',
     await node.start();
     await sleep(3_000);
   }
-  await everyPage(/What happened \d\d:\d\d node3 left, node1 and node2 were stopped/);
-  for (const id of [1, 2, 3]) expect(await page(id)).not.toMatch(/died|vanished|away/);
+  await everyPage(/What happened \d\d:\d\d node3 left, node1 and node2 were shut down/);
+  for (const id of [1, 2, 3])
+    expect(await page(id)).not.toMatch(/crashed|unexpectedly|isolated/);
 });

@@ -30,13 +30,13 @@ test('all nodes lose power, and are back with wrong clocks', async () => {
   night.machine(3).wrong = 2 * hours;
   await night.boot(1, 2, 3);
   for (const id of [1, 3])
-    expect(await night.page(id)).toEqual(['02:59 All 3 nodes died']);
-  expect(await night.page(2)).toEqual(['15 Jul, 02:59 All 3 nodes died']);
+    expect(await night.page(id)).toEqual(['02:59 All 3 nodes crashed']);
+  expect(await night.page(2)).toEqual(['15 Jul, 02:59 All 3 nodes crashed']);
   const alerts = ['node1 at 02:59', 'node2 at 02:59', 'node3 at 02:59'];
   expect(await night.alerts()).toEqual(alerts);
   await night.pass(minutes);
   for (const id of [1, 2, 3]) await night.setClock(id);
-  expect(await told(night)).toEqual(['02:59 All 3 nodes died']);
+  expect(await told(night)).toEqual(['02:59 All 3 nodes crashed']);
   expect(await night.alerts()).toEqual(alerts);
 });
 
@@ -58,7 +58,7 @@ test('one wrong clock does not change the time in the alert', async () => {
   await night.play('boot 3, 00:10, crash 2, 1 min, boot 2');
   expect(await night.alerts()).toEqual(['node2 at 00:10']);
   await night.setClock(3);
-  expect((await told(night))[0]).toBe('00:10 node2 died');
+  expect((await told(night))[0]).toBe('00:10 node2 crashed');
 });
 
 test('power fails again before the clocks are right', async () => {
@@ -71,9 +71,9 @@ test('power fails again before the clocks are right', async () => {
   night.machine(2).wrong = 20 * seconds - night.now;
   await night.boot(1, 2, 3);
   for (const id of [1, 2]) await night.setClock(id);
-  expect(await told(night)).toEqual(['02:59 All 3 nodes died, 2 times until 03:06']);
+  expect(await told(night)).toEqual(['02:59 All 3 nodes crashed, 2 times until 03:06']);
   await night.play('03:30, crash 3, 1 min, boot 3');
-  expect((await told(night))[0]).toBe('03:30 node3 died');
+  expect((await told(night))[0]).toBe('03:30 node3 crashed');
   expect(await night.alerts()).toEqual([
     'node1 at 03:06',
     'node2 at 03:06',
@@ -89,7 +89,10 @@ test('after a power cut, nobody can correct the clocks for hours', async () => {
   night.machine(3).wrong = 2 * hours;
   await night.play('boot 1 2 3 4, 01:30, crash 4, boot 4, 04:00');
   for (const id of [1, 2, 3]) await night.setClock(id);
-  expect(await told(night)).toEqual(['01:30 node4 died', '00:59 All 4 nodes died']);
+  expect(await told(night)).toEqual([
+    '01:30 node4 crashed',
+    '00:59 All 4 nodes crashed',
+  ]);
   expect(await night.alerts()).toEqual([]);
 });
 
@@ -97,7 +100,7 @@ test('somebody sets a clock wrong for a moment, days after the boot', async () =
   const night = await Night.begin();
   await night.play('01:00, crash 3, boot 3, 2 days');
   for (const wrong of [hours, 0, -hours, 0]) await night.setClock(1, wrong);
-  expect(await told(night)).toEqual(['15 Jul, 01:00 node3 died']);
+  expect(await told(night)).toEqual(['15 Jul, 01:00 node3 crashed']);
 });
 
 test('what happened while a clock was wrong for a moment has the right time later', async () => {
@@ -106,7 +109,7 @@ test('what happened while a clock was wrong for a moment has the right time late
   await night.setClock(2, hours);
   await night.play('01:00, crash 3, boot 3');
   await night.setClock(2);
-  expect(await told(night)).toEqual(['01:00 node3 died']);
+  expect(await told(night)).toEqual(['01:00 node3 crashed']);
 });
 
 test('after the switch has failed, nodes that come one after the other were not away', async () => {
@@ -125,7 +128,7 @@ test('a clock that was corrected during an update does not change when a node di
   night.now += 4 * hours;
   await night.boot(1, 2, 3);
   for (const id of [1, 2, 3])
-    expect((await night.page(id))[0]).toBe('04:59 All 3 nodes died');
+    expect((await night.page(id))[0]).toBe('04:59 All 3 nodes crashed');
 });
 
 test('a new machine, a backup, and a copied disk', async () => {
@@ -149,10 +152,10 @@ test('a new machine, a backup, and a copied disk', async () => {
   cpSync(folder(1), folder(4), { recursive: true });
   await night.boot(4);
   expect(await told(night)).toEqual([
-    '08:00 node4 was stopped',
-    '05:00 node2 died',
-    '02:00 node3 died',
-    '15 Jul, 01:00 node1 died',
+    '08:00 node4 was shut down',
+    '05:00 node2 crashed',
+    '02:00 node3 crashed',
+    '15 Jul, 01:00 node1 crashed',
   ]);
   expect(await night.alerts()).toEqual([]);
 });
@@ -164,7 +167,7 @@ test('a backup does not bring back the death of a boot that somebody had ended',
   await night.play('1 h, shutDown 2');
   cpSync(`${folder}-backup`, folder, { recursive: true });
   await night.boot(2);
-  expect(await told(night)).toEqual(['01:00 node2 was stopped']);
+  expect(await told(night)).toEqual(['01:00 node2 was shut down']);
   expect(await night.alerts()).toEqual([]);
 });
 
@@ -180,14 +183,14 @@ test('the exporters of the nodes that die had ended long before', async () => {
   await night.crash(2);
   await night.pass(25 * minutes);
   await night.boot(2, 3);
-  expect(await told(night)).toEqual(['03:00 node2 and node3 died']);
+  expect(await told(night)).toEqual(['03:00 node2 and node3 crashed']);
   await night.until('10:00');
   await night.unwatch(3);
   await night.until('18:00');
   await night.shutDown(3);
   await night.pass(2 * minutes);
   await night.boot(3);
-  expect((await told(night))[0]).toBe('18:00 node3 was stopped');
+  expect((await told(night))[0]).toBe('18:00 node3 was shut down');
   expect(await night.alerts()).toEqual([]);
 });
 
@@ -197,8 +200,8 @@ test('the log has each line once, although several tell it', async () => {
   await night.play('1 min');
   const lines = night
     .machine(1)
-    .log.filter((line) => /node2 (died|vanished)/.test(line));
-  expect(lines).toEqual(['node2 vanished', 'node2 died']);
+    .log.filter((line) => /node2 (crashed|left unexpectedly)/.test(line));
+  expect(lines).toEqual(['node2 left unexpectedly', 'node2 crashed']);
 });
 
 test('two nights are two incidents, also for a node that was off in one of them', async () => {
@@ -212,7 +215,7 @@ test('two nights are two incidents, also for a node that was off in one of them'
     await night.pass(3 * minutes);
     await night.boot(id);
   }
-  expect(await told(night)).toEqual(['05:00 node2 died', '01:00 node3 died']);
+  expect(await told(night)).toEqual(['05:00 node2 crashed', '01:00 node3 crashed']);
 });
 
 test('a node that was cut off again and again dies later', async () => {
@@ -226,8 +229,8 @@ test('a node that was cut off again and again dies later', async () => {
   );
   await night.play('05:00, crash 1 2 3, boot 1 2 3');
   expect(await night.page(1)).toEqual([
-    '04:59 All 3 nodes died',
-    expect.stringMatching(/^01:00 node3 was away, 6 times until 01:0\d$/),
+    '04:59 All 3 nodes crashed',
+    expect.stringMatching(/^01:00 node3 was isolated, 6 times until 01:0\d$/),
   ]);
 });
 
@@ -238,7 +241,7 @@ test('who has met a node again tells that to those who have not', async () => {
   for (const { id } of night.machines) {
     const { changes } = await night.state(id);
     expect(changes.filter(isNodeFailure).map((loss) => describeEvent(loss)[0])).toEqual(
-      ['node5 died', 'node1 was away', 'node5 was away'],
+      ['node5 crashed', 'node1 was isolated', 'node5 was isolated'],
     );
   }
 });
@@ -282,7 +285,7 @@ test('the title names all nodes that died', async () => {
   const night = await Night.begin(7);
   await night.play('01:00, crash 1 2 3 4 5, 1 min, boot 1 2 3 4 5');
   expect(await told(night)).toEqual([
-    '01:00 node1, node2, node3, node4 and node5 died',
+    '01:00 node1, node2, node3, node4 and node5 crashed',
   ]);
 });
 
@@ -307,7 +310,7 @@ test('a fence loop is one line, with its count', async () => {
     await night.play('crash 3, 2 min, boot 3, 2 min');
   }
   expect(await told(night)).toEqual([
-    expect.stringMatching(/^01:00 node3 died, 8 times until 01:\d\d$/),
+    expect.stringMatching(/^01:00 node3 crashed, 8 times until 01:\d\d$/),
   ]);
 });
 
@@ -318,14 +321,16 @@ test('the alert about a node that is still off outlives an update of the exporte
   expect(await night.alerts()).toEqual(alerts);
   await night.update(1, 2, 3);
   expect(await night.alerts()).toEqual(alerts);
-  expect(await told(night)).toEqual(['01:00 node4 vanished node4 is not back']);
+  expect(await told(night)).toEqual([
+    '01:00 node4 left unexpectedly node4 is still offline',
+  ]);
 });
 
 test('a node that was back for a moment is not back', async () => {
   const night = await Night.begin();
   await night.play('01:00, crash 3, 1 min, boot 3, crash 3 2');
   expect(await told(night)).toEqual([
-    expect.stringMatching(/node2 and node3 are not back$/),
+    expect.stringMatching(/node2 and node3 are still offline$/),
   ]);
 });
 
@@ -333,8 +338,8 @@ test('a node that is off since yesterday is missing since then, and not since to
   const night = await Night.begin();
   await night.play('12:00, crash 3, 03:00, crash 1 2, boot 1 2');
   expect(await told(night)).toEqual([
-    '02:59 node1 and node2 died',
-    '15 Jul, 12:00 node3 vanished node3 is not back',
+    '02:59 node1 and node2 crashed',
+    '15 Jul, 12:00 node3 left unexpectedly node3 is still offline',
   ]);
 });
 
@@ -345,18 +350,18 @@ test('a service was away for as long before the dead node is back as after', asy
   night.now += 25 * seconds;
   for (let i = 1; i <= 31; i += 1) night.start(`vm${i}`, 2);
   await night.look();
-  const cost = '31 services away for up to 28 s';
+  const cost = '31 services down for up to 28 s';
   expect(await told(night)).toEqual([
-    `01:00 node1 vanished ${cost}, node1 is not back`,
+    `01:00 node1 left unexpectedly ${cost}, node1 is still offline`,
   ]);
   await night.play('5 min, boot 1');
-  expect(await told(night)).toEqual([`01:00 node1 died ${cost}`]);
+  expect(await told(night)).toEqual([`01:00 node1 crashed ${cost}`]);
 });
 
 test('nodes that reset themselves because the switch had died did so after that', async () => {
   const night = await Night.begin();
   await night.play('01:00, partition 1 | 2 | 3, 1 min, crash 1 2 3, heal, boot 1 2 3');
-  expect(await told(night)).toEqual(['01:00 All 3 nodes died']);
+  expect(await told(night)).toEqual(['01:00 All 3 nodes crashed']);
   const { changes } = await night.state(1);
   const cutOff = changes.findLast(
     (change) => change.kind === 'quorum' && !change.quorate,
@@ -375,7 +380,9 @@ test('a clock that is an hour ahead or behind does not change how long a service
   night.start('web', 2);
   await night.look();
   for (const id of [2, 3])
-    expect((await night.page(id))[0]).toMatch(/node1 vanished web away for 1[5-9] s/);
+    expect((await night.page(id))[0]).toMatch(
+      /node1 left unexpectedly web down for 1[5-9] s/,
+    );
 });
 
 test('without quorum, services stop, and the last node does not judge the others', async () => {
@@ -383,13 +390,15 @@ test('without quorum, services stop, and the last node does not judge the others
   night.start('web', 1);
   await night.play('boot 1 2 3, 03:00, crash 2 3');
   expect(await night.page(1)).toEqual([
-    '03:00 Quorum lost node2 and node3 are not back',
+    '03:00 Quorum lost node2 and node3 are still offline',
   ]);
   expect(await night.alerts()).toEqual([]);
   await night.play('1 min, boot 2 3');
   night.start('web', 1);
   await night.look();
-  expect(await told(night)).toEqual(['03:00 node2 and node3 died web away for 65 s']);
+  expect(await told(night)).toEqual([
+    '03:00 node2 and node3 crashed web down for 65 s',
+  ]);
 });
 
 test('nodes that are restarted one after the other are never all off', async () => {
@@ -403,12 +412,12 @@ test('nodes that are restarted one after the other are never all off', async () 
   for (const id of [1, 2, 3]) {
     const page = night.render(await night.state(id), id);
     for (const stopped of [1, 2, 3])
-      expect(page).toContain(`node${stopped} was stopped`);
+      expect(page).toContain(`node${stopped} was shut down`);
     expect(page).not.toMatch(/All 3 nodes were/);
   }
   await night.play('23:00, shutDown 2 3');
   expect(night.render(await night.state(1), 1)).toContain(
-    'node2 and node3 were stopped',
+    'node2 and node3 were shut down',
   );
 });
 
@@ -417,9 +426,9 @@ test('a node that is back after hours has nothing to do with what happened meanw
   await night.play('shutDown 3, 03:00, crash 2, boot 2, 10:00, boot 3, 1 min, crash 2');
   await night.play('boot 2');
   expect(await told(night)).toEqual([
-    '10:01 node2 died',
-    '03:00 node2 died',
-    '00:00 node3 was stopped',
+    '10:01 node2 crashed',
+    '03:00 node2 crashed',
+    '00:00 node3 was shut down',
   ]);
 });
 
@@ -427,7 +436,7 @@ test('an old node is back, and then all die: that is when the title says', async
   const night = await Night.begin();
   await night.play('01:00, crash 3, 05:00, boot 3, 1 min, crash 1 2 3, boot 1 2 3');
   for (const id of [1, 2, 3])
-    expect((await night.page(id))[0]).toBe('05:00 All 3 nodes died');
+    expect((await night.page(id))[0]).toBe('05:00 All 3 nodes crashed');
 });
 
 test('a node that fails before its exporter can tell a boot has failed each time', async () => {
@@ -443,7 +452,7 @@ test('a node that fails before its exporter can tell a boot has failed each time
     const { changes } = await night.state(id);
     const losses = changes.filter(isNodeFailure).map(({ died = false }) => died);
     expect(losses).toEqual([false, false, false, false, true]);
-    expect(await night.page(id)).toEqual(['03:00 node3 died']);
+    expect(await night.page(id)).toEqual(['03:00 node3 crashed']);
   }
 });
 
@@ -455,12 +464,12 @@ test('of two nodes that did not hear each other, the one that was reset had vani
   await night.crash(2);
   night.start('web', 1);
   await night.look();
-  const cost = 'web away for 30 s';
+  const cost = 'web down for 30 s';
   expect(await told(night)).toEqual([
-    `03:00 node2 vanished ${cost}, node2 is not back`,
+    `03:00 node2 left unexpectedly ${cost}, node2 is still offline`,
   ]);
   await night.play('heal, boot 2');
-  expect(await told(night)).toEqual([`03:00 node2 died ${cost}`]);
+  expect(await told(night)).toEqual([`03:00 node2 crashed ${cost}`]);
   expect(await night.alerts()).toEqual(['node2 at 03:00']);
 });
 
@@ -468,7 +477,7 @@ test('after a split of two nodes, the one that was right dies hours later', asyn
   const night = await Night.begin(2);
   await night.play('01:00, partition 1 | 2, 20 s, crash 2, 05:00, crash 1, heal');
   await night.play('boot 1 2');
-  expect(await told(night)).toEqual(['04:59 node1 died', '01:00 node2 died']);
+  expect(await told(night)).toEqual(['04:59 node1 crashed', '01:00 node2 crashed']);
 });
 
 test('a node that was cut off at night did not die then, but when somebody reset it in the morning', async () => {
@@ -479,7 +488,10 @@ test('a node that was cut off at night did not die then, but when somebody reset
   await night.crash(3);
   await night.heal();
   await night.boot(3);
-  expect(await told(night)).toEqual(['08:59 node3 died', '01:00 node3 was away']);
+  expect(await told(night)).toEqual([
+    '08:59 node3 crashed',
+    '01:00 node3 was isolated',
+  ]);
   expect(await night.alerts()).toEqual([]);
 });
 
@@ -493,7 +505,10 @@ test('after a split of two nodes, the one that was right is shut down before the
   await night.shutDown(1);
   await night.heal();
   await night.boot(1, 2);
-  expect(await told(night)).toEqual(['08:00 node1 was stopped', '01:00 node2 died']);
+  expect(await told(night)).toEqual([
+    '08:00 node1 was shut down',
+    '01:00 node2 crashed',
+  ]);
   expect(await night.alerts()).toEqual([]);
 });
 
@@ -515,7 +530,7 @@ test('all die as soon as a split has healed, and not when it began', async () =>
     await night.pass(more * seconds);
     await night.play('heal, crash 1 2 3, 1 min, boot 1 2 3');
     for (const id of [1, 2, 3])
-      expect((await night.page(id))[0]).toBe('03:10 All 3 nodes died');
+      expect((await night.page(id))[0]).toBe('03:10 All 3 nodes crashed');
   }
 });
 
@@ -526,7 +541,10 @@ test('one of two nodes was cut off, and is reset an hour later', async () => {
   await night.crash(2);
   await night.heal();
   await night.boot(2);
-  expect(await told(night)).toEqual(['00:59 node2 died', '00:00 node2 was away']);
+  expect(await told(night)).toEqual([
+    '00:59 node2 crashed',
+    '00:00 node2 was isolated',
+  ]);
 });
 
 test('a node dies while somebody updates all exporters', async () => {
@@ -537,10 +555,12 @@ test('a node dies while somebody updates all exporters', async () => {
   for (const id of [1, 3]) await night.watch(id);
   await night.pass(minutes);
   expect(await night.alerts()).toEqual(['node2 at 03:00']);
-  expect(await told(night)).toEqual(['03:00 node2 vanished node2 is not back']);
+  expect(await told(night)).toEqual([
+    '03:00 node2 left unexpectedly node2 is still offline',
+  ]);
   await night.until('07:00');
   await night.boot(2);
-  expect(await told(night)).toEqual(['03:00 node2 died']);
+  expect(await told(night)).toEqual(['03:00 node2 crashed']);
 });
 
 test('all nodes are restarted at the same time, and nobody hears a goodbye', async () => {
@@ -549,7 +569,7 @@ test('all nodes are restarted at the same time, and nobody hears a goodbye', asy
   for (const id of [1, 2, 3]) await night.unwatch(id, 'stopped');
   await night.shutDown(1, 2, 3);
   await night.boot(1, 2, 3);
-  expect(await told(night)).toEqual(['02:00 All 3 nodes were stopped']);
+  expect(await told(night)).toEqual(['02:00 All 3 nodes were shut down']);
   expect(await night.alerts()).toEqual([]);
 });
 
@@ -560,14 +580,14 @@ test('a service was away while all nodes restarted, and not after it had moved',
   night.start('web', 2);
   await night.look();
   expect(await told(night)).toEqual([
-    expect.stringMatching(/^02:00 All 3 nodes were stopped web away for \d\d s$/),
+    expect.stringMatching(/^02:00 All 3 nodes were shut down web down for \d\d s$/),
   ]);
   await night.play('04:00');
   night.start('web', 3);
   await night.play('10 s, shutDown 2, 1 min, boot 2, 3 h');
   night.start('web', 1);
   await night.look();
-  expect((await told(night))[0]).toBe('04:00 node2 was stopped');
+  expect((await told(night))[0]).toBe('04:00 node2 was shut down');
 });
 
 test('the cluster is switched off over the holidays', async () => {
@@ -576,7 +596,7 @@ test('the cluster is switched off over the holidays', async () => {
   await night.shutDown(3, 2, 1);
   await night.pass(11 * days);
   await night.boot(1, 2, 3);
-  expect(await told(night)).toEqual(['15 Jul, 17:00 All 3 nodes were stopped']);
+  expect(await told(night)).toEqual(['15 Jul, 17:00 All 3 nodes were shut down']);
 });
 
 test('a backup freezes each machine in its turn, and there is quorum all the time', async () => {
@@ -591,7 +611,7 @@ test('a backup freezes each machine in its turn, and there is quorum all the tim
     await night.heal();
     await night.pass(4 * minutes);
   }
-  expect(await told(night)).toEqual(['02:00 node1, node2 and node3 were away']);
+  expect(await told(night)).toEqual(['02:00 node1, node2 and node3 were isolated']);
 });
 
 test('a machine that was paused after its boot has the same story as the others', async () => {
@@ -607,8 +627,8 @@ test('a machine that was paused after its boot has the same story as the others'
   night.now += 10 * minutes;
   await night.heal();
   expect(await told(night)).toEqual([
-    '02:40 node2 vanished, node3 was away node2 is not back',
-    '02:25 node3 died',
+    '02:40 node2 left unexpectedly, node3 was isolated node2 is still offline',
+    '02:25 node3 crashed',
   ]);
 });
 
@@ -617,7 +637,7 @@ test('a node with a new disk counts its memberships from the beginning, and has 
   await night.play(
     '01:00, crash 1, boot 1, 03:00, crash 3, 09:00, reinstall 3, boot 3',
   );
-  expect(await told(night)).toEqual(['03:00 node3 died', '01:00 node1 died']);
+  expect(await told(night)).toEqual(['03:00 node3 crashed', '01:00 node1 crashed']);
   expect(await night.alerts()).toEqual([]);
 });
 
@@ -629,10 +649,10 @@ test('nobody dies because Corosync on all nodes counts its memberships from the 
   await night.play('05:00, crash 2, 1 min, boot 2, update 1 2 3');
   for (const id of [1, 2, 3])
     expect(await night.page(id)).toEqual([
-      '05:00 node2 died',
-      expect.stringMatching(/^04:00 .* stopped$/),
-      '03:00 node3 was stopped',
-      '01:00 node1 died',
+      '05:00 node2 crashed',
+      expect.stringMatching(/^04:00 .* shut down$/),
+      '03:00 node3 was shut down',
+      '01:00 node1 crashed',
     ]);
 });
 
@@ -645,7 +665,7 @@ test.each([1, 2])(
     await night.play('stop web 1, look, 5 s, start web 2, look');
     for (const id of [1, 2, 3])
       expect(await night.page(id)).toEqual([
-        expect.stringMatching(/web stopped on node1 web away for (\d|1\d) s$/),
+        expect.stringMatching(/web stopped on node1 web down for (\d|1\d) s$/),
       ]);
   },
 );
@@ -654,7 +674,7 @@ test('a service is away while its storage restarts, and nothing else happens', a
   const night = new Night(3, at('00:00'));
   night.start('web', 1);
   await night.play('boot 1 2 3, 01:00, stop web 1, look, 55 s, start web 1, look');
-  expect(await told(night)).toEqual(['01:00 web stopped on node1 web away for 58 s']);
+  expect(await told(night)).toEqual(['01:00 web stopped on node1 web down for 58 s']);
 });
 
 test('a link keeps its time, although the node that tells of it is back with a wrong clock', async () => {
@@ -662,7 +682,7 @@ test('a link keeps its time, although the node that tells of it is back with a w
   await night.play('01:00, partition 1 2 | 3, link 1 3 1 0, look, 1 min, crash 3');
   await night.play(`link 1 3 1 1, heal, setClock 3 ${2 * hours}, boot 3, 1 min`);
   await night.setClock(3);
-  expect(await told(night)).toEqual(['01:00 node3 died']);
+  expect(await told(night)).toEqual(['01:00 node3 crashed']);
 });
 
 test('exporters that start long after the others do not make a death new again', async () => {
@@ -678,7 +698,9 @@ test('somebody stops Corosync on one node after the other, and no node reboots',
   await night.play('01:00, stopCorosync 1, stopCorosync 2, stopCorosync 3, 5 min');
   await night.play('startAgain 1, startAgain 2, 2 min, startAgain 3, 1 min');
   // Nobody was there to hear the last one say goodbye.
-  expect(await told(night)).toEqual(['01:00 node3 left, node1 and node2 were stopped']);
+  expect(await told(night)).toEqual([
+    '01:00 node3 left, node1 and node2 were shut down',
+  ]);
   expect(await night.alerts()).toEqual([]);
 });
 
@@ -689,7 +711,7 @@ test('the stop that took the quorum is still there when the node is back', async
   for (const id of [2, 3]) {
     const { changes } = await night.state(id);
     expect(changes.filter(isNodeDeparture).map((end) => describeEvent(end)[0])).toEqual(
-      ['node2 was stopped', 'node1 vanished'],
+      ['node2 was shut down', 'node1 left unexpectedly'],
     );
   }
 });
@@ -700,7 +722,7 @@ test('somebody restarts Corosync on a node that is cut off, and then it is reset
   await night.play('startAgain 3 1, crash 3, heal, boot 3');
   const { changes } = await night.state(1);
   expect(changes.filter(isNodeDeparture).map((end) => describeEvent(end)[0])).toEqual([
-    'node3 died',
+    'node3 crashed',
   ]);
 });
 
@@ -715,9 +737,9 @@ test('an exporter that starts again does not repeat the story in the log', async
   const night = await Night.begin();
   await night.play('01:00, crash 3, 1 min, boot 3, 1 min, update 1, 1 min');
   expect(night.machine(1).log.filter((line) => line.includes('node3'))).toEqual([
-    'node3 vanished',
+    'node3 left unexpectedly',
     'node3 joined',
-    'node3 died',
+    'node3 crashed',
   ]);
 });
 
@@ -726,6 +748,6 @@ test('a node that died says what programs had waited for', async () => {
   night.machine(3).waits = [['memory', 93]];
   await night.play('01:00, crash 3, 1 min, boot 3');
   expect(night.render(await night.state(1), 1)).toContain(
-    'before that, programs waited 93 % of the time for memory',
+    'before that, tasks waited 93 % of the time for memory',
   );
 });

@@ -519,7 +519,7 @@ export class Night {
   }
 
   /**
-   * The incidents on the page of a node: "15 Jul, 03:30 node3 died web away for 30 s".
+   * The incidents on the page of a node: "15 Jul, 03:30 node3 crashed web down for 30 s".
    */
   async page(id: number): Promise<string[]> {
     const html = this.render(await this.state(id), id);
@@ -571,7 +571,10 @@ export const at = (clock: string, date = '2026-07-15') =>
 
 const readable = (html: string) =>
   html
-    .replace(/(a crash|nobody had stopped|for \d+ (s|min|h), and went on).*/, '')
+    .replace(
+      /(kernel crash|Corosync was not shut down|for \d+ (s|min|h), without a reboot).*/,
+      '',
+    )
     .replace(/<[^>]+>/g, ' ')
     .replace(/\s+/g, ' ')
     .trim();

@@ -94,7 +94,9 @@ async function play({
         times.map((time) => new Date(time).toISOString().slice(11, 19)),
       );
       if (!isRight)
-        found.push(`node${id} says that node${each} died ${texts[1]}, not ${texts[0]}`);
+        found.push(
+          `node${id} says that node${each} crashed ${texts[1]}, not ${texts[0]}`,
+        );
     }
     pages.push((await night.page(id)).join('; '));
   }

@@ -46,9 +46,11 @@ test('the page tells the story in its order, and how long the service was away',
 
   await expect
     .poll(() => page(exporters[1]))
-    .toMatch(/node1 vanished .* down .* nginx started on node[23] .* node1 joined/);
+    .toMatch(
+      /node1 left unexpectedly .* down .* nginx started on node[23] .* node1 joined/,
+    );
   const story = await page(exporters[1]);
-  const [, seconds] = /node1 vanished web away for (\d+) s/.exec(story) ?? [];
+  const [, seconds] = /node1 left unexpectedly web down for (\d+) s/.exec(story) ?? [];
   expect(Math.abs(Number(seconds) - (back - died) / 1000), story).toBeLessThan(2);
 });
 

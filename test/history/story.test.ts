@@ -83,7 +83,7 @@ test('an exporter of version 0.5.0 tells that its node died, and hears of other 
   const told = { ...stay, boot: 'a', from: Date.now(), lasted: 0 };
   story.exchange({ 2: { stays: [told] } }, 0);
   story.enter(arrivalOf(12, [1]));
-  expect(texts()).toEqual(['3 vanished', '2 vanished']);
+  expect(texts()).toEqual(['3 left unexpectedly', '2 left unexpectedly']);
   story.enter(arrivalOf(16, [1, 2, 3]));
   const again = { ...told, ring: 16, boot: 'b', from: Date.now() };
   story.exchange({ 2: { stays: [again] } }, 0);
@@ -91,7 +91,7 @@ test('an exporter of version 0.5.0 tells that its node died, and hears of other 
   const time = Date.now() - 40_000;
   const death = { kind: 'loss', time, node, resources: [], died: true } as const;
   const { news } = story.exchange({ 3: { news: [death] } }, 0);
-  expect(texts()).toEqual(['2 and 3 joined', '3 died', '2 died']);
+  expect(texts()).toEqual(['2 and 3 joined', '3 crashed', '2 crashed']);
   expect(story.exchange({}, 0).news).toBeUndefined();
   expect(news).toContainEqual(
     expect.objectContaining({ id: 'loss a', kind: 'loss', died: true }),

@@ -1,0 +1,16 @@
+import type { ClusterEvent } from '../model/event.ts';
+
+/**
+ * Two nodes may observe the same event up to this far apart. A larger difference between
+ * their timestamps is attributed to their clocks.
+ */
+export const CLOCK_TOLERANCE_MS = 30_000;
+
+/** How many milliseconds each node's clock is ahead of the local one, by boot ID. */
+export type ClockOffsets = ReadonlyMap<string, number>;
+
+/** Converts the time of an event from the clock that dated it to the local clock. */
+export function toLocalTime(event: ClusterEvent, offsets: ClockOffsets): ClusterEvent {
+  const offsetMs = event.clock && offsets.get(event.clock);
+  return offsetMs ? { ...event, time: event.time - offsetMs } : event;
+}

@@ -1,0 +1,93 @@
+// The parts of an event that earlier releases have fixed. Do not reword anything here.
+
+import type { ClusterEvent, CorosyncOutage, ShutdownSignal } from './event.ts';
+
+/** The released key that marks a `membership` event as a clean shutdown. */
+export interface ShutdownMarker {
+  readonly goodbye?: ShutdownSignal;
+}
+
+/** Spread this into a `membership` event if Corosync was stopped cleanly. */
+export const CLEAN_SHUTDOWN_MARKER: ShutdownMarker = { goodbye: 'corosync' };
+
+/** Whether a `membership` event says that Corosync was stopped cleanly. */
+export const hasCleanShutdownMarker = (event: ShutdownMarker): boolean =>
+  event.goodbye === 'corosync';
+
+const OUTAGE_ID_TEXTS: Readonly<Record<CorosyncOutage, string>> = {
+  stopped: 'Cannot connect to Corosync',
+  refused: 'Corosync refuses the exporter',
+  frozen: 'Corosync does not answer',
+  isolated: 'The exporter cannot see Corosync',
+  full: 'The exporter cannot connect to Corosync',
+};
+
+/**
+ * The text with which the ID of an event begins: its title in versions 0.4 to 0.6. IDs are
+ * stored and sent to peers, so a different text would duplicate events during an upgrade.
+ * These texts are never displayed.
+ */
+export function getEventIdText(event: ClusterEvent): string {
+  const { from } = event;
+  switch (event.kind) {
+    case 'up':
+      return 'Corosync answers';
+    case 'down':
+      return from
+        ? `Corosync on ${from.name} did not answer`
+        : OUTAGE_ID_TEXTS[event.problem];
+    case 'quorum':
+      if (event.quorate) return 'Quorum gained';
+      return from ? `${from.name} lost quorum` : 'Quorum lost';
+    case 'membership': {
+      const verb = hasCleanShutdownMarker(event) ? 'was stopped' : 'left';
+      const left = `${joinNames(event.left)} ${verb}`;
+      const joined = `${joinNames(event.joined)} joined`;
+      if (event.joined.length === 0) return left;
+      return event.left.length === 0 ? joined : `${left}, ${joined}`;
+    }
+    case 'loss':
+      if (event.node.boot === false) return `${event.node.name} was away`;
+      return `${event.node.name} ${event.died ? 'died' : 'vanished'}`;
+    case 'links': {
+      const noun = event.numbers.length === 1 ? 'Link' : 'Links';
+      const numbers = joinWords(event.numbers.map(String));
+      const nodes = joinNames([event.node, ...event.others]);
+      return `${noun} ${numbers} to ${nodes} ${event.connected ? 'up' : 'down'}`;
+    }
+    case 'device':
+      return event.votes
+        ? 'The quorum device votes'
+        : 'The quorum device does not vote any more';
+    case 'pause': {
+      const subject = from ? `Corosync on ${from.name}` : 'Corosync';
+      return `${subject} waited ${event.seconds.toFixed(1)} s for the CPU`;
+    }
+    case 'duplicate':
+      return `${event.resource} ran on ${event.node} and ${event.other} at the same time`;
+    case 'fenced':
+      return `${event.by} fenced ${event.node}`;
+    case 'fencingFailed':
+      return `${event.by} could not fence ${event.node}`;
+    case 'failed':
+    case 'started':
+    case 'promoted':
+    case 'demoted':
+    case 'stopped':
+      return `${event.resource} ${event.kind} on ${event.node}`;
+    case 'note':
+      return event.text;
+  }
+}
+
+const joinNames = (nodes: readonly { readonly name: string }[]): string =>
+  joinWords(nodes.map(({ name }) => name));
+
+/** A frozen copy of `formatList`, so that changing how lists are displayed changes no ID. */
+function joinWords(words: readonly string[]): string {
+  const shown =
+    words.length > 4 ? [...words.slice(0, 3), `${words.length - 3} others`] : words;
+  return shown.length < 2
+    ? shown.join()
+    : `${shown.slice(0, -1).join(', ')} and ${shown.at(-1)}`;
+}
