@@ -1,4 +1,4 @@
-# Run it with the network and the shared memory of the host: docs/install.md#containers
+# The container needs the host's network and shared memory: docs/install.md#containers
 ARG NODE=24
 ARG DEBIAN=bookworm
 
@@ -13,7 +13,7 @@ COPY helpers helpers
 RUN npm run build && npm prune --omit=dev --ignore-scripts --no-audit --no-fund
 
 FROM docker.io/library/debian:${DEBIAN}-slim
-# libatomic1 is for Node.js 26.
+# Node.js 26 needs libatomic1.
 RUN apt-get update \
   && apt-get install --yes --no-install-recommends libatomic1 libcmap4 libcpg4 libquorum5 libstdc++6 libvotequorum8 \
   && rm -rf /var/lib/apt/lists/* \
@@ -25,9 +25,9 @@ COPY --from=build /build/node_modules /usr/lib/corosync-exporter/node_modules
 COPY --from=build /build/dist /usr/lib/corosync-exporter/dist
 COPY LICENSE /usr/lib/corosync-exporter/
 
-# Numbers, as corosync on the host does not know the names in a container.
+# Numeric IDs, because Corosync on the host does not know the container's user names.
 USER 15405:15405
-# What happened is there after a restart of the container, or of the host.
+# The event history survives a restart of the container or the host.
 ENV STATE_DIRECTORY=/var/lib/corosync-exporter
 VOLUME /var/lib/corosync-exporter
 EXPOSE 15405

@@ -3,10 +3,11 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { Lab } from './lab.ts';
 
-const script = fileURLToPath(
+const BUILT_HELPER = fileURLToPath(
   new URL('../../dist/helpers/proxmox-status', import.meta.url),
 );
 
+/** A guest's entry in the HA manager's status. */
 interface Guest {
   readonly node: string;
   readonly state: string;
@@ -14,23 +15,25 @@ interface Guest {
 }
 
 /**
- * Plays /etc/pve and the HA manager of Proxmox VE, with a guest on each node. The real
- * proxmox-status reads it.
+ * Simulates /etc/pve and the HA manager of Proxmox VE, with one guest on each node and
+ * node1 as the master. The real proxmox-status reads the files.
  */
 export class HaManager {
-  /** What the manager knows. It runs on node1. */
+  /** The HA state of each node, such as "online", by node name. */
   readonly nodes: Record<string, string> = {};
+  /** The guests by service ID, such as "vm:101". */
   readonly guests: Record<string, Guest> = {};
   /**
-   * What QEMU says of a virtual machine, by its number: running, or io-error. Each node
-   * reports that if there are any.
+   * The QEMU state of each virtual machine, such as "running" or "io-error", by VMID.
+   * The file .rrd is written only if there is an entry.
    */
   readonly conditions: Record<number, string> = {};
+  /** Whether the HA manager keeps updating its status file. */
   alive = true;
-  readonly #folder: string;
+  readonly #directory: string;
 
   constructor(lab: Lab) {
-    this.#folder = join(lab.folder, 'pve');
+    this.#directory = join(lab.folder, 'pve');
     const nodelist = Object.fromEntries(
       lab.nodes.map(({ nodeid, name }) => [name, { id: nodeid }]),
     );
@@ -41,24 +44,26 @@ export class HaManager {
       lab.spawn(nodeid, 'sh', [
         '-c',
         `mkdir -p "$1" && exec "$0" "$1" "$2"`,
-        script,
+        BUILT_HELPER,
         '/run/corosync-exporter',
-        this.#folder,
+        this.#directory,
       ]);
     }
     const timer = setInterval(
-      () => (existsSync(lab.folder) ? this.#work() : clearInterval(timer)),
+      () => (existsSync(lab.folder) ? this.#writeStatusFiles() : clearInterval(timer)),
       5_000,
     );
-    this.#work();
+    this.#writeStatusFiles();
   }
 
+  /** Changes a guest. The status file shows the change within five seconds. */
   set(guest: string, change: Partial<Guest>): void {
     this.guests[guest] = { ...(this.guests[guest] as Guest), ...change };
   }
 
+  /** Replaces a file in the simulated /etc/pve atomically. Objects become JSON. */
   write(name: string, content: string | object): void {
-    const file = join(this.#folder, name);
+    const file = join(this.#directory, name);
     mkdirSync(dirname(file), { recursive: true });
     writeFileSync(
       `${file}.new`,
@@ -67,7 +72,7 @@ export class HaManager {
     renameSync(`${file}.new`, file);
   }
 
-  #work(): void {
+  #writeStatusFiles(): void {
     const timestamp = Math.floor(Date.now() / 1000);
     if (this.alive) {
       const status = {
@@ -83,15 +88,15 @@ export class HaManager {
       if (/^(online|maintenance)$/.test(state))
         this.write(`nodes/${name}/lrm_status`, { state: mode, mode, timestamp });
     }
-    if (Object.keys(this.conditions).length > 0) this.#report(timestamp);
+    if (Object.keys(this.conditions).length > 0) this.#writeRrd(timestamp);
   }
 
-  #report(timestamp: number): void {
-    const places = Object.entries(this.guests).map(([id, { node }]) => [
+  #writeRrd(timestamp: number): void {
+    const vmlist = Object.entries(this.guests).map(([id, { node }]) => [
       id.slice('vm:'.length),
       { node, type: 'qemu', version: 1 },
     ]);
-    this.write('.vmlist', { version: 1, ids: Object.fromEntries(places) });
+    this.write('.vmlist', { version: 1, ids: Object.fromEntries(vmlist) });
     const nodes = Object.keys(this.nodes).map(
       (name) => `pve-node-9.0/${name}:5000::${timestamp}:0.1`,
     );

@@ -7,11 +7,11 @@ import { processesOf } from './network.ts';
 import { Pacemaker } from './pacemaker.ts';
 import { read } from './processes.ts';
 
-const ourScript = fileURLToPath(
+const BUILT_HELPER = fileURLToPath(
   new URL('../../dist/helpers/pacemaker-status', import.meta.url),
 );
 
-/** Pacemaker on all nodes, with a group that prefers node1 and a clone. */
+/** Starts Pacemaker on all nodes, with a group that prefers node1 and a clone. */
 export async function startServices(lab: Lab): Promise<Pacemaker[]> {
   const pacemakers = lab.nodes.map(({ nodeid }) => new Pacemaker(lab, nodeid));
   const primitive = (id: string) =>
@@ -37,36 +37,36 @@ export async function startServices(lab: Lab): Promise<Pacemaker[]> {
 }
 
 /**
- * The service that writes Pacemaker's answers for the exporter, as its systemd unit
- * starts it. `prefix` is a command that starts it.
+ * Starts the pacemaker-status helper on a node, with the privileges that its systemd
+ * unit gives it. `prefix` is a wrapper command, and `script` the helper's path.
  */
 export async function startStatus(
   lab: Lab,
   nodeid: number,
   prefix: readonly string[] = [],
-  script = ourScript,
+  script = BUILT_HELPER,
 ): Promise<ChildProcess> {
-  const folder = [
+  const installArguments = [
     '--directory',
     '--owner=hacluster',
     '--group=nogroup',
     '--mode=750',
     '/run/corosync-exporter',
   ];
-  await lab.exec(nodeid, 'install', folder);
+  await lab.exec(nodeid, 'install', installArguments);
   const credentials = ['--reuid=hacluster', '--regid=nogroup', '--groups=haclient'];
   const [command = '', ...args] = [...prefix, 'setpriv', ...credentials, script];
   return lab.spawn(nodeid, command, args, { stdio: 'ignore' });
 }
 
-/** Ends it as systemd does. */
+/** Stops the helper with SIGTERM, as systemd does, and waits for it to exit. */
 export async function endStatus(service: ChildProcess): Promise<void> {
   const ended = once(service, 'exit');
   service.kill();
   await ended;
 }
 
-/** The pids of the service and of everything that it has started. */
+/** Returns the PIDs of pacemaker-status and of the processes that it has started. */
 export function statusProcesses(lab: Lab, nodeid: number): number[] {
   // Nothing else runs in the group nogroup.
   return processesOf(lab.node(nodeid).namespace).filter((pid) =>
