@@ -1,14 +1,59 @@
-import type { Problem } from '../model/problem.ts';
-import { warning } from '../model/transitional.ts';
+import { accessSync, constants } from 'node:fs';
+import { createProblem, type Problem, type ProblemDetails } from '../model/problem.ts';
 import { sh } from '../util/shell.ts';
+import { CorosyncExporterHelperOutdated } from './helper-checks.ts';
+
+/** The directory in which the privileged helpers publish their output. */
+const HELPER_DIRECTORY = '/run/corosync-exporter';
 
 /**
- * People with containers copy the programs that write for the exporter to the host, and
- * can forget one.
+ * Returns the cause and the next step for a helper whose output cannot be read. To a user
+ * without access to the helpers' directory, a running helper looks like a missing one.
  */
+export function explainMissingHelper(
+  unit: string,
+  directory = HELPER_DIRECTORY,
+): Pick<ProblemDetails, 'cause' | 'command'> {
+  if (isAccessDenied(directory)) {
+    return {
+      cause: `this user may not read ${directory}. Run the command as root, or in the group corosync-exporter`,
+      command: sh`ls -ld ${directory}`,
+    };
+  }
+  return {
+    cause: `the helper ${unit} has published no status in ${directory}`,
+    command: sh`systemctl enable --now ${unit}   # starts the read-only helper. In a container, mount ${directory}`,
+  };
+}
+
+function isAccessDenied(directory: string): boolean {
+  try {
+    // The helpers' files have fixed names, so search permission is enough.
+    accessSync(directory, constants.X_OK);
+    return false;
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code === 'EACCES';
+  }
+}
+
+/**
+ * Creates the problem for a helper from an older release. Operators who run the exporter
+ * in a container copy the helpers to the host, and can forget one during an upgrade.
+ */
+export const reportOutdatedHelper = (
+  program: string,
+  unit: string,
+  nodeName: string,
+): Problem =>
+  createProblem(
+    CorosyncExporterHelperOutdated,
+    { helper: program, node: nodeName },
+    {
+      cause: `its output lacks data that this release needs. Install the same version as the exporter, then restart ${unit}`,
+      command: sh`systemctl cat ${unit}`,
+    },
+  );
+
+/** @deprecated Use `reportOutdatedHelper()`. */
 export const oldHelper = (program: string, unit: string): Problem =>
-  warning(program, 'is older than this exporter', {
-    why: `so something is not known. Install the same version, then restart ${unit}`,
-    command: sh`systemctl cat ${unit}`,
-    needed: 'all',
-  });
+  reportOutdatedHelper(program, unit, 'this node');

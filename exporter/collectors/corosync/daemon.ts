@@ -1,67 +1,85 @@
-import { type Problems, problem, warning } from '../../model/transitional.ts';
+import { createProblem, type Problem } from '../../model/problem.ts';
+import { type Problems, warning } from '../../model/transitional.ts';
+import { CorosyncExporterHelperMissing } from '../helper-checks.ts';
+import { explainMissingHelper } from '../helper-problems.ts';
 import { getLocalNodeName } from './config.ts';
 import { type CpgGroupsState, findNodesInGroup } from './cpg-groups.ts';
 
-/** A daemon that runs on Corosync, such as Pacemaker. */
+/** Describes cluster software that runs on top of Corosync, such as Pacemaker. */
 export interface Daemon {
+  /** The product name that messages show. */
   readonly name: string;
-  /** Its process group, which is there even if nobody tells the exporter about it. */
+  /** Its CPG group, which shows that the daemon runs even if its helper does not. */
   readonly group: string;
-  /** How systemd calls it, and what tells the exporter about it. */
+  /** The systemd unit of the daemon. */
   readonly service: string;
+  /** The systemd unit of the helper that publishes the daemon's status. */
   readonly helper: string;
 }
 
 /**
- * What is known about a daemon: all that it says, or why that is not known.
+ * The status of a daemon, or the reason why it is not available:
  *
- * - `absent`: it does not run in this cluster.
- * - `unwatched`: it runs, and nobody tells the exporter about it.
- * - `silent`: it should answer on this node, and does not.
- * - `outdated`: Corosync does not answer everything, or is changing its members. The
- *   daemon might not have noticed that yet.
+ * - `absent`: the daemon does not run in this cluster.
+ * - `unwatched`: the daemon runs, but no helper publishes its status.
+ * - `silent`: the daemon should respond on this node, but does not.
+ * - `outdated`: Corosync does not respond fully, or a membership change is in progress.
+ *   The daemon may not have noticed that yet, so its status is stale.
  */
 export type Reading<State> = 'absent' | 'unwatched' | 'silent' | 'outdated' | State;
 
-/** What the daemon said, if that is known. */
+/** Returns the status in a reading, or undefined if the status is not available. */
 export const getReadingValue = <State extends object>(
-  known: Reading<State>,
-): State | undefined => (typeof known === 'string' ? undefined : known);
+  reading: Reading<State>,
+): State | undefined => (typeof reading === 'string' ? undefined : reading);
 
-/** Whether it answers on this node; undefined if that is not known. */
-export function isResponding(known: Reading<object>): boolean | undefined {
-  if (known === 'silent') return false;
-  return getReadingValue(known) && true;
+/** Whether a daemon responds on the local node. Undefined if that is unknown. */
+export function isResponding(reading: Reading<object>): boolean | undefined {
+  if (reading === 'silent') return false;
+  return getReadingValue(reading) && true;
 }
 
-/** Nobody on this node told the exporter about the daemon. Does it run at all? */
+/**
+ * Returns the reading for a daemon whose helper has published nothing. The daemon's CPG
+ * group shows whether it runs in the cluster at all.
+ */
 export const classifyUnreported = (
   { group }: Daemon,
-  cluster: CpgGroupsState,
+  state: CpgGroupsState,
 ): 'unwatched' | 'absent' =>
-  findNodesInGroup(cluster, group).length > 0 ? 'unwatched' : 'absent';
+  findNodesInGroup(state, group).length > 0 ? 'unwatched' : 'absent';
 
-/** What is wrong if it is not known what the daemon does. */
+/**
+ * Creates the problem for a daemon that runs, but whose status the exporter cannot read.
+ * If the daemon runs on other nodes only, the problem is informational, because the
+ * exporters on those nodes monitor it.
+ */
+export function reportMissingHelper(daemon: Daemon, state: CpgGroupsState): Problem {
+  const nodes = findNodesInGroup(state, daemon.group);
+  const runsLocally = nodes.some(({ id }) => id === state.localId);
+  return createProblem(
+    CorosyncExporterHelperMissing,
+    { software: daemon.name, node: getLocalNodeName(state) },
+    {
+      ...explainMissingHelper(daemon.helper),
+      forSeconds: runsLocally ? undefined : Infinity,
+      blocksRebootOf: runsLocally ? nodes.map(({ name }) => name) : [],
+    },
+  );
+}
+
+/** @deprecated Use `reportMissingHelper()`, and the collector's own check. */
 export function* silence(
-  { name, group, service, helper }: Daemon,
+  daemon: Daemon,
   known: Reading<never>,
   cluster: CpgGroupsState,
 ): Problems {
   if (known === 'silent') {
-    yield warning(`${name} on ${getLocalNodeName(cluster)}`, 'does not answer', {
-      why: `${service} is stopped, starting or frozen`,
-      command: `systemctl status ${service}`,
+    yield warning(`${daemon.name} on ${getLocalNodeName(cluster)}`, 'does not answer', {
+      why: `${daemon.service} is stopped, starting or frozen`,
+      command: `systemctl status ${daemon.service}`,
       needed: 'all',
     });
   }
-  if (known === 'unwatched') {
-    const nodes = findNodesInGroup(cluster, group);
-    const isHere = nodes.some(({ id }) => id === cluster.localId);
-    yield problem(isHere ? 'unknown' : 'info', name, 'is not watched', {
-      why: 'nobody tells the exporter which services it runs',
-      command: `systemctl enable --now ${helper}   # in a container, mount /run/corosync-exporter`,
-      // Elsewhere, the exporter on such a node knows more.
-      needed: isHere ? nodes.map((node) => node.name) : [],
-    });
-  }
+  if (known === 'unwatched') yield reportMissingHelper(daemon, cluster);
 }
