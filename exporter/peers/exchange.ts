@@ -1,10 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { CorosyncError, type CpgEvent, CpgReason, CsError } from '../../src/index.ts';
 import type { CpgConnection } from '../corosync-client/client.ts';
-import type { HistorySync } from '../history/event-log.ts';
-import { isMembershipRecord } from '../history/membership-record.ts';
 import { isClusterEvent } from '../model/event.ts';
-import type { FailoverBlocker } from '../model/service.ts';
+import { isSharedMembershipRecord } from '../model/legacy-history-sync.ts';
+import type { PeerReport, PeersState } from '../model/peers.ts';
 import type { Metrics } from '../model/transitional.ts';
 import {
   isBoolean,
@@ -14,53 +13,10 @@ import {
   parseJsonObject,
   type Validator,
 } from '../util/validate.ts';
-import type { RebootLockState } from './reboot-lock.ts';
 
 export { problems } from './reboot-lock.ts';
 
-export interface PeersState extends RebootLockState {
-  /** Events of the exporters' own process group; undefined with --cpg.join=false. */
-  readonly peers?:
-    | {
-        /** Exporters that joined or left, by cpg_reason_t. */
-        readonly confchg: Readonly<Record<number, number>>;
-        readonly deliveries: number;
-      }
-    | undefined;
-  /**
-   * What the exporters of this partition report about their nodes, by node id; this
-   * node included. While the membership changes, what they last reported.
-   */
-  readonly views: Readonly<Record<number, PeerReport>>;
-}
-
-/** What one exporter tells the others about its node. */
-export interface PeerReport extends HistorySync {
-  readonly quorate: boolean;
-  /**
-   * Numbers of the links that are down, by the id of the node at the other end;
-   * undefined if not known.
-   */
-  readonly down?: Readonly<Record<number, readonly number[]>> | undefined;
-  /**
-   * Ids of the resources that run on the node, and would not run again if it failed
-   * now; undefined if not known.
-   */
-  readonly notReady?: readonly string[] | undefined;
-  /** Why not. */
-  readonly losses?: readonly FailoverBlocker[] | undefined;
-  /** For how many seconds its machine had run when it joined. */
-  readonly age?: number | undefined;
-  /**
-   * False if corosync cannot write to its folder: it ends with the next change of the
-   * membership.
-   */
-  readonly canWrite?: boolean | undefined;
-  /** Equal on all nodes that have the same corosync.conf. */
-  readonly hash?: number | undefined;
-  /** What would not start there as it runs now. */
-  readonly unread?: readonly string[] | undefined;
-}
+export type { PeerReport, PeersState };
 
 const GROUP = 'corosync-exporter';
 /** Readers cannot make it send more often than this. */
@@ -203,7 +159,7 @@ function parseView(text: string): PeerReport | undefined {
   return {
     ...rest,
     ...(news && { news: news.filter(isClusterEvent) }),
-    ...(stays && { stays: stays.filter(isMembershipRecord) }),
+    ...(stays && { stays: stays.filter(isSharedMembershipRecord) }),
   };
 }
 

@@ -2,14 +2,9 @@ import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { CpgEvent } from '../../src/index.ts';
 import type { Node } from '../model/node.ts';
+import type { PeerReport, RebootLockState } from '../model/peers.ts';
 import { info, type Problems } from '../model/transitional.ts';
 import { sh } from '../util/shell.ts';
-import type { PeerReport } from './exchange.ts';
-
-export interface RebootLockState {
-  /** It has got a yes, and has not rebooted yet. */
-  readonly rebooting?: Node | undefined;
-}
 
 /** Milliseconds. A node that has not rebooted by then has to ask again. */
 const VALID = 600_000;

@@ -1,0 +1,74 @@
+import { isBoolean, isNumberList, isString, isStringList } from '../util/validate.ts';
+import type { ClusterEvent } from './event.ts';
+
+/**
+ * The part of a peer report that replicates the event history. Its keys are those of the
+ * released wire format, which docs/formats/peer-messages.md describes.
+ */
+export interface HistorySync {
+  /** Events that only the sender can observe, such as a scheduling delay of its Corosync. */
+  readonly news?: readonly ClusterEvent[] | undefined;
+  /** The membership records that the sender holds. Undefined before version 0.6.0. */
+  readonly stays?: readonly SharedMembershipRecord[] | undefined;
+  /** The sender's wall clock when it sent `news`, in milliseconds since the epoch. */
+  readonly clock?: number | undefined;
+  /** The boot ID of the sender's node. */
+  readonly boot?: string | undefined;
+}
+
+/** One node's record of one Corosync ring, as exporters send it to each other. */
+export interface SharedMembershipRecord {
+  /** The ring's sequence number. Each change of quorum within the ring adds 1/64. */
+  readonly ring: number;
+  /** The node ID of the ring's representative. */
+  readonly former: number;
+  readonly members: readonly number[];
+  readonly quorate: boolean;
+  /** The ID of the node that recorded the ring. */
+  readonly by: number;
+  /** The boot ID of that node. */
+  readonly boot: string;
+  /** When the ring formed, in milliseconds since the epoch on that node's clock. */
+  readonly from: number;
+  /** Milliseconds from then to the node's last heartbeat, on a monotonic clock. */
+  readonly lasted: number;
+  /** How often `from` has been corrected after a clock step. */
+  readonly corrected?: number | undefined;
+  /** The ring had formed before the exporter connected. */
+  readonly late?: boolean | undefined;
+  /** Corosync was restarted before this ring. */
+  readonly restarted?: boolean | undefined;
+  /** The exporter was stopped cleanly during this ring. */
+  readonly ended?: boolean | undefined;
+  /** The members of the previous ring that are not in this one, by node ID. */
+  readonly left?: Readonly<Record<number, SharedDeparture>> | undefined;
+  /** The services that ran only on the recording node. */
+  readonly services?: readonly string[] | undefined;
+  /** Pressure stall percentages at the last heartbeat, by resource. */
+  readonly pressure?: Readonly<Record<string, number>> | undefined;
+}
+
+/** How a node left a ring, as exporters send it to each other. */
+export interface SharedDeparture {
+  /** Which program announced a clean shutdown, if any. */
+  readonly goodbye?: 'corosync' | 'exporter' | undefined;
+  /** The services that ran only on that node. */
+  readonly services?: readonly string[] | undefined;
+}
+
+/** Whether a value from a peer has the required fields of a membership record. */
+export function isSharedMembershipRecord(
+  value: unknown,
+): value is SharedMembershipRecord {
+  const record = Object(value);
+  const { ring, former, by, from, lasted } = record;
+  const pressure = Object.values(Object(record.pressure));
+  const departures = Object.values(Object(record.left)).map(Object);
+  return (
+    isNumberList([ring, former, by, from, lasted, ...pressure]) &&
+    isNumberList(record.members) &&
+    isString(record.boot) &&
+    isBoolean(record.quorate) &&
+    [record, ...departures].every(({ services = [] }) => isStringList(services))
+  );
+}
