@@ -3,63 +3,68 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { parseCommandLine } from '../../exporter/cli/arguments.ts';
 import { readConfig } from '../../exporter/config/config.ts';
-import { createDemo, setLink } from '../../exporter/demo/scenario.ts';
-import { createDemoPacemaker } from '../../exporter/demo/simulated-pacemaker.ts';
-import { serializeStateV1 } from '../../exporter/http/legacy-state-v1.ts';
-import { ClusterMonitor } from '../../exporter/monitor/cluster-monitor.ts';
 import * as library from '../../src/index.ts';
 import { tempDir } from '../support/temp-dir.ts';
+import { type Json, readRecording } from './golden/recordings.ts';
 
-// What a release offered stays in every later version. test/http/app.test.ts has the
-// pages.
+// Every later version keeps what a release has offered. golden.test.ts holds the exporter
+// to the recording of 0.6.0, and the first two tests here hold that recording to earlier
+// releases. test/http/app.test.ts covers the routes.
 
 /**
- * Metrics with their type and labels, and keys of /api/v1/state. New ones are added,
- * none is removed.
+ * Lists the metrics of a recorded release as `name type label...`, and the keys of its
+ * /api/v1/state as paths in which `*` stands for an index or a node ID.
  */
-const released = readFileSync('test/contracts/released.txt', 'utf8').trim().split('\n');
-
-test('every metric with its type and labels, and every key of the state', async () => {
-  // test/metrics/registry.test.ts keeps it up to date.
-  const metrics = readFileSync('test/metrics/demo.prom', 'utf8').matchAll(
-    /^# TYPE (.*)\n(?:\w+\{(.*)\})?/gm,
-  );
-  const found = Array.from(
-    metrics,
-    ([, name, labels = '']) => name + labels.replace(/,?(\w+)="[^"]*"/g, ' $1'),
-  );
-
-  const corosync = createDemo();
-  const pacemaker = createDemoPacemaker(() => corosync.members);
-  const cluster = new ClusterMonitor({
-    corosync,
-    sources: [pacemaker],
-    join: true,
-    stats: /^stats.srp.mtt/,
-    settings: { problems: { vanished: 0 } },
-  });
-  await cluster.read();
-  // Each one is a change with other keys.
-  corosync.count({ 'stats.schedmiss.0.timestamp': 5n, 'stats.schedmiss.0.delay': 900 });
-  setLink(corosync, 2, 0, false);
-  corosync.configure({ 'runtime.services.cfg.2.rx': 1n });
-  for (const members of [[1, 2, 3, 4], [1, 2, 3], [1], [1, 2, 3, 4, 5]]) {
-    corosync.join(members);
-    await cluster.read();
-  }
-  const list = (value: unknown, path: string) => {
+function listInterface(version: string): Set<string> {
+  const entries = new Set<string>();
+  const addKeys = (value: Json, parent: string): void => {
     if (typeof value !== 'object' || value === null) return;
-    for (const [key, part] of Object.entries(value)) {
-      const name = `${path}/${/^\d+$/.test(key) ? '*' : key}`;
-      found.push(name);
-      list(part, name);
+    for (const [key, child] of Object.entries(value)) {
+      const path = `${parent}/${/^\d+$/.test(key) ? '*' : key}`;
+      entries.add(path);
+      addKeys(child, path);
     }
   };
-  list(JSON.parse(JSON.stringify(serializeStateV1(await cluster.read()))), '');
-  expect(released.filter((each) => !found.includes(each))).toEqual([]);
+  for (const { types, metrics, state } of Object.values(
+    readRecording(version, 'outputs'),
+  )) {
+    addKeys(state, '');
+    for (const [name, type] of Object.entries(types)) entries.add(`${name} ${type}`);
+    for (const series of Object.keys(metrics)) {
+      const [name = ''] = series.split('{');
+      const labels = Array.from(series.matchAll(/[{,](\w+)="/g), ([, label]) => label);
+      entries.add([name, types[name], ...labels].join(' '));
+    }
+  }
+  return entries;
+}
+
+const latest = listInterface('0.6.0');
+
+test('every metric and state key in released.txt is still served', () => {
+  const lines = readFileSync('test/contracts/released.txt', 'utf8').trim().split('\n');
+  const missing = lines.filter((line) => {
+    const words = line.split(' ');
+    return !latest.has([...words.slice(0, 2), ...words.slice(2).sort()].join(' '));
+  });
+  expect(missing).toEqual([]);
 });
 
-test('every flag and every setting', async () => {
+test('0.6.0 serves everything that 0.5.0 did, except for a few listed keys', () => {
+  const missing = [...listInterface('0.5.0')].filter((entry) => !latest.has(entry));
+  // 0.6.0 derives node and quorum events from membership records, and sends them as
+  // news only to older peers.
+  const dropped = [
+    /^\/changes\/\*\/(alone|left\/\*\/boot)$/,
+    /^\/views\/\*\/news\/\*\//,
+    /^\/pacemaker\/resources\/\*\/disabledBy\/nodes\/\*$/,
+  ];
+  expect(missing.filter((entry) => !dropped.some((each) => each.test(entry)))).toEqual(
+    [],
+  );
+});
+
+test('every released flag and setting is accepted', async () => {
   const flags = [
     '--web.listen-address=:1',
     '--web.config.file=a',
@@ -91,7 +96,7 @@ test('every flag and every setting', async () => {
   });
 });
 
-test('every export of the library', () => {
+test('every released export of the library exists', () => {
   const {
     Quorum,
     Votequorum,

@@ -2,11 +2,13 @@ import { vi } from 'vitest';
 import { startExporter } from './adapter.ts';
 import { FakeCorosync, LOCK_GROUP, REPORT_GROUP } from './fake-corosync.ts';
 import { FakeMachine, START_MS } from './machine.ts';
-import type { Json, Output } from './recordings.ts';
+import { HISTORY_FILE, type Json, type Output } from './recordings.ts';
 
 /** Helpers and peers repeat their output at this interval. */
 const TICK_SECONDS = 10;
 const LINKS = [0, 1];
+/** The key of the membership records. A report without it comes from 0.5.0 or older. */
+const RECORDS_KEY = 'stays';
 
 export interface ClusterOptions {
   /** The number of nodes. Default: 3. */
@@ -120,7 +122,7 @@ export class TestCluster {
   async captureOutput(): Promise<Output> {
     const state = JSON.parse((await this.machine.get('/api/v1/state')).body);
     const exposition = parseExposition((await this.machine.get('/metrics')).body);
-    const files = ['story', 'problems'].flatMap((name) => {
+    const files = [HISTORY_FILE, 'problems'].flatMap((name) => {
       const text = this.machine.read(`/var/lib/corosync-exporter/${name}`);
       return text === undefined ? [] : [[name, text]];
     });
@@ -153,7 +155,13 @@ export class TestCluster {
     const down = Object.fromEntries(absent.map((id) => [id, LINKS]));
     for (const id of members.filter((each) => each !== localId)) {
       const custom = this.peerReports.get(id) ?? {};
-      const healthy = { quorate, down, notReady: [], stays: [], boot: `a000000${id}` };
+      const healthy = {
+        quorate,
+        down,
+        notReady: [],
+        [RECORDS_KEY]: [],
+        boot: `a000000${id}`,
+      };
       const text =
         typeof custom === 'string' ? custom : JSON.stringify({ ...healthy, ...custom });
       this.corosync.deliver(id, REPORT_GROUP, text);

@@ -1,4 +1,4 @@
-import type { Json, JsonObject, Output } from './recordings.ts';
+import { HISTORY_FILE, type Json, type JsonObject, type Output } from './recordings.ts';
 
 /** A way in which an output breaks with a release. */
 export interface Difference {
@@ -9,15 +9,30 @@ export interface Difference {
 
 /** Strings for people. They may be reworded, but not become empty or non-empty. */
 const PROSE_PATH = /\.(why|command|reason|blocked|detail|effects|reason\[[01]\])$/;
-/** Values that depend on how often the exporter sends and saves. Their type is fixed. */
-const VARIABLE_PATH =
-  /^state\.peers\.deliveries$|^metrics\.corosync_cpg_deliveries_total$|^problems\[.*\]\.ageSeconds$|\.stay\.lasted$|^report\.(clock|stays\[\d+\]\.lasted)$/;
+/** Values that depend on how often the exporter polls, sends and saves. Their type is fixed. */
+const VARIABLE_PATHS = [
+  /^state\.peers\.deliveries$/,
+  /^state\.services\.\w+\.(dispatches|callErrors\..*)$/,
+  /^metrics\.corosync_(cpg_deliveries|dispatches|call_errors)_total\b/,
+  /^problems\[.*\]\.ageSeconds$/,
+  /^(history|report)\b.*\.lasted$/,
+  /^report\.clock$/,
+];
 /** Metrics to which a later version may add series. */
 const PROBLEM_METRIC = /^corosync_exporter_(problem|alert)/;
+const DELAY_KEY = 'patience';
 /** The keys that an entry of `alerts` can have in /api/v1/state. */
-const ALERT_KEYS = 'severity about what why command patience lasted later needed'.split(
-  ' ',
-);
+const ALERT_KEYS = [
+  'severity',
+  'about',
+  'what',
+  'why',
+  'command',
+  DELAY_KEY,
+  'lasted',
+  'later',
+  'needed',
+];
 
 /** Lists everything that `actual` has lost or changed, compared with a release. */
 export function findDifferences(released: Output, actual: Output): Difference[] {
@@ -53,7 +68,7 @@ function* compare(
       const child = key.startsWith('[') ? `${path}${key}` : `${path}.${key}`;
       yield* compare(child, released[key], actual[key], allowsNewKeys);
     }
-  } else if (released !== actual && !VARIABLE_PATH.test(path)) {
+  } else if (released !== actual && !VARIABLE_PATHS.some((each) => each.test(path))) {
     const isText = typeof actual === 'string' && released !== '' && actual !== '';
     if (!(isText && PROSE_PATH.test(path)))
       yield { path, message: `was ${show(released)}, is ${show(actual)}` };
@@ -92,8 +107,8 @@ function* compareState(
     yield { path: 'state.alerts', message: `is ${show(actual.alerts)}` };
     return;
   }
-  const before = indexBy(released.alerts, nameProblem);
-  const now = indexBy(actual.alerts, nameProblem);
+  const before = indexBy(released.alerts.map(fillInDefaultDelay), nameProblem);
+  const now = indexBy(actual.alerts.map(fillInDefaultDelay), nameProblem);
   for (const name of Object.keys({ ...before, ...now })) {
     const path = `state.alerts${name}`;
     if (name in before) yield* compare(path, before[name], now[name], false);
@@ -106,7 +121,9 @@ function* compareState(
 
 /** The records of the history file. A later line replaces one with the same identity. */
 function indexHistory({ files }: Output): JsonObject {
-  const lines = (files.story ?? '').split('\n').filter((line) => line && line !== '{}');
+  const lines = (files[HISTORY_FILE] ?? '')
+    .split('\n')
+    .filter((line) => line && line !== '{}');
   return indexBy(lines.map(parse), ({ format, stay, id, kind, time }) => {
     if (format !== undefined) return '[header]';
     if (isObject(stay)) return `[ring ${stay.ring} by ${stay.by} in ${stay.boot}]`;
@@ -120,7 +137,15 @@ function indexProblems({ files }: Output): JsonObject {
   const entries = (Array.isArray(pairs) ? pairs : []).map((pair) =>
     Array.isArray(pair) ? { ...Object(pair[0]), ageSeconds: pair[1] } : pair,
   );
-  return indexBy(entries, nameProblem);
+  // The age of a problem that never becomes an alert has no effect.
+  const canFire = entries.filter((each) => each.severity !== 'info' || each.later);
+  return indexBy(canFire.map(fillInDefaultDelay), nameProblem);
+}
+
+/** An omitted delay means the default of the severity, so both forms are equal. */
+function fillInDefaultDelay(problem: Json): JsonObject {
+  const { severity } = Object(problem);
+  return { [DELAY_KEY]: severity === 'critical' ? 120 : 300, ...Object(problem) };
 }
 
 /** Release 0.6.0 ignores a message that does not start with this key. */

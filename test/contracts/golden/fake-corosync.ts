@@ -32,6 +32,8 @@ export class FakeCorosync {
   readonly localId: number;
   members: readonly number[] = [];
   votes = { expected: 0, quorum: 0, flags: 0, qdevice: 0 };
+  /** False for Corosync 2. */
+  hasStatisticsMap = true;
   /** The nodes that have a process in each CPG group. Every process has PID 1. */
   readonly groups = new Map<string, readonly number[]>();
   /** The messages that the exporter has sent. */
@@ -150,6 +152,10 @@ export class FakeCorosync {
 
   connectCmap(map?: number): Promise<object> {
     const service = map === CmapMap.CMAP_MAP_STATS ? 'stats' : 'cmap';
+    if (service === 'stats' && !this.hasStatisticsMap)
+      return Promise.reject(
+        this.createError('cmap_initialize_map', CsError.CS_ERR_NOT_SUPPORTED),
+      );
     const data = this.#maps[service];
     return this.#connect(service, {}, ({ subscriptions }) => ({
       get: (key: string) => data.get(key),

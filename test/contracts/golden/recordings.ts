@@ -1,6 +1,9 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { gunzipSync, gzipSync } from 'node:zlib';
 
+/** The name of the state file with the event history. */
+export const HISTORY_FILE = 'story';
+
 /** A value of a JSON document. */
 export type Json = null | boolean | number | string | Json[] | JsonObject;
 export interface JsonObject {

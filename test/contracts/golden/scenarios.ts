@@ -1,6 +1,7 @@
 import { VotequorumFlag } from '../../../src/index.ts';
 import type { ClusterOptions, TestCluster } from './cluster.ts';
 import { LOCK_GROUP } from './fake-corosync.ts';
+import { slowProblems } from './legacy-phrases.ts';
 import { type Output, readRecording } from './recordings.ts';
 
 /** A sequence of inputs. The exporter's output is captured when `run` has finished. */
@@ -144,40 +145,97 @@ const corosyncScenarios: Record<string, Scenario> = {
       await cluster.wait(ALERT_SECONDS);
     },
   },
+  'corosync/restarted': withFault(async (cluster) => {
+    cluster.corosync.setCondition('stopped');
+    await cluster.wait(20);
+    cluster.corosync.setMembers(cluster.ids);
+    cluster.corosync.setCondition('running');
+  }),
+  'corosync/member not in the node list': withFault(({ corosync }) => {
+    corosync.setKeys({ 'runtime.members.4.ip': 'r(0) ip(192.0.2.4) ' });
+    corosync.setMembers([1, 2, 3, 4]);
+  }),
+  'corosync/too few expected votes': withFault(({ corosync }) => {
+    corosync.votes = { expected: 1, quorum: 1, flags: 0, qdevice: 0 };
+  }),
+  'corosync/two nodes without fencing': {
+    size: 2,
+    async run(cluster) {
+      enableTwoNode(cluster);
+      await cluster.start();
+      cluster.setMembers([1]);
+      await cluster.wait(ALERT_SECONDS);
+    },
+  },
+  'corosync/faulty ring of Corosync 2': {
+    async run(cluster) {
+      cluster.corosync.hasStatisticsMap = false;
+      cluster.corosync.setKeys({
+        'runtime.config.totem.knet_pmtud_interval': undefined,
+        'runtime.services.cfg.4.tx': undefined,
+        'runtime.totem.pg.mrp.rrp.0.faulty': 0,
+        'runtime.totem.pg.mrp.rrp.1.faulty': 1,
+      });
+      await cluster.start();
+      await cluster.wait(ALERT_SECONDS);
+    },
+  },
   'corosync/overrides': {
     since: '0.6.0',
     async run(cluster) {
-      const file = '/etc/corosync-exporter/exporter.yml';
-      const lines = 'problems:\n  node3 vanished: never\n  is missing: 10s\n';
-      cluster.machine.write(file, lines);
-      await cluster.start(`--config.file=${file}`);
+      await startWithSettings(
+        cluster,
+        'problems:\n  node3 vanished: never\n  is missing: 10s\n',
+      );
       cluster.setMembers([1, 2]);
       await cluster.wait(60);
     },
   },
 };
 
-/** One scenario for each stored helper output of a release. */
-function createHelperScenarios(version: Version): [string, Scenario][] {
-  return Object.entries(helperFiles[version]).map(([situation, files]) => {
-    const hasTwoNodes =
-      situation.startsWith('drbd/8.4') ||
-      files['status.xml']?.includes('"node3"') === false;
-    const scenario: Scenario = {
-      size: hasTwoNodes ? 2 : 3,
-      async run(cluster) {
-        if (hasTwoNodes) enableTwoNode(cluster);
-        useHelpers(cluster, version, situation);
-        await cluster.start('--pacemaker.attributes=^(site|master-)');
-        await cluster.wait(ALERT_SECONDS);
-      },
-    };
-    return [
-      version === '0.6.0' ? situation : `helper ${version}/${situation}`,
-      scenario,
-    ];
-  });
+/** The helpers keep reporting one situation, on a cluster of the matching size. */
+function withSituation(
+  version: Version,
+  situation: string,
+  settings?: string,
+): Scenario {
+  const status = helperFiles[version][situation]?.['status.xml'];
+  const hasTwoNodes =
+    situation.startsWith('drbd/8.4') || status?.includes('"node3"') === false;
+  return {
+    size: hasTwoNodes ? 2 : 3,
+    async run(cluster) {
+      if (hasTwoNodes) enableTwoNode(cluster);
+      useHelpers(cluster, version, situation);
+      if (settings !== undefined) return startWithSettings(cluster, settings);
+      await cluster.start('--pacemaker.attributes=^(site|master-|hana_)');
+      await cluster.wait(ALERT_SECONDS);
+    },
+  };
 }
+
+async function startWithSettings(cluster: TestCluster, yaml: string): Promise<void> {
+  const file = '/etc/corosync-exporter/exporter.yml';
+  cluster.machine.write(file, yaml);
+  await cluster.start(`--config.file=${file}`);
+  await cluster.wait(60);
+}
+
+/** One scenario for each stored helper output of a release. */
+const createHelperScenarios = (version: Version, prefix = ''): [string, Scenario][] =>
+  Object.keys(helperFiles[version]).map((situation) => [
+    `${prefix}${situation}`,
+    withSituation(version, situation),
+  ]);
+
+/** The settings shorten the delays, so that the labels of those alerts appear too. */
+const shortDelayScenarios = Object.entries(slowProblems).map(
+  ([situation, phrases]): [string, Scenario] => {
+    const settings = `problems:\n${phrases.map((each) => `  ${each}: 10s\n`).join('')}`;
+    const scenario = withSituation('0.6.0', situation, settings);
+    return [`${situation} with short delays`, { ...scenario, since: '0.6.0' }];
+  },
+);
 
 const changeHelpers =
   (...situations: string[]) =>
@@ -219,8 +277,8 @@ const transitionScenarios: Record<string, Scenario> = {
   }, 'drbd/9-connected'),
 };
 
-/** The scenario whose state files and report are the input of the upgrade scenarios. */
-export const UPGRADE_SOURCE = 'upgrade/source';
+/** The scenario whose state files are the input of the upgrade scenarios. */
+const UPGRADE_SOURCE = 'upgrade/source';
 
 const upgradeSource: Scenario = {
   localId: 2,
@@ -237,8 +295,8 @@ const upgradeSource: Scenario = {
   },
 };
 
-/** The exporter reads what a release has written or sent in `UPGRADE_SOURCE`. */
-function createUpgradeScenarios(version: Version): [string, Scenario][] {
+/** The exporter reads what a release has saved, and receives what it has sent. */
+function createUpgradeScenarios(version: string): [string, Scenario][] {
   const readStateFiles: Scenario = {
     since: version,
     localId: 2,
@@ -258,9 +316,11 @@ function createUpgradeScenarios(version: Version): [string, Scenario][] {
   };
   const receiveReport: Scenario = {
     since: version,
-    rebootedAfterSeconds: 480,
+    rebootedAfterSeconds: 660,
     async run(cluster, getRecorded) {
-      cluster.peerReports.set(2, getRecorded(version, UPGRADE_SOURCE).report ?? '');
+      // After its reboot, node2 reports that it has crashed.
+      const { report } = getRecorded(version, `upgrade/state files of ${version}`);
+      cluster.peerReports.set(2, report ?? '');
       for (const members of [[2, 3], [2, 3], cluster.ids])
         cluster.corosync.setMembers(members);
       await cluster.start();
@@ -290,6 +350,8 @@ const requestLock = (reasons: Record<number, string>): Scenario => ({
     replyToLockRequests(cluster, reasons);
     await cluster.start();
     await cluster.requestReboot('node1');
+    // The file `problems` lists a lock for a while after its release.
+    await cluster.wait(140);
   },
 });
 
@@ -324,7 +386,8 @@ const lockScenarios: Record<string, Scenario> = {
 export const scenarios: readonly (readonly [string, Scenario])[] = [
   ...Object.entries(corosyncScenarios),
   ...createHelperScenarios('0.6.0'),
-  ...createHelperScenarios('0.5.0'),
+  ...createHelperScenarios('0.5.0', 'helpers of 0.5.0/'),
+  ...shortDelayScenarios,
   ...Object.entries(transitionScenarios),
   [UPGRADE_SOURCE, upgradeSource],
   ...createUpgradeScenarios('0.5.0'),
