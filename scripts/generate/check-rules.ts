@@ -1,0 +1,86 @@
+import type { ComponentChecks } from '../../exporter/health/catalog.ts';
+import { getAlertSeverity } from '../../exporter/health/severity.ts';
+import type { CheckDefinition } from '../../exporter/model/check.ts';
+import { fillTemplate } from '../../exporter/util/text.ts';
+import { getRunbookUrl, type Rule } from './rule.ts';
+
+/** The definitions that share one check ID, and so one alert. */
+export type CheckVariants = readonly [CheckDefinition, ...CheckDefinition[]];
+
+/** Groups the checks of a component by their ID, in alphabetical order. */
+export function groupVariants({ checks }: ComponentChecks): readonly CheckVariants[] {
+  const groups = new Map<string, CheckVariants>();
+  for (const check of checks) {
+    const known = groups.get(check.id);
+    groups.set(check.id, known ? [...known, check] : [check]);
+  }
+  return [...groups.values()].sort(([a], [b]) => a.id.localeCompare(b.id, 'en'));
+}
+
+/** Lists the subject labels of all variants of a check. */
+export const listSubjectLabels = (variants: CheckVariants): readonly string[] => [
+  ...new Set(variants.flatMap(({ labels }) => labels)),
+];
+
+/** Creates the rule that turns a firing health check into the alert of the same name. */
+export function createCheckRule(component: string, variants: CheckVariants): Rule {
+  const [check] = variants;
+  const series = `corosync_health_check{check="${check.id}", state="firing"}`;
+  const subject = listSubjectLabels(variants);
+  const kept = [
+    'cluster',
+    ...(check.variant ? ['variant'] : []),
+    ...subject,
+    'about',
+    'problem',
+  ];
+  const identity = ['cluster', ...(check.perInstance ? ['instance'] : []), ...subject];
+  return {
+    alert: check.id,
+    expr: check.perInstance
+      ? `max without (check, state) (${series})`
+      : `max by (${kept.join(', ')}) (${series})`,
+    labels: { severity: getAlertSeverity(check), component },
+    annotations: {
+      summary: `{{ $labels.cluster }}: ${selectByVariant(variants, 'summary')}`,
+      description: `${selectByVariant(variants, 'impact')}\n${createCauseTemplate(check.id, identity)}`,
+      runbook_url: getRunbookUrl(check.id),
+    },
+  };
+}
+
+/**
+ * Returns the template that appends a check's cause and next step to a description. They are
+ * in a separate series, so that a new cause does not create a new alert.
+ */
+export function createCauseTemplate(
+  checkId: string,
+  labels: readonly string[],
+): string {
+  const matchers = labels.map((name) => `${name}=%q`).join(', ');
+  const values = labels.map((name) => `$labels.${name}`).join(' ');
+  const selector = `corosync_health_check_info{check='${checkId}', ${matchers}}`;
+  return [
+    `{{- with query (printf "${selector}" ${values}) }}`,
+    '{{- with . | sortByLabel "instance" | first }}',
+    '{{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}',
+    '{{- end }}{{ end }}',
+  ].join('\n');
+}
+
+/** Returns a Go template that prints the text of the alert's variant. */
+function selectByVariant(variants: CheckVariants, field: 'summary' | 'impact'): string {
+  const toTemplate = (check: CheckDefinition): string =>
+    fillTemplate(check[field], (name) => `{{ $labels.${name} }}`);
+  const [first, ...others] = variants;
+  const branches = others
+    .filter((check) => check[field] !== first[field])
+    .map(
+      (check) =>
+        `if eq $labels.variant "${check.variant}" }}${toTemplate(check)}{{ else`,
+    );
+  // The first variant is the default, which also serves variants of a later release.
+  return branches.length === 0
+    ? toTemplate(first)
+    : `{{ ${branches.join(' ')} }}${toTemplate(first)}{{ end }}`;
+}

@@ -1,0 +1,127 @@
+import { CorosyncNodeWithoutQuorum } from '../../exporter/collectors/corosync/checks.ts';
+import { fillTemplate } from '../../exporter/util/text.ts';
+import { createCauseTemplate } from './check-rules.ts';
+import { dedent, getRunbookUrl, type Rule } from './rule.ts';
+
+// The alerts that no exporter can raise alone, because only Prometheus sees all nodes.
+
+const NO_QUORUM = CorosyncNodeWithoutQuorum;
+const UNREACHABLE = 'up{job="corosync"} == 0';
+
+/** Nodes without quorum. Exporters before 0.7.0 have no health checks, only the duration. */
+const NODES_WITHOUT_QUORUM = `corosync_health_check{check="${NO_QUORUM.id}", state="firing"}
+    or corosync_quorum_lost_seconds > ${NO_QUORUM.forSeconds}
+      unless on (cluster, instance) corosync_exporter_collector_success{collector="corosync"}`;
+
+const QUORATE_NODES = `corosync_quorum_quorate == 1 unless on (cluster, instance) ${UNREACHABLE}`;
+
+/** The series of an older exporter has no label `node`. */
+const NODE_NAME = '{{ or $labels.node $labels.instance }}';
+const noQuorumLabels = {
+  severity: 'critical',
+  component: 'corosync',
+  problem: 'has no quorum',
+};
+
+/** The two alerts that read the check CorosyncNodeWithoutQuorum. */
+export const quorumRules: readonly Rule[] = [
+  {
+    comment:
+      'No reachable node is quorate. After a restart, Prometheus shows the old values of a dead node for up to\nfive minutes, but its "up" is already 0.',
+    alert: 'CorosyncQuorumLost',
+    expr: `group by (cluster) (\n  (\n    ${NODES_WITHOUT_QUORUM}\n  ) unless on (cluster, instance) ${UNREACHABLE}\n)\nunless on (cluster) (${QUORATE_NODES})`,
+    labels: { ...noQuorumLabels, about: '{{ $labels.cluster }}' },
+    annotations: {
+      summary: '{{ $labels.cluster }}: quorum lost',
+      description: `No reachable node has quorum. Services that need it are stopped or blocked in the whole cluster.\n${createCauseTemplate(NO_QUORUM.id, ['cluster'])}`,
+      runbook_url: getRunbookUrl('CorosyncQuorumLost'),
+    },
+  },
+  {
+    comment:
+      'Another partition is quorate. When quorum returns, Prometheus scrapes the nodes one after the other, so\nthe condition must hold for two evaluations.',
+    alert: NO_QUORUM.id,
+    expr: `max without (check, state) (\n  (\n    ${NODES_WITHOUT_QUORUM}\n  ) unless on (cluster, instance) ${UNREACHABLE}\n)\nand on (cluster) (${QUORATE_NODES})`,
+    for: '15s',
+    labels: {
+      ...noQuorumLabels,
+      node: NODE_NAME,
+      about: '{{ or $labels.about $labels.instance }}',
+    },
+    annotations: {
+      summary: `{{ $labels.cluster }}: ${fillTemplate(NO_QUORUM.summary, () => NODE_NAME)}`,
+      description: `The rest of the cluster has quorum. ${fillTemplate(NO_QUORUM.impact, () => NODE_NAME)}\n${createCauseTemplate(NO_QUORUM.id, ['cluster', 'instance'])}`,
+      runbook_url: getRunbookUrl(NO_QUORUM.id),
+    },
+  },
+];
+
+/** The alerts about a cluster that is unreachable or split. */
+export const reachabilityRules: readonly Rule[] = [
+  {
+    comment:
+      'After a restart, Prometheus may not know all nodes, and then "up" is old too. So values count for two\nminutes only.',
+    alert: 'CorosyncSilent',
+    expr: dedent(`
+      max by (cluster) (
+        corosync_up and timestamp(corosync_up) > time() - 120 or 0 * up{job="corosync"}
+      ) == 0`),
+    for: '30s',
+    labels: { severity: 'critical', component: 'corosync' },
+    annotations: {
+      summary: '{{ $labels.cluster }}: no node is responding',
+      description:
+        'No node reports a working Corosync, so assume that quorum is lost. Next step, on any node: corosync-quorumtool -s',
+      runbook_url: getRunbookUrl('CorosyncSilent'),
+    },
+  },
+  {
+    comment:
+      'A Prometheus that has just started needs up to a minute for its first scrape.',
+    alert: 'CorosyncNoTargets',
+    expr: 'absent_over_time(up{job="corosync"}[2m])',
+    for: '90s',
+    labels: { severity: 'critical', component: 'exporter' },
+    annotations: {
+      summary: 'Prometheus has no Corosync targets',
+      description:
+        'No cluster is monitored. All nodes were down when Prometheus started, or its configuration is wrong. Next step: open Status > Targets in Prometheus.',
+      runbook_url: getRunbookUrl('CorosyncNoTargets'),
+    },
+  },
+  {
+    comment: 'A quorate node misses another node that is quorate too.',
+    alert: 'CorosyncSplitBrain',
+    expr: dedent(`
+      count by (cluster) (
+        corosync_membership_member == 0
+        and on (cluster, instance) corosync_quorum_quorate == 1
+        and on (cluster, node_id, node) (
+          corosync_node_info{local="true"} and on (cluster, instance) corosync_quorum_quorate == 1
+          unless on (cluster, instance) ${UNREACHABLE}
+        )
+      )`),
+    for: '90s',
+    labels: { severity: 'critical', component: 'corosync' },
+    annotations: {
+      summary: '{{ $labels.cluster }}: split brain',
+      description:
+        'Two partitions have quorum at the same time, and both can write to the same data. Next step, on every node: corosync-quorumtool -s',
+      runbook_url: getRunbookUrl('CorosyncSplitBrain'),
+    },
+  },
+];
+
+/** The alert about an exporter that Prometheus cannot scrape. */
+export const exporterDownRule: Rule = {
+  alert: 'CorosyncExporterDown',
+  expr: UNREACHABLE,
+  for: '5m',
+  labels: { severity: 'warning', component: 'exporter' },
+  annotations: {
+    summary: '{{ $labels.cluster }}: cannot scrape {{ $labels.instance }}',
+    description:
+      'The node is not monitored. It is down or unreachable, or its exporter is not running. Next step, on {{ $labels.instance }}: systemctl status corosync-exporter',
+    runbook_url: getRunbookUrl('CorosyncExporterDown'),
+  },
+};
