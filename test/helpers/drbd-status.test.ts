@@ -2,60 +2,67 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import {
-  check,
-  file,
-  proc,
-  resourceOf,
-  stateIn,
-  textOf,
-} from '../collectors/drbd/states.ts';
+import { check, file, proc, resourceOf, stateIn } from '../collectors/drbd/states.ts';
 import { buildCluster } from '../support/states.ts';
 import { tempDir } from '../support/temp-dir.ts';
-import { calls, env, memory, next, print, start, stop } from './drbd-status.ts';
+import {
+  callLog,
+  env,
+  next,
+  setDrbdsetupOutput,
+  start,
+  stateFile,
+  stop,
+} from './drbd-status.ts';
 
-const copies = async () => {
+const readReplicas = async () => {
   const { drbd } = await next({ nodes: 2 });
   return typeof drbd === 'object' && drbd.resources.flatMap((each) => each.copies);
 };
 
-test('the date of a lost connection survives restarts, until the copy is complete again', async () => {
+test('remembers across restarts since when a replica is stale, until it is UpToDate', async () => {
   const lost = resourceOf({ node2: { connection: 'Connecting', outOfSync: 8 } });
-  print([lost]);
+  setDrbdsetupOutput([lost]);
   start();
-  const [own, other] = (await copies()) || [];
+  const [own, other] = (await readReplicas()) || [];
   expect(own).toMatchObject({ node: 'node1', complete: true, since: undefined });
   expect(Date.now() - Number(other?.since)).toBeLessThan(30_000);
 
   const date = 1_797_300_000;
-  writeFileSync(memory, `since ${date} db 0 node2\n`);
+  writeFileSync(stateFile, `since ${date} db 0 node2\n`);
   start();
-  expect(await copies()).toMatchObject([{}, { node: 'node2', since: 1000 * date }]);
-  // While the node starts, its resources are stopped.
-  print([]);
-  expect(await copies()).toEqual([]);
-  print([lost, resourceOf({ node2: {} }, { name: 'web' })]);
+  expect(await readReplicas()).toMatchObject([
+    {},
+    { node: 'node2', since: 1000 * date },
+  ]);
+  // While the node boots, its resources are down.
+  setDrbdsetupOutput([]);
+  expect(await readReplicas()).toEqual([]);
+  setDrbdsetupOutput([lost, resourceOf({ node2: {} }, { name: 'web' })]);
   start();
-  expect(await copies()).toMatchObject([
+  expect(await readReplicas()).toMatchObject([
     {},
     { since: 1000 * date },
     {},
     { since: undefined },
   ]);
-  print([resourceOf({ node2: {} })]);
-  expect(await copies()).toMatchObject([{}, { complete: true, since: undefined }]);
-  expect(readFileSync(memory, 'utf8')).toBe('');
+  setDrbdsetupOutput([resourceOf({ node2: {} })]);
+  expect(await readReplicas()).toMatchObject([
+    {},
+    { complete: true, since: undefined },
+  ]);
+  expect(readFileSync(stateFile, 'utf8')).toBe('');
 });
 
-test('after a reconnect, a primary calls a copy outdated that lacks nothing', async () => {
-  print([resourceOf({ node2: { disk: 'Outdated' }, node3: {} })]);
+test('corrects a peer that is in sync but still Outdated after a reconnect', async () => {
+  setDrbdsetupOutput([resourceOf({ node2: { disk: 'Outdated' }, node3: {} })]);
   start();
   expect(check(await next()).status).toBe(0);
 });
 
-test('a quorum of DRBD counts only the nodes that have a vote', async () => {
+test('excludes peers without a vote from the DRBD quorum', async () => {
   const client = { disk: 'Diskless', client: true };
-  // As drbdsetup prints them.
+  // The output of drbdsetup show, with one option per peer.
   const settings = (...options: string[]) => `resource "db" {
     options {
         on-no-data-accessible   suspend-io;
@@ -84,56 +91,66 @@ ${options
   )
   .join('')}}
 `;
+  const readQuorum = async () => {
+    const { drbd } = await next({ nodes: 4 });
+    return typeof drbd === 'object' ? drbd.resources[0]?.quorum : drbd;
+  };
   const peers = {
     node2: {},
     node3: { ...client, connection: 'Connecting' },
     node4: client,
   };
-  const words = 'db cannot lose another node';
-  print([resourceOf(peers)], settings('', '', 'peer-tiebreaker no;'));
+  setDrbdsetupOutput([resourceOf(peers)], settings('', '', 'peer-tiebreaker no;'));
   start();
-  expect(textOf(await next({ nodes: 4 }))).toContain(words);
-  print(
+  expect(await readQuorum()).toEqual({ needed: ['node1', 'node2'], lost: ['node3'] });
+  setDrbdsetupOutput(
     [resourceOf({ ...peers, node3: client })],
     settings('', '', 'peer-tiebreaker no;'),
   );
-  expect(textOf(await next({ nodes: 4 }))).not.toContain(words);
-  // By default, DRBD has none.
-  print([resourceOf(peers)], 'resource "db" {\n    _this_host {\n    }\n}\n');
+  expect(await readQuorum()).toEqual({ needed: [], lost: [] });
+  // Quorum is off by default.
+  setDrbdsetupOutput(
+    [resourceOf(peers)],
+    'resource "db" {\n    _this_host {\n    }\n}\n',
+  );
   start();
-  expect(textOf(await next({ nodes: 4 }))).not.toContain(words);
+  expect(await readQuorum()).toBeUndefined();
 });
 
-test('ClusterLabs/ha_cluster_exporter#141: DRBD is installed, and not loaded', async () => {
-  print([]);
+test('does not run drbdsetup while the module is not loaded (ClusterLabs/ha_cluster_exporter#141)', async () => {
+  setDrbdsetupOutput([]);
   start();
   await next();
   rmSync(proc);
   expect(stateIn().drbd).toBe('absent');
-  // drbdsetup would load it.
-  writeFileSync(calls, '');
+  // drbdsetup would load the module.
+  writeFileSync(callLog, '');
   start();
   await new Promise((resolve) => setTimeout(resolve, 500));
-  expect(readFileSync(calls, 'utf8')).toBe('');
+  expect(readFileSync(callLog, 'utf8')).toBe('');
 });
 
-test('if it cannot write, drbd-status ends, and systemd makes its files again', async () => {
-  print([]);
+test('exits if it cannot write its output file, so that systemd recreates the file', async () => {
+  setDrbdsetupOutput([]);
   stop();
   mkdirSync(file);
-  const service = spawn('python3', ['helpers/drbd_status.py', tempDir, memory, proc], {
-    env,
-    stdio: 'ignore',
-  });
+  const service = spawn(
+    'python3',
+    ['helpers/drbd_status.py', tempDir, stateFile, proc],
+    {
+      env,
+      stdio: 'ignore',
+    },
+  );
   expect(await once(service, 'exit')).toEqual([1, null]);
   rmSync(file, { recursive: true });
 });
 
-test('without an answer of DRBD, nothing is known', async () => {
-  print([resourceOf({ node2: {} })]);
+test('reports DRBD as unresponsive if the output is old, and as unmonitored if it is missing', async () => {
+  setDrbdsetupOutput([resourceOf({ node2: {} })]);
   start();
   expect(check(await next()).status).toBe(0);
-  print([]);
+  setDrbdsetupOutput([]);
   writeFileSync(proc, '');
   const old = Date.now() / 1000 - 40;
   await expect

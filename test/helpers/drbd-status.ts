@@ -5,21 +5,27 @@ import { afterAll, afterEach, expect } from 'vitest';
 import type { ClusterState } from '../../exporter/health/state.ts';
 import { file, proc, stateIn } from '../collectors/drbd/states.ts';
 import { tempDir } from '../support/temp-dir.ts';
+import { FAST_LOOP_ARGUMENTS } from './fast-loop.ts';
 
 const bin = join(tempDir, 'bin');
-export const memory = join(tempDir, 'memory');
-export const calls = join(tempDir, 'calls');
+/** The state file of drbd-status. */
+export const stateFile = join(tempDir, 'drbd-state');
+/** A file to which the fake drbdsetup appends the arguments of each call. */
+export const callLog = join(tempDir, 'calls');
 mkdirSync(bin);
 
-/** What drbdsetup does from now on. */
+/** Replaces the fake drbdsetup with a shell script. */
 export function answer(script: string): void {
   const path = join(bin, 'drbdsetup');
-  writeFileSync(path, `#!/bin/sh\necho "$*" >>${calls}\n${script}`);
+  writeFileSync(path, `#!/bin/sh\necho "$*" >>${callLog}\n${script}`);
   chmodSync(path, 0o755);
 }
 
-/** One key a line, as drbdsetup prints it. */
-export const print = (resources: readonly object[], settings = '') =>
+/**
+ * Makes the fake drbdsetup print `resources` for `status`, with one key per line like the
+ * real one, and `settings` for `show`.
+ */
+export const setDrbdsetupOutput = (resources: readonly object[], settings = '') =>
   answer(`[ "$1" = status ] || exec cat <<'END'
 ${settings}
 END
@@ -28,36 +34,38 @@ ${JSON.stringify(resources, undefined, 2).replaceAll(/,$/gm, ', ')}
 
 END`);
 
-// Instead of ten seconds, it pauses for a moment.
-const withoutPause = `import sys, time
-pause = time.sleep
-time.sleep = lambda seconds: pause(0.02)
-del sys.argv[0]
-exec(compile(open(sys.argv[0]).read(), sys.argv[0], 'exec'))`;
-
+/** An environment in which the fake drbdsetup comes first in the PATH. */
 export const env = { PATH: `${bin}:${process.env.PATH}` };
 let service: ChildProcess | undefined;
 
+/** Starts or restarts drbd-status, with a short pause between iterations. */
 export function start(): void {
   stop();
-  const args = ['-c', withoutPause, 'helpers/drbd_status.py', tempDir, memory, proc];
+  const args = [
+    ...FAST_LOOP_ARGUMENTS,
+    'helpers/drbd_status.py',
+    tempDir,
+    stateFile,
+    proc,
+  ];
   service = spawn('python3', args, { env, stdio: ['ignore', 'inherit', 'inherit'] });
 }
 
+/** Stops drbd-status, if it is running. */
 export function stop(): void {
   service?.kill();
   service = undefined;
 }
 afterAll(stop);
 afterEach(() => {
-  for (const each of [file, memory, calls]) rmSync(each, { force: true });
+  for (const each of [file, stateFile, callLog]) rmSync(each, { force: true });
 });
 
-/** The cluster after drbd-status has asked again. */
+/** Waits until drbd-status has read DRBD again, and returns the cluster state. */
 export async function next(
   options?: Parameters<typeof stateIn>[0],
 ): Promise<ClusterState> {
-  // It can be in the middle of a turn.
+  // The first file can come from an iteration that began before the last change.
   for (const _ of [1, 2]) {
     rmSync(file, { force: true });
     await expect.poll(() => existsSync(file), { timeout: 20_000 }).toBe(true);

@@ -19,13 +19,13 @@ import {
 import { parseXml } from '../../exporter/collectors/pacemaker/parse/xml.ts';
 import { tempDir } from '../support/temp-dir.ts';
 
-// A busy machine can need long. The end of a test would not stop what it has begun.
+// A busy machine can be slow, and a test that times out would leave processes behind.
 vi.setConfig({ testTimeout: 120_000, hookTimeout: 60_000 });
 
-// The real pacemaker-status, with programs of Pacemaker that only print files.
-const programs = {
-  // Like that of Pacemaker 3.0.2, it takes no --pid-file. It writes the status at its
-  // start, and again after each change.
+// These tests run the built pacemaker-status with fake Pacemaker tools that print files.
+const fakeTools = {
+  // Like crm_mon 3.0.2, it rejects --pid-file. It reports when it starts, and after each
+  // change unless the file "late" exists.
   crm_mon: `case "$*" in
     *--help-all*) echo --exclude; exit ;;
     *--pid-file*) exit 1 ;;
@@ -48,23 +48,30 @@ const status = readFileSync(
   'test/collectors/pacemaker/situations/healthy-status.xml',
   'utf8',
 );
-const later = status.replace(/<last_update time="[^"]*"/, '<last_update time="later"');
-const answers = join(tempDir, 'answers');
+const laterStatus = status.replace(
+  /<last_update time="[^"]*"/,
+  '<last_update time="later"',
+);
+const outputDirectory = join(tempDir, 'output');
 const write = (name: string, text: string) => writeFileSync(join(tempDir, name), text);
 const read = (name: string) =>
-  existsSync(join(answers, name)) ? readFileSync(join(answers, name), 'utf8') : '';
+  existsSync(join(outputDirectory, name))
+    ? readFileSync(join(outputDirectory, name), 'utf8')
+    : '';
+/** Returns the comment that ends an output file. */
+const readGeneration = (name: string) => read(name).split('\n').at(-2);
 
 const env = { ...process.env, PATH: `${tempDir}/bin:${process.env.PATH}` };
-let daemon: ChildProcess;
-let service: ChildProcess;
+let controller: ChildProcess;
+let helper: ChildProcess;
 beforeAll(() => {
-  for (const name of ['bin', 'answers']) mkdirSync(join(tempDir, name));
-  for (const [name, text] of Object.entries(programs)) {
+  for (const name of ['bin', 'output']) mkdirSync(join(tempDir, name));
+  for (const [name, text] of Object.entries(fakeTools)) {
     writeFileSync(join(tempDir, 'bin', name), `#!/bin/bash\ncd ${tempDir}\n${text}\n`, {
       mode: 0o755,
     });
   }
-  // The script looks for Pacemaker's daemons by their names.
+  // The helper finds Pacemaker's daemons by their process names.
   symlinkSync('/bin/bash', join(tempDir, 'bin/pacemaker-controld'));
   execFileSync('node', ['helpers/build.mjs', join(tempDir, 'bin')]);
   const script = readFileSync(join(tempDir, 'bin/pacemaker-status'), 'utf8')
@@ -72,30 +79,36 @@ beforeAll(() => {
     .replace('SETTLE_TIMEOUT_SECONDS = 60', 'SETTLE_TIMEOUT_SECONDS = 3');
   writeFileSync(join(tempDir, 'bin/pacemaker-status'), script, { mode: 0o755 });
 });
-const start = () =>
-  spawn('pacemaker-status', [answers], { env, stdio: 'ignore', detached: true });
-const end = async () => {
-  expect(service.exitCode).toBeNull();
-  const ended = once(service, 'exit');
-  // As systemd does, to the programs that it waits for, too.
-  process.kill(-Number(service.pid));
+const startHelper = () =>
+  spawn('pacemaker-status', [outputDirectory], {
+    env,
+    stdio: 'ignore',
+    detached: true,
+  });
+const stopHelper = async () => {
+  expect(helper.exitCode).toBeNull();
+  const ended = once(helper, 'exit');
+  // Like systemd, signal the tools that the helper is waiting for, too.
+  process.kill(-Number(helper.pid));
   await ended;
 };
 beforeEach(async () => {
   write('configuration.xml', '<configuration>\n</configuration>\n');
   write('status.xml', status);
-  for (const name of ['written', 'starts', 'busy', 'answers/status.xml'])
+  for (const name of ['written', 'starts', 'busy', 'output/status.xml'])
     rmSync(join(tempDir, name), { force: true });
-  daemon = spawn('pacemaker-controld', ['-c', 'while sleep 0.1; do :; done'], { env });
-  service = start();
+  controller = spawn('pacemaker-controld', ['-c', 'while sleep 0.1; do :; done'], {
+    env,
+  });
+  helper = startHelper();
   await expect.poll(() => read('status.xml'), { timeout: 50_000 }).toContain('<nodes>');
 });
 afterEach(async () => {
-  daemon.kill();
-  await end();
+  controller.kill();
+  await stopHelper();
 });
 
-test('no password leaves the configuration, wherever it stands', async () => {
+test('redacts passwords in every part of the configuration', async () => {
   const secret = (name: string, value = 'SECRET') =>
     `<nvpair id="${name}" name="${name}" value="${value}"/>`;
   const parameters = (...pairs: string[]) =>
@@ -121,7 +134,7 @@ ${parameters(secret('passwd'), secret('community', 'node1'), secret('hostname', 
 </rsc_defaults></configuration>
 `;
   write('configuration.xml', xml.replaceAll('><', '>\n<'));
-  write('status.xml', later);
+  write('status.xml', laterStatus);
   await expect.poll(() => read('configuration.xml')).toContain('id="vip"');
   const found = read('configuration.xml');
   expect(found).not.toContain('SECRET');
@@ -136,70 +149,77 @@ ${parameters(secret('passwd'), secret('community', 'node1'), secret('hostname', 
   expect(parseXml(found)[0]?.children).toHaveLength(7);
 });
 
-test('a configuration that is busy for a moment takes no metrics away', async () => {
+test('publishes the status even if cibadmin times out once', async () => {
   write('busy', '');
-  write('status.xml', later);
+  write('status.xml', laterStatus);
   await expect.poll(() => read('status.xml')).toContain('later');
 });
 
-test('a status that belongs to a new configuration has one number, which is new', async () => {
-  const numbers = () => read('status.xml').match(/(?<=<!-- )\d+(?= -->)/g);
-  const [before] = numbers() ?? [];
+test('increases the generation by one when the configuration changes', async () => {
+  const readGenerations = () => read('status.xml').match(/(?<=<!-- )\d+(?= -->)/g);
+  const [before] = readGenerations() ?? [];
   write('configuration.xml', '<configuration>\n<tags>\n</tags>\n</configuration>\n');
-  write('status.xml', later);
-  await expect.poll(numbers).toEqual([`${Number(before) + 1}`]);
+  write('status.xml', laterStatus);
+  await expect.poll(readGenerations).toEqual([`${Number(before) + 1}`]);
 });
 
 test.each([
   ['a rule', '<expression id="e" attribute="eth1" operation="eq" value="1"/>'],
   ['a score', '<rule id="r" score-attribute="eth1"/>'],
   ['a colocation', '<rsc_colocation id="c" node-attribute="eth1"/>'],
-])('only an attribute for which %s asks is a change', async (_, rule) => {
-  const numberWith = async (name: string, value: number) => {
-    const attribute = `<attribute name="${name}" value="${value}"/>`;
-    write('status.xml', status.replace('</nodes>', `${attribute}\n</nodes>`));
-    await expect.poll(() => read('status.xml')).toContain(attribute);
-    return read('status.xml').match(/(?<=<!-- )\d+(?= -->)/)?.[0];
-  };
-  write('configuration.xml', `<configuration>\n${rule}\n</configuration>\n`);
-  await numberWith('load', 1);
-  const before = await numberWith('load', 2);
-  expect(await numberWith('load', 3)).toBe(before);
-  const good = await numberWith('eth1', 1);
-  expect(await numberWith('eth1', 0)).not.toBe(good);
-});
+])(
+  'increases the generation only for a node attribute that %s refers to',
+  async (_, rule) => {
+    const generationWith = async (name: string, value: number) => {
+      const attribute = `<attribute name="${name}" value="${value}"/>`;
+      write('status.xml', status.replace('</nodes>', `${attribute}\n</nodes>`));
+      await expect.poll(() => read('status.xml')).toContain(attribute);
+      return read('status.xml').match(/(?<=<!-- )\d+(?= -->)/)?.[0];
+    };
+    write('configuration.xml', `<configuration>\n${rule}\n</configuration>\n`);
+    await generationWith('load', 1);
+    const before = await generationWith('load', 2);
+    expect(await generationWith('load', 3)).toBe(before);
+    const good = await generationWith('eth1', 1);
+    expect(await generationWith('eth1', 0)).not.toBe(good);
+  },
+);
 
-test('an exporter that has to know the truth does not wait for crm_mon', async () => {
+test('a refresh request publishes a change that crm_mon has not reported yet', async () => {
   write('late', '');
-  write('status.xml', later);
-  // Several can ask at the same time.
-  expect(await Promise.all([requestRefresh(answers), requestRefresh(answers)])).toEqual(
-    [true, true],
-  );
+  write('status.xml', laterStatus);
+  // Concurrent requests are all served.
+  expect(
+    await Promise.all([
+      requestRefresh(outputDirectory),
+      requestRefresh(outputDirectory),
+    ]),
+  ).toEqual([true, true]);
   expect(read('status.xml')).toContain('later');
   rmSync(join(tempDir, 'late'));
-  process.kill(Number(service.pid), 'SIGSTOP');
-  const silence = await requestRefresh(answers);
-  process.kill(Number(service.pid), 'SIGCONT');
-  expect(silence).toBe(false);
+  process.kill(Number(helper.pid), 'SIGSTOP');
+  const isRefreshed = await requestRefresh(outputDirectory);
+  process.kill(Number(helper.pid), 'SIGCONT');
+  expect(isRefreshed).toBe(false);
 });
 
-test('an exporter of version 0.5 finds no prediction of its own version', async () => {
-  write('answers/failover.xml', '<!-- 1 -->');
-  await end();
-  service = start();
-  await expect.poll(() => existsSync(join(answers, 'failover.xml'))).toBe(false);
+test('removes the prediction file of version 0.5 at startup', async () => {
+  write('output/failover.xml', '<!-- 1 -->');
+  await stopHelper();
+  helper = startHelper();
+  await expect
+    .poll(() => existsSync(join(outputDirectory, 'failover.xml')))
+    .toBe(false);
 });
 
-test('the empty answer with which Pacemaker 2.0 ends is none', async () => {
-  const stamp = () => read('status.xml').split('\n').at(-2);
-  const before = stamp();
-  write('status.xml', `<pacemaker-result>\n</pacemaker-result>\n${later}`);
+test('ignores the empty report that crm_mon 2.0 writes before it exits', async () => {
+  const before = readGeneration('status.xml');
+  write('status.xml', `<pacemaker-result>\n</pacemaker-result>\n${laterStatus}`);
   await expect.poll(() => read('status.xml')).toContain('later');
-  expect(stamp()).toBe(before);
+  expect(readGeneration('status.xml')).toBe(before);
 });
 
-test('SBD devices of which one hangs and one is lost', async () => {
+test('reports a hanging SBD device and a lost one as down', async () => {
   write(
     'sbd',
     '# SBD_DEVICE="/dev/x"\nSBD_DEVICE="/dev/a; /dev/b"\nSBD_OPTS="-W -d /dev/c -v"\n',
@@ -209,80 +229,91 @@ test('SBD devices of which one hangs and one is lost', async () => {
   const script = `echo $$ >${tempDir}/sbd.pid; ${watcher('/dev/a', 1)} ${watcher('/dev/b', 60)} wait`;
   const sbd = spawn('bash', ['-c', script], { detached: true });
   await expect.poll(() => existsSync(join(tempDir, 'sbd.pid'))).toBe(true);
-  await end();
-  service = start();
+  await stopHelper();
+  helper = startHelper();
   const found = new Set<string>();
-  const look = () => {
-    // Each status is another turn.
+  const countDistinctResults = () => {
+    // Each report wakes the main loop.
     write('status.xml', status);
-    const devices = openHelperOutput(answers)('status')?.sbd ?? [];
+    const devices = openHelperOutput(outputDirectory)('status')?.sbd ?? [];
     return found.add(devices.map(({ device, up }) => `${device} ${up}`).join()).size;
   };
-  const isKnown = expect.poll(look, { timeout: 60_000 }).toBe(2);
-  await isKnown.finally(() => process.kill(-Number(sbd.pid)));
+  const secondResult = expect.poll(countDistinctResults, { timeout: 60_000 }).toBe(2);
+  await secondResult.finally(() => process.kill(-Number(sbd.pid)));
   expect([...found]).toEqual(['', '/dev/a true,/dev/b false,/dev/c false']);
 });
 
-test('where Pacemaker is stopped, nothing is written that would wake the exporter again', async () => {
-  daemon.kill();
-  await end();
-  const file = join(answers, 'status.xml');
+test('does not rewrite an empty status.xml while Pacemaker is stopped', async () => {
+  controller.kill();
+  await stopHelper();
+  const file = join(outputDirectory, 'status.xml');
   writeFileSync(file, '');
   utimesSync(file, 1, 1);
   rmSync(join(tempDir, 'starts'));
-  service = start();
+  helper = startHelper();
   await expect.poll(() => existsSync(join(tempDir, 'starts'))).toBe(true);
   expect(statSync(file).mtimeMs).toBe(1000);
 });
 
-test('in a small cluster, many predictions in a row come without a pause', async () => {
-  const stampIn = (name: string) => read(name).split('\n').at(-2);
-  for (let turn = 0; turn < 13; turn += 1) {
-    const role = `role="Promoting${turn}"`;
+test('does not rate-limit consecutive predictions in a small cluster', async () => {
+  for (let changeCount = 0; changeCount < 13; changeCount += 1) {
+    const role = `role="Promoting${changeCount}"`;
     write('status.xml', status.replace('role="Unpromoted"', role));
     await expect.poll(() => read('status.xml')).toContain(role);
     await expect
-      .poll(() => stampIn('losses.xml'), { timeout: 40_000 })
-      .toBe(stampIn('status.xml'));
+      .poll(() => readGeneration('losses.xml'), { timeout: 40_000 })
+      .toBe(readGeneration('status.xml'));
   }
 }, 300_000);
 
-test('there is a prediction also while something changes all the time', async () => {
-  const stampIn = (name: string) => read(name).split('\n').at(-2);
-  let turn = 0;
-  const restless = setInterval(() => {
-    turn += 1;
-    write('status.xml', status.replace('role="Unpromoted"', `role="Promoting${turn}"`));
+test('publishes a provisional prediction while the cluster keeps changing', async () => {
+  let changeCount = 0;
+  const changeTimer = setInterval(() => {
+    changeCount += 1;
+    write(
+      'status.xml',
+      status.replace('role="Unpromoted"', `role="Promoting${changeCount}"`),
+    );
   }, 500);
   const isPredicted = () => {
-    const stamp = stampIn('losses.xml');
-    return turn > 8 && stamp !== undefined && stamp === stampIn('status.xml');
+    const generation = readGeneration('losses.xml');
+    return (
+      changeCount > 8 &&
+      generation !== undefined &&
+      generation === readGeneration('status.xml')
+    );
   };
   try {
     await expect.poll(isPredicted, { timeout: 60_000 }).toBe(true);
-    // It counts for the next changes, too.
-    const known = turn;
-    await expect.poll(() => turn).toBeGreaterThan(known + 2);
+    // The prediction remains valid during further changes.
+    const changesSoFar = changeCount;
+    await expect.poll(() => changeCount).toBeGreaterThan(changesSoFar + 2);
     expect(isPredicted()).toBe(true);
   } finally {
-    clearInterval(restless);
+    clearInterval(changeTimer);
   }
 });
 
-test('such a prediction does not count for an exporter that has to know the truth', async () => {
-  const stampIn = (name: string) => read(name).split('\n').at(-2);
-  let turn = 0;
+test('a refresh request invalidates a provisional prediction', async () => {
+  let changeCount = 0;
   const change = () => {
-    turn += 1;
-    write('status.xml', status.replace('role="Unpromoted"', `role="Promoting${turn}"`));
+    changeCount += 1;
+    write(
+      'status.xml',
+      status.replace('role="Unpromoted"', `role="Promoting${changeCount}"`),
+    );
   };
   const isPredicted = () => {
     change();
-    return turn > 8 && stampIn('losses.xml') === stampIn('status.xml');
+    return (
+      changeCount > 8 && readGeneration('losses.xml') === readGeneration('status.xml')
+    );
   };
   await expect.poll(isPredicted, { timeout: 60_000, interval: 500 }).toBe(true);
-  const old = stampIn('losses.xml');
+  const old = readGeneration('losses.xml');
   change();
-  await expect.poll(() => requestRefresh(answers), { timeout: 60_000 }).toBe(true);
-  expect(stampIn('status.xml')).not.toBe(old);
+  await expect
+    .poll(() => requestRefresh(outputDirectory), { timeout: 60_000 })
+    .toBe(true);
+  expect(readGeneration('status.xml')).not.toBe(old);
 });

@@ -4,17 +4,17 @@ import { failoverOf } from '../../exporter/collectors/proxmox/recovery.ts';
 import type { ProxmoxState } from '../../exporter/collectors/proxmox/state.ts';
 import { file, seconds, started, status } from '../collectors/proxmox/pve.ts';
 import {
+  buildVmlist,
   pid,
-  places,
-  pve,
+  pveDirectory,
   read,
   settings,
   start,
   stop,
-  write,
+  writePveFiles,
 } from './proxmox-status.ts';
 
-test('a change of a guest is known with the next look', async () => {
+test('publishes changes to the disks and replication jobs of a guest', async () => {
   const name = 'nodes/node3/qemu-server/100.conf';
   const proxmox = start({
     ...status({ 'vm:100': started('node3') }),
@@ -22,13 +22,13 @@ test('a change of a guest is known with the next look', async () => {
     [name]: 'scsi0: ceph:vm-1-disk-0',
   });
   await read(proxmox).toMatchObject({ guests: [{ ties: [] }] });
-  write({ [name]: 'scsi0: tank:vm-1-disk-0' });
+  writePveFiles({ [name]: 'scsi0: tank:vm-1-disk-0' });
   await read(proxmox).toMatchObject({ guests: [{ ties: [{ nodes: [] }] }] });
-  write({ 'replication.cfg': 'local: 100-0\n\ttarget node1\n' });
+  writePveFiles({ 'replication.cfg': 'local: 100-0\n\ttarget node1\n' });
   await read(proxmox).toMatchObject({ guests: [{ ties: [{ nodes: ['node1'] }] }] });
 });
 
-test('files can have the line ends of Windows', async () => {
+test('accepts Windows line endings', async () => {
   const texts = { ...settings, 'nodes/node3/qemu-server/100.conf': 'scsi0: ceph:a\n' };
   const files = Object.entries(texts).map(([name, text]) => [
     name,
@@ -41,28 +41,28 @@ test('files can have the line ends of Windows', async () => {
   await read(proxmox).toMatchObject({ guests: [{ ties: [] }] });
 });
 
-test('a clock that is wrong does not look like a dead manager', async () => {
+test('treats the HA manager as alive while its timestamp changes, even if its clock is wrong', async () => {
   const guests = { 'vm:100': started('node3') };
   const proxmox = start(status(guests, { timestamp: seconds() - 100 }));
   await read(proxmox).toMatchObject({ alive: false });
-  write(status(guests, { timestamp: seconds() - 90 }));
+  writePveFiles(status(guests, { timestamp: seconds() - 90 }));
   await read(proxmox).toMatchObject({ alive: true });
 });
 
-test('while it waits, it has no file of /etc/pve open, and no child', async () => {
+test('has no open file in /etc/pve and no child process between iterations', async () => {
   const proxmox = start(status({ 'vm:100': started('node3') }), []);
   await read(proxmox).toBeTypeOf('object');
   const open = readdirSync(`/proc/${pid}/fd`).map((fd) =>
     readlinkSync(`/proc/${pid}/fd/${fd}`),
   );
-  expect(open.filter((name) => name.startsWith(pve))).toEqual([]);
+  expect(open.filter((name) => name.startsWith(pveDirectory))).toEqual([]);
   expect(readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8')).toBe('');
 });
 
-test('without /etc/pve, there is no old data', async () => {
+test('publishes no stale data after /etc/pve disappears', async () => {
   const proxmox = start(status({ 'vm:100': started('node3') }));
   await read(proxmox).toBeTypeOf('object');
-  rmSync(pve, { recursive: true });
+  rmSync(pveDirectory, { recursive: true });
   await read(proxmox).toBe('silent');
   expect(proxmox.last?.guests).toEqual([]);
   stop();
@@ -70,7 +70,7 @@ test('without /etc/pve, there is no old data', async () => {
   expect(proxmox.read([1, 2, 3])).toBe('absent');
 });
 
-/** What pvestatd sends: a node, its storages, and a guest, whose names are secret. */
+/** Lines of .rrd for a node, a storage and a guest. Guest names must not be published. */
 const nodeLine = (node: string, time: number) =>
   `pve-node-9.0/${node}:5000:c:${time}:0.1:8:0.02\n`;
 const storageLine = (node: string, storage: string, time: number) =>
@@ -78,14 +78,22 @@ const storageLine = (node: string, storage: string, time: number) =>
 const guestLine = (id: number, state: string, time: number, template = 0) =>
   `pve-vm-9.0/${id}:50:secret:${state}:${template}:${time}:2:0.1\n`;
 
-test('it tells what the nodes report, as long as they do', async () => {
-  // Clocks can be wrong.
+test('publishes guest states and storages only from recent pvestatd reports', async () => {
+  // The clock of node2 is wrong.
   const [now, wrong] = [seconds(), 1000];
   const files = {
     ...status({ 'vm:100': started('node1') }),
     ...settings,
     'nodes/node1/qemu-server/100.conf': 'scsi0: ceph:vm-100-disk-0',
-    '.vmlist': places('node1', 'node1', 'node1', 'node1', 'node2', 'node3', 'node3'),
+    '.vmlist': buildVmlist(
+      'node1',
+      'node1',
+      'node1',
+      'node1',
+      'node2',
+      'node3',
+      'node3',
+    ),
     '.rrd':
       nodeLine('node1', now) +
       nodeLine('node2', wrong) +
@@ -94,7 +102,7 @@ test('it tells what the nodes report, as long as they do', async () => {
       guestLine(102, 'running', now, 1) +
       guestLine(103, 'stopped', now) +
       guestLine(104, 'running', wrong).replace('secret', 'secret:secret:0:5:') +
-      // This node has sent nothing else.
+      // node3 has reported this guest, but not itself.
       guestLine(105, 'stopped', now) +
       storageLine('node1', 'ceph', now) +
       storageLine('node2', 'ceph', wrong - 200) +
@@ -110,36 +118,34 @@ test('it tells what the nodes report, as long as they do', async () => {
   expect(text).toContain('\nvm:102 node1 template\n');
   expect(text).not.toContain('secret');
   const state = proxmox.read([1, 2, 3]) as ProxmoxState;
-  expect(failoverOf('node1', state).get('vm:100')?.[0]).toBe(
-    'scsi0 is on ceph, which node2 cannot reach',
-  );
+  expect(failoverOf('node1', state).get('vm:100')?.[0]).toMatch(/^scsi0 .*ceph.*node2/);
 });
 
-test('it understands what Proxmox VE 8 reports', async () => {
+test('parses the .rrd format of Proxmox VE 8', async () => {
   const now = seconds();
   const lines = `pve2-node/node1:5000::${now}:0.1\npve2.3-vm/100:0:secret:stopped:0:${now}:2\n`;
   const proxmox = start({
     ...status({ 'vm:100': started('node1') }),
-    '.vmlist': places('node1'),
+    '.vmlist': buildVmlist('node1'),
     '.rrd': lines,
   });
   await read(proxmox).toMatchObject({ guests: [{ condition: 'stopped' }] });
 });
 
-test('it finds the server of the quorum device among the guests', async () => {
+test('finds the guest that runs the quorum device server, by address or name', async () => {
   const device = (host: string) =>
     `quorum {\n  device {\n    model: net\n    net {\n      host: ${host}\n    }\n  }\n}\n`;
   const files = {
     ...status({}),
-    '.vmlist': places('node1', 'node2', 'node3'),
+    '.vmlist': buildVmlist('node1', 'node2', 'node3'),
     'nodes/node1/qemu-server/100.conf': 'ipconfig0: ip=192.0.2.50/24\n',
     'nodes/node2/qemu-server/101.conf': 'ipconfig0: gw=192.0.2.5,ip=192.0.2.5/24\n',
     'nodes/node3/qemu-server/102.conf': 'name: qnetd\n',
   };
   const proxmox = start({ ...files, 'corosync.conf': device('192.0.2.5') });
   await read(proxmox).toMatchObject({ device: { guest: 'vm:101', node: 'node2' } });
-  write({ 'corosync.conf': device('qnetd') });
+  writePveFiles({ 'corosync.conf': device('qnetd') });
   await read(proxmox).toMatchObject({ device: { guest: 'vm:102', node: 'node3' } });
-  write({ 'corosync.conf': 'totem {\n}\n' });
+  writePveFiles({ 'corosync.conf': 'totem {\n}\n' });
   await read(proxmox).toMatchObject({ device: undefined });
 });

@@ -5,40 +5,45 @@ import { afterEach, expect } from 'vitest';
 import { ProxmoxReader } from '../../exporter/collectors/proxmox/reader.ts';
 import { type Files, file, run } from '../collectors/proxmox/pve.ts';
 import { tempDir } from '../support/temp-dir.ts';
+import { FAST_LOOP_ARGUMENTS } from './fast-loop.ts';
 
-export const pve = join(tempDir, 'pve');
+/** The directory that stands in for /etc/pve. */
+export const pveDirectory = join(tempDir, 'pve');
+/** The file that stands in for pve-replication-state.json. */
 export const replication = join(tempDir, 'replication.json');
-export const write = (files: Files) => {
+/** Writes files into the simulated /etc/pve. */
+export const writePveFiles = (files: Files) => {
   for (const [name, text] of Object.entries(files)) {
-    mkdirSync(dirname(join(pve, name)), { recursive: true });
-    writeFileSync(join(pve, name), text);
+    mkdirSync(dirname(join(pveDirectory, name)), { recursive: true });
+    writeFileSync(join(pveDirectory, name), text);
   }
 };
 
-const withoutPause = `import sys, time
-pause = time.sleep
-time.sleep = lambda seconds: pause(0.02)
-del sys.argv[0]
-exec(compile(open(sys.argv[0]).read(), sys.argv[0], 'exec'))`;
-
-/** Starts proxmox-status, which mostly does not pause for ten seconds then. */
-export function start(files: Files, options = ['-c', withoutPause]): ProxmoxReader {
-  for (const each of [run, pve]) rmSync(each, { recursive: true, force: true });
+/**
+ * Starts proxmox-status on a new /etc/pve with these files, and returns a reader of its
+ * output. `options` are arguments for python3.
+ */
+export function start(files: Files, options = FAST_LOOP_ARGUMENTS): ProxmoxReader {
+  for (const each of [run, pveDirectory])
+    rmSync(each, { recursive: true, force: true });
   mkdirSync(run);
-  write(files);
-  const paths = ['helpers/proxmox_status.py', run, pve, replication];
+  writePveFiles(files);
+  const paths = ['helpers/proxmox_status.py', run, pveDirectory, replication];
   const service = spawn('python3', [...options, ...paths], { stdio: 'inherit' });
   stop = () => service.kill();
   pid = service.pid ?? 0;
   return new ProxmoxReader(file);
 }
+/** Stops the most recently started proxmox-status. */
 export let stop = () => true;
+/** The PID of the most recently started proxmox-status. */
 export let pid = 0;
 afterEach(() => void stop());
+/** Starts an assertion that polls the state which the exporter reads. */
 export const read = (proxmox: ProxmoxReader) =>
   expect.poll(() => proxmox.read([1, 2, 3]));
 
-/** Some storages and devices, with secrets. */
+/** Storage, mapping and fence configurations. The word "secret" marks private values. */
 export const settings: Files = {
   'storage.cfg':
     'rbd: ceph\n\tusername secret\n\nzfspool: tank\n\tpool secret\n\ndir: größe\n\nlvmthin: thin\n\tshared 1\n\nnfs: nas\n\tserver secret\n\nnfs: some\n\tnodes node3\n\tserver secret\n\nnfs: off\n\tdisable\n',
@@ -49,8 +54,8 @@ export const settings: Files = {
   'ha/fence.cfg': 'device one fence_apc password="secret"\n',
 };
 
-/** .vmlist with guests from 100 on, and the node of each. */
-export const places = (...nodes: string[]) =>
+/** Returns a .vmlist with one guest on each of the given nodes, from VMID 100 up. */
+export const buildVmlist = (...nodes: string[]) =>
   JSON.stringify({
     version: 1,
     ids: Object.fromEntries(
