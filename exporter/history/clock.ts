@@ -2,8 +2,8 @@ import { readFileSync } from 'node:fs';
 import { uptime } from 'node:os';
 
 /**
- * The name of this boot. Nothing that a node says about an earlier one changes any
- * more.
+ * The first eight characters of the kernel's boot ID. The records of an earlier boot are
+ * final: the node no longer updates them.
  */
 export const bootId = readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').slice(
   0,
@@ -11,43 +11,52 @@ export const bootId = readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').sl
 );
 
 /**
- * A clock without a battery is wrong until the network sets it. Later, it can be set
- * forward because the machine was paused.
+ * A clock without a battery is wrong after a boot until NTP sets it, so a step within this
+ * uptime is a correction. A later step forward may only mean that the machine was paused.
  */
-const WRONG_FOR = 3600;
-const TOLERANCE = 1_000;
+const SETTLING_SECONDS = 3600;
+const MIN_STEP_MS = 1_000;
 
-/** When the clock that only counts was at 0. */
-const origin = () => Date.now() - performance.now();
+/** A step of the wall clock which shows that earlier timestamps were wrong. */
+export interface ClockCorrection {
+  /** The amount to add to the affected timestamps. */
+  readonly stepMs: number;
+  /** Only timestamps from this time on are affected. */
+  readonly since: number;
+}
 
-export class Clock {
-  #origin = origin();
-  /** The sum of all later steps, and when the last one forward was. */
-  #steps = 0;
-  #forwardAt = 0;
-  readonly #ended: number;
+/** The wall-clock time at which the monotonic clock was zero. It moves with each step. */
+const getMonotonicOrigin = (): number => Date.now() - performance.now();
 
-  /** `ended`: when an earlier boot ended. A clock that is behind that is wrong. */
-  constructor(ended = 0) {
-    this.#ended = ended;
+/** Detects steps of the wall clock by comparing it with the monotonic clock. */
+export class ClockStepDetector {
+  readonly #previousBootEndedAt: number;
+  #origin = getMonotonicOrigin();
+  /** The sum of all steps after the settling time. */
+  #totalStepMs = 0;
+  #lastForwardStepAt = 0;
+
+  /** A clock that is behind the end of the previous boot is known to be wrong. */
+  constructor(previousBootEndedAt = 0) {
+    this.#previousBootEndedAt = previousBootEndedAt;
   }
 
-  /**
-   * By how much the clock was wrong, and since when, if somebody has corrected it since
-   * the last call; else 0.
-   */
-  correction(): readonly [step: number, since: number] {
-    const step = origin() - this.#origin;
-    if (Math.abs(step) < TOLERANCE) return [0, 0];
-    this.#origin += step;
-    const isNew = uptime() < WRONG_FOR;
-    if (isNew || Date.now() - step < this.#ended) return [step, 0];
-    const before = this.#steps;
-    this.#steps += step;
-    if (step > 0) this.#forwardAt = Date.now();
-    // A step forward was a mistake if it is taken back.
-    if (before > 0 && step < 0) return [step, this.#forwardAt];
-    // No pause sets it back, so it was ahead.
-    return [Math.min(0, this.#steps) - Math.min(0, before), 0];
+  /** Returns the correction that was made to the clock since the last call, if any. */
+  detectCorrection(): ClockCorrection | undefined {
+    const stepMs = getMonotonicOrigin() - this.#origin;
+    if (Math.abs(stepMs) < MIN_STEP_MS) return undefined;
+    this.#origin += stepMs;
+    if (uptime() < SETTLING_SECONDS || Date.now() - stepMs < this.#previousBootEndedAt)
+      return { stepMs, since: 0 };
+
+    const previousTotalMs = this.#totalStepMs;
+    this.#totalStepMs += stepMs;
+    if (stepMs > 0) this.#lastForwardStepAt = Date.now();
+    // A forward step that is taken back was a mistake.
+    if (previousTotalMs > 0 && stepMs < 0)
+      return { stepMs, since: this.#lastForwardStepAt };
+    // Pausing a machine never sets its clock back, so a net backward step is a correction.
+    const netStepMs = Math.min(0, this.#totalStepMs) - Math.min(0, previousTotalMs);
+    return netStepMs === 0 ? undefined : { stepMs: netStepMs, since: 0 };
   }
 }

@@ -1,99 +1,144 @@
 import type { ClusterEvent, NodeDeparture } from '../model/event.ts';
+import { CLEAN_SHUTDOWN_MARKER } from '../model/legacy-event.ts';
 import type { Node } from '../model/node.ts';
+import type { ClockOffsets } from './clock-offset.ts';
 import type { MembershipRecord } from './membership-record.ts';
-import { type Absence, absencesOf } from './node-outages.ts';
-import { has, isShared, type Ring, ringsOf } from './rings.ts';
+import { findNodeOutages, type NodeOutage } from './node-outages.ts';
+import { buildRings, hasMember, haveCommonBoot, type Ring } from './rings.ts';
 
-/** What happened to nodes and quorum, by the clock of this boot. */
-export interface History {
-  /** How nodes went, and when they came. */
-  readonly ends: readonly NodeDeparture[];
+/** The node and quorum events that follow from the membership records, in local time. */
+export interface DerivedEvents {
+  readonly departures: readonly NodeDeparture[];
   readonly joins: readonly ClusterEvent[];
-  readonly quorums: readonly ClusterEvent[];
-  /** How far the clock of each boot is ahead. */
-  readonly clocks: ReadonlyMap<string, number>;
+  readonly quorumChanges: readonly ClusterEvent[];
+  readonly clockOffsets: ClockOffsets;
 }
 
-export function historyOf(
-  stays: readonly MembershipRecord[],
-  nodeOf: (id: number) => Node,
-): History {
-  const { rings, clocks } = ringsOf(stays);
-  const cluster = clusterIn(rings);
-  const nodes = new Set(rings.flatMap(({ members }) => members));
-  const absences = [...nodes].flatMap((id) => absencesOf(id, rings, cluster));
+/**
+ * Works out from membership records when nodes left and joined, and when quorum was lost.
+ * The result does not depend on the order in which the records arrived.
+ */
+export function deriveEvents(
+  records: readonly MembershipRecord[],
+  resolveNode: (id: number) => Node,
+): DerivedEvents {
+  const { rings, clockOffsets } = buildRings(records);
+  const primaryRings = findPrimaryRings(rings);
+  const nodeIds = new Set(rings.flatMap(({ members }) => members));
+  const outages = [...nodeIds].flatMap((id) =>
+    findNodeOutages(id, rings, primaryRings),
+  );
   return {
-    ends: absences.map((absence) => endOf(absence, nodeOf(absence.node))),
-    joins: cluster.flatMap((ring): ClusterEvent | [] => {
-      const ids = ring.members.filter(
-        (id) =>
-          (ring !== cluster[0] && ring === cluster.find(has(id))) ||
-          absences.some(({ node, next }) => node === id && next === ring),
-      );
-      if (ids.length === 0) return [];
-      const [id, joined] = [`${ids} in ${ring.name}`, ids.map(nodeOf)];
-      return { id, time: ring.from, kind: 'membership', joined, left: [] };
-    }),
-    quorums: cluster.flatMap((last, i) => outageAfter(last, cluster[i + 1], rings)),
-    clocks,
+    departures: outages.map((outage) =>
+      toDeparture(outage, resolveNode(outage.nodeId)),
+    ),
+    joins: findJoins(primaryRings, outages, resolveNode),
+    quorumChanges: primaryRings.flatMap((ring, i) =>
+      findQuorumChanges(ring, primaryRings[i + 1], rings),
+    ),
+    clockOffsets,
   };
 }
 
 /**
- * The cluster is where the quorum is. Two majorities share a node. If two sides had
- * quorum, as each of two nodes can, the one that lasted until they met again was right.
+ * Returns the rings of the primary partition: the side that had quorum. Two majorities
+ * always share a node, but with `two_node` both sides of a split are quorate. The primary
+ * side is then the one that lasted until the sides merged again.
  */
-function clusterIn(rings: readonly Ring[]): readonly Ring[] {
+function findPrimaryRings(rings: readonly Ring[]): readonly Ring[] {
+  const shareMember = (a: Ring, b: Ring) =>
+    a.members.some((id) => b.members.includes(id));
+  const survivedUntil = (side: Ring, other: Ring) => {
+    const merged = rings
+      .slice(Math.max(side.index, other.index) + 1)
+      .find((ring) => shareMember(ring, side) && shareMember(ring, other));
+    return merged && haveCommonBoot(side, merged) ? Number.MAX_VALUE : side.lastSeenAt;
+  };
+  const prevailsOver = (side: Ring, other: Ring) => {
+    const overlapInTime =
+      side.startedAt <= other.lastSeenAt && other.startedAt <= side.lastSeenAt;
+    if (!overlapInTime || shareMember(side, other)) return false;
+    const lead = survivedUntil(side, other) - survivedUntil(other, side);
+    // If both sides lasted, the earlier ring wins.
+    return lead === 0 ? side.index < other.index : lead > 0;
+  };
   const quorate = rings.filter((ring) => ring.quorate);
-  const meets = (a: Ring, b: Ring) => a.members.some((id) => has(id)(b));
-  const lastedUntil = (side: Ring, other: Ring) => {
-    const meeting = rings
-      .slice(Math.max(side.order, other.order) + 1)
-      .find((ring) => meets(ring, side) && meets(ring, other));
-    return meeting && isShared(side, meeting) ? Number.MAX_VALUE : side.to;
-  };
-  const beats = (other: Ring, ring: Ring) =>
-    other.from <= ring.to &&
-    ring.from <= other.to &&
-    !meets(other, ring) &&
-    // If both lasted, it is the one that was there first.
-    (lastedUntil(other, ring) - lastedUntil(ring, other) || ring.order - other.order) >
-      0;
-  return quorate.filter((ring) => !quorate.some((other) => beats(other, ring)));
+  return quorate.filter((ring) => !quorate.some((other) => prevailsOver(other, ring)));
 }
 
-function endOf(absence: Absence, { id, name }: Node): NodeDeparture {
-  const { how, boot, last, next, resources, time, ring, noticed, pressure, why } =
-    absence;
-  const node = { id, name, boot: how !== 'away' && boot };
-  const end = {
-    id: `${id} after ${last.name}`,
-    time,
-    ring,
-    until: next?.from,
-    resources,
+function toDeparture(outage: NodeOutage, { id, name }: Node): NodeDeparture {
+  const { kind } = outage;
+  const node = { id, name, boot: kind !== 'isolated' && outage.bootId };
+  const common = {
+    // Event IDs are stored and sent to peers, so this text must not change.
+    id: `${id} after ${outage.lastRing.id}`,
+    time: outage.startedAt,
+    ring: outage.firstPositionWithout,
+    until: outage.rejoinRing?.startedAt,
+    resources: outage.resources,
   };
-  const move = { ...end, kind: 'membership', joined: [], left: [node] } as const;
-  if (how === 'left') return move;
-  if (how === 'stopped') return { ...move, goodbye: 'corosync' };
-  return { ...end, kind: 'loss', node, noticed, died: how === 'died', pressure, why };
+  if (kind === 'left' || kind === 'shutDown') {
+    const marker = kind === 'shutDown' ? CLEAN_SHUTDOWN_MARKER : {};
+    return { ...common, kind: 'membership', joined: [], left: [node], ...marker };
+  }
+  return {
+    ...common,
+    kind: 'loss',
+    node,
+    noticed: outage.detectedAt,
+    died: kind === 'crashed',
+    pressure: outage.pressure,
+    why: outage.isolationCause,
+  };
 }
 
-/** Quorum is lost if no node goes from one membership that had it to the next one. */
-function outageAfter(
-  last: Ring,
-  next: Ring | undefined,
+/** A node joins when it returns from an outage, or first appears after the history began. */
+function findJoins(
+  primaryRings: readonly Ring[],
+  outages: readonly NodeOutage[],
+  resolveNode: (id: number) => Node,
+): readonly ClusterEvent[] {
+  return primaryRings.flatMap((ring, i): ClusterEvent | [] => {
+    const isNew = (id: number) => i > 0 && ring === primaryRings.find(hasMember(id));
+    const isBack = (id: number) =>
+      outages.some(({ nodeId, rejoinRing }) => nodeId === id && rejoinRing === ring);
+    const ids = ring.members.filter((id) => isNew(id) || isBack(id));
+    if (ids.length === 0) return [];
+    return {
+      id: `${ids} in ${ring.id}`,
+      time: ring.startedAt,
+      kind: 'membership',
+      joined: ids.map((id) => resolveNode(id)),
+      left: [],
+    };
+  });
+}
+
+/**
+ * Returns the loss and return of quorum between two consecutive primary rings. Quorum was
+ * lost if no node went directly from the first to the second.
+ */
+function findQuorumChanges(
+  ring: Ring,
+  nextRing: Ring | undefined,
   rings: readonly Ring[],
 ): readonly ClusterEvent[] {
-  const rest = rings
-    .slice(last.order + 1, next?.order)
-    .filter((ring) => isShared(last, ring));
-  const without = last.stays.filter(({ by }) => rest.some(has(by)));
-  const goesOn = (stay: MembershipRecord) =>
-    !without.includes(stay) && next?.boots.includes(stay.boot);
-  if (rest.length === 0 || last.stays.some(goesOn)) return [];
-  const resources = without.flatMap(({ services = [] }) => services);
-  const time = Math.min(...rest.map(({ from }) => from));
-  const loss = { time, kind: 'quorum', quorate: false, resources } as const;
-  return next ? [loss, { time: next.from, kind: 'quorum', quorate: true }] : [loss];
+  const ringsBetween = rings
+    .slice(ring.index + 1, nextRing?.index)
+    .filter((other) => haveCommonBoot(ring, other));
+  const lostQuorum = ring.records.filter(({ nodeId }) =>
+    ringsBetween.some(hasMember(nodeId)),
+  );
+  const keptQuorum = (record: MembershipRecord) =>
+    !lostQuorum.includes(record) && nextRing?.bootIds.includes(record.bootId);
+  if (ringsBetween.length === 0 || ring.records.some(keptQuorum)) return [];
+  const loss: ClusterEvent = {
+    time: Math.min(...ringsBetween.map(({ startedAt }) => startedAt)),
+    kind: 'quorum',
+    quorate: false,
+    resources: lostQuorum.flatMap(({ services = [] }) => services),
+  };
+  return nextRing
+    ? [loss, { time: nextRing.startedAt, kind: 'quorum', quorate: true }]
+    : [loss];
 }

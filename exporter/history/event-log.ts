@@ -7,109 +7,125 @@ import {
 import type { Node } from '../model/node.ts';
 import type { ServiceEvent } from '../model/service.ts';
 import { bootId } from './clock.ts';
-import type { MembershipRecord } from './membership-record.ts';
-import { DELAY } from './rings.ts';
+import { CLOCK_TOLERANCE_MS } from './clock-offset.ts';
+import { isLegacySelfReport } from './legacy-departures.ts';
+import type { PeerHistory } from './legacy-sync-format.ts';
 import type { HistoryStore } from './store.ts';
 
-/** What one exporter tells the others of the story. */
-export interface HistorySync {
-  /** What only that node can know, such as that it had no CPU time. */
-  readonly news?: readonly ClusterEvent[] | undefined;
-  /** Where nodes were, and when; undefined before version 0.6.0. */
-  readonly stays?: readonly MembershipRecord[] | undefined;
-  /** The time on its clock. */
-  readonly clock?: number | undefined;
-  /** The name of the boot in which it runs. */
-  readonly boot?: string | undefined;
-}
+export type { HistorySync } from './legacy-sync-format.ts';
 
-/** What does not follow from the stays: it is written down once, by this clock. */
+/** A peer's message can be 45 seconds old, so only a larger lag shows a slow clock. */
+const SLOW_CLOCK_LAG_MS = 2 * CLOCK_TOLERANCE_MS;
+
+/**
+ * Records the events that are observed directly instead of being derived from membership
+ * records, such as link failures and resource operations. Each is stored once, in local time.
+ */
 export class EventLog {
-  readonly #memory: HistoryStore;
-  /** Writes into the log. */
-  readonly report: (change: ClusterEvent) => void;
-  /** When Pacemaker was last heard. */
-  #listenedAt = 0;
-  /** Ids of the nodes whose clocks are behind this one. */
-  readonly #behind = new Set<number>();
-  /** Lists that were heard already. */
-  readonly #heard = new WeakSet<object>();
+  readonly #store: HistoryStore;
+  readonly #onEvent: (event: ClusterEvent) => void;
+  /** When a resource manager last reported events. */
+  #lastServiceReportAt = 0;
+  /** IDs of the nodes whose clocks are behind the local one. */
+  readonly #nodesWithSlowClock = new Set<number>();
+  /** Unchanged sources pass the same array again, which need not be read twice. */
+  readonly #importedLists = new WeakSet<object>();
 
-  constructor(memory: HistoryStore, report: (change: ClusterEvent) => void) {
-    this.#memory = memory;
-    this.report = report;
+  constructor(store: HistoryStore, onEvent: (event: ClusterEvent) => void) {
+    this.#store = store;
+    this.#onEvent = onEvent;
   }
 
-  /** Something has happened here. */
-  add(change: ClusterEvent): void {
-    this.#memory.correct();
-    const named = { id: `${getEventId(change)} ${bootId}`, ...change, clock: bootId };
-    if (this.#memory.knows(named)) return;
-    this.report(change);
-    this.#memory.note(named);
+  /** Records an event that was observed on this node. */
+  record(event: ClusterEvent): void {
+    this.#store.applyClockCorrection();
+    const stored = { id: `${getEventId(event)} ${bootId}`, ...event, clock: bootId };
+    if (!this.#store.markSeen(stored)) return;
+    this.#onEvent(event);
+    this.#store.putEvent(stored);
   }
 
   /**
-   * Adds what Pacemaker knows and we do not. It forgets a failure when somebody cleans
-   * up, or when it has fenced the node. The clock of another node has dated it. If that
-   * can be wrong, what is new has happened since the last call.
+   * Records the new events in a resource manager's list. They must be copied, because
+   * Pacemaker forgets a failure after a cleanup, or when it has fenced the node.
+   *
+   * Their timestamps come from the clocks of other nodes. A new event has happened since the
+   * previous report, so it is dated now if its timestamp is implausible.
    */
-  remember(events: readonly ServiceEvent[]): void {
+  recordServiceEvents(events: readonly ServiceEvent[]): void {
     if (events.length === 0) return;
-    const [since, now] = [this.#listenedAt - DELAY, Date.now()];
-    this.#listenedAt = now;
-    this.#learn(events, (event) => {
-      const isRight =
-        event.time < now + DELAY && (event.time > since || this.#behind.size === 0);
-      const time = isRight ? event.time : now;
-      const isDatedHere = time === now || (since > 0 && time > since);
-      return isDatedHere
+    const earliest = this.#lastServiceReportAt - CLOCK_TOLERANCE_MS;
+    const now = Date.now();
+    this.#lastServiceReportAt = now;
+    this.#import(events, (event) => {
+      const isPlausible =
+        event.time < now + CLOCK_TOLERANCE_MS &&
+        (event.time > earliest || this.#nodesWithSlowClock.size === 0);
+      const time = isPlausible ? event.time : now;
+      const matchesLocalClock = time === now || (earliest > 0 && time > earliest);
+      return matchesLocalClock
         ? { ...event, id: getEventId(event), time, clock: bootId }
         : event;
     });
   }
 
-  /** Adds what another exporter tells. `time` is that on this clock. */
-  hear({ id, name }: Node, account: HistorySync, time: number): void {
-    const { news = [], stays, clock = time, boot: life } = account;
-    const offset = time - clock;
-    // Its message can be 45 seconds old.
-    if (offset > 2 * DELAY) this.#behind.add(id);
-    else this.#behind.delete(id);
-    const ahead = Math.abs(offset) > DELAY ? offset : 0;
-    this.#learn(news, (change) => {
-      // How nodes went follows from the stays. Only an older exporter has to tell its own.
-      if (isNodeFailure(change) ? stays || change.node.id !== id : !canBeTold(change))
-        return [];
-      // Pacemaker tells everybody the same.
-      const isShared = 'resource' in change;
-      if (isShared && !change.clock) return change;
-      const told = isShared
-        ? change
-        : { ...change, from: { id, name, time: change.time } };
-      // The clock of an earlier boot had its own error.
-      const isEarlier = life && change.clock && change.clock !== life;
-      const date = !isEarlier && { time: change.time + ahead, clock: bootId };
-      return { ...told, id: getEventId(told), ...date };
+  /** Records the new events in a peer's message. `now` is the time on the local clock. */
+  merge({ id, name }: Node, message: PeerHistory, now: number): void {
+    const lagMs = now - (message.sentAt ?? now);
+    if (lagMs > SLOW_CLOCK_LAG_MS) this.#nodesWithSlowClock.add(id);
+    else this.#nodesWithSlowClock.delete(id);
+    const correctionMs = Math.abs(lagMs) > CLOCK_TOLERANCE_MS ? lagMs : 0;
+    this.#import(message.events, (event) => {
+      const isAccepted = isNodeFailure(event)
+        ? isLegacySelfReport(event, id, message)
+        : isSharedWithPeers(event);
+      if (!isAccepted) return undefined;
+      // Pacemaker reports the same resource events on every node, so they have no observer.
+      const isClusterWide = 'resource' in event;
+      if (isClusterWide && !event.clock) return event;
+      const attributed = isClusterWide
+        ? event
+        : { ...event, from: { id, name, time: event.time } };
+      const identified = { ...attributed, id: getEventId(attributed) };
+      // The peer's present clock error says nothing about an earlier boot.
+      const isFromEarlierBoot =
+        message.bootId && event.clock && event.clock !== message.bootId;
+      return isFromEarlierBoot
+        ? identified
+        : { ...identified, time: event.time + correctionMs, clock: bootId };
     });
   }
 
-  /** Adds what is new. */
-  #learn<T>(list: readonly T[], date: (each: T) => ClusterEvent | []): void {
-    if (this.#heard.has(list)) return;
-    this.#heard.add(list);
-    for (const change of list.flatMap(date).sort((a, b) => a.time - b.time)) {
-      if (this.#memory.knows(change)) continue;
-      if (change.time > this.#memory.since && !isNodeDeparture(change))
-        this.report(change);
-      this.#memory.note(change);
+  /** Stores the events that are new, after `convert` has dated or rejected each one. */
+  #import<Source>(
+    list: readonly Source[],
+    convert: (source: Source) => ClusterEvent | undefined,
+  ): void {
+    if (this.#importedLists.has(list)) return;
+    this.#importedLists.add(list);
+    const events = list.flatMap((source) => convert(source) ?? []);
+    for (const event of events.sort((a, b) => a.time - b.time)) {
+      if (!this.#store.markSeen(event)) continue;
+      // Departures are logged when they are derived.
+      if (event.time > this.#store.since && !isNodeDeparture(event))
+        this.#onEvent(event);
+      this.#store.putEvent(event);
     }
   }
 }
 
-/** Whether it is news for other exporters. */
-export function canBeTold(change: ClusterEvent): boolean {
-  if (change.kind === 'quorum') return !change.quorate;
-  if (change.kind === 'down') return change.problem === 'frozen';
-  return 'resource' in change || /^(pause|loss|links)$/.test(change.kind);
+/** Whether exporters send this kind of event to each other. */
+export function isSharedWithPeers(event: ClusterEvent): boolean {
+  switch (event.kind) {
+    case 'quorum':
+      return !event.quorate;
+    case 'down':
+      return event.problem === 'frozen';
+    case 'pause':
+    case 'loss':
+    case 'links':
+      return true;
+    default:
+      return 'resource' in event;
+  }
 }

@@ -4,246 +4,339 @@ import {
   getEventId,
   isNodeDeparture,
   isNodeFailure,
-  type NodeDeparture,
   type NodeFailure,
 } from '../model/event.ts';
 import type { Node } from '../model/node.ts';
 import type { ServiceEvent } from '../model/service.ts';
 import { memoizeLast } from '../util/memoize.ts';
 import { bootId } from './clock.ts';
-import { type History, historyOf } from './derive-events.ts';
-import { canBeTold, EventLog, type HistorySync } from './event-log.ts';
+import { type DerivedEvents, deriveEvents } from './derive-events.ts';
+import { EventLog, isSharedWithPeers } from './event-log.ts';
+import { getEventsForLegacyPeers, isLegacyPeer } from './legacy-departures.ts';
+import {
+  type HistorySync,
+  parseHistorySync,
+  serializeHistorySync,
+} from './legacy-sync-format.ts';
 import { MembershipLog, type RingEntry } from './membership-log.ts';
 import type { MembershipRecord } from './membership-record.ts';
-import { DELAY } from './rings.ts';
+import { getRingSequence } from './ring-position.ts';
 import { HistoryStore } from './store.ts';
-import { compose, newestFirst } from './timeline.ts';
+import { buildTimeline, sortNewestFirst } from './timeline.ts';
 
-/** So many stays are kept. */
-const KEPT = 1_000;
-/** An exporter tells the others so many of the last things that they might not know. */
-const NEWS = 40;
-/** An older loss is not counted by an exporter that has just heard of it. */
-const RECENT = 3_600_000;
+/** Above this number of membership records, the oldest quarter is pruned. */
+const MAX_RECORDS = 1_000;
+/** An exporter sends this many of its most recent events to its peers. */
+const MAX_SHARED_EVENTS = 40;
+/** A failure that was detected longer ago is not counted when this exporter learns of it. */
+const MAX_COUNTED_AGE_MS = 3_600_000;
+/** The time within which the messages of all running peers are expected to arrive. */
+const PEER_WAIT_MS = 30_000;
 
 /** Options of an `EventHistory`. */
 export interface EventHistoryOptions {
   /** Called once for each new event, normally to log it. */
   readonly onEvent?: ((event: ClusterEvent) => void) | undefined;
-  /** Holds the records. By default, they are kept in memory only. */
+  /** Holds the events and records. By default, they are kept in memory only. */
   readonly store?: HistoryStore | undefined;
   /** Looks up the name of a node. By default, a node is named after its ID. */
   readonly resolveNode?: ((id: number) => Node) | undefined;
 }
 
-/** What happened to the cluster, as this exporter saw it and as others tell it. */
+/** The membership that the history last recorded for the local node. */
+export interface RecordedMembership {
+  readonly members: readonly number[];
+  /** The shutdown announcements that Corosync had counted when the membership began. */
+  readonly shutdownCount: number | undefined;
+}
+
+/** How often and how recently one node has left the cluster without a clean shutdown. */
+export interface NodeFailureStats {
+  /** The number of failures since the exporter started. */
+  readonly losses: number;
+  /** When the last failure happened, in milliseconds since the epoch. */
+  readonly lastLoss?: number;
+  /** Seconds since the last failure was detected. */
+  readonly lossAge?: number;
+}
+
+/**
+ * The cluster's event history, built from this exporter's observations and those of its
+ * peers. See docs/design/event-history.md.
+ */
 export class EventHistory {
-  readonly store: HistoryStore;
-  readonly events: EventLog;
-  readonly membershipLog: MembershipLog;
-  /** Gives a node its name. */
+  /** Looks up the name of a node. */
   nodeOf: (id: number) => Node;
-  /** Id of this node. */
-  #self: number | undefined;
-  /** Before Corosync has said which node this is. */
-  readonly #arrivals: RingEntry[] = [];
-  /** What the log has said, also before the exporter started. */
-  readonly #logged: Set<string>;
-  /** Losses that this exporter has counted, or the one before it. */
-  readonly #counted: Set<string>;
-  /** How often each node vanished since the exporter started, by its id. */
-  readonly #losses = new Map<number, number>();
-  /** After a crash, others can know better how this node ended, and are heard first. */
-  #isAloneUntil = performance.now() + DELAY;
-  readonly #historyOf = memoizeLast((_version: string) =>
-    historyOf([...this.store.stays.values()], this.nodeOf),
+  readonly #onEvent: (event: ClusterEvent) => void;
+  readonly #store: HistoryStore;
+  readonly #eventLog: EventLog;
+  readonly #membershipLog: MembershipLog;
+  #localNodeId: number | undefined;
+  /** Memberships that were reported before the local node ID was known. */
+  readonly #pendingEntries: RingEntry[] = [];
+  /** Derived events that have been logged, by this process or an earlier one. */
+  readonly #loggedKeys: Set<string>;
+  /** Node failures that have been counted, by this process or an earlier one. */
+  readonly #countedIds: Set<string>;
+  readonly #failureCountByNode = new Map<number, number>();
+  /**
+   * After a reboot, peers may know that this node was shut down cleanly. Its own crash is
+   * not reported until a peer's message arrives, or until this monotonic time.
+   */
+  #waitForPeersUntil = performance.now() + PEER_WAIT_MS;
+  readonly #deriveCached = memoizeLast((_cacheKey: string) =>
+    deriveEvents(this.#store.records, this.nodeOf),
   );
-  readonly #listOf = memoizeLast((history: History, _version: number) => {
-    const { changes, current } = this.store;
-    return compose(history, changes.values(), current && this.nodeOf(current.by));
-  });
+  readonly #buildTimelineCached = memoizeLast(
+    (derived: DerivedEvents, _eventsVersion: number) => {
+      const { events, currentRecord } = this.#store;
+      const localNode = currentRecord && this.nodeOf(currentRecord.nodeId);
+      return buildTimeline(derived, events, localNode);
+    },
+  );
 
   constructor({
-    onEvent: report = () => {},
-    store: memory = new HistoryStore(),
+    onEvent = () => {},
+    store = new HistoryStore(),
     resolveNode = (id) => ({ id, name: `${id}` }),
   }: EventHistoryOptions = {}) {
     this.nodeOf = resolveNode;
-    this.store = memory;
-    this.events = new EventLog(memory, report);
-    this.membershipLog = new MembershipLog(memory);
-    const { ends, joins } = this.#history;
-    this.#logged = new Set([...ends, ...joins].map(lineOf));
-    this.#counted = new Set(ends.filter(isNodeFailure).map(getEventId));
+    this.#onEvent = onEvent;
+    this.#store = store;
+    this.#eventLog = new EventLog(store, onEvent);
+    this.#membershipLog = new MembershipLog(store);
+    const { departures, joins } = this.#derived;
+    this.#loggedKeys = new Set([...departures, ...joins].map(getLogKey));
+    this.#countedIds = new Set(departures.filter(isNodeFailure).map(getEventId));
   }
 
-  /** The last changes, newest first. */
+  /** All retained events, newest first. The array is reused until something changes. */
   get list(): readonly ClusterEvent[] {
-    return this.#listOf(this.#history, this.store.versions.changes);
+    return this.#buildTimelineCached(this.#derived, this.#store.eventsVersion);
   }
 
   /** When the history began, in milliseconds since the epoch. */
   get since(): number {
-    return this.store.since;
+    return this.#store.since;
   }
 
-  /** The last membership that was recorded for this node in this boot. */
-  get currentMembership():
-    | {
-        readonly members: readonly number[];
-        readonly shutdownCount: number | undefined;
-      }
-    | undefined {
-    const { current } = this.store;
-    return current && { members: current.members, shutdownCount: current.stops };
+  /** The last membership that was recorded for the local node in this boot. */
+  get currentMembership(): RecordedMembership | undefined {
+    const record = this.#store.currentRecord;
+    return record && { members: record.members, shutdownCount: record.shutdownCount };
   }
 
-  getNodeServices(id: number): readonly string[] | undefined {
-    return this.membershipLog.places.get(id);
+  /** @deprecated Use `record`, `report` and `recordServiceEvents`. */
+  get events() {
+    return {
+      add: this.record.bind(this),
+      report: this.report.bind(this),
+      remember: this.recordServiceEvents.bind(this),
+    };
   }
 
-  setNodeServices(id: number, services: readonly string[]): void {
-    this.membershipLog.places.set(id, services);
+  /** @deprecated Use `recordHeartbeat`, `notePeerJoined` and `setNodeServices`. */
+  get membershipLog() {
+    const log = this.#membershipLog;
+    return {
+      places: log.servicesByNode,
+      sign: () => log.recordHeartbeat(),
+      set greetedAt(_time: number) {
+        log.startSharing();
+      },
+    };
   }
 
-  notePeerJoined(): void {
-    this.membershipLog.greetedAt = performance.now();
+  /** @deprecated Use `since`, `currentMembership` and `applyClockCorrection`. */
+  get store() {
+    const store = this.#store;
+    return {
+      since: store.since,
+      correct: () => store.applyClockCorrection(),
+      get current() {
+        const record = store.currentRecord;
+        return record && { members: record.members, stops: record.shutdownCount };
+      },
+    };
   }
 
+  get #derived(): DerivedEvents {
+    const { recordsVersion, currentRecord } = this.#store;
+    // Node names can be read later than the membership, so they are part of the key.
+    const names = currentRecord?.members.map((id) => this.nodeOf(id).name);
+    return this.#deriveCached(`${recordsVersion} ${names}`);
+  }
+
+  /** Sets the ID of the local node. A history that another node wrote is discarded. */
+  identify(localNodeId: number): void {
+    this.#localNodeId = localNodeId;
+    this.#store.discardIfForeign(localNodeId);
+    for (const entry of this.#pendingEntries.splice(0)) this.enter(entry);
+  }
+
+  /** Records an event that was observed on this node, and passes it to `onEvent`. */
   record(event: ClusterEvent): void {
-    this.events.add(event);
+    this.#eventLog.record(event);
   }
 
+  /** Passes an event to `onEvent` without recording it. */
   report(event: ClusterEvent): void {
-    this.events.report(event);
+    this.#onEvent(event);
   }
 
+  /** Records the events in a resource manager's list that are not yet known. */
   recordServiceEvents(events: readonly ServiceEvent[]): void {
-    this.events.remember(events);
+    this.#eventLog.recordServiceEvents(events);
   }
 
+  /** Records that the local node is still running. It is cheap to call on every read. */
   recordHeartbeat(): void {
-    this.membershipLog.sign();
+    this.#membershipLog.recordHeartbeat();
   }
 
+  /** If the wall clock was corrected, shifts the timestamps that it produced in this boot. */
   applyClockCorrection(): void {
-    this.store.correct();
+    this.#store.applyClockCorrection();
   }
 
-  get #history(): History {
-    const { versions, current } = this.store;
-    // Names can be read later than the members.
-    const names = current?.members.map((id) => this.nodeOf(id).name);
-    return this.#historyOf(`${versions.stays} ${names}`);
+  /** Returns the resources that ran only on a node when it was last known to be online. */
+  getNodeServices(nodeId: number): readonly string[] | undefined {
+    return this.#membershipLog.servicesByNode.get(nodeId);
   }
 
-  /** Corosync says which node this is. */
-  identify(id: number): void {
-    this.#self = id;
-    this.store.identify(id);
-    for (const arrival of this.#arrivals.splice(0)) this.enter(arrival);
+  /** Notes which resources run only on an online node, and would be down if it failed. */
+  setNodeServices(nodeId: number, services: readonly string[]): void {
+    this.#membershipLog.servicesByNode.set(nodeId, services);
   }
 
-  /** This node is in a new membership. */
-  enter(arrival: RingEntry): void {
-    if (this.#self === undefined) return void this.#arrivals.push(arrival);
-    this.store.correct();
-    const last = Math.floor(Math.max(0, ...this.store.own.map(({ ring }) => ring)));
-    // Corosync on all nodes has lost its folder, and counts from the beginning.
-    if (arrival.quorate && arrival.members.length > 1 && arrival.ring < last) {
-      this.membershipLog.enter(this.#self, { ...arrival, ring: last + 1 });
-      const until = performance.now() + DELAY;
-      this.#forget(() => performance.now() < until);
+  /** Resumes sharing membership records, because a new peer may not have them. */
+  notePeerJoined(): void {
+    this.#membershipLog.startSharing();
+  }
+
+  /** Records that the local node entered a new membership, or that its quorum changed. */
+  enter(entry: RingEntry): void {
+    if (this.#localNodeId === undefined) {
+      this.#pendingEntries.push(entry);
+      return;
     }
-    this.membershipLog.enter(this.#self, arrival);
-    const rings = Array.from(this.store.stays.values(), ({ ring }) => ring);
-    const oldest = rings.sort((a, b) => a - b)[KEPT / 4] ?? 0;
-    if (rings.length > KEPT) this.#forget(({ ring }) => ring < oldest);
+    this.#store.applyClockCorrection();
+    this.#handleSequenceReset(this.#localNodeId, entry);
+    this.#membershipLog.append(this.#localNodeId, entry);
+    const positions = this.#store.records.map(({ position }) => position);
+    if (positions.length <= MAX_RECORDS) return;
+    const oldestKept = positions.sort((a, b) => a - b)[MAX_RECORDS / 4] ?? 0;
+    this.#prune(({ position }) => position < oldestKept);
   }
 
-  /** How nodes went stays in the story, when the stays that tell it are forgotten. */
-  #forget(isForgotten: (stay: MembershipRecord) => boolean): void {
-    const { store: memory } = this;
-    const before = this.#history.ends;
-    this.membershipLog.isForgotten = isForgotten;
-    for (const [key, stay] of memory.stays)
-      if (isForgotten(stay)) memory.stays.delete(key);
-    memory.renew();
-    const still = new Set(this.#history.ends.map(getEventId));
-    for (const end of before) if (!still.has(getEventId(end))) memory.note(end);
+  /**
+   * If Corosync has lost its state directory on all nodes, ring numbers start again, and old
+   * records cannot be ordered against new ones. They are then all pruned.
+   */
+  #handleSequenceReset(localNodeId: number, entry: RingEntry): void {
+    const positions = this.#store.own.map(({ position }) => position);
+    const lastSequence = getRingSequence(Math.max(0, ...positions));
+    const isReset =
+      entry.quorate && entry.members.length > 1 && entry.ring < lastSequence;
+    if (!isReset) return;
+    // Continuing the old numbering once closes the outages that are still open.
+    this.#membershipLog.append(localNodeId, { ...entry, ring: lastSequence + 1 });
+    const ignorePeersUntil = performance.now() + PEER_WAIT_MS;
+    this.#prune(() => performance.now() < ignorePeersUntil);
   }
 
-  /** Hears what the other exporters tell, and returns what they might not know. */
-  exchange(accounts: Readonly<Record<number, HistorySync>>, time: number): HistorySync {
-    let isOldThere = false;
-    for (const [id, account] of Object.entries(accounts)) {
-      if (Number(id) === this.#self) continue;
-      this.#isAloneUntil = 0;
-      isOldThere ||= !account.stays;
-      this.membershipLog.hear(account.stays ?? []);
-      this.events.hear(this.nodeOf(Number(id)), account, time);
+  /** Deletes membership records, and keeps the departures derived from them as events. */
+  #prune(isPruned: (record: MembershipRecord) => boolean): void {
+    const before = this.#derived.departures;
+    this.#membershipLog.prune(isPruned);
+    const remainingIds = new Set(this.#derived.departures.map(getEventId));
+    for (const departure of before)
+      if (!remainingIds.has(getEventId(departure))) this.#store.putEvent(departure);
+  }
+
+  /**
+   * Merges the latest message of each peer, given by node ID, and returns the history's part
+   * of this exporter's next message. `now` is the time on the local clock.
+   */
+  exchange(messages: Readonly<Record<number, HistorySync>>, now: number): HistorySync {
+    let hasLegacyPeer = false;
+    for (const [id, sync] of Object.entries(messages)) {
+      if (Number(id) === this.#localNodeId) continue;
+      const message = parseHistorySync(sync);
+      this.#waitForPeersUntil = 0;
+      hasLegacyPeer ||= isLegacyPeer(message);
+      this.#membershipLog.merge(message.records ?? []);
+      this.#eventLog.merge(this.nodeOf(Number(id)), message, now);
     }
     this.notice();
-    const { ends, quorums } = this.#history;
-    // Older versions do not understand stays.
-    const forOld = isOldThere ? [...ends.map(withOldName), ...quorums] : [];
-    const news = newestFirst([...this.store.changes.values(), ...forOld])
-      .filter((each) => canBeTold(each) && !each.from)
-      .slice(0, NEWS);
-    return {
-      news: news[0] && news.reverse(),
-      stays: this.membershipLog.told,
-      boot: bootId,
-    };
+    const derived = hasLegacyPeer ? getEventsForLegacyPeers(this.#derived) : [];
+    const events = sortNewestFirst([...this.#store.events, ...derived])
+      .filter((event) => isSharedWithPeers(event) && !event.from)
+      .slice(0, MAX_SHARED_EVENTS)
+      .reverse();
+    const records = this.#membershipLog.getRecordsToShare();
+    return serializeHistorySync({ events, records, bootId });
   }
 
-  /** Logs and counts which nodes have come and gone. Their names have been read. */
+  /**
+   * Passes new departures and joins to `onEvent`, and counts new node failures. Call it after
+   * the node names have been read.
+   */
   notice(): void {
-    const isAlone = performance.now() < this.#isAloneUntil;
-    const { ends, joins } = this.#history;
-    for (const change of [...ends, ...joins]) {
-      if (this.#isLoss(change)) {
-        if (isAlone && change.node.id === this.#self) continue;
-        this.#count(change);
+    const isWaitingForPeers = performance.now() < this.#waitForPeersUntil;
+    const { departures, joins } = this.#derived;
+    for (const event of [...departures, ...joins]) {
+      if (this.#isCountableFailure(event)) {
+        if (isWaitingForPeers && event.node.id === this.#localNodeId) continue;
+        this.#countFailure(event);
       }
-      if (change.time <= this.store.since || this.#logged.has(lineOf(change))) continue;
-      this.#logged.add(lineOf(change));
-      this.events.report(change);
+      const key = getLogKey(event);
+      if (event.time <= this.#store.since || this.#loggedKeys.has(key)) continue;
+      this.#loggedKeys.add(key);
+      this.#onEvent(event);
     }
   }
 
-  #count(loss: NodeFailure): void {
-    // While a clock is wrong, a new loss can seem to be old.
-    if (this.#counted.has(getEventId(loss)) || ageOf(loss) > RECENT) return;
-    this.#counted.add(getEventId(loss));
-    this.#losses.set(loss.node.id, (this.#losses.get(loss.node.id) ?? 0) + 1);
-  }
-
-  /** How often a node has vanished, when it last did, and how long that is known. */
-  lossesOf(id: number) {
+  /** Returns how often and how recently a node has failed. */
+  lossesOf(nodeId: number): NodeFailureStats {
     const last = this.list.find(
-      (change): change is NodeFailure => this.#isLoss(change) && change.node.id === id,
+      (event): event is NodeFailure =>
+        this.#isCountableFailure(event) && event.node.id === nodeId,
     );
-    return {
-      losses: this.#losses.get(id) ?? 0,
-      ...(last && { lastLoss: last.time, lossAge: Math.max(0, ageOf(last)) / 1000 }),
-    };
+    const count = this.#failureCountByNode.get(nodeId) ?? 0;
+    if (!last) return { losses: count };
+    const ageSeconds = Math.max(0, getAgeMs(last)) / 1000;
+    return { losses: count, lastLoss: last.time, lossAge: ageSeconds };
   }
 
-  /** A node that was cut off hears that it had vanished, but has not lost itself. */
-  #isLoss(change: ClusterEvent): change is NodeFailure {
+  #countFailure(failure: NodeFailure): void {
+    const id = getEventId(failure);
+    // An old failure is not marked as counted: it may only look old while a clock is wrong.
+    if (this.#countedIds.has(id) || getAgeMs(failure) > MAX_COUNTED_AGE_MS) return;
+    this.#countedIds.add(id);
+    const nodeId = failure.node.id;
+    this.#failureCountByNode.set(
+      nodeId,
+      (this.#failureCountByNode.get(nodeId) ?? 0) + 1,
+    );
+  }
+
+  /** An exporter counts a crash of its own node, but not its isolation. */
+  #isCountableFailure(event: ClusterEvent): event is NodeFailure {
     return (
-      isNodeFailure(change) && (change.died === true || change.node.id !== this.#self)
+      isNodeFailure(event) &&
+      (event.died === true || event.node.id !== this.#localNodeId)
     );
   }
 }
 
-const ageOf = ({ time, noticed = time }: NodeFailure): number => Date.now() - noticed;
+/** The time since a failure was detected. */
+const getAgeMs = ({ time, noticed = time }: NodeFailure): number =>
+  Date.now() - noticed;
 
-/** The same line of the log, whatever the nodes are called and the clocks say. */
-const lineOf = (change: ClusterEvent): string =>
-  `${getEventId(change)} ${isNodeDeparture(change) && getDepartureKind(change)}`;
-
-/** Older versions expect this name of a death. */
-const withOldName = (end: NodeDeparture): NodeDeparture =>
-  isNodeFailure(end) && end.died ? { ...end, id: `loss ${end.node.boot}` } : end;
+/**
+ * Identifies a log line regardless of node names and clocks. A departure is logged again
+ * when its classification changes, such as from "left unexpectedly" to "crashed".
+ */
+const getLogKey = (event: ClusterEvent): string =>
+  `${getEventId(event)} ${isNodeDeparture(event) ? getDepartureKind(event) : ''}`;

@@ -2,74 +2,88 @@ import { open, rename } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { log } from '../util/log.ts';
 
-/** The file is written anew when it has grown by so much. */
-const ROOM = 512 * 1024;
+/** The file is rewritten after this many characters have been appended. */
+const REWRITE_THRESHOLD = 512 * 1024;
 
-/** A file that has each record before the node can be reset. */
+/**
+ * An append-only file that is synced after every write, so that its contents survive a
+ * reset of the node. It is compacted by rewriting it from time to time.
+ */
 export class Journal {
-  /** Settles when the disk has everything; undefined if it has. */
-  writing: Promise<void> | undefined;
-  readonly #file: string;
-  readonly #all: () => readonly object[];
-  #queue = '';
-  /** The first write makes a new file. */
-  #room = 0;
-  #hasFailed = false;
+  readonly #path: string;
+  readonly #getFullText: () => string;
+  #pendingWrite: Promise<void> | undefined;
+  #queuedText = '';
+  #isDirty = false;
+  /** Characters that can be appended before a rewrite. The first write is a rewrite. */
+  #appendBudget = 0;
+  #isFailing = false;
 
-  /** `all` returns the records for a new file. */
-  constructor(file: string, all: () => readonly object[]) {
-    this.#file = file;
-    this.#all = all;
+  /** `getFullText` returns the complete contents, for a rewrite. */
+  constructor(path: string, getFullText: () => string) {
+    this.#path = path;
+    this.#getFullText = getFullText;
   }
 
-  write(record: object): void {
-    this.#queue += lineOf(record);
-    this.writing ??= this.#flush();
+  /** Resolves when all queued writes have finished; undefined if there are none. */
+  get pendingWrite(): Promise<void> | undefined {
+    return this.#pendingWrite;
   }
 
-  /** The file has what is not true any more. */
-  renew(): void {
-    this.#room = 0;
-    this.write({});
+  /** Appends text in the background. A failure is logged, not thrown. */
+  append(text: string): void {
+    this.#queuedText += text;
+    this.#startWriting();
+  }
+
+  /** Schedules a full rewrite of the file. Call it after changing or deleting records. */
+  scheduleRewrite(): void {
+    this.#appendBudget = 0;
+    this.#startWriting();
+  }
+
+  #startWriting(): void {
+    this.#isDirty = true;
+    this.#pendingWrite ??= this.#flush();
   }
 
   async #flush(): Promise<void> {
-    while (this.#queue) {
-      const text = this.#queue;
-      this.#queue = '';
-      this.#room -= text.length;
+    while (this.#isDirty) {
+      const text = this.#queuedText;
+      this.#queuedText = '';
+      this.#isDirty = false;
+      this.#appendBudget -= text.length;
       try {
-        await (this.#room > 0 ? save(this.#file, 'a', text) : this.#replace());
-        this.#hasFailed = false;
+        if (this.#appendBudget > 0) await writeAndSync(this.#path, 'a', text);
+        else await this.#rewrite();
+        this.#isFailing = false;
       } catch (error) {
-        if (!this.#hasFailed)
+        if (!this.#isFailing)
           log.warn(
             'Cannot write the event history; new events will be lost on restart',
             {
               error: (error as Error).message,
             },
           );
-        this.#hasFailed = true;
-        // What is missing on the disk is written with everything else.
-        this.#room = 0;
+        this.#isFailing = true;
+        // The next write is a rewrite, which includes the text that was lost here.
+        this.#appendBudget = 0;
       }
     }
-    this.writing = undefined;
+    this.#pendingWrite = undefined;
   }
 
-  async #replace(): Promise<void> {
-    const draft = `${this.#file}.new`;
-    this.#room = ROOM;
-    await save(draft, 'w', this.#all().map(lineOf).join(''));
-    await rename(draft, this.#file);
-    await save(dirname(draft), 'r');
+  async #rewrite(): Promise<void> {
+    const temporaryPath = `${this.#path}.new`;
+    this.#appendBudget = REWRITE_THRESHOLD;
+    await writeAndSync(temporaryPath, 'w', this.#getFullText());
+    await rename(temporaryPath, this.#path);
+    // The rename is durable only after the directory has been synced.
+    await writeAndSync(dirname(this.#path), 'r');
   }
 }
 
-/** A line that a power cut left incomplete does not spoil the next one. */
-const lineOf = (record: object): string => `\n${JSON.stringify(record)}`;
-
-async function save(path: string, flags: string, text?: string): Promise<void> {
+async function writeAndSync(path: string, flags: string, text?: string): Promise<void> {
   const file = await open(path, flags, 0o640);
   try {
     if (text) await file.writeFile(text);

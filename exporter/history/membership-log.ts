@@ -1,105 +1,192 @@
 import { uptime } from 'node:os';
 import { bootId } from './clock.ts';
-import { isOwn, keyOf, type MembershipRecord, untilNow } from './membership-record.ts';
+import { serializeRecord } from './legacy-record-format.ts';
+import {
+  type Departure,
+  extendToNow,
+  isLocalRecord,
+  type MembershipRecord,
+} from './membership-record.ts';
 import { readPressure } from './psi.ts';
+import { advanceForQuorumChange, getRingSequence } from './ring-position.ts';
 import type { HistoryStore } from './store.ts';
 
-/** What an exporter tells the others fits into half of a message. */
-const TOLD_BYTES = 8_192;
-const SIGN_INTERVAL = 44_000;
-/** For so long after somebody has come, everybody tells everything. */
-const GREETING = 600_000;
+/** The records may fill half of a peer message. */
+const MAX_SHARED_BYTES = 8_192;
+const HEARTBEAT_INTERVAL_MS = 44_000;
+/** Records are shared for this long after a membership change or the arrival of a peer. */
+const SHARING_PERIOD_MS = 600_000;
 
-/** What Corosync says of a new membership. */
-export type RingEntry = Omit<MembershipRecord, 'by' | 'boot' | 'lasted'>;
+/** A membership that the local node has entered, as the Corosync collector reports it. */
+export interface RingEntry {
+  /** Corosync's ring sequence number. */
+  readonly ring: number;
+  /** ID of the node that formed the ring, its representative. */
+  readonly former: number;
+  readonly members: readonly number[];
+  readonly quorate: boolean;
+  /** When the exporter learned of the membership, in milliseconds since the epoch. */
+  readonly from: number;
+  /** The ring already existed when the exporter connected to Corosync. */
+  readonly late?: boolean | undefined;
+  /** Corosync was restarted since the previous membership. */
+  readonly restarted?: boolean | undefined;
+  /** The members of the previous ring that are missing from this one, by node ID. */
+  readonly left?: Readonly<Record<number, Departure>> | undefined;
+  /** The shutdown announcements that the local Corosync has counted since it started. */
+  readonly stops?: number | undefined;
+}
 
-/** Where this node was, and where the others say that they were. */
+/** Records the memberships of the local node, and merges the records of its peers. */
 export class MembershipLog {
   /**
-   * What ran only on a node, by its id, when it was last known to be online. What runs
-   * services can notice a loss before Corosync does, and then names nothing there.
+   * The resources that ran only on a node when it was last known to be online, by node ID.
+   * The resource manager can notice a failure before Corosync does, and then lists nothing
+   * on that node.
    */
-  readonly places = new Map<number, readonly string[]>();
-  /** When somebody has last come, who perhaps has missed something. */
-  greetedAt = performance.now();
-  /** Others can still repeat what this exporter has forgotten. */
-  isForgotten: (stay: MembershipRecord) => boolean = () => false;
-  #signAt = 0;
-  readonly #memory: HistoryStore;
+  readonly servicesByNode = new Map<number, readonly string[]>();
+  readonly #store: HistoryStore;
+  /** On the monotonic clock, like `#nextHeartbeatAt`. */
+  #sharingStartedAt = performance.now();
+  #nextHeartbeatAt = 0;
+  /** Matches the records that were pruned here, which peers may still send. */
+  #isPruned: (record: MembershipRecord) => boolean = () => false;
 
-  constructor(memory: HistoryStore) {
-    this.#memory = memory;
+  constructor(store: HistoryStore) {
+    this.#store = store;
+  }
+
+  /** Starts a new sharing period, because a node or peer may have missed some records. */
+  startSharing(): void {
+    this.#sharingStartedAt = performance.now();
   }
 
   /**
-   * For the other exporters: first what only this one knows, and the newest of that. If
-   * there is room, also what a node might have lost with its disk.
+   * Returns the records to send to peers. Local records come first, newest first. If there
+   * is room, other nodes' records follow, in case a node has lost its disk.
    */
-  get told(): readonly MembershipRecord[] {
-    if (performance.now() - this.greetedAt > GREETING) return [];
-    const { stays, own, current } = this.#memory;
+  getRecordsToShare(): readonly MembershipRecord[] {
+    if (performance.now() - this.#sharingStartedAt > SHARING_PERIOD_MS) return [];
+    const { records, own: localRecords } = this.#store;
+    const received = records.filter((record) => !isLocalRecord(record));
+    const selected: MembershipRecord[] = [];
     let bytes = 0;
-    return [...[...stays.values()].filter((stay) => !isOwn(stay)), ...own]
-      .reverse()
-      .map(({ uptime, stops, ...stay }) =>
-        // Signs of life are no news.
-        stay.boot === bootId && stay.from === current?.from
-          ? { ...stay, lasted: 0, services: undefined, pressure: undefined }
-          : stay,
-      )
-      .filter((stay) => {
-        bytes += JSON.stringify(stay).length;
-        return bytes < TOLD_BYTES;
-      });
+    for (const record of [...received, ...localRecords].reverse()) {
+      const shared = this.#toSharedRecord(record);
+      bytes += JSON.stringify(serializeRecord(shared)).length;
+      if (bytes >= MAX_SHARED_BYTES) break;
+      selected.push(shared);
+    }
+    return selected;
   }
 
-  /** This node is in a new membership. */
-  enter(by: number, arrival: RingEntry): void {
-    this.greetedAt = performance.now();
-    const { current, stays } = this.#memory;
-    const begin = uptime() - (Date.now() - arrival.from) / 1000;
-    const stay = { ...arrival, by, boot: bootId, lasted: 0, uptime: begin };
-    // Otherwise nobody knows for how long it was there.
-    if (current && !stay.late)
-      this.#memory.keep({ ...untilNow(current), services: this.places.get(by) });
-    // Quorum can come and go while the membership stays.
-    if (current?.former === stay.former && Math.floor(current.ring) === stay.ring)
-      stay.ring = current.ring + (current.quorate === stay.quorate ? 0 : 1 / 64);
-    // The exporter was restarted meanwhile.
-    const known = stays.get(keyOf(stay));
-    this.#memory.keep(
-      known ? { ...untilNow(known), stops: stay.stops, ended: undefined } : stay,
+  #toSharedRecord(record: MembershipRecord): MembershipRecord {
+    const shared = {
+      ...record,
+      startUptimeSeconds: undefined,
+      shutdownCount: undefined,
+    };
+    const isCurrent =
+      record.bootId === bootId &&
+      record.startedAt === this.#store.currentRecord?.startedAt;
+    // Without the fields that a heartbeat updates, a heartbeat causes no new message.
+    return isCurrent
+      ? { ...shared, durationMs: 0, services: undefined, pressure: undefined }
+      : shared;
+  }
+
+  /** Closes the record of the local node's previous membership, and opens the next one. */
+  append(localNodeId: number, entry: RingEntry): void {
+    this.startSharing();
+    const previous = this.#store.currentRecord;
+    // If the exporter missed the start of this ring, the end of the last one is unknown.
+    if (previous && !entry.late)
+      this.#store.putRecord({
+        ...extendToNow(previous),
+        services: this.servicesByNode.get(localNodeId),
+      });
+    const record = createRecord(localNodeId, entry, previous);
+    // The record exists if the exporter was restarted during this membership.
+    const existing = this.#store.findStoredRecord(record);
+    this.#store.putRecord(
+      existing
+        ? { ...extendToNow(existing), shutdownCount: entry.stops, ended: undefined }
+        : record,
     );
   }
 
-  /** The node is alive. Call it as often as you like. */
-  sign(): void {
-    const { current, journal } = this.#memory;
-    // While a disk hangs, there is nothing to add.
-    if (!current || journal?.writing) return;
-    const services = this.places.get(current.by) ?? [];
-    if (
-      performance.now() < this.#signAt &&
-      `${services}` === `${current.services ?? ''}`
-    )
-      return;
-    const waits = readPressure();
-    // If programs wait, it might not live for long.
-    this.#signAt = performance.now() + SIGN_INTERVAL / (waits.length > 0 ? 2 : 1);
-    const pressure = Object.fromEntries(waits);
-    this.#memory.keep({ ...untilNow(current), services, pressure }, false);
+  /** Extends the current record if a heartbeat is due or the local resources have changed. */
+  recordHeartbeat(): void {
+    const record = this.#store.currentRecord;
+    // Heartbeats must not pile up while the disk hangs.
+    if (!record || this.#store.pendingWrite) return;
+    const services = this.servicesByNode.get(record.nodeId) ?? [];
+    const isUnchanged = services.join() === (record.services ?? []).join();
+    if (isUnchanged && performance.now() < this.#nextHeartbeatAt) return;
+    const pressure = readPressure();
+    // A node under pressure may fail soon, so it writes heartbeats twice as often.
+    const isUnderPressure = Object.keys(pressure).length > 0;
+    this.#nextHeartbeatAt =
+      performance.now() + HEARTBEAT_INTERVAL_MS / (isUnderPressure ? 2 : 1);
+    this.#store.putHeartbeat({ ...extendToNow(record), services, pressure });
   }
 
   /**
-   * Another exporter tells where its node was. Everybody keeps everything. Of two
-   * versions, the later one knows more, so it does not matter who tells what, or when.
+   * Merges records from a peer. Every exporter keeps all records, and the newer version of
+   * a record always wins, so the result does not depend on the sender or the order.
    */
-  hear(told: readonly MembershipRecord[]): void {
-    for (const stay of told) {
-      const { corrected = 0, lasted = -1 } = this.#memory.stays.get(keyOf(stay)) ?? {};
-      const isLater = ((stay.corrected ?? 0) - corrected || stay.lasted - lasted) > 0;
-      if (isLater && stay.boot !== bootId && !this.isForgotten(stay))
-        this.#memory.keep({ ...stay, uptime: undefined });
+  merge(records: readonly MembershipRecord[]): void {
+    for (const record of records) {
+      if (record.bootId === bootId || this.#isPruned(record)) continue;
+      if (isNewerVersion(record, this.#store.findStoredRecord(record)))
+        this.#store.putRecord({ ...record, startUptimeSeconds: undefined });
     }
   }
+
+  /** Deletes the matching records, and from now on ignores such records from peers. */
+  prune(isPruned: (record: MembershipRecord) => boolean): void {
+    this.#isPruned = isPruned;
+    this.#store.deleteRecords(isPruned);
+  }
+}
+
+function createRecord(
+  nodeId: number,
+  entry: RingEntry,
+  previous: MembershipRecord | undefined,
+): MembershipRecord {
+  let position = entry.ring;
+  const isSameRing =
+    previous?.representative === entry.former &&
+    getRingSequence(previous.position) === entry.ring;
+  if (isSameRing)
+    position =
+      previous.quorate === entry.quorate
+        ? previous.position
+        : advanceForQuorumChange(previous.position);
+  return {
+    position,
+    representative: entry.former,
+    members: entry.members,
+    quorate: entry.quorate,
+    nodeId,
+    bootId,
+    startedAt: entry.from,
+    durationMs: 0,
+    startMissed: entry.late,
+    corosyncRestarted: entry.restarted,
+    departures: entry.left,
+    startUptimeSeconds: uptime() - (Date.now() - entry.from) / 1000,
+    shutdownCount: entry.stops,
+  };
+}
+
+function isNewerVersion(
+  record: MembershipRecord,
+  stored: MembershipRecord | undefined,
+): boolean {
+  const extraCorrections =
+    (record.clockCorrections ?? 0) - (stored?.clockCorrections ?? 0);
+  if (extraCorrections !== 0) return extraCorrections > 0;
+  return record.durationMs > (stored?.durationMs ?? -1);
 }

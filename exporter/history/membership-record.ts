@@ -1,77 +1,71 @@
 import { uptime } from 'node:os';
-import { isBoolean, isNumberList, isString, isStringList } from '../util/validate.ts';
+import type { ShutdownSignal } from '../model/event.ts';
+import type { Pressure } from './psi.ts';
+import type { RingPosition } from './ring-position.ts';
+
+export { isSerializedRecord as isMembershipRecord } from './legacy-record-format.ts';
 
 /**
- * What one exporter saw of one membership of Corosync. It writes that to its disk and
- * tells it to the others, and judges nothing: see history.ts.
+ * One node's record of one Corosync membership (ring). It holds observations only. The
+ * exporter stores it and sends it to its peers, and `deriveEvents` draws the conclusions.
  */
 export interface MembershipRecord {
-  /** Corosync's name for the membership: a number that grows, and who formed it. */
-  readonly ring: number;
-  readonly former: number;
+  /** With `representative`, this identifies the ring. */
+  readonly position: RingPosition;
+  /** ID of the node that formed the ring. */
+  readonly representative: number;
   readonly members: readonly number[];
   readonly quorate: boolean;
-  /** Who saw it, and in which boot. */
-  readonly by: number;
-  readonly boot: string;
-  /** When it began, by the clock of that node. */
-  readonly from: number;
-  /** Milliseconds until the last sign of life, whatever happens to the clock. */
-  readonly lasted: number;
-  /** How often the clock was corrected since. */
-  readonly corrected?: number | undefined;
-  /** It had begun before the exporter saw it. */
-  readonly late?: boolean | undefined;
-  /** Another process of Corosync had ended before. */
-  readonly restarted?: boolean | undefined;
-  /** Somebody has stopped the exporter, and perhaps the whole node. */
+  /** The node that made this record. */
+  readonly nodeId: number;
+  /** The boot of that node in which it made this record. */
+  readonly bootId: string;
+  /** When the membership began, on that node's clock. */
+  readonly startedAt: number;
+  /** Time from the start to the last heartbeat. Clock steps do not affect it. */
+  readonly durationMs: number;
+  /** How often `startedAt` was adjusted because the clock was corrected. */
+  readonly clockCorrections?: number | undefined;
+  /** The ring already existed when the exporter connected, so `startedAt` is too late. */
+  readonly startMissed?: boolean | undefined;
+  /** Corosync was restarted between the node's previous record and this one. */
+  readonly corosyncRestarted?: boolean | undefined;
+  /** The exporter was stopped cleanly, and the whole node may have been shutting down. */
   readonly ended?: boolean | undefined;
-  /** Who had left before, by id. */
-  readonly left?: Readonly<Record<number, Departure>> | undefined;
-  /** What ran only on that node. */
+  /** The members of the previous ring that are missing from this one, by node ID. */
+  readonly departures?: Readonly<Record<number, Departure>> | undefined;
+  /** Resources that ran only on the recording node. */
   readonly services?: readonly string[] | undefined;
-  /** Percentage of the last seconds in which something waited. */
-  readonly pressure?: Readonly<Record<string, number>> | undefined;
-  /** For its own exporter: how long the machine had run, and how often Corosync was stopped. */
-  readonly uptime?: number | undefined;
-  readonly stops?: number | undefined;
+  /** The node's resource pressure at the last heartbeat. */
+  readonly pressure?: Pressure | undefined;
+  /** The node's uptime when the membership began. Only local records have it. */
+  readonly startUptimeSeconds?: number | undefined;
+  /** The shutdown announcements that Corosync had counted. Not sent to peers. */
+  readonly shutdownCount?: number | undefined;
 }
 
+/** What a remaining node observed about a node that left the membership. */
 export interface Departure {
-  /** Where Corosync said goodbye, somebody has stopped it. */
-  readonly goodbye?: 'corosync' | 'exporter' | undefined;
-  /** What ran only there. */
+  /** The process that announced the shutdown; undefined if there was no announcement. */
+  readonly goodbye?: ShutdownSignal | undefined;
+  /** Resources that ran only on the node that left. */
   readonly services?: readonly string[] | undefined;
 }
 
-/** Only the exporter that saw it knows more than it tells. */
-export const isOwn = (stay: MembershipRecord): boolean => stay.uptime !== undefined;
+/** Whether this node made the record itself, as opposed to receiving it from a peer. */
+export const isLocalRecord = (record: MembershipRecord): boolean =>
+  record.startUptimeSeconds !== undefined;
 
-export const keyOf = ({ ring, former, by, boot }: MembershipRecord): string =>
-  `${ring}/${former} ${by} ${boot}`;
+/** Returns the ID of a record's ring, such as "12/1". Event IDs contain it. */
+export const getRingId = ({ position, representative }: MembershipRecord): string =>
+  `${position}/${representative}`;
 
-/** This node is still there. */
-export function untilNow(stay: MembershipRecord): MembershipRecord {
-  const lasted = Math.round(1000 * (uptime() - (stay.uptime ?? 0)));
-  return { ...stay, lasted: Math.max(stay.lasted, lasted) };
-}
+/** Returns the key of a record: there is one record for each ring, node and boot. */
+export const getRecordKey = (record: MembershipRecord): string =>
+  `${getRingId(record)} ${record.nodeId} ${record.bootId}`;
 
-/** Whether something that was written down, or sent, is one. */
-export function isMembershipRecord(value: unknown): value is MembershipRecord {
-  const { ring, former, by, from, lasted, ...stay } = Object(value);
-  const places = [stay, ...Object.values(Object(stay.left))].map(Object);
-  return (
-    isNumberList([
-      ring,
-      former,
-      by,
-      from,
-      lasted,
-      ...Object.values(Object(stay.pressure)),
-    ]) &&
-    isNumberList(stay.members) &&
-    isString(stay.boot) &&
-    isBoolean(stay.quorate) &&
-    places.every(({ services = [] }) => isStringList(services))
-  );
+/** Returns a copy of a local record whose duration reaches to the present. */
+export function extendToNow(record: MembershipRecord): MembershipRecord {
+  const elapsedMs = Math.round(1000 * (uptime() - (record.startUptimeSeconds ?? 0)));
+  return { ...record, durationMs: Math.max(record.durationMs, elapsedMs) };
 }

@@ -1,23 +1,23 @@
 import type { ClusterEvent } from '../model/event.ts';
 
-/** Links that go down or up within this time are one change. */
-const TOGETHER = 10_000;
+/** Links that go down, or up, within this time become one event. */
+const MERGE_WINDOW_MS = 10_000;
 
 /**
- * One change for the same links to several nodes, or for several links to one node;
- * undefined if they have nothing in common.
+ * Merges two link events into one, if they are about several links to one node, or about
+ * the same links to several nodes. Returns undefined if they cannot be merged.
  */
-export function mergeLinks(
-  before: ClusterEvent | undefined,
-  change: ClusterEvent,
+export function mergeLinkEvents(
+  earlier: ClusterEvent | undefined,
+  event: ClusterEvent,
 ): ClusterEvent | undefined {
-  if (before?.kind !== 'links' || change.kind !== 'links') return undefined;
-  if (before.connected !== change.connected) return undefined;
-  if (Math.abs(change.time - before.time) > TOGETHER) return undefined;
-  const [numbers, others] = [before.numbers, before.others];
-  if (others.length === 0 && before.node.id === change.node.id)
-    return { ...before, numbers: [...new Set([...numbers, ...change.numbers])].sort() };
-  if (numbers.join() !== change.numbers.join()) return undefined;
-  const isKnown = [before.node, ...others].some(({ id }) => id === change.node.id);
-  return isKnown ? before : { ...before, others: [...others, change.node] };
+  if (earlier?.kind !== 'links' || event.kind !== 'links') return undefined;
+  if (earlier.connected !== event.connected) return undefined;
+  if (Math.abs(event.time - earlier.time) > MERGE_WINDOW_MS) return undefined;
+  const { node, others, numbers } = earlier;
+  if (others.length === 0 && node.id === event.node.id)
+    return { ...earlier, numbers: [...new Set([...numbers, ...event.numbers])].sort() };
+  if (numbers.join() !== event.numbers.join()) return undefined;
+  const isListed = [node, ...others].some(({ id }) => id === event.node.id);
+  return isListed ? earlier : { ...earlier, others: [...others, event.node] };
 }

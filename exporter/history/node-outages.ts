@@ -1,177 +1,285 @@
+import type { DepartureKind, ShutdownSignal } from '../model/event.ts';
 import type { MembershipRecord } from './membership-record.ts';
-import { has, isShared, type Ring } from './rings.ts';
+import type { Pressure } from './psi.ts';
+import type { RingPosition } from './ring-position.ts';
+import { hasMember, haveCommonBoot, type Ring } from './rings.ts';
 
-/** A node was not there. */
-export interface Absence extends Pick<MembershipRecord, 'pressure'> {
-  readonly node: number;
-  /**
-   * `away`: the same boot went on. `vanished`: it is not back, or has no exporter.
-   * `left`: the same, and nobody with quorum has missed it.
-   */
-  readonly how: 'stopped' | 'died' | 'away' | 'vanished' | 'left';
-  /** Undefined if it is not known, or if only Corosync has ended. */
-  readonly boot: string | undefined;
-  /** The last membership with it, and the one in which the cluster had it again. */
-  readonly last: Ring;
-  readonly next: Ring | undefined;
-  readonly time: number;
-  /** The number of the first membership without it. */
-  readonly ring: number | undefined;
-  /** When somebody knew of it. */
-  readonly noticed: number;
+/** A period in which a node was not part of the cluster. */
+export interface NodeOutage {
+  readonly nodeId: number;
+  readonly kind: DepartureKind;
+  /** The boot in which the node left. Undefined if unknown, or if only Corosync exited. */
+  readonly bootId: string | undefined;
+  /** The last ring of the node before the outage. */
+  readonly lastRing: Ring;
+  /** The primary ring in which the node was a member again, if it has returned. */
+  readonly rejoinRing: Ring | undefined;
+  readonly startedAt: number;
+  /** The position of the first ring without the node; undefined if no node saw it leave. */
+  readonly firstPositionWithout: RingPosition | undefined;
+  /** When the outage became known, which can be hours after it started. */
+  readonly detectedAt: number;
+  /** Resources that ran only on the node. */
   readonly resources: readonly string[];
-  readonly why?: string | undefined;
+  /** The node's resource pressure at its last heartbeat. */
+  readonly pressure?: Pressure | undefined;
+  /** For an isolated node, a sentence that explains the cause. */
+  readonly isolationCause?: string | undefined;
 }
 
-/** What a node told of a membership. */
-type Sighting = Ring & { readonly stay: MembershipRecord };
+/** A ring, with the record that the node in question made of it. */
+interface RecordedRing {
+  readonly ring: Ring;
+  readonly record: MembershipRecord;
+}
 
-/** Who is fenced was cut off for less. The last sign of life is a bit older. */
-const NEAR = 120_000;
-const MOMENT = 10_000;
+/** The rings that delimit a period in which the cluster ran without a node. */
+interface Gap {
+  readonly lastRing: Ring;
+  readonly firstRingWithout: Ring;
+  readonly rejoinRing: Ring | undefined;
+}
 
-/** When the cluster missed the node, and when it has ended. `cluster` had quorum. */
-export function absencesOf(
-  node: number,
+/** What the other nodes observed when a node left. */
+interface DepartureEvidence {
+  /** The first ring in which another node recorded the departure. */
+  readonly witnessRing: Ring | undefined;
+  readonly signals: readonly ShutdownSignal[];
+  readonly resources: readonly string[];
+}
+
+/**
+ * A node that goes down within this time after dropping out of the cluster has one outage,
+ * not two. Fencing takes less time, and the last heartbeat is somewhat older than the reset.
+ */
+const SAME_OUTAGE_WINDOW_MS = 120_000;
+/** When quorum returns, nodes that rejoin within this time do not count as isolated. */
+const REJOIN_GRACE_MS = 10_000;
+
+/**
+ * Finds and classifies all outages of one node. It combines two sources: gaps, in which the
+ * primary partition ran without the node, and restarts in the node's own records.
+ */
+export function findNodeOutages(
+  nodeId: number,
   rings: readonly Ring[],
-  cluster: readonly Ring[],
-): readonly Absence[] {
-  const own = rings.flatMap((ring) =>
-    ring.stays.filter(({ by }) => by === node).map((stay) => ({ ...ring, stay })),
+  primaryRings: readonly Ring[],
+): readonly NodeOutage[] {
+  const recorded = rings.flatMap((ring) =>
+    ring.records
+      .filter((record) => record.nodeId === nodeId)
+      .map((record) => ({ ring, record })),
   );
-  const home = cluster.filter(has(node));
-  const seen = rings.filter(has(node)).at(-1) as Ring;
-  const rest = rings.slice(seen.order + 1).find((ring) => isShared(seen, ring));
-  const missed = home.flatMap((last, i) => {
-    const first = cluster[cluster.indexOf(last) + 1] ?? rest;
-    const next = home[i + 1];
-    return first && first !== next ? gapOf(node, own, rings, [last, first, next]) : [];
+  const gaps = findGaps(nodeId, rings, primaryRings).flatMap(
+    (gap) => classifyGap(nodeId, gap, recorded, rings) ?? [],
+  );
+  const restarts = recorded.flatMap((before, i) => {
+    const after = recorded[i + 1];
+    const hasRestarted =
+      after &&
+      (after.record.bootId !== before.record.bootId || after.record.corosyncRestarted);
+    return hasRestarted ? classifyRestart(before, after, rings, primaryRings) : [];
   });
-  const ends = own.flatMap((last, i) => {
-    const back = own[i + 1];
-    return back && (back.stay.boot !== last.stay.boot || back.stay.restarted)
-      ? endBetween(last, back, rings, home)
+  return mergeOutages(gaps, restarts);
+}
+
+function findGaps(
+  nodeId: number,
+  rings: readonly Ring[],
+  primaryRings: readonly Ring[],
+): readonly Gap[] {
+  // If quorum has not returned, the gap begins with the ring of the nodes that remained.
+  const lastSeen = rings.filter(hasMember(nodeId)).at(-1) as Ring;
+  const remainder = rings
+    .slice(lastSeen.index + 1)
+    .find((ring) => haveCommonBoot(lastSeen, ring));
+  const ringsWithNode = primaryRings.filter(hasMember(nodeId));
+  return ringsWithNode.flatMap((lastRing, i) => {
+    const following = primaryRings[primaryRings.indexOf(lastRing) + 1] ?? remainder;
+    const rejoinRing = ringsWithNode[i + 1];
+    return following && following !== rejoinRing
+      ? { lastRing, firstRingWithout: following, rejoinRing }
       : [];
   });
-  return match(missed, ends);
 }
 
-/** A boot or a Corosync that ended when the cluster lost the node is one absence. */
-function match(
-  missed: readonly Absence[],
-  ends: readonly Absence[],
-): readonly Absence[] {
-  const restarts = ends.filter(({ boot }) => !boot);
-  const gaps = missed.filter((gap) => !restarts.some((end) => explains(end, gap)));
-  const stops = restarts.filter(
-    ({ next, time }) =>
-      !gaps.some((gap) => gap.next === next && time - gap.time < NEAR),
-  );
-  const deaths = ends.flatMap((death) => {
-    if (!death.boot) return [];
-    const index = gaps.findIndex(
-      ({ boot, next }) =>
-        boot === death.boot && (!next || next.order > death.last.order),
-    );
-    const [gap] = index < 0 ? [] : gaps.splice(index, 1);
-    return gap ? combine(gap, death) : death;
-  });
-  return [...gaps, ...stops, ...deaths];
-}
-
-/** Corosync had ended before the others missed it, with a goodbye or without a witness. */
-const explains = ({ next, time, how, ring }: Absence, gap: Absence): boolean =>
-  next === gap.next && time < gap.time && (how === 'stopped' || ring === undefined);
-
-function combine(gap: Absence, death: Absence): readonly Absence[] {
-  if (death.time - gap.time < NEAR)
-    return [{ ...death, ...gap, how: death.how, time: Math.min(gap.time, death.time) }];
-  // Everybody knew that it was away.
-  return [
-    { ...gap, how: 'away' },
-    { ...death, noticed: gap.noticed },
-  ];
-}
-
-/** The cluster went on without the node, from `first` until `next`. */
-function gapOf(
-  node: number,
-  own: readonly Sighting[],
+/** Returns undefined if the gap is not an outage of this node. */
+function classifyGap(
+  nodeId: number,
+  { lastRing, firstRingWithout, rejoinRing }: Gap,
+  recorded: readonly RecordedRing[],
   rings: readonly Ring[],
-  [last, first, next]: readonly [Ring, Ring, Ring | undefined],
-): Absence | [] {
-  const { from: time, ring } = first;
-  const boot = own.filter(({ order }) => order <= last.order).at(-1)?.stay.boot;
-  const later = own.filter(({ order }) => order > last.order);
-  const isBack = next && later.some(({ stay }) => stay.boot === boot);
-  const { goodbyes, resources } = reportsOf(node, last, rings.slice(0, next?.order));
-  const gap = { node, boot, last, next, time, noticed: time, ring, resources };
-  if (isBack ? goodbyes.includes('corosync') : goodbyes.length > 0)
-    return { ...gap, how: 'stopped' };
-  if (!isBack) return { ...gap, how: first.quorate ? 'vanished' : 'left' };
-  // When quorum is back, nodes can come one after the other.
-  const hadQuorum = rings
-    .slice(last.order, first.order)
-    .every((each) => each.quorate || has(node)(each));
-  if (!hadQuorum && next.from - time < MOMENT) return [];
-  return { ...gap, how: 'away', why: whyAway(later, time, next) };
+): NodeOutage | undefined {
+  const earlier = recorded.filter(({ ring }) => ring.index <= lastRing.index);
+  const later = recorded.filter(({ ring }) => ring.index > lastRing.index);
+  const bootId = earlier.at(-1)?.record.bootId;
+  const isBackInSameBoot =
+    rejoinRing !== undefined && later.some(({ record }) => record.bootId === bootId);
+  const { signals, resources } = collectEvidence(
+    nodeId,
+    lastRing,
+    rings.slice(0, rejoinRing?.index),
+  );
+  const outage = {
+    nodeId,
+    bootId,
+    lastRing,
+    rejoinRing,
+    startedAt: firstRingWithout.startedAt,
+    detectedAt: firstRingWithout.startedAt,
+    firstPositionWithout: firstRingWithout.position,
+    resources,
+  };
+  // If the node did not reboot, the exit of its exporter does not prove a shutdown.
+  if (isBackInSameBoot ? signals.includes('corosync') : signals.length > 0)
+    return { ...outage, kind: 'shutDown' };
+  if (!isBackInSameBoot)
+    return { ...outage, kind: firstRingWithout.quorate ? 'leftUnexpectedly' : 'left' };
+
+  const othersKeptQuorum = rings
+    .slice(lastRing.index, firstRingWithout.index)
+    .every((ring) => ring.quorate || ring.members.includes(nodeId));
+  if (!othersKeptQuorum && rejoinRing.startedAt - outage.detectedAt < REJOIN_GRACE_MS)
+    return undefined;
+  const isolationCause = explainIsolation(later, outage.startedAt, rejoinRing);
+  return { ...outage, kind: 'isolated', isolationCause };
 }
 
-/** What its own exporter saw until it was back. */
-function whyAway(later: readonly Sighting[], from: number, next: Ring): string {
-  if (later.some(({ order, stay }) => order <= next.order && stay.restarted))
-    return 'Corosync exited and was restarted';
-  const awake = later
-    .filter(({ order }) => order < next.order)
-    .reduce((sum, { stay }) => sum + stay.lasted, 0);
-  return 2 * awake > next.from - from
+/** Explains an isolation from the records that the node itself made until it rejoined. */
+function explainIsolation(
+  recorded: readonly RecordedRing[],
+  startedAt: number,
+  rejoinRing: Ring,
+): string {
+  const wasRestarted = recorded.some(
+    ({ ring, record }) => ring.index <= rejoinRing.index && record.corosyncRestarted,
+  );
+  if (wasRestarted) return 'Corosync exited and was restarted';
+  // A running node forms its own ring. A paused node leaves the old one only on resuming.
+  const runningMs = recorded
+    .filter(({ ring }) => ring.index < rejoinRing.index)
+    .reduce((sum, { record }) => sum + record.durationMs, 0);
+  return 2 * runningMs > rejoinRing.startedAt - startedAt
     ? 'it could not reach the other nodes'
     : 'it was not running, like a paused virtual machine';
 }
 
-/** A boot has ended, or only Corosync, whoever had quorum. */
-function endBetween(
-  last: Sighting,
-  back: Sighting,
+/** Classifies a reboot or a restart of Corosync. This works whether or not there was quorum. */
+function classifyRestart(
+  before: RecordedRing,
+  after: RecordedRing,
   rings: readonly Ring[],
-  home: readonly Ring[],
-): Absence {
-  const { by: node, ended, pressure } = last.stay;
-  const boot = back.stay.boot === last.stay.boot ? undefined : last.stay.boot;
-  const before = rings.slice(0, back.order);
-  const { goodbyes, resources, witness } = reportsOf(node, last, before);
-  const isStopped =
-    goodbyes.includes('corosync') || (ended && (!witness || goodbyes.length > 0));
+  primaryRings: readonly Ring[],
+): NodeOutage {
+  const { nodeId, bootId, pressure } = before.record;
+  const hasRebooted = after.record.bootId !== bootId;
+  const earlierRings = rings.slice(0, after.ring.index);
+  const { witnessRing, signals, resources } = collectEvidence(
+    nodeId,
+    before.ring,
+    earlierRings,
+  );
+  // The node's own note of a clean exit counts unless a witness saw no announcement.
+  const wasShutDown =
+    signals.includes('corosync') ||
+    (before.record.ended && (!witnessRing || signals.length > 0));
+  const { lastSeenAt } = earlierRings.filter(hasMember(nodeId)).at(-1) ?? before.ring;
   return {
-    node,
-    how: isStopped ? 'stopped' : boot ? 'died' : 'left',
-    boot,
-    last,
-    next: home.find(({ order }) => order >= back.order),
-    time: witness?.from ?? (before.filter(has(node)).at(-1) ?? last).to + 1,
-    noticed: back.from,
-    ring: witness?.ring,
+    nodeId,
+    kind: wasShutDown ? 'shutDown' : hasRebooted ? 'crashed' : 'left',
+    bootId: hasRebooted ? bootId : undefined,
+    lastRing: before.ring,
+    rejoinRing: primaryRings.find(
+      (ring) => ring.index >= after.ring.index && ring.members.includes(nodeId),
+    ),
+    startedAt: witnessRing?.startedAt ?? lastSeenAt + 1,
+    detectedAt: after.ring.startedAt,
+    firstPositionWithout: witnessRing?.position,
     resources,
     pressure,
   };
 }
 
-/** What those say who were with the node in that membership, or later, and missed it. */
-function reportsOf(node: number, last: Ring, rings: readonly Ring[]) {
-  const boots = new Set<string>();
-  const found = [];
-  for (const ring of rings.slice(last.order)) {
-    for (const { boot, left } of ring.stays) {
-      if (left?.[node] && boots.has(boot)) found.push({ ring, ...left[node] });
-      boots.add(boot);
+/**
+ * Collects what other nodes recorded about a departure after `lastRing`. A record counts
+ * only if its node also recorded `lastRing`, or a ring since then, in the same boot.
+ */
+function collectEvidence(
+  nodeId: number,
+  lastRing: Ring,
+  rings: readonly Ring[],
+): DepartureEvidence {
+  const seenBootIds = new Set<string>();
+  const signals: ShutdownSignal[] = [];
+  let witnessRing: Ring | undefined;
+  let resources: readonly string[] | undefined;
+  for (const ring of rings.slice(lastRing.index)) {
+    for (const { bootId, departures } of ring.records) {
+      const departure = departures?.[nodeId];
+      if (departure && seenBootIds.has(bootId)) {
+        const { goodbye: signal, services } = departure;
+        witnessRing ??= ring;
+        if (signal) signals.push(signal);
+        if (services?.length) resources ??= services;
+      }
+      seenBootIds.add(bootId);
     }
   }
-  return {
-    witness: found[0]?.ring,
-    goodbyes: found.flatMap(({ goodbye = [] }) => goodbye),
-    resources:
-      found.find(({ services }) => services?.length)?.services ??
-      last.stays.find(({ by }) => by === node)?.services ??
-      [],
-  };
+  resources ??= lastRing.records.find((record) => record.nodeId === nodeId)?.services;
+  return { witnessRing, signals, resources: resources ?? [] };
+}
+
+/** A gap and the restart that caused it are one outage. */
+function mergeOutages(
+  allGaps: readonly NodeOutage[],
+  restarts: readonly NodeOutage[],
+): readonly NodeOutage[] {
+  const corosyncRestarts = restarts.filter(({ bootId }) => !bootId);
+  const gaps = allGaps.filter(
+    (gap) => !corosyncRestarts.some((restart) => supersedesGap(restart, gap)),
+  );
+  const separateRestarts = corosyncRestarts.filter(
+    (restart) =>
+      !gaps.some(
+        (gap) => gap.rejoinRing === restart.rejoinRing && coincide(gap, restart),
+      ),
+  );
+  const reboots = restarts
+    .filter(({ bootId }) => bootId)
+    .flatMap((reboot) => {
+      const index = gaps.findIndex(
+        ({ bootId, rejoinRing }) =>
+          bootId === reboot.bootId &&
+          (!rejoinRing || rejoinRing.index > reboot.lastRing.index),
+      );
+      const [gap] = index < 0 ? [] : gaps.splice(index, 1);
+      return gap ? mergeGapWithReboot(gap, reboot) : reboot;
+    });
+  return [...gaps, ...separateRestarts, ...reboots];
+}
+
+/** Whether the node went down before the gap was detected, or shortly afterwards. */
+const coincide = (gap: NodeOutage, restart: NodeOutage): boolean =>
+  restart.startedAt - gap.detectedAt < SAME_OUTAGE_WINDOW_MS;
+
+/** Whether Corosync had exited before the gap was detected, cleanly or without a witness. */
+const supersedesGap = (restart: NodeOutage, gap: NodeOutage): boolean =>
+  restart.rejoinRing === gap.rejoinRing &&
+  restart.startedAt < gap.detectedAt &&
+  (restart.kind === 'shutDown' || restart.firstPositionWithout === undefined);
+
+function mergeGapWithReboot(
+  gap: NodeOutage,
+  reboot: NodeOutage,
+): readonly NodeOutage[] {
+  if (coincide(gap, reboot)) {
+    const startedAt = Math.min(gap.detectedAt, reboot.startedAt);
+    return [{ ...reboot, ...gap, kind: reboot.kind, startedAt }];
+  }
+  // The node was isolated first and went down much later. The cluster already knew that it
+  // was missing, so the reboot must not look newly detected.
+  return [
+    { ...gap, kind: 'isolated' },
+    { ...reboot, detectedAt: gap.detectedAt },
+  ];
 }

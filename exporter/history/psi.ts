@@ -1,19 +1,29 @@
 import { readFileSync } from 'node:fs';
 
-/** Percentage of time from which on waiting is worth a word. */
-const MUCH = 30;
+/** The percentage of time in which tasks stalled, by the resource that they waited for. */
+export type Pressure = Readonly<Record<string, number>>;
 
-const waits = { cpu: 'the CPU', memory: 'memory', io: 'the disk' };
+const MIN_STALL_PERCENT = 30;
 
-/** What programs waited for in much of the last ten seconds. Not every kernel tells. */
-export function readPressure(): readonly (readonly [string, number])[] {
+/**
+ * The key in `Pressure` for each file in /proc/pressure. The keys are stored, sent to peers
+ * and served by the API, so they must not change.
+ */
+const PRESSURE_KEYS = { cpu: 'the CPU', memory: 'memory', io: 'the disk' };
+
+/**
+ * Reads Linux's pressure stall information (PSI) for the last ten seconds. Returns only the
+ * resources with high pressure, and none if the kernel does not provide PSI.
+ */
+export function readPressure(): Pressure {
   try {
-    return Object.entries(waits).flatMap(([name, words]) => {
-      const text = readFileSync(`/proc/pressure/${name}`, 'utf8');
-      const share = Number(/some avg10=(\d+)/.exec(text)?.[1]);
-      return share >= MUCH ? [[words, share]] : [];
+    const entries = Object.entries(PRESSURE_KEYS).flatMap(([file, key]) => {
+      const text = readFileSync(`/proc/pressure/${file}`, 'utf8');
+      const percent = Number(/some avg10=(\d+)/.exec(text)?.[1]);
+      return percent >= MIN_STALL_PERCENT ? [[key, percent] as const] : [];
     });
+    return Object.fromEntries(entries);
   } catch {
-    return [];
+    return {};
   }
 }

@@ -1,106 +1,151 @@
 import { bootId } from './clock.ts';
-import type { MembershipRecord } from './membership-record.ts';
+import { CLOCK_TOLERANCE_MS, type ClockOffsets } from './clock-offset.ts';
+import { getRingId, type MembershipRecord } from './membership-record.ts';
+import type { RingPosition } from './ring-position.ts';
 
-/** A membership, as all who saw it tell it. */
-export interface Ring
-  extends Pick<MembershipRecord, 'ring' | 'members' | 'quorate' | 'from'> {
-  readonly name: string;
-  /** Its place among all. */
-  readonly order: number;
-  readonly to: number;
-  readonly stays: readonly MembershipRecord[];
-  /** Those of the nodes that tell it. */
-  readonly boots: readonly string[];
+/** One Corosync membership, combined from the records of all nodes that recorded it. */
+export interface Ring {
+  /** Position and representative, such as "12/1". */
+  readonly id: string;
+  readonly position: RingPosition;
+  /** Its index in the ordered list of all known rings. */
+  readonly index: number;
+  readonly members: readonly number[];
+  readonly quorate: boolean;
+  /** When the ring formed, on the local clock. */
+  readonly startedAt: number;
+  /** The last heartbeat of any member, on the local clock. */
+  readonly lastSeenAt: number;
+  readonly records: readonly MembershipRecord[];
+  /** Boot IDs of the nodes that recorded this ring. */
+  readonly bootIds: readonly string[];
 }
 
-export const has = (node: number) => (ring: Ring) => ring.members.includes(node);
+/** All known rings in order, and the clock offsets that were used to date them. */
+export interface RingSequence {
+  readonly rings: readonly Ring[];
+  readonly clockOffsets: ClockOffsets;
+}
 
-/** Some node was in both, in the same boot. */
-export const isShared = (a: Ring, b: Ring): boolean =>
-  a.boots.some((boot) => b.boots.includes(boot));
+type RingRecords = [MembershipRecord, ...MembershipRecord[]];
 
-/** A larger difference is one between the clocks. */
-export const DELAY = 30_000;
+/** Returns a predicate that matches the rings of which a node is a member. */
+export const hasMember =
+  (nodeId: number) =>
+  (ring: Ring): boolean =>
+    ring.members.includes(nodeId);
+
+/** Whether some node recorded both rings without rebooting in between. */
+export const haveCommonBoot = (a: Ring, b: Ring): boolean =>
+  a.bootIds.some((id) => b.bootIds.includes(id));
 
 /**
- * The memberships in their order, by the clock of this boot, and how far the clock of
- * each other boot is ahead of it.
+ * Combines membership records into rings, ordered and dated by the local clock. All members
+ * see a ring form at the same moment, so their records also reveal their clock offsets.
  */
-export function ringsOf(all: readonly MembershipRecord[]) {
-  const groups = byMembership(all);
-  const clocks = new Map<string, number>();
-  /** All members see a membership begin at the same moment. */
-  const compare = (stays: readonly MembershipRecord[], time: number) => {
-    for (const { boot, from, late } of stays)
-      if (!late) clocks.set(boot, Math.abs(from - time) > DELAY ? from - time : 0);
+export function buildRings(allRecords: readonly MembershipRecord[]): RingSequence {
+  const recordsByRing = groupByRing(allRecords);
+  const clockOffsets = new Map<string, number>();
+  const measureOffsets = (records: readonly MembershipRecord[], localTime: number) => {
+    for (const record of records) {
+      if (record.startMissed) continue;
+      const offsetMs = record.startedAt - localTime;
+      const isSignificant = Math.abs(offsetMs) > CLOCK_TOLERANCE_MS;
+      clockOffsets.set(record.bootId, isSignificant ? offsetMs : 0);
+    }
   };
-  for (const stays of groups.values()) {
-    const own = stays.find((stay) => stay.boot === bootId && !stay.late);
-    if (own) compare(stays, own.from);
+  // Clocks that shared a ring with this boot can be compared with it directly.
+  for (const records of recordsByRing.values()) {
+    const local = records.find((each) => each.bootId === bootId && !each.startMissed);
+    if (local) measureOffsets(records, local.startedAt);
   }
-  /** Until when each node was in the membership before. */
-  const ends = new Map<number, number>();
-  const rings = Array.from(groups, ([name, stays], order): Ring => {
-    const from = dateOf(stays, clocks, ends);
-    const unknown = stays.filter((stay) => !clocks.has(stay.boot));
-    compare(unknown, from);
-    for (const { by, lasted } of stays) ends.set(by, from + lasted);
+
+  const previousEndByNode = new Map<number, number>();
+  const rings = Array.from(recordsByRing, ([id, records], index): Ring => {
+    const startedAt = estimateStart(records, clockOffsets, previousEndByNode);
+    const unmeasured = records.filter((record) => !clockOffsets.has(record.bootId));
+    measureOffsets(unmeasured, startedAt);
+    for (const { nodeId, durationMs } of records)
+      previousEndByNode.set(nodeId, startedAt + durationMs);
     return {
-      ...stays[0],
-      name,
-      order,
-      quorate: stays.some(({ quorate }) => quorate),
-      from,
-      to: from + Math.max(...stays.map(({ lasted }) => lasted)),
-      stays,
-      boots: stays.map(({ boot }) => boot),
+      id,
+      position: records[0].position,
+      index,
+      members: records[0].members,
+      quorate: records.some(({ quorate }) => quorate),
+      startedAt,
+      lastSeenAt: startedAt + Math.max(...records.map(({ durationMs }) => durationMs)),
+      records,
+      bootIds: records.map((record) => record.bootId),
     };
   });
-  return { rings, clocks };
+  return { rings, clockOffsets };
 }
 
-function byMembership(all: readonly MembershipRecord[]) {
-  const groups = new Map<string, [MembershipRecord, ...MembershipRecord[]]>();
-  const sorted = all
-    .filter((stay) => isInOrder(stay, all))
-    .sort((a, b) => a.ring - b.ring || a.former - b.former || b.by - a.by);
-  for (const stay of sorted) {
-    const name = `${stay.ring}/${stay.former}`;
-    groups.set(name, [stay, ...(groups.get(name) ?? [])]);
+/** Groups records by ring ID. The rings are in order, and their records sorted by node. */
+function groupByRing(
+  records: readonly MembershipRecord[],
+): ReadonlyMap<string, RingRecords> {
+  const sorted = records
+    .filter((record) => !hasResetSequence(record, records))
+    .sort(
+      (a, b) =>
+        a.position - b.position ||
+        a.representative - b.representative ||
+        a.nodeId - b.nodeId,
+    );
+  const groups = new Map<string, RingRecords>();
+  for (const record of sorted) {
+    const group = groups.get(getRingId(record));
+    if (group) group.push(record);
+    else groups.set(getRingId(record), [record]);
   }
   return groups;
 }
 
 /**
- * A Corosync that has lost its folder counts from the beginning, until it meets the
- * others. Until then, it would seem to be in a boot that ended long ago.
+ * A Corosync that has lost its state directory numbers its rings from the start, until it
+ * meets the other nodes. Such a single-node ring must be ignored, because it would sort
+ * before the node's earlier boots and look like a boot that ended long ago.
  */
-function isInOrder(stay: MembershipRecord, all: readonly MembershipRecord[]): boolean {
-  if (stay.members.length > 1 || stay.ring === 0) return true;
-  const later = all.filter(({ by, ring }) => by === stay.by && ring > stay.ring);
-  const own = later.filter((each) => each.boot === stay.boot);
-  const end =
-    stay.boot === bootId ? Infinity : Math.max(...own.map(({ ring }) => ring));
-  return later.every((each) => each.boot === stay.boot || each.ring >= end);
+function hasResetSequence(
+  record: MembershipRecord,
+  allRecords: readonly MembershipRecord[],
+): boolean {
+  // Position 0 is a heartbeat that was converted from format 1.
+  if (record.members.length > 1 || record.position === 0) return false;
+  const higher = allRecords.filter(
+    ({ nodeId, position }) => nodeId === record.nodeId && position > record.position,
+  );
+  const sameBoot = higher.filter((other) => other.bootId === record.bootId);
+  const lastPositionOfBoot =
+    record.bootId === bootId
+      ? Infinity
+      : Math.max(...sameBoot.map(({ position }) => position));
+  return higher.some(
+    (other) => other.bootId !== record.bootId && other.position < lastPositionOfBoot,
+  );
 }
 
 /**
- * One wrong clock among several does not matter, and neither does one that is behind the
- * end of what its node saw before.
+ * Estimates when a ring formed. It takes the median, so that one wrong clock among several
+ * has no effect, and ignores a clock that is behind the end of its node's previous ring.
  */
-function dateOf(
-  stays: readonly MembershipRecord[],
-  clocks: ReadonlyMap<string, number>,
-  ends: ReadonlyMap<number, number>,
+function estimateStart(
+  records: readonly MembershipRecord[],
+  clockOffsets: ClockOffsets,
+  previousEndByNode: ReadonlyMap<number, number>,
 ): number {
-  const isSeen = stays.some(({ late }) => !late);
-  const witnesses = stays.filter(({ late }) => !(late && isSeen));
-  const earliest = ({ by }: MembershipRecord) => ends.get(by) ?? 0;
-  const possible = witnesses.flatMap((stay) => {
-    const time = stay.from - (clocks.get(stay.boot) ?? 0);
-    return time > earliest(stay) - DELAY ? time : [];
+  const witnesses = records.filter(({ startMissed }) => !startMissed);
+  const sources = witnesses.length > 0 ? witnesses : records;
+  const getPreviousEnd = ({ nodeId }: MembershipRecord) =>
+    previousEndByNode.get(nodeId) ?? 0;
+  const plausible = sources.flatMap((record) => {
+    const time = record.startedAt - (clockOffsets.get(record.bootId) ?? 0);
+    return time > getPreviousEnd(record) - CLOCK_TOLERANCE_MS ? time : [];
   });
-  const times = possible.length > 0 ? possible : witnesses.map(earliest);
-  // If nobody saw it begin, the first exporter that started is nearest to that.
-  return times.sort((a, b) => a - b).at(isSeen ? (times.length - 1) / 2 : 0) as number;
+  const times = plausible.length > 0 ? plausible : sources.map(getPreviousEnd);
+  times.sort((a, b) => a - b);
+  // If no exporter saw the ring form, the one that started first is closest.
+  return times[witnesses.length > 0 ? Math.floor((times.length - 1) / 2) : 0] as number;
 }

@@ -1,183 +1,203 @@
-import { execFile } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
+import { type ClusterEvent, getEventId, getImportance } from '../model/event.ts';
+import { bootId, ClockStepDetector } from './clock.ts';
 import {
-  type ClusterEvent,
-  getEventId,
-  getImportance,
-  isClusterEvent,
-} from '../model/event.ts';
-import { parseJsonObject } from '../util/validate.ts';
-import { bootId, Clock } from './clock.ts';
-import { toLocalTime } from './clock-offset.ts';
+  formatEventLine,
+  formatHistoryFile,
+  formatRecordLine,
+  HISTORY_FILE_NAME,
+  parseHistoryFile,
+} from './file-format.ts';
 import { Journal } from './journal.ts';
 import {
-  isMembershipRecord,
-  isOwn,
-  keyOf,
+  extendToNow,
+  getRecordKey,
+  isLocalRecord,
   type MembershipRecord,
-  untilNow,
 } from './membership-record.ts';
-import { mergeLinks } from './merge-links.ts';
+import { mergeLinkEvents } from './merge-links.ts';
+import { isSystemRunning } from './system-state.ts';
 
-/** Later versions read every format that an earlier one wrote: see docs/design.md. */
-const FORMAT = 2;
-/** So many changes are kept. */
-const KEPT = 200;
-/** So many names are kept of what was forgotten: Pacemaker tells it again and again. */
-const NAMES = 10_000;
+const MAX_EVENTS = 200;
+/** Events of this importance or higher are evicted only if there are no others. */
+const PROTECTED_IMPORTANCE = 4;
+/** IDs outlive their events, because Pacemaker reports the same events again and again. */
+const MAX_SEEN_IDS = 10_000;
 
-/** All that this exporter has seen and heard. It is there when the exporter starts again. */
+/**
+ * Holds the events and membership records that this exporter has observed or received, and
+ * persists them in the history file so that they survive a restart.
+ */
 export class HistoryStore {
-  /** What does not follow from the stays, by its name. */
-  readonly changes = new Map<string, ClusterEvent>();
-  readonly stays = new Map<string, MembershipRecord>();
+  /** When the history began, in milliseconds since the epoch. */
   readonly since: number;
-  readonly journal: Journal | undefined;
-  /** Each one grows when there is news. */
-  readonly versions = { changes: 0, stays: 0 };
-  readonly #names = new Set<string>();
-  readonly #clock: Clock;
-  #currentKey = '';
+  readonly #events = new Map<string, ClusterEvent>();
+  readonly #records = new Map<string, MembershipRecord>();
+  /** Ordered from the least to the most recently seen. */
+  readonly #seenIds = new Set<string>();
+  readonly #journal: Journal | undefined;
+  readonly #clockSteps: ClockStepDetector;
+  #currentRecordKey = '';
+  #eventsVersion = 0;
+  #recordsVersion = 0;
 
-  /** `text` is what the file has. */
-  constructor(text = '', file?: string) {
-    const records = text.split('\n').map(parseJsonObject);
-    for (const record of [{ stay: signIn(records) }, ...records]) {
-      if (isClusterEvent(record)) this.note(record);
-      else if (isMembershipRecord(record.stay)) this.keep(record.stay);
-    }
-    this.since = Number(
-      records.map(({ since }) => since).find(Number.isFinite) ?? Date.now(),
+  /** `text` is the contents of a history file. Without `path`, nothing is persisted. */
+  constructor(text = '', path?: string) {
+    const { since = Date.now(), events, records } = parseHistoryFile(text);
+    this.since = since;
+    for (const event of events) this.putEvent(event);
+    for (const record of records) this.putRecord(record);
+    const previous = this.own.filter((record) => record.bootId !== bootId).at(-1);
+    this.#clockSteps = new ClockStepDetector(
+      previous && previous.startedAt + previous.durationMs,
     );
-    const last = this.own.filter((stay) => stay.boot !== bootId).at(-1);
-    this.#clock = new Clock(last && last.from + last.lasted);
-    if (file)
-      this.journal = new Journal(file, () => [
-        { format: FORMAT, since: this.since },
-        ...this.changes.values(),
-        ...Array.from(this.stays.values(), (stay) => ({ stay })),
-      ]);
+    if (path) this.#journal = new Journal(path, () => formatHistoryFile(this));
   }
 
-  /** `folder` is what the service manager keeps for the exporter. */
-  static async open(folder: string): Promise<HistoryStore> {
-    const file = `${folder}/story`;
-    return new HistoryStore(await readFile(file, 'utf8').catch(() => ''), file);
+  /** Loads the history file from the exporter's state directory. */
+  static async open(directory: string): Promise<HistoryStore> {
+    const path = `${directory}/${HISTORY_FILE_NAME}`;
+    return new HistoryStore(await readFile(path, 'utf8').catch(() => ''), path);
   }
 
-  /** What this exporter has seen itself. */
+  /** The events that are not derived from membership records, in the order of arrival. */
+  get events(): readonly ClusterEvent[] {
+    return [...this.#events.values()];
+  }
+
+  /** The membership records of all nodes. */
+  get records(): readonly MembershipRecord[] {
+    return [...this.#records.values()];
+  }
+
+  /** The membership records that this node made itself. */
   get own(): readonly MembershipRecord[] {
-    return [...this.stays.values()].filter(isOwn);
+    return this.records.filter(isLocalRecord);
   }
 
-  /** Where this node is now. */
-  get current(): MembershipRecord | undefined {
-    return this.stays.get(this.#currentKey);
+  /** This node's latest membership record in this boot. */
+  get currentRecord(): MembershipRecord | undefined {
+    return this.#records.get(this.#currentRecordKey);
   }
 
-  /** Whether it was noted before, even if it is forgotten. From now on, it was. */
-  knows(change: ClusterEvent): boolean {
-    const name = getEventId(change);
-    const isKnown = this.#names.delete(name);
-    this.#names.add(name);
-    const [oldest = ''] = this.#names;
-    if (this.#names.size > NAMES) this.#names.delete(oldest);
-    return isKnown;
+  /** A cache key that increases when an event is stored. */
+  get eventsVersion(): number {
+    return this.#eventsVersion;
   }
 
-  /** Replaces what has the same name. The oldest that matters little makes room. */
-  note(change: ClusterEvent): void {
-    this.knows(change);
-    const links = [...this.changes].filter(
-      ([, { kind, from }]) => kind === 'links' && from?.id === change.from?.id,
+  /** A cache key that increases when the records change, except by a heartbeat. */
+  get recordsVersion(): number {
+    return this.#recordsVersion;
+  }
+
+  /** Resolves when all changes have been written; undefined if no write is in progress. */
+  get pendingWrite(): Promise<void> | undefined {
+    return this.#journal?.pendingWrite;
+  }
+
+  /** Marks an event as seen. Returns false if it was seen before, even if since evicted. */
+  markSeen(event: ClusterEvent): boolean {
+    const id = getEventId(event);
+    const wasSeen = this.#seenIds.delete(id);
+    this.#seenIds.add(id);
+    const [oldestId = ''] = this.#seenIds;
+    if (this.#seenIds.size > MAX_SEEN_IDS) this.#seenIds.delete(oldestId);
+    return !wasSeen;
+  }
+
+  /**
+   * Stores an event, replacing any with the same ID. A link event is merged into the
+   * previous one of the same observer if possible.
+   */
+  putEvent(event: ClusterEvent): void {
+    this.markSeen(event);
+    const linkEvents = [...this.#events].filter(
+      ([, { kind, from }]) => kind === 'links' && from?.id === event.from?.id,
     );
-    const [key = '', before] = links.at(-1) ?? [];
-    const merged = mergeLinks(before, change);
-    this.changes.set(merged ? key : getEventId(change), merged ?? change);
-    if (this.changes.size > KEPT) {
-      const all = [...this.changes];
-      const [name] = all.find(([, each]) => getImportance(each) < 4) ?? all[0] ?? [];
-      this.changes.delete(`${name}`);
+    const [previousId = '', previous] = linkEvents.at(-1) ?? [];
+    const merged = mergeLinkEvents(previous, event);
+    this.#events.set(merged ? previousId : getEventId(event), merged ?? event);
+    if (this.#events.size > MAX_EVENTS) this.#evictEvent();
+    this.#journal?.append(formatEventLine(event));
+    this.#eventsVersion += 1;
+  }
+
+  /** Removes the oldest unimportant event, or else the oldest of all. */
+  #evictEvent(): void {
+    const entries = [...this.#events];
+    const oldest =
+      entries.find(([, event]) => getImportance(event) < PROTECTED_IMPORTANCE) ??
+      entries[0];
+    if (oldest) this.#events.delete(oldest[0]);
+  }
+
+  /** Returns the stored version of a membership record, if there is one. */
+  findStoredRecord(record: MembershipRecord): MembershipRecord | undefined {
+    return this.#records.get(getRecordKey(record));
+  }
+
+  /** Stores a membership record, replacing any earlier version of it. */
+  putRecord(record: MembershipRecord): void {
+    this.putHeartbeat(record);
+    this.#recordsVersion += 1;
+  }
+
+  /** Like `putRecord`, but does not cause the events to be derived again. */
+  putHeartbeat(record: MembershipRecord): void {
+    const key = getRecordKey(record);
+    this.#records.set(key, record);
+    if (record.bootId === bootId) this.#currentRecordKey = key;
+    this.#journal?.append(formatRecordLine(record));
+  }
+
+  /** Deletes the membership records that match a condition. */
+  deleteRecords(shouldDelete: (record: MembershipRecord) => boolean): void {
+    for (const [key, record] of this.#records)
+      if (shouldDelete(record)) this.#records.delete(key);
+    this.#rewrite();
+  }
+
+  /** Discards the history if another node wrote it, as happens when a disk is cloned. */
+  discardIfForeign(localNodeId: number): void {
+    if (this.own.every(({ nodeId }) => nodeId === localNodeId)) return;
+    this.#events.clear();
+    this.#seenIds.clear();
+    this.#records.clear();
+    this.#rewrite();
+  }
+
+  /** If the wall clock was corrected, shifts the timestamps that it produced in this boot. */
+  applyClockCorrection(): void {
+    const correction = this.#clockSteps.detectCorrection();
+    if (!correction) return;
+    const { stepMs, since } = correction;
+    for (const [id, event] of this.#events)
+      if (event.clock === bootId && event.time >= since)
+        this.#events.set(id, { ...event, time: event.time + stepMs });
+    for (const record of this.own) {
+      if (record.bootId !== bootId || record.startedAt < since) continue;
+      this.putRecord({
+        ...record,
+        startedAt: record.startedAt + stepMs,
+        clockCorrections: (record.clockCorrections ?? 0) + 1,
+      });
     }
-    this.journal?.write(change);
-    this.versions.changes += 1;
+    this.#rewrite();
   }
 
-  /** A sign of life is no news. */
-  keep(stay: MembershipRecord, isNews = true): void {
-    this.stays.set(keyOf(stay), stay);
-    if (stay.boot === bootId) this.#currentKey = keyOf(stay);
-    // Version 0.5.0 would take a bare stay for the beginning of a boot.
-    this.journal?.write({ stay });
-    if (isNews) this.versions.stays += 1;
+  /**
+   * Records that the exporter is exiting, and whether the whole node may be shutting down.
+   * Resolves when that is on disk.
+   */
+  async end(nodeKeepsRunning: Promise<boolean> = isSystemRunning()): Promise<void> {
+    const mayBeShuttingDown = !(await nodeKeepsRunning);
+    const record = this.currentRecord;
+    if (record) this.putRecord({ ...extendToNow(record), ended: mayBeShuttingDown });
+    await this.pendingWrite;
   }
 
-  /** Somebody has deleted or changed something. */
-  renew(): void {
-    this.journal?.renew();
-    this.versions.stays += 1;
+  #rewrite(): void {
+    this.#journal?.scheduleRewrite();
+    this.#recordsVersion += 1;
   }
-
-  /** The disk can be a copy of another node's. */
-  identify(id: number): void {
-    if (this.own.every(({ by }) => by === id)) return;
-    for (const each of [this.changes, this.#names, this.stays]) each.clear();
-    this.renew();
-  }
-
-  /** If somebody has corrected the clock, all that it has dated moves. */
-  correct(): void {
-    const [step, since] = this.#clock.correction();
-    if (step === 0) return;
-    for (const [name, change] of this.changes)
-      if (change.time >= since)
-        this.changes.set(name, toLocalTime(change, new Map([[bootId, -step]])));
-    for (const stay of this.own) {
-      const { from, corrected = 0 } = stay;
-      if (stay.boot === bootId && from >= since)
-        this.keep({ ...stay, from: from + step, corrected: corrected + 1 });
-    }
-    this.renew();
-  }
-
-  /** Somebody stops the exporter, or the whole node. */
-  async end(isNodeStaying = askSystemd()): Promise<void> {
-    const ended = !(await isNodeStaying);
-    if (this.current) this.keep({ ...untilNow(this.current), ended });
-    await this.journal?.writing;
-  }
-}
-
-/** Without an answer, the node might be going down: D-Bus can have ended first. */
-const askSystemd = (): Promise<boolean> =>
-  new Promise((resolve) => {
-    execFile('systemctl', ['is-system-running'], { timeout: 500 }, (_, answer) =>
-      resolve(/^(running|degraded|starting)/.test(answer)),
-    );
-  });
-
-/** Format 1 had signs of life instead of stays. The last one is a stay without others. */
-function signIn(records: readonly Readonly<Record<string, unknown>>[]): unknown {
-  const last = (key: string) => records.filter((record) => record[key]).at(-1) ?? {};
-  const { alive, node, resources, pressure } = last('alive');
-  const by = Object(node).id;
-  // Version 0.4.0 wrote the whole name.
-  const name = `${last('boot').boot}`.slice(0, 8);
-  return (
-    name !== bootId && {
-      ring: 0,
-      former: by,
-      members: [by],
-      quorate: false,
-      late: true,
-      by,
-      boot: name,
-      from: alive,
-      lasted: 0,
-      uptime: 0,
-      services: resources,
-      pressure,
-      ended: records.indexOf(last('end')) > records.indexOf(last('boot')),
-    }
-  );
 }

@@ -1,82 +1,77 @@
-import {
-  type ClusterEvent,
-  describeEvent,
-  getDepartedNode,
-  getDepartureKind,
-  getImportance,
-  isNodeDeparture,
-  isNodeFailure,
-  type NodeDeparture,
-} from '../model/event.ts';
+import type { ClusterEvent } from '../model/event.ts';
 import type { Node } from '../model/node.ts';
-import { toLocalTime } from './clock-offset.ts';
-import type { History } from './derive-events.ts';
-import { DELAY } from './rings.ts';
+import { CLOCK_TOLERANCE_MS, toLocalTime } from './clock-offset.ts';
+import type { DerivedEvents } from './derive-events.ts';
+import { mergeStoredDepartures } from './legacy-departures.ts';
 
-/** Before version 0.6.0, several exporters told of one end, each with its own date. */
-const NEAR = 180_000;
+type ResourceEvent = Extract<ClusterEvent, { readonly resource: string }>;
 
-/** What follows from the stays, and all else: each thing once, and the newest first. */
-export function compose(
-  { ends, joins, quorums, clocks }: History,
-  changes: Iterable<ClusterEvent>,
-  self: Node | undefined,
+/** Merges derived and stored events into one list without duplicates, newest first. */
+export function buildTimeline(
+  { departures, joins, quorumChanges, clockOffsets }: DerivedEvents,
+  storedEvents: readonly ClusterEvent[],
+  localNode: Node | undefined,
 ): readonly ClusterEvent[] {
-  const others = [...joins, ...quorums];
-  const told = [...changes]
-    .map((change) =>
-      // All pages have the same words for it.
-      self && /^(links|pause)$/.test(change.kind)
-        ? { from: { ...self, time: change.time }, ...change }
-        : change,
-    )
-    .map((change) => toLocalTime(change, clocks))
-    .filter((change) => !others.some((other) => isSame(change, other)));
-  return newestFirst([...withOld(withoutEchoes(told), ends), ...others]);
+  const derived = [...joins, ...quorumChanges];
+  const stored = storedEvents
+    .map((event) => toLocalTime(withObserver(event, localNode), clockOffsets))
+    .filter((event) => !derived.some((other) => duplicatesDerivedEvent(event, other)));
+  return sortNewestFirst([
+    ...mergeStoredDepartures(dropRepeatedResourceEvents(stored), departures),
+    ...derived,
+  ]);
 }
 
-export const newestFirst = (changes: readonly ClusterEvent[]): ClusterEvent[] =>
-  [...changes].reverse().sort((a, b) => b.time - a.time);
+/** Returns a sorted copy. Of events with the same time, the later entry comes first. */
+export const sortNewestFirst = (events: readonly ClusterEvent[]): ClusterEvent[] =>
+  [...events].reverse().sort((a, b) => b.time - a.time);
 
-const isSame = (a: ClusterEvent, b: ClusterEvent): boolean =>
-  Math.abs(a.time - b.time) < DELAY && `${describeEvent(a)}` === `${describeEvent(b)}`;
+/** Names the local node as the observer, so that the event reads the same on every node. */
+function withObserver(event: ClusterEvent, localNode: Node | undefined): ClusterEvent {
+  const needsObserver = event.kind === 'links' || event.kind === 'pause';
+  return localNode && needsObserver
+    ? { from: { ...localNode, time: event.time }, ...event }
+    : event;
+}
 
-/** Proxmox VE dates nothing, so each exporter tells when it has seen a guest start. */
-function withoutEchoes(changes: readonly ClusterEvent[]): readonly ClusterEvent[] {
-  const last = new Map<string, ClusterEvent>();
-  return newestFirst(changes)
+const areSimultaneous = (a: ClusterEvent, b: ClusterEvent): boolean =>
+  Math.abs(a.time - b.time) < CLOCK_TOLERANCE_MS;
+
+/** Whether a stored event is the same join or quorum change as a derived one. */
+function duplicatesDerivedEvent(stored: ClusterEvent, derived: ClusterEvent): boolean {
+  if (!areSimultaneous(stored, derived)) return false;
+  // A single peer that lost quorum is not the same as the cluster losing it.
+  if (stored.kind === 'quorum' && derived.kind === 'quorum')
+    return stored.quorate === derived.quorate && (stored.quorate || !stored.from);
+  if (stored.kind !== 'membership' || derived.kind !== 'membership') return false;
+  return (
+    stored.left.length === 0 &&
+    stored.joined.length === derived.joined.length &&
+    stored.joined.every(({ id }) => derived.joined.some((node) => node.id === id))
+  );
+}
+
+/**
+ * Proxmox VE provides no timestamps, so each exporter reports a guest's start with the time
+ * at which it noticed it. Keeps the first of those reports.
+ */
+function dropRepeatedResourceEvents(
+  events: readonly ClusterEvent[],
+): readonly ClusterEvent[] {
+  const previousByResource = new Map<string, ResourceEvent>();
+  return sortNewestFirst(events)
     .reverse()
-    .filter((change) => {
-      if (!('resource' in change)) return true;
-      const before = last.get(change.resource);
-      last.set(change.resource, change);
-      return !before || !isSame(before, change);
+    .filter((event) => {
+      if (!('resource' in event)) return true;
+      const previous = previousByResource.get(event.resource);
+      previousByResource.set(event.resource, event);
+      return !previous || !isSameOperation(previous, event);
     });
 }
 
-/** Before version 0.6.0, exporters told how they thought that a node went. */
-function withOld(
-  told: readonly ClusterEvent[],
-  ends: readonly NodeDeparture[],
-): readonly ClusterEvent[] {
-  const known = [...ends];
-  for (const end of told
-    .filter(isNodeDeparture)
-    .sort((a, b) => rankOf(b) - rankOf(a))) {
-    const index = known.findIndex(
-      (each) =>
-        getDepartedNode(each).id === getDepartedNode(end).id &&
-        Math.abs(each.time - end.time) < NEAR,
-    );
-    const same = known[index];
-    if (!same) known.push(end);
-    // Only the node itself knows that.
-    else if (isNodeFailure(same) && isNodeFailure(end) && end.died)
-      known[index] = { ...same, died: true, pressure: end.pressure };
-  }
-  return [...told.filter((change) => !isNodeDeparture(change)), ...known];
+function isSameOperation(a: ResourceEvent, b: ResourceEvent): boolean {
+  if (!areSimultaneous(a, b) || a.node !== b.node) return false;
+  if (a.kind === 'failed' && b.kind === 'failed') return a.reason === b.reason;
+  if (a.kind === 'duplicate' && b.kind === 'duplicate') return a.other === b.other;
+  return a.kind === b.kind;
 }
-
-/** Who heard a goodbye knows most. */
-const rankOf = (end: NodeDeparture): number =>
-  getDepartureKind(end) === 'shutDown' ? 8 : getImportance(end);

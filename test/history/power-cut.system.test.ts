@@ -15,8 +15,8 @@ import { EventHistory } from '../../exporter/history/history.ts';
 import { HistoryStore } from '../../exporter/history/store.ts';
 import { tempDir } from '../support/temp-dir.ts';
 
-// A file system of its own is cut off as a power cut does it: what was not synced is
-// gone.
+// Shuts down a loop-mounted file system without flushing it. As in a power failure, all
+// data that was not synced is lost.
 const mounted = join(tempDir, 'mounted');
 let disk = join(tempDir, 'disk');
 const run = (command: string, ...args: string[]) =>
@@ -29,7 +29,7 @@ function cutPower(): void {
   // FS_IOC_SHUTDOWN with FS_SHUTDOWN_FLAGS_NOLOGFLUSH
   expect(ioctl(descriptor, 0x8004587d, [2])).toBe(0);
   closeSync(descriptor);
-  // Other tests can have copied the mount, which would keep the dead file system.
+  // The mount namespace of another test may hold the old file system, so mount a copy.
   run('umount', '--lazy', mounted);
   copyFileSync(disk, `${disk}+`);
   disk += '+';
@@ -37,25 +37,25 @@ function cutPower(): void {
 }
 afterAll(() => run('umount', '--lazy', mounted));
 
-test('after a power cut, the disk has each change that happened before', async () => {
+test('every event that was recorded before a power failure is on the disk afterwards', async () => {
   mkdirSync(mounted);
   writeFileSync(disk, '');
   truncateSync(disk, 64 * 2 ** 20);
   run('mkfs.ext4', '-q', disk);
   run('mount', '-o', 'loop', disk, mounted);
-  for (let times = 1; times <= 3; times += 1) {
-    const memory = await HistoryStore.open(mounted);
-    const story = new EventHistory({ store: memory });
-    expect(story.list).toHaveLength(times - 1);
-    story.events.add({ time: times, kind: 'pause', seconds: times });
-    // A node without quorum has a minute, and a disk needs some milliseconds.
+  for (let round = 1; round <= 3; round += 1) {
+    const store = await HistoryStore.open(mounted);
+    const history = new EventHistory({ store });
+    expect(history.list).toHaveLength(round - 1);
+    history.record({ time: round, kind: 'pause', seconds: round });
+    // A node without quorum is reset after about a minute. A sync takes milliseconds.
     await vi.waitFor(() =>
       expect(readFileSync(join(mounted, 'story'), 'utf8')).toContain(
-        `"seconds":${times}`,
+        `"seconds":${round}`,
       ),
     );
     await new Promise((resolve) => setTimeout(resolve, 200));
     cutPower();
-    expect((await HistoryStore.open(mounted)).changes.size).toBe(times);
+    expect((await HistoryStore.open(mounted)).events.length).toBe(round);
   }
 });

@@ -4,50 +4,53 @@ import { Exporter, hasMetAll, withStateDir } from '../lab/exporter.ts';
 import { Lab } from '../lab/lab.ts';
 import { boot, cutPower, type Site, siteOf } from '../lab/site.ts';
 
-// Nights that nobody saw. What do the pages say in the morning, and does the alert
-// know?
+// Failure scenarios on a real Corosync cluster. Each checks what the status pages and the
+// metrics of the node failure alert report afterwards.
 let lab: Lab;
 let site: Site;
 beforeEach(async () => {
   lab = await Lab.up({ nodes: 3, links: 2 });
   site = await siteOf(lab);
-  // Each exporter has given its first sign of life.
+  // Lets each exporter write its first heartbeat.
   await sleep(1_000);
 });
 afterEach(() => lab?.down());
 
-const page = async (nodeid: number) =>
+const readHistory = async (nodeid: number) =>
   ((await site.exporters[nodeid - 1]?.scrape('/'))?.body ?? '')
     .replace(/^.*<section id="changes">/s, '')
     .replace(/<[^>]+>/g, ' ')
     .replace(/\s+/g, ' ');
-const everyPage = (text: RegExp) =>
-  Promise.all([1, 2, 3].map((id) => expect.poll(() => page(id)).toMatch(text)));
-const age = (id: number) =>
+const expectOnEveryPage = (text: RegExp) =>
+  Promise.all([1, 2, 3].map((id) => expect.poll(() => readHistory(id)).toMatch(text)));
+const failureAgeSeries = (id: number) =>
   `corosync_membership_node_loss_age_seconds{node_id="${id}",node="node${id}"}`;
 
-test('all nodes lose power at once', async () => {
+test('a power failure of all nodes is reported on every node, also after an exporter restart', async () => {
   await cutPower(site, 1, 2, 3);
   await sleep(2_000);
   await boot(site, 1, 2, 3);
-  await everyPage(/What happened \d\d:\d\d All 3 nodes crashed/);
+  await expectOnEveryPage(/What happened \d\d:\d\d All 3 nodes crashed/);
   for (const exporter of site.exporters) {
     const { value } = await exporter.scrape();
-    for (const id of [1, 2, 3]) expect(value(age(id))).toBeLessThan(120);
+    for (const id of [1, 2, 3]) expect(value(failureAgeSeries(id))).toBeLessThan(120);
   }
-  // The update in the morning changes nothing.
-  const before = await page(1);
-  const known = (await site.exporters[0]?.scrape())?.value(age(2)) ?? Number.NaN;
+  // Restarting an exporter must not change the history.
+  const before = await readHistory(1);
+  const ageBefore =
+    (await site.exporters[0]?.scrape())?.value(failureAgeSeries(2)) ?? Number.NaN;
   expect(await site.exporters[0]?.end('SIGTERM')).toBe(0);
   site.exporters[0] = new Exporter(lab, 1, withStateDir(lab, 1));
   await site.exporters[0]?.until(hasMetAll(lab));
-  const after = await page(1);
+  const after = await readHistory(1);
   for (const line of before.split(/(?= \d\d:\d\d:\d\d )/))
     expect(after).toContain(line.replace(/ Watched.*/, ''));
-  expect((await site.exporters[0]?.scrape())?.value(age(2))).toBeGreaterThan(known);
+  expect(
+    (await site.exporters[0]?.scrape())?.value(failureAgeSeries(2)),
+  ).toBeGreaterThan(ageBefore);
 });
 
-test('the switch dies, and each node resets itself because it has no quorum', async () => {
+test('self-fencing after a switch failure is listed after the link failures and the loss of quorum', async () => {
   lab.partition([1], [2], [3]);
   for (const exporter of site.exporters)
     await exporter.until(({ value }) => value('corosync_quorum_quorate') === 0);
@@ -55,19 +58,19 @@ test('the switch dies, and each node resets itself because it has no quorum', as
   await cutPower(site, 1, 2, 3);
   lab.heal();
   await boot(site, 1, 2, 3);
-  await everyPage(
+  await expectOnEveryPage(
     /All 3 nodes crashed .* Links? .* down .* Quorum lost .* All 3 nodes crashed/,
   );
 });
 
-test('two of three nodes die at once, and both are named', async () => {
+test('if two of three nodes crash at once, both are named', async () => {
   await cutPower(site, 2, 3);
   await site.exporters[0]?.until(({ value }) => value('corosync_quorum_quorate') === 0);
   await boot(site, 2, 3);
-  await everyPage(/node2 and node3 crashed/);
+  await expectOnEveryPage(/node2 and node3 crashed/);
 });
 
-test('a planned reboot of one node, and of all, is no loss', async () => {
+test('a planned reboot of one node, or of all nodes, is not reported as a failure', async () => {
   for (const nodes of [[3], [1, 2, 3]]) {
     for (const nodeid of nodes)
       expect(await site.exporters[nodeid - 1]?.end('SIGTERM')).toBe(0);
@@ -76,7 +79,7 @@ test('a planned reboot of one node, and of all, is no loss', async () => {
     for (const exporter of site.exporters) await exporter.until(hasMetAll(lab));
     await sleep(2_000);
     for (const id of [1, 2, 3]) {
-      expect(await page(id)).not.toMatch(/crashed|left unexpectedly|lost/);
+      expect(await readHistory(id)).not.toMatch(/crashed|left unexpectedly|lost/);
       expect((await site.exporters[id - 1]?.scrape())?.body).not.toMatch(
         /^corosync_membership_node_loss_age_seconds\{/m,
       );
@@ -84,7 +87,7 @@ test('a planned reboot of one node, and of all, is no loss', async () => {
   }
 });
 
-test('Corosync is stopped on one node after the other, and the exporters go on', async () => {
+test('stopping Corosync on one node after another is not reported as a failure', async () => {
   for (const node of lab.nodes) {
     await node.stop();
     await sleep(3_000);
@@ -93,7 +96,9 @@ test('Corosync is stopped on one node after the other, and the exporters go on',
     await node.start();
     await sleep(3_000);
   }
-  await everyPage(/What happened \d\d:\d\d node3 left, node1 and node2 were shut down/);
+  await expectOnEveryPage(
+    /What happened \d\d:\d\d node3 left, node1 and node2 were shut down/,
+  );
   for (const id of [1, 2, 3])
-    expect(await page(id)).not.toMatch(/crashed|unexpectedly|isolated/);
+    expect(await readHistory(id)).not.toMatch(/crashed|unexpectedly|isolated/);
 });

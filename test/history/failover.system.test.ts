@@ -7,8 +7,8 @@ import { Lab } from '../lab/lab.ts';
 import { Pacemaker } from '../lab/pacemaker.ts';
 import { startServices, startStatus } from '../lab/services.ts';
 
-// node1 runs the group `web`, crashes and comes back. What does the page of node2 say
-// in the morning?
+// The event history on a real Pacemaker cluster, as the status page of node2 shows it. At
+// the start, node1 runs the group `web`.
 let lab: Lab;
 let pacemakers: Pacemaker[];
 let exporters: Exporter[];
@@ -17,53 +17,59 @@ beforeAll(async () => {
   exporters = await Exporter.onAll(lab);
   pacemakers = await startServices(lab);
   for (const { nodeid } of lab.nodes) await startStatus(lab, nodeid);
-  await exporters[1]?.until(({ value }) => value(runs('node1')) === 1);
+  await exporters[1]?.until(({ value }) => value(runningSeries('node1')) === 1);
 });
 afterAll(() => lab?.down());
 
-const runs = (node: string) =>
+const runningSeries = (node: string) =>
   `pacemaker_resource_running{resource="nginx",node="${node}",role="started"}`;
-const page = async (exporter: Exporter | undefined) =>
+const readHistory = async (exporter: Exporter | undefined) =>
   ((await exporter?.scrape('/'))?.body ?? '')
     .replace(/^.*<section id="changes">/s, '')
     .replace(/<[^>]+>/g, ' ')
     .replace(/\s+/g, ' ');
 
-test('the page tells the story in its order, and how long the service was away', async () => {
-  const died = Date.now();
+test('a failover is listed in order, with the downtime of the service', async () => {
+  const killedAt = Date.now();
   await pacemakers[0]?.killNode();
   exporters[0]?.process.kill('SIGKILL');
   await exporters[1]?.until(({ value }) =>
-    [2, 3].some((id) => value(runs(`node${id}`)) === 1),
+    [2, 3].some((id) => value(runningSeries(`node${id}`)) === 1),
   );
-  const places = [2, 3].map((id) => join(lab.node(id).runDir, 'Dummy-nginx.state'));
-  const back = Math.max(
-    ...places.map((file) => statSync(file, { throwIfNoEntry: false })?.mtimeMs ?? 0),
+  const stateFiles = [2, 3].map((id) => join(lab.node(id).runDir, 'Dummy-nginx.state'));
+  const recoveredAt = Math.max(
+    ...stateFiles.map(
+      (file) => statSync(file, { throwIfNoEntry: false })?.mtimeMs ?? 0,
+    ),
   );
   await lab.node(1).start();
   pacemakers[0] = new Pacemaker(lab, 1);
   await lab.waitFor(2, [1, 2, 3]);
 
   await expect
-    .poll(() => page(exporters[1]))
+    .poll(() => readHistory(exporters[1]))
     .toMatch(
       /node1 left unexpectedly .* down .* nginx started on node[23] .* node1 joined/,
     );
-  const story = await page(exporters[1]);
-  const [, seconds] = /node1 left unexpectedly web down for (\d+) s/.exec(story) ?? [];
-  expect(Math.abs(Number(seconds) - (back - died) / 1000), story).toBeLessThan(2);
+  const history = await readHistory(exporters[1]);
+  const [, seconds] =
+    /node1 left unexpectedly web down for (\d+) s/.exec(history) ?? [];
+  expect(
+    Math.abs(Number(seconds) - (recoveredAt - killedAt) / 1000),
+    history,
+  ).toBeLessThan(2);
 });
 
-test('an exporter that starts later still knows what Pacemaker remembers', async () => {
+test('an exporter that starts later imports the failures that Pacemaker still lists', async () => {
   await lab.exec(2, 'crm_resource', ['--fail', '--resource', 'vip', '--node', 'node1']);
   await exporters[1]?.end('SIGTERM');
   await sleep(1_000);
   exporters[1] = new Exporter(lab, 2);
-  await expect.poll(() => page(exporters[1])).toMatch(/vip failed on node/);
+  await expect.poll(() => readHistory(exporters[1])).toMatch(/vip failed on node/);
 });
 
 // Pacemaker deletes the failure as soon as the node is fenced, two seconds later.
-test('if a node was fenced because a service did not stop, the page has both, and the reason', async () => {
+test('fencing after a failed stop is listed with the failure and its reason', async () => {
   const pair = (name: string, value: string | number) =>
     `<instance_attributes id="${name}s"><nvpair id="${name}" name="${name}" value="${value}"/></instance_attributes>`;
   const device = `<primitive id="device" class="stonith" type="fence_legacy">${pair('pcmk_host_list', 'node3')}</primitive>`;
@@ -90,7 +96,7 @@ test('if a node was fenced because a service did not stop, the page has both, an
 
   await lab.exec(1, 'crm_standby', ['--node', 'node3', '--update', 'on']);
   await expect
-    .poll(() => page(exporters[1]))
+    .poll(() => readHistory(exporters[1]))
     .toMatch(
       /mail failed on node3 stop: Timed Out\. Resource agent .* complete .* node[12] fenced node3/,
     );

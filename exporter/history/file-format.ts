@@ -1,0 +1,66 @@
+// The lines of the history file. docs/formats/history-file.md specifies the format.
+
+import { type ClusterEvent, isClusterEvent } from '../model/event.ts';
+import { parseJsonObject } from '../util/validate.ts';
+import { convertLastHeartbeat } from './legacy-file-format.ts';
+import { parseRecord, serializeRecord } from './legacy-record-format.ts';
+import type { MembershipRecord } from './membership-record.ts';
+
+/** The name of the history file in the exporter's state directory. */
+export const HISTORY_FILE_NAME = 'story';
+
+/** The format that this version writes. It must be able to read all earlier ones. */
+const FORMAT_VERSION = 2;
+
+/**
+ * A membership record is nested under this key, because version 0.5.0 takes any line with a
+ * top-level `boot` for the start of a boot.
+ */
+const RECORD_KEY = 'stay';
+
+/** The contents of a history file. A later entry replaces an earlier one with its key. */
+export interface HistoryFileContents {
+  /** When the history began; undefined if the file has no header. */
+  readonly since: number | undefined;
+  readonly events: readonly ClusterEvent[];
+  readonly records: readonly MembershipRecord[];
+}
+
+/** Parses a history file of format 1 or 2. Unknown and malformed lines are skipped. */
+export function parseHistoryFile(text: string): HistoryFileContents {
+  const lines = text.split('\n').map(parseJsonObject);
+  const events: ClusterEvent[] = [];
+  const records = [convertLastHeartbeat(lines)];
+  for (const line of lines) {
+    if (isClusterEvent(line)) events.push(line);
+    else records.push(parseRecord(line[RECORD_KEY]));
+  }
+  return {
+    since: lines.map(({ since }) => since).find(Number.isFinite) as number | undefined,
+    events,
+    records: records.filter((record) => record !== undefined),
+  };
+}
+
+/** Returns the text of a complete history file in the current format. */
+export function formatHistoryFile({
+  since,
+  events,
+  records,
+}: HistoryFileContents): string {
+  return [
+    formatLine({ format: FORMAT_VERSION, since }),
+    ...events.map(formatEventLine),
+    ...records.map(formatRecordLine),
+  ].join('');
+}
+
+/** Returns the text to append to the history file for one event. */
+export const formatEventLine = (event: ClusterEvent): string => formatLine(event);
+
+/** Returns the text to append to the history file for one membership record. */
+export const formatRecordLine = (record: MembershipRecord): string =>
+  formatLine({ [RECORD_KEY]: serializeRecord(record) });
+
+/** The newline comes first, so a line that a power failure cut short cannot spoil the next. */
+const formatLine = (value: object): string => `\n${JSON.stringify(value)}`;

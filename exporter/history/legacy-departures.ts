@@ -1,0 +1,80 @@
+// Versions 0.4 and 0.5 have no membership records. They store and send their own conclusions
+// about how a node left, as events. This file translates in both directions.
+
+import {
+  type ClusterEvent,
+  getDepartedNode,
+  getDepartureKind,
+  getImportance,
+  isNodeDeparture,
+  isNodeFailure,
+  type NodeDeparture,
+  type NodeFailure,
+} from '../model/event.ts';
+import type { DerivedEvents } from './derive-events.ts';
+import type { PeerHistory } from './legacy-sync-format.ts';
+
+/** Old exporters each reported the same departure with their own time, up to this far apart. */
+const SAME_DEPARTURE_WINDOW_MS = 180_000;
+/** Above the importance of any event. */
+const CLEAN_SHUTDOWN_RANK = 8;
+
+/** Whether a message comes from an exporter older than 0.6.0. */
+export const isLegacyPeer = (message: PeerHistory): boolean =>
+  message.records === undefined;
+
+/**
+ * Whether to accept a node failure that a peer sent as an event. Failures are normally
+ * derived from membership records, so only an old exporter's report of its own node counts.
+ */
+export const isLegacySelfReport = (
+  failure: NodeFailure,
+  peerId: number,
+  message: PeerHistory,
+): boolean => isLegacyPeer(message) && failure.node.id === peerId;
+
+/** Returns the derived events that an exporter older than 0.6.0 cannot derive itself. */
+export const getEventsForLegacyPeers = ({
+  departures,
+  quorumChanges,
+}: DerivedEvents): readonly ClusterEvent[] => [
+  ...departures.map(withLegacyCrashId),
+  ...quorumChanges,
+];
+
+/** Old exporters recognize a crash by the ID of the boot that it ended. */
+const withLegacyCrashId = (departure: NodeDeparture): NodeDeparture =>
+  isNodeFailure(departure) && departure.died
+    ? { ...departure, id: `loss ${departure.node.boot}` }
+    : departure;
+
+/**
+ * Combines stored events with the derived departures, so that each departure appears once.
+ * Stored departures come from old versions, or from membership records that were pruned.
+ */
+export function mergeStoredDepartures(
+  stored: readonly ClusterEvent[],
+  derived: readonly NodeDeparture[],
+): readonly ClusterEvent[] {
+  const departures = [...derived];
+  const candidates = stored.filter(isNodeDeparture).sort((a, b) => rank(b) - rank(a));
+  for (const candidate of candidates) {
+    const index = departures.findIndex(
+      (departure) =>
+        getDepartedNode(departure).id === getDepartedNode(candidate).id &&
+        Math.abs(departure.time - candidate.time) < SAME_DEPARTURE_WINDOW_MS,
+    );
+    const existing = departures[index];
+    if (!existing) departures.push(candidate);
+    // Only the node itself knows that it crashed, and under what pressure.
+    else if (isNodeFailure(existing) && isNodeFailure(candidate) && candidate.died)
+      departures[index] = { ...existing, died: true, pressure: candidate.pressure };
+  }
+  return [...stored.filter((event) => !isNodeDeparture(event)), ...departures];
+}
+
+/** An exporter that saw a shutdown announcement has the best evidence. */
+const rank = (departure: NodeDeparture): number =>
+  getDepartureKind(departure) === 'shutDown'
+    ? CLEAN_SHUTDOWN_RANK
+    : getImportance(departure);

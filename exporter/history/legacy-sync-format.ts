@@ -1,0 +1,70 @@
+// Serializes the history's part of a peer message, with the keys that were released.
+
+import type { ClusterEvent } from '../model/event.ts';
+import {
+  parseRecord,
+  type SerializedRecord,
+  serializeRecord,
+} from './legacy-record-format.ts';
+import type { MembershipRecord } from './membership-record.ts';
+
+/** The history's part of the message that an exporter sends to its peers, as it is sent. */
+export interface HistorySync {
+  /** Events that the sender observed, such as its scheduling delays, oldest first. */
+  readonly news?: readonly ClusterEvent[] | undefined;
+  /** Membership records. Versions before 0.6.0 omit the key; later ones always send it. */
+  readonly stays?: readonly SerializedRecord[] | undefined;
+  /** The sender's wall-clock time. The transport adds it to a message that has events. */
+  readonly clock?: number | undefined;
+  /** The sender's boot ID. */
+  readonly boot?: string | undefined;
+}
+
+/** The events and membership records in one peer message, after parsing. */
+export interface PeerHistory {
+  readonly events: readonly ClusterEvent[];
+  /** Undefined if the peer runs a version before 0.6.0. */
+  readonly records: readonly MembershipRecord[] | undefined;
+  /** When the message was sent, on the peer's clock. */
+  readonly sentAt?: number | undefined;
+  readonly bootId: string | undefined;
+}
+
+/** A peer's last message is merged on every read, but its records are parsed only once. */
+const parsedRecords = new WeakMap<object, readonly MembershipRecord[]>();
+
+/** Builds the history's part of an outgoing peer message. */
+export function serializeHistorySync({
+  events,
+  records,
+  bootId,
+}: PeerHistory): HistorySync {
+  return {
+    news: events.length > 0 ? events : undefined,
+    stays: records?.map(serializeRecord),
+    boot: bootId,
+  };
+}
+
+/** Reads the history's part of a peer message. Malformed records are skipped. */
+export function parseHistorySync({
+  news,
+  stays,
+  clock,
+  boot,
+}: HistorySync): PeerHistory {
+  return {
+    events: news ?? [],
+    records: stays && parseRecords(stays),
+    sentAt: clock,
+    bootId: boot,
+  };
+}
+
+function parseRecords(serialized: readonly unknown[]): readonly MembershipRecord[] {
+  const records =
+    parsedRecords.get(serialized) ??
+    serialized.flatMap((value) => parseRecord(value) ?? []);
+  parsedRecords.set(serialized, records);
+  return records;
+}

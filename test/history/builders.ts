@@ -1,0 +1,39 @@
+import {
+  type HistorySync,
+  serializeHistorySync,
+} from '../../exporter/history/legacy-sync-format.ts';
+import type { RingEntry } from '../../exporter/history/membership-log.ts';
+import type { MembershipRecord } from '../../exporter/history/membership-record.ts';
+
+/** Builds a quorate membership that the local node enters now. */
+export const buildEntry = (
+  sequence: number,
+  members: readonly number[],
+): RingEntry => ({
+  ring: sequence,
+  former: 1,
+  members,
+  quorate: true,
+  from: Date.now(),
+});
+
+/** Builds a peer's record of a quorate membership that begins now. */
+export const buildPeerRecord = (
+  nodeId: number,
+  position: number,
+  members: readonly number[],
+  bootId: string,
+): MembershipRecord => ({
+  position,
+  representative: 1,
+  members,
+  quorate: true,
+  nodeId,
+  bootId,
+  startedAt: Date.now(),
+  durationMs: 0,
+});
+
+/** Builds a peer message that contains only membership records. */
+export const buildSync = (records: readonly MembershipRecord[]): HistorySync =>
+  serializeHistorySync({ events: [], records, bootId: undefined });

@@ -1,0 +1,159 @@
+import { expect, test, vi } from 'vitest';
+import { EventHistory } from '../../exporter/history/history.ts';
+import type { ClusterEvent } from '../../exporter/model/event.ts';
+import { describeEvent, logEvent } from '../../exporter/model/event.ts';
+import { log } from '../../exporter/util/log.ts';
+import { buildEntry, buildPeerRecord, buildSync } from './builders.ts';
+
+const link = (time: number, id: number): ClusterEvent => {
+  return {
+    time,
+    kind: 'links',
+    node: { id, name: `${id}` },
+    others: [],
+    numbers: [0],
+    connected: false,
+  };
+};
+const pause = (time: number): ClusterEvent => ({ time, kind: 'pause', seconds: 1 });
+
+test('the last 200 events are kept, and important events longer', () => {
+  const history = new EventHistory();
+  history.record({ time: 0, kind: 'quorum', quorate: false });
+  for (let i = 1; i < 300; i += 1) history.record(pause(i));
+  expect(history.list).toHaveLength(200);
+  expect(history.list.at(-1)?.kind).toBe('quorum');
+});
+
+test('links that fail an hour apart are two events', () => {
+  const history = new EventHistory();
+  history.record(link(0, 2));
+  history.record(link(3_600_000, 3));
+  expect(history.list).toHaveLength(2);
+});
+
+test('an event that Pacemaker reports twice is recorded once', () => {
+  const history = new EventHistory();
+  const failed = {
+    time: 1,
+    kind: 'failed',
+    resource: 'a',
+    node: 'b',
+    reason: '',
+  } as const;
+  history.recordServiceEvents([failed]);
+  history.recordServiceEvents([{ ...failed }]);
+  expect(history.list).toHaveLength(1);
+});
+
+test('a node failure is counted once, even if a peer reports it first', () => {
+  const [first, second] = [new EventHistory(), new EventHistory()];
+  for (const [i, history] of [first, second].entries()) {
+    history.identify(i + 1);
+    history.enter(buildEntry(8, [1, 2, 3]));
+  }
+  first.enter(buildEntry(12, [1, 2]));
+  second.exchange({ 1: first.exchange({}, 0) }, 0);
+  second.enter(buildEntry(12, [1, 2]));
+  second.notice();
+  expect([1, 2, 3].map((id) => second.lossesOf(id).losses)).toEqual([0, 0, 1]);
+  expect(second.list).toMatchObject([{ kind: 'loss', node: { id: 3 } }]);
+});
+
+test('quorum changes within one ring, as a quorum device causes them, are recorded', () => {
+  const history = new EventHistory();
+  history.identify(1);
+  for (const quorate of [true, true, false, false, true])
+    history.enter({ ...buildEntry(8, [1, 2]), quorate });
+  expect(history.list.map((event) => describeEvent(event)[0])).toEqual([
+    'Quorum gained',
+    'Quorum lost',
+  ]);
+});
+
+test('crashes are exchanged with an exporter of version 0.5.0 in both directions', () => {
+  const history = new EventHistory();
+  const titles = () => history.list.map((event) => describeEvent(event)[0]);
+  history.identify(1);
+  history.enter(buildEntry(8, [1, 2, 3]));
+  const firstBoot = buildPeerRecord(2, 8, [1, 2, 3], 'a');
+  history.exchange({ 2: buildSync([firstBoot]) }, 0);
+  history.enter(buildEntry(12, [1]));
+  expect(titles()).toEqual(['3 left unexpectedly', '2 left unexpectedly']);
+  history.enter(buildEntry(16, [1, 2, 3]));
+  const secondBoot = buildPeerRecord(2, 16, [1, 2, 3], 'b');
+  history.exchange({ 2: buildSync([secondBoot]) }, 0);
+  const node = { id: 3, name: 'node3', boot: 'c' };
+  const time = Date.now() - 40_000;
+  const crash = { kind: 'loss', time, node, resources: [], died: true } as const;
+  const { news } = history.exchange({ 3: { news: [crash] } }, 0);
+  expect(titles()).toEqual(['2 and 3 joined', '3 crashed', '2 crashed']);
+  expect(history.exchange({}, 0).news).toBeUndefined();
+  expect(news).toContainEqual(
+    expect.objectContaining({ id: 'loss a', kind: 'loss', died: true }),
+  );
+});
+
+test('a local loss of quorum is logged with a priority that makes journald flush', () => {
+  const write = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
+  vi.stubEnv('JOURNAL_STREAM', '8:1');
+  logEvent({ time: 0, kind: 'quorum', quorate: false });
+  expect(write).toHaveBeenCalledWith(
+    expect.stringMatching(/^<2>time=.* msg="Quorum lost"\n$/),
+  );
+  logEvent({
+    time: 0,
+    kind: 'quorum',
+    quorate: false,
+    from: { id: 2, name: 'node2', time: 0 },
+  });
+  expect(write).toHaveBeenLastCalledWith(expect.stringMatching(/^time=/));
+  vi.unstubAllEnvs();
+  write.mockRestore();
+});
+
+test('a loss of quorum is logged as critical, and its return as information', () => {
+  const [critical, info] = [
+    vi.spyOn(log, 'critical').mockReturnValue(),
+    vi.spyOn(log, 'info').mockReturnValue(),
+  ];
+  logEvent({ time: 0, kind: 'quorum', quorate: false });
+  logEvent({ time: 0, kind: 'quorum', quorate: true });
+  expect([critical.mock.calls.length, info.mock.calls.length]).toEqual([1, 1]);
+});
+
+test('a join that is both stored by an older version and derived appears once', () => {
+  const history = new EventHistory();
+  const joined = [{ id: 3, name: '3' }];
+  history.record({ time: Date.now() - 4_000, kind: 'membership', joined, left: [] });
+  history.identify(1);
+  history.enter(buildEntry(8, [1, 2]));
+  history.enter(buildEntry(12, [1, 2, 3]));
+  expect(history.list.map((event) => describeEvent(event)[0])).toEqual(['3 joined']);
+});
+
+test('a start that two exporters noticed at different times appears once, and the next start again', () => {
+  const [local, peer] = [new EventHistory(), new EventHistory()];
+  const event = (kind: 'started' | 'stopped', age: number) =>
+    ({ kind, time: Date.now() - age, resource: 'vm:103', node: 'pve1' }) as const;
+  for (const history of [local, peer])
+    history.recordServiceEvents([event('stopped', 60_000)]);
+  local.recordServiceEvents([event('started', 20_000)]);
+  peer.recordServiceEvents([event('started', 10_000)]);
+  local.exchange({ 2: peer.exchange({}, 0) }, 0);
+  local.recordServiceEvents([event('stopped', 2_000), event('started', 1_000)]);
+  expect(local.list.map(({ kind }) => kind).join(' ')).toBe(
+    'started stopped started stopped',
+  );
+});
+
+test('a failed stop just after a failed monitor is a separate event', () => {
+  const history = new EventHistory();
+  const failure = (reason: string, time: number) =>
+    ({ kind: 'failed', time, resource: 'web', node: 'node1', reason }) as const;
+  history.recordServiceEvents([
+    failure('monitor: not running', 1_000),
+    failure('stop: error', 3_000),
+  ]);
+  expect(history.list).toHaveLength(2);
+});

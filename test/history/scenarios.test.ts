@@ -1,0 +1,802 @@
+import { cpSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterEach, expect, test, vi } from 'vitest';
+import {
+  describeEvent,
+  isNodeDeparture,
+  isNodeFailure,
+} from '../../exporter/model/event.ts';
+import {
+  at,
+  days,
+  hours,
+  minutes,
+  SimulatedCluster,
+  seconds,
+} from './simulated-cluster.ts';
+
+// Failure scenarios on a simulated cluster. Each checks what the status pages and the node
+// failure alert report afterwards. scenarios.system.test.ts uses a real Corosync.
+
+afterEach(() => vi.useRealTimers());
+
+/** Returns the incidents, and asserts that every status page shows the same ones. */
+async function getAgreedIncidents(cluster: SimulatedCluster): Promise<string[]> {
+  const pages = [];
+  for (const { id } of cluster.machinesWithExporter)
+    pages.push(await cluster.getIncidents(id));
+  for (const page of pages) expect(page).toEqual(pages[0]);
+  return pages[0] ?? [];
+}
+
+test('a power failure of all nodes is dated correctly although they boot with wrong clocks', async () => {
+  const cluster = await SimulatedCluster.start();
+  await cluster.run('03:00, crash 1 2 3');
+  cluster.now += 5 * minutes;
+  cluster.machine(1).clockErrorMs = -hours;
+  cluster.machine(2).clockErrorMs = 20 * seconds - cluster.now;
+  cluster.machine(3).clockErrorMs = 2 * hours;
+  await cluster.boot(1, 2, 3);
+  for (const id of [1, 3])
+    expect(await cluster.getIncidents(id)).toEqual(['02:59 All 3 nodes crashed']);
+  expect(await cluster.getIncidents(2)).toEqual(['15 Jul, 02:59 All 3 nodes crashed']);
+  const alerts = ['node1 at 02:59', 'node2 at 02:59', 'node3 at 02:59'];
+  expect(await cluster.getAlerts()).toEqual(alerts);
+  await cluster.advance(minutes);
+  for (const id of [1, 2, 3]) await cluster.setClock(id);
+  expect(await getAgreedIncidents(cluster)).toEqual(['02:59 All 3 nodes crashed']);
+  expect(await cluster.getAlerts()).toEqual(alerts);
+});
+
+test('a crash is dated and counted correctly if the clock is corrected before it is reported', async () => {
+  const cluster = await SimulatedCluster.start();
+  await cluster.run('03:00, crash 1 2 3');
+  cluster.machine(1).clockErrorMs = -2 * hours;
+  // The exporter has no peers, so it waits before it reports its own crash.
+  await cluster.boot(1);
+  await cluster.run('setClock 1, 1 min');
+  expect(await cluster.getAlerts()).toContain('node1 at 02:59');
+  expect(await cluster.scrape(1)).toMatch(/losses_total\{.*node="node1"\} 1$/m);
+});
+
+test('one wrong clock does not change the time in the alert', async () => {
+  const cluster = await SimulatedCluster.start();
+  await cluster.shutDown(3);
+  cluster.machine(3).clockErrorMs = 2 * hours;
+  await cluster.run('boot 3, 00:10, crash 2, 1 min, boot 2');
+  expect(await cluster.getAlerts()).toEqual(['node2 at 00:10']);
+  await cluster.setClock(3);
+  expect((await getAgreedIncidents(cluster))[0]).toBe('00:10 node2 crashed');
+});
+
+test('two power failures are dated correctly if the second precedes the clock correction', async () => {
+  const cluster = await SimulatedCluster.start();
+  await cluster.run('03:00, crash 1 2 3');
+  cluster.now += 5 * minutes;
+  cluster.machine(1).clockErrorMs = -hours;
+  cluster.machine(2).clockErrorMs = 20 * seconds - cluster.now;
+  await cluster.run('boot 1 2 3, 2 min, crash 1 2 3');
+  cluster.machine(2).clockErrorMs = 20 * seconds - cluster.now;
+  await cluster.boot(1, 2, 3);
+  for (const id of [1, 2]) await cluster.setClock(id);
+  expect(await getAgreedIncidents(cluster)).toEqual([
+    '02:59 All 3 nodes crashed, 2 times until 03:06',
+  ]);
+  await cluster.run('03:30, crash 3, 1 min, boot 3');
+  expect((await getAgreedIncidents(cluster))[0]).toBe('03:30 node3 crashed');
+  expect(await cluster.getAlerts()).toEqual([
+    'node1 at 03:06',
+    'node2 at 03:06',
+    'node3 at 03:30',
+  ]);
+});
+
+test('crashes are dated correctly if the clocks are corrected only hours after the boot', async () => {
+  const cluster = await SimulatedCluster.start(4);
+  await cluster.run('01:00, crash 1 2 3 4');
+  cluster.machine(1).clockErrorMs = -4 * hours;
+  cluster.machine(2).clockErrorMs = 20 * seconds - cluster.now;
+  cluster.machine(3).clockErrorMs = 2 * hours;
+  await cluster.run('boot 1 2 3 4, 01:30, crash 4, boot 4, 04:00');
+  for (const id of [1, 2, 3]) await cluster.setClock(id);
+  expect(await getAgreedIncidents(cluster)).toEqual([
+    '01:30 node4 crashed',
+    '00:59 All 4 nodes crashed',
+  ]);
+  expect(await cluster.getAlerts()).toEqual([]);
+});
+
+test('a clock that is briefly wrong, days after the boot, does not move earlier events', async () => {
+  const cluster = await SimulatedCluster.start();
+  await cluster.run('01:00, crash 3, boot 3, 2 days');
+  for (const errorMs of [hours, 0, -hours, 0]) await cluster.setClock(1, errorMs);
+  expect(await getAgreedIncidents(cluster)).toEqual(['15 Jul, 01:00 node3 crashed']);
+});
+
+test('an event recorded while a clock was ahead is redated when the clock is set back', async () => {
+  const cluster = await SimulatedCluster.start();
+  await cluster.run('2 days');
+  await cluster.setClock(2, hours);
+  await cluster.run('01:00, crash 3, boot 3');
+  await cluster.setClock(2);
+  expect(await getAgreedIncidents(cluster)).toEqual(['01:00 node3 crashed']);
+});
+
+test('nodes that rejoin one by one after a switch failure are not reported as isolated', async () => {
+  const cluster = await SimulatedCluster.start();
+  await cluster.run('01:00, partition 1 | 2 | 3, 15 s, partition 1 | 2 3, heal');
+  expect(await getAgreedIncidents(cluster)).toEqual(['01:00 Quorum lost']);
+});
+
+test('a clock correction while the exporter was stopped does not affect the time of a later crash', async () => {
+  const cluster = await SimulatedCluster.start();
+  await cluster.shutDown(1);
+  cluster.machine(1).clockErrorMs = 2 * hours;
+  await cluster.run('boot 1, stopExporter 1 stopped');
+  cluster.machine(1).clockErrorMs = 0;
+  await cluster.run('startExporter 1, 05:00, crash 1 2 3');
+  cluster.now += 4 * hours;
+  await cluster.boot(1, 2, 3);
+  for (const id of [1, 2, 3])
+    expect((await cluster.getIncidents(id))[0]).toBe('04:59 All 3 nodes crashed');
+});
+
+test('the history stays correct after a lost file, a restored backup and a cloned disk', async () => {
+  const cluster = await SimulatedCluster.start(4);
+  const stateDir = (id: number) => cluster.machine(id).stateDir;
+  await cluster.run('01:00, crash 1, 1 min, boot 1, 18 days');
+  cpSync(stateDir(2), `${stateDir(2)}-backup`, { recursive: true });
+  await cluster.run('3 days, 02:00');
+  expect(await cluster.getAlerts()).toEqual([]);
+  await cluster.run('crash 3, 2 h');
+  rmSync(join(stateDir(3), 'story'));
+  await cluster.boot(3);
+  expect(await cluster.getAlerts()).toEqual([]);
+  expect(await cluster.scrape(3)).toMatch(
+    /^corosync_membership_node_losses_total\{.*"node1"\} 0$/m,
+  );
+
+  await cluster.run('05:00, crash 2, 2 h');
+  cpSync(`${stateDir(2)}-backup`, stateDir(2), { recursive: true });
+  await cluster.run('boot 2, 08:00, shutDown 4');
+  cpSync(stateDir(1), stateDir(4), { recursive: true });
+  await cluster.boot(4);
+  expect(await getAgreedIncidents(cluster)).toEqual([
+    '08:00 node4 was shut down',
+    '05:00 node2 crashed',
+    '02:00 node3 crashed',
+    '15 Jul, 01:00 node1 crashed',
+  ]);
+  expect(await cluster.getAlerts()).toEqual([]);
+});
+
+test('restoring an old history file does not turn a clean shutdown into a crash', async () => {
+  const cluster = await SimulatedCluster.start();
+  const { stateDir } = cluster.machine(2);
+  cpSync(stateDir, `${stateDir}-backup`, { recursive: true });
+  await cluster.run('1 h, shutDown 2');
+  cpSync(`${stateDir}-backup`, stateDir, { recursive: true });
+  await cluster.boot(2);
+  expect(await getAgreedIncidents(cluster)).toEqual(['01:00 node2 was shut down']);
+  expect(await cluster.getAlerts()).toEqual([]);
+});
+
+test('crashes and shutdowns are classified correctly if the exporter exited hours earlier', async () => {
+  const cluster = await SimulatedCluster.start();
+  await cluster.advanceTo('19:00');
+  await cluster.stopExporter(3);
+  await cluster.advanceTo('20:00');
+  await cluster.stopExporter(2, 'stopped');
+  await cluster.advanceTo('03:00');
+  await cluster.crash(3);
+  await cluster.advance(5 * minutes);
+  await cluster.crash(2);
+  await cluster.advance(25 * minutes);
+  await cluster.boot(2, 3);
+  expect(await getAgreedIncidents(cluster)).toEqual(['03:00 node2 and node3 crashed']);
+  await cluster.advanceTo('10:00');
+  await cluster.stopExporter(3);
+  await cluster.advanceTo('18:00');
+  await cluster.shutDown(3);
+  await cluster.advance(2 * minutes);
+  await cluster.boot(3);
+  expect((await getAgreedIncidents(cluster))[0]).toBe('18:00 node3 was shut down');
+  expect(await cluster.getAlerts()).toEqual([]);
+});
+
+test('each event is logged once although several peers report it', async () => {
+  const cluster = await SimulatedCluster.start(5);
+  await cluster.run(
+    '01:00, partition 1 2 | 3 4 5, 1 min, crash 2, 1 min, heal, boot 2',
+  );
+  await cluster.run('1 min');
+  const lines = cluster
+    .machine(1)
+    .log.filter((line) => /node2 (crashed|left unexpectedly)/.test(line));
+  expect(lines).toEqual(['node2 left unexpectedly', 'node2 crashed']);
+});
+
+test('crashes hours apart are two incidents, also on a node that was offline during one', async () => {
+  const cluster = await SimulatedCluster.start();
+  for (const [clock, id] of [
+    ['01:00', 3],
+    ['05:00', 2],
+  ] as const) {
+    await cluster.advanceTo(clock);
+    await cluster.crash(id);
+    await cluster.advance(3 * minutes);
+    await cluster.boot(id);
+  }
+  expect(await getAgreedIncidents(cluster)).toEqual([
+    '05:00 node2 crashed',
+    '01:00 node3 crashed',
+  ]);
+});
+
+test('repeated isolations are counted, and kept apart from a later crash', async () => {
+  const cluster = await SimulatedCluster.start();
+  await cluster.advanceTo('01:00');
+  for (let i = 0; i < 6; i += 1) {
+    await cluster.run('partition 1 2 | 3, 20 s, heal, 30 s');
+  }
+  expect(await cluster.scrape(1)).toMatch(
+    /^corosync_membership_node_losses_total\{.*"node3"\} 6$/m,
+  );
+  await cluster.run('05:00, crash 1 2 3, boot 1 2 3');
+  expect(await cluster.getIncidents(1)).toEqual([
+    '04:59 All 3 nodes crashed',
+    expect.stringMatching(/^01:00 node3 was isolated, 6 times until 01:0\d$/),
+  ]);
+});
+
+test('nodes that saw an isolated node again share that with the nodes that did not', async () => {
+  const cluster = await SimulatedCluster.start(5);
+  await cluster.run(
+    '1 min, partition 5 | 1 2 3 4, 1 min, partition 1 5 | 2 3 4, 1 min',
+  );
+  await cluster.run('crash 5, 1 min, heal, boot 5');
+  for (const { id } of cluster.machines) {
+    const { changes } = await cluster.readState(id);
+    expect(changes.filter(isNodeFailure).map((loss) => describeEvent(loss)[0])).toEqual(
+      ['node5 crashed', 'node1 was isolated', 'node5 was isolated'],
+    );
+  }
+});
+
+test('a node that missed a reboot learns from its peers which boot ended', async () => {
+  const cluster = await SimulatedCluster.start(5);
+  await cluster.run(
+    'stopExporter 1, 1 min, crash 3, 1 min, boot 3, 4 min, crash 1 2 5',
+  );
+  await cluster.run('1 min, boot 1 2 5');
+  for (const { id } of cluster.machines) {
+    const { changes } = await cluster.readState(id);
+    expect(changes.filter(isNodeFailure)).toHaveLength(4);
+  }
+});
+
+test('a shutdown of all nodes does not add failures to a partition that happened days earlier', async () => {
+  const cluster = await SimulatedCluster.start();
+  await cluster.run('partition 1 3 | 2, 1 min, heal, 2 days, shutDown 1 2 3');
+  await cluster.run('boot 1 2 3');
+  for (const { id } of cluster.machines) {
+    const { changes } = await cluster.readState(id);
+    expect(changes.filter(isNodeFailure).map(({ node }) => node.id)).toEqual([2]);
+  }
+  expect(await cluster.getAlerts()).toEqual([]);
+});
+
+test('a node that was reset after a partition does not report later shutdowns as failures', async () => {
+  const cluster = await SimulatedCluster.start();
+  await cluster.run('partition 1 2 | 3, 20 s, crash 3, heal, 5 min, shutDown 1 2');
+  await cluster.run('boot 1 2 3');
+  expect(await cluster.getAlerts()).toEqual(['node3 at 00:00']);
+});
+
+test('a reboot without a shutdown announcement does not revive the alert of an old partition', async () => {
+  const cluster = await SimulatedCluster.start();
+  await cluster.run('partition 1 3 | 2, 1 min, heal, 2 days, stopExporter 3 stopped');
+  await cluster.run('crash 3, boot 3');
+  expect(await cluster.getAlerts()).toEqual([]);
+});
+
+test('the title names every node that crashed', async () => {
+  const cluster = await SimulatedCluster.start(7);
+  await cluster.run('01:00, crash 1 2 3 4 5, 1 min, boot 1 2 3 4 5');
+  expect(await getAgreedIncidents(cluster)).toEqual([
+    '01:00 node1, node2, node3, node4 and node5 crashed',
+  ]);
+});
+
+test('a node that was offline learns of all crashes in a cluster of 16 nodes', async () => {
+  const cluster = await SimulatedCluster.start(16);
+  await cluster.shutDown(16);
+  const others = cluster.machines.map(({ id }) => id).slice(0, 15);
+  for (const clock of ['01:00', '03:00']) {
+    await cluster.advanceTo(clock);
+    await cluster.crash(...others);
+    await cluster.boot(...others);
+  }
+  await cluster.run('05:00, boot 16');
+  const { changes } = await cluster.readState(16);
+  expect(changes.filter(isNodeFailure)).toHaveLength(30);
+});
+
+test('a fence loop is shown as one line with a count', async () => {
+  const cluster = await SimulatedCluster.start();
+  await cluster.advanceTo('01:00');
+  for (let i = 0; i < 8; i += 1) {
+    await cluster.run('crash 3, 2 min, boot 3, 2 min');
+  }
+  expect(await getAgreedIncidents(cluster)).toEqual([
+    expect.stringMatching(/^01:00 node3 crashed, 8 times until 01:\d\d$/),
+  ]);
+});
+
+test('the alert for an offline node survives an upgrade of the exporters', async () => {
+  const cluster = await SimulatedCluster.start(4);
+  await cluster.run('01:00, crash 4, 5 min');
+  const alerts = ['node4 at 01:00'];
+  expect(await cluster.getAlerts()).toEqual(alerts);
+  await cluster.upgradeExporter(1, 2, 3);
+  expect(await cluster.getAlerts()).toEqual(alerts);
+  expect(await getAgreedIncidents(cluster)).toEqual([
+    '01:00 node4 left unexpectedly node4 is still offline',
+  ]);
+});
+
+test('a node that rejoined only briefly is reported as still offline', async () => {
+  const cluster = await SimulatedCluster.start();
+  await cluster.run('01:00, crash 3, 1 min, boot 3, crash 3 2');
+  expect(await getAgreedIncidents(cluster)).toEqual([
+    expect.stringMatching(/node2 and node3 are still offline$/),
+  ]);
+});
+
+test("a node that has been offline since yesterday belongs to yesterday's incident", async () => {
+  const cluster = await SimulatedCluster.start();
+  await cluster.run('12:00, crash 3, 03:00, crash 1 2, boot 1 2');
+  expect(await getAgreedIncidents(cluster)).toEqual([
+    '02:59 node1 and node2 crashed',
+    '15 Jul, 12:00 node3 left unexpectedly node3 is still offline',
+  ]);
+});
+
+test('the downtime of a service does not change when the crashed node returns', async () => {
+  const cluster = new SimulatedCluster(3, at('00:00'));
+  for (let i = 1; i <= 31; i += 1) cluster.startResource(`vm${i}`, 1);
+  await cluster.run('boot 1 2 3, 01:00, crash 1');
+  cluster.now += 25 * seconds;
+  for (let i = 1; i <= 31; i += 1) cluster.startResource(`vm${i}`, 2);
+  await cluster.poll();
+  const downtime = '31 services down for up to 28 s';
+  expect(await getAgreedIncidents(cluster)).toEqual([
+    `01:00 node1 left unexpectedly ${downtime}, node1 is still offline`,
+  ]);
+  await cluster.run('5 min, boot 1');
+  expect(await getAgreedIncidents(cluster)).toEqual([
+    `01:00 node1 crashed ${downtime}`,
+  ]);
+});
+
+test('self-fencing after a switch failure is dated after the loss of quorum', async () => {
+  const cluster = await SimulatedCluster.start();
+  await cluster.run('01:00, partition 1 | 2 | 3, 1 min, crash 1 2 3, heal, boot 1 2 3');
+  expect(await getAgreedIncidents(cluster)).toEqual(['01:00 All 3 nodes crashed']);
+  const { changes } = await cluster.readState(1);
+  const quorumLoss = changes.findLast(
+    (event) => event.kind === 'quorum' && !event.quorate,
+  );
+  for (const crash of changes.filter(isNodeFailure))
+    expect(crash.time - (quorumLoss?.time ?? 0)).toBeGreaterThan(20 * seconds);
+});
+
+test('a clock that is an hour ahead or behind does not change the downtime of a service', async () => {
+  const cluster = new SimulatedCluster(3, at('00:00'));
+  cluster.startResource('web', 1);
+  await cluster.run('boot 1 2 3, 1 min');
+  await cluster.setClock(2, hours);
+  await cluster.setClock(3, -hours);
+  await cluster.run('03:00, crash 1, 10 s');
+  cluster.startResource('web', 2);
+  await cluster.poll();
+  for (const id of [2, 3])
+    expect((await cluster.getIncidents(id))[0]).toMatch(
+      /node1 left unexpectedly web down for 1[5-9] s/,
+    );
+});
+
+test('without quorum, services are down, and the last node reports no failures of the others', async () => {
+  const cluster = new SimulatedCluster(3, at('00:00'));
+  cluster.startResource('web', 1);
+  await cluster.run('boot 1 2 3, 03:00, crash 2 3');
+  expect(await cluster.getIncidents(1)).toEqual([
+    '03:00 Quorum lost node2 and node3 are still offline',
+  ]);
+  expect(await cluster.getAlerts()).toEqual([]);
+  await cluster.run('1 min, boot 2 3');
+  cluster.startResource('web', 1);
+  await cluster.poll();
+  expect(await getAgreedIncidents(cluster)).toEqual([
+    '03:00 node2 and node3 crashed web down for 65 s',
+  ]);
+});
+
+test('a rolling reboot is not reported as a shutdown of all nodes', async () => {
+  const cluster = await SimulatedCluster.start();
+  await cluster.advanceTo('22:00');
+  for (const id of [1, 2, 3]) {
+    await cluster.shutDown(id);
+    cluster.now += 20 * seconds;
+    await cluster.boot(id);
+  }
+  for (const id of [1, 2, 3]) {
+    const page = await cluster.renderPage(id);
+    for (const stopped of [1, 2, 3])
+      expect(page).toContain(`node${stopped} was shut down`);
+    expect(page).not.toMatch(/All 3 nodes were/);
+  }
+  await cluster.run('23:00, shutDown 2 3');
+  expect(await cluster.renderPage(1)).toContain('node2 and node3 were shut down');
+});
+
+test('a node that returns after hours does not join the incidents that happened meanwhile', async () => {
+  const cluster = await SimulatedCluster.start();
+  await cluster.run(
+    'shutDown 3, 03:00, crash 2, boot 2, 10:00, boot 3, 1 min, crash 2',
+  );
+  await cluster.run('boot 2');
+  expect(await getAgreedIncidents(cluster)).toEqual([
+    '10:01 node2 crashed',
+    '03:00 node2 crashed',
+    '00:00 node3 was shut down',
+  ]);
+});
+
+test('a crash of all nodes is dated correctly just after an offline node has returned', async () => {
+  const cluster = await SimulatedCluster.start();
+  await cluster.run('01:00, crash 3, 05:00, boot 3, 1 min, crash 1 2 3, boot 1 2 3');
+  for (const id of [1, 2, 3])
+    expect((await cluster.getIncidents(id))[0]).toBe('05:00 All 3 nodes crashed');
+});
+
+test('each failure counts if a node keeps crashing before its exporter starts', async () => {
+  const cluster = await SimulatedCluster.start();
+  await cluster.run('03:00, crash 3');
+  cluster.machine(3).startsExporter = false;
+  for (let i = 0; i < 4; i += 1) {
+    await cluster.run('boot 3, 20 s, crash 3');
+  }
+  cluster.machine(3).startsExporter = true;
+  await cluster.boot(3);
+  for (const { id } of cluster.machines) {
+    const { changes } = await cluster.readState(id);
+    const losses = changes.filter(isNodeFailure).map(({ died = false }) => died);
+    expect(losses).toEqual([false, false, false, false, true]);
+    expect(await cluster.getIncidents(id)).toEqual(['03:00 node3 crashed']);
+  }
+});
+
+test('after a two-node split, the node that was reset is the one reported as failed', async () => {
+  const cluster = new SimulatedCluster(2, at('00:00'));
+  cluster.startResource('web', 2);
+  await cluster.run('boot 1 2, 03:00, partition 1 | 2, 20 s');
+  expect(await cluster.getAlerts()).toEqual(['node1 at 03:00', 'node2 at 03:00']);
+  await cluster.crash(2);
+  cluster.startResource('web', 1);
+  await cluster.poll();
+  const downtime = 'web down for 30 s';
+  expect(await getAgreedIncidents(cluster)).toEqual([
+    `03:00 node2 left unexpectedly ${downtime}, node2 is still offline`,
+  ]);
+  await cluster.run('heal, boot 2');
+  expect(await getAgreedIncidents(cluster)).toEqual([
+    `03:00 node2 crashed ${downtime}`,
+  ]);
+  expect(await cluster.getAlerts()).toEqual(['node2 at 03:00']);
+});
+
+test('after a two-node split, a crash of the survivor hours later is a separate incident', async () => {
+  const cluster = await SimulatedCluster.start(2);
+  await cluster.run('01:00, partition 1 | 2, 20 s, crash 2, 05:00, crash 1, heal');
+  await cluster.run('boot 1 2');
+  expect(await getAgreedIncidents(cluster)).toEqual([
+    '04:59 node1 crashed',
+    '01:00 node2 crashed',
+  ]);
+});
+
+test('a node that is reset hours after its isolation has an isolation and a later crash', async () => {
+  const cluster = await SimulatedCluster.start();
+  await cluster.advanceTo('01:00');
+  await cluster.partition([1, 2], [3]);
+  await cluster.advanceTo('09:00');
+  await cluster.crash(3);
+  await cluster.heal();
+  await cluster.boot(3);
+  expect(await getAgreedIncidents(cluster)).toEqual([
+    '08:59 node3 crashed',
+    '01:00 node3 was isolated',
+  ]);
+  expect(await cluster.getAlerts()).toEqual([]);
+});
+
+test('after a two-node split, the survivor can be shut down before the other node returns', async () => {
+  const cluster = await SimulatedCluster.start(2);
+  await cluster.advanceTo('01:00');
+  await cluster.partition([1], [2]);
+  await cluster.advance(20 * seconds);
+  await cluster.crash(2);
+  await cluster.advanceTo('08:00');
+  await cluster.shutDown(1);
+  await cluster.heal();
+  await cluster.boot(1, 2);
+  expect(await getAgreedIncidents(cluster)).toEqual([
+    '08:00 node1 was shut down',
+    '01:00 node2 crashed',
+  ]);
+  expect(await cluster.getAlerts()).toEqual([]);
+});
+
+test('a fence loop of one node does not keep its records of another node from being shared', async () => {
+  const cluster = await SimulatedCluster.start(2);
+  for (let i = 0; i < 21; i += 1) {
+    await cluster.run('crash 1, 2 min, boot 1, 1 min');
+  }
+  await cluster.run('12:00, stopExporter 2, 13:00, shutDown 2, boot 2');
+  const { changes } = await cluster.readState(2);
+  expect(changes.filter(isNodeFailure).filter(({ node }) => node.id === 2)).toEqual([]);
+});
+
+test('a crash of all nodes just after a partition has healed is not dated at the partition', async () => {
+  // The last heartbeat of each node is up to 44 seconds old.
+  for (const extraSeconds of [1, 15, 30, 41]) {
+    const cluster = await SimulatedCluster.start();
+    await cluster.run('03:00, partition 1 2 | 3, 10 min');
+    await cluster.advance(extraSeconds * seconds);
+    await cluster.run('heal, crash 1 2 3, 1 min, boot 1 2 3');
+    for (const id of [1, 2, 3])
+      expect((await cluster.getIncidents(id))[0]).toBe('03:10 All 3 nodes crashed');
+  }
+});
+
+test('one of two nodes that is reset an hour after a split has an isolation and a crash', async () => {
+  const cluster = await SimulatedCluster.start(2);
+  await cluster.partition([1], [2]);
+  await cluster.advance(hours);
+  await cluster.crash(2);
+  await cluster.heal();
+  await cluster.boot(2);
+  expect(await getAgreedIncidents(cluster)).toEqual([
+    '00:59 node2 crashed',
+    '00:00 node2 was isolated',
+  ]);
+});
+
+test('a crash is detected while all exporters are being upgraded', async () => {
+  const cluster = await SimulatedCluster.start();
+  await cluster.advanceTo('03:00');
+  for (const id of [1, 2, 3]) await cluster.stopExporter(id, 'stopped');
+  await cluster.crash(2);
+  for (const id of [1, 3]) await cluster.startExporter(id);
+  await cluster.advance(minutes);
+  expect(await cluster.getAlerts()).toEqual(['node2 at 03:00']);
+  expect(await getAgreedIncidents(cluster)).toEqual([
+    '03:00 node2 left unexpectedly node2 is still offline',
+  ]);
+  await cluster.advanceTo('07:00');
+  await cluster.boot(2);
+  expect(await getAgreedIncidents(cluster)).toEqual(['03:00 node2 crashed']);
+});
+
+test('a reboot of all nodes is a clean shutdown even if no exporter sees an announcement', async () => {
+  const cluster = await SimulatedCluster.start();
+  await cluster.advanceTo('02:00');
+  for (const id of [1, 2, 3]) await cluster.stopExporter(id, 'stopped');
+  await cluster.shutDown(1, 2, 3);
+  await cluster.boot(1, 2, 3);
+  expect(await getAgreedIncidents(cluster)).toEqual([
+    '02:00 All 3 nodes were shut down',
+  ]);
+  expect(await cluster.getAlerts()).toEqual([]);
+});
+
+test('a reboot of all nodes counts as downtime, and a shutdown after a service has moved does not', async () => {
+  const cluster = new SimulatedCluster(3, at('00:00'));
+  cluster.startResource('web', 1);
+  await cluster.run('boot 1 2 3, 02:00, shutDown 1 2 3, 30 s, boot 1 2 3');
+  cluster.startResource('web', 2);
+  await cluster.poll();
+  expect(await getAgreedIncidents(cluster)).toEqual([
+    expect.stringMatching(/^02:00 All 3 nodes were shut down web down for \d\d s$/),
+  ]);
+  await cluster.run('04:00');
+  cluster.startResource('web', 3);
+  await cluster.run('10 s, shutDown 2, 1 min, boot 2, 3 h');
+  cluster.startResource('web', 1);
+  await cluster.poll();
+  expect((await getAgreedIncidents(cluster))[0]).toBe('04:00 node2 was shut down');
+});
+
+test('a shutdown of the whole cluster for 11 days is one incident', async () => {
+  const cluster = await SimulatedCluster.start();
+  await cluster.advanceTo('17:00');
+  await cluster.shutDown(3, 2, 1);
+  await cluster.advance(11 * days);
+  await cluster.boot(1, 2, 3);
+  expect(await getAgreedIncidents(cluster)).toEqual([
+    '15 Jul, 17:00 All 3 nodes were shut down',
+  ]);
+});
+
+test('a backup that pauses each machine in turn is reported as isolation, without loss of quorum', async () => {
+  const cluster = await SimulatedCluster.start();
+  await cluster.advanceTo('02:00');
+  for (const id of [1, 2, 3]) {
+    await cluster.partition(
+      [id],
+      [1, 2, 3].filter((each) => each !== id),
+    );
+    await cluster.advance(8 * seconds);
+    await cluster.heal();
+    await cluster.advance(4 * minutes);
+  }
+  expect(await getAgreedIncidents(cluster)).toEqual([
+    '02:00 node1, node2 and node3 were isolated',
+  ]);
+});
+
+test('a machine that was paused soon after its boot shows the same history as the others', async () => {
+  const cluster = await SimulatedCluster.start(5);
+  await cluster.advanceTo('02:25');
+  await cluster.crash(3);
+  await cluster.boot(3);
+  await cluster.advanceTo('02:40');
+  await cluster.crash(2);
+  await cluster.partition([1, 4, 5], [3]);
+  // The monotonic clock of node3 does not advance during the pause.
+  cluster.machine(3).bootedAt += 10 * minutes;
+  cluster.now += 10 * minutes;
+  await cluster.heal();
+  expect(await getAgreedIncidents(cluster)).toEqual([
+    '02:40 node2 left unexpectedly, node3 was isolated node2 is still offline',
+    '02:25 node3 crashed',
+  ]);
+});
+
+test('a reinstalled node whose ring numbers start again is reported as crashed once', async () => {
+  const cluster = await SimulatedCluster.start();
+  await cluster.run(
+    '01:00, crash 1, boot 1, 03:00, crash 3, 09:00, reinstall 3, boot 3',
+  );
+  expect(await getAgreedIncidents(cluster)).toEqual([
+    '03:00 node3 crashed',
+    '01:00 node1 crashed',
+  ]);
+  expect(await cluster.getAlerts()).toEqual([]);
+});
+
+test('no crash is reported when the ring numbers start again on all nodes', async () => {
+  const cluster = await SimulatedCluster.start();
+  await cluster.run(
+    '01:00, crash 1, boot 1, 03:00, shutDown 3, resetRingSequence 3, boot 3',
+  );
+  await cluster.run(
+    '04:00, shutDown 1 2 3, resetRingSequence 1 2 3, 1 min, boot 1 2 3, 1 min',
+  );
+  expect(await cluster.getAlerts()).toEqual([]);
+  await cluster.run('05:00, crash 2, 1 min, boot 2, upgradeExporter 1 2 3');
+  for (const id of [1, 2, 3])
+    expect(await cluster.getIncidents(id)).toEqual([
+      '05:00 node2 crashed',
+      expect.stringMatching(/^04:00 .* shut down$/),
+      '03:00 node3 was shut down',
+      '01:00 node1 crashed',
+    ]);
+});
+
+test.each([1, 2])(
+  'a move from node1 to node2 takes seconds although the clock of node%i has jumped',
+  async (nodeId) => {
+    const cluster = new SimulatedCluster(3, at('00:00'));
+    cluster.startResource('web', 1);
+    await cluster.run(`boot 1 2 3, 2 h, setClock ${nodeId} ${hours}, 03:00`);
+    await cluster.run('stopResource web 1, poll, 5 s, startResource web 2, poll');
+    for (const id of [1, 2, 3])
+      expect(await cluster.getIncidents(id)).toEqual([
+        expect.stringMatching(/web stopped on node1 web down for (\d|1\d) s$/),
+      ]);
+  },
+);
+
+test('a service that stops and starts on the same node is an incident with its downtime', async () => {
+  const cluster = new SimulatedCluster(3, at('00:00'));
+  cluster.startResource('web', 1);
+  await cluster.run(
+    'boot 1 2 3, 01:00, stopResource web 1, poll, 55 s, startResource web 1, poll',
+  );
+  expect(await getAgreedIncidents(cluster)).toEqual([
+    '01:00 web stopped on node1 web down for 58 s',
+  ]);
+});
+
+test('a link event keeps its time although its observer reboots with a wrong clock', async () => {
+  const cluster = await SimulatedCluster.start();
+  await cluster.run('01:00, partition 1 2 | 3, link 1 3 1 0, poll, 1 min, crash 3');
+  await cluster.run(`link 1 3 1 1, heal, setClock 3 ${2 * hours}, boot 3, 1 min`);
+  await cluster.setClock(3);
+  expect(await getAgreedIncidents(cluster)).toEqual(['01:00 node3 crashed']);
+});
+
+test('exporters that start hours late do not revive the alert for an old crash', async () => {
+  const cluster = await SimulatedCluster.start();
+  await cluster.run('01:00, crash 1 2 3');
+  for (const machine of cluster.machines) machine.startsExporter = false;
+  await cluster.run(
+    'boot 1 2 3, startExporter 3, 03:00, startExporter 1, startExporter 2, poll',
+  );
+  expect((await cluster.getAlerts()).join()).not.toContain('node3');
+});
+
+test('stopping Corosync on one node after another, without reboots, raises no alert', async () => {
+  const cluster = await SimulatedCluster.start();
+  await cluster.run('01:00, stopCorosync 1, stopCorosync 2, stopCorosync 3, 5 min');
+  await cluster.run(
+    'restartCorosync 1, restartCorosync 2, 2 min, restartCorosync 3, 1 min',
+  );
+  // No node was left to receive the shutdown announcement of node3.
+  expect(await getAgreedIncidents(cluster)).toEqual([
+    '01:00 node3 left, node1 and node2 were shut down',
+  ]);
+  expect(await cluster.getAlerts()).toEqual([]);
+});
+
+test('a shutdown that caused the loss of quorum is still listed after the node returns', async () => {
+  const cluster = await SimulatedCluster.start();
+  await cluster.run('01:00, crash 1, 1 min, stopCorosync 2, 5 min, restartCorosync 2');
+  await cluster.run('03:00, partition 2 | 3, heal');
+  for (const id of [2, 3]) {
+    const { changes } = await cluster.readState(id);
+    expect(
+      changes.filter(isNodeDeparture).map((event) => describeEvent(event)[0]),
+    ).toEqual(['node2 was shut down', 'node1 left unexpectedly']);
+  }
+});
+
+test('a Corosync restart on an isolated node that is then reset is reported as one crash', async () => {
+  const cluster = await SimulatedCluster.start();
+  await cluster.run('01:00, partition 1 2 | 3, killCorosync 3');
+  await cluster.run('restartCorosync 3 1, crash 3, heal, boot 3');
+  const { changes } = await cluster.readState(1);
+  expect(
+    changes.filter(isNodeDeparture).map((event) => describeEvent(event)[0]),
+  ).toEqual(['node3 crashed']);
+});
+
+test('three shutdowns are titled as a loss of quorum if one node kept running', async () => {
+  const cluster = await SimulatedCluster.start();
+  await cluster.run(
+    '01:00, stopCorosync 1, stopCorosync 2, restartCorosync 2 2, 3 min',
+  );
+  await cluster.run('stopCorosync 2, 1 min, restartCorosync 2, restartCorosync 1');
+  expect(await getAgreedIncidents(cluster)).toEqual(['01:00 Quorum lost']);
+});
+
+test('a restarted exporter does not log the history again', async () => {
+  const cluster = await SimulatedCluster.start();
+  await cluster.run('01:00, crash 3, 1 min, boot 3, 1 min, upgradeExporter 1, 1 min');
+  expect(cluster.machine(1).log.filter((line) => line.includes('node3'))).toEqual([
+    'node3 left unexpectedly',
+    'node3 joined',
+    'node3 crashed',
+  ]);
+});
+
+test('the details of a crash include the resource pressure before it', async () => {
+  const cluster = await SimulatedCluster.start();
+  cluster.machine(3).pressure = { memory: 93 };
+  await cluster.run('01:00, crash 3, 1 min, boot 3');
+  expect(await cluster.renderPage(1)).toContain(
+    'before that, tasks waited 93 % of the time for memory',
+  );
+});

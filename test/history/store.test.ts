@@ -1,0 +1,321 @@
+import {
+  mkdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
+import { join } from 'node:path';
+import fc from 'fast-check';
+import { expect, test, vi } from 'vitest';
+import { bootId } from '../../exporter/history/clock.ts';
+import { EventHistory } from '../../exporter/history/history.ts';
+import { parseHistorySync } from '../../exporter/history/legacy-sync-format.ts';
+import { HistoryStore } from '../../exporter/history/store.ts';
+import { renderPage } from '../../exporter/http/status-page/page.ts';
+import { describeEvent } from '../../exporter/model/event.ts';
+import { log } from '../../exporter/util/log.ts';
+import { buildCluster } from '../support/states.ts';
+import { tempDir } from '../support/temp-dir.ts';
+import { buildEntry, buildPeerRecord, buildSync } from './builders.ts';
+
+const node = (id: number) => ({ id, name: `node${id}` });
+const minute = 60_000;
+
+let count = 0;
+/** Creates a state directory, optionally with a history file. */
+function createStateDir(text?: string): string {
+  const path = join(tempDir, `state-${++count}`);
+  mkdirSync(path);
+  if (text !== undefined) writeFileSync(join(path, 'story'), text);
+  return path;
+}
+/** The timeout is long because other tests can keep the disk busy. */
+const eventually = (check: () => void) => vi.waitFor(check, 20_000);
+const readHistoryFile = (path: string) => readFileSync(join(path, 'story'), 'utf8');
+
+test('a file of version 0.4.0 is read completely', () => {
+  const text = readFileSync('test/history/released-0.4.0', 'utf8');
+  const { events, records, since } = new HistoryStore(text);
+  expect(since).toBe(1_798_000_000_000);
+  expect(events.map(({ kind }) => kind)).toEqual([
+    'down',
+    'quorum',
+    'membership',
+    'links',
+    'pause',
+    'loss',
+    'started',
+    'promoted',
+    'failed',
+    'fenced',
+    'fencingFailed',
+  ]);
+  expect(records).toMatchObject([
+    { nodeId: 1, bootId: '3b0a5d2e', startedAt: 1_798_000_200_000, services: ['web'] },
+  ]);
+});
+
+test('a file of version 0.5.0 is read completely, and an upgrade without a reboot is no crash', async () => {
+  const text = readFileSync('test/history/released-0.5.0', 'utf8');
+  const written = new Set(text.match(/.*"kind".*/g));
+  expect(new HistoryStore(text).events).toHaveLength(written.size);
+  const sharedRings = [];
+  for (const last of ['01ba4c7e', bootId]) {
+    const path = createStateDir(text.replaceAll('01ba4c7e', last));
+    const history = new EventHistory({
+      store: await HistoryStore.open(path),
+      resolveNode: node,
+    });
+    history.identify(2);
+    history.enter({ ...buildEntry(800, [1, 2, 3]), late: true });
+    const { records } = parseHistorySync(history.exchange({}, 0));
+    sharedRings.push(records?.map(({ position }) => position));
+    const ids = history.list.map((event) => ('id' in event ? event.id : ''));
+    expect(ids.includes('2 after 0/2')).toBe(last !== bootId);
+  }
+  expect(sharedRings).toEqual([[800, 0], [800]]);
+});
+
+test('after an upgrade and a crash, the history has the old events and the crash', async () => {
+  const path = createStateDir(readFileSync('test/history/released-0.4.0', 'utf8'));
+  const history = new EventHistory({
+    store: await HistoryStore.open(path),
+    resolveNode: node,
+  });
+  history.identify(1);
+  history.enter(buildEntry(8, [1]));
+  history.exchange({ 2: buildSync([]) }, 0);
+  const titles = history.list.map((event) => describeEvent(event)[0]);
+  expect(titles).toHaveLength(13);
+  expect(titles).toEqual(expect.arrayContaining(['node1 crashed', 'node3 crashed']));
+  expect(history.list.find(({ time }) => time === 1_798_000_200_001)).toMatchObject({
+    died: true,
+    resources: ['web'],
+    pressure: { memory: 93 },
+  });
+  // The file is rewritten in format 2, with the same contents.
+  await eventually(() =>
+    expect(readHistoryFile(path)).toMatch(/"format":2.*"ring":8/s),
+  );
+  const { events: kept, records } = new HistoryStore(readHistoryFile(path));
+  expect([kept.length, records.length]).toEqual([11, 2]);
+});
+
+test('the exporter starts and the status page renders, whatever the file contains', () => {
+  const kind = fc.constantFrom(
+    'loss',
+    'links',
+    'membership',
+    'quorum',
+    'down',
+    'pause',
+    'failed',
+    'toString',
+  );
+  const nodes = fc.array(fc.oneof(fc.constant(node(1)), fc.anything()), {
+    maxLength: 2,
+  });
+  const value = fc.oneof(fc.constant(node(2)), nodes, fc.anything());
+  const keys = [
+    'node',
+    'nodes',
+    'others',
+    'joined',
+    'left',
+    'numbers',
+    'resources',
+    'problem',
+    'from',
+    'pressure',
+  ];
+  const record = fc.record({
+    time: fc.nat(),
+    kind,
+    ...Object.fromEntries(keys.map((key) => [key, value])),
+  });
+  const validLines = readFileSync('test/history/released-0.4.0', 'utf8')
+    .trim()
+    .split('\n');
+  const damaged = fc
+    .tuple(fc.constantFrom(...validLines), fc.constantFrom(...keys), value)
+    .map(([valid, key, any]) => ({ ...JSON.parse(valid), [key]: any }));
+  const line = fc.oneof(
+    fc.string(),
+    fc.anything().map((any) => `${JSON.stringify(any)}`),
+    record.map((any) => JSON.stringify(any)),
+    damaged.map((any) => JSON.stringify(any)),
+  );
+  let read = 0;
+  fc.assert(
+    fc.property(fc.array(line), (all) => {
+      const { list } = new EventHistory({ store: new HistoryStore(all.join('\n')) });
+      read += list.length;
+      expect(renderPage(buildCluster({ changes: list }))).toContain('What happened');
+    }),
+    { seed: 37, numRuns: 600 },
+  );
+  expect(read).toBeGreaterThan(10);
+});
+
+test('a restart changes neither the history nor the age of a node failure', async () => {
+  const path = createStateDir();
+  const before = new EventHistory({ store: await HistoryStore.open(path) });
+  before.identify(1);
+  before.enter(buildEntry(8, [1, 2, 3]));
+  before.enter(buildEntry(12, [1, 2]));
+  before.record({ time: Date.now() - 3 * minute, kind: 'pause', seconds: 2 });
+  before.recordServiceEvents([
+    { time: 5, kind: 'failed', resource: 'web', node: 'node3', reason: 'No such file' },
+  ]);
+  await eventually(() => expect(readHistoryFile(path)).toContain('No such file'));
+
+  vi.setSystemTime(Date.now() + 10 * minute);
+  const after = new EventHistory({ store: await HistoryStore.open(path) });
+  expect(after.list).toEqual(before.list);
+  after.identify(1);
+  after.notice();
+  expect(after.lossesOf(3).losses).toBe(0);
+  expect(after.lossesOf(3).lossAge).toBeCloseTo(600, -1);
+  after.recordServiceEvents([
+    { time: 5, kind: 'failed', resource: 'web', node: 'node3', reason: 'No such file' },
+  ]);
+  expect(after.list).toHaveLength(3);
+  vi.useRealTimers();
+});
+
+test("a local event reaches a peer once, converted to the peer's clock", () => {
+  const [sender, receiver] = [
+    new EventHistory(),
+    new EventHistory({ resolveNode: node }),
+  ];
+  sender.record({ time: 5, kind: 'pause', seconds: 20.9 });
+  for (let i = 0; i < 2; i += 1)
+    receiver.exchange({ 3: { ...sender.exchange({}, 0), clock: 0 } }, 60 * minute);
+  const received = receiver.list.map((event) => [event.time, describeEvent(event)[0]]);
+  expect(received).toEqual([
+    [60 * minute + 5, 'Corosync on node3 was not scheduled for 20.9 s'],
+  ]);
+  expect(receiver.exchange({}, 0).news).toBeUndefined();
+});
+
+test('the file stays small after 8,000 events without a restart', async () => {
+  const path = createStateDir();
+  const store = await HistoryStore.open(path);
+  const history = new EventHistory({ store });
+  history.record({ time: 1, kind: 'quorum', quorate: false });
+  for (let i = 2; i < 8_000; i += 1) {
+    history.record({
+      time: i,
+      kind: 'failed',
+      resource: 'web',
+      node: 'node1',
+      reason: 'x'.repeat(150),
+    });
+    if (i % 200 === 0) await store.pendingWrite;
+  }
+  await eventually(() => expect(readHistoryFile(path)).toContain('"time":7999'));
+  expect(statSync(join(path, 'story')).size).toBeLessThan(600_000);
+  const { events: kept } = new HistoryStore(readHistoryFile(path));
+  expect(kept.filter(({ kind }) => kind === 'quorum')).toHaveLength(1);
+});
+
+test('a failed write is logged once, and the next write restores the missing events', async () => {
+  const warn = vi.spyOn(log, 'warn').mockReturnValue();
+  const path = createStateDir();
+  const history = new EventHistory({ store: await HistoryStore.open(path) });
+  history.record({ time: 1, kind: 'quorum', quorate: false });
+  await eventually(() => expect(readHistoryFile(path)).toContain('quorum'));
+  renameSync(path, `${path}-moved`);
+  history.record({ time: 2, kind: 'up' });
+  await eventually(() => expect(warn).toHaveBeenCalled());
+  renameSync(`${path}-moved`, path);
+  history.record({ time: 3, kind: 'pause', seconds: 2 });
+  await eventually(() =>
+    expect(readHistoryFile(path)).toMatch(/quorum.*\n.*"up".*\n.*pause/s),
+  );
+  expect(warn).toHaveBeenCalledOnce();
+});
+
+test('events that are recorded during a brief write failure are stored once', async () => {
+  vi.spyOn(log, 'warn').mockReturnValue();
+  const path = createStateDir();
+  const store = await HistoryStore.open(path);
+  const history = new EventHistory({ store });
+  history.record({ time: 1, kind: 'pause', seconds: 1 });
+  await store.pendingWrite;
+  // Appending through this dangling link fails, and the next rewrite replaces the link.
+  rmSync(join(path, 'story'));
+  symlinkSync('/nowhere/story', join(path, 'story'));
+  for (const time of [2, 3, 4]) history.record({ time, kind: 'pause', seconds: time });
+  await eventually(() => expect(readHistoryFile(path)).toContain('"time":4'));
+  const { list } = new EventHistory({ store: await HistoryStore.open(path) });
+  expect(list.map(({ time }) => time)).toEqual([4, 3, 2, 1]);
+});
+
+test('no heartbeat is queued while a write is in progress', async () => {
+  const path = createStateDir();
+  const store = await HistoryStore.open(path);
+  const history = new EventHistory({ store });
+  history.identify(1);
+  history.enter(buildEntry(8, [1]));
+  history.setNodeServices(1, ['web']);
+  history.recordHeartbeat();
+  await store.pendingWrite;
+  expect(readHistoryFile(path)).not.toContain('"services":["web"]');
+  history.recordHeartbeat();
+  await store.end();
+  expect(readHistoryFile(path)).toMatch(/"services":\["web"\].*"ended":true/);
+});
+
+test('an event is kept whatever its reason says, and skipped if a field is missing', () => {
+  const failed = { time: 1, kind: 'failed', resource: 'web', node: 'node1' };
+  const lines = [
+    { ...failed, reason: 'undefined symbol: SSL_new' },
+    { ...failed, time: 2, node: undefined },
+  ].map((record) => JSON.stringify(record));
+  expect(new HistoryStore(lines.join('\n')).events).toMatchObject([{ time: 1 }]);
+});
+
+test("a peer's record never makes the history look like that of another node", () => {
+  const history = new EventHistory();
+  history.identify(1);
+  history.record({ time: 1, kind: 'pause', seconds: 2 });
+  const record = { ...buildPeerRecord(2, 8, [1, 2], 'a'), startUptimeSeconds: 5 };
+  history.exchange({ 2: buildSync([record]) }, 0);
+  history.identify(1);
+  expect(history.list).toHaveLength(1);
+});
+
+test('pruned records are not accepted again from peers, and their departures are kept', () => {
+  vi.useFakeTimers({ toFake: ['Date', 'performance'] });
+  const store = new HistoryStore();
+  const history = new EventHistory({ store });
+  history.identify(1);
+  history.enter(buildEntry(8, [1, 2, 3]));
+  const first = buildPeerRecord(2, 8, [1, 2, 3], 'a');
+  for (let ring = 12; ring < 4_400; ring += 4) {
+    vi.advanceTimersByTime(minute);
+    history.enter(buildEntry(ring, [1, 2]));
+  }
+  history.exchange({ 2: buildSync([first]) }, 0);
+  vi.useRealTimers();
+  const rings = store.records.map(({ position }) => position);
+  expect(Math.min(...rings)).toBeGreaterThan(12);
+  expect(history.list.map((event) => describeEvent(event)[0])).toEqual([
+    '3 left unexpectedly',
+  ]);
+});
+
+test('the per-link events of version 0.5.0 are merged on load, and evict no older events', () => {
+  const started = { time: 1, kind: 'started', resource: 'web', node: 'node1' };
+  const links = Array.from({ length: 300 }, (_, i) => ({
+    ...{ time: minute * (1 + Math.floor(i / 15)), kind: 'links', numbers: [0] },
+    ...{ node: node(2 + (i % 15)), others: [], connected: false },
+  }));
+  const lines = [started, ...links].map((record) => JSON.stringify(record));
+  const { events } = new HistoryStore(lines.join('\n'));
+  expect([events.length, events[0]]).toEqual([21, started]);
+});
