@@ -1,15 +1,15 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test, vi } from 'vitest';
-import { sources } from '../../exporter/collectors/index.ts';
 import { PacemakerReader } from '../../exporter/collectors/pacemaker/reader.ts';
 import { createDemo } from '../../exporter/demo/scenario.ts';
 import { simulateHelperOutput } from '../../exporter/demo/simulated-pacemaker.ts';
+import { evaluateChecks } from '../../exporter/health/evaluate.ts';
 import { ClusterMonitor } from '../../exporter/monitor/cluster-monitor.ts';
-import { log } from '../../exporter/util/log.ts';
 import { CorosyncError, CsError } from '../../src/index.ts';
 import { exposeText } from '../support/expose-text.ts';
+import { buildCluster } from '../support/states.ts';
 
-const withoutValue = [
+const METRICS_WITHOUT_SAMPLES = [
   'corosync_qdevice_registered', // Five nodes need no quorum device.
   'corosync_qdevice_alive',
   'corosync_qdevice_cast_vote',
@@ -18,23 +18,25 @@ const withoutValue = [
   'pacemaker_cluster_attribute',
 ];
 
-test('the metrics of --demo are those in demo.prom, and have values; after a change: npx vitest run exposition -u', async () => {
+// After a change: npx vitest run --project unit exposition -u
+test('the metrics of --demo match demo.prom, and have values', async () => {
   const corosync = createDemo();
-  const answers = simulateHelperOutput(() => corosync.members);
+  const helperOutput = simulateHelperOutput(() => corosync.members);
   const sbd = [{ device: '/dev/disk/by-id/sbd', up: true }];
   const pacemaker = new PacemakerReader((name) =>
-    Object.assign({ text: '', age: 0, sbd }, answers(name)),
+    Object.assign({ text: '', age: 0, sbd }, helperOutput(name)),
   );
+  const checkId = 'CorosyncNodeVanished';
   const expose = exposeText(
     new ClusterMonitor({
-      settings: { problems: { vanished: 0 } },
+      settings: { overrides: [{ key: checkId, selector: { checkId }, forSeconds: 0 }] },
       corosync,
       sources: [pacemaker],
       join: true,
       simulated: true,
     }),
   );
-  // Some metrics appear only when something has happened.
+  // Some metrics appear only after an error, a pause or a membership change.
   const busy = new CorosyncError('cpg_initialize', CsError.CS_ERR_TRY_AGAIN);
   vi.spyOn(corosync, 'cpg').mockRejectedValueOnce(busy);
   await expose();
@@ -45,48 +47,37 @@ test('the metrics of --demo are those in demo.prom, and have values; after a cha
     corosync.join(members);
     await expose();
   }
-  const text = await expose();
-  const constant = text
+  const text = (await expose())
     .replace(
-      /^((?:process_\w+|\w+_timestamp_seconds|\w+_age_seconds)(?:\{.*\})?) .*$/gm,
+      /^((?:process_\w+|\w+_(?:timestamp|age|duration)_seconds)(?:\{.*\})?) .*$/gm,
       '$1 0',
     )
     .replace(/(version|node_version)="[^"]+"/g, '$1="0"')
+    .replace(/\d\d:\d\d(:\d\d)? UTC/g, '00:00 UTC')
     .replace(/\n\n+/g, '\n');
-  await expect(constant).toMatchFileSnapshot('demo.prom');
-  const empty = constant.matchAll(/^# TYPE (\w+) \w+\n(?!\1[ {])/gm);
-  const names = Array.from(empty, ([, name = '']) => name);
-  // Of all sources, the cluster of the demo has only Pacemaker.
-  const others = Object.keys(sources).filter((source) => source !== 'pacemaker');
-  const isOther = (name: string) =>
-    others.some((source) => name.startsWith(`${source}_`));
-  expect(names.filter((name) => !isOther(name))).toEqual(withoutValue);
+  await expect(text).toMatchFileSnapshot('demo.prom');
+  const empty = Array.from(
+    text.matchAll(/^# TYPE (\w+) \w+\n(?!\1[ {])/gm),
+    ([, name = '']) => name,
+  );
+  // The demo cluster runs only Corosync and Pacemaker.
+  expect(
+    empty.filter((name) => /^(corosync|pacemaker|sbd|process)_/.test(name)).sort(),
+  ).toEqual([...METRICS_WITHOUT_SAMPLES].sort());
 });
 
-test('if the judge fails, somebody hears of that', async () => {
-  vi.spyOn(log, 'error').mockReturnValue();
-  const broken = { report: () => ({ state: { drbd: {} as never } }) };
-  const cluster = new ClusterMonitor({
-    corosync: createDemo(),
-    sources: [broken],
-    join: false,
-  });
-  expect(await exposeText(cluster)()).toContain(
-    'corosync_exporter_alert{about="The exporter",problem="cannot judge",severity="critical"} 0',
-  );
-});
-
-test('an area that fails takes only itself away', async () => {
-  const state = {
-    ...(await new ClusterMonitor({ corosync: createDemo(), join: false }).read()),
-    links: [undefined],
-  };
-  const error = vi.spyOn(log, 'error').mockReturnValue();
-  const text = await exposeText({ read: async () => state } as never)();
-  expect(text).toContain('corosync_up 1');
-  expect(text).not.toContain('corosync_link_connected{');
-  expect(error).toHaveBeenCalledWith(
-    'Some metrics are missing',
-    expect.objectContaining({ subject: 'links' }),
-  );
+test('only firing checks have a cause, and at most 100 of them', async () => {
+  const state = buildCluster({ nodes: 5, absent: [5] });
+  const [problem] = evaluateChecks(state).problems;
+  const alerts = Array.from({ length: 150 }, (_, i) => ({
+    ...problem,
+    labels: { node: `node${i}` },
+    state: i < 10 ? 'pending' : 'firing',
+    activeSeconds: 0,
+  }));
+  const monitor = { read: async () => ({ ...state, alerts }), recordMetricErrors() {} };
+  const text = await exposeText(monitor as never)();
+  expect(text.match(/^corosync_health_check\{/gm)).toHaveLength(150);
+  expect(text.match(/^corosync_health_check_info\{/gm)).toHaveLength(100);
+  expect(text).not.toMatch(/^corosync_health_check_info\{.*node="node9"/m);
 });

@@ -1,12 +1,22 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 
-const alertsIn = (folder: string) =>
-  readdirSync(folder)
-    .filter((name) => /^alerts.*\.yml$/.test(name))
-    .map((name) => join(folder, name));
+const RELEASED = 'test/contracts/released-rules';
 
-/** The files with alerts that operators copy. */
-export const ruleFiles = alertsIn('config');
-/** Those of 0.5.0. They still work, with the metrics that they use. */
-export const releasedRules = alertsIn('test/contracts/released-rules/0.5.0');
+/** The alert rules that operators load into Prometheus. */
+export const ruleFiles = ['config/alerts.yml'];
+
+/** The rules and the Alertmanager configuration that a release has shipped. */
+export const alertingFiles = {
+  current: { rules: ruleFiles, alertmanager: 'config/alertmanager.yml' },
+  '0.6.0': {
+    rules: ['config/legacy-alerts-0.6.0.yml'],
+    alertmanager: `${RELEASED}/0.6.0/alertmanager.yml`,
+  },
+  '0.5.0': {
+    rules: readdirSync(`${RELEASED}/0.5.0`)
+      .filter((name) => name.startsWith('alerts'))
+      .map((name) => join(RELEASED, '0.5.0', name)),
+    alertmanager: `${RELEASED}/0.5.0/alertmanager.yml`,
+  },
+};

@@ -1,37 +1,37 @@
 import { spawnSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { expect, test } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { tempDir } from '../../support/temp-dir.ts';
 
 interface Rule {
   /** Undefined in a recording rule. */
   readonly alert?: string;
+  readonly labels?: Readonly<Record<string, string>>;
   readonly annotations: Readonly<Record<string, string>>;
 }
 
-export const rulesIn = (file: string): readonly Rule[] =>
+/** Returns the rules of all groups in a Prometheus rule file. */
+export const readRules = (file: string): readonly Rule[] =>
   parse(readFileSync(file, 'utf8')).groups.flatMap(
     (group: { rules: Rule[] }) => group.rules,
   );
 
-/**
- * Runs unit tests of `promtool test rules` on these files. Throws what promtool says if
- * one fails.
- */
+/** Runs `promtool test rules` on rule files. Throws promtool's output if a test fails. */
 export function testRules(
   files: readonly string[],
-  seconds: number,
+  evaluationSeconds: number,
   tests: readonly object[],
 ): void {
-  const interval = `${seconds}s`;
-  const rule_files = files.map((file) => resolve(file));
-  const timed = tests.map((test) => ({ interval, ...test }));
+  const interval = `${evaluationSeconds}s`;
   const file = join(tempDir, 'tests.yml');
   writeFileSync(
     file,
-    stringify({ rule_files, evaluation_interval: interval, tests: timed }),
+    stringify({
+      rule_files: files.map((each) => resolve(each)),
+      evaluation_interval: interval,
+      tests: tests.map((test) => ({ interval, ...test })),
+    }),
   );
   const { status, stderr, error } = spawnSync('promtool', ['test', 'rules', file], {
     encoding: 'utf8',
@@ -40,65 +40,61 @@ export function testRules(
 }
 
 /**
- * What a series is after so many seconds; undefined without a scrape, and stale if it
- * is missing in one.
+ * The value of a series at a given second. Undefined means that there was no scrape, and
+ * `stale` that the series was missing from it.
  */
-type Course = (second: number) => number | 'stale' | undefined;
-export type Value = number | Course;
-export type Series = Readonly<Record<string, Value>>;
+export type Timeline = (second: number) => number | 'stale' | undefined;
+
+/** A constant value, or one that changes over time. */
+export type SeriesValue = number | Timeline;
+
+/** Input series for a rule test, by their name and labels. */
+export type Series = Readonly<Record<string, SeriesValue>>;
 
 /**
- * The first part of a test for `testRules`. Prometheus scrapes at other moments than it
- * evaluates rules, as in real life.
+ * Returns the input of a rule test. As in a real Prometheus, scrapes and rule evaluations
+ * happen at different moments.
  */
-export const scrape = (series: Series, interval: number, seconds: number) => ({
-  interval: `${250 * interval}ms`,
-  input_series: Object.entries(series).map(([series, value]) => {
-    const at = typeof value === 'function' ? value : () => value;
+export const simulateScrapes = (
+  series: Series,
+  intervalSeconds: number,
+  seconds: number,
+) => ({
+  interval: `${250 * intervalSeconds}ms`,
+  input_series: Object.entries(series).map(([name, value]) => {
+    const timeline = typeof value === 'function' ? value : () => value;
     const sample = (_: unknown, i: number) =>
-      `_ _ _ ${at((i + 0.75) * interval) ?? '_'}`;
+      `_ _ _ ${timeline((i + 0.75) * intervalSeconds) ?? '_'}`;
     return {
-      series,
-      values: Array.from({ length: seconds / interval + 1 }, sample).join(' '),
+      series: name,
+      values: Array.from({ length: seconds / intervalSeconds + 1 }, sample).join(' '),
     };
   }),
 });
 
-/**
- * A value that does not fire the alert, one that fires it after so many seconds, and
- * the series that have it.
- */
-export type Limit = readonly [
-  alert: string,
-  quiet: number | undefined,
-  fires: number | undefined,
-  seconds: number,
-  series: (value: Course) => Series,
-];
-
-/** Tries each limit from both sides. It notices if the time changes by a fifteenth. */
-export function testLimits(file: string, limits: readonly Limit[]): void {
-  test(`each alert in ${file} has a row with its limits`, () => {
-    const alerts = rulesIn(file).flatMap(({ alert = [] }) => alert);
-    expect(alerts.filter((alert) => !limits.some(([name]) => name === alert))).toEqual(
-      [],
-    );
-  });
-
-  test.each(limits)(
-    '%s is quiet at %s, and fires at %s after %i s',
-    (alert, quiet, fires, seconds, series) => {
-      const step = seconds / 15 || 15;
-      const start = 30 * step;
-      const trouble = series((second) => (second < start ? quiet : fires));
-      const promql_expr_test = [-1, 1].map((side) => ({
-        expr: `count(ALERTS{alertname="${alert}", alertstate="firing"}) or vector(0)`,
-        eval_time: `${start + seconds + side * step}s`,
-        exp_samples: [{ value: Number(side > 0), labels: '{}' }],
-      }));
-      testRules([file], step, [
-        { ...scrape(trouble, Math.min(step, 60), 2 * start), promql_expr_test },
-      ]);
-    },
+/** Converts the body of /metrics into constant series of one node of the cluster "lab". */
+export function parseExposition(text: string, instance: string): Series {
+  const target = `job="corosync",cluster="lab",instance="${instance}"`;
+  const lines = `up 1\n${text}`.matchAll(/^(\w+)(?:\{(.*)\})? (\S+)$/gm);
+  return Object.fromEntries(
+    Array.from(lines, ([, name, labels, value]) => [
+      `${name}{${target}${labels ? `,${labels}` : ''}}`,
+      Number(value),
+    ]),
   );
+}
+
+/** Asserts how many alerts of each name are firing after 25 minutes. */
+export function expectFiring(
+  files: readonly string[],
+  series: Series,
+  counts: Readonly<Record<string, number>>,
+): void {
+  const exp_samples = Object.entries(counts).map(([name, value]) => ({
+    labels: `{alertname="${name}"}`,
+    value,
+  }));
+  const expr = 'count by (alertname) (ALERTS{alertstate="firing"})';
+  const promql_expr_test = [{ expr, eval_time: '25m', exp_samples }];
+  testRules(files, 60, [{ ...simulateScrapes(series, 60, 1800), promql_expr_test }]);
 }

@@ -1,39 +1,44 @@
-import { readFileSync } from 'node:fs';
-import { expect, test, vi } from 'vitest';
-import { createDemo } from '../../../exporter/demo/scenario.ts';
-import { createDemoPacemaker } from '../../../exporter/demo/simulated-pacemaker.ts';
-import { ClusterMonitor } from '../../../exporter/monitor/cluster-monitor.ts';
-import { exposeText } from '../../support/expose-text.ts';
-import { releasedRules, ruleFiles } from '../../support/rule-files.ts';
-import { type Series, scrape, testLimits, testRules, type Value } from './promtool.ts';
+import { expect, test } from 'vitest';
+import { PROMETHEUS_ONLY_ALERTS } from '../../../exporter/health/catalog.ts';
+import { ruleFiles } from '../../support/rule-files.ts';
+import {
+  type Series,
+  type SeriesValue,
+  simulateScrapes,
+  type Timeline,
+  testRules,
+} from './promtool.ts';
 
-/** The trouble lasts from the fifth minute to the seventeenth. */
+// Tests the alerts that are written in PromQL, with promtool and constructed series.
+
+/** The fault lasts from minute 5 to minute 17. */
 const during =
   (value: number, otherwise = 0) =>
   (second: number) =>
     second >= 300 && second < 1020 ? value : otherwise;
 const node = (name: string, instance: number, more = '') =>
   `${name}{job="corosync",cluster="lab",instance="node${instance}"${more}}`;
-const onAll = (name: string, value: Value, more = ''): Series =>
+const onAll = (name: string, value: SeriesValue, more = ''): Series =>
   Object.fromEntries([1, 2, 3].map((instance) => [node(name, instance, more), value]));
 
-/** This series of node1, beside others. */
+/** Returns a function that adds one series of node1 to the others. */
 const one =
   (name: string, labels = '', others: Series = {}) =>
-  (value: Value) => ({ ...others, [node(name, 1, labels)]: value });
+  (value: SeriesValue) => ({ ...others, [node(name, 1, labels)]: value });
 
-/** As when Prometheus has not found the node. */
+/** A series of a node that Prometheus does not scrape during the fault. */
 const missing = (second: number) => (second < 300 || second >= 1020 ? 1 : undefined);
 
-/** As while an old exporter runs. */
-const missingLater = (second: number) => (second >= 300 && second < 1020 ? 1 : 'stale');
+/** A series that exists only during the fault. */
+const onlyDuringFault = (second: number) =>
+  second >= 300 && second < 1020 ? 1 : 'stale';
 
-/** The labels of the node that a series is about. */
+/** The labels of the node that a series describes. */
 const about = (id: number, name = 'node') => `,node_id="${id}",node="${name}${id}"`;
 
 /**
- * A cluster that splits into these sides. The nodes that are `quorate` keep their
- * quorum.
+ * A cluster that splits into these partitions during the fault. The nodes in `quorate`
+ * keep quorum.
  */
 const split = (
   sides: readonly number[][],
@@ -42,10 +47,10 @@ const split = (
 ): Series => {
   const nodes = sides.flat();
   const side = (id: number) => sides.find((side) => side.includes(id));
-  const reported = (id: number): [string, Value][] => {
+  const reported = (id: number): [string, SeriesValue][] => {
     const series = (metric: string, more = '') =>
       `${metric}{job="corosync",cluster="lab",instance="${name}${id}.example.org:15405"${more}}`;
-    const views = nodes.flatMap((other): [string, Value][] => [
+    const views = nodes.flatMap((other): [string, SeriesValue][] => [
       [
         series('corosync_node_info', `${about(other, name)},local="${other === id}"`),
         1,
@@ -63,7 +68,31 @@ const split = (
   return Object.fromEntries(nodes.flatMap(reported));
 };
 
-/** What fires an alert, and something similar that does not. */
+/** A node with an exporter before 0.7.0, which loses quorum during the fault. */
+const oldWithoutQuorum = (id: number): Series => ({
+  [node('corosync_quorum_quorate', id)]: during(0, 1),
+  [node('corosync_quorum_lost_seconds', id)]: (second) => during(second - 300)(second),
+});
+
+const withoutQuorum = (id: number): Series => ({
+  ...oldWithoutQuorum(id),
+  [node('corosync_exporter_collector_success', id, ',collector="corosync"')]: 1,
+  [node(
+    'corosync_health_check',
+    id,
+    `,check="CorosyncNodeWithoutQuorum",state="firing",node="node${id}"`,
+  )]: onlyDuringFault,
+});
+
+const quorate = (id: number): Series => ({ [node('corosync_quorum_quorate', id)]: 1 });
+
+/** Its last values remain visible, as after a restart of Prometheus. */
+const poweredOff = (id: number): Series => ({
+  ...quorate(id),
+  [node('up', id)]: during(0, 1),
+});
+
+/** For each alert: series that make it fire, and similar ones that must not. */
 const cases: Readonly<
   Record<
     string,
@@ -77,6 +106,32 @@ const cases: Readonly<
       ',about="web",problem="is down",severity="critical"',
     ),
     quiet: onAll('corosync_exporter_problem', 1, ',about="web",problem="is down"'),
+  },
+  CorosyncQuorumLost: {
+    fires: [
+      { ...withoutQuorum(1), ...withoutQuorum(2), ...withoutQuorum(3) },
+      { ...withoutQuorum(1), ...poweredOff(2), ...poweredOff(3) },
+      { ...oldWithoutQuorum(1), ...poweredOff(2), ...poweredOff(3) },
+    ],
+    quiet: [
+      { ...withoutQuorum(1), ...quorate(2) },
+      { ...oldWithoutQuorum(1), ...quorate(2) },
+      // exporter.yml mutes the check, so the duration of a new exporter does not count.
+      {
+        ...oldWithoutQuorum(1),
+        [node('corosync_exporter_collector_success', 1, ',collector="corosync"')]: 1,
+      },
+    ],
+  },
+  CorosyncNodeWithoutQuorum: {
+    fires: [
+      { ...withoutQuorum(1), ...quorate(2) },
+      { ...oldWithoutQuorum(1), ...quorate(2) },
+    ],
+    quiet: [
+      { ...withoutQuorum(1), ...withoutQuorum(2) },
+      { ...withoutQuorum(1), ...poweredOff(2) },
+    ],
   },
   CorosyncSilent: {
     fires: [
@@ -139,7 +194,7 @@ const cases: Readonly<
     quiet: { 'up{job="node",instance="node1"}': during(0, 1) },
   },
   CorosyncExporterOld: {
-    fires: one('corosync_exporter_build_info', ',version="0.5.0"')(missingLater),
+    fires: one('corosync_exporter_build_info', ',version="0.5.0"')(onlyDuringFault),
     quiet: one('corosync_exporter_build_info', ',version="0.6.0"')(1),
   },
 };
@@ -149,7 +204,24 @@ const node2HasQuorum = {
   [node('corosync_node_info', 2, `${about(2)},local="true"`)]: 1,
 };
 
-testLimits('config/alerts.yml', [
+/** An alert, a value that is quiet, one that fires it after the delay, and their series. */
+type Threshold = readonly [
+  alert: string,
+  quiet: number | undefined,
+  fires: number | undefined,
+  delaySeconds: number,
+  series: (value: Timeline) => Series,
+];
+
+const thresholds: readonly Threshold[] = [
+  ['CorosyncQuorumLost', 20, 21, 0, one('corosync_quorum_lost_seconds')],
+  [
+    'CorosyncNodeWithoutQuorum',
+    20,
+    21,
+    15,
+    one('corosync_quorum_lost_seconds', '', quorate(2)),
+  ],
   ['CorosyncProblem', undefined, 1, 0, one('corosync_exporter_alert')],
   ['CorosyncSilent', 1, 0, 30, (up) => onAll('corosync_up', up)],
   // Old values count for two minutes.
@@ -176,74 +248,32 @@ testLimits('config/alerts.yml', [
     300,
     one('corosync_exporter_build_info', ',version="0.5.0"'),
   ],
-]);
+];
 
-/** What node1 of the demo exposes when only these nodes have been here for ten minutes. */
-async function exposedWith(...members: number[]): Promise<Series> {
-  vi.useFakeTimers({ toFake: ['performance'] });
-  const corosync = createDemo();
-  const sources = [createDemoPacemaker(() => corosync.members)];
-  const cluster = new ClusterMonitor({ corosync, sources, join: true });
-  await cluster.read();
-  corosync.join(members);
-  for (let second = 0; second < 600; second += 15) {
-    await cluster.read();
-    vi.advanceTimersByTime(15_000);
-  }
-  const text = await exposeText(cluster)();
-  vi.useRealTimers();
-  const series = text.matchAll(/^(\w+)(?:\{(.*)\})? (\S+)$/gm);
-  return {
-    [node('up', 1)]: 1,
-    ...Object.fromEntries(
-      Array.from(series, ([, name = '', labels, value]) => [
-        node(name, 1, labels && `,${labels}`),
-        Number(value),
-      ]),
-    ),
-  };
-}
-
-function expectAlerts(files: readonly string[], series: Series, ...alerts: string[]) {
-  const samples = alerts.map((name) => ({ labels: `{alertname="${name}"}`, value: 1 }));
-  const expr = 'group by (alertname) (ALERTS{alertstate="firing"})';
-  const promql_expr_test = [{ expr, eval_time: '25m', exp_samples: samples }];
-  testRules(files, 60, [{ ...scrape(series, 60, 1800), promql_expr_test }]);
-}
-
-test('the alerts of 0.5.0 fire with the metrics of this exporter', async () => {
-  expectAlerts(releasedRules, await exposedWith(1, 2), 'CorosyncQuorumLost');
-  expectAlerts(
-    releasedRules,
-    await exposedWith(1, 2, 3, 4),
-    'CorosyncNodeMissing',
-    'CorosyncNodeVanished',
-    'PacemakerFailoverNotReady',
-  );
+test('each alert that exists only in Prometheus has a case and a threshold', () => {
+  for (const tested of [Object.keys(cases), thresholds.map(([alert]) => alert)])
+    expect(tested).toEqual(expect.arrayContaining([...PROMETHEUS_ONLY_ALERTS]));
 });
 
-test('beside an exporter that is too old for them, the alerts say so', async () => {
-  const series = await exposedWith(1, 2);
-  const old = Object.entries(series)
-    .filter(([name]) => !name.startsWith('corosync_exporter_alert'))
-    .map(([name, value]) => [
-      name.replace(/,version="[^"]*"/, ',version="0.5.0"'),
-      value,
+// Checks just before and after the delay, so a change by one fifteenth is noticed.
+test.each(thresholds)(
+  '%s is quiet at %s, and fires at %s after %i s',
+  (alert, quiet, fires, delay, series) => {
+    const step = delay / 15 || 15;
+    const start = 30 * step;
+    const input = series((second) => (second < start ? quiet : fires));
+    const promql_expr_test = [-1, 1].map((side) => ({
+      expr: `count(ALERTS{alertname="${alert}", alertstate="firing"}) or vector(0)`,
+      eval_time: `${start + delay + side * step}s`,
+      exp_samples: [{ value: Number(side > 0), labels: '{}' }],
+    }));
+    testRules(ruleFiles, step, [
+      { ...simulateScrapes(input, Math.min(step, 60), 2 * start), promql_expr_test },
     ]);
-  expectAlerts(ruleFiles, Object.fromEntries(old), 'CorosyncExporterOld');
-});
+  },
+);
 
-test.each(ruleFiles)('the summaries of %s fit on a phone', (file) => {
-  const summaries = readFileSync(file, 'utf8').matchAll(/summary: '?(.*?)'?$/gm);
-  for (const [, summary = ''] of summaries) {
-    expect(
-      summary.replace(/{{.*?}}/g, 'ten-letter').length,
-      summary,
-    ).toBeLessThanOrEqual(60);
-  }
-});
-
-// Prometheus scrapes once a minute unless it is told otherwise.
+// One minute is the default interval of Prometheus.
 test.each([
   [15, 15],
   [15, 60],
@@ -255,7 +285,7 @@ test.each([
       `count(ALERTS{alertname="${alert}", alertstate="firing"}) or vector(0)`;
     const check = (name: string, series: Series, alert: string, fires: boolean) => ({
       name,
-      ...scrape(series, interval, 1800),
+      ...simulateScrapes(series, interval, 1800),
       promql_expr_test: [4, 16, 30].map((minute, i) => ({
         expr: `clamp_max(${count(alert)}, 1)`,
         eval_time: `${minute}m`,
@@ -268,50 +298,6 @@ test.each([
         .flat()
         .map((series) => check(`${alert} stays quiet`, series, alert, false)),
     ]);
-    testRules(['config/alerts.yml'], evaluation, tests);
+    testRules(ruleFiles, evaluation, tests);
   },
 );
-
-test('what several nodes report is one alert, with the way to its runbook', () => {
-  const problem = (instance: number, about: string, what: string, severity: string) =>
-    node(
-      'corosync_exporter_alert',
-      instance,
-      `,about="${about}",problem="${what}",severity="${severity}"`,
-    );
-  const series = [
-    problem(1, 'node2', 'has another corosync.conf', 'warning'),
-    problem(3, 'node2', 'has another corosync.conf', 'warning'),
-    problem(3, 'db', 'is down', 'critical'),
-  ];
-  const alert = (
-    about: string,
-    what: string,
-    severity: string,
-    id: string,
-    on: string,
-  ) => ({
-    exp_labels: { cluster: 'lab', about, problem: what, severity },
-    exp_annotations: {
-      summary: `lab: ${about} ${what}`,
-      description: `"corosync-exporter check" says why, and what to type. Run it on ${on}`,
-      runbook_url: `https://example.org/corosync-exporter/blob/main/docs/problems.md#${id}`,
-    },
-  });
-  const exp_alerts = [
-    alert(
-      'node2',
-      'has another corosync.conf',
-      'warning',
-      'has-another-corosyncconf',
-      'node1 node3',
-    ),
-    alert('db', 'is down', 'critical', 'is-down', 'node3'),
-  ];
-  testRules(['config/alerts.yml'], 60, [
-    {
-      input_series: series.map((series) => ({ series, values: '1x5' })),
-      alert_rule_test: [{ alertname: 'CorosyncProblem', eval_time: '3m', exp_alerts }],
-    },
-  ]);
-});

@@ -1,0 +1,242 @@
+import { readFileSync } from 'node:fs';
+import { expect, test } from 'vitest';
+import { parse } from 'yaml';
+import { allChecks, checksByComponent } from '../../../exporter/health/catalog.ts';
+import { getLegacyLabels } from '../../../exporter/health/legacy-phrases.ts';
+import { getAlertSeverity } from '../../../exporter/health/severity.ts';
+import type { CheckDefinition } from '../../../exporter/model/check.ts';
+import {
+  createProblem,
+  formatImpact,
+  formatSummary,
+  type Problem,
+} from '../../../exporter/model/problem.ts';
+import { exposeText } from '../../support/expose-text.ts';
+import { alertingFiles, ruleFiles } from '../../support/rule-files.ts';
+import { buildCluster } from '../../support/states.ts';
+import {
+  expectFiring,
+  parseExposition,
+  readRules,
+  type Series,
+  simulateScrapes,
+  testRules,
+} from './promtool.ts';
+
+// Tests the generated rules with promtool, on what the exporter really exposes for each check.
+
+const DOCS = `${JSON.parse(readFileSync('package.json', 'utf8')).homepage}/blob/main/docs`;
+
+/** The label values contain characters that are special in PromQL and in Go templates. */
+const createSample = (check: CheckDefinition): Problem =>
+  createProblem(
+    check,
+    Object.fromEntries(check.labels.map((name) => [name, `a'{{${name}%s`])),
+    {
+      cause: 'the "cause"',
+      command: 'true   # comment',
+    },
+  );
+
+/** Returns the series of a quorate node on which these problems are firing. */
+async function expose(problems: readonly Problem[], instance: string): Promise<Series> {
+  const alerts = problems.map((problem) => ({
+    ...problem,
+    state: 'firing',
+    activeSeconds: 0,
+  }));
+  const monitor = {
+    read: async () => ({ ...buildCluster(), alerts }),
+    recordMetricErrors() {},
+  };
+  return parseExposition(await exposeText(monitor as never)(), instance);
+}
+
+const keep = (series: Series, pattern: RegExp): Series =>
+  Object.fromEntries(Object.entries(series).filter(([name]) => pattern.test(name)));
+const HEALTH = /^corosync_(health|exporter_alert|quorum_quorate)/;
+
+test('each check raises one alert, with its summary, impact, cause, next step and runbook', async () => {
+  const tests = [];
+  for (const { name: component, checks } of checksByComponent) {
+    for (const check of checks) {
+      const problem = createSample(check);
+      const nodes = check.perInstance ? ['node1'] : ['node2', 'node1'];
+      const series = await Promise.all(nodes.map((node) => expose([problem], node)));
+      const preface =
+        check.id === 'CorosyncNodeWithoutQuorum'
+          ? 'The rest of the cluster has quorum. '
+          : '';
+      const alert = {
+        exp_labels: {
+          cluster: 'lab',
+          severity: getAlertSeverity(check),
+          component,
+          ...(check.perInstance && { job: 'corosync', instance: 'node1' }),
+          ...(check.variant && { variant: check.variant }),
+          ...problem.labels,
+          ...getLegacyLabels(problem),
+        },
+        exp_annotations: {
+          summary: `lab: ${formatSummary(problem)}`,
+          description: `${preface}${formatImpact(problem)} Cause: the "cause". Next step, on node1: true   # comment`,
+          runbook_url: `${DOCS}/alerts.md#${check.id.toLowerCase()}`,
+        },
+      };
+      tests.push({
+        name: `${check.id} ${check.variant}`,
+        ...simulateScrapes(keep(Object.assign({}, ...series), HEALTH), 60, 180),
+        alert_rule_test: [
+          { alertname: check.id, eval_time: '2m', exp_alerts: [alert] },
+          { alertname: 'CorosyncProblem', eval_time: '2m', exp_alerts: [] },
+        ],
+      });
+    }
+  }
+  testRules(ruleFiles, 60, tests);
+});
+
+/** The labels that the expressions of 0.5.0 gave each alert, besides `severity`. */
+const RELEASED_LABELS: Readonly<Record<string, string>> = {
+  CorosyncQuorumLost: 'cluster',
+  CorosyncSilent: 'cluster',
+  CorosyncNoTargets: 'job',
+  CorosyncNodeWithoutQuorum: 'cluster job instance',
+  CorosyncSplitBrain: 'cluster',
+  CorosyncDown: 'cluster job instance',
+  CorosyncSyncStuck: 'cluster job instance',
+  CorosyncNodeMissing: 'cluster node_id node',
+  CorosyncNodeVanished: 'cluster node_id node',
+  CorosyncOneVoteFromQuorumLoss: 'cluster',
+  CorosyncQdeviceNotVoting: 'cluster job instance',
+  CorosyncLinkDown: 'cluster job instance node_id node link',
+  CorosyncRingFaulty: 'cluster job instance ring',
+  CorosyncNetworkTrouble: 'cluster job instance',
+  CorosyncStarved: 'cluster job instance',
+  CorosyncCannotWrite: 'cluster job instance',
+  CorosyncCpgGroupIncomplete: 'cluster group node_id node',
+  CorosyncConfigDiffers: 'cluster',
+  CorosyncConfigReloadFailed: 'cluster job instance',
+  CorosyncExporterDown: 'cluster job instance',
+  DrbdNoCompleteCopy: 'cluster resource volume',
+  DrbdBlocked: 'cluster resource',
+  DrbdCopyOld: 'cluster resource volume node',
+  DrbdDown: 'cluster job instance',
+  PacemakerResourceDown: 'cluster resource',
+  PacemakerNodeUnclean: 'cluster node',
+  PacemakerResourceDuplicate: 'cluster resource',
+  PacemakerResourceStarting: 'cluster resource',
+  PacemakerSbdDown: 'cluster group node_id node',
+  PacemakerSbdCannotFence: 'cluster instance',
+  PacemakerFailoverNotReady: 'cluster node',
+  PacemakerResourceFailing: 'cluster resource node',
+  // It has `node` or `resource`, or neither in maintenance mode.
+  PacemakerUnattended: 'cluster node? resource?',
+  PacemakerFencingDisabled: 'cluster',
+  PacemakerSbdMissing: 'cluster group node_id node',
+  PacemakerSbdDeviceDown: 'cluster job instance device',
+  PacemakerDown: 'cluster job instance node',
+  ProxmoxGuestDown: 'cluster guest',
+  ProxmoxFailoverNotReady: 'cluster node',
+  ProxmoxHaDown: 'cluster instance',
+  ProxmoxMaintenance: 'cluster job instance',
+};
+
+test('all 41 alerts of 0.5.0 fire with their released name, severity and labels', async () => {
+  const released = alertingFiles['0.5.0'].rules
+    .flatMap(readRules)
+    .filter(({ alert }) => alert);
+  expect(released.map(({ alert }) => alert).sort()).toEqual(
+    Object.keys(RELEASED_LABELS).sort(),
+  );
+  expect(released).toHaveLength(41);
+
+  const target = (cluster: string) =>
+    `job="corosync",cluster="${cluster}",instance="node1"`;
+  const node2 = 'node_id="2",node="node2"';
+  const everything: Series = {
+    ...keep(await expose(allChecks.map(createSample), 'node1'), HEALTH),
+    [`up{${target('dead')}}`]: 0,
+    [`corosync_quorum_lost_seconds{${target('inquorate')}}`]: 60,
+    [`corosync_quorum_quorate{${target('split')}}`]: 1,
+    [`corosync_membership_member{${target('split')},${node2}}`]: 0,
+    [`corosync_node_info{${target('split')},${node2},local="true"}`]: 1,
+  };
+  const tests = [everything, {}].map((series) => ({
+    ...simulateScrapes(series, 60, 600),
+    promql_expr_test: released
+      .filter(
+        ({ alert }) => (alert === 'CorosyncNoTargets') !== (series === everything),
+      )
+      .flatMap(({ alert = '', labels }) => {
+        const firing = `alertname="${alert}", alertstate="firing"`;
+        const names = `${RELEASED_LABELS[alert]}`.split(' ');
+        const required = names
+          .filter((name) => !name.endsWith('?'))
+          .map((name) => `${name}!=""`);
+        const complete = `ALERTS{${firing}, severity="${labels?.severity}", ${required.join(', ')}}`;
+        return [
+          `count(${complete}) == bool count(ALERTS{${firing}})`,
+          ...names
+            .filter((name) => name.endsWith('?'))
+            .map((name) => `group(ALERTS{${firing}, ${name.slice(0, -1)}!=""})`),
+        ].map((expr) => ({
+          expr,
+          eval_time: '9m',
+          exp_samples: [{ labels: '{}', value: 1 }],
+        }));
+      }),
+  }));
+  testRules(ruleFiles, 60, tests);
+});
+
+const resourceDown = allChecks.find(
+  ({ id }) => id === 'PacemakerResourceDown',
+) as CheckDefinition;
+
+test('CorosyncProblem reports an exporter of 0.6.0, unless a newer node reports the same', async () => {
+  const problems = [createSample(resourceDown)];
+  const old = keep(
+    await expose(problems, 'node2'),
+    /^(up|corosync_up|corosync_exporter_alert)/,
+  );
+  expectFiring(ruleFiles, old, { CorosyncProblem: 1 });
+  const current = await expose(problems, 'node1');
+  expectFiring(ruleFiles, { ...old, ...current }, { PacemakerResourceDown: 1 });
+  // The new exporter resolves at once, and the old one 90 seconds later.
+  const resolved = Object.entries(keep(current, HEALTH)).map(([name]) => [
+    name,
+    (second: number) => (second < 25 * 60 - 90 ? 1 : 'stale'),
+  ]);
+  expectFiring(ruleFiles, { ...old, ...Object.fromEntries(resolved) }, {});
+});
+
+test('CorosyncProblem reports a check that is newer than the rules', async () => {
+  const { legacy: _, ...check } = { ...resourceDown, id: 'DlmLockspaceStopped' };
+  expectFiring(ruleFiles, await expose([createSample(check)], 'node1'), {
+    CorosyncProblem: 1,
+  });
+});
+
+test('the critical problems of an exporter of 0.5.0 are reported once', async () => {
+  const problems = [createSample(resourceDown)];
+  const old = {
+    ...keep(await expose(problems, 'node2'), /^(up|corosync_exporter_problem)/),
+    'corosync_exporter_build_info{cluster="lab",instance="node2",version="0.5.0"}': 1,
+    'corosync_up{cluster="lab",instance="node2"}': 1,
+  };
+  expectFiring(ruleFiles, old, { CorosyncProblem: 1, CorosyncExporterOld: 1 });
+  expectFiring(
+    ruleFiles,
+    { ...old, ...(await expose(problems, 'node1')) },
+    {
+      PacemakerResourceDown: 1,
+      CorosyncExporterOld: 1,
+    },
+  );
+});
+
+test('the PrometheusRule for Kubernetes has the same rules', () => {
+  const read = (file: string) => parse(readFileSync(file, 'utf8'));
+  expect(read('config/prometheus-rule.yml').spec).toEqual(read('config/alerts.yml'));
+});

@@ -1,0 +1,212 @@
+import { describe, expect, test } from 'vitest';
+import { evaluateChecks } from '../../exporter/health/evaluate.ts';
+import { parseLegacyKey } from '../../exporter/health/legacy-phrases.ts';
+import { groupIntoMessages } from '../../exporter/health/messages.ts';
+import type { CheckOverride } from '../../exporter/health/overrides.ts';
+import {
+  selectAlertingProblems,
+  selectOwnedProblems,
+} from '../../exporter/health/ownership.ts';
+import { decideReboot } from '../../exporter/health/reboot-blockers.ts';
+import type { ClusterState } from '../../exporter/health/state.ts';
+import type { Problem } from '../../exporter/model/problem.ts';
+import { buildCluster, buildPacemaker, resource } from '../support/states.ts';
+
+const listIds = (state: ClusterState) =>
+  evaluateChecks(state).problems.map(({ check }) => check.id);
+const findProblem = (state: ClusterState, id: string) =>
+  evaluateChecks(state).problems.find(({ check }) => check.id === id) as Problem;
+
+const byId = (
+  checkId: string,
+  forSeconds: number,
+  subject?: string,
+): CheckOverride => ({
+  key: `${checkId} ${subject ?? ''}`.trim(),
+  selector: { checkId, subject },
+  forSeconds,
+});
+const byPhrase = (key: string, forSeconds: number): CheckOverride[] =>
+  parseLegacyKey(key).map((selector) => ({ key, selector, forSeconds }));
+
+/** A cluster in which vip runs on node1 and cannot fail over. */
+const buildBannedVip = (options = {}) =>
+  buildCluster({
+    pacemaker: buildPacemaker([resource('vip', ['node1'])]),
+    notReady: { 1: ['vip'] },
+    ...options,
+  });
+
+describe('inhibition', () => {
+  test('a lost quorum hides its consequences, whose alerts keep their state', () => {
+    const missing = findProblem(buildCluster({ absent: [3] }), 'CorosyncNodeMissing');
+    const state = buildBannedVip({ absent: [2, 3] });
+    expect(listIds(state)).toEqual(['CorosyncNodeWithoutQuorum']);
+    expect(evaluateChecks(state).isUnknown(missing)).toBe(true);
+    expect(evaluateChecks(buildCluster()).isUnknown(missing)).toBe(false);
+  });
+
+  test('a failover check is unknown only while the prediction for its own resource is', () => {
+    const notReady = findProblem(buildBannedVip(), 'PacemakerFailoverNotReady');
+    const other = { ...notReady, labels: { ...notReady.labels, resource: 'db' } };
+    const state = buildBannedVip();
+    const evaluation = evaluateChecks({
+      ...state,
+      views: { ...state.views, 1: { quorate: true } },
+    });
+    expect([notReady, other].map(evaluation.isUnknown)).toEqual([true, false]);
+  });
+
+  test('an offline node defers failover alerts, unless it is muted', () => {
+    const getDelay = (...overrides: CheckOverride[]) =>
+      findProblem(
+        buildBannedVip({ absent: [3], settings: { overrides } }),
+        'PacemakerFailoverNotReady',
+      ).forSeconds;
+    expect(getDelay()).toBe(72 * 3600);
+    expect(getDelay(byId('CorosyncNodeMissing', Infinity, 'node3'))).toBe(900);
+    expect(getDelay(byId('PacemakerFailoverNotReady', 60))).toBe(60);
+  });
+});
+
+describe('overrides', () => {
+  const withOverrides = (...overrides: CheckOverride[]) =>
+    buildCluster({ absent: [3], settings: { overrides } });
+  const getDelay = (...overrides: CheckOverride[]) =>
+    findProblem(withOverrides(...overrides), 'CorosyncNodeMissing').forSeconds;
+
+  test('the most specific one wins, in any order', () => {
+    const general = byId('CorosyncNodeMissing', 1);
+    const specific = byId('CorosyncNodeMissing', 2, 'node3');
+    expect(getDelay(byId('CorosyncNodeMissing', 2, 'node2'))).toBe(300);
+    expect([getDelay(general, specific), getDelay(specific, general)]).toEqual([2, 2]);
+    expect(getDelay(...byPhrase('is missing', 3), general)).toBe(1);
+    expect(getDelay(general, ...byPhrase('node2 and node3 are missing', 4))).toBe(4);
+  });
+
+  test('a muted problem is informational, and still blocks reboots', () => {
+    const state = buildCluster({
+      nodes: 5,
+      absent: [3],
+      settings: { overrides: [byId('CorosyncNodeMissing', Infinity)] },
+    });
+    expect(findProblem(state, 'CorosyncNodeMissing')).toMatchObject({
+      severity: 'info',
+      cause: expect.stringContaining('muted in exporter.yml'),
+    });
+    expect(decideReboot(state, 'node2').yes).toBe(false);
+  });
+
+  const listUnused = (overrides: CheckOverride[], options = {}) =>
+    evaluateChecks(buildBannedVip({ settings: { overrides }, ...options }))
+      .problems.filter(({ check }) => check.id === 'CorosyncExporterUnusedOverride')
+      .map(({ labels }) => labels.setting);
+
+  test.each([
+    'Node3 is missing',
+    'node3.example.org is missing',
+    'Quorate, but vIp cannot fail over',
+    'Quorate, but vip cannot fail over',
+    'node1, node2 and 2 others are missing',
+    'Link 0 of node9 is down',
+    'Corosync on node9 does not answer',
+  ])('a phrase with a name that does not exist is reported: %s', (key) => {
+    expect(listUnused(byPhrase(key, 60))).toEqual([key]);
+  });
+
+  test.each([
+    'is missing',
+    'node2 and node3 are missing',
+    'vip cannot fail over',
+    'vip on node2 keeps failing',
+    'Link 0 between node1 and node2 is down',
+    'Pacemaker does not fence',
+    'Pacemaker is not watched',
+    'Corosync on node1 does not answer',
+  ])('a phrase with existing names is accepted: %s', (key) => {
+    expect(listUnused(byPhrase(key, 60))).toEqual([]);
+  });
+
+  test('a subject is verified only while all components can be read', () => {
+    const overrides = ['vip', 'VIP'].map((name) =>
+      byId('PacemakerResourceDown', 60, name),
+    );
+    expect(listUnused(overrides)).toEqual(['PacemakerResourceDown VIP']);
+    expect(listUnused(overrides, { pacemaker: 'silent' })).toEqual([]);
+  });
+});
+
+test('a setting that selects nothing is reported', () => {
+  const listSettings = (options: object) =>
+    evaluateChecks(buildCluster(options)).problems.map(({ labels }) => labels.setting);
+  const settings = { overrides: [], selectsAttributes: true };
+  const pacemaker = buildPacemaker([]);
+  const attributes = [{ node: 'node1', name: 'a', value: '1' }];
+  expect(listSettings({ stats: {} })).toEqual(['collector.stats']);
+  expect(listSettings({ stats: { 'stats.srp.mtt_rx_token': 1 }, settings })).toEqual(
+    [],
+  );
+  expect(listSettings({ settings, pacemaker })).toEqual(['pacemaker.attributes']);
+  expect(listSettings({ settings, pacemaker: { ...pacemaker, attributes } })).toEqual(
+    [],
+  );
+  expect(listSettings({ pacemaker })).toEqual([]);
+});
+
+describe('ownership', () => {
+  /** Lists the nodes that report a problem, when only these run an exporter. */
+  function listReporters(
+    select: typeof selectOwnedProblems,
+    fields: object,
+    exporters: number[],
+  ) {
+    const problem = {
+      ...findProblem(buildBannedVip(), 'PacemakerFailoverNotReady'),
+      owners: undefined,
+      ...fields,
+    };
+    const views = Object.fromEntries(exporters.map((id) => [id, { quorate: true }]));
+    return exporters.filter(
+      (localId) => select(buildCluster({ localId, views }), [problem]).length > 0,
+    );
+  }
+
+  test("a service's problem is reported by its node, or by all if that has no exporter", () => {
+    expect(
+      listReporters(selectOwnedProblems, { owners: ['node3'] }, [1, 2, 3]),
+    ).toEqual([3]);
+    expect(listReporters(selectOwnedProblems, { owners: ['node3'] }, [1, 2])).toEqual([
+      1, 2,
+    ]);
+    expect(listReporters(selectOwnedProblems, { owners: ['remote1'] }, [1, 2])).toEqual(
+      [1, 2],
+    );
+  });
+
+  test('a per-instance alert is raised by exactly one exporter', () => {
+    expect(
+      listReporters(selectAlertingProblems, { alertingNode: 'node2' }, [1, 2, 3]),
+    ).toEqual([2]);
+    expect(
+      listReporters(selectAlertingProblems, { alertingNode: 'node1' }, [2, 3]),
+    ).toEqual([2]);
+  });
+});
+
+test('problems with the same check and cause become one message', () => {
+  const vip = findProblem(buildBannedVip(), 'PacemakerFailoverNotReady');
+  const about = (name: string, cause: string) => ({
+    ...vip,
+    labels: { ...vip.labels, resource: name },
+    cause,
+  });
+  const messages = groupIntoMessages([
+    about('a', 'x'),
+    about('b', 'y'),
+    about('c', 'x'),
+  ]);
+  expect(messages.map(({ text }) => text)).toEqual([
+    'a cannot fail over (also c): x.',
+    'b cannot fail over: y.',
+  ]);
+});

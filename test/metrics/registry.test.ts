@@ -1,0 +1,40 @@
+import { expect, test } from 'vitest';
+import { MetricRegistry } from '../../exporter/metrics/registry.ts';
+import type { Sample } from '../../exporter/model/metric.ts';
+
+/** Returns a function that renders one metric, without its HELP and TYPE lines. */
+function createRenderer(type: 'gauge' | 'counter', labelNames: string[] = []) {
+  const registry = new MetricRegistry();
+  return async (...samples: Sample[]) =>
+    `${await registry.render({ name: 'm', help: 'Help.', type, labelNames }, samples)}`
+      .split('\n')
+      .slice(2);
+}
+
+test.each(['gauge', 'counter'] as const)(
+  'an unknown %s is omitted, not 0 or its last value',
+  async (type) => {
+    const render = createRenderer(type);
+    expect(await render([{}, undefined])).toEqual([]);
+    expect(await render([{}, 0])).toEqual(['m 0']);
+    expect(await render([{}, 5])).toEqual(['m 5']);
+    expect(await render([{}, undefined])).toEqual([]);
+  },
+);
+
+test.each(['gauge', 'counter'] as const)(
+  'a %s has only its current series, each one once',
+  async (type) => {
+    const render = createRenderer(type, ['node']);
+    await render([{ node: 'a' }, 1], [{ node: 'b' }, 7]);
+    expect(await render([{ node: 'b' }, 2], [{ node: 'b' }, 2])).toEqual([
+      'm{node="b"} 2',
+    ]);
+  },
+);
+
+test('a label that was not declared is an error', async () => {
+  await expect(createRenderer('gauge', ['node'])([{ link: 0 }, 1])).rejects.toThrow(
+    /link/,
+  );
+});
