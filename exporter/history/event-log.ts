@@ -12,8 +12,6 @@ import { isLegacySelfReport } from './legacy-departures.ts';
 import type { PeerHistory } from './legacy-sync-format.ts';
 import type { HistoryStore } from './store.ts';
 
-export type { HistorySync } from './legacy-sync-format.ts';
-
 /** A peer's message can be 45 seconds old, so only a larger lag shows a slow clock. */
 const SLOW_CLOCK_LAG_MS = 2 * CLOCK_TOLERANCE_MS;
 

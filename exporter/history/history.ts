@@ -6,6 +6,7 @@ import {
   isNodeFailure,
   type NodeFailure,
 } from '../model/event.ts';
+import type { HistorySync } from '../model/legacy-history-sync.ts';
 import type { Node } from '../model/node.ts';
 import type { ServiceEvent } from '../model/service.ts';
 import { memoizeLast } from '../util/memoize.ts';
@@ -13,11 +14,7 @@ import { bootId } from './clock.ts';
 import { type DerivedEvents, deriveEvents } from './derive-events.ts';
 import { EventLog, isSharedWithPeers } from './event-log.ts';
 import { getEventsForLegacyPeers, isLegacyPeer } from './legacy-departures.ts';
-import {
-  type HistorySync,
-  parseHistorySync,
-  serializeHistorySync,
-} from './legacy-sync-format.ts';
+import { parseHistorySync, serializeHistorySync } from './legacy-sync-format.ts';
 import { MembershipLog, type RingEntry } from './membership-log.ts';
 import type { MembershipRecord } from './membership-record.ts';
 import { getRingSequence } from './ring-position.ts';

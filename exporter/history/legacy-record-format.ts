@@ -1,34 +1,16 @@
 // Serializes membership records with the keys that version 0.6.0 released. The history file
 // and peer messages share this format: see docs/formats/history-file.md.
 
-import type { ShutdownSignal } from '../model/event.ts';
-import { isBoolean, isNumberList, isString, isStringList } from '../util/validate.ts';
+import {
+  isSharedMembershipRecord,
+  type SharedMembershipRecord,
+} from '../model/legacy-history-sync.ts';
 import type { MembershipRecord } from './membership-record.ts';
 
-/** A `MembershipRecord` as it is stored and sent. `serializeRecord` shows what each key is. */
-export interface SerializedRecord {
-  readonly ring: number;
-  readonly former: number;
-  readonly members: readonly number[];
-  readonly quorate: boolean;
-  readonly by: number;
-  readonly boot: string;
-  readonly from: number;
-  readonly lasted: number;
-  readonly corrected?: number | undefined;
-  readonly late?: boolean | undefined;
-  readonly restarted?: boolean | undefined;
-  readonly ended?: boolean | undefined;
-  readonly left?: Readonly<Record<number, SerializedDeparture>> | undefined;
-  readonly services?: readonly string[] | undefined;
-  readonly pressure?: Readonly<Record<string, number>> | undefined;
+/** A membership record as it is stored: the keys that are sent, and two that are not. */
+export interface SerializedRecord extends SharedMembershipRecord {
   readonly uptime?: number | undefined;
   readonly stops?: number | undefined;
-}
-
-interface SerializedDeparture {
-  readonly goodbye?: ShutdownSignal | undefined;
-  readonly services?: readonly string[] | undefined;
 }
 
 /** Converts a membership record to the form that is stored and sent to peers. */
@@ -84,20 +66,8 @@ export function parseRecord(value: unknown): MembershipRecord | undefined {
   };
 }
 
-/** Whether a value from the history file or a peer is a well-formed membership record. */
-export function isSerializedRecord(value: unknown): value is SerializedRecord {
-  const record = Object(value);
-  const departures = Object.values(Object(record.left));
-  return (
-    isNumberList([record.ring, record.former, record.by, record.from, record.lasted]) &&
-    isNumberList(Object.values(Object(record.pressure))) &&
-    isNumberList(record.members) &&
-    isString(record.boot) &&
-    isBoolean(record.quorate) &&
-    departures.every((departure) => departure !== null) &&
-    [record, ...departures].every(({ services = [] }) => isStringList(services))
-  );
-}
+const isSerializedRecord = (value: unknown): value is SerializedRecord =>
+  isSharedMembershipRecord(value);
 
 function mapValues<From, To>(
   byNodeId: Readonly<Record<number, From>> | undefined,
@@ -105,6 +75,6 @@ function mapValues<From, To>(
 ): Record<number, To> | undefined {
   if (!byNodeId) return undefined;
   return Object.fromEntries(
-    Object.entries(byNodeId).map(([id, value]) => [id, convert(value)]),
+    Object.entries(byNodeId).map(([id, value]) => [id, convert(Object(value))]),
   );
 }

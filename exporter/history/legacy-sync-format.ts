@@ -1,24 +1,9 @@
 // Serializes the history's part of a peer message, with the keys that were released.
 
 import type { ClusterEvent } from '../model/event.ts';
-import {
-  parseRecord,
-  type SerializedRecord,
-  serializeRecord,
-} from './legacy-record-format.ts';
+import type { HistorySync } from '../model/legacy-history-sync.ts';
+import { parseRecord, serializeRecord } from './legacy-record-format.ts';
 import type { MembershipRecord } from './membership-record.ts';
-
-/** The history's part of the message that an exporter sends to its peers, as it is sent. */
-export interface HistorySync {
-  /** Events that the sender observed, such as its scheduling delays, oldest first. */
-  readonly news?: readonly ClusterEvent[] | undefined;
-  /** Membership records. Versions before 0.6.0 omit the key; later ones always send it. */
-  readonly stays?: readonly SerializedRecord[] | undefined;
-  /** The sender's wall-clock time. The transport adds it to a message that has events. */
-  readonly clock?: number | undefined;
-  /** The sender's boot ID. */
-  readonly boot?: string | undefined;
-}
 
 /** The events and membership records in one peer message, after parsing. */
 export interface PeerHistory {

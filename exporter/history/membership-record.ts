@@ -3,8 +3,6 @@ import type { ShutdownSignal } from '../model/event.ts';
 import type { Pressure } from './psi.ts';
 import type { RingPosition } from './ring-position.ts';
 
-export { isSerializedRecord as isMembershipRecord } from './legacy-record-format.ts';
-
 /**
  * One node's record of one Corosync membership (ring). It holds observations only. The
  * exporter stores it and sends it to its peers, and `deriveEvents` draws the conclusions.

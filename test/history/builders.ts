@@ -1,9 +1,7 @@
-import {
-  type HistorySync,
-  serializeHistorySync,
-} from '../../exporter/history/legacy-sync-format.ts';
+import { serializeHistorySync } from '../../exporter/history/legacy-sync-format.ts';
 import type { RingEntry } from '../../exporter/history/membership-log.ts';
 import type { MembershipRecord } from '../../exporter/history/membership-record.ts';
+import type { HistorySync } from '../../exporter/model/legacy-history-sync.ts';
 
 /** Builds a quorate membership that the local node enters now. */
 export const buildEntry = (

@@ -248,7 +248,7 @@ test('events that are recorded during a brief write failure are stored once', as
   await store.pendingWrite;
   // Appending through this dangling link fails, and the next rewrite replaces the link.
   rmSync(join(path, 'story'));
-  symlinkSync('/nowhere/story', join(path, 'story'));
+  symlinkSync('/nowhere/history', join(path, 'story'));
   for (const time of [2, 3, 4]) history.record({ time, kind: 'pause', seconds: time });
   await eventually(() => expect(readHistoryFile(path)).toContain('"time":4'));
   const { list } = new EventHistory({ store: await HistoryStore.open(path) });
