@@ -1,5 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { type ClusterEvent, getEventId, getImportance } from '../model/event.ts';
+import { log } from '../util/log.ts';
 import { bootId, ClockStepDetector } from './clock.ts';
 import {
   formatEventLine,
@@ -54,10 +55,26 @@ export class HistoryStore {
     if (path) this.#journal = new Journal(path, () => formatHistoryFile(this));
   }
 
-  /** Loads the history file from the exporter's state directory. */
+  /**
+   * Loads the history file from the exporter's state directory. If the file exists but cannot
+   * be read, it is left untouched, and new events are kept in memory only.
+   */
   static async open(directory: string): Promise<HistoryStore> {
     const path = `${directory}/${HISTORY_FILE_NAME}`;
-    return new HistoryStore(await readFile(path, 'utf8').catch(() => ''), path);
+    let text = '';
+    try {
+      text = await readFile(path, 'utf8');
+    } catch (error) {
+      const { code, message } = error as NodeJS.ErrnoException;
+      if (code !== 'ENOENT') {
+        log.warn('Cannot read the event history; new events will be lost on restart', {
+          file: path,
+          error: message,
+        });
+        return new HistoryStore();
+      }
+    }
+    return new HistoryStore(text, path);
   }
 
   /** The events that are not derived from membership records, in the order of arrival. */

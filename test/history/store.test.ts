@@ -1,4 +1,5 @@
 import {
+  lstatSync,
   mkdirSync,
   readFileSync,
   renameSync,
@@ -318,4 +319,22 @@ test('the per-link events of version 0.5.0 are merged on load, and evict no olde
   const lines = [started, ...links].map((record) => JSON.stringify(record));
   const { events } = new HistoryStore(lines.join('\n'));
   expect([events.length, events[0]]).toEqual([21, started]);
+});
+
+test('a history file that cannot be read is reported, and not replaced', async () => {
+  const warn = vi.spyOn(log, 'warn').mockClear().mockReturnValue();
+  const path = createStateDir();
+  const file = join(path, 'story');
+  // Reading a link to itself fails even for root, but a rename could replace it.
+  symlinkSync(file, file);
+  const store = await HistoryStore.open(path);
+  const history = new EventHistory({ store });
+  history.record({ time: 1, kind: 'pause', seconds: 1 });
+  await store.pendingWrite;
+  expect(lstatSync(file).isSymbolicLink()).toBe(true);
+  expect(history.list).toHaveLength(1);
+  expect(warn).toHaveBeenCalledExactlyOnceWith(expect.any(String), {
+    file,
+    error: expect.stringContaining('ELOOP'),
+  });
 });
