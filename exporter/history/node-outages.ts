@@ -36,6 +36,7 @@ interface RecordedRing {
 /** The rings that delimit a period in which the cluster ran without a node. */
 interface Gap {
   readonly lastRing: Ring;
+  /** The next primary ring. Until there is one, the ring of the remaining nodes. */
   readonly firstRingWithout: Ring;
   readonly rejoinRing: Ring | undefined;
 }
@@ -106,10 +107,11 @@ function findGaps(
 /** Returns undefined if the gap is not an outage of this node. */
 function classifyGap(
   nodeId: number,
-  { lastRing, firstRingWithout, rejoinRing }: Gap,
+  gap: Gap,
   recorded: readonly RecordedRing[],
   rings: readonly Ring[],
 ): NodeOutage | undefined {
+  const { lastRing, firstRingWithout, rejoinRing } = gap;
   const earlier = recorded.filter(({ ring }) => ring.index <= lastRing.index);
   const later = recorded.filter(({ ring }) => ring.index > lastRing.index);
   const bootId = earlier.at(-1)?.record.bootId;
@@ -120,14 +122,15 @@ function classifyGap(
     lastRing,
     rings.slice(0, rejoinRing?.index),
   );
+  const departureRing = findDepartureRing(nodeId, gap, rings);
   const outage = {
     nodeId,
     bootId,
     lastRing,
     rejoinRing,
-    startedAt: firstRingWithout.startedAt,
+    startedAt: departureRing.startedAt,
     detectedAt: firstRingWithout.startedAt,
-    firstPositionWithout: firstRingWithout.position,
+    firstPositionWithout: departureRing.position,
     resources,
   };
   // If the node did not reboot, the exit of its exporter does not prove a shutdown.
@@ -143,6 +146,30 @@ function classifyGap(
     return undefined;
   const isolationCause = explainIsolation(later, outage.startedAt, rejoinRing);
   return { ...outage, kind: 'isolated', isolationCause };
+}
+
+/**
+ * Returns the ring in which the other nodes lost contact with a node. If quorum was lost with
+ * the node, that can be long before the next primary ring.
+ */
+function findDepartureRing(
+  nodeId: number,
+  { lastRing, firstRingWithout }: Gap,
+  rings: readonly Ring[],
+): Ring {
+  const ringsSoFar = rings.slice(0, firstRingWithout.index + 1);
+  // The node may have come and gone again while there was no quorum.
+  const lastContact = ringsSoFar
+    .slice(lastRing.index)
+    .filter(hasMember(nodeId))
+    .filter(({ members }) =>
+      members.some((id) => firstRingWithout.members.includes(id)),
+    )
+    .at(-1);
+  const evidence = collectEvidence(nodeId, lastContact ?? lastRing, ringsSoFar);
+  const { witnessRing } = evidence;
+  // A quorate witness is the losing side of a two-node split.
+  return witnessRing && !witnessRing.quorate ? witnessRing : firstRingWithout;
 }
 
 /** Explains an isolation from the records that the node itself made until it rejoined. */

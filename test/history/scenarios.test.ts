@@ -29,6 +29,15 @@ async function getAgreedIncidents(cluster: SimulatedCluster): Promise<string[]> 
   return pages[0] ?? [];
 }
 
+/** Returns the departures that a node knows, newest first, such as "02:01 node3 crashed". */
+async function getDepartures(cluster: SimulatedCluster, id: number): Promise<string[]> {
+  const { changes } = await cluster.readState(id);
+  return changes.filter(isNodeDeparture).map((event) => {
+    const clock = new Date(event.time).toISOString().slice(11, 16);
+    return `${clock} ${describeEvent(event)[0]}`;
+  });
+}
+
 test('a power failure of all nodes is dated correctly although they boot with wrong clocks', async () => {
   const cluster = await SimulatedCluster.start();
   await cluster.run('03:00, crash 1 2 3');
@@ -799,4 +808,43 @@ test('the details of a crash include the resource pressure before it', async () 
   expect(await cluster.renderPage(1)).toContain(
     'before that, tasks waited 93 % of the time for memory',
   );
+});
+
+test('a failure that causes the loss of quorum keeps its time when quorum returns', async () => {
+  const cluster = await SimulatedCluster.start();
+  await cluster.run('02:00, shutDown 2, 02:01, crash 3, 02:30, boot 2');
+  for (const id of [1, 2])
+    expect(await getDepartures(cluster, id)).toEqual([
+      '02:01 node3 left unexpectedly',
+      '02:00 node2 was shut down',
+    ]);
+  // The failure was confirmed at 02:30, so the alert lasts for an hour from then.
+  await cluster.run('03:20');
+  expect(await cluster.getAlerts()).toEqual(['node3 at 02:01']);
+  await cluster.run('boot 3');
+  for (const id of [1, 2, 3])
+    expect((await getDepartures(cluster, id))[0]).toBe('02:01 node3 crashed');
+});
+
+test('a shutdown that causes the loss of quorum keeps its time when quorum returns', async () => {
+  const cluster = await SimulatedCluster.start();
+  await cluster.run('02:00, shutDown 2, 02:01, shutDown 3, 02:30, boot 2');
+  expect((await getDepartures(cluster, 1))[0]).toBe('02:01 node3 was shut down');
+});
+
+test('an isolation that causes the loss of quorum keeps its time after the node rejoins', async () => {
+  const cluster = await SimulatedCluster.start();
+  await cluster.run('02:00, shutDown 2, 02:01, partition 1 2 | 3, 02:30, boot 2');
+  await cluster.run('03:00, heal');
+  for (const id of [1, 2, 3])
+    expect((await getDepartures(cluster, id))[0]).toBe('02:01 node3 was isolated');
+});
+
+test('a node that is seen again while there is no quorum is dated by its last departure', async () => {
+  const cluster = await SimulatedCluster.start(5);
+  await cluster.run(
+    '02:00, shutDown 4 5, 02:01, partition 1 2 4 | 3, 02:10, shutDown 2',
+  );
+  await cluster.run('heal, 02:20, crash 3, 02:30, boot 2 4');
+  expect((await getDepartures(cluster, 1))[0]).toBe('02:20 node3 left unexpectedly');
 });
