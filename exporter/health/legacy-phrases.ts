@@ -53,11 +53,11 @@ export function parseLegacyKey(key: string): readonly LegacySelector[] {
   if (ending === undefined) return [];
   const prefix = key.slice(0, -ending.length).trim();
   // The "and" in "Link 0 between node1 and node2" does not separate two subjects.
-  const subjects = new Set([prefix, ...prefix.split(/, | and /)]);
+  const subjects = prefix.split(/, |(?<!between \S+) and /);
   return phrases
     .filter((phrase) => phrase === ending || toPlural(phrase) === ending)
     .flatMap((phrase) =>
-      Array.from(subjects, (subject) => ({ phrase, subject: subject || undefined })),
+      subjects.map((subject) => ({ phrase, subject: subject || undefined })),
     );
 }
 
@@ -80,7 +80,9 @@ export function isKnownLegacySubject(
     const [, ...names] = new RegExp(`^${fillTemplate(legacy[0], () => '(.+?)')}$`).exec(
       subject,
     ) ?? ['', ''];
-    return names.every((name) => knownNames.has(name));
+    // Some subjects have more parts than their template: "DRBD on node1", "r0/1".
+    const parts = names.flatMap((name) => name.split(/ on |\/(?=\d+$)/));
+    return parts.every((part) => knownNames.has(part));
   });
 }
 

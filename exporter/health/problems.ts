@@ -8,6 +8,17 @@ import { isKnownLegacySubject } from './legacy-phrases.ts';
 import type { CheckOverride } from './overrides.ts';
 import type { ClusterState } from './state.ts';
 
+/** The label values of the exporter's own checks: settings, software and helpers. */
+const FIXED_SUBJECTS: readonly string[] = [
+  'collector.stats',
+  'pacemaker.attributes',
+  'Pacemaker',
+  'Proxmox VE',
+  'DRBD',
+  'pacemaker-status',
+  'drbd-status',
+];
+
 /** Runs the checks that concern the exporter itself: failed collectors and unused settings. */
 export function* findExporterProblems(
   state: ClusterState,
@@ -58,10 +69,9 @@ function* findUnusedOverrides(
     'checkId' in selector
       ? names.has(selector.subject ?? '')
       : isKnownLegacySubject(selector, names);
-  // One legacy key can stand for several selectors, of which only some are meaningful.
-  const usedKeys = new Set(specific.filter(isUsed).map(({ key }) => key));
-  for (const key of new Set(specific.map((override) => override.key))) {
-    if (usedKeys.has(key)) continue;
+  const unused = specific.filter((override) => !isUsed(override));
+  // One legacy key can list several subjects.
+  for (const key of new Set(unused.map((override) => override.key))) {
     yield createProblem(
       checks.CorosyncExporterUnusedOverride,
       { setting: key },
@@ -93,7 +103,6 @@ function listKnownNames(state: ClusterState, manager: ResourceManager): Set<stri
       ...parts.map(({ id }) => id),
     ]),
     ...collectors.flatMap((each) => [each.name, ...(each.listSubjects?.(state) ?? [])]),
-    'collector.stats',
-    'pacemaker.attributes',
+    ...FIXED_SUBJECTS,
   ]);
 }
