@@ -1,4 +1,5 @@
 import { uptime } from 'node:os';
+import type { RingEntry as ReportedRing } from '../model/ring.ts';
 import { bootId } from './clock.ts';
 import { serializeRecord } from './legacy-record-format.ts';
 import {
@@ -17,20 +18,8 @@ const HEARTBEAT_INTERVAL_MS = 44_000;
 /** Records are shared for this long after a membership change or the arrival of a peer. */
 const SHARING_PERIOD_MS = 600_000;
 
-/** A membership that the local node has entered, as the Corosync collector reports it. */
-export interface RingEntry {
-  /** Corosync's ring sequence number. */
-  readonly ring: number;
-  /** ID of the node that formed the ring, its representative. */
-  readonly former: number;
-  readonly members: readonly number[];
-  readonly quorate: boolean;
-  /** When the exporter learned of the membership, in milliseconds since the epoch. */
-  readonly from: number;
-  /** The ring already existed when the exporter connected to Corosync. */
-  readonly late?: boolean | undefined;
-  /** Corosync was restarted since the previous membership. */
-  readonly restarted?: boolean | undefined;
+/** A ring that the local node has entered, with the evidence of how other nodes left. */
+export interface RingEntry extends ReportedRing {
   /** The members of the previous ring that are missing from this one, by node ID. */
   readonly left?: Readonly<Record<number, Departure>> | undefined;
   /** The shutdown announcements that the local Corosync has counted since it started. */

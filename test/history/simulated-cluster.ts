@@ -271,9 +271,7 @@ export class SimulatedCluster {
       else if (Number(command) > 0)
         await this.advance(Number(command) * (units[`${rest[0]}`] ?? 0));
       else if (command === 'partition')
-        await this.partition(
-          ...groups.map((partitionId) => partitionId.split(' ').map(Number)),
-        );
+        await this.partition(...groups.map((group) => group.split(' ').map(Number)));
       else await this[command as 'crash'](...(values as number[]));
     }
   }
