@@ -8,8 +8,20 @@ from typing import List, Optional
 from .redact import redact_configuration
 from .system import EXPECTED_ERRORS, output_path, publish_file, run_tool
 
-# crm_mon hides node attributes such as #health-cpu, so they are read together with the configuration.
-CIB_QUERY = '--xpath=/cib/configuration | /cib/status/*/transient_attributes/*/nvpair[starts-with(@name, "#")]'
+CIB_QUERY = '--xpath=' + ' | '.join([
+    '/cib/configuration',
+    # crm_mon hides node attributes such as #health-cpu, so they count as part of the configuration.
+    '/cib/status/*/transient_attributes/*/nvpair[starts-with(@name, "#")]',
+    # A prediction also depends on these parts of the status section, which crm_mon shows incompletely or not at all.
+    '/cib/status/*/transient_attributes/*/nvpair[starts-with(@name, "fail-count-")]',
+    '/cib/status/tickets/ticket_state',
+    '/cib/status/*/lrm/*/lrm_resource[@shutdown-lock > 0]',
+    '/cib/status/*/lrm/*/lrm_resource/lrm_rsc_op[contains(@id, "_last_failure_")]',
+])
+# A line of the query's result that comes from those parts of the status section.
+STATUS_SECTION_LINE = re.compile(rb'^ *</?(?:ticket_state|lrm_r|nvpair .*name="fail-count-).*\n', re.MULTILINE)
+# The attributes of such a line that affect a prediction. Others change often: Booth renews a ticket's expiry time.
+STATUS_SECTION_ATTRIBUTE = re.compile(b' (?:id|value|granted|standby|owner|shutdown-lock|on_node|rc-code|op-status)="[^"]*"')
 
 # The cluster counts as settled after this time without a change.
 SETTLE_SECONDS = 3
@@ -39,8 +51,10 @@ class StatusPublisher:
         self.report = b''
         # As cibadmin returned it, not redacted.
         self.configuration = b''
+        # The relevant attributes of the elements that CIB_QUERY selects in the status section, one element per entry.
+        self.status_section: List[bytes] = []
         self.generation = 0
-        # The lines of the report and the configuration on which a prediction depends. Empty if the status is unknown.
+        # The lines of the report and the CIB on which a prediction depends. Empty if the status is unknown.
         self.inputs: List[bytes] = []
         # The monotonic time of their last change.
         self.changed_at = 0.0
@@ -78,19 +92,22 @@ class StatusPublisher:
         return True
 
     def refresh_configuration(self) -> bool:
-        """Reads the configuration, and publishes it if it has changed. Returns whether it has."""
-        configuration = run_tool('cibadmin', '--query', CIB_QUERY)
-        if configuration == self.configuration:
+        """Queries the CIB, and publishes the configuration if it has changed. Returns whether anything has changed."""
+        result = run_tool('cibadmin', '--query', CIB_QUERY)
+        configuration = STATUS_SECTION_LINE.sub(b'', result)
+        status_section = [b''.join(STATUS_SECTION_ATTRIBUTE.findall(line)) for line in STATUS_SECTION_LINE.findall(result)]
+        if configuration != self.configuration:
+            publish_file('configuration.xml', redact_configuration(result))
+        elif status_section == self.status_section:
             return False
-        publish_file('configuration.xml', redact_configuration(configuration))
-        self.configuration = configuration
+        self.configuration, self.status_section = configuration, status_section
         return True
 
     def publish_report(self, report: bytes) -> None:
         """Writes status.xml, with a new generation if an input of the prediction has changed."""
         configuration_lines = self.configuration.splitlines()
         lines = report.splitlines() + configuration_lines
-        inputs = self.select_inputs(lines)
+        inputs = self.select_inputs(lines) + self.status_section
         if inputs != self.inputs:
             self.major_inputs = [line for line in lines if MAJOR_LINE.search(line)]
             self.major_inputs += [line for line in configuration_lines if b'_lpt' not in line]

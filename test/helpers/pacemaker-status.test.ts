@@ -185,6 +185,34 @@ test.each([
   },
 );
 
+test.each([
+  {
+    change: 'the owner of a ticket',
+    before: '<ticket_state id="T" owner="1" expires="100" term="1"/>',
+    irrelevant: '<ticket_state id="T" owner="1" expires="200" term="2"/>',
+    relevant: '<ticket_state id="T" owner="-1" expires="200" term="2"/>',
+  },
+  {
+    change: 'the result of a failed operation',
+    before: '<lrm_rsc_op id="db_last_failure_0" rc-code="1" call-id="1"/>',
+    irrelevant: '<lrm_rsc_op id="db_last_failure_0" rc-code="1" call-id="2"/>',
+    relevant: '<lrm_rsc_op id="db_last_failure_0" rc-code="5" call-id="2"/>',
+  },
+])(
+  'increases the generation for $change, but not for its counters and times',
+  async ({ before, irrelevant, relevant }) => {
+    const generationWith = async (element: string) => {
+      const xml = `<xpath-query>\n<configuration/>\n${element}\n</xpath-query>\n`;
+      write('configuration.xml', xml);
+      expect(await requestRefresh(outputDirectory)).toBe(true);
+      return readGeneration('status.xml');
+    };
+    const first = await generationWith(before);
+    expect(await generationWith(irrelevant)).toBe(first);
+    expect(await generationWith(relevant)).not.toBe(first);
+  },
+);
+
 test('a refresh request publishes a change that crm_mon has not reported yet', async () => {
   write('late', '');
   write('status.xml', laterStatus);

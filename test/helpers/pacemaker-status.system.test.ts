@@ -1,0 +1,49 @@
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { Lab } from '../lab/lab.ts';
+import { startServices, startStatus } from '../lab/services.ts';
+
+// Shorter than the ten minutes after which the helper repeats a prediction anyway.
+const PROMPTLY = { timeout: 90_000 };
+
+let lab: Lab;
+beforeAll(async () => {
+  lab = await Lab.up({ nodes: 2 });
+  await startServices(lab);
+  await startStatus(lab, 1);
+});
+afterAll(() => lab?.down());
+
+async function run(command: string): Promise<void> {
+  expect(await lab.exec(1, 'sh', ['-c', command])).toMatchObject({ code: 0 });
+}
+
+function readOutput(name: string): string {
+  const file = join(lab.node(1).runDir, 'corosync-exporter', name);
+  return existsSync(file) ? readFileSync(file, 'utf8') : '';
+}
+
+/** Returns a prediction file, or undefined unless it belongs to the current status. */
+function readCurrent(name: 'reasons.xml' | 'losses.xml'): string | undefined {
+  const generation = readOutput('status.xml').match(/<!-- \d+ -->\n$/)?.[0];
+  const text = readOutput(name);
+  return generation && text.endsWith(generation) ? text : undefined;
+}
+
+test('a new owner of a ticket starts a new prediction', async () => {
+  const setOwner = (owner: number) =>
+    run(`crm_ticket --ticket T --set-attr owner --attr-value=${owner} --force`);
+  await setOwner(12345);
+  await run(
+    `cibadmin --create --scope constraints --xml-text '<rsc_ticket id="geo" rsc="web" ticket="T" loss-policy="stop"/>'`,
+  );
+  const readCause = () =>
+    readCurrent('reasons.xml')
+      ?.match(/<reason .*resource="vip".*/)?.[0]
+      .match(/kind="(\w+)"/)?.[1];
+  await expect.poll(readCause, PROMPTLY).toBe('ticket');
+  await setOwner(-1);
+  await expect.poll(readCause, PROMPTLY).toBe('ticketLost');
+  expect(readOutput('configuration.xml')).not.toContain('ticket_state');
+});
