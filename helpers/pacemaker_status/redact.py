@@ -1,6 +1,6 @@
 """Reduces the CIB to an allow-list of elements and values that the exporter may read."""
 import re
-from typing import List
+from typing import List, Set
 from xml.etree.ElementTree import Element, fromstring, tostring
 
 ALLOWED_ELEMENTS = (
@@ -17,6 +17,18 @@ ALLOWED_NAMES = re.compile(
 TARGET_PARAMETERS = re.compile('(?i)port|plug|uuid|tag|ip|ipaddr|(.*_)?(node|host|server)_?(s|name|list)?')
 
 
+def find_fence_delays(root: Element) -> Set[Element]:
+    """Returns the numeric `delay` parameters of fence devices. The fence agent waits that many seconds before it acts."""
+    templates = {template.get('id') for template in root.iterfind('.//template[@class="stonith"]')}
+    return {
+        pair
+        for resource in [*root.iter('primitive'), *root.iter('template')]
+        if resource.get('class') == 'stonith' or resource.get('template', '') in templates
+        for pair in resource.iterfind('instance_attributes/nvpair[@name="delay"]')
+        if re.fullmatch('[0-9]+', pair.get('value', ''))
+    }
+
+
 def redact_configuration(configuration: bytes) -> bytes:
     """Returns the configuration without passwords, and without free text such as comments and descriptions."""
     root = fromstring(configuration)
@@ -24,6 +36,7 @@ def redact_configuration(configuration: bytes) -> bytes:
     # A fencing level can select its targets by any node attribute.
     level_targets = {(level.get('target-attribute'), level.get('target-value')) for level in root.iter('fencing-level')}
     numeric_pairs = {pair for pair in root.iterfind('.//utilization/nvpair') if pair.get('value', '').isdigit()}
+    numeric_pairs |= find_fence_delays(root)
     permanent_attributes = {pair.get('name') for pair in root.iterfind('.//nodes//nvpair')}
 
     def is_allowed(element: Element) -> bool:

@@ -149,6 +149,27 @@ ${parameters(secret('passwd'), secret('community', 'node1'), secret('hostname', 
   expect(parseXml(found)[0]?.children).toHaveLength(7);
 });
 
+test('publishes the delay parameter only of a fence device, and only as a number', async () => {
+  const resource = (id: string, attributes: string, delay: string, tag = 'primitive') =>
+    `<${tag} id="${id}" ${attributes}><instance_attributes id="${id}-parameters">
+<nvpair id="${id}-delay" name="delay" value="${delay}"/></instance_attributes></${tag}>`;
+  const resources = [
+    resource('ipmi', 'class="stonith"', '15'),
+    resource('shared', 'class="stonith"', '5', 'template'),
+    resource('derived', 'template="shared"', '10'),
+    resource('text', 'class="stonith"', '15 SECRET'),
+    resource('service', 'class="ocf"', '15'),
+  ];
+  write('configuration.xml', `<resources>${resources.join('\n')}</resources>`);
+  write('status.xml', laterStatus);
+  await expect.poll(() => read('configuration.xml')).toContain('id="service"');
+  expect(read('configuration.xml').match(/<nvpair .*?>/g)).toEqual([
+    '<nvpair id="ipmi-delay" name="delay" value="15" />',
+    '<nvpair id="shared-delay" name="delay" value="5" />',
+    '<nvpair id="derived-delay" name="delay" value="10" />',
+  ]);
+});
+
 test('publishes the status even if cibadmin times out once', async () => {
   write('busy', '');
   write('status.xml', laterStatus);
