@@ -37,8 +37,8 @@ def run_drbdsetup(*arguments: str) -> str:
 
 
 def read_if_exists(path: str) -> str:
-    """Returns the content of a file, or an empty string if it does not exist."""
-    with suppress(FileNotFoundError), open(path, encoding='utf-8') as file:
+    """Returns the content of a file with invalid bytes replaced, or an empty string if the file does not exist."""
+    with suppress(FileNotFoundError), open(path, encoding='utf-8', errors='replace') as file:
         return file.read()
     return ''
 
@@ -183,16 +183,33 @@ def list_replicas(resources: List[Json]) -> Iterator[Tuple[str, str, Json]]:
 class ReplicaHistory:
     """Tracks since when each replica has not been UpToDate, and for how long its resync has made no progress.
 
-    The first of these is kept in a state file, so that it survives a reboot.
+    The first of these is kept in a state file, so that it survives a reboot. While that file cannot be read or written,
+    tracking continues in memory.
     """
 
     def __init__(self, state_path: str) -> None:
         self.state_path = state_path
-        self.saved_text = read_if_exists(state_path)
+        self.is_loaded = False
+        # The content of the state file, or None if it is unknown.
+        self.saved_text: Optional[str] = None
+        self.logged_error = ''
         # Unix times, by replica key.
-        self.stale_since = {key: int(since) for since, key in re.findall(r'^since (\d+) (.*)$', self.saved_text, re.M)}
+        self.stale_since: Dict[str, int] = {}
         # The out-of-sync counter and the monotonic time of its last change, by replica key.
         self.progress: Dict[str, Tuple[int, float]] = {}
+
+    def load(self) -> None:
+        """Reads the state file, unless that has already succeeded. Skips invalid lines."""
+        if self.is_loaded:
+            return
+        try:
+            self.saved_text = read_if_exists(self.state_path)
+        except OSError as error:
+            self.log_once(f'Cannot read the state file; the age of stale replicas may be too low: {error}')
+            return
+        self.is_loaded = True
+        for since, key in re.findall(r'^since ([0-9]{1,12}) (.*)$', self.saved_text, re.M):
+            self.stale_since[key] = int(since)
 
     def annotate(self, resources: List[Json], now: int) -> None:
         """Records the current state, and adds the keys "still" and "since" to the replicas."""
@@ -216,11 +233,23 @@ class ReplicaHistory:
         return ''.join(f'since {since} {key}\n' for key, since in sorted(self.stale_since.items()))
 
     def save(self) -> None:
-        """Writes the state file, if its content has changed."""
+        """Writes the state file, if its content has changed. A file that could not be read is never overwritten."""
         text = self.serialize()
-        if text != self.saved_text:
+        if not self.is_loaded or text == self.saved_text:
+            return
+        try:
             overwrite(self.state_path, text)
-            self.saved_text = text
+            self.saved_text, self.logged_error = text, ''
+        except OSError as error:
+            # The write may have been partial.
+            self.saved_text = None
+            self.log_once(f'Cannot write the state file; the age of stale replicas will be lost on restart: {error}')
+
+    def log_once(self, message: str) -> None:
+        """Prints an error, unless it repeats the previous one."""
+        if message != self.logged_error:
+            print(message, file=sys.stderr, flush=True)
+            self.logged_error = message
 
 
 def main(
@@ -235,6 +264,7 @@ def main(
         resources = reader.read()
         # Without a status, the file is left alone, and the exporter notices its age.
         if resources is not None:
+            history.load()
             history.annotate(resources, now)
             history.save()
             overwrite(f'{output_directory}/drbd', f'{now}\n{history.serialize()}{json.dumps(resources)}\n==> {now}\n')

@@ -1,6 +1,16 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
+import {
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  symlinkSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs';
+import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { check, file, proc, resourceOf, stateIn } from '../collectors/drbd/states.ts';
 import { buildCluster } from '../support/states.ts';
@@ -52,6 +62,36 @@ test('remembers across restarts since when a replica is stale, until it is UpToD
     { complete: true, since: undefined },
   ]);
   expect(readFileSync(stateFile, 'utf8')).toBe('');
+});
+
+test('keeps the valid lines of a corrupt state file, and repairs the file', async () => {
+  const line = 'since 1797300000 db 0 node2\n';
+  writeFileSync(stateFile, Buffer.from(`\xff\xfe\n${line}`, 'latin1'));
+  setDrbdsetupOutput([resourceOf({ node2: { connection: 'Connecting' } })]);
+  start();
+  expect(await readReplicas()).toMatchObject([{}, { since: 1_797_300_000_000 }]);
+  expect(readFileSync(stateFile, 'utf8')).toBe(line);
+});
+
+test('publishes while the state file is unwritable, and saves it later', async () => {
+  symlinkSync(join(tempDir, 'missing/state'), stateFile);
+  setDrbdsetupOutput([resourceOf({ node2: { connection: 'Connecting' } })]);
+  start();
+  expect(await readReplicas()).toMatchObject([{}, { since: expect.any(Number) }]);
+  rmSync(stateFile);
+  await next();
+  expect(readFileSync(stateFile, 'utf8')).toMatch(/^since \d+ db 0 node2\n$/);
+});
+
+test('publishes while the state file is unreadable, and loads it later', async () => {
+  const directory = mkdtempSync(join(tempDir, 'unreadable-'));
+  symlinkSync(directory, stateFile);
+  setDrbdsetupOutput([resourceOf({ node2: { connection: 'Connecting' } })]);
+  start();
+  expect(await readReplicas()).toMatchObject([{}, { since: expect.any(Number) }]);
+  writeFileSync(join(directory, 'state'), 'since 1797300000 db 0 node2\n');
+  renameSync(join(directory, 'state'), stateFile);
+  expect(await readReplicas()).toMatchObject([{}, { since: 1_797_300_000_000 }]);
 });
 
 test('corrects a peer that is in sync but still Outdated after a reconnect', async () => {
