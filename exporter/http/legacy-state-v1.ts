@@ -1,4 +1,5 @@
 import { getReadingValue, isResponding } from '../collectors/corosync/daemon.ts';
+import { serializeProxmoxStateV1 } from '../collectors/proxmox/legacy-state-v1.ts';
 import {
   dedupeByLegacyLabels,
   serializeLegacyAlert,
@@ -20,6 +21,7 @@ export function serializeStateV1(state: ClusterState): object {
     collectorSeconds,
     ...rest
   } = state;
+  const proxmoxState = getReadingValue(proxmox) ?? lastProxmox;
   return {
     ...rest,
     alerts: dedupeByLegacyLabels(
@@ -33,7 +35,7 @@ export function serializeStateV1(state: ClusterState): object {
     pacemakerUp: isResponding(pacemaker),
     pacemaker: getReadingValue(pacemaker),
     proxmoxUp: isResponding(proxmox),
-    proxmox: getReadingValue(proxmox) ?? lastProxmox,
+    proxmox: proxmoxState && serializeProxmoxStateV1(proxmoxState),
   };
 }
 

@@ -1,29 +1,36 @@
-import type { ProxmoxState, Rule } from './state.ts';
+import type { AffinityRule } from './state.ts';
 
-/**
- * Returns what the rules mean for a guest: the `rule` for its nodes, `mates` that have
- * to be on the same node, and `rivals` that may not be there. Proxmox VE accepts no
- * rules that contradict each other.
- */
-export function effectOf({ rules }: Pick<ProxmoxState, 'rules'>) {
-  const about = (kind: Rule['kind'], guests: readonly string[]) =>
+/** The combined effect of all affinity rules on one guest. */
+export interface GuestAffinity {
+  /** The node affinity rule of the guest, or else of a guest that it is kept together with. */
+  readonly nodeRule: AffinityRule | undefined;
+  /** The guests that must run on the same node. */
+  readonly together: readonly string[];
+  /** The guests that must run on other nodes. */
+  readonly apart: readonly string[];
+}
+
+/** Combines the rules for a guest. Proxmox VE rejects rules that contradict each other. */
+export function resolveAffinity(
+  rules: readonly AffinityRule[],
+  guest: string,
+): GuestAffinity {
+  const findRules = (kind: AffinityRule['kind'], guests: readonly string[]) =>
     rules.filter(
       (rule) => rule.kind === kind && rule.guests.some((each) => guests.includes(each)),
     );
-  const withMates = (guests: readonly string[]) => [
+  const addPositive = (guests: readonly string[]): readonly string[] => [
     ...new Set([
       ...guests,
-      ...about('together', guests).flatMap((rule) => rule.guests),
+      ...findRules('positive', guests).flatMap((rule) => rule.guests),
     ]),
   ];
-  return (guest: string) => {
-    // Also through a second rule.
-    const bundle = withMates(withMates([guest]));
-    const apart = about('apart', bundle).flatMap(({ guests }) => guests);
-    return {
-      rule: about('nodes', [guest])[0] ?? about('nodes', bundle)[0],
-      mates: bundle.slice(1),
-      rivals: withMates(apart).filter((each) => !bundle.includes(each)),
-    };
+  const group = addPositive(addPositive([guest]));
+  const apart = findRules('negative', group).flatMap(({ guests }) => guests);
+  return {
+    nodeRule:
+      findRules('node-affinity', [guest])[0] ?? findRules('node-affinity', group)[0],
+    together: group.slice(1),
+    apart: addPositive(apart).filter((each) => !group.includes(each)),
   };
 }

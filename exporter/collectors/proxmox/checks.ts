@@ -24,7 +24,8 @@ export const ProxmoxHaDown = defineCheckVariants(
     manager: {
       labels: [],
       summary: 'The HA manager is not active',
-      blocksRebootOf: 'all',
+      // Without a `node` label, this blocks every node. /api/v1/state shows the value.
+      blocksRebootOf: 'others',
       legacy: ['HA', 'recovers nothing'],
     },
     lrm: {
@@ -169,16 +170,28 @@ export const ProxmoxClusterFilesystemStale = defineCheck({
 });
 
 /** Fails when the HA manager has not yet picked up a guest that was added to HA. */
-export const ProxmoxGuestQueued = defineCheck({
-  id: 'ProxmoxGuestQueued',
-  severity: 'warning',
-  forSeconds: 5 * MINUTE_SECONDS,
-  labels: ['guest'],
-  summary: '{guest} is waiting for the HA manager',
-  impact: 'The guest is not yet protected by HA.',
-  inhibitedBy: WITHOUT_QUORUM,
-  legacy: ['{guest}', 'waits for the HA manager'],
-});
+export const ProxmoxGuestQueued = defineCheckVariants(
+  {
+    id: 'ProxmoxGuestQueued',
+    severity: 'warning',
+    forSeconds: 5 * MINUTE_SECONDS,
+    labels: ['guest'],
+    impact: 'The guest is not yet protected by HA.',
+    inhibitedBy: WITHOUT_QUORUM,
+    legacy: ['{guest}', 'waits for the HA manager'],
+  },
+  {
+    stalled: {
+      summary: '{guest} is waiting for the HA manager',
+    },
+    // An active HA manager picks up the guest within seconds, so this never fires by default.
+    added: {
+      pendingSeverity: 'info',
+      forSeconds: Infinity,
+      summary: '{guest} was just added to HA',
+    },
+  },
+);
 
 /** Fails when a running HA guest is locked, for example by a backup. */
 export const ProxmoxGuestLocked = defineCheck({

@@ -1,25 +1,39 @@
 import type { ServiceEvent } from '../../model/service.ts';
-import { giveUp } from './recovery.ts';
+import { diagnoseErrorState } from './recovery.ts';
 import type { Guest, ProxmoxState } from './state.ts';
 
-type Silent = Omit<ProxmoxState, 'events'>;
+type Snapshot = Pick<ProxmoxState, 'guests' | 'timestampMs'>;
 
-/** What has changed since the last status. The HA manager remembers nothing. */
-export function eventsBetween(before: Silent | undefined, now: Silent): ServiceEvent[] {
-  if (before === undefined || now.guests === before.guests) return [];
-  const known = new Map(before.guests.map((guest) => [guest.id, guest]));
-  return now.guests.flatMap((guest) => {
-    const last = known.get(guest.id);
-    return last ? changeOf(guest, last, now.time) : [];
+/**
+ * Lists the guest starts and failures between two snapshots. They have to be derived,
+ * because the HA manager keeps no history.
+ */
+export function deriveGuestEvents(
+  previous: Snapshot | undefined,
+  current: Snapshot,
+): readonly ServiceEvent[] {
+  if (previous === undefined || current.guests === previous.guests) return [];
+  const previousById = new Map(previous.guests.map((guest) => [guest.id, guest]));
+  return current.guests.flatMap((guest) => {
+    const before = previousById.get(guest.id);
+    return (before && deriveEvent(before, guest, current.timestampMs)) ?? [];
   });
 }
 
-function changeOf(guest: Guest, last: Guest, time: number): ServiceEvent[] {
-  const { id: resource, node, state, failed } = guest;
-  if (guest.running && !(last.running && last.node === node))
-    return [{ kind: 'started', time, node, resource }];
-  const hasGivenUp = state === 'error' && last.state !== 'error';
-  if (!hasGivenUp && failed.length <= last.failed.length) return [];
-  const [why] = state === 'error' ? giveUp(resource) : ['it could not start there'];
-  return [{ kind: 'failed', time, node: failed.at(-1) ?? node, resource, reason: why }];
+function deriveEvent(
+  before: Guest,
+  guest: Guest,
+  time: number,
+): ServiceEvent | undefined {
+  const { id: resource, node, state, failedNodes } = guest;
+  if (guest.running && !(before.running && before.node === node))
+    return { kind: 'started', time, node, resource };
+  const hasEnteredError = state === 'error' && before.state !== 'error';
+  const hasFailedToStart = failedNodes.length > before.failedNodes.length;
+  if (!hasEnteredError && !hasFailedToStart) return undefined;
+  const reason =
+    state === 'error'
+      ? diagnoseErrorState(resource).cause
+      : 'the guest failed to start';
+  return { kind: 'failed', time, node: failedNodes.at(-1) ?? node, resource, reason };
 }

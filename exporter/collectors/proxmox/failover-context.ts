@@ -3,38 +3,54 @@ import type { CorosyncState } from '../corosync/state.ts';
 import { hasQuorumWithout, type VotequorumState } from '../corosync/votequorum.ts';
 import type { ProxmoxState } from './state.ts';
 
-/** What Corosync and the other exporters say about a node, by Corosync's id. */
-export type Outlook = (nodeid: number) => {
-  /** The others would have quorum without it. */
-  readonly quorate: boolean | undefined;
+/** What the failover prediction needs from Corosync and the peers, by node name. */
+export interface FailoverContext {
+  /** Whether the other nodes would be quorate without a node. Undefined if that is unknown. */
+  readonly keepsQuorumWithout: ReadonlyMap<string, boolean | undefined>;
   /**
-   * Guests that would not run again, as the node itself says; undefined if nobody there
-   * says something.
+   * The guests that cannot fail over according to the exporter on their own node. Undefined
+   * if that exporter has not reported.
    */
-  readonly lost?: readonly string[] | undefined;
-};
+  readonly reportedNotReady: ReadonlyMap<string, readonly string[] | undefined>;
+}
 
-export function outlookIn(cluster: CorosyncState, state: ProxmoxState): Outlook {
+/** Collects the quorum margins and peer reports that the failover prediction depends on. */
+export function createFailoverContext(
+  cluster: CorosyncState,
+  state: ProxmoxState,
+): FailoverContext {
   const { localId, views } = cluster;
-  return (id) => {
-    const name = state.nodes.find((node) => node.id === id)?.name;
-    const hasServer = state.device !== undefined && state.device.node === name;
-    return {
-      quorate: hasQuorumWithout(hasServer ? withoutDevice(cluster) : cluster, id),
-      lost: id === localId ? [] : views[id]?.notReady,
-    };
+  return {
+    keepsQuorumWithout: new Map(
+      state.nodes.map(({ id, name }) => {
+        const hostsQdevice = state.qdeviceServer?.node === name;
+        const votes = hostsQdevice ? removeQdeviceVotes(cluster) : cluster;
+        return [name, hasQuorumWithout(votes, id)];
+      }),
+    ),
+    // The local replication results are already among the restrictions of each guest.
+    reportedNotReady: new Map(
+      state.nodes.map(({ id, name }) => [
+        name,
+        id === localId ? [] : views[id]?.notReady,
+      ]),
+    ),
   };
 }
 
-/** The votes that are left if the server of the quorum device fails, too. */
-function withoutDevice(cluster: CorosyncState): VotequorumState {
+/** Returns the votes that remain if the quorum server fails together with its node. */
+function removeQdeviceVotes(cluster: CorosyncState): VotequorumState {
   const { votes, votesOfOthers } = cluster;
-  const flag = VotequorumFlag.VOTEQUORUM_INFO_QDEVICE_CAST_VOTE;
-  if (votes === undefined || (votes.flags & flag) === 0) return cluster;
+  const castsVote = VotequorumFlag.VOTEQUORUM_INFO_QDEVICE_CAST_VOTE;
+  if (votes === undefined || (votes.flags & castsVote) === 0) return cluster;
   const { qdeviceVotes, totalVotes, flags } = votes;
   return {
     ...cluster,
-    votes: { ...votes, flags: flags & ~flag, totalVotes: totalVotes - qdeviceVotes },
+    votes: {
+      ...votes,
+      flags: flags & ~castsVote,
+      totalVotes: totalVotes - qdeviceVotes,
+    },
     votesOfOthers: votesOfOthers && votesOfOthers - qdeviceVotes,
   };
 }

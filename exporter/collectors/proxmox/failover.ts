@@ -1,72 +1,123 @@
-import { memoizeLast } from '../../util/memoize.ts';
-import { sh } from '../../util/shell.ts';
-import type { Outlook } from './failover-context.ts';
-import { type Failover, failoverOf } from './recovery.ts';
-import type { Guest, ProxmoxState, Reason } from './state.ts';
+import { memoizePerSource } from './cache.ts';
+import { formatReplicationStatusCommand } from './commands.ts';
+import type { FailoverContext } from './failover-context.ts';
+import { failoverOf, type RecoveryInput } from './recovery.ts';
+import type { Guest, ProxmoxState, RecoveryBlocker } from './state.ts';
 
-/** What would happen if a node failed, by its name. */
-export type Forecast = ReadonlyMap<string, Failover>;
-
-/**
- * With a thousand guests, this takes long. They seldom change, so the last forecast is
- * mostly still true.
- */
-export function forecastOf(state: ProxmoxState, outlook: Outlook): Forecast {
-  const { guests, time, events, ...others } = state;
-  const outlooks = state.nodes.map(({ id }) => outlook(id));
-  return forecast(guests, JSON.stringify([others, outlooks]));
+/** The predicted result of each node's failure, for every HA guest. */
+export interface FailoverPrediction {
+  /** The guests and nodes for which the prediction was made. */
+  readonly input: RecoveryInput;
+  /**
+   * By guest ID: why the guest would not start elsewhere, or undefined if it would. Guests
+   * that should not run, or whose node is not in the cluster, have no entry.
+   */
+  readonly blockers: ReadonlyMap<string, RecoveryBlocker | undefined>;
 }
 
-const forecast = memoizeLast((guests: readonly Guest[], source: string): Forecast => {
-  const [others, outlooks] = JSON.parse(source);
-  const state: ProxmoxState = { ...others, guests };
-  const byId = new Map(guests.map((guest) => [guest.id, guest]));
-  return new Map(
-    state.nodes.map(({ name }, i) => {
-      const { quorate, lost }: ReturnType<Outlook> = outlooks[i];
-      const failover = [...failoverOf(name, state, quorate !== false)];
-      const doubt = (id: string) =>
-        quorate === undefined ? unknownQuorum : doubtAbout(byId.get(id), lost);
-      return [name, new Map(failover.map(([id, why]) => [id, why ?? doubt(id)]))];
-    }),
-  );
-});
+/** Whether one guest could fail over now. */
+export interface GuestReadiness {
+  readonly guest: string;
+  readonly isReady: boolean;
+}
 
 /**
- * Whether each guest of a node would run again. Those are missing of which nobody knows
- * it, and those that are meant for one node.
+ * Predicts the failover of every guest. That takes long with a thousand guests, so the same
+ * object is returned until a guest, node, rule, vote or peer report changes.
  */
-export function readinessOn(
-  nodeid: number | undefined,
+export const predictFailover = (
   state: ProxmoxState,
-  outlook: Outlook,
-): readonly (readonly [guest: string, isReady: boolean])[] {
-  const node = state.nodes.find(({ id }) => id === nodeid)?.name ?? '';
-  return [...(forecastOf(state, outlook).get(node) ?? [])]
-    .filter(([, reason]) => reason?.[2] === undefined)
-    .map(([id, reason]) => [id, reason === undefined]);
+  context: FailoverContext,
+): FailoverPrediction =>
+  applyPeerReports(simulateFailures(state, context), context.reportedNotReady);
+
+/**
+ * Lists whether each guest on the local node could fail over. Pinned guests, and those with
+ * an unknown result, are omitted. The same array is returned while nothing has changed.
+ */
+export function listLocalReadiness(
+  state: ProxmoxState,
+  context: FailoverContext,
+  localId: number | undefined,
+): readonly GuestReadiness[] {
+  const localNode = state.nodes.find(({ id }) => id === localId);
+  return listReadiness(simulateFailures(state, context), localNode?.name);
 }
 
-const unknownQuorum: Reason = [
-  'not known, because the votes are unclear. See corosync-quorumtool -s',
-  'corosync-quorumtool -s',
-  'unknown',
-];
-
-/** Only its own node knows whether the replicas of a guest work. */
-function doubtAbout(
-  guest: Guest | undefined,
-  lost: readonly string[] | undefined,
-): Reason | undefined {
-  if (!guest?.ties.some(({ replicated }) => replicated)) return undefined;
-  const command = sh`ssh ${guest.node} pvesr status`;
-  if (lost === undefined)
-    return [
-      `not known here, but pvesr status on ${guest.node} tells`,
-      command,
-      'unknown',
-    ];
-  return lost.includes(guest.id)
-    ? ['its replication does not work', command]
-    : undefined;
+function simulateFailures(
+  { guests, nodes, rules, master, isManagerActive, disarmed }: ProxmoxState,
+  { keepsQuorumWithout }: FailoverContext,
+): FailoverPrediction {
+  const cluster = { nodes, rules, master, isManagerActive, disarmed };
+  return simulateEachNode(guests, { cluster, keepsQuorumWithout });
 }
+
+interface SimulationInputs extends Pick<FailoverContext, 'keepsQuorumWithout'> {
+  readonly cluster: Omit<RecoveryInput, 'guests'>;
+}
+
+const UNKNOWN_QUORUM: RecoveryBlocker = {
+  kind: 'unknown',
+  cause: 'the vote counts do not show whether the remaining nodes would keep quorum',
+  command: 'corosync-quorumtool -s',
+};
+
+const simulateEachNode = memoizePerSource(
+  (
+    guests: readonly Guest[],
+    { cluster, keepsQuorumWithout }: SimulationInputs,
+  ): FailoverPrediction => {
+    const input = { ...cluster, guests };
+    const blockers = new Map<string, RecoveryBlocker | undefined>();
+    for (const { name } of cluster.nodes) {
+      const keepsQuorum = keepsQuorumWithout.get(name);
+      const fallback = keepsQuorum === undefined ? UNKNOWN_QUORUM : undefined;
+      for (const [id, blocker] of failoverOf(name, input, keepsQuorum !== false))
+        blockers.set(id, blocker ?? fallback);
+    }
+    return { input, blockers };
+  },
+);
+
+/** Only a guest's own node knows whether its replication works, so its exporter decides. */
+const applyPeerReports = memoizePerSource(
+  (
+    { input, blockers: simulated }: FailoverPrediction,
+    reportedNotReady: FailoverContext['reportedNotReady'],
+  ): FailoverPrediction => {
+    const blockers = new Map(simulated);
+    const reports = new Map(
+      Array.from(reportedNotReady, ([node, ids]) => [node, ids && new Set(ids)]),
+    );
+    for (const guest of input.guests) {
+      const isReady = blockers.has(guest.id) && blockers.get(guest.id) === undefined;
+      if (isReady && guest.restrictions.some((each) => each.usesReplication))
+        blockers.set(guest.id, checkReplication(guest, reports.get(guest.node)));
+    }
+    return { input, blockers };
+  },
+);
+
+function checkReplication(
+  { id, node }: Guest,
+  notReady: ReadonlySet<string> | undefined,
+): RecoveryBlocker | undefined {
+  const command = formatReplicationStatusCommand(node);
+  if (notReady === undefined) {
+    const cause = `only ${node} knows whether replication works, and no exporter reports from there`;
+    return { kind: 'unknown', cause, command };
+  }
+  if (!notReady.has(id)) return undefined;
+  return { cause: `${node} reports a missing or outdated replica`, command };
+}
+
+const listReadiness = memoizePerSource(
+  (
+    { input, blockers }: FailoverPrediction,
+    node: string | undefined,
+  ): readonly GuestReadiness[] =>
+    input.guests
+      .filter((guest) => guest.node === node && blockers.has(guest.id))
+      .filter(({ id }) => blockers.get(id)?.kind === undefined)
+      .map(({ id }) => ({ guest: id, isReady: blockers.get(id) === undefined })),
+);

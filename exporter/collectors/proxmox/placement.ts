@@ -1,143 +1,198 @@
-import { sh } from '../../util/shell.ts';
-import { formatList } from '../../util/text.ts';
-import { type Need, needsIn } from './parse/guest-config.ts';
-import { replicasIn } from './parse/replication.ts';
-import { storagesIn } from './parse/storage.ts';
-import type { Tie } from './state.ts';
+import { overSsh, sh } from '../../util/shell.ts';
+import { formatList, pluralize } from '../../util/text.ts';
+import { formatReplicationStatusCommand, formatUnlockCommand } from './commands.ts';
+import type { GuestDependency } from './parse/guest-config.ts';
+import type { HelperFiles } from './parse/helper-output.ts';
+import type { ReplicationLookup } from './parse/replication.ts';
+import type { Storage } from './parse/storage.ts';
+import type { PlacementRestriction } from './state.ts';
 
-/** A guest on a node, and what the files say about all. */
-interface Place {
+/** A guest, its current node, and the cluster configuration that its options refer to. */
+export interface PlacementContext {
+  /** `vm` or `ct`. */
   readonly type: string;
-  readonly id: string;
+  readonly vmid: string;
   readonly node: string;
-  readonly files: ReadonlyMap<string, string>;
-  readonly storageOf: ReturnType<typeof storagesIn>;
-  readonly replicasOf: ReturnType<typeof replicasIn>;
+  readonly files: HelperFiles;
+  readonly storages: ReadonlyMap<string, Storage>;
+  readonly getReplication: ReplicationLookup;
 }
 
-/** Returns a function that tells what keeps a guest, such as `vm:100`, on its node. */
-export function tiesIn(
-  files: ReadonlyMap<string, string>,
-): (guest: string, node: string) => readonly Tie[] {
-  const all = { files, storageOf: storagesIn(files), replicasOf: replicasIn(files) };
-  return (guest, node) => {
-    const [type = '', id = ''] = guest.split(':');
-    const needs = needsIn(files.get(`${id}.conf`));
-    return needs.flatMap((need) => tiesOf(need, { type, id, node, ...all }));
-  };
+/** Lists the disks, devices and locks of a guest that limit where it can start. */
+export const findRestrictions = (
+  dependencies: readonly GuestDependency[],
+  context: PlacementContext,
+): readonly PlacementRestriction[] =>
+  dependencies.flatMap((dependency) => checkDependency(dependency, context));
+
+/** Returns the first restriction that keeps a guest from starting on the given node. */
+export function findViolatedRestriction(
+  restrictions: readonly PlacementRestriction[],
+  node: string,
+): PlacementRestriction | undefined {
+  const violated = restrictions.find(({ allowedNodes, excludedNodes }) =>
+    excludedNodes ? excludedNodes.includes(node) : !allowedNodes.includes(node),
+  );
+  return violated?.usesReplication
+    ? { ...violated, cause: `${violated.cause} on ${node}` }
+    : violated;
 }
 
-function tiesOf(need: Need, place: Place): readonly Tie[] {
-  const { name, kind, values, mapping, shared } = need;
-  const { type, id, node, files } = place;
-  const folder = type === 'ct' ? 'lxc' : 'qemu-server';
-  const file = `/etc/pve/nodes/${node}/${folder}/${id}.conf`;
-  if (kind === 'lock') return values.flatMap((lock) => lockTie(lock, place));
-  if (mapping !== undefined) return [mappingTie(need, mapping, files)];
+function checkDependency(
+  dependency: GuestDependency,
+  context: PlacementContext,
+): readonly PlacementRestriction[] {
+  const { kind, values, mapping, shared } = dependency;
+  if (kind === 'lock') return values.flatMap((lock) => checkLock(lock, context));
+  if (mapping !== undefined) return [checkMapping(dependency, mapping, context.files)];
   // A guest also starts without its USB device.
   if (kind === 'usb' || shared) return [];
-  if (kind === 'hostpci') return [tie(`${name} is a device of ${node}`, file)];
-  return values.flatMap((value) => {
-    if (!value.startsWith('/')) return volumeTies(need, value, place);
-    const [, storage = ''] = /^\/mnt\/pve\/([^/]+)/.exec(value) ?? [];
-    if (place.storageOf(storage).isMounted)
-      return volumeTies(need, `${storage}:`, place);
-    const isFolder = /^(mp|lxc)/.test(kind) && !value.startsWith('/dev/');
-    return [tie(`${name} is a ${isFolder ? 'folder' : 'device'} of ${node}`, file)];
-  });
+  if (kind === 'hostpci') return [restrictToHost(dependency, 'device', context)];
+  return values.flatMap((value) =>
+    value.startsWith('/')
+      ? checkPath(dependency, value, context)
+      : checkVolume(dependency, value, context),
+  );
 }
 
-/** The HA manager tries another node if this one lacks the device. */
-function mappingTie({ name, kind }: Need, mapping: string, files: Place['files']): Tie {
+function checkPath(
+  dependency: GuestDependency,
+  path: string,
+  context: PlacementContext,
+): readonly PlacementRestriction[] {
+  const [, storageId = ''] = /^\/mnt\/pve\/([^/]+)/.exec(path) ?? [];
+  if (context.storages.get(storageId)?.isMounted)
+    return checkVolume(dependency, `${storageId}:`, context);
+  const isMount = dependency.kind === 'mp' || dependency.kind.startsWith('lxc');
+  const isDirectory = isMount && !path.startsWith('/dev/');
+  return [restrictToHost(dependency, isDirectory ? 'directory' : 'device', context)];
+}
+
+function restrictToHost(
+  { name }: GuestDependency,
+  noun: 'device' | 'directory',
+  { type, vmid, node }: PlacementContext,
+): PlacementRestriction {
+  const directory = type === 'ct' ? 'lxc' : 'qemu-server';
+  return {
+    cause: `${name} is a local ${noun} of ${node}`,
+    command: sh`less ${`/etc/pve/nodes/${node}/${directory}/${vmid}.conf`}`,
+    allowedNodes: [],
+  };
+}
+
+/** If the target node lacks a mapped device, the HA manager tries another node. */
+function checkMapping(
+  { name, kind }: GuestDependency,
+  mapping: string,
+  files: HelperFiles,
+): PlacementRestriction {
   const file = `mapping/${{ hostpci: 'pci', usb: 'usb' }[kind] ?? 'directory'}.cfg`;
   const sections = files.get(file)?.split(/\n(?=\S)/) ?? [];
-  const text = sections.find((each) => each.startsWith(`${mapping}\n`)) ?? '';
-  const nodes = Array.from(text.matchAll(/node=(.*)/g), ([, node = '']) => node);
-  const why = `${name} is ${mapping}, which ${only(nodes)}`;
-  return { ...tie(why, `/etc/pve/${file}`, nodes), movable: true };
-}
-
-function volumeTies(need: Need, value: string, place: Place): readonly Tie[] {
-  const [storage = '', volume] = value.split(':');
-  // A drive can be empty.
-  if (volume === undefined) return [];
-  const what = `${need.name} is on ${storage}`;
-  const { useless, isLocal, canReplicate, nodes, lost } = place.storageOf(storage);
-  if (useless) return [{ ...tie(`${what}, ${useless}`, storages), everywhere: true }];
-  // Proxmox creates a missing image for cloud-init.
-  if (isLocal && !volume.includes('-cloudinit')) {
-    const replicas = need.replicated && canReplicate ? replicaTies(need, place) : [];
-    return replicas.length > 0 ? replicas : [tie(`${what}, a local storage`, storages)];
-  }
-  const loss: Tie = {
-    reason: [
-      `${what}, which ${formatList(lost)} cannot reach`,
-      sh`ssh ${lost[0]} pvesm status`,
-    ],
-    nodes: [],
-    not: lost,
+  const section = sections.find((each) => each.startsWith(`${mapping}\n`)) ?? '';
+  const nodes = Array.from(section.matchAll(/node=(.*)/g), ([, node = '']) => node);
+  const where = nodes.length > 0 ? `only on ${formatList(nodes)}` : 'on no node';
+  return {
+    cause: `${name} uses the mapping ${mapping}, which exists ${where}`,
+    command: `less /etc/pve/${file}`,
+    allowedNodes: nodes,
+    allowsRelocation: true,
   };
+}
+
+function checkVolume(
+  dependency: GuestDependency,
+  volumeId: string,
+  context: PlacementContext,
+): readonly PlacementRestriction[] {
+  const [storageId = '', volume] = volumeId.split(':');
+  // An empty drive has the value `none`.
+  if (volume === undefined) return [];
+  const restrict = (
+    detail: string,
+    allowedNodes: readonly string[] = [],
+  ): PlacementRestriction => ({
+    cause: `${dependency.name} is on ${storageId}, ${detail}`,
+    command: 'less /etc/pve/storage.cfg',
+    allowedNodes,
+  });
+  const storage = context.storages.get(storageId);
+  if (storage === undefined || storage.isDisabled) {
+    const detail = storage ? 'a disabled storage' : 'a storage that does not exist';
+    return [{ ...restrict(detail), affectsAllNodes: true }];
+  }
+  // Proxmox VE creates a missing cloud-init image on the target node.
+  if (storage.isLocal && !volume.includes('-cloudinit')) {
+    const isReplicable = dependency.replicated && storage.canReplicate;
+    const replicas = isReplicable ? checkReplicas(dependency, context) : undefined;
+    return replicas ?? [restrict('a local storage')];
+  }
+  const { allowedNodes, unreachableFrom } = storage;
+  const restrictions: PlacementRestriction[] = [];
+  if (allowedNodes.length > 0)
+    restrictions.push(
+      restrict(`which is restricted to ${formatList(allowedNodes)}`, allowedNodes),
+    );
+  if (unreachableFrom[0] !== undefined)
+    restrictions.push({
+      ...restrict(`which ${formatList(unreachableFrom)} cannot reach`),
+      command: overSsh(unreachableFrom[0], 'pvesm status'),
+      excludedNodes: unreachableFrom,
+    });
+  return restrictions;
+}
+
+/** Returns undefined if the guest has no replication job. */
+function checkReplicas(
+  { name }: GuestDependency,
+  { vmid, node, getReplication }: PlacementContext,
+): readonly PlacementRestriction[] | undefined {
+  const { targets, staleReplicas, hasNeverSucceeded } = getReplication(vmid, node);
+  const command = formatReplicationStatusCommand(node);
+  if (hasNeverSucceeded)
+    return [{ cause: 'replication has never succeeded', command, allowedNodes: [] }];
+  if (targets.length === 0) return undefined;
   return [
-    ...(nodes.length > 0
-      ? [tie(`${what}, which ${only(nodes)}`, storages, nodes)]
-      : []),
-    ...(lost.length > 0 ? [loss] : []),
+    {
+      // findViolatedRestriction() appends the node.
+      cause: `${name} has no replica`,
+      command,
+      allowedNodes: targets,
+      usesReplication: true,
+    },
+    ...staleReplicas.map(({ node: target, ageDays }) => ({
+      cause: `the replica on ${target} is ${ageDays} ${pluralize('day', ageDays)} old`,
+      command,
+      allowedNodes: [],
+      excludedNodes: [target],
+    })),
   ];
 }
 
-/** Empty without replicas. */
-function replicaTies({ name }: Need, { id, node, replicasOf }: Place): readonly Tie[] {
-  const { nodes, old, failed } = replicasOf(id, node);
-  const command = sh`ssh ${node} pvesr status`;
-  if (failed)
-    return [{ reason: ['its replication has made no copy yet', command], nodes }];
-  if (nodes.length === 0) return [];
+/** The locks that the HA manager removes when it recovers a guest. */
+const LOCKS_REMOVED_ON_RECOVERY: ReadonlySet<string> = new Set([
+  'backup',
+  'mounted',
+  'migrate',
+  'clone',
+  'rollback',
+  'snapshot',
+  'snapshot-delete',
+  'suspending',
+  'suspended',
+]);
+
+function checkLock(
+  lock: string,
+  { type, vmid, node }: PlacementContext,
+): readonly PlacementRestriction[] {
+  if (LOCKS_REMOVED_ON_RECOVERY.has(lock)) return [];
   return [
-    { reason: [`has no copy of ${name}`, command], nodes, replicated: true },
-    ...old.map(
-      ([target, days]): Tie => ({
-        reason: [`its copy on ${target} is ${days} days old`, command],
-        nodes: [],
-        not: [target],
-      }),
-    ),
+    {
+      cause: `the guest is locked (lock: ${lock})`,
+      command: formatUnlockCommand(`${type}:${vmid}`, node),
+      allowedNodes: [],
+      affectsAllNodes: true,
+    },
   ];
-}
-
-/** The HA manager removes these locks when it recovers a guest. */
-const passing =
-  /^(backup|mounted|migrate|clone|rollback|snapshot|snapshot-delete|suspending|suspended)$/;
-
-function lockTie(lock: string, { type, id, node }: Place): readonly Tie[] {
-  if (passing.test(lock)) return [];
-  const command = unlock(`${type}:${id}`, node);
-  return [{ reason: [`it is locked (${lock})`, command], nodes: [], everywhere: true }];
-}
-
-export function unlock(guest: string, node: string): string {
-  const [type, id] = guest.split(':');
-  return sh`ssh ${node} ${type === 'ct' ? 'pct' : 'qm'} unlock ${id}   # if no task works on it`;
-}
-
-const storages = '/etc/pve/storage.cfg';
-
-const only = (nodes: readonly string[]): string =>
-  `only ${formatList(nodes)} ${nodes.length === 1 ? 'has' : 'have'}`;
-
-/** Without nodes, the guest is tied to the one where it is. */
-const tie = (why: string, file: string, nodes: readonly string[] = []): Tie => ({
-  reason: [why, sh`less ${file}`],
-  nodes,
-});
-
-/**
- * Why the guest cannot start on the node, in the words of the first tie that matters.
- */
-export function tieAt(ties: readonly Tie[], node: string): Tie | undefined {
-  const found = ties.find((each) =>
-    each.not ? each.not.includes(node) : !each.nodes.includes(node),
-  );
-  if (!found?.replicated) return found;
-  const [why, command] = found.reason;
-  return { ...found, reason: [`${node} ${why}`, command] };
 }

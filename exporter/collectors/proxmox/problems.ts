@@ -1,142 +1,228 @@
-import { info, type Problems, problem, warning } from '../../model/transitional.ts';
-import { sh } from '../../util/shell.ts';
+import { createProblem, type Problem } from '../../model/problem.ts';
 import { formatList, pluralize } from '../../util/text.ts';
-import { HOUR_SECONDS } from '../../util/time.ts';
-import { forecastOf } from './failover.ts';
-import type { Outlook } from './failover-context.ts';
-import { countByNode } from './parse/guests.ts';
-import { unlock } from './placement.ts';
-import { lrmStatus, stopFor } from './service-status.ts';
-import type { ProxmoxNode, ProxmoxState } from './state.ts';
+import { MINUTE_SECONDS } from '../../util/time.ts';
+import { memoizePerSource } from './cache.ts';
+import * as checks from './checks.ts';
+import {
+  ARM_HA_COMMAND,
+  formatLrmStatusCommand,
+  formatManagerStatusCommand,
+  formatStopCommand,
+  formatUnlockCommand,
+  HA_STATUS_COMMAND,
+} from './commands.ts';
+import { type FailoverPrediction, predictFailover } from './failover.ts';
+import type { FailoverContext } from './failover-context.ts';
+import { classifyGuest, type GuestStatus } from './guest-status.ts';
+import { countByNode, isHaInUse, isOutOfService, shouldRun } from './queries.ts';
+import type { Diagnosis, Guest, ProxmoxNode, ProxmoxState } from './state.ts';
 
-/** What is wrong with the HA manager, or can surprise somebody who trusts it. */
-export function* problemsIn(state: ProxmoxState, outlook: Outlook): Problems {
-  const { nodes, device } = state;
-  // Its failure takes the vote of the quorum device with it.
-  const server = nodes.find(({ name }) => name === device?.node);
-  if (server && outlook(server.id).quorate === false) {
-    yield warning(server.name, 'must not fail', {
-      why: `the server of the quorum device is ${device?.guest}, which runs there, so the cluster would lose two votes and its quorum`,
-      command:
-        'corosync-qdevice-tool -s   # its server belongs on a machine outside of the cluster',
-      needed: [server.name],
-    });
-  }
-  if (isUsed(state)) {
-    yield* problemsOfManager(state, outlook);
-    yield* problemsOfGuests(state);
-  }
-  for (const node of nodes) yield* departure(node, state, outlook);
-}
+/** The alert delay for a maintenance or shutdown that cannot finish without the operator. */
+const BLOCKED_EVACUATION_SECONDS = 15 * MINUTE_SECONDS;
 
-/** A node on which somebody works, and which might reboot next. */
-function* departure(
-  { name, state: mode }: ProxmoxNode,
+/** Runs the checks of the HA manager, its nodes and its guests on a current snapshot. */
+export function* findHaProblems(
   state: ProxmoxState,
-  outlook: Outlook,
-): Problems {
-  if (!/^(maintenance|shutdown|restart)$/.test(mode)) return;
-  const what = mode === 'maintenance' ? 'is in maintenance' : 'is shutting down';
-  const details = { needed: 'others', later: 'warning' } as const;
-  const failover = forecastOf(state, outlook).get(name);
-  const stuck = state.guests
-    .filter(({ id, node, running }) => running && node === name && failover?.get(id))
+  context: FailoverContext,
+): Iterable<Problem> {
+  const prediction = predictFailover(state, context);
+  yield* checkQdeviceServer(state, context);
+  if (isHaInUse(state)) {
+    yield* checkManager(state);
+    yield* checkQuorumMargin(state, context);
+    yield* checkLrms(state);
+    yield* findLockedGuests(state.guests);
+    yield* findQueuedGuests(state);
+    yield* findUnmanagedGuests(state);
+  }
+  for (const node of state.nodes)
+    if (isOutOfService(node.state)) yield reportOutOfService(node, prediction);
+  yield* findGuestProblems(prediction);
+}
+
+/** The failure of the node that hosts the quorum server also removes the qdevice's vote. */
+function* checkQdeviceServer(
+  { qdeviceServer }: ProxmoxState,
+  { keepsQuorumWithout }: FailoverContext,
+): Iterable<Problem> {
+  if (qdeviceServer === undefined) return;
+  const { guest, node } = qdeviceServer;
+  if (keepsQuorumWithout.get(node) !== false) return;
+  yield createProblem(
+    checks.ProxmoxQdeviceInCluster,
+    { node },
+    {
+      cause: `the guest ${guest} has the address of the quorum server`,
+      command:
+        'corosync-qdevice-tool -s   # the quorum server belongs on a machine outside the cluster',
+      blocksRebootOf: [node],
+      owners: [node],
+    },
+  );
+}
+
+function* checkManager(state: ProxmoxState): Iterable<Problem> {
+  if (state.isManagerActive && !state.disarmed) return;
+  const details = { ...diagnoseInactiveManager(state), alertingNode: '' };
+  yield createProblem(checks.ProxmoxHaDown.manager, {}, details);
+}
+
+function diagnoseInactiveManager({ master, disarmed, nodes }: ProxmoxState): Diagnosis {
+  if (disarmed) return { cause: 'HA is disarmed', command: ARM_HA_COMMAND };
+  if (nodes.some(({ name, online }) => name === master && online))
+    return {
+      cause: `pve-ha-crm on ${master} has not updated its status for more than 30 s`,
+      command: formatManagerStatusCommand(master),
+    };
+  return {
+    cause: 'pve-ha-crm has not become the master on any online node',
+    command: 'systemctl status pve-ha-crm',
+  };
+}
+
+function* checkQuorumMargin(
+  { nodes }: ProxmoxState,
+  { keepsQuorumWithout }: FailoverContext,
+): Iterable<Problem> {
+  const names = nodes.filter(({ online }) => online).map(({ name }) => name);
+  const isEveryNodeNeeded = names.every(
+    (name) => keepsQuorumWithout.get(name) === false,
+  );
+  if (names.length < 2 || !isEveryNodeNeeded) return;
+  yield createProblem(
+    checks.ProxmoxNoQuorumMargin,
+    {},
+    {
+      cause: `quorum needs the votes of all online nodes (${formatList(names)})`,
+      command: 'pvecm status',
+    },
+  );
+}
+
+/** Proxmox VE does not notice a dead LRM on an idle node until a guest should start there. */
+function* checkLrms({ nodes }: ProxmoxState): Iterable<Problem> {
+  for (const { name, online, isLrmActive } of nodes) {
+    if (!online || isLrmActive) continue;
+    yield createProblem(
+      checks.ProxmoxHaDown.lrm,
+      { node: name },
+      {
+        cause: 'the LRM has not updated its status for more than 30 s',
+        command: formatLrmStatusCommand(name),
+        alertingNode: name,
+      },
+    );
+  }
+}
+
+const findLockedGuests = memoizePerSource<readonly Guest[], void, readonly Problem[]>(
+  (guests) =>
+    guests
+      .filter(({ lock, running }) => lock && running)
+      .map(({ id, node, lock }) =>
+        createProblem(
+          checks.ProxmoxGuestLocked,
+          { guest: id, node },
+          {
+            cause: `a task holds a lock, or has left it behind (lock: ${lock})`,
+            command: formatUnlockCommand(id, node),
+            blocksRebootOf: [node],
+            owners: [node],
+          },
+        ),
+      ),
+);
+
+function findQueuedGuests(state: ProxmoxState): readonly Problem[] {
+  const { queuedGuests = [], isManagerActive } = state;
+  const check = checks.ProxmoxGuestQueued[isManagerActive ? 'added' : 'stalled'];
+  const details = {
+    cause:
+      'the guest is in ha/resources.cfg, but not yet in the status of the HA manager',
+    command: HA_STATUS_COMMAND,
+  };
+  return queuedGuests.map((guest) => createProblem(check, { guest }, details));
+}
+
+const countManagedGuests = memoizePerSource<
+  readonly Guest[],
+  void,
+  Readonly<Record<string, number>>
+>((guests) => countByNode(guests.filter(shouldRun)));
+
+function* findUnmanagedGuests(state: ProxmoxState): Iterable<Problem> {
+  for (const { name, online } of state.nodes) {
+    const unmanaged = state.unmanagedGuestCounts?.[name];
+    if (!online || !unmanaged) continue;
+    const managed = countManagedGuests(state.guests)[name] ?? 0;
+    const total = managed + unmanaged;
+    const share = managed === 0 ? 'no guest' : `${managed} of ${total} guests`;
+    yield createProblem(
+      checks.ProxmoxGuestsOutsideHa,
+      { node: name },
+      {
+        cause: `HA manages ${managed} of ${total} ${pluralize('guest', total)}`,
+        command: HA_STATUS_COMMAND,
+        legacyAbout: `${share} on ${name}`,
+      },
+    );
+  }
+}
+
+/** Reports a node that the operator is working on, and that may reboot next. */
+function reportOutOfService(
+  { name, state }: ProxmoxNode,
+  { input, blockers }: FailoverPrediction,
+): Problem {
+  const stuck = input.guests
+    .filter(({ id, node, running }) => running && node === name && blockers.get(id))
     .map(({ id }) => id);
-  yield stuck[0] === undefined
-    ? info(name, what, {
-        command: 'ha-manager status',
-        patience: 4 * HOUR_SECONDS,
+  const details =
+    stuck[0] === undefined
+      ? { cause: `the HA mode of the node is ${state}`, command: HA_STATUS_COMMAND }
+      : {
+          cause: `the node is waiting for ${formatList(stuck)}, which cannot move`,
+          command: formatStopCommand(stuck[0]),
+          forSeconds: BLOCKED_EVACUATION_SECONDS,
+        };
+  const labels = { node: name };
+  return state === 'maintenance'
+    ? createProblem(checks.ProxmoxMaintenance, labels, {
         ...details,
+        alertingNode: name,
       })
-    : info(name, what, {
-        why: `it waits for ${formatList(stuck)}, which cannot move`,
-        command: stopFor(stuck[0]),
-        patience: HOUR_SECONDS / 4,
-        ...details,
-      });
+    : createProblem(checks.ProxmoxNodeShuttingDown, labels, details);
 }
 
-/** Many switch HA off where it has no guests. */
-export const isUsed = ({ guests, queued = [] }: ProxmoxState): boolean =>
-  guests.length > 0 || queued.length > 0;
+const findGuestProblems = memoizePerSource<
+  FailoverPrediction,
+  void,
+  readonly Problem[]
+>((prediction) =>
+  prediction.input.guests.flatMap(
+    (guest) => reportGuest(guest, classifyGuest(guest, prediction)) ?? [],
+  ),
+);
 
-function* problemsOfManager(state: ProxmoxState, outlook: Outlook): Problems {
-  const { alive, disarmed, nodes } = state;
-  if (!alive || disarmed) {
-    const [why, command] = whyIdle(state);
-    yield warning('HA', 'recovers nothing', { why, command, needed: 'others' });
+function reportGuest(guest: Guest, status: GuestStatus): Problem | undefined {
+  if (!('cause' in status)) return undefined;
+  const { kind, cause, command } = status;
+  const labels = { guest: guest.id, node: guest.node };
+  const nodes = shouldRun(guest) ? [guest.node] : [];
+  const details = { cause, command, blocksRebootOf: nodes, owners: nodes };
+  switch (kind) {
+    case 'pinned':
+      return undefined;
+    case 'notReady':
+      return createProblem(checks.ProxmoxFailoverNotReady, labels, details);
+    case 'unknown':
+      return createProblem(checks.ProxmoxFailoverUnknown, labels, details);
+    case 'stopped':
+    case 'error':
+      return createProblem(checks.ProxmoxGuestDown[kind], labels, details);
+    case 'starting':
+    case 'relocating':
+      // These block the reboot of every node, so every exporter reports them.
+      return createProblem(checks.ProxmoxGuestDown[kind], labels, { cause, command });
   }
-  const online = nodes.filter((node) => node.online);
-  if (online.length > 1 && online.every(({ id }) => outlook(id).quorate === false)) {
-    const why =
-      'if one more node fails, quorum is lost, and nodes with guests reset themselves';
-    yield warning('HA', 'is not ready for a failure', { why, command: 'pvecm status' });
-  }
-  // Nobody notices a dead LRM on a node without guests until some shall start there.
-  for (const { name } of online.filter(({ lrm }) => !lrm)) {
-    const why = 'the HA manager cannot start guests there';
-    yield warning(name, 'has no LRM', { why, command: lrmStatus(name) });
-  }
-}
-
-function* problemsOfGuests(state: ProxmoxState): Problems {
-  const { alive, nodes, queued = [], outside = {} } = state;
-  for (const { id, node, lock, running } of state.guests) {
-    if (!lock || !running) continue;
-    yield info(id, 'is locked', {
-      why: `until the lock (${lock}) is gone, Proxmox VE does not move, stop or start it`,
-      command: unlock(id, node),
-      needed: [node],
-    });
-  }
-  // Guests that somebody has just given to the HA manager.
-  const command = 'ha-manager status';
-  for (const guest of queued)
-    yield problem(alive ? 'info' : 'warning', guest, 'waits for the HA manager', {
-      command,
-    });
-  // "1 of 5 guests on node1 is in HA". Nobody recovers the others.
-  const inside = countByNode(state.guests.filter(({ wanted }) => wanted === 'started'));
-  for (const { name } of nodes.filter((node) => node.online && outside[node.name])) {
-    const managed = inside[name] ?? 0;
-    const all = managed + (outside[name] ?? 0);
-    const share = managed === 0 ? 'no guest' : `${managed} of ${all} guests`;
-    yield info(`${share} on ${name}`, 'is in HA', { command });
-  }
-}
-
-/** What keeps the HA manager from recovering anything at all. */
-function whyIdle({ master, disarmed, nodes }: ProxmoxState): [string, string] {
-  if (disarmed)
-    return [
-      'HA is disarmed',
-      'ha-manager crm-command arm-ha   # can start, stop and move guests',
-    ];
-  return nodes.some(({ name, online }) => name === master && online)
-    ? [
-        `the HA manager on ${master} does not work`,
-        sh`ssh ${master} systemctl status pve-ha-crm`,
-      ]
-    : ['no node has an HA manager that works', 'systemctl status pve-ha-crm'];
-}
-
-/**
- * What happens to this node without quorum: it cannot know whether its guests run
- * elsewhere.
- */
-export function watchdogOf(
-  state: ProxmoxState | undefined,
-  localId: number | undefined,
-): string | undefined {
-  const self = state?.nodes.find(({ id }) => id === localId);
-  if (self === undefined) return undefined;
-  const { name, atStake } = self;
-  if (atStake !== undefined) {
-    const guests = atStake > 0 ? ` with ${atStake} ${pluralize('guest', atStake)}` : '';
-    return `After a minute without quorum or /etc/pve, ${name} resets itself${guests}`;
-  }
-  // It renews a lock in /etc/pve, which waits for Corosync without a limit.
-  return state?.master === name && state.alive && !state.unguarded
-    ? `The HA manager runs here, so ${name} resets itself if Corosync hangs for a minute`
-    : 'HA is idle here, so no watchdog is armed';
 }

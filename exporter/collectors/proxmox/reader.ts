@@ -1,128 +1,131 @@
 import { readFileSync, statSync } from 'node:fs';
 import { memoizeLast } from '../../util/memoize.ts';
-import type { CollectorReport } from '../collector.ts';
-import { type CpgGroupsState, findNodesInGroup } from '../corosync/cpg-groups.ts';
-import { classifyUnreported, type Daemon, type Reading } from '../corosync/daemon.ts';
+import type { CollectorReader, CollectorReport } from '../collector.ts';
+import { classifyUnreported, type Reading } from '../corosync/daemon.ts';
 import type { CorosyncState } from '../corosync/state.ts';
-import { eventsBetween } from './events.ts';
-import { readinessOn } from './failover.ts';
-import { outlookIn } from './failover-context.ts';
-import { guestReader } from './parse/guests.ts';
-import { settingsIn } from './parse/ha-config.ts';
+import { isClusterFilesystemStale, PROXMOX_DAEMON } from './daemon.ts';
+import { deriveGuestEvents } from './events.ts';
+import { listLocalReadiness } from './failover.ts';
+import { createFailoverContext } from './failover-context.ts';
+import { createGuestParser } from './parse/guests.ts';
+import { parseHaConfig } from './parse/ha-config.ts';
+import { splitHelperOutput } from './parse/helper-output.ts';
 import { parseManagerStatus } from './parse/manager-status.ts';
-import { filesIn } from './parse/section-config.ts';
-import type { ProxmoxCluster, ProxmoxState } from './state.ts';
+import type { Guest, ProxmoxCluster, ProxmoxState } from './state.ts';
 
-export const daemon: Daemon = {
-  name: 'Proxmox VE',
-  group: 'pve_dcdb_v1',
-  service: 'pve-cluster',
-  helper: 'corosync-exporter-proxmox',
-};
+/** The helper writes every ten seconds. An older file means that it hangs or has stopped. */
+const MAX_FILE_AGE_MS = 30_000;
+
+/** The helper writes the status first, and the configuration from this header on. */
+const CONFIG_HEADER = '==> ha/resources.cfg\n';
 
 /**
- * Its copy of /etc/pve gets old: pve-cluster runs on other nodes, and has left here.
+ * Reads the state of Proxmox VE HA from the file that the helper proxmox-status publishes.
+ * The exporter thus needs no access to /etc/pve, and never waits for it.
  */
-export function isCutOff(cluster: CpgGroupsState): boolean {
-  const nodes = findNodesInGroup(cluster, daemon.group);
-  return nodes.length > 0 && !nodes.some(({ id }) => id === cluster.localId);
-}
-
-/** Milliseconds. proxmox-status writes every ten seconds. */
-const MAX_AGE = 30_000;
-
-/**
- * What Proxmox's HA manager says. proxmox-status reads /etc/pve, so that nobody here waits
- * for that or needs access to it.
- */
-export class ProxmoxReader {
+export class ProxmoxReader implements CollectorReader<ProxmoxCluster> {
   readonly name = 'proxmox';
   readonly #path: string;
-  /** The last complete text. */
+  /** The last completely written content of the file. */
   #text = '';
-  #last: ProxmoxState | undefined;
-  #guestsIn = guestReader();
-  /** They seldom change. */
-  readonly #settingsIn = memoizeLast((text: string) => settingsIn(filesIn(text)));
+  #lastState: ProxmoxState | undefined;
+  #parseGuests = createGuestParser();
+  /** The configuration changes far less often than the status. */
+  readonly #parseConfig = memoizeLast((text: string) =>
+    parseHaConfig(splitHelperOutput(text)),
+  );
+  readonly #groupRunningGuests = memoizeLast(groupRunningGuests);
 
   constructor(path = '/run/corosync-exporter/proxmox') {
     this.#path = path;
   }
 
   report(cluster: CorosyncState): CollectorReport<ProxmoxCluster> {
-    const proxmox = this.#known(cluster);
+    const proxmox = this.#takeReading(cluster);
     const state = { proxmox, lastProxmox: this.last };
     if (typeof proxmox === 'string') return { state };
-    const running = proxmox.guests.filter((guest) => guest.running);
+    const running = this.#groupRunningGuests(proxmox.guests);
     const places = proxmox.nodes
       .filter((node) => node.online)
-      .map(({ id, name }) => ({
-        id,
-        services: running.filter(({ node }) => node === name).map((guest) => guest.id),
-      }));
-    const readiness = readinessOn(
-      cluster.localId,
-      proxmox,
-      outlookIn(cluster, proxmox),
-    );
-    const lost = readiness.filter(([, isReady]) => !isReady).map(([id]) => id);
-    // Without guests, Pacemaker can have something to say.
-    const notReady = proxmox.guests.length > 0 ? lost : undefined;
+      .map(({ id, name }) => ({ id, services: running.get(name) ?? [] }));
+    const context = createFailoverContext(cluster, proxmox);
+    const unready = listLocalReadiness(proxmox, context, cluster.localId)
+      .filter(({ isReady }) => !isReady)
+      .map(({ guest }) => guest);
+    // Without HA guests, this is left to Pacemaker, which can run on the same node.
+    const notReady = proxmox.guests.length > 0 ? unready : undefined;
     return { state, events: proxmox.events, places, notReady };
   }
 
-  #known(cluster: CorosyncState): Reading<ProxmoxState> {
-    const { quorum, syncing, members } = cluster;
-    // Nobody writes in /etc/pve then.
-    if (!quorum?.quorate || syncing) return 'outdated';
-    if (isCutOff(cluster)) return 'silent';
-    const found = this.read(members);
-    return found === 'absent' ? classifyUnreported(daemon, cluster) : found;
+  /**
+   * The last state that could be read, without the guests and events, which may be out of
+   * date. A node that loses quorum keeps its watchdog, so that part remains valid.
+   */
+  get last(): ProxmoxState | undefined {
+    return this.#lastState && { ...this.#lastState, guests: [], events: [] };
   }
 
   /**
-   * The last state, without what can have changed since. A node that loses quorum keeps
-   * its watchdog.
+   * Reads the helper's file. `members` are the IDs of the Corosync members. The result is
+   * only current on a node with quorum, because /etc/pve is read-only without it.
    */
-  get last(): ProxmoxState | undefined {
-    return this.#last && { ...this.#last, guests: [], events: [] };
-  }
-
-  /** Only for a node with quorum: nobody writes in /etc/pve without it. */
   read(members: readonly number[] = []): ProxmoxState | 'silent' | 'absent' {
     try {
-      const isOld = Date.now() - statSync(this.#path).mtimeMs > MAX_AGE;
-      const text = isOld ? '' : readFileSync(this.#path, 'utf8');
-      // It can be read while it is written, and begins and ends with the same time.
-      if (isOld || text.endsWith(`\n==> ${timeIn(text)}`)) this.#text = text;
-      return this.#stateIn(this.#text, members.join());
+      const isExpired = Date.now() - statSync(this.#path).mtimeMs > MAX_FILE_AGE_MS;
+      const text = isExpired ? '' : readFileSync(this.#path, 'utf8');
+      // The helper writes in place. A complete file starts and ends with the same timestamp.
+      if (isExpired || text.endsWith(`\n==> ${getTimestamp(text)}`)) this.#text = text;
+      return this.#parse(this.#text, members.join());
     } catch (error) {
-      // Where the folder is closed to this user, Corosync knows whether Proxmox VE runs.
+      // If this user may not enter the directory, Corosync shows whether Proxmox VE runs.
       const { code } = error as NodeJS.ErrnoException;
       if (code !== 'ENOENT' && code !== 'EACCES') return 'silent';
-      this.#last = undefined;
-      this.#guestsIn = guestReader();
+      this.#lastState = undefined;
+      this.#parseGuests = createGuestParser();
       return 'absent';
     }
   }
 
-  readonly #stateIn = memoizeLast((text: string, members: string) => {
-    const end = text.indexOf('==> ha/resources.cfg\n');
-    const settings = this.#settingsIn(text.slice(end, text.lastIndexOf('\n')));
-    const ids = members.split(',').map(Number);
-    const files = filesIn(text.slice(0, end));
-    const state = parseManagerStatus(
-      files,
-      Number(timeIn(text)),
-      ids,
-      settings,
-      this.#guestsIn,
-    );
-    if (state === undefined) return 'silent';
-    this.#last = { ...state, events: eventsBetween(this.#last, state) };
-    return this.#last;
-  });
+  #takeReading(cluster: CorosyncState): Reading<ProxmoxState> {
+    const { quorum, syncing, members } = cluster;
+    // /etc/pve accepts no writes without quorum, or during a membership change.
+    if (!quorum?.quorate || syncing) return 'outdated';
+    if (isClusterFilesystemStale(cluster)) return 'silent';
+    const reading = this.read(members);
+    return reading === 'absent' ? classifyUnreported(PROXMOX_DAEMON, cluster) : reading;
+  }
+
+  /** The member IDs are joined into a string, so that the cache compares them by value. */
+  readonly #parse = memoizeLast(
+    (text: string, memberIds: string): ProxmoxState | 'silent' => {
+      const configStart = text.indexOf(CONFIG_HEADER);
+      const state = parseManagerStatus(
+        splitHelperOutput(text.slice(0, configStart)),
+        Number(getTimestamp(text)),
+        memberIds.split(',').map(Number),
+        this.#parseConfig(text.slice(configStart, text.lastIndexOf('\n'))),
+        this.#parseGuests,
+      );
+      if (state === undefined) return 'silent';
+      this.#lastState = { ...state, events: deriveGuestEvents(this.#lastState, state) };
+      return this.#lastState;
+    },
+  );
 }
 
-/** When proxmox-status wrote it, in seconds since 1970. */
-const timeIn = (text: string): string => text.slice(0, text.indexOf('\n'));
+/** Returns the first line: when the helper wrote the file, in seconds since the Unix epoch. */
+const getTimestamp = (text: string): string => text.slice(0, text.indexOf('\n'));
+
+/** Maps each node name to the IDs of the guests that run there. */
+function groupRunningGuests(
+  guests: readonly Guest[],
+): ReadonlyMap<string, readonly string[]> {
+  const idsByNode = new Map<string, string[]>();
+  for (const { id, node, running } of guests) {
+    if (!running) continue;
+    const ids = idsByNode.get(node) ?? [];
+    ids.push(id);
+    idsByNode.set(node, ids);
+  }
+  return idsByNode;
+}

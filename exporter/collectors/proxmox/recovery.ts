@@ -1,127 +1,188 @@
 import { sh } from '../../util/shell.ts';
 import { formatList, formatListWithVerb } from '../../util/text.ts';
-import { effectOf } from './affinity.ts';
-import { tieAt } from './placement.ts';
-import type { Guest, ProxmoxNode, ProxmoxState, Reason, Rule, Tie } from './state.ts';
+import { type GuestAffinity, resolveAffinity } from './affinity.ts';
+import {
+  ARM_HA_COMMAND,
+  formatClearErrorCommand,
+  formatLrmStatusCommand,
+  formatManagerStatusCommand,
+  HA_STATUS_COMMAND,
+} from './commands.ts';
+import { findViolatedRestriction } from './placement.ts';
+import { isOutOfService, shouldRun } from './queries.ts';
+import type {
+  AffinityRule,
+  Diagnosis,
+  Guest,
+  PlacementRestriction,
+  ProxmoxNode,
+  ProxmoxState,
+  RecoveryBlocker,
+} from './state.ts';
 
-/** Why each guest of a node would not run again, or undefined if it would. */
-export type Failover = ReadonlyMap<string, Reason | undefined>;
-
-/** Where each guest is or will be. */
-type Places = Map<string, readonly string[]>;
+/** The parts of a snapshot that determine how the HA manager recovers guests. */
+export type RecoveryInput = Pick<
+  ProxmoxState,
+  'guests' | 'nodes' | 'rules' | 'master' | 'isManagerActive' | 'disarmed'
+>;
 
 /**
- * What Proxmox's HA manager would do with the guests of a node if it failed now, or does
- * if it has. `quorate`: the other nodes would have quorum.
+ * The result of one node's failure. It maps each guest that should run on that node to what
+ * blocks its recovery, or to undefined if it would start on another node.
+ */
+export type RecoveryOutcome = ReadonlyMap<string, RecoveryBlocker | undefined>;
+
+/**
+ * Simulates how the HA manager recovers the guests of a node that fails now, or has already
+ * failed. `keepsQuorum` says whether the remaining nodes are quorate.
  */
 export function failoverOf(
-  failed: string,
-  state: ProxmoxState,
-  quorate = true,
-): Failover {
-  const others = state.nodes.filter((node) => node.online && node.name !== failed);
-  const ready = others.filter(
-    (node) => !/^(maintenance|shutdown|restart|fence)$/.test(node.state),
+  failedNode: string,
+  state: RecoveryInput,
+  keepsQuorum = true,
+): RecoveryOutcome {
+  const survivors = state.nodes.filter(
+    ({ online, name }) => online && name !== failedNode,
   );
-  const isThere = (node: string) => others.some(({ name }) => name === node);
-  const rulesOf = effectOf(state);
-  const places: Places = new Map(
-    state.guests.map((guest) => [guest.id, placesOf(guest).filter(isThere)]),
+  const candidates = survivors.filter(
+    (node) => !isOutOfService(node.state) && node.state !== 'fence',
   );
-  const obstacle = obstacleIn(state, others, ready, quorate);
-  // Those of a node that has failed before come first.
-  const lost = state.guests.filter(({ node }) => !isThere(node));
-  const isOwn = ({ node }: Guest) => node === failed;
-  const inOrder = [...lost.filter((guest) => !isOwn(guest)), ...lost.filter(isOwn)];
-  const reasons = inOrder.map((guest): Reason | undefined => {
-    if (guest.state === 'error') return giveUp(guest.id);
-    if (obstacle) return obstacle;
-    return guest.state === 'freeze'
-      ? [`it is frozen until the LRM of ${failed} is back`, 'ha-manager status']
-      : recover(guest, ready, rulesOf(guest.id), places);
-  });
-  return new Map(
-    inOrder.flatMap((guest, i) =>
-      isOwn(guest) && guest.wanted === 'started' ? [[guest.id, reasons[i]]] : [],
-    ),
+  const survives = (node: string): boolean =>
+    survivors.some(({ name }) => name === node);
+  const locations = new Map(
+    state.guests.map((guest) => [guest.id, listOccupiedNodes(guest).filter(survives)]),
   );
+  const clusterBlocker = findClusterBlocker(state, survivors, candidates, keepsQuorum);
+  const recover = (guest: Guest): RecoveryBlocker | undefined => {
+    if (guest.state === 'error') return diagnoseErrorState(guest.id);
+    if (clusterBlocker) return clusterBlocker;
+    if (guest.state === 'freeze')
+      return {
+        cause: `the guest is in the freeze state until pve-ha-lrm on ${failedNode} is back`,
+        command: HA_STATUS_COMMAND,
+      };
+    const affinity = resolveAffinity(state.rules, guest.id);
+    return placeGuest(guest, candidates, affinity, locations);
+  };
+
+  // The guests of nodes that failed earlier are recovered first, and can take up a node.
+  for (const guest of state.guests)
+    if (guest.node !== failedNode && !survives(guest.node)) recover(guest);
+  const outcome = new Map<string, RecoveryBlocker | undefined>();
+  for (const guest of state.guests.filter(({ node }) => node === failedNode)) {
+    const blocker = recover(guest);
+    if (shouldRun(guest)) outcome.set(guest.id, blocker);
+  }
+  return outcome;
 }
 
-/** What keeps the HA manager from recovering any guest. */
-function obstacleIn(
-  { disarmed, alive, master }: ProxmoxState,
-  others: readonly ProxmoxNode[],
-  ready: readonly ProxmoxNode[],
-  quorate: boolean,
-): Reason | undefined {
-  const [other] = others;
-  if (disarmed) return ['HA is disarmed'];
-  if (!alive && others.some(({ name }) => name === master))
-    return ['the HA manager does not work'];
-  if (other === undefined) return ['no other node is online', 'pvecm nodes'];
-  if (!quorate) return ['the other nodes would lose quorum'];
-  if (ready.length > 0) return undefined;
-  return [
-    `${formatListWithVerb(others.map(({ name }) => name))} in maintenance`,
-    `${sh`ha-manager crm-command node-maintenance disable ${other.name}`}   # can move guests there: containers restart`,
-  ];
+/** Returns the cause and the remedy for a guest that is in the HA manager's error state. */
+export const diagnoseErrorState = (id: string): Diagnosis => ({
+  cause: 'the HA manager has stopped managing the guest after a failure (state error)',
+  command: formatClearErrorCommand(id),
+});
+
+/** Finds a reason why the HA manager would recover no guest at all. */
+function findClusterBlocker(
+  { disarmed, isManagerActive, master }: RecoveryInput,
+  survivors: readonly ProxmoxNode[],
+  candidates: readonly ProxmoxNode[],
+  keepsQuorum: boolean,
+): RecoveryBlocker | undefined {
+  const names = survivors.map(({ name }) => name);
+  const [node] = names;
+  if (disarmed) return { cause: 'HA is disarmed', command: ARM_HA_COMMAND };
+  if (!isManagerActive && names.includes(master))
+    return {
+      cause: `the HA manager on ${master} is not active`,
+      command: formatManagerStatusCommand(master),
+    };
+  if (node === undefined)
+    return { cause: 'no other node is online', command: 'pvecm nodes' };
+  if (!keepsQuorum)
+    return { cause: 'the remaining nodes would lose quorum', command: 'pvecm status' };
+  if (candidates.length > 0) return undefined;
+  return {
+    cause: `${formatListWithVerb(names)} in maintenance`,
+    command: sh`ha-manager crm-command node-maintenance disable ${node}   # can move guests to that node, which restarts containers`,
+  };
 }
 
-/** Moves the guest to another node. Returns why it does not run there. */
-function recover(
+/** Assigns a guest to a new node. Returns the reason if it would not run there. */
+function placeGuest(
   guest: Guest,
-  ready: readonly ProxmoxNode[],
-  { rule, mates, rivals }: ReturnType<ReturnType<typeof effectOf>>,
-  places: Places,
-): Reason | undefined {
-  const countOn = ({ name }: ProxmoxNode, guests: readonly string[]) =>
-    guests.filter((each) => places.get(each)?.includes(name)).length;
-  const allowed = ready.filter(({ name }) => !rule?.strict || name in rule.nodes);
-  if (rule && allowed.length === 0) return refusal(rule, guest);
-  // The HA manager does not look at the others if a rival is on each of these.
-  const best = highest(allowed, ({ name }) => rule?.nodes[name] ?? -1);
-  const free = best.filter((node) => countOn(node, rivals) === 0);
-  if (free.length === 0)
-    return [
-      `it must stay apart from ${formatList(rivals)}`,
-      'less /etc/pve/ha/rules.cfg',
-    ];
-  // Which of these it prefers depends on all guests and on their load.
-  const targets = highest(free, (node) => countOn(node, mates));
-  places.set(guest.id, [targets[0]?.name ?? '']);
-  const problems = targets.flatMap(
-    ({ name, lrm }): Pick<Tie, 'reason' | 'movable'> | [] =>
-      tieAt(guest.ties, name) ?? (lrm ? [] : { reason: [`no LRM runs on ${name}`] }),
+  candidates: readonly ProxmoxNode[],
+  { nodeRule, together, apart }: GuestAffinity,
+  locations: Map<string, readonly string[]>,
+): RecoveryBlocker | undefined {
+  const countOn = ({ name }: ProxmoxNode, guests: readonly string[]): number =>
+    guests.filter((each) => locations.get(each)?.includes(name)).length;
+  const allowed = candidates.filter(
+    ({ name }) => !nodeRule?.strict || name in nodeRule.nodes,
   );
-  const [first, ...others] = problems;
-  const isLast =
-    others.length >= guest.relocations || problems.length === targets.length;
-  return (problems.find(({ movable }) => !movable) ?? (isLast ? first : undefined))
-    ?.reason;
+  if (nodeRule && allowed.length === 0) return diagnoseStrictRule(nodeRule, guest);
+  // The HA manager does not fall back to a lower priority if negative affinity excludes
+  // all nodes of the highest one.
+  const preferred = selectHighest(allowed, ({ name }) => nodeRule?.nodes[name] ?? -1);
+  const free = preferred.filter((node) => countOn(node, apart) === 0);
+  if (free.length === 0)
+    return {
+      cause: `negative affinity with ${formatList(apart)} excludes every eligible node`,
+      command: 'less /etc/pve/ha/rules.cfg',
+    };
+  const targets = selectHighest(free, (node) => countOn(node, together));
+  locations.set(guest.id, [targets[0]?.name ?? '']);
+  return findStartFailure(guest, targets);
 }
 
-function highest<T>(all: readonly T[], rankOf: (each: T) => number): readonly T[] {
-  const best = Math.max(...all.map(rankOf));
-  return all.filter((each) => rankOf(each) === best);
+/**
+ * Finds a reason why the guest might not start on one of the equally good targets. The HA
+ * manager's choice among them depends on all guests and their load, so each one counts.
+ */
+function findStartFailure(
+  guest: Guest,
+  targets: readonly ProxmoxNode[],
+): Diagnosis | undefined {
+  const failures = targets.flatMap(
+    ({ name, isLrmActive }): (Diagnosis & Partial<PlacementRestriction>) | [] =>
+      findViolatedRestriction(guest.restrictions, name) ??
+      (isLrmActive ? [] : diagnoseInactiveLrm(name)),
+  );
+  const exhaustsRelocations =
+    failures.length > guest.maxRelocate || failures.length === targets.length;
+  const failure =
+    failures.find(({ allowsRelocation }) => !allowsRelocation) ??
+    (exhaustsRelocations ? failures[0] : undefined);
+  return failure && { cause: failure.cause, command: failure.command };
 }
 
-/** Somebody who allows only the node of the guest wants that. */
-function refusal({ name, nodes }: Rule, { node }: Guest): Reason {
-  const allowed = Object.keys(nodes);
-  const why = `the ${name} allows it only on ${formatList(allowed)}`;
-  const command = 'less /etc/pve/ha/*.cfg';
-  const isWanted = allowed.join() === node;
-  return isWanted ? [why, command, 'wanted'] : [why, command];
+/** Returns the cause and the next step for a guest that a node's dead LRM cannot start. */
+export const diagnoseInactiveLrm = (node: string): Diagnosis => ({
+  cause: `pve-ha-lrm is not running on ${node}`,
+  command: formatLrmStatusCommand(node),
+});
+
+function selectHighest<T>(
+  items: readonly T[],
+  rank: (item: T) => number,
+): readonly T[] {
+  const highest = Math.max(...items.map(rank));
+  return items.filter((item) => rank(item) === highest);
 }
 
-/** The nodes that have to do with a guest, for the HA manager. */
-function placesOf({ node, target, state }: Guest): readonly string[] {
+/** A strict rule that allows only the guest's current node pins it there on purpose. */
+function diagnoseStrictRule(rule: AffinityRule, guest: Guest): RecoveryBlocker {
+  const allowed = Object.keys(rule.nodes);
+  const blocker = {
+    cause: `the HA ${rule.name} allows the guest only on ${formatList(allowed)}`,
+    command: 'less /etc/pve/ha/*.cfg',
+  };
+  return allowed.join() === guest.node ? { ...blocker, kind: 'pinned' } : blocker;
+}
+
+/** Lists the nodes on which the HA manager counts a guest when it applies affinity rules. */
+function listOccupiedNodes({ node, target, state }: Guest): readonly string[] {
   if (state === 'stopped' || state === 'request_start') return [];
   if (target === undefined) return [node];
   return state === 'request_start_balance' ? [target] : [node, target];
 }
-
-export const giveUp = (id: string): Reason => [
-  'the HA manager has given up on it',
-  sh`ha-manager set ${id} --state disabled   # stops it. Half a minute later: --state started`,
-];

@@ -1,44 +1,79 @@
-import type { Service } from '../../model/service.ts';
-import type { Manager } from '../../model/transitional.ts';
-import { type Forecast, forecastOf } from './failover.ts';
-import type { Outlook } from './failover-context.ts';
-import { problemsIn } from './problems.ts';
-import { fateOf } from './service-status.ts';
+import type { ResourceManager, Service, ServiceStatus } from '../../model/service.ts';
+import { memoizePerSource } from './cache.ts';
+import { formatStopCommand } from './commands.ts';
+import { type FailoverPrediction, predictFailover } from './failover.ts';
+import type { FailoverContext } from './failover-context.ts';
+import { classifyGuest, type GuestStatus } from './guest-status.ts';
+import { isServing, shouldRun } from './queries.ts';
 import type { Guest, ProxmoxState } from './state.ts';
 
-/** Those of the last forecast. Nothing else changes them. */
-const known = new WeakMap<Forecast, readonly Service[]>();
-
-/** What Proxmox's HA manager runs. */
-export function managerOf(state: ProxmoxState, outlook: Outlook): Manager {
-  const forecast = forecastOf(state, outlook);
-  const services = known.get(forecast) ?? servicesIn(state, forecast);
-  known.set(forecast, services);
+/** Describes the HA guests and nodes in the form that is shared with Pacemaker. */
+export function describeHaManager(
+  state: ProxmoxState,
+  context: FailoverContext,
+): ResourceManager {
   return {
-    services,
-    problems: [...problemsIn(state, outlook)],
-    nodes: state.nodes.map(({ id, name, state }) => ({
-      id,
-      name,
-      ...(state === 'maintenance' && { note: state }),
+    services: listServices(predictFailover(state, context)),
+    nodes: state.nodes.map((node) => ({
+      id: node.id,
+      name: node.name,
+      ...(node.state === 'maintenance' && { note: node.state }),
     })),
   };
 }
 
-function servicesIn(state: ProxmoxState, forecast: Forecast): readonly Service[] {
-  return state.guests.map((guest) => {
-    const isWanted = guest.wanted === 'started';
-    const isAway = isWanted && !isRunning(guest, state);
-    return {
-      names: [guest.id],
-      parts: [{ id: guest.id, recoveryEvent: 'started', isUnavailable: isAway }],
-      nodes: isWanted ? [guest.node] : [],
-      drbdResources: guest.data,
-      status: fateOf(guest, state, forecast.get(guest.node)?.get(guest.id)),
-    };
-  });
-}
+const listServices = memoizePerSource<FailoverPrediction, void, readonly Service[]>(
+  (prediction) =>
+    prediction.input.guests.map((guest) => {
+      const isUnavailable =
+        shouldRun(guest) && !isServing(guest, prediction.input.nodes);
+      return {
+        names: [guest.id],
+        parts: [{ id: guest.id, recoveryEvent: 'started', isUnavailable }],
+        nodes: shouldRun(guest) ? [guest.node] : [],
+        drbdResources: guest.drbdResources,
+        status: toServiceStatus(guest, classifyGuest(guest, prediction)),
+      };
+    }),
+);
 
-/** The HA manager notices after a minute that a node is gone. */
-export const isRunning = ({ node, running }: Guest, { nodes }: ProxmoxState): boolean =>
-  running && nodes.some(({ name, online }) => online && name === node);
+function toServiceStatus(guest: Guest, status: GuestStatus): ServiceStatus {
+  const details = 'cause' in status && {
+    reason: status.cause,
+    command: status.command,
+  };
+  switch (status.kind) {
+    case 'ready':
+      return { level: 'good', text: 'can fail over' };
+    case 'off':
+      return { level: 'off', text: guest.requestedState };
+    case 'pinned': {
+      const command = formatStopCommand(guest.id);
+      const text = 'pinned to one node';
+      return {
+        level: 'off',
+        text,
+        reason: status.cause,
+        command,
+        stopCommand: command,
+      };
+    }
+    case 'notReady':
+      return {
+        level: 'warning',
+        text: 'cannot fail over',
+        node: guest.node,
+        ...details,
+      };
+    case 'unknown':
+      return { level: 'unknown', text: 'failover is uncertain', ...details };
+    case 'stopped':
+      return { level: 'bad', text: 'down', ...details };
+    case 'error':
+      return { level: 'bad', text: 'in the error state', ...details };
+    case 'starting':
+      return { level: 'warning', text: 'starting', ...details };
+    case 'relocating':
+      return { level: 'warning', text: 'down', ...details };
+  }
+}

@@ -2,130 +2,145 @@ import type { ServiceEvent } from '../../model/service.ts';
 import type { Reading } from '../corosync/daemon.ts';
 import type { CorosyncState } from '../corosync/state.ts';
 
+/** A cluster snapshot that includes the state of Proxmox VE. */
 export interface ProxmoxCluster extends CorosyncState {
   readonly proxmox: Reading<ProxmoxState>;
   /**
-   * What Proxmox's HA manager last said, without its guests: nobody knows what became
-   * of them. A node that loses quorum keeps its watchdog.
+   * The last state that could be read, without its guests, which may have moved since. It
+   * shows whether the watchdog is armed, which does not change when quorum is lost.
    */
   readonly lastProxmox?: ProxmoxState | undefined;
 }
 
-/** Proxmox VE's HA manager right now, as plain data. */
+/** A snapshot of Proxmox VE's HA manager, its nodes and its guests. */
 export interface ProxmoxState {
-  /** When the HA manager wrote its status, in milliseconds since 1970. */
-  readonly time: number;
-  /**
-   * The node whose HA manager decides for all; empty until the first guest is managed.
-   */
+  /** When the HA manager wrote its status, in milliseconds since the Unix epoch. */
+  readonly timestampMs: number;
+  /** The node that runs the active HA manager. Empty until the first guest is managed. */
   readonly master: string;
-  /** It has written its status lately. It rests while there are no guests. */
-  readonly alive: boolean;
-  /** Somebody has switched HA off for a while. */
+  /** The HA manager has written its status recently. It is idle while it has no guests. */
+  readonly isManagerActive: boolean;
+  /** The operator has suspended HA with `disarm-ha`. */
   readonly disarmed: boolean;
-  /** Since then, also the HA manager has let go of its watchdog. */
-  readonly unguarded?: boolean;
+  /** Disarming has finished, so the HA manager has also released its watchdog. */
+  readonly isManagerWatchdogReleased?: boolean;
   readonly nodes: readonly ProxmoxNode[];
-  /** Empty without quorum: nobody knows what became of them. */
+  /** The guests that the HA manager manages. */
   readonly guests: readonly Guest[];
-  /** Guests that it shall run, and has not taken over yet. */
-  readonly queued?: readonly string[];
-  /** How many others run on each node, by its name. */
-  readonly outside?: Readonly<Record<string, number>>;
-  readonly rules: readonly Rule[];
-  /** The guest that is the server of the quorum device, and the node where it is. */
-  readonly device?: { readonly guest: string; readonly node: string } | undefined;
-  /** What this machine calls itself. */
+  /** IDs of guests that HA should start, but that the HA manager has not picked up yet. */
+  readonly queuedGuests?: readonly string[];
+  /** The number of running guests outside HA, by node name. */
+  readonly unmanagedGuestCounts?: Readonly<Record<string, number>>;
+  readonly rules: readonly AffinityRule[];
+  /** The guest that runs the quorum server (corosync-qnetd), if any, and its node. */
+  readonly qdeviceServer?:
+    | { readonly guest: string; readonly node: string }
+    | undefined;
+  /** The name of the local node in Proxmox VE. */
   readonly hostname?: string | undefined;
-  /** What has changed since the last time. The HA manager remembers nothing. */
+  /** The changes since the previous snapshot. The HA manager keeps no history. */
   readonly events: readonly ServiceEvent[];
 }
 
+/** A cluster node, as the HA manager sees it. */
 export interface ProxmoxNode {
   readonly name: string;
+  /** Corosync's node ID. */
   readonly id: number;
-  /** It is a member of the cluster. */
+  /** The node is in the current Corosync membership. */
   readonly online: boolean;
   /**
-   * In the words of the HA manager: online, maintenance, unknown, fence or gone. Or what
-   * somebody has told the node to do: shutdown or restart.
+   * The HA manager's node state (online, maintenance, unknown, fence or gone), or the mode
+   * of an LRM that is stopping (shutdown or restart).
    */
   readonly state: string;
-  /** Its local resource manager, which starts the guests, works. */
-  readonly lrm: boolean;
+  /** The node's local resource manager (LRM), which starts the guests, is working. */
+  readonly isLrmActive: boolean;
   /**
-   * Guests that go down with it if it loses quorum, because its watchdog resets it;
-   * undefined if none is armed.
+   * How many running HA guests would stop if the node lost quorum and its watchdog reset
+   * it. Undefined if the LRM has not armed the watchdog.
    */
-  readonly atStake?: number | undefined;
+  readonly guestsUnderWatchdog?: number | undefined;
 }
 
+/** A virtual machine or container that the HA manager manages. */
 export interface Guest {
-  /** Such as `vm:100`. */
+  /** The HA resource ID, such as `vm:100` or `ct:101`. */
   readonly id: string;
   readonly node: string;
-  /** Where it is being moved to. */
+  /** The node to which the guest is being moved. */
   readonly target?: string | undefined;
-  /**
-   * In the words of the HA manager, such as started, fence, recovery, freeze or error.
-   */
+  /** The HA manager's service state, such as started, fence, recovery, freeze or error. */
   readonly state: string;
-  /** What somebody has asked for: started, stopped or disabled. */
-  readonly wanted: string;
+  /** The state in ha/resources.cfg: started, stopped or disabled. */
+  readonly requestedState: string;
   readonly running: boolean;
-  /** Why it does not run, in the words of its node, such as io-error; or `deleted`. */
+  /**
+   * The status that the guest's node reports, such as `io-error`, unless it is `running`.
+   * `deleted` means that the guest's configuration is gone.
+   */
   readonly condition?: string | undefined;
-  /** Where it last ran; undefined if that was before the exporter started. */
-  readonly ranOn?: string | undefined;
-  /** Where it was before the maintenance of that node. */
-  readonly home?: string | undefined;
-  /** Nodes on which it has failed to start. */
-  readonly failed: readonly string[];
-  /** How many other nodes the HA manager tries after that. */
-  readonly relocations: number;
-  readonly ties: readonly Tie[];
-  /** What works on it, or did, such as a backup. */
+  /** The node on which it last ran. Undefined if it has not run since the exporter started. */
+  readonly lastRanOn?: string | undefined;
+  /** The node that it left because of that node's maintenance. */
+  readonly maintenanceNode?: string | undefined;
+  /** The nodes on which it has failed to start. */
+  readonly failedNodes: readonly string[];
+  /** How many other nodes the HA manager tries after a failed start (`max_relocate`). */
+  readonly maxRelocate: number;
+  readonly restrictions: readonly PlacementRestriction[];
+  /** The lock that a task holds or has left behind, such as `backup`. */
   readonly lock?: string | undefined;
-  /** The resources of DRBD that have its disks. */
-  readonly data?: readonly string[];
+  /** The DRBD resources that hold its disks. */
+  readonly drbdResources?: readonly string[];
+}
+
+/** The evidence for a fault, and the suggested next step. */
+export interface Diagnosis {
+  /** A clause without a final period. */
+  readonly cause: string;
+  /** A shell command, and perhaps a comment. */
+  readonly command: string;
+}
+
+/** The reason why a guest would not start on another node if its own node failed. */
+export interface RecoveryBlocker extends Diagnosis {
+  /**
+   * `pinned`: the operator allows the guest only on its current node. `unknown`: the guest
+   * might start, but this exporter cannot determine that. Omitted for an ordinary fault.
+   */
+  readonly kind?: 'pinned' | 'unknown';
 }
 
 /**
- * Half a sentence that can follow "because", and what to type. Without a command,
- * another problem has it. `wanted`: somebody has decided that. `unknown`: nobody here
- * can tell.
+ * A dependency, such as a local disk, that limits where a guest can start. The HA manager
+ * ignores it when choosing a recovery node: it moves the guest, and the start fails.
  */
-export type Reason = readonly [
-  why: string,
-  command?: string | undefined,
-  kind?: 'wanted' | 'unknown',
-];
-
-/**
- * Something that the HA manager does not look at: it moves the guest, and cannot start
- * it there.
- */
-export interface Tie {
-  readonly reason: Reason;
-  /** Where it does not matter. */
-  readonly nodes: readonly string[];
-  /** It matters on every node, also where the guest is. */
-  readonly everywhere?: boolean;
-  /** The only nodes where it matters, if these are known instead. */
-  readonly not?: readonly string[];
-  /** Replicas are enough. Only the node of the guest knows whether they work. */
-  readonly replicated?: boolean;
-  /** The HA manager can move the guest on to another node. */
-  readonly movable?: boolean;
+export interface PlacementRestriction extends Diagnosis {
+  /** The nodes that satisfy the dependency. Empty if no other node does. */
+  readonly allowedNodes: readonly string[];
+  /** The only nodes that do not satisfy it. If present, it replaces `allowedNodes`. */
+  readonly excludedNodes?: readonly string[];
+  /** The guest cannot start on its current node either. */
+  readonly affectsAllNodes?: boolean;
+  /** `allowedNodes` hold replicas. Only the guest's node knows whether they are current. */
+  readonly usesReplication?: boolean;
+  /** After the failed start, the HA manager can relocate the guest to yet another node. */
+  readonly allowsRelocation?: boolean;
 }
 
-export interface Rule {
-  /** Such as "rule r1", or "group g1". */
+/** An HA rule from ha/rules.cfg, or an HA group of Proxmox VE 8. */
+export interface AffinityRule {
+  /** The name for messages, such as "rule r1" or "group g1". */
   readonly name: string;
   readonly guests: readonly string[];
-  /** On these nodes, with a priority, or together, or apart from each other. */
-  readonly kind: 'nodes' | 'together' | 'apart';
+  /**
+   * `node-affinity` places the guests on certain nodes. The other two are resource affinity:
+   * `positive` keeps the guests together, and `negative` keeps them apart.
+   */
+  readonly kind: 'node-affinity' | 'positive' | 'negative';
+  /** The nodes of a node affinity rule, with their priorities. The highest is preferred. */
   readonly nodes: Readonly<Record<string, number>>;
-  /** Never on other nodes. */
+  /** The guests may never run on other nodes. */
   readonly strict: boolean;
 }

@@ -1,39 +1,41 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Outlook } from '../../../exporter/collectors/proxmox/failover-context.ts';
+import type { FailoverContext } from '../../../exporter/collectors/proxmox/failover-context.ts';
+import { findHaProblems } from '../../../exporter/collectors/proxmox/problems.ts';
 import { ProxmoxReader } from '../../../exporter/collectors/proxmox/reader.ts';
-import { managerOf } from '../../../exporter/collectors/proxmox/services.ts';
+import { describeHaManager } from '../../../exporter/collectors/proxmox/services.ts';
 import type { ProxmoxState } from '../../../exporter/collectors/proxmox/state.ts';
-import { groupIntoMessages } from '../../../exporter/health/messages.ts';
-import { needsAction } from '../../../exporter/model/problem.ts';
-import { problemsOf } from '../../../exporter/model/transitional.ts';
+import type { Problem } from '../../../exporter/model/problem.ts';
+import type { Service } from '../../../exporter/model/service.ts';
 import { tempDir } from '../../support/temp-dir.ts';
 
-/** By their path in /etc/pve. */
+/** File contents by their path in /etc/pve, or by the name of a table of the helper. */
 export type Files = Readonly<Record<string, string>>;
 
-/** Where proxmox-status writes. */
+/** The directory in which the helper publishes its output during a test. */
 export const run = join(tempDir, 'run');
+/** The path of the helper's output during a test. */
 export const file = join(run, 'proxmox');
 mkdirSync(run, { recursive: true });
 
-export const seconds = () => Math.floor(Date.now() / 1000);
+/** Returns the current time in seconds since the Unix epoch. */
+export const seconds = (): number => Math.floor(Date.now() / 1000);
 
-/** A guest, as the HA manager writes it. */
-export const started = (node: string, more: object = {}) => ({
+/** Builds the entry of a running guest in ha/manager_status. */
+export const started = (node: string, overrides: object = {}) => ({
   node,
   state: 'started',
   running: 1,
-  ...more,
+  ...overrides,
 });
 
-const names = ['node1', 'node2', 'node3'];
+const NODE_NAMES = ['node1', 'node2', 'node3'];
 
-/** What the HA manager writes, and the LRM of each node. */
+/** Builds the status files of a three-node cluster whose HA manager runs on node1. */
 export function status(
   services: object,
-  more: object = {},
-  lrms: Readonly<Record<string, object>> = {},
+  managerOverrides: object = {},
+  lrmOverrides: Readonly<Record<string, object>> = {},
 ): Files {
   const timestamp = seconds();
   const manager = {
@@ -41,15 +43,9 @@ export function status(
     timestamp,
     node_status: { node1: 'online', node2: 'online', node3: 'online' },
     service_status: services,
-    ...more,
+    ...managerOverrides,
   };
-  const lrmOf = (node: string) => ({
-    state: 'active',
-    mode: 'active',
-    timestamp,
-    results: { a: {} },
-    ...lrms[node],
-  });
+  const lrm = { state: 'active', mode: 'active', timestamp, results: { a: {} } };
   return {
     '.members': JSON.stringify({
       cluster: { quorate: 1 },
@@ -57,61 +53,91 @@ export function status(
     }),
     'ha/manager_status': JSON.stringify(manager),
     ...Object.fromEntries(
-      names.map((node) => [`nodes/${node}/lrm_status`, JSON.stringify(lrmOf(node))]),
+      NODE_NAMES.map((node) => [
+        `nodes/${node}/lrm_status`,
+        JSON.stringify({ ...lrm, ...lrmOverrides[node] }),
+      ]),
     ),
   };
 }
 
-/** Three guests on two nodes. */
-export const three = {
+/** Two running virtual machines on node1, and a container on node2. */
+export const THREE_GUESTS = {
   'vm:100': started('node1'),
   'vm:101': started('node1'),
   'ct:102': started('node2'),
 };
 
-/** An LRM without guests. */
-export const idle = { state: 'wait_for_agent_lock' };
+/** The status of an LRM that has no guests, and so holds no watchdog. */
+export const IDLE_LRM = { state: 'wait_for_agent_lock' };
 
-/** The file that proxmox-status makes of them. What people configure comes last. */
-export function textOf(files: Files, now = seconds()): string {
-  const isSetting = (name: string) =>
+/** Builds a strict node affinity rule that allows a guest on one node only. */
+export const buildPinRule = (guest: string, node: string): Files => ({
+  'ha/rules.cfg': `node-affinity: pin\n\tnodes ${node}\n\tresources ${guest}\n\tstrict 1\n`,
+});
+
+/** Formats files as the helper would publish them: the status, then the configuration. */
+export function formatHelperOutput(files: Files, nowSeconds = seconds()): string {
+  const isConfig = (name: string) =>
     /\.(cfg|conf)$|^(reached|replicas|device)$/.test(name);
   const names = Object.keys(files);
   const parts = [
-    ...names.filter((name) => !isSetting(name)),
-    ...new Set(['ha/resources.cfg', ...names.filter(isSetting)]),
+    ...names.filter((name) => !isConfig(name)),
+    ...new Set(['ha/resources.cfg', ...names.filter(isConfig)]),
   ].map((name) => `==> ${name}\n${files[name] ?? ''}\n`);
-  return `${now}\n${parts.join('')}==> ${now}`;
+  return `${nowSeconds}\n${parts.join('')}==> ${nowSeconds}`;
 }
 
-export function stateOf(files: Files, members = [1, 2, 3]): ProxmoxState {
-  writeFileSync(file, textOf(files));
+/** Publishes files as the helper would, and returns the snapshot that a new reader takes. */
+export function readState(
+  files: Files,
+  members: readonly number[] = [1, 2, 3],
+): ProxmoxState {
+  writeFileSync(file, formatHelperOutput(files));
   return new ProxmoxReader(file).read(members) as ProxmoxState;
 }
 
-interface View {
-  readonly members?: readonly number[];
-  readonly outlook?: Partial<ReturnType<Outlook>>;
-  /** With what nobody has to do anything about. */
-  readonly isComplete?: boolean;
-}
-
-/** What the page says about them, each cause once, and what to type. */
-export function messages(
-  files: Files,
-  { members = [1, 2, 3], outlook, isComplete = false }: View = {},
-) {
-  const { services, problems } = managerOf(stateOf(files, [...members]), (id) => ({
-    quorate: members.length > 2 || !members.includes(id),
-    lost: [],
-    ...outlook,
-  }));
-  return groupIntoMessages(
-    [...problems, ...problemsOf(services)].filter(
-      (each) => isComplete || needsAction(each),
+/**
+ * Builds a context in which no peer reports a broken replica. Unless `keepsQuorum` is given,
+ * two nodes are needed for quorum.
+ */
+export function buildContext(
+  { nodes }: ProxmoxState,
+  keepsQuorum?: boolean,
+): FailoverContext {
+  const onlineCount = nodes.filter(({ online }) => online).length;
+  return {
+    keepsQuorumWithout: new Map(
+      nodes.map(({ name, online }) => [
+        name,
+        keepsQuorum ?? (onlineCount > 2 || !online),
+      ]),
     ),
-  );
+    reportedNotReady: new Map(nodes.map(({ name }) => [name, []])),
+  };
 }
 
-export const textsOf = (files: Files, view?: View): readonly string[] =>
-  messages(files, view).map(({ text }) => text);
+/** The Corosync members, and whether the cluster survives the failure of any one of them. */
+export interface Membership {
+  readonly members?: readonly number[] | undefined;
+  readonly keepsQuorum?: boolean;
+}
+
+/** Returns the problems and services that the collector derives from the files. */
+export function assess(
+  files: Files,
+  { members, keepsQuorum }: Membership = {},
+): { problems: readonly Problem[]; services: readonly Service[] } {
+  const state = readState(files, members);
+  const context = buildContext(state, keepsQuorum);
+  return {
+    problems: [...findHaProblems(state, context)],
+    services: describeHaManager(state, context).services,
+  };
+}
+
+/** Identifies a problem by its check, variant and labels, as in "ProxmoxHaDown/lrm node3". */
+export const identifyProblem = ({ check, labels }: Problem): string =>
+  [[check.id, check.variant].filter(Boolean).join('/'), ...Object.values(labels)].join(
+    ' ',
+  );

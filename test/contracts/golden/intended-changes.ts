@@ -10,6 +10,11 @@ interface IntendedChange {
 /** Each entry needs a line in the changelog, and a test of the new behavior. */
 const intendedChanges: readonly IntendedChange[] = [
   {
+    reason: 'Proxmox VE problems that lacked a cause or a next step now have both',
+    scenario: /proxmox/,
+    path: /^(state\.alerts|problems)\[((vm|ct):\d+ cannot fail over\]\.command|.* (waits for the HA manager|is in maintenance)\]\.why)$/,
+  },
+  {
     reason: 'Nodes whose failure takes the quorum with it were not reported',
     scenario: /quorum lost$/,
     path: /^state\.(changes|moves|views\.1\.news)|^report\.news|^metrics\.corosync_membership_(last_)?loss/,

@@ -1,42 +1,57 @@
-/** Something that a guest needs of its node, such as `scsi0: tank:vm-100-disk-0`. */
-export interface Need {
+/** A line of a guest's configuration that depends on the node, such as a disk or device. */
+export interface GuestDependency {
+  /** The option, such as `scsi0` in `scsi0: tank:vm-100-disk-0`. */
   readonly name: string;
-  /** The name without its number. */
+  /** The option without its number, such as `scsi`. */
   readonly kind: string;
-  /** A volume, a path or a word. A setting for cloud-init can have several. */
+  /** A volume, a path or a keyword. The cloud-init option `cicustom` can have several. */
   readonly values: readonly string[];
-  /** The name of devices or folders that nodes have in common. */
+  /** The name of a resource mapping, which stands for a device or directory on each node. */
   readonly mapping?: string | undefined;
+  /** The operator has declared, with `shared=1`, that all nodes have it. */
   readonly shared: boolean;
+  /** The volume is not excluded from replication by `replicate=0`. */
   readonly replicated: boolean;
 }
 
-/** Reads the configuration of a guest. Its properties can be in any order. */
-export function needsIn(text = ''): readonly Need[] {
+/** Parses a guest's configuration file. The properties of an option can be in any order. */
+export function parseGuestConfig(text = ''): readonly GuestDependency[] {
   const lines = text.matchAll(/^([\w.]+): *(.*)$/gm);
-  return Array.from(lines, ([, name = '', rest = '']) => needOf(name, rest.split(',')));
+  return Array.from(lines, ([, name = '', rest = '']) =>
+    parseOption(name, rest.split(',')),
+  );
 }
 
-function needOf(name: string, properties: readonly string[]): Need {
+function parseOption(name: string, properties: readonly string[]): GuestDependency {
   const kind = name.replace(/\d+$/, '');
-  const textAfter = (key: string) =>
+  const findProperty = (key: string): string | undefined =>
     properties.find((each) => each.startsWith(`${key}=`))?.slice(key.length + 1);
-  const values = properties.flatMap((each) => valueIn(each) ?? []);
-  const folder = kind === 'virtiofs' ? values[0] : undefined;
+  const values = properties.flatMap((each) => parseLocation(each) ?? []);
+  const directory = kind === 'virtiofs' ? values[0] : undefined;
   return {
     name,
     kind,
     values,
-    mapping: textAfter('mapping') ?? textAfter('dirid') ?? folder,
+    mapping: findProperty('mapping') ?? findProperty('dirid') ?? directory,
     shared: properties.includes('shared=1'),
     replicated: !properties.includes('replicate=0'),
   };
 }
 
-/** Without its key, if it is not a flag. */
-function valueIn(property: string): string | undefined {
-  const [, key, value] =
-    /^(?:(file|volume|path|user|network|meta|vendor)=)?(.*)$/.exec(property) ?? [];
-  const isFlag = key === undefined && /^[\w-]+=/.test(property);
-  return isFlag ? undefined : value;
+/** The properties whose value is a volume or a path. The last four belong to `cicustom`. */
+const LOCATION_KEYS: ReadonlySet<string> = new Set([
+  'file',
+  'volume',
+  'path',
+  'user',
+  'network',
+  'meta',
+  'vendor',
+]);
+
+/** Returns the volume or path in a property, or undefined for one such as `size=8G`. */
+function parseLocation(property: string): string | undefined {
+  const [, key] = /^([\w-]+)=/.exec(property) ?? [];
+  if (key === undefined) return property;
+  return LOCATION_KEYS.has(key) ? property.slice(key.length + 1) : undefined;
 }

@@ -1,16 +1,17 @@
 import { memoizeLast } from '../../../util/memoize.ts';
+import { countByNode } from '../queries.ts';
 import type { Guest, ProxmoxState } from '../state.ts';
-import type { Settings } from './ha-config.ts';
-import { linesIn } from './section-config.ts';
+import type { HaConfig } from './ha-config.ts';
+import { parseTable } from './helper-output.ts';
 
-/** The part of the HA manager's status that is about guests. */
-export interface ServiceStatus {
-  readonly service_status?: Readonly<Record<string, Service>>;
+/** The keys of ha/manager_status that determine the state of the guests. */
+export interface GuestStatusJson {
+  readonly service_status?: Readonly<Record<string, ServiceJson>>;
   readonly disarm?: { readonly state?: string };
 }
 
-interface Service {
-  /** Missing if its configuration was gone before the HA manager saw it. */
+interface ServiceJson {
+  /** Missing if the guest's configuration was deleted before the HA manager saw it. */
   readonly node?: string | null;
   readonly target?: string;
   readonly state: string;
@@ -19,104 +20,116 @@ interface Service {
   readonly failed_nodes?: readonly string[];
 }
 
-type Guests = Pick<ProxmoxState, 'guests' | 'queued' | 'outside'>;
+/** The status of a guest according to its own node. It also covers guests outside HA. */
+interface NodeReport {
+  readonly id: string;
+  readonly node: string;
+  /** Such as `running` or `io-error`. Undefined if the node has not reported recently. */
+  readonly condition: string | undefined;
+}
+
+type GuestLists = Pick<
+  ProxmoxState,
+  'guests' | 'queuedGuests' | 'unmanagedGuestCounts'
+>;
+
+/** Parses the guests from the text of ha/manager_status and the helper's `guests` table. */
+export type GuestParser = (
+  managerStatus: string,
+  nodeReports: string,
+  config: HaConfig,
+) => GuestLists;
 
 /**
- * Returns a function that reads what the HA manager runs, and what it does not. Its
- * result is the same object as before if nothing has changed.
+ * Creates a guest parser that compares each result with its previous one. For unchanged
+ * input it returns the same object, which is the key of the failover prediction's cache.
  */
-export function guestReader(): typeof readGuests {
-  let last: Guests = { guests: [] };
-  return memoizeLast((manager, reports, settings) => {
-    last = readGuests(manager, reports, settings, last.guests);
-    return last;
+export function createGuestParser(): GuestParser {
+  let previous: readonly Guest[] = [];
+  return memoizeLast((managerStatus, nodeReports, config) => {
+    const manager: GuestStatusJson = JSON.parse(managerStatus);
+    const lists = listGuests(manager, parseNodeReports(nodeReports), config, previous);
+    previous = lists.guests;
+    return lists;
   });
 }
 
-function readGuests(
-  status: string,
-  reported: string,
-  settings: Settings,
-  before: readonly Guest[] = [],
-): Guests {
-  const manager: ServiceStatus = JSON.parse(status);
+function listGuests(
+  manager: GuestStatusJson,
+  reports: readonly NodeReport[],
+  config: HaConfig,
+  previous: readonly Guest[],
+): GuestLists {
   const services = manager.service_status ?? {};
-  const reports = reportsIn(reported);
   const conditions = new Map(reports.map(({ id, condition }) => [id, condition]));
-  const isMissing = (id: string) => reports.length > 0 && !conditions.has(id);
-  const known = new Map(before.map((guest) => [guest.id, guest]));
+  const isUnlisted = (id: string): boolean => reports.length > 0 && !conditions.has(id);
+  const previousById = new Map(previous.map((guest) => [guest.id, guest]));
   const guests = Object.entries(services)
-    // Somebody has deleted it, and the HA manager forgets it within seconds.
-    .filter(([id]) => !isMissing(id) || settings.wanted.has(id))
+    // The HA manager drops a guest within seconds if its HA resource is deleted as well.
+    .filter(([id]) => !isUnlisted(id) || config.requestedStates.has(id))
     .map(([id, service]) => {
-      const isDeleted = !service.node || isMissing(id);
-      const condition = isDeleted ? 'deleted' : conditions.get(id);
-      const guest = guestOf(id, service, manager, condition);
-      return settle({ ...guest, ...settings.of(id, guest.node) }, known.get(id));
+      const node = service.node ?? '';
+      const condition = !node || isUnlisted(id) ? 'deleted' : conditions.get(id);
+      const guest: Guest = {
+        id,
+        node,
+        target: service.target,
+        state: service.state,
+        running: isRunning(id, service, manager, condition),
+        condition: condition === 'running' ? undefined : condition,
+        maintenanceNode: service.maintenance_node,
+        failedNodes: service.failed_nodes ?? [],
+        ...config.getGuestSettings(id, node),
+      };
+      return applyPreviousState(guest, previousById.get(id));
     });
-  const queued = [...settings.wanted]
+  const queuedGuests = [...config.requestedStates]
     .filter(([id, state]) => state === 'started' && !(id in services))
     .map(([id]) => id);
-  const others = reports.filter(({ id }) => !(id in services) && !queued.includes(id));
-  return { guests, queued, outside: countByNode(others.filter(isOn)) };
+  const unmanaged = reports.filter(
+    ({ id, condition }) =>
+      !(id in services) &&
+      config.requestedStates.get(id) !== 'started' &&
+      mayBeRunning(condition),
+  );
+  return { guests, queuedGuests, unmanagedGuestCounts: countByNode(unmanaged) };
 }
 
-/** What the nodes say about all guests. */
-const reportsIn = (text: string) =>
-  linesIn(text).map(([id = '', node = '', condition]) => ({
+const parseNodeReports = (text: string): readonly NodeReport[] =>
+  parseTable(text).map(([id = '', node = '', condition]) => ({
     id,
     node,
     condition: condition || undefined,
   }));
 
-/** It serves somebody, as far as anybody knows. */
-const isOn = ({ condition = 'running' }: Pick<Guest, 'condition'>): boolean =>
-  condition === 'running';
-
-const guestOf = (
-  id: string,
-  service: Service,
-  manager: ServiceStatus,
-  condition: string | undefined,
-) => ({
-  id,
-  node: service.node ?? '',
-  target: service.target,
-  state: service.state,
-  running: isRunning(id, service, manager, condition),
-  condition: condition === 'running' ? undefined : condition,
-  home: service.maintenance_node,
-  failed: service.failed_nodes ?? [],
-});
+/** A guest counts as running unless its node reports something else. */
+const mayBeRunning = (condition = 'running'): boolean => condition === 'running';
 
 function isRunning(
   id: string,
-  { state, running }: Service,
-  { disarm }: ServiceStatus,
+  { state, running }: ServiceJson,
+  { disarm }: GuestStatusJson,
   condition: string | undefined,
 ): boolean {
-  if (!isOn({ condition })) return false;
+  if (!mayBeRunning(condition)) return false;
   if (state === 'started') return running === 1 || disarm !== undefined;
-  // Nobody looks after it, but it can run.
+  // The HA manager ignores a guest in the error state, but it may still be running.
   if (state === 'error') return condition === 'running';
-  // A container is shut down before it moves.
+  // A virtual machine migrates live, but a container is shut down first.
   if (state === 'migrate') return id.startsWith('vm:');
   return state === 'freeze';
 }
 
-/** After a live migration, the HA manager needs some seconds to see that it runs. */
-function settle(guest: Guest, last: Guest | undefined): Guest {
-  const hasMoved =
-    last?.state === 'migrate' && guest.state === 'started' && guest.failed.length === 0;
-  if (hasMoved && last.running && !guest.running && !guest.condition)
-    return { ...guest, state: 'migrate', running: true, ranOn: guest.node };
-  return { ...guest, ranOn: guest.running ? guest.node : last?.ranOn };
-}
-
-export function countByNode(
-  guests: readonly Pick<Guest, 'node'>[],
-): Readonly<Record<string, number>> {
-  const counts: Record<string, number> = {};
-  for (const { node } of guests) counts[node] = (counts[node] ?? 0) + 1;
-  return counts;
+/**
+ * Sets `lastRanOn`, and bridges the seconds after a live migration in which the HA manager
+ * has not yet confirmed that the guest runs on its new node.
+ */
+function applyPreviousState(guest: Guest, previous: Guest | undefined): Guest {
+  const hasMigrated =
+    previous?.state === 'migrate' &&
+    guest.state === 'started' &&
+    guest.failedNodes.length === 0;
+  if (hasMigrated && previous.running && !guest.running && !guest.condition)
+    return { ...guest, state: 'migrate', running: true, lastRanOn: guest.node };
+  return { ...guest, lastRanOn: guest.running ? guest.node : previous?.lastRanOn };
 }

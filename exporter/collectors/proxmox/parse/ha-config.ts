@@ -1,104 +1,90 @@
-import { tiesIn } from '../placement.ts';
-import type { Guest, ProxmoxState, Rule } from '../state.ts';
-import { needsIn } from './guest-config.ts';
-import { isSet, linesIn, listOf, type Section, sectionsOf } from './section-config.ts';
+import { findRestrictions } from '../placement.ts';
+import type { Guest, ProxmoxState } from '../state.ts';
+import { type GuestDependency, parseGuestConfig } from './guest-config.ts';
+import { type HelperFiles, parseTable } from './helper-output.ts';
+import { parseReplication } from './replication.ts';
+import { getResourceId, parseAffinityRules } from './rules.ts';
+import { parseSections, type Section } from './section-config.ts';
+import { parseStorages } from './storage.ts';
 
-type Files = ReadonlyMap<string, string>;
+/** The fields of a guest that come from configuration files, as opposed to its status. */
+export type GuestSettings = Pick<
+  Guest,
+  'requestedState' | 'maxRelocate' | 'restrictions' | 'lock' | 'drbdResources'
+>;
 
-/** What people have configured. */
-export interface Settings extends Pick<ProxmoxState, 'rules' | 'device'> {
-  /** By ids such as `vm:100`, whether the HA manager shall run the guest. */
-  readonly wanted: ReadonlyMap<string, string>;
-  of(
-    guest: string,
-    node: string,
-  ): Pick<Guest, 'wanted' | 'relocations' | 'ties' | 'lock' | 'data'>;
+/** The configuration that affects HA: resources, rules, storages and guest configurations. */
+export interface HaConfig extends Pick<ProxmoxState, 'rules' | 'qdeviceServer'> {
+  /** The requested state of each HA resource, by its ID, such as `vm:100`. */
+  readonly requestedStates: ReadonlyMap<string, string>;
+  /** Returns the settings of a guest that is currently on `node`. */
+  getGuestSettings(id: string, node: string): GuestSettings;
 }
 
-export function settingsIn(files: Files): Settings {
-  const resources = sectionsOf(files.get('ha/resources.cfg'));
-  const byId = new Map(resources.map((each) => [`${each.type}:${each.id}`, each]));
-  const [[guest = '', node = ''] = []] = linesIn(files.get('device'));
-  const tiesOf = tiesIn(files);
-  const dataOf = dataIn(files);
-  const known = new Map<string, ReturnType<Settings['of']>>();
-  const read = (id: string, place: string) => ({
-    wanted: wantedState(byId.get(id)),
-    relocations: Number(byId.get(id)?.max_relocate ?? 1),
-    ties: tiesOf(id, place),
-    lock: needsOf(id, files).find(({ kind }) => kind === 'lock')?.values[0],
-    data: dataOf(id),
-  });
+/** Parses the configuration files in the helper's output. */
+export function parseHaConfig(files: HelperFiles): HaConfig {
+  const sections = parseSections(files.get('ha/resources.cfg'));
+  const resources = new Map(sections.map((each) => [getResourceId(each), each]));
+  const [[guest = '', node = ''] = []] = parseTable(files.get('device'));
+  const environment = {
+    files,
+    storages: parseStorages(files),
+    getReplication: parseReplication(files),
+  };
+  const linstorStorages = parseSections(files.get('storage.cfg'))
+    .filter(({ type }) => type === 'drbd')
+    .map(({ id }) => id);
+
+  function parseGuestSettings(id: string, node: string): GuestSettings {
+    const [type = '', vmid = ''] = id.split(':');
+    const dependencies = parseGuestConfig(files.get(`${vmid}.conf`));
+    const resource = resources.get(id);
+    return {
+      requestedState: getRequestedState(resource),
+      maxRelocate: Number(resource?.max_relocate ?? 1),
+      restrictions: findRestrictions(dependencies, {
+        ...environment,
+        type,
+        vmid,
+        node,
+      }),
+      lock: dependencies.find(({ kind }) => kind === 'lock')?.values[0],
+      drbdResources: findDrbdResources(dependencies, linstorStorages),
+    };
+  }
+
+  const cache = new Map<string, GuestSettings>();
   return {
-    wanted: new Map(Array.from(byId, ([id, each]) => [id, wantedState(each)])),
-    rules: rulesIn(files, resources),
-    device: guest ? { guest, node } : undefined,
-    of(id, place) {
-      const key = `${id} ${place}`;
-      const settings = known.get(key) ?? read(id, place);
-      known.set(key, settings);
+    requestedStates: new Map(
+      Array.from(resources, ([id, resource]) => [id, getRequestedState(resource)]),
+    ),
+    rules: parseAffinityRules(files, sections),
+    qdeviceServer: guest ? { guest, node } : undefined,
+    getGuestSettings(id, node) {
+      const key = `${id} ${node}`;
+      const settings = cache.get(key) ?? parseGuestSettings(id, node);
+      cache.set(key, settings);
       return settings;
     },
   };
 }
 
-const needsOf = (guest: string, files: Files) =>
-  needsIn(files.get(`${guest.replace(/.*:/, '')}.conf`));
-
-const wantedState = (resource: Section | undefined): string =>
-  (resource?.state ?? 'started').replace('enabled', 'started');
-
-/**
- * Resources of DRBD with the disks of a guest. LINSTOR adds the number of the guest to
- * their names, as in pm-1a2b3c4d_100. Older disks have names such as vm-100-disk-1.
- */
-function dataIn(files: Files): (guest: string) => string[] {
-  const storages = sectionsOf(files.get('storage.cfg'));
-  const linstor = storages.filter(({ type }) => type === 'drbd').map(({ id }) => id);
-  return (guest) =>
-    needsOf(guest, files)
-      .flatMap(({ values }) => values.map((value) => value.split(':')))
-      .filter(([storage = '', volume]) => volume && linstor.includes(storage))
-      .map(([, volume = '']) => volume.replace(/_.*/, ''));
+/** The default is `started`, and `enabled` is an alias for it. */
+function getRequestedState(resource: Section | undefined): string {
+  const state = resource?.state ?? 'started';
+  return state === 'enabled' ? 'started' : state;
 }
 
 /**
- * Proxmox VE 8 has groups instead of rules, and 9 keeps them until all nodes have it.
+ * Lists the DRBD resources behind a guest's disks. LINSTOR appends the VMID to the resource
+ * name, as in `pm-1a2b3c4d_100`. Older volumes have names such as `vm-100-disk-1`.
  */
-function rulesIn(files: Files, resources: readonly Section[]): readonly Rule[] {
-  const rules = sectionsOf(files.get('ha/rules.cfg'))
-    .filter(({ disable }) => disable === undefined)
-    .map(({ id, affinity = '', resources, nodes, strict }) => ({
-      name: `rule ${id}`,
-      guests: listOf(resources),
-      kind: kinds[affinity] ?? 'nodes',
-      nodes: prioritiesIn(nodes),
-      strict: isSet(strict),
-    }));
-  const groups = sectionsOf(files.get('ha/groups.cfg')).map(
-    ({ id, nodes, restricted }) => ({
-      name: `group ${id}`,
-      guests: resources
-        .filter(({ group }) => group === id)
-        .map((each) => `${each.type}:${each.id}`),
-      kind: 'nodes' as const,
-      nodes: prioritiesIn(nodes),
-      strict: isSet(restricted),
-    }),
-  );
-  return [...rules, ...groups].filter(({ guests }) => guests.length > 0);
+function findDrbdResources(
+  dependencies: readonly GuestDependency[],
+  linstorStorages: readonly string[],
+): readonly string[] {
+  return dependencies
+    .flatMap(({ values }) => values.map((value) => value.split(':')))
+    .filter(([storage = '', volume]) => volume && linstorStorages.includes(storage))
+    .map(([, volume = '']) => volume.replace(/_.*/, ''));
 }
-
-const kinds: Readonly<Record<string, Rule['kind']>> = {
-  positive: 'together',
-  negative: 'apart',
-};
-
-/** Reads a list such as `node1:2,node2`. */
-const prioritiesIn = (nodes: string | undefined): Rule['nodes'] =>
-  Object.fromEntries(
-    listOf(nodes).map((each) => {
-      const [node = '', priority = 0] = each.split(':');
-      return [node, Number(priority)];
-    }),
-  );

@@ -1,109 +1,112 @@
+import { countByNode, isOutOfService } from '../queries.ts';
 import type { ProxmoxNode, ProxmoxState } from '../state.ts';
-import { countByNode, type guestReader, type ServiceStatus } from './guests.ts';
-import type { Settings } from './ha-config.ts';
+import type { GuestParser, GuestStatusJson } from './guests.ts';
+import type { HaConfig } from './ha-config.ts';
+import type { HelperFiles } from './helper-output.ts';
 
-type Files = ReadonlyMap<string, string>;
+/** Proxmox VE considers the HA manager or an LRM dead when its status is older than this. */
+const MAX_STATUS_AGE_SECONDS = 30;
+/** How long another node may take to replace an HA manager whose node has failed. */
+const MANAGER_TAKEOVER_SECONDS = 180;
 
-/** Seconds. Proxmox calls a status old after them. */
-const MAX_AGE = 30;
-/** Another node takes over from an HA manager that is gone. */
-const SUCCESSION = 180;
+/** The content of /etc/pve/.members. */
+interface MembersJson {
+  readonly nodename?: string;
+  readonly nodelist?: Readonly<Record<string, { readonly id: number }>>;
+}
 
-interface ManagerStatus extends ServiceStatus {
+/** The content of /etc/pve/ha/manager_status. */
+interface ManagerStatusJson extends GuestStatusJson {
   readonly master_node?: string;
   readonly timestamp?: number;
   readonly node_status?: Readonly<Record<string, string>>;
   readonly node_request?: Readonly<Record<string, { readonly maintenance?: unknown }>>;
 }
 
-interface LrmStatus {
+/** The content of /etc/pve/nodes/NODE/lrm_status. */
+interface LrmStatusJson {
   readonly state?: string;
   readonly mode?: string;
   readonly timestamp?: number;
 }
 
 /**
- * Reads what the daemons write, at the time `now`. Undefined without /etc/pve. Corosync
- * knows the `members` before Proxmox does.
+ * Parses the status files of the HA manager and the LRMs, as the helper read them at
+ * `nowSeconds`. `members` comes from Corosync, which notices a failed node before Proxmox VE
+ * does. Returns undefined if /etc/pve is not mounted, and throws on invalid JSON.
  */
 export function parseManagerStatus(
-  files: Files,
-  now: number,
+  files: HelperFiles,
+  nowSeconds: number,
   members: readonly number[],
-  settings: Settings,
-  guestsIn: ReturnType<typeof guestReader>,
+  config: HaConfig,
+  parseGuests: GuestParser,
 ): Omit<ProxmoxState, 'events'> | undefined {
-  const { nodelist, nodename: hostname } = JSON.parse(textOf('.members', files));
+  const getJsonText = (name: string): string => files.get(name)?.trim() || '{}';
+  const { nodelist, nodename }: MembersJson = JSON.parse(getJsonText('.members'));
   if (!nodelist) return undefined;
-  const text = textOf('ha/manager_status', files);
-  const manager: ManagerStatus = JSON.parse(text);
+  const managerText = getJsonText('ha/manager_status');
+  const manager: ManagerStatusJson = JSON.parse(managerText);
   const { master_node: master = '', timestamp = 0, disarm } = manager;
-  const services = text.replace(/"timestamp"[ :]*\d+/, '"timestamp":0');
-  const guests = guestsIn(services, files.get('guests') ?? '', settings);
-  const running = countByNode(guests.guests.filter((guest) => guest.running));
-  const nodes = Object.entries<{ id: number }>(nodelist).map(([name, { id }]) => ({
-    name,
-    id,
-    online: members.includes(id),
-    ...nodeIn(files, name, now, manager, running[name]),
-  }));
-  const isGone = nodes.some(({ name, online }) => name === master && !online);
+
+  // Without the timestamp, the text only changes when the guests need to be parsed again.
+  const stableText = managerText.replace(/"timestamp"[ :]*\d+/, '"timestamp":0');
+  const guestLists = parseGuests(stableText, files.get('guests') ?? '', config);
+  const runningCounts = countByNode(guestLists.guests.filter((guest) => guest.running));
+
+  const nodes = Object.entries(nodelist).map(([name, { id }]): ProxmoxNode => {
+    const lrm: LrmStatusJson = JSON.parse(getJsonText(`nodes/${name}/lrm_status`));
+    const isLrmActive = nowSeconds - (lrm.timestamp ?? 0) <= MAX_STATUS_AGE_SECONDS;
+    const runningCount = runningCounts[name] ?? 0;
+    const isArmed = isWatchdogArmed(lrm, isLrmActive, runningCount);
+    return {
+      name,
+      id,
+      online: members.includes(id),
+      state: getNodeState(name, manager, lrm),
+      isLrmActive,
+      guestsUnderWatchdog: isArmed ? runningCount : undefined,
+    };
+  });
+  const isMasterOffline = nodes.some(({ name, online }) => name === master && !online);
+  const maxAgeSeconds = isMasterOffline
+    ? MANAGER_TAKEOVER_SECONDS
+    : MAX_STATUS_AGE_SECONDS;
   return {
-    time: 1000 * timestamp,
+    timestampMs: 1000 * timestamp,
     master,
-    alive: isAlive(manager, now, isGone ? SUCCESSION : MAX_AGE),
+    isManagerActive: nowSeconds - timestamp <= maxAgeSeconds,
     disarmed: disarm !== undefined,
-    unguarded: disarm?.state === 'disarmed',
+    isManagerWatchdogReleased: disarm?.state === 'disarmed',
     nodes,
-    ...guests,
-    rules: settings.rules,
-    device: settings.device,
-    hostname,
+    ...guestLists,
+    rules: config.rules,
+    qdeviceServer: config.qdeviceServer,
+    hostname: nodename,
   };
 }
 
-const textOf = (name: string, files: Files) => files.get(name)?.trim() || '{}';
-
-function nodeIn(
-  files: Files,
-  name: string,
-  now: number,
-  manager: ManagerStatus,
-  running = 0,
-): Pick<ProxmoxNode, 'state' | 'lrm' | 'atStake'> {
-  const lrm: LrmStatus = JSON.parse(textOf(`nodes/${name}/lrm_status`, files));
-  return {
-    state: stateOf(name, manager, lrm),
-    lrm: isAlive(lrm, now),
-    atStake: atStakeOn(lrm, running, now),
-  };
-}
-
-const isAlive = (
-  { timestamp = 0 }: LrmStatus | ManagerStatus,
-  now: number,
-  age = MAX_AGE,
-) => now - timestamp <= age;
-
-/** The HA manager follows a request for maintenance some seconds later. */
-function stateOf(
+/** A maintenance request counts at once, although `node_status` follows seconds later. */
+function getNodeState(
   node: string,
-  manager: ManagerStatus,
-  { mode = '' }: LrmStatus,
+  manager: ManagerStatusJson,
+  { mode = '' }: LrmStatusJson,
 ): string {
   if (manager.node_request?.[node]?.maintenance) return 'maintenance';
-  if (/^(maintenance|shutdown|restart)$/.test(mode)) return mode;
+  if (isOutOfService(mode)) return mode;
   return manager.node_status?.[node] ?? 'unknown';
 }
 
-/**
- * The guests that go down if the watchdog resets the node; undefined if none is armed.
- */
-function atStakeOn(lrm: LrmStatus, running: number, now: number): number | undefined {
-  const { state = '', mode } = lrm;
-  const isHeld =
-    state === 'maintenance' ? running > 0 : /^(active|lost_agent_lock)$/.test(state);
-  // An LRM that somebody stops gives up the watchdog, and changes its mode.
-  const isArmed = isHeld && (isAlive(lrm, now) || mode === 'active');
-  return isArmed ? running : undefined;
+function isWatchdogArmed(
+  { state, mode }: LrmStatusJson,
+  isLrmActive: boolean,
+  runningCount: number,
+): boolean {
+  const holdsWatchdog =
+    state === 'maintenance'
+      ? runningCount > 0
+      : state === 'active' || state === 'lost_agent_lock';
+  // An LRM that is stopped cleanly releases the watchdog and changes its mode. One that
+  // crashes does neither.
+  return holdsWatchdog && (isLrmActive || mode === 'active');
 }

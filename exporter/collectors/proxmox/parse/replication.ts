@@ -1,40 +1,55 @@
-import { isSet, linesIn, sectionsOf } from './section-config.ts';
+import { type HelperFiles, parseTable } from './helper-output.ts';
+import { isFlagSet, parseSections } from './section-config.ts';
 
-/** Copies of the disks of a guest on other nodes. */
-interface Replicas {
+/** The state of the jobs that replicate one guest's disks to other nodes. */
+export interface GuestReplication {
   /**
-   * The nodes that have one, or should have one if only the guest's own node can tell.
+   * The nodes that have a replica. For a guest on another node, the job results are not
+   * available here, so these are all configured targets.
    */
-  readonly nodes: readonly string[];
-  /** Those that are not renewed any more, with their age in days. */
-  readonly old: readonly (readonly [node: string, days: number])[];
-  /** They are configured, and have never worked. */
-  readonly failed: boolean;
+  readonly targets: readonly string[];
+  /** The replicas that are no longer updated, and are at least a day old. */
+  readonly staleReplicas: readonly Replica[];
+  /** Jobs are configured, but none has ever succeeded. */
+  readonly hasNeverSucceeded: boolean;
 }
 
-/** A job is configured for all nodes, and only the one with the guest knows its result. */
-export function replicasIn(
-  files: ReadonlyMap<string, string>,
-): (id: string, node: string) => Replicas {
-  const jobs = sectionsOf(files.get('replication.cfg'));
-  const [[self] = [], ...lines] = linesIn(files.get('replicas'));
+interface Replica {
+  readonly node: string;
+  /** 0 while the job works, and NaN if it has never succeeded. */
+  readonly ageDays: number;
+}
+
+/** Returns the replication state of the guest with this VMID, which is on `node`. */
+export type ReplicationLookup = (vmid: string, node: string) => GuestReplication;
+
+/**
+ * Parses replication.cfg and the results of the local jobs. Every node has the configuration
+ * of all jobs, but only the guest's node has their results.
+ */
+export function parseReplication(files: HelperFiles): ReplicationLookup {
+  const jobs = parseSections(files.get('replication.cfg'));
+  const [[localNode] = [], ...rows] = parseTable(files.get('replicas'));
   const results = new Map(
-    lines.map(([id, target, age, result]) => [`${id} ${target}`, [age, result]]),
+    rows.map(([vmid, target, age, result]) => [
+      `${vmid} ${target}`,
+      { ageDays: Number(age), isWorking: result === 'good' },
+    ]),
   );
-  return (id, node) => {
-    const copies = jobs
-      .filter((job) => job.id.startsWith(`${id}-`))
-      .map(({ target = '', disable }): [string, number] => {
-        const [age, result] = results.get(`${id} ${target}`) ?? [];
-        const isRenewed = node !== self || (result === 'good' && !isSet(disable));
-        return [target, isRenewed ? 0 : Number(age)];
+  return (vmid, node) => {
+    const configured = jobs
+      .filter((job) => job.id.startsWith(`${vmid}-`))
+      .map(({ target = '', disable }): Replica => {
+        const { ageDays = Number.NaN, isWorking = false } =
+          results.get(`${vmid} ${target}`) ?? {};
+        const isCurrent = node !== localNode || (isWorking && !isFlagSet(disable));
+        return { node: target, ageDays: isCurrent ? 0 : ageDays };
       });
-    // Without a number, there never was one.
-    const made = copies.filter(([, days]) => days >= 0);
+    const existing = configured.filter(({ ageDays }) => ageDays >= 0);
     return {
-      nodes: made.map(([target]) => target),
-      old: made.filter(([, days]) => days > 0),
-      failed: copies.length > 0 && made.length === 0,
+      targets: existing.map((replica) => replica.node),
+      staleReplicas: existing.filter(({ ageDays }) => ageDays > 0),
+      hasNeverSucceeded: configured.length > 0 && existing.length === 0,
     };
   };
 }

@@ -1,52 +1,59 @@
-import { isSet, linesIn, listOf, type Section, sectionsOf } from './section-config.ts';
+import { type HelperFiles, parseTable } from './helper-output.ts';
+import { isFlagSet, parseList, parseSections, type Section } from './section-config.ts';
 
-/** What the nodes can do with a storage. */
+/** A storage in storage.cfg, and which nodes can use it. */
 export interface Storage {
-  /** Why nobody can use it. */
-  readonly useless?: string | undefined;
-  /** Each node has its own, with other data. */
+  readonly isDisabled: boolean;
+  /** Each node has its own storage of this name, with different content. */
   readonly isLocal: boolean;
-  /** Proxmox VE can copy its disks to other nodes regularly. */
+  /** Proxmox VE can replicate its volumes to other nodes on a schedule. */
   readonly canReplicate: boolean;
-  /** Proxmox VE mounts it on each node, in /mnt/pve. */
+  /** Proxmox VE mounts it below /mnt/pve on each node. */
   readonly isMounted: boolean;
-  /** The only nodes that may use it; empty if all of them may. */
-  readonly nodes: readonly string[];
-  /** Nodes that should reach it, and do not. */
-  readonly lost: readonly string[];
+  /** The nodes to which it is restricted. Empty if all nodes may use it. */
+  readonly allowedNodes: readonly string[];
+  /** The nodes that may use it, but do not report it as active. */
+  readonly unreachableFrom: readonly string[];
 }
 
-const nothing: Section = { type: '', id: '' };
+/** Proxmox VE ignores the `shared` flag of these storage types. */
+const ALWAYS_LOCAL_TYPES: ReadonlySet<string> = new Set(['lvmthin', 'zfspool']);
+const LOCAL_UNLESS_SHARED_TYPES: ReadonlySet<string> = new Set(['dir', 'lvm', 'btrfs']);
+const MOUNTED_TYPES: ReadonlySet<string> = new Set([
+  'nfs',
+  'cifs',
+  'cephfs',
+  'glusterfs',
+]);
 
-export function storagesIn(
-  files: ReadonlyMap<string, string>,
-): (id: string) => Storage {
-  // Proxmox VE has this one even if nobody has configured it.
-  const local: Section = { type: 'dir', id: 'local' };
-  const sections = [local, ...sectionsOf(files.get('storage.cfg'))];
-  const byId = new Map(sections.map((each) => [each.id, each]));
-  const reached = linesIn(files.get('reached'));
-  return (id) => {
-    const { type = '', nodes, disable, shared } = byId.get(id) ?? nothing;
-    const allowed = listOf(nodes);
-    const isAllowed = (node: string) => allowed.length === 0 || allowed.includes(node);
-    return {
-      useless:
-        type === ''
-          ? 'a storage that does not exist'
-          : isSet(disable)
-            ? 'which is disabled'
-            : undefined,
-      // Not all types can be marked as shared.
-      isLocal:
-        /^(lvmthin|zfspool)$/.test(type) ||
-        (/^(dir|lvm|btrfs)$/.test(type) && !isSet(shared)),
-      canReplicate: type === 'zfspool',
-      isMounted: /^(nfs|cifs|cephfs|glusterfs)$/.test(type),
-      nodes: allowed,
-      lost: reached
-        .filter(([node = '', ...ids]) => !ids.includes(id) && isAllowed(node))
-        .map(([node = '']) => node),
-    };
-  };
+/** Proxmox VE has this storage even if storage.cfg does not define it. */
+const BUILT_IN_STORAGE: Section = { type: 'dir', id: 'local' };
+
+/** Parses storage.cfg and the nodes' storage reports. The result is keyed by storage ID. */
+export function parseStorages(files: HelperFiles): ReadonlyMap<string, Storage> {
+  const sections = [BUILT_IN_STORAGE, ...parseSections(files.get('storage.cfg'))];
+  const reports = parseTable(files.get('reached')).map(([node = '', ...ids]) => ({
+    node,
+    activeIds: new Set(ids),
+  }));
+  return new Map(
+    sections.map(({ id, type, nodes, disable, shared }): [string, Storage] => {
+      const allowedNodes = parseList(nodes);
+      const isAllowed = (node: string): boolean =>
+        allowedNodes.length === 0 || allowedNodes.includes(node);
+      const storage: Storage = {
+        isDisabled: isFlagSet(disable),
+        isLocal:
+          ALWAYS_LOCAL_TYPES.has(type) ||
+          (LOCAL_UNLESS_SHARED_TYPES.has(type) && !isFlagSet(shared)),
+        canReplicate: type === 'zfspool',
+        isMounted: MOUNTED_TYPES.has(type),
+        allowedNodes,
+        unreachableFrom: reports
+          .filter(({ node, activeIds }) => !activeIds.has(id) && isAllowed(node))
+          .map(({ node }) => node),
+      };
+      return [id, storage];
+    }),
+  );
 }

@@ -1,0 +1,39 @@
+import { overSsh, sh } from '../../util/shell.ts';
+
+/** The command that lists the state of all HA guests, LRMs and the HA manager. */
+export const HA_STATUS_COMMAND = 'ha-manager status';
+
+/** The command that ends `disarm-ha`. */
+export const ARM_HA_COMMAND =
+  'ha-manager crm-command arm-ha   # can start, stop and move guests';
+
+/**
+ * Returns the command that stops an HA guest. A guest that cannot move never leaves its
+ * node, so that node's maintenance would wait for it forever. Released playbooks run this
+ * line of a reboot approval as root, so only the comment may change.
+ */
+export const formatStopCommand = (id: string): string =>
+  sh`ha-manager set ${id} --state stopped   # stops the guest, so that its node can reboot. Afterwards: --state started`;
+
+/** Returns the command that clears the error state of an HA guest. */
+export const formatClearErrorCommand = (id: string): string =>
+  sh`ha-manager set ${id} --state disabled   # stops the guest and clears the error. After 30 s: --state started`;
+
+/** Returns the command that removes the lock of a guest, such as `vm:100`, on its node. */
+export function formatUnlockCommand(id: string, node: string): string {
+  const [type, vmid] = id.split(':');
+  const command = sh`${type === 'ct' ? 'pct' : 'qm'} unlock ${vmid}`;
+  return `${overSsh(node, command)}   # only if no task is running for this guest`;
+}
+
+/** Returns the command that shows the service of a node's local resource manager. */
+export const formatLrmStatusCommand = (node: string): string =>
+  overSsh(node, 'systemctl status pve-ha-lrm');
+
+/** Returns the command that shows the service of the HA manager on a node. */
+export const formatManagerStatusCommand = (node: string): string =>
+  overSsh(node, 'systemctl status pve-ha-crm');
+
+/** Returns the command that shows the replication jobs of the guests on a node. */
+export const formatReplicationStatusCommand = (node: string): string =>
+  overSsh(node, 'pvesr status');

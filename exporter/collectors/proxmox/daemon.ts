@@ -1,0 +1,19 @@
+import { type CpgGroupsState, findNodesInGroup } from '../corosync/cpg-groups.ts';
+import type { Daemon } from '../corosync/daemon.ts';
+
+/** Identifies pmxcfs, the daemon behind /etc/pve, in Corosync and in systemd. */
+export const PROXMOX_DAEMON: Daemon = {
+  name: 'Proxmox VE',
+  group: 'pve_dcdb_v1',
+  service: 'pve-cluster',
+  helper: 'corosync-exporter-proxmox',
+};
+
+/**
+ * Whether the local copy of /etc/pve no longer receives updates: pmxcfs is in its CPG group
+ * on other nodes, but not on this one.
+ */
+export function isClusterFilesystemStale(cluster: CpgGroupsState): boolean {
+  const nodes = findNodesInGroup(cluster, PROXMOX_DAEMON.group);
+  return nodes.length > 0 && !nodes.some(({ id }) => id === cluster.localId);
+}

@@ -1,0 +1,115 @@
+import { overSsh, sh } from '../../util/shell.ts';
+import { HA_STATUS_COMMAND } from './commands.ts';
+import type { FailoverPrediction } from './failover.ts';
+import { shouldRun } from './queries.ts';
+import { diagnoseErrorState, diagnoseInactiveLrm } from './recovery.ts';
+import type { Diagnosis, Guest, ProxmoxNode, RecoveryBlocker } from './state.ts';
+
+/** The health of an HA guest now, and whether it could fail over. */
+export type GuestStatus =
+  /** `ready`: it runs and can fail over. `off`: the operator has stopped or disabled it. */
+  | { readonly kind: 'ready' | 'off' }
+  /** It runs, but cannot fail over, is pinned to its node, or has an unknown prediction. */
+  | (Diagnosis & { readonly kind: 'notReady' | 'pinned' | 'unknown' })
+  /** It should run, but does not. These are the variants of ProxmoxGuestDown. */
+  | (Diagnosis & { readonly kind: 'stopped' | 'error' | 'starting' | 'relocating' });
+
+/** Determines the status of a guest from its HA state and the failover prediction. */
+export function classifyGuest(
+  guest: Guest,
+  { input, blockers }: FailoverPrediction,
+): GuestStatus {
+  const host = input.nodes.find(({ name }) => name === guest.node);
+  const blocker = blockers.get(guest.id);
+  // This happens when a node's directory is deleted from /etc/pve. The HA manager then fails
+  // each time it tries to move the guest, and does nothing for the other guests.
+  if (guest.condition === 'deleted' && guest.requestedState !== 'disabled')
+    return {
+      kind: 'stopped',
+      cause:
+        "the guest's configuration file is missing, which can block the HA manager",
+      command: sh`ha-manager remove ${guest.id}   # only if the guest is no longer needed`,
+    };
+  if (!shouldRun(guest)) return { kind: 'off' };
+  if (guest.state === 'error' && !guest.running)
+    return { ...diagnoseFailedGuest(guest), kind: 'error' };
+  if (!host?.online || guest.state === 'fence')
+    return { ...diagnoseNodeFailure(guest, host, blocker), kind: 'stopped' };
+  if (guest.running)
+    return blocker
+      ? { ...blocker, kind: blocker.kind ?? 'notReady' }
+      : { kind: 'ready' };
+  const isWaiting =
+    input.disarmed || guest.state === 'freeze' || guest.state === 'recovery';
+  if (isWaiting && blocker) return { ...blocker, kind: 'stopped' };
+  return classifyOutage(guest, host);
+}
+
+function diagnoseNodeFailure(
+  { node }: Guest,
+  host: ProxmoxNode | undefined,
+  blocker: RecoveryBlocker | undefined,
+): Diagnosis {
+  const failure = `${node} is ${host?.online ? 'being fenced' : 'offline'}`;
+  if (blocker)
+    return { cause: `${failure}, and ${blocker.cause}`, command: blocker.command };
+  return {
+    cause: `${failure}, and the HA manager needs up to four minutes to recover its guests`,
+    command: HA_STATUS_COMMAND,
+  };
+}
+
+/** Classifies a guest that is not running although its node is online. */
+function classifyOutage(guest: Guest, host: ProxmoxNode): GuestStatus {
+  const { state, node, target } = guest;
+  const command = HA_STATUS_COMMAND;
+  const halt = diagnoseHaltedVm(guest);
+  if (halt) return { ...halt, kind: 'stopped' };
+  if (state === 'recovery') {
+    const cause = 'the HA manager is looking for a recovery node';
+    return { kind: 'stopped', cause, command };
+  }
+  if (!host.isLrmActive) return { ...diagnoseInactiveLrm(node), kind: 'stopped' };
+  if ((state === 'migrate' || state === 'relocate') && target !== undefined) {
+    const cause = `the HA manager is moving the guest to ${target}`;
+    return { kind: 'relocating', cause, command };
+  }
+  const cause = `the HA manager is starting the guest on ${target ?? node}`;
+  return { kind: 'starting', cause, command };
+}
+
+/** Diagnoses a virtual machine that is halted while its QEMU process still runs. */
+function diagnoseHaltedVm({ id, node, condition }: Guest): Diagnosis | undefined {
+  const vmid = id.replace('vm:', '');
+  if (condition === 'io-error')
+    return {
+      cause:
+        'the guest is paused (io-error), because its storage has failed or is full',
+      command: `${overSsh(node, sh`qm resume ${vmid}`)}   # resumes the guest. Repair its storage first`,
+    };
+  if (condition === 'internal-error' || condition === 'guest-panicked')
+    return {
+      cause: `the guest has crashed (${condition})`,
+      command: `${overSsh(node, sh`qm reset ${vmid}`)}   # restarts the guest`,
+    };
+  return undefined;
+}
+
+/**
+ * Diagnoses a guest in the error state. It may have been recovered to a node that lacks its
+ * disk, and clearing the error would only make it fail there again.
+ */
+function diagnoseFailedGuest({ id, node, restrictions }: Guest): Diagnosis {
+  const error = diagnoseErrorState(id);
+  const fatal = restrictions.find(({ affectsAllNodes }) => affectsAllNodes);
+  if (fatal)
+    return { cause: `${error.cause}, and ${fatal.cause}`, command: fatal.command };
+  const mayLackDependency = restrictions.some(
+    ({ allowedNodes, excludedNodes }) => !excludedNodes && !allowedNodes.includes(node),
+  );
+  if (!mayLackDependency) return error;
+  return {
+    cause: `${error.cause}. If ${node} lacks its local disks or devices, the guest must be moved back to its previous node`,
+    command: overSsh(node, 'journalctl -u pve-ha-lrm --since -1h'),
+  };
+}

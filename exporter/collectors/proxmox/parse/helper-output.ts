@@ -1,0 +1,23 @@
+/**
+ * The parts of the helper's output, by name. A part is an excerpt of a file in /etc/pve, such
+ * as `storage.cfg` or `100.conf`, or a table that the helper has made, such as `guests`.
+ */
+export type HelperFiles = ReadonlyMap<string, string>;
+
+/** Splits the helper's output into its parts. Each one starts with a line `==> NAME`. */
+export function splitHelperOutput(text: string): HelperFiles {
+  const parts = text.split(/^==> /m).slice(1);
+  return new Map(
+    parts.map((part) => {
+      const nameEnd = part.indexOf('\n');
+      return [part.slice(0, nameEnd), part.slice(nameEnd + 1)];
+    }),
+  );
+}
+
+/** Splits a table of the helper into rows, and each row into its space-separated fields. */
+export const parseTable = (text = ''): string[][] =>
+  text
+    .split('\n')
+    .filter(Boolean)
+    .map((line) => line.split(' '));
