@@ -1,49 +1,135 @@
-import { listChecks } from '../../model/check.ts';
-import { toDefinitions } from '../../model/transitional.ts';
+import { type CheckDefinition, listChecks } from '../../model/check.ts';
+import type { Problem } from '../../model/problem.ts';
+import type { ResourceManager } from '../../model/service.ts';
 import type { Collector } from '../collector.ts';
 import * as checks from './checks.ts';
-import { subjects } from './state.ts';
+import { configMetrics } from './metrics/config.ts';
+import { connectionMetrics } from './metrics/connections.ts';
+import { cpgMetrics } from './metrics/cpg.ts';
+import { daemonMetrics } from './metrics/daemon.ts';
+import { membershipMetrics } from './metrics/membership.ts';
+import { networkMetrics } from './metrics/network.ts';
+import { discoverStatsMetrics } from './metrics/stats.ts';
+import { votequorumMetrics } from './metrics/votequorum.ts';
+import {
+  findDifferingConfigs,
+  findFailedReload,
+  findRemovedLocalNode,
+  findUnappliedChanges,
+} from './problems/config.ts';
+import { findIncompleteGroups } from './problems/cpg-groups.ts';
+import {
+  findAvailabilityProblems,
+  findUnwritableStateDirs,
+} from './problems/daemon.ts';
+import { findDownLinks, findFaultyRings } from './problems/links.ts';
+import {
+  findDuplicateNodes,
+  findOfflineNodes,
+  findRebootLockHolder,
+  findRecentNodeFailures,
+  findUnresponsiveMembers,
+} from './problems/nodes.ts';
+import { findQuorumLoss } from './problems/quorum-loss.ts';
+import { findPacketLoss, findSchedulingDelays } from './problems/totem.ts';
+import {
+  findLowExpectedVotes,
+  findNodesNeededForQuorum,
+  findQdeviceProblems,
+  findSplitBrainRisks,
+} from './problems/votes.ts';
+import type { CorosyncState } from './state.ts';
 
-const { configuration, disk, health, links, membership, votes, ...others } = subjects;
+type ProblemFinder = (
+  state: CorosyncState,
+  manager: ResourceManager,
+) => Iterable<Problem>;
 
+/** Problems of equal severity are shown in this order, so likely causes come first. */
+const PROBLEM_FINDERS: readonly ProblemFinder[] = [
+  findAvailabilityProblems,
+  findRemovedLocalNode,
+  findQuorumLoss,
+  findUnresponsiveMembers,
+  findSplitBrainRisks,
+  findUnwritableStateDirs,
+  findOfflineNodes,
+  findQdeviceProblems,
+  findLowExpectedVotes,
+  findNodesNeededForQuorum,
+  findDownLinks,
+  findFaultyRings,
+  findSchedulingDelays,
+  findPacketLoss,
+  findIncompleteGroups,
+  findRebootLockHolder,
+  findFailedReload,
+  findDifferingConfigs,
+  findUnappliedChanges,
+  findDuplicateNodes,
+  findRecentNodeFailures,
+];
+
+/** Provides the metrics and health checks of Corosync itself. */
 export const corosyncCollector: Collector = {
   name: 'corosync',
-  metrics: [],
+  metrics: [
+    ...daemonMetrics,
+    ...connectionMetrics,
+    ...membershipMetrics,
+    ...votequorumMetrics,
+    ...networkMetrics,
+    ...cpgMetrics,
+    ...configMetrics,
+  ],
+  discoverMetrics: discoverStatsMetrics,
   checks: listChecks(checks),
-  discoverMetrics: (state) =>
-    Object.values(subjects).flatMap((subject) => toDefinitions(subject.metrics(state))),
-  *findProblems(state, manager) {
-    // What a lost quorum does to the services of this node.
-    const effect = manager.ignoresQuorum
-      ? 'Pacemaker ignores that'
-      : manager.freezesWithoutQuorum
-        ? 'Pacemaker leaves running services alone, and recovers none'
-        : (manager.watchdog ?? 'Services that need quorum are blocked here');
-    for (const cause of [
-      health.silence(state),
-      votes.agreement(state),
-      configuration.removal(state),
-      links.silentMembers(state),
-      votes.lostQuorum(state, effect),
-    ]) {
-      const found = [...cause];
-      if (found.length > 0) return yield* found;
-    }
-    yield* votes.doubles(state, manager);
-    const { totem, groups, peers, twins } = others;
-    for (const each of [
-      disk,
-      membership,
-      health,
-      votes,
-      links,
-      totem,
-      groups,
-      peers,
-      configuration,
-      twins,
-    ])
-      yield* each.problems(state);
-    yield* membership.losses(state);
-  },
+  findProblems: (state, manager) =>
+    PROBLEM_FINDERS.flatMap((find) => [...find(state, manager)]),
+  findUnknownChecks: (state) => [...findUnknownChecks(state)],
+  listSubjects,
 };
+
+/** Each part of a snapshot is read separately, and can be missing on its own. */
+function* findUnknownChecks(state: CorosyncState): Iterable<CheckDefinition> {
+  if (state.votes === undefined) {
+    yield checks.CorosyncQdeviceNotVoting;
+    yield checks.CorosyncExpectedVotesTooLow;
+    yield checks.CorosyncOneVoteFromQuorumLoss;
+    yield checks.CorosyncSplitBrainRisk;
+  }
+  if (state.members === undefined || state.configuration === undefined)
+    yield checks.CorosyncNodeMissing;
+  if (state.links === undefined) {
+    yield checks.CorosyncNodeUnresponsive;
+    yield checks.CorosyncLinkDown.pair;
+  }
+  if (state.totem === undefined) {
+    yield checks.CorosyncNetworkTrouble;
+    yield checks.CorosyncRingFaulty;
+  }
+  if (state.groups === undefined) yield checks.CorosyncCpgGroupIncomplete;
+  if (!state.configurationConfirmed) {
+    yield checks.CorosyncNodeNotConfigured;
+    yield checks.CorosyncConfigReloadFailed;
+    yield checks.CorosyncConfigDiffers;
+  }
+  // The state directory is checked together with the files.
+  if (state.unread === undefined) {
+    yield checks.CorosyncCannotWrite;
+    yield checks.CorosyncConfigNotLoaded;
+    yield checks.CorosyncQdeviceCertificatesNotLoaded;
+  }
+}
+
+/** Lists the node IDs, the link and ring numbers, and the CPG groups. */
+function listSubjects({
+  configuration,
+  groups = [],
+}: CorosyncState): readonly string[] {
+  const numbers = (configuration?.nodes ?? []).flatMap(({ id, links }) => [
+    id,
+    ...links.map(({ number }) => number),
+  ]);
+  return [...new Set(numbers)].map(String).concat(groups.map(({ name }) => name));
+}

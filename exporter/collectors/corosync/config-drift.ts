@@ -1,81 +1,83 @@
-import { readdir, readFile, stat } from 'node:fs/promises';
-import { release } from 'node:os';
+import { stat } from 'node:fs/promises';
+import { isDrbdMissingAfterReboot } from './drbd-module.ts';
 import type { CmapSettings } from './nodelist.ts';
+import { DRBD_MODULE, QDEVICE_CERTIFICATES } from './pending-changes.ts';
 
-/** What else a restart would change: `certificates` of the quorum device, or `drbd`. */
+/**
+ * Lists what a restart would change apart from corosync.conf: the certificates of the
+ * quorum device, and the DRBD module.
+ */
 export async function findChangedFiles(): Promise<readonly string[]> {
-  // Only root may open these folders, but everybody sees when they have changed.
-  const certificates = await changedAt('/etc/corosync/qdevice/net/nssdb');
-  const start = await changedAt('/run/corosync-qdevice');
-  const unread = certificates > start ? ['certificates'] : [];
-  return (await losesDrbd()) ? [...unread, 'drbd'] : unread;
+  // Only root may open these directories, but any user can read their modification time.
+  const certificatesChangedAt = await readModificationTime(
+    '/etc/corosync/qdevice/net/nssdb',
+  );
+  const qdeviceStartedAt = await readModificationTime('/run/corosync-qdevice');
+  return [
+    ...(certificatesChangedAt > qdeviceStartedAt ? [QDEVICE_CERTIFICATES] : []),
+    ...((await isDrbdMissingAfterReboot()) ? [DRBD_MODULE] : []),
+  ];
 }
 
-const changedAt = (path: string): Promise<number> =>
+/** Resolves to NaN for a missing file, so that every comparison is false. */
+const readModificationTime = (path: string): Promise<number> =>
   stat(path).then(
     ({ mtimeMs }) => mtimeMs,
     () => Number.NaN,
   );
 
-/** Whether DRBD runs, and would not after a reboot. */
-async function losesDrbd(): Promise<boolean> {
-  try {
-    await stat('/sys/module/drbd');
-    const kernels = await readdir('/lib/modules');
-    const inOrder = new Intl.Collator('en', { numeric: true }).compare;
-    const newest = kernels.sort(inOrder).at(-1);
-    if (newest === release()) return false;
-    const [now = '', next = ''] = await Promise.all(
-      [release(), newest].map((kernel) =>
-        readFile(`/lib/modules/${kernel}/modules.dep`, 'utf8'),
-      ),
-    );
-    return lacksDrbd(now, next);
-  } catch {
-    return false;
-  }
-}
-
-/**
- * The modules of the next kernel lack DRBD, or have only the old one of Linux itself.
- * Both texts are a modules.dep.
- */
-export function lacksDrbd(now: string, next: string): boolean {
-  const find = (text: string) => /^[^:\n]*\bdrbd\.ko/m.exec(text)?.[0];
-  const [old, found] = [find(now), find(next)];
-  const isOwn = old !== undefined && !old.startsWith('kernel/');
-  return old !== undefined && (!found || (isOwn && found.startsWith('kernel/')));
-}
-
-/** What matters on this node only, or is called something else in cmap. */
-const ignored =
+/** Keys and sections that affect only the local node, or have another name in cmap. */
+const IGNORED_TEXT =
   /^\s*(bindnetaddr|linknumber|ringnumber|memberaddr|key|ip_dscp|nodeid)\s*:.*|\b(logging|system|uidgid|resources|nozzle)\s*\{([^{}]|\{[^{}]*\})*\}/gm;
-const ofNode = /^\s*(name|quorum_votes|ring\d_addr)\s*:.*/gm;
-/** What a restart would change if it is not in the file any more. */
-const kept =
+/** The lines of a `node` section that Corosync uses. */
+const NODE_SETTING_LINE = /^\s*(name|quorum_votes|ring\d_addr)\s*:.*/gm;
+/** The cmap keys whose removal from the file would change Corosync after a restart. */
+const KEY_FROM_FILE =
   /^totem\.(?!key$|ip_dscp|nodeid|interface)|^quorum\.(?!cancel)|\.(name|quorum_votes|ring\d_addr)$/;
 
-/** The settings that this text of corosync.conf would change. */
+/** Lists the keys in which the text of corosync.conf differs from the running settings. */
 export function findConfigDrift(
-  file: string,
+  fileText: string,
   settings: CmapSettings,
 ): readonly string[] {
-  const text = file
-    .replace(/^\s*#.*/gm, '')
-    .replace(ignored, '')
-    // Somebody can give a node other keys, for his own use.
-    .replace(/\bnode\s*\{[^}]*\}/g, (node) => `${node.match(ofNode)?.join('\n')}`);
-  const next = Array.from(
-    text.matchAll(/^\s*(\w+)\s*:\s*(.*?)\s*$/gm),
-    ([, name, value]) => `${name}: ${value}`,
-  );
-  const toLine = ([key, value]: [string, string]) =>
-    `${key.replace(/.*\./, '')}: ${value}`;
-  const now = [...settings].map(toLine);
-  const gone = [...settings].filter(([key]) => kept.test(key)).map(toLine);
-  const changed = [
-    ...next.filter((line) => !now.includes(line)),
-    ...gone.filter((line) => !next.includes(line)),
+  const fileLines = listSettingLines(fileText);
+  const toLine = ([key, value]: [string, string]) => `${stripSection(key)}: ${value}`;
+  const runningLines = [...settings].map(toLine);
+  const expectedLines = [...settings]
+    .filter(([key]) => KEY_FROM_FILE.test(key))
+    .map(toLine);
+  const changedLines = [
+    ...fileLines.filter((line) => !runningLines.includes(line)),
+    ...expectedLines.filter((line) => !fileLines.includes(line)),
   ];
-  return [...new Set(changed.map((line) => line.replace(/:.*/, '')))];
+  return [...new Set(changedLines.map((line) => line.replace(/:.*/, '')))];
+}
+
+/** Lists the keys, without their sections, in which two sets of running settings differ. */
+export function listChangedKeys(
+  before: CmapSettings,
+  after: CmapSettings,
+): readonly string[] {
+  const changed = [...before.keys(), ...after.keys()].filter(
+    (key) => before.get(key) !== after.get(key),
+  );
+  return [...new Set(changed.map(stripSection))];
+}
+
+const stripSection = (key: string): string => key.slice(key.lastIndexOf('.') + 1);
+
+/** Returns the relevant settings of corosync.conf as `key: value`, without their sections. */
+function listSettingLines(fileText: string): readonly string[] {
+  const text = fileText
+    .replace(/^\s*#.*/gm, '')
+    .replace(IGNORED_TEXT, '')
+    // Operators can add keys of their own to a node.
+    .replace(
+      /\bnode\s*\{[^}]*\}/g,
+      (section) => `${section.match(NODE_SETTING_LINE)?.join('\n')}`,
+    );
+  return Array.from(
+    text.matchAll(/^\s*(\w+)\s*:\s*(.*?)\s*$/gm),
+    ([, key, value]) => `${key}: ${value}`,
+  );
 }

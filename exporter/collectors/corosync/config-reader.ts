@@ -4,80 +4,97 @@ import type { CmapConnection } from '../../corosync-client/client.ts';
 import type { ManagedConnection } from '../../corosync-client/connection.ts';
 import type { Node } from '../../model/node.ts';
 import type { Configuration, ConfiguredNode } from './config.ts';
+import { listChangedKeys } from './config-drift.ts';
 import {
   type CmapSettings,
-  type Context,
   completeNodes,
-  entriesIn,
-  nodeKeys,
-  readAddresses,
+  NODELIST_ENTRY_KEYS,
+  type ObservedNodes,
+  parseNodelist,
+  readMemberAddresses,
 } from './nodelist.ts';
 
-/** What was read of cmap. */
-interface Read {
+/** The raw settings from cmap, and the configuration that was parsed from them. */
+interface LoadedConfiguration {
   readonly settings: CmapSettings;
   readonly value: Configuration;
 }
 
 /**
- * The configuration that corosync uses, which is not always the one in cmap. Read again
- * after each change.
+ * Reads Corosync's running configuration from cmap, and caches it until the next change.
+ * After a rejected reload, cmap differs from what Corosync uses, so the earlier settings
+ * are kept.
  */
 export class ConfigurationReader {
-  /** The last one that was read. Kept while corosync is down. */
+  /** The last configuration that was read. It is kept while Corosync is down. */
   value: Configuration | undefined;
-  /** The same, if it was read on this connection. */
-  #previous: Read | undefined;
-  /** How often it can have changed, and how often when it was read. */
-  #changes = 1;
-  #known = 0;
+  /** The last result on the current connection. */
+  #loaded: LoadedConfiguration | undefined;
+  /** The settings from the last time that the local node had another member. */
+  #settingsAtLastContact: CmapSettings | undefined;
+  /** Increases whenever the configuration may have changed. */
+  #revision = 1;
+  #loadedRevision = 0;
   readonly #names = new Map<number, string>();
 
+  /** The raw settings, if they were read on the current connection. */
   get settings(): CmapSettings | undefined {
-    return this.#previous?.settings;
+    return this.#loaded?.settings;
   }
 
+  /** Whether the configuration has been read since it last changed. */
   get isCurrent(): boolean {
-    return this.#known === this.#changes;
+    return this.#loadedRevision === this.#revision;
   }
 
+  /** Marks the cached configuration as stale. */
   change(): void {
-    this.#changes += 1;
+    this.#revision += 1;
   }
 
-  /** A restarted corosync can have another configuration. */
+  /** Discards the settings, because a restarted Corosync can have different ones. */
   restart(): void {
     this.change();
-    this.#previous = undefined;
+    this.#loaded = undefined;
   }
 
+  /** Reads the configuration until it is current, or the connection fails. */
   async read(
     cmap: ManagedConnection<CmapConnection, CmapEvent>,
-    context: () => Omit<Context, 'names'>,
+    getObservedNodes: () => Omit<ObservedNodes, 'names'>,
   ): Promise<void> {
     while (!this.isCurrent && cmap.connected) {
-      const changes = this.#changes;
-      const read = await cmap.use((connection) =>
+      const revision = this.#revision;
+      const loaded = await cmap.use((connection) =>
         readConfiguration(
           connection,
-          { ...context(), names: this.#names },
-          this.#previous,
+          { ...getObservedNodes(), names: this.#names },
+          this.#loaded,
         ),
       );
-      if (read === undefined) return;
+      if (loaded === undefined) return;
       cmap.drain();
-      // Half of it might be from before a reload.
-      if (changes !== this.#changes) continue;
-      this.#known = changes;
-      this.#previous = read;
-      this.value = read.value;
-      for (const { id, name } of read.value.nodes) this.#names.set(id, name);
+      // After a reload in between, a part of the result may be from before it.
+      if (revision !== this.#revision) continue;
+      this.#loadedRevision = revision;
+      this.#store(loaded, getObservedNodes().members);
     }
   }
 
+  #store(loaded: LoadedConfiguration, members: readonly number[]): void {
+    const { settings, value } = loaded;
+    this.#loaded = loaded;
+    if (members.length > 1) this.#settingsAtLastContact = settings;
+    const keysChangedSinceLastContact =
+      this.#settingsAtLastContact &&
+      listChangedKeys(this.#settingsAtLastContact, settings);
+    this.value = { ...value, keysChangedSinceLastContact };
+    for (const { id, name } of value.nodes) this.#names.set(id, name);
+  }
+
   /**
-   * The name is looked up when somebody reads it: a reload can have added the node a
-   * moment ago.
+   * Returns the node with an ID. Its name is looked up on each access, because a reload
+   * that adds the node may not have been read yet.
    */
   readonly nodeOf = (id: number): Node => {
     const names = this.#names;
@@ -90,8 +107,8 @@ export class ConfigurationReader {
   };
 }
 
-/** Where the settings are that readConfiguration() reads. */
-const prefixes = [
+/** The prefixes of the cmap keys that `readConfiguration()` depends on. */
+const TRACKED_PREFIXES = [
   'nodelist.',
   'totem.',
   'quorum.',
@@ -100,85 +117,85 @@ const prefixes = [
   'runtime.config.totem.token',
   'runtime.votequorum.wait_for_all_status',
 ];
-const anyChange =
+const TRACK_ANY_CHANGE =
   CmapTrack.CMAP_TRACK_ADD |
   CmapTrack.CMAP_TRACK_DELETE |
   CmapTrack.CMAP_TRACK_MODIFY |
   CmapTrack.CMAP_TRACK_PREFIX;
 
-/** Makes corosync announce each change of the configuration. */
+/** Subscribes a cmap connection to every change of the configuration. */
 export async function trackConfiguration(cmap: CmapConnection): Promise<void> {
-  for (const prefix of prefixes) await cmap.track(prefix, anyChange);
+  for (const prefix of TRACKED_PREFIXES) await cmap.track(prefix, TRACK_ANY_CHANGE);
 }
 
-/** `previous` is what was read before, on the same connection. */
+/** `previous` is the last result on the same connection. */
 async function readConfiguration(
   cmap: CmapConnection,
-  context: Context,
-  previous: Read | undefined,
-): Promise<Read> {
-  const [wasRefused, reloadFailed] = await readReload(cmap);
-  // Corosync goes on with what it had, and cmap does not.
-  const settings = (wasRefused && previous?.settings) || (await readSettings(cmap));
-  const listed = entriesIn(settings);
-  const isVersion2 = !(await cmap.get('runtime.config.totem.knet_pmtud_interval'));
-  const addressesOf = (id: number) => readAddresses(cmap, id, isVersion2);
+  observed: ObservedNodes,
+  previous: LoadedConfiguration | undefined,
+): Promise<LoadedConfiguration> {
+  const { wasRejected, reloadFailed } = await readReloadStatus(cmap);
+  const settings = (wasRejected && previous?.settings) || (await readSettings(cmap));
+  const listed = parseNodelist(settings);
+  const isCorosync2 = !(await cmap.get('runtime.config.totem.knet_pmtud_interval'));
+  const readAddresses = (id: number) => readMemberAddresses(cmap, id, isCorosync2);
   const value = {
-    ...describe(settings, previous?.value, isVersion2),
-    nodes: await completeNodes(listed, context, addressesOf),
+    ...parseOptions(settings, previous?.value, isCorosync2),
+    nodes: await completeNodes(listed, observed, readAddresses),
     hasNodeList: listed.length > 0,
-    hash: wasRefused ? undefined : hashOf(settings, listed),
+    hash: wasRejected ? undefined : hashSettings(settings, listed),
     reloadFailed,
     waitingForAll: (await cmap.get('runtime.votequorum.wait_for_all_status')) === 1,
   };
   return { settings, value };
 }
 
-function describe(
+function parseOptions(
   settings: CmapSettings,
-  before: Configuration | undefined,
-  isVersion2: boolean,
-) {
+  previous: Configuration | undefined,
+  isCorosync2: boolean,
+): Omit<Configuration, 'nodes' | 'hasNodeList' | 'waitingForAll'> {
   const get = (key: string) => settings.get(key) || undefined;
-  const number = (key: string) => Number(get(key) ?? 0);
+  const getNumber = (key: string) => Number(get(key) ?? 0);
   return {
-    // Corosync cannot change these two in a reload, but deletes them.
-    clusterName: before?.clusterName ?? get('totem.cluster_name') ?? '',
+    // A reload cannot change these two settings, but it can delete them from cmap.
+    clusterName: previous?.clusterName ?? get('totem.cluster_name') ?? '',
     transport:
-      before?.transport ?? get('totem.transport') ?? (isVersion2 ? 'udp' : 'knet'),
-    version: number('totem.config_version'),
-    // What that means depends on the release.
+      previous?.transport ?? get('totem.transport') ?? (isCorosync2 ? 'udp' : 'knet'),
+    version: getNumber('totem.config_version'),
     cryptoCipher: get('totem.crypto_cipher') ?? 'default',
     cryptoHash: get('totem.crypto_hash') ?? 'default',
     qdevice: get('quorum.device.model') !== undefined,
     deviceHost: get('quorum.device.net.host'),
     tieBreaker: get('quorum.auto_tie_breaker_node') ?? 'lowest',
-    expectedVotes: number('quorum.expected_votes'),
-    tokenTimeout: number('runtime.config.totem.token') / 1000 || undefined,
+    expectedVotes: getNumber('quorum.expected_votes'),
+    tokenTimeout: getNumber('runtime.config.totem.token') / 1000 || undefined,
     stateDir: get('system.state_dir') ?? '/var/lib/corosync',
   };
 }
 
-/**
- * Whether the last reload was refused, and whether it failed, which Corosync before 3.1.0
- * does not tell. Corosync goes on with what it had then. That changes nothing but cmap:
- * it lacks the keys that the new file does not have.
- */
-async function readReload(
-  cmap: CmapConnection,
-): Promise<[wasRefused: boolean, reloadFailed?: boolean]> {
-  const status = await cmap.get('config.reload_status');
-  const wasRefused = status !== undefined && status !== CsError.CS_OK;
-  if ((await cmap.get('runtime.services.cfg.4.tx')) === undefined) return [wasRefused];
-  const message = await cmap.get('config.reload_error_message');
-  // It stays like this if corosync could not read the file.
-  const isReloading = (await cmap.get('config.totemconfig_reload_in_progress')) === 1;
-  return [wasRefused, wasRefused || Boolean(message) || isReloading];
+/** The outcome of the last reload of corosync.conf. */
+interface ReloadStatus {
+  /**
+   * Corosync rejected the file and continues with its old settings. cmap, however, has
+   * lost the keys that the new file does not have.
+   */
+  readonly wasRejected: boolean;
+  /** The reload failed for any reason. Corosync before 3.1.0 does not report that. */
+  readonly reloadFailed?: boolean;
 }
 
-/** These differ between the nodes of a healthy cluster, or are deleted by a reload. */
-const unhashed =
-  /^(nodelist|runtime|system)|^totem\.(nodeid|interface\.\d+\.(bindnetaddr|mcastaddr|mcastport))$|^quorum\.cancel_wait_for_all$/;
+async function readReloadStatus(cmap: CmapConnection): Promise<ReloadStatus> {
+  const status = await cmap.get('config.reload_status');
+  const wasRejected = status !== undefined && status !== CsError.CS_OK;
+  const reportsFailures = (await cmap.get('runtime.services.cfg.4.tx')) !== undefined;
+  if (!reportsFailures) return { wasRejected };
+  const message = await cmap.get('config.reload_error_message');
+  // This flag remains set if Corosync could not read the file.
+  const isReloading = (await cmap.get('config.totemconfig_reload_in_progress')) === 1;
+  return { wasRejected, reloadFailed: wasRejected || Boolean(message) || isReloading };
+}
+
 async function readSettings(cmap: CmapConnection): Promise<CmapSettings> {
   const settings = new Map<string, string>();
   const add = async (key: string) => {
@@ -186,22 +203,39 @@ async function readSettings(cmap: CmapConnection): Promise<CmapSettings> {
     if (value !== undefined) settings.set(key, `${value}`);
   };
   const keys = [...(await cmap.keys('totem.')), ...(await cmap.keys('quorum.'))];
-  // A secret.
+  // totem.key is a secret.
   for (const key of keys.filter((each) => each !== 'totem.key').sort()) await add(key);
   for (const key of ['runtime.config.totem.token', 'system.state_dir']) await add(key);
-  // By position: if corosync reloads while somebody lists `nodelist.`, it loses a key.
+  // The nodes are read by position. If a reload happens while a client iterates over
+  // `nodelist.`, Corosync loses a key.
   for (let position = 0, size = -1; size < settings.size; position += 1) {
     size = settings.size;
-    for (const name of nodeKeys) await add(`nodelist.node.${position}.${name}`);
+    for (const key of NODELIST_ENTRY_KEYS)
+      await add(`nodelist.node.${position}.${key}`);
   }
   return settings;
 }
 
-/** 48 bits, which a gauge can hold exactly. The order of the nodes means nothing. */
-function hashOf(settings: CmapSettings, nodes: readonly ConfiguredNode[]): number {
-  const sorted = [...nodes].sort((a, b) => a.id - b.id);
+/** Keys that differ between the nodes of a healthy cluster, or that a reload deletes. */
+const UNHASHED_KEY =
+  /^(nodelist|runtime|system)|^totem\.(nodeid|interface\.\d+\.(bindnetaddr|mcastaddr|mcastport))$|^quorum\.cancel_wait_for_all$/;
+
+/** Returns 48 bits, which a gauge holds exactly. The order of the nodes has no effect. */
+function hashSettings(
+  settings: CmapSettings,
+  nodes: readonly ConfiguredNode[],
+): number {
+  // Peers of other releases compare this hash, so the keys are spelled out.
+  const sorted = [...nodes]
+    .sort((a, b) => a.id - b.id)
+    .map((node) => ({
+      id: node.id,
+      name: node.name,
+      votes: node.votes,
+      links: node.links.map((link) => ({ number: link.number, address: link.address })),
+    }));
   const hash = createHash('sha256').update(JSON.stringify(sorted));
   for (const [key, value] of settings)
-    if (!unhashed.test(key)) hash.update(`\n${key}=${value}`);
+    if (!UNHASHED_KEY.test(key)) hash.update(`\n${key}=${value}`);
   return hash.digest().readUIntBE(0, 6);
 }

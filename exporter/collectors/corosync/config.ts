@@ -1,21 +1,17 @@
-import { type Node, nodeLabels } from '../../model/node.ts';
-import {
-  critical,
-  type Metrics,
-  type Problems,
-  warning,
-} from '../../model/transitional.ts';
-import type { PeersState } from '../../peers/exchange.ts';
-import { sh } from '../../util/shell.ts';
-import { formatList } from '../../util/text.ts';
+import type { Node } from '../../model/node.ts';
 
+/** The part of a snapshot that holds Corosync's running configuration. */
 export interface ConfigurationState {
-  /** The id of this node. Kept while corosync is down, like the configuration. */
+  /** The ID of the local node. It is kept while Corosync is down. */
   readonly localId?: number | undefined;
+  /** The last configuration that was read. It is kept while Corosync is down. */
   readonly configuration?: Configuration | undefined;
-  /** The configuration was read since corosync last changed it. */
+  /** The configuration has been read since Corosync last changed it. */
   readonly configurationConfirmed: boolean;
-  /** Names of settings that a restart of Corosync would change on this node. */
+  /**
+   * What a restart would change on the local node: keys of corosync.conf, and the markers
+   * in `pending-changes.ts`. Undefined if the files could not be checked in time.
+   */
   readonly unread?: readonly string[] | undefined;
 }
 
@@ -23,197 +19,88 @@ export interface ConfigurationState {
 export interface Configuration {
   readonly clusterName: string;
   readonly transport: string;
-  /** `default` if nothing is configured: what that means depends on the release. */
+  /** `default` if it is not configured, because the default depends on the release. */
   readonly cryptoCipher: string;
   readonly cryptoHash: string;
   readonly nodes: readonly ConfiguredNode[];
-  /** False with multicast and no list of nodes: these are the members seen so far. */
+  /** False with multicast and no `nodelist`. `nodes` then has the members seen so far. */
   readonly hasNodeList: boolean;
+  /** The value of `totem.config_version`. */
   readonly version: number;
   /**
-   * Equal on all nodes that have the same configuration. Undefined after a refused
-   * reload, which deletes parts of it.
+   * A hash that is equal on all nodes with the same configuration. Undefined after a
+   * rejected reload, which deletes keys from cmap.
    */
   readonly hash?: number | undefined;
-  /** Undefined before corosync 3.1.0, which does not tell. */
+  /** The last reload failed. Undefined before Corosync 3.1.0, which does not report it. */
   readonly reloadFailed?: boolean | undefined;
-  /** Seconds. */
+  /** The token timeout that is in effect, in seconds. */
   readonly tokenTimeout?: number | undefined;
   /** A quorum device is configured. */
   readonly qdevice: boolean;
-  /** The name or address of its server. */
+  /** The name or address of the quorum device's server, corosync-qnetd. */
   readonly deviceHost?: string | undefined;
   /**
-   * The node that auto_tie_breaker prefers: `lowest`, `highest`, or ids, of which the
-   * first one counts that is a member.
+   * The value of `auto_tie_breaker_node`: `lowest`, `highest`, or a list of node IDs, of
+   * which the first one that is a member counts.
    */
   readonly tieBreaker: string;
-  /** Quorum waits until all nodes have been seen once. */
+  /** `wait_for_all` withholds quorum, because not all nodes have been seen yet. */
   readonly waitingForAll: boolean;
-  /** 0 if they are the sum of all votes. */
+  /** The value of `quorum.expected_votes`. 0 means the sum of all votes. */
   readonly expectedVotes: number;
-  /** Where corosync writes. */
+  /** The directory in which Corosync stores its ring ID. */
   readonly stateDir: string;
+  /**
+   * While the local node is alone: the keys whose running value has changed since it was
+   * last in a partition with another node, as after a restart with an edited file.
+   */
+  readonly keysChangedSinceLastContact?: readonly string[] | undefined;
 }
 
+/** A node with its settings from the `nodelist` of corosync.conf. */
 export interface ConfiguredNode extends Node {
   readonly votes: number;
-  /** It is a member, although corosync.conf does not list it. */
+  /** The node is a member, although corosync.conf does not list it. */
   readonly unlisted?: boolean;
-  readonly links: readonly { readonly number: number; readonly address: string }[];
+  readonly links: readonly LinkAddress[];
 }
 
-/** The configuration, if corosync still confirms it. */
+/** The address of a node on one link, from `ringX_addr`. */
+export interface LinkAddress {
+  readonly number: number;
+  readonly address: string;
+}
+
+/** Returns the configuration if it is known to be current, and undefined otherwise. */
 export const getConfirmedConfig = ({
   configuration,
   configurationConfirmed,
 }: ConfigurationState): Configuration | undefined =>
   configurationConfirmed ? configuration : undefined;
 
-export function metrics(state: ConfigurationState): Metrics {
-  const conf = getConfirmedConfig(state);
-  const info = conf && {
-    cluster_name: conf.clusterName,
-    transport: conf.transport,
-    crypto_cipher: conf.cryptoCipher,
-    crypto_hash: conf.cryptoHash,
-  };
-  return {
-    corosync_cluster_info: [
-      'The cluster and how it communicates. Always 1.',
-      info && [[info, 1]],
-    ],
-    corosync_node_info: [
-      'A configured node. Always 1.',
-      conf?.nodes.map((node) => [
-        { ...nodeLabels(node), local: String(node.id === state.localId) },
-        1,
-      ]),
-    ],
-    corosync_votequorum_node_votes: [
-      'Votes of the node, as configured.',
-      conf?.nodes.map((node) => [nodeLabels(node), node.votes]),
-    ],
-    corosync_config_version: ['config_version of corosync.conf.', conf?.version],
-    corosync_config_hash: [
-      'Differs between nodes whose corosync.conf differs.',
-      conf?.hash,
-    ],
-    corosync_config_token_timeout_seconds: [
-      'Time after which Corosync declares the token lost.',
-      conf?.tokenTimeout,
-    ],
-    corosync_config_reload_failed: [
-      '1 if the last reload of corosync.conf failed, else 0.',
-      conf?.reloadFailed,
-    ],
-    corosync_votequorum_wait_for_all_status: [
-      '1 while quorum waits until all nodes have been seen once, else 0.',
-      conf?.waitingForAll,
-    ],
-  };
-}
-
 /**
- * Seconds after which Corosync gives up a node that has fallen silent: it waits for the
- * token, and 1.2 times as long for an answer. Undefined if the token timeout is not
- * known.
+ * Returns the seconds after which Corosync removes an unresponsive node: the token timeout
+ * plus the consensus timeout, which is 1.2 times as long. Undefined if that is unknown.
  */
 export const getFailureDetectionSeconds = ({
   configuration,
 }: Pick<ConfigurationState, 'configuration'>): number | undefined =>
   configuration?.tokenTimeout && 2.2 * configuration.tokenTimeout;
 
-/** This node. */
+/** Returns the local node, if the configuration is known. */
 export const findLocalNode = ({
   configuration,
   localId,
 }: ConfigurationState): ConfiguredNode | undefined =>
   configuration?.nodes.find(({ id }) => id === localId);
 
-/** What this node is called. */
+/** Returns the name of the local node, or "this node" if the name is unknown. */
 export const getLocalNodeName = (state: ConfigurationState): string =>
   findLocalNode(state)?.name ?? 'this node';
 
-/** The nodes of corosync.conf. */
+/** Lists the nodes in corosync.conf, without members that were removed from the file. */
 export const listConfiguredNodes = ({
   configuration,
 }: ConfigurationState): readonly ConfiguredNode[] =>
   configuration?.nodes.filter(({ unlisted }) => !unlisted) ?? [];
-
-export function* problems(state: ConfigurationState & PeersState): Problems {
-  if (state.configuration?.reloadFailed) {
-    const command = 'journalctl -u corosync -n 20';
-    yield warning('Corosync', 'has failed to reload corosync.conf', { command });
-  }
-  // Most nodes have the right one.
-  const hashOf = ({ id }: Node) => state.views[id]?.hash;
-  const nodes = state.configuration?.nodes.filter(hashOf) ?? [];
-  const count = (node: Node) =>
-    nodes.filter((each) => hashOf(each) === hashOf(node)).length;
-  const [usual] = [...nodes].sort((a, b) => count(b) - count(a));
-  for (const node of nodes) {
-    if (usual === undefined || hashOf(node) === hashOf(usual)) continue;
-    yield warning(node.name, 'has another corosync.conf', {
-      why: `it differs from that of ${usual.name}`,
-      command: `${compareWith(node.id === state.localId ? usual : node)}   # no difference: corosync-cfgtool -R`,
-    });
-  }
-  yield* unread(state);
-}
-
-/** The file was changed, and Corosync has not read it. */
-function* unread({ configuration, views }: ConfigurationState & PeersState): Problems {
-  for (const { id, name } of configuration?.nodes ?? []) {
-    const { unread = [] } = views[id] ?? {};
-    const needed = [name];
-    const settings = settingsIn(unread);
-    if (settings.length > 0) {
-      yield warning(name, 'has not read corosync.conf', {
-        why: `a restart of Corosync would change ${formatList(settings)} there, and perhaps cut the node off`,
-        command: settings.some((each) => fixed.test(each))
-          ? 'less /etc/corosync/corosync.conf   # undo that, or stop Corosync on all nodes before you start it again'
-          : 'corosync-cfgtool -R   # all nodes read the file, so it has to be the same everywhere',
-        needed,
-      });
-    }
-    if (unread.includes('certificates')) {
-      yield warning(name, 'has not read new certificates', {
-        why: 'corosync-qdevice reads them only when it starts',
-        command:
-          'systemctl restart corosync-qdevice   # there, while all nodes are here',
-        needed,
-      });
-    }
-    if (unread.includes('drbd')) {
-      yield warning(name, 'would start without DRBD', {
-        why: 'its newest kernel lacks the module that runs now',
-        command:
-          'dkms status   # there. Or install the package with the module for that kernel',
-        needed,
-      });
-    }
-  }
-}
-
-/** Without the other files that a node has not read. */
-export const settingsIn = (unread: readonly string[] = []): readonly string[] =>
-  unread.filter((each) => !/^(certificates|drbd)$/.test(each));
-
-/** Only a start of Corosync applies these. */
-const fixed = /^(version|transport|cluster_name|ip_|netmtu|mcast|knet_|provider)/;
-
-/** Shows how the file of a node differs from the one on this node. */
-export const compareWith = (node: Node | undefined): string =>
-  sh`diff /etc/corosync/corosync.conf <(ssh ${node?.name} cat /etc/corosync/corosync.conf)`;
-
-/** Corosync still runs on this node, although it was removed from the cluster. */
-export function* removal(state: ConfigurationState): Problems {
-  const self = findLocalNode(state);
-  if (!self?.unlisted) return;
-  yield critical(self.name, 'is not in corosync.conf', {
-    why: 'Corosync still runs there, so stop it, or add the node to the file again',
-    command: 'less /etc/corosync/corosync.conf',
-    needed: 'all',
-  });
-}

@@ -1,132 +1,92 @@
 import { CpgIterationType } from '../../../src/index.ts';
 import type { CpgConnection } from '../../corosync-client/client.ts';
-import type { Sample } from '../../model/metric.ts';
-import { commandOnNode, type Node, nodeLabels } from '../../model/node.ts';
-import { type Metrics, type Problems, warning } from '../../model/transitional.ts';
-import { formatListWithVerb } from '../../util/text.ts';
-import type { MembershipState } from './membership.ts';
+import type { Node } from '../../model/node.ts';
+import { REBOOT_LOCK_GROUP } from '../../model/peers.ts';
+import type { ConfigurationState } from './config.ts';
 
-export interface CpgGroupsState extends MembershipState {
+export { REBOOT_LOCK_GROUP };
+
+/** The part of a snapshot that says on which nodes each cluster daemon runs. */
+export interface CpgGroupsState extends ConfigurationState {
+  /** The CPG groups of the cluster's daemons, with their members. */
   readonly groups?: readonly CpgGroup[] | undefined;
+  /** The IDs of the nodes in the local partition, including the local node. */
+  readonly members?: readonly number[] | undefined;
 }
 
-/** A closed process group, such as that of Pacemaker's fencer. */
+/** A closed process group (CPG), such as the group of Pacemaker's fencer. */
 export interface CpgGroup {
   readonly name: string;
   /**
-   * Number of processes in it, by node id; 0 if the last one is gone, and missing where
-   * there never was one.
+   * The number of processes in the group, by node ID. It is 0 after the last process has
+   * left, and missing for a node that never had one.
    */
   readonly members: Readonly<Record<number, number>>;
-  /**
-   * The process on this node: another one after the daemon has started again, and 0 if
-   * there is none.
-   */
+  /** The ID of the local process, or 0 if there is none. A restart of the daemon changes it. */
   readonly pid?: number;
 }
 
-const NAMES_INTERVAL = 60_000;
-/** Asked for even if it is not listed yet: Pacemaker's answers count only while it runs. */
-const CONTROLLER = 'crmd\0';
-/** The second group of the exporters, for questions. It is no daemon of the cluster. */
-export const REBOOT_LOCK_GROUP = 'corosync-exporter-questions';
+/** The CPG group of Pacemaker's controller. */
+export const PACEMAKER_CONTROLLER_GROUP = 'crmd';
 
-/** The process groups of the cluster and their members, seen from outside. */
+const GROUP_LIST_INTERVAL_MS = 60_000;
+
+/** Reads the CPG groups of the cluster and their members, without joining them. */
 export class CpgGroupReader {
-  #known: readonly CpgGroup[] = [];
+  #groups: readonly CpgGroup[] = [];
   #names: readonly string[] = [];
-  #namesAt = Number.NEGATIVE_INFINITY;
+  #listedAt = Number.NEGATIVE_INFINITY;
 
-  /** A group came or went. */
+  /** Makes the next read list the groups again, because one may have appeared or gone. */
   refresh(): void {
-    this.#namesAt = Number.NEGATIVE_INFINITY;
+    this.#listedAt = Number.NEGATIVE_INFINITY;
   }
 
+  /** Reads the current members of all known groups. */
   async read(cpg: CpgConnection, localId: number | undefined): Promise<CpgGroup[]> {
-    // Rarely: this call never returns if corosync dies meanwhile.
-    if (performance.now() - this.#namesAt > NAMES_INTERVAL) {
-      this.#namesAt = performance.now();
-      const found = await cpg
-        .iterate(CpgIterationType.CPG_ITERATION_NAME_ONLY)
-        .catch((error) => {
-          this.refresh();
-          throw error;
-        });
-      this.#names = found
-        .map(({ group }) => group)
-        .filter((group) => group !== REBOOT_LOCK_GROUP);
-    }
+    // The groups are listed rarely, because the call never returns if Corosync dies.
+    if (performance.now() - this.#listedAt > GROUP_LIST_INTERVAL_MS)
+      await this.#listNames(cpg);
     const groups: CpgGroup[] = [];
-    for (const group of new Set([...this.#names, CONTROLLER])) {
-      const processes = await cpg.membershipGet(group);
-      if (processes.length === 0 && !this.#names.includes(group)) continue;
-      // The names of Pacemaker's groups end in a NUL.
-      const name = group.replaceAll('\0', '');
-      const before = this.#known.find((each) => each.name === name)?.members ?? {};
+    // Pacemaker's status is valid only while its controller runs, so that group is read
+    // even before it is listed. The names of Pacemaker's groups end in a NUL.
+    for (const rawName of new Set([
+      ...this.#names,
+      `${PACEMAKER_CONTROLLER_GROUP}\0`,
+    ])) {
+      const processes = await cpg.membershipGet(rawName);
+      if (processes.length === 0 && !this.#names.includes(rawName)) continue;
+      const name = rawName.replaceAll('\0', '');
+      const before = this.#groups.find((group) => group.name === name)?.members ?? {};
       const members = Object.fromEntries(Object.keys(before).map((id) => [id, 0]));
       for (const { nodeid } of processes) members[nodeid] = (members[nodeid] ?? 0) + 1;
-      groups.push({
-        name,
-        members,
-        pid: processes.find(({ nodeid }) => nodeid === localId)?.pid ?? 0,
-      });
+      const pid = processes.find(({ nodeid }) => nodeid === localId)?.pid ?? 0;
+      groups.push({ name, members, pid });
     }
-    this.#known = groups;
+    this.#groups = groups;
     return groups;
   }
-}
 
-export function metrics({
-  groups = [],
-  configuration,
-  members: present = [],
-}: CpgGroupsState): Metrics {
-  const nodes = configuration?.nodes.filter(({ id }) => present.includes(id)) ?? [];
-  return {
-    corosync_cpg_group_members: [
-      'Processes of the node in the process group.',
-      groups.flatMap(({ name: group, members }) =>
-        nodes.map((node): Sample => [{ group, ...nodeLabels(node) }, members[node.id]]),
-      ),
-    ],
-  };
-}
-
-/**
- * Groups that do not have a member on every node of a healthy cluster, and that of sbd,
- * which has problems of its own.
- */
-const partial = /^(corosync-exporter$|dlm:|sbd:)/;
-
-/** Nodes without a daemon that runs on others. */
-export function* problems({
-  groups = [],
-  members = [],
-  configuration,
-  localId,
-}: CpgGroupsState): Problems {
-  const isUsed = (processes: CpgGroup['members']) =>
-    members.some((id) => processes[id]);
-  const known = groups.filter(
-    (group) => isUsed(group.members) && !partial.test(group.name),
-  );
-  for (const node of configuration?.nodes ?? []) {
-    const daemons = known.filter((group) => group.members[node.id] === 0);
-    if (!members.includes(node.id) || daemons.length === 0) continue;
-    yield warning(node.name, 'lacks a daemon', {
-      why: `${formatListWithVerb(daemons.map(({ name }) => name))} missing there`,
-      // Perhaps it is about to leave.
-      needed: 'others',
-      command: commandOnNode(node, localId, 'systemctl status pacemaker pve-cluster'),
-    });
+  async #listNames(cpg: CpgConnection): Promise<void> {
+    this.#listedAt = performance.now();
+    try {
+      const entries = await cpg.iterate(CpgIterationType.CPG_ITERATION_NAME_ONLY);
+      // The group of the reboot lock does not stand for a cluster daemon.
+      this.#names = entries
+        .map(({ group }) => group)
+        .filter((name) => name !== REBOOT_LOCK_GROUP);
+    } catch (error) {
+      this.refresh();
+      throw error;
+    }
   }
 }
 
-/** Nodes on which this daemon runs now. */
+/** Lists the nodes that have a process in the CPG group with this name. */
 export function findNodesInGroup(
   { groups = [], configuration }: CpgGroupsState,
-  daemon: string,
+  groupName: string,
 ): readonly Node[] {
-  const processes = groups.find(({ name }) => name === daemon)?.members ?? {};
-  return configuration?.nodes.filter(({ id }) => processes[id]) ?? [];
+  const processCounts = groups.find(({ name }) => name === groupName)?.members ?? {};
+  return configuration?.nodes.filter(({ id }) => processCounts[id]) ?? [];
 }

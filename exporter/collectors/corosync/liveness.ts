@@ -1,84 +1,46 @@
-import { type ClusterEvent, type CorosyncOutage, outages } from '../../model/event.ts';
-import {
-  critical,
-  type Metrics,
-  type Problems,
-  problem,
-  warning,
-} from '../../model/transitional.ts';
-import { type ConfigurationState, getLocalNodeName } from './config.ts';
+import type { ClusterEvent, CorosyncOutage } from '../../model/event.ts';
 
-export interface LivenessState {
-  /** Corosync answered. */
-  readonly up: boolean;
-  /** Seconds since corosync stopped answering; 0 while it answers. */
-  readonly downFor: number;
-  /** Why corosync, or a part of it, cannot be reached. */
-  readonly problem?: CorosyncOutage | undefined;
-  /** Corosync answers, but is still agreeing on a new membership. */
-  readonly syncing: boolean;
-}
+/**
+ * Receives an event when Corosync starts or stops responding. `isInitialUp` is true if
+ * Corosync responded to the exporter's very first probe.
+ */
+export type LivenessListener = (event: ClusterEvent, isInitialUp: boolean) => void;
 
-/** Does corosync answer? If not, since when, and why? */
+/** Tracks whether Corosync responds, and if it does not, why and for how long. */
 export class LivenessTracker {
-  /** Null until corosync was asked for the first time. */
-  #problem: CorosyncOutage | undefined | null = null;
-  #aliveAt = performance.now();
-  readonly #report: (change: ClusterEvent, isStart: boolean) => void;
+  #hasProbed = false;
+  #outage: CorosyncOutage | undefined;
+  #lastAliveAt = performance.now();
+  readonly #onChange: LivenessListener;
 
-  constructor(report: (change: ClusterEvent, isStart: boolean) => void) {
-    this.#report = report;
+  constructor(onChange: LivenessListener) {
+    this.#onChange = onChange;
   }
 
+  /** Why Corosync does not respond. Undefined while it does. */
   get problem(): CorosyncOutage | undefined {
-    return this.#problem ?? undefined;
+    return this.#outage;
   }
 
+  /** Seconds since Corosync stopped responding. 0 while it responds. */
   get downFor(): number {
-    return this.#problem ? (performance.now() - this.#aliveAt) / 1000 : 0;
+    return this.#outage ? (performance.now() - this.#lastAliveAt) / 1000 : 0;
   }
 
-  /** Undefined if corosync has just answered. */
-  notice(problem: CorosyncOutage | undefined): void {
-    // Its end is noticed at once, unless it was frozen before.
-    if (!problem || (!this.#problem && problem !== 'frozen'))
-      this.#aliveAt = performance.now();
-    if (problem === this.#problem) return;
-    const isStart = this.#problem === null && !problem;
-    this.#problem = problem;
-    this.#report(
-      { time: Date.now(), ...(problem ? { kind: 'down', problem } : { kind: 'up' }) },
-      isStart,
+  /** Records the result of a probe: the kind of outage, or undefined for a response. */
+  notice(outage: CorosyncOutage | undefined): void {
+    // An exit is detected at once, so Corosync was alive until now. A freeze is detected
+    // late, so it counts from the last response.
+    if (!outage || (!this.#outage && outage !== 'frozen'))
+      this.#lastAliveAt = performance.now();
+    if (this.#hasProbed && outage === this.#outage) return;
+    const isInitialUp = !this.#hasProbed && !outage;
+    this.#hasProbed = true;
+    this.#outage = outage;
+    const time = Date.now();
+    this.#onChange(
+      outage ? { time, kind: 'down', problem: outage } : { time, kind: 'up' },
+      isInitialUp,
     );
   }
-}
-
-export const metrics = ({ up, downFor, syncing }: LivenessState): Metrics => ({
-  corosync_up: ['1 if Corosync answered during this scrape, else 0.', up],
-  corosync_down_seconds: [
-    'Time since Corosync stopped, or since its last answer if it is frozen; 0 while it answers.',
-    downFor,
-  ],
-  corosync_sync_in_progress: [
-    '1 while Corosync agrees on a new membership, else 0.',
-    up ? syncing : undefined,
-  ],
-});
-
-/** Nothing else is known then. */
-export function* silence(state: LivenessState & ConfigurationState): Problems {
-  if (state.up) return;
-  const { why, command, mightBeFine } = outages[state.problem ?? 'stopped'];
-  const about = `Corosync on ${getLocalNodeName(state)}`;
-  const details = { why, command, needed: 'all', patience: 20 } as const;
-  yield mightBeFine
-    ? problem('unknown', about, 'does not answer the exporter', details)
-    : critical(about, 'does not answer', details);
-}
-
-/** Corosync answers, but not everything. */
-export function* problems({ problem }: LivenessState): Problems {
-  if (problem === undefined) return;
-  const { why, command } = outages[problem];
-  yield warning('Corosync', 'does not answer everything', { why, command });
 }

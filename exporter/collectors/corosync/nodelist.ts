@@ -1,89 +1,94 @@
 import { isIP } from 'node:net';
 import type { CmapConnection } from '../../corosync-client/client.ts';
-import type { ConfiguredNode } from './config.ts';
+import type { ConfiguredNode, LinkAddress } from './config.ts';
 
-/** What corosync.conf says, by its names in cmap. */
+/** The settings from corosync.conf, by their cmap keys. */
 export type CmapSettings = ReadonlyMap<string, string>;
 
-/** What the exporter knows besides cmap. */
-export interface Context {
+/** What the exporter knows about the nodes from sources other than the `nodelist`. */
+export interface ObservedNodes {
+  /** The IDs of the current members. */
   readonly members: readonly number[];
-  /** Every node that was a member since the exporter started. */
+  /** The IDs of all nodes that have been members since the exporter started. */
   readonly seen: readonly number[];
+  /** The last known name of each node, by node ID. */
   readonly names: ReadonlyMap<number, string>;
 }
 
-type Address = ConfiguredNode['links'][number];
+const LINK_NUMBERS = [0, 1, 2, 3, 4, 5, 6, 7];
 
-const numbers = [0, 1, 2, 3, 4, 5, 6, 7];
-/** What is read of each node. */
-export const nodeKeys = [
+/** The keys that are read for each entry of the `nodelist`. */
+export const NODELIST_ENTRY_KEYS: readonly string[] = [
   'nodeid',
   'name',
   'quorum_votes',
-  ...numbers.map((number) => `ring${number}_addr`),
+  ...LINK_NUMBERS.map((number) => `ring${number}_addr`),
 ];
 
 /**
- * The nodes as corosync.conf describes them. None if one has no id: with UDP, Corosync
- * makes ids of the addresses.
+ * Parses the `nodelist`. The result is empty if an entry has no `nodeid`: with UDP,
+ * Corosync then derives the IDs from the addresses.
  */
-export function entriesIn(settings: CmapSettings): readonly ConfiguredNode[] {
-  const entries: ConfiguredNode[] = [];
+export function parseNodelist(settings: CmapSettings): readonly ConfiguredNode[] {
+  const nodes: ConfiguredNode[] = [];
   for (;;) {
-    const get = (key: string) => settings.get(`nodelist.node.${entries.length}.${key}`);
-    const links = numbers.flatMap((number): Address[] => {
+    const get = (key: string) => settings.get(`nodelist.node.${nodes.length}.${key}`);
+    const links = LINK_NUMBERS.flatMap((number): LinkAddress[] => {
       const address = get(`ring${number}_addr`);
       return address ? [{ number, address }] : [];
     });
     const id = Number(get('nodeid') ?? 0);
-    // Everything else tells nodes apart by their names.
-    const isTaken = entries.some(({ name }) => name === get('name'));
-    const name = (!isTaken && get('name')) || links[0]?.address;
-    if (id === 0) return name === undefined ? entries : [];
+    // The rest of the exporter identifies nodes by name, so names must be unique.
+    const isDuplicateName = nodes.some(({ name }) => name === get('name'));
+    const name = (!isDuplicateName && get('name')) || links[0]?.address;
+    if (id === 0) return name === undefined ? nodes : [];
     const votes = Number(get('quorum_votes') ?? 1);
-    entries.push({ id, name: name ?? String(id), votes, links });
+    nodes.push({ id, name: name ?? String(id), votes, links });
   }
 }
 
-/** Adds the members that corosync.conf does not list, and the addresses of host names. */
+/**
+ * Completes the nodes of the `nodelist`: replaces host names with IP addresses, and adds
+ * the members that are not listed.
+ */
 export async function completeNodes(
   listed: readonly ConfiguredNode[],
-  { members, seen, names }: Context,
-  addressesOf: (id: number) => Promise<readonly Address[]>,
+  { members, seen, names }: ObservedNodes,
+  readAddresses: (id: number) => Promise<readonly LinkAddress[]>,
 ): Promise<readonly ConfiguredNode[]> {
   const nodes: ConfiguredNode[] = [];
   for (const node of listed) {
-    const isKnown = node.links.every(({ address }) => isIP(address));
-    const found = isKnown ? [] : await addressesOf(node.id);
+    const hasOnlyIps = node.links.every(({ address }) => isIP(address));
+    const resolved = hasOnlyIps ? [] : await readAddresses(node.id);
     const links = node.links.map(
-      (link) => found.find(({ number }) => number === link.number) ?? link,
+      (link) => resolved.find(({ number }) => number === link.number) ?? link,
     );
     nodes.push({ ...node, links });
   }
-  // With multicast, Corosync does without a list.
-  const unlisted = listed.length > 0;
-  for (const id of unlisted ? members : seen) {
+  // With multicast, Corosync needs no nodelist.
+  const hasNodeList = listed.length > 0;
+  for (const id of hasNodeList ? members : seen) {
     if (listed.some((node) => node.id === id)) continue;
-    const links = await addressesOf(id);
+    const links = await readAddresses(id);
     const name = names.get(id) ?? links[0]?.address ?? String(id);
-    nodes.push({ id, name, votes: 1, links, unlisted });
+    nodes.push({ id, name, votes: 1, links, unlisted: hasNodeList });
   }
   return nodes;
 }
 
-/** Where a member was when it joined: `r(0) ip(192.0.2.1) r(1) ip(198.51.100.1)`. */
-export async function readAddresses(
+/**
+ * Reads the addresses that a member had when it joined. In cmap, they have the form
+ * `r(0) ip(192.0.2.1) r(1) ip(198.51.100.1)`.
+ */
+export async function readMemberAddresses(
   cmap: CmapConnection,
   id: number,
-  isVersion2: boolean,
-): Promise<readonly Address[]> {
-  const members = isVersion2 ? 'runtime.totem.pg.mrp.srp.members' : 'runtime.members';
-  const found = `${await cmap.get(`${members}.${id}.ip`)}`.matchAll(
-    /r\((\d+)\) ip\(([^)]+)\)/g,
+  isCorosync2: boolean,
+): Promise<readonly LinkAddress[]> {
+  const prefix = isCorosync2 ? 'runtime.totem.pg.mrp.srp.members' : 'runtime.members';
+  const text = `${await cmap.get(`${prefix}.${id}.ip`)}`;
+  return Array.from(
+    text.matchAll(/r\((\d+)\) ip\(([^)]+)\)/g),
+    ([, number, address = '']) => ({ number: Number(number), address }),
   );
-  return Array.from(found, ([, number, address = '']) => ({
-    number: Number(number),
-    address,
-  }));
 }

@@ -1,56 +1,83 @@
-import * as channel from '../../corosync-client/connection.ts';
-import type { ClusterEvent } from '../../model/event.ts';
-import * as twins from '../../peers/duplicate-node.ts';
-import * as peers from '../../peers/exchange.ts';
-import * as configuration from './config.ts';
-import * as groups from './cpg-groups.ts';
-import * as links from './links.ts';
-import * as health from './liveness.ts';
-import * as membership from './membership.ts';
-import * as disk from './state-dir.ts';
-import * as statistics from './stats.ts';
-import * as totem from './totem.ts';
-import * as votes from './votequorum.ts';
+import type { VotequorumInfo } from '../../../src/index.ts';
+import type { ConnectionsState } from '../../corosync-client/connection.ts';
+import type { ClusterEvent, CorosyncOutage } from '../../model/event.ts';
+import type { DuplicateNodeState, PeersState } from '../../model/peers.ts';
+import type { ConfigurationState } from './config.ts';
+import type { CpgGroup } from './cpg-groups.ts';
+import type { Link } from './links.ts';
+import type { NodeMembershipStats, QuorumStatus } from './membership.ts';
+import type { RecentTotemErrors, TotemStats } from './totem.ts';
 
 /**
- * One file each, with its part of the state, its metrics, and its faults if it can have
- * any. In the order of the metrics.
- */
-export const subjects = {
-  health,
-  disk,
-  channel,
-  membership,
-  votes,
-  links,
-  totem,
-  groups,
-  peers,
-  configuration,
-  twins,
-  statistics,
-};
-
-/**
- * What Corosync says right now, as plain data. Anything that it did not just confirm is
- * undefined.
+ * A snapshot of Corosync on the local node, as plain data. A value that Corosync did not
+ * confirm for this snapshot is undefined. The base types add the running configuration,
+ * the exporter's IPC connections, and what the exporters on other nodes report.
  */
 export interface CorosyncState
-  extends health.LivenessState,
-    channel.ConnectionsState,
-    votes.VotequorumState,
-    links.LinksState,
-    totem.TotemState,
-    disk.StateDirState,
-    groups.CpgGroupsState,
-    twins.DuplicateNodeState,
-    statistics.StatisticsState {
-  /** When it was read, in milliseconds since 1970. */
+  extends ConfigurationState,
+    ConnectionsState,
+    PeersState,
+    DuplicateNodeState {
+  /** When the snapshot was taken, in milliseconds since the epoch. */
   readonly time: number;
-  /** The cluster of --demo, which does not exist. */
+  /** The snapshot describes the simulated cluster of `--demo`. */
   readonly simulated: boolean;
-  /** Since when the exporter knows what happened, in milliseconds since 1970. */
+
+  /** Corosync responded. */
+  readonly up: boolean;
+  /** Seconds since Corosync stopped responding. 0 while it responds. */
+  readonly downFor: number;
+  /** Why Corosync, or one of its services, cannot be reached. */
+  readonly problem?: CorosyncOutage | undefined;
+  /** Corosync responds, but a membership change is still in progress. */
+  readonly syncing: boolean;
+  /**
+   * Whether Corosync can write to its state directory. Undefined if the exporter cannot
+   * see that directory.
+   */
+  readonly canWrite?: boolean | undefined;
+
+  /**
+   * Whether the local partition has quorum. Undefined without a quorum provider, because
+   * Corosync then reports every node as quorate.
+   */
+  readonly quorum?: QuorumStatus | undefined;
+  /** How often quorum was gained and lost. Undefined without a quorum provider. */
+  readonly transitions?: { readonly gained: number; readonly lost: number } | undefined;
+  /** The votes and options that votequorum reports for the local node. */
+  readonly votes?: VotequorumInfo | undefined;
+  /**
+   * The partition's total votes as another member counts them. They differ from the local
+   * count if the quorum device votes for some nodes only.
+   */
+  readonly votesOfOthers?: number | undefined;
+
+  /** The IDs of the nodes in the local partition, including the local node. */
+  readonly members?: readonly number[] | undefined;
+  /** The node ID in the ring ID. Two different values in one cluster mean a partition. */
+  readonly representative?: number | undefined;
+  /** How often each node joined and left the local partition. */
+  readonly moves: readonly NodeMembershipStats[];
+  /** The CPG groups of the cluster's daemons, with their members. */
+  readonly groups?: readonly CpgGroup[] | undefined;
+
+  /** The knet links from the local node to the other nodes. */
+  readonly links?: readonly Link[] | undefined;
+  /** For Corosync 2: whether each redundant ring is marked as faulty, by ring number. */
+  readonly faultyRings?: readonly boolean[] | undefined;
+  /** Statistics of the totem protocol. */
+  readonly totem?: TotemStats | undefined;
+  /** Token losses and retransmits in the last three minutes. */
+  readonly trouble?: RecentTotemErrors | undefined;
+  /** How often Corosync was not scheduled in time, since the exporter started. */
+  readonly pauses: number;
+  /** The length of the last scheduling delay, in seconds. Undefined if there was none. */
+  readonly lastPause?: number | undefined;
+  /** The numeric keys of the stats map that `--collector.stats` selects. */
+  readonly stats?: Readonly<Record<string, number>> | undefined;
+
+  /** When the event history begins, in milliseconds since the epoch. */
   readonly since: number;
-  /** The last 200 changes, newest first. What matters less is forgotten first. */
+  /** The last 200 events, newest first. The least important ones are dropped first. */
   readonly changes: readonly ClusterEvent[];
 }

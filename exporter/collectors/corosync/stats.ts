@@ -1,76 +1,64 @@
 import { CmapTrack, type CmapValue } from '../../../src/index.ts';
 import type { CmapConnection } from '../../corosync-client/client.ts';
-import type { Sample } from '../../model/metric.ts';
-import type { Metrics } from '../../model/transitional.ts';
 
-export interface StatisticsState {
-  /** Every numeric key of the statistics map that --collector.stats selects. */
-  readonly stats?: Readonly<Record<string, number>> | undefined;
-}
-
-/** Corosync's statistics map, and what Corosync has announced of it. */
+/** Reads Corosync's stats map, either directly or from its change notifications. */
 export class StatsMap {
-  readonly #map: CmapConnection;
-  readonly #announced: Map<string, CmapValue | undefined>;
+  readonly #connection: CmapConnection;
+  readonly #trackedValues: Map<string, CmapValue | undefined>;
 
-  constructor(map: CmapConnection, announced: Map<string, CmapValue | undefined>) {
-    this.#map = map;
-    this.#announced = announced;
+  /** The caller stores each notification of this connection in `trackedValues`. */
+  constructor(
+    connection: CmapConnection,
+    trackedValues: Map<string, CmapValue | undefined>,
+  ) {
+    this.#connection = connection;
+    this.#trackedValues = trackedValues;
   }
 
+  /** Asks Corosync for the current value of a key. */
   get(key: string): Promise<CmapValue | undefined> {
-    return this.#map.get(key);
+    return this.#connection.get(key);
   }
 
   /**
-   * The value that corosync announced last. Takes no call, except for the first time;
-   * corosync looks for changes every 1.5 s.
+   * Returns the value from the last notification for a key. Only the first call for a key
+   * needs requests. Corosync checks for changes every 1.5 s.
    */
-  async announced(key: string): Promise<CmapValue | undefined> {
-    if (this.#announced.has(key)) return this.#announced.get(key);
+  async getTracked(key: string): Promise<CmapValue | undefined> {
+    if (this.#trackedValues.has(key)) return this.#trackedValues.get(key);
     if ((await this.get(key)) === undefined) return undefined;
-    // Changes only: corosync before 3.0.4 can crash when it announces that a key was
-    // deleted.
-    await this.#map.track(key, CmapTrack.CMAP_TRACK_MODIFY);
+    // Deletions are not tracked: Corosync before 3.0.4 can crash when it reports one.
+    await this.#connection.track(key, CmapTrack.CMAP_TRACK_MODIFY);
     const value = await this.get(key);
-    // An announcement that arrived meanwhile is newer.
-    if (!this.#announced.has(key)) this.#announced.set(key, value);
-    return this.#announced.get(key);
+    // A notification that has arrived in the meantime is newer.
+    if (!this.#trackedValues.has(key)) this.#trackedValues.set(key, value);
+    return this.#trackedValues.get(key);
   }
 }
 
 /**
- * Keys below `stats.ipcs.service` come and go: corosync before 3.1.4 can crash when one
- * goes while somebody lists them.
+ * The prefixes that are safe to iterate over. Keys below `stats.ipcs.service` come and go
+ * with clients, and Corosync before 3.1.4 can crash if one is deleted during an iteration.
  */
-const lastingStats = ['stats.pg.', 'stats.srp.', 'stats.knet.', 'stats.ipcs.global.'];
+const STABLE_PREFIXES = [
+  'stats.pg.',
+  'stats.srp.',
+  'stats.knet.',
+  'stats.ipcs.global.',
+];
 
-/** Every numeric key that `pattern` selects. */
+/** Reads every numeric key of the stats map that matches a pattern. */
 export async function readSelectedStats(
-  stats: CmapConnection,
+  connection: CmapConnection,
   pattern: RegExp,
 ): Promise<Record<string, number>> {
   const values: Record<string, number> = {};
-  for (const prefix of lastingStats) {
-    for (const key of await stats.keys(prefix)) {
-      const value = pattern.test(key) ? await stats.get(key) : undefined;
+  for (const prefix of STABLE_PREFIXES) {
+    for (const key of await connection.keys(prefix)) {
+      const value = pattern.test(key) ? await connection.get(key) : undefined;
       if (typeof value === 'number' || typeof value === 'bigint')
         values[key] = Number(value);
     }
   }
   return values;
-}
-
-/** One rule makes a metric of any key. */
-export function metrics({ stats = {} }: StatisticsState): Metrics {
-  const found: Record<string, readonly [help: string, Sample[]]> = {};
-  for (const [key, value] of Object.entries(stats)) {
-    // stats.knet.node2.link1.tx_data_bytes is
-    // corosync_stats_knet_tx_data_bytes{node_id="2",link="1"}
-    const [, node_id, link] = /\.node(\d+)\.link(\d+)\./.exec(key) ?? [];
-    const name = `corosync_${key.replace(/\.node\d+\.link\d+\./, '.').replace(/\W/g, '_')}`;
-    found[name] ??= ['A statistic of corosync, see cmap_keys(7).', []];
-    found[name][1].push([node_id && link ? { node_id, link } : {}, value]);
-  }
-  return found;
 }

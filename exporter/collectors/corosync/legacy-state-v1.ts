@@ -1,0 +1,241 @@
+// The Corosync part of /api/v1/state. Its keys are frozen: do not rename anything in the
+// types of this file. A key whose value is undefined is absent from the JSON.
+
+import type { VotequorumInfo } from '../../../src/index.ts';
+import type { ConnectionStats } from '../../corosync-client/connection.ts';
+import type { Node } from '../../model/node.ts';
+import type { Configuration } from './config.ts';
+import type { CorosyncState } from './state.ts';
+import type { TotemStats } from './totem.ts';
+
+type Counts = Readonly<Record<string, number>>;
+
+interface NodeV1 {
+  readonly id: number;
+  readonly name: string;
+}
+
+interface ConfiguredNodeV1 extends NodeV1 {
+  readonly votes: number;
+  readonly links: readonly { readonly number: number; readonly address: string }[];
+  readonly unlisted: boolean | undefined;
+}
+
+interface ConfigurationV1 {
+  readonly clusterName: string;
+  readonly transport: string;
+  readonly version: number;
+  readonly cryptoCipher: string;
+  readonly cryptoHash: string;
+  readonly qdevice: boolean;
+  readonly deviceHost: string | undefined;
+  readonly tieBreaker: string;
+  readonly expectedVotes: number;
+  readonly tokenTimeout: number | undefined;
+  readonly stateDir: string;
+  readonly nodes: readonly ConfiguredNodeV1[];
+  readonly hasNodeList: boolean;
+  readonly hash: number | undefined;
+  readonly reloadFailed: boolean | undefined;
+  readonly waitingForAll: boolean;
+}
+
+interface ConnectionV1 {
+  readonly connected: boolean;
+  readonly connects: number;
+  readonly dispatches: number;
+  readonly dispatchErrors: Counts;
+  readonly callErrors: Readonly<Record<string, Counts>>;
+}
+
+interface QuorumV1 {
+  readonly quorate: boolean;
+  readonly lostFor: number;
+  readonly changedAt: number | undefined;
+}
+
+interface MoveV1 {
+  readonly node: NodeV1;
+  readonly joins: number;
+  readonly leaves: number;
+  readonly losses: number | undefined;
+  readonly lastLoss: number | undefined;
+  readonly lossAge: number | undefined;
+}
+
+interface LinkV1 {
+  readonly node: NodeV1;
+  readonly number: number;
+  readonly connected: boolean;
+  readonly latency: number | undefined;
+  readonly downs: number;
+}
+
+interface GroupV1 {
+  readonly name: string;
+  readonly members: Counts;
+  readonly pid: number | undefined;
+}
+
+/** The Corosync keys of /api/v1/state, apart from `views` and `changes`. */
+export interface CorosyncStateV1 {
+  readonly time: number;
+  readonly simulated: boolean;
+  readonly up: boolean;
+  readonly syncing: boolean;
+  readonly downFor: number;
+  readonly problem: string | undefined;
+  readonly connected: readonly string[];
+  readonly services: Readonly<Record<string, ConnectionV1>>;
+  readonly localId: number | undefined;
+  readonly configuration: ConfigurationV1 | undefined;
+  readonly configurationConfirmed: boolean;
+  readonly votes: Readonly<Record<string, number | string>> | undefined;
+  readonly votesOfOthers: number | undefined;
+  readonly quorum: QuorumV1 | undefined;
+  readonly transitions: { readonly gained: number; readonly lost: number } | undefined;
+  readonly members: readonly number[] | undefined;
+  readonly representative: number | undefined;
+  readonly moves: readonly MoveV1[];
+  readonly links: readonly LinkV1[] | undefined;
+  readonly totem: Counts | undefined;
+  readonly trouble:
+    | { readonly tokenLosses: number; readonly retransmits: number }
+    | undefined;
+  readonly lastPause: number | undefined;
+  readonly faultyRings: readonly boolean[] | undefined;
+  readonly groups: readonly GroupV1[] | undefined;
+  readonly canWrite: boolean | undefined;
+  readonly unread: readonly string[] | undefined;
+  readonly stats: Counts | undefined;
+  readonly pauses: number;
+  readonly peers: { readonly confchg: Counts; readonly deliveries: number } | undefined;
+  readonly twins: readonly number[];
+  readonly rebooting: NodeV1 | undefined;
+  readonly since: number;
+}
+
+/** Maps a snapshot to the Corosync keys of /api/v1/state, apart from `views` and `changes`. */
+export function serializeCorosyncStateV1(state: CorosyncState): CorosyncStateV1 {
+  const { quorum, transitions, trouble, peers } = state;
+  return {
+    time: state.time,
+    simulated: state.simulated,
+    up: state.up,
+    syncing: state.syncing,
+    downFor: state.downFor,
+    problem: state.problem,
+    connected: state.connected,
+    services: Object.fromEntries(
+      Object.entries(state.services).map(([name, stats]) => [
+        name,
+        serializeConnection(stats),
+      ]),
+    ),
+    localId: state.localId,
+    configuration: state.configuration && serializeConfiguration(state.configuration),
+    configurationConfirmed: state.configurationConfirmed,
+    votes: state.votes && serializeVotes(state.votes),
+    votesOfOthers: state.votesOfOthers,
+    quorum: quorum && {
+      quorate: quorum.quorate,
+      lostFor: quorum.lostFor,
+      changedAt: quorum.changedAt,
+    },
+    transitions: transitions && { gained: transitions.gained, lost: transitions.lost },
+    members: state.members,
+    representative: state.representative,
+    moves: state.moves.map((stats) => ({
+      node: serializeNode(stats.node),
+      joins: stats.joins,
+      leaves: stats.leaves,
+      losses: stats.losses,
+      lastLoss: stats.lastLoss,
+      lossAge: stats.lossAge,
+    })),
+    links: state.links?.map((link) => ({
+      node: serializeNode(link.node),
+      number: link.number,
+      connected: link.connected,
+      latency: link.latency,
+      downs: link.downs,
+    })),
+    totem: state.totem && serializeTotem(state.totem),
+    trouble: trouble && {
+      tokenLosses: trouble.tokenLosses,
+      retransmits: trouble.retransmits,
+    },
+    lastPause: state.lastPause,
+    faultyRings: state.faultyRings,
+    groups: state.groups?.map((group) => ({
+      name: group.name,
+      members: group.members,
+      pid: group.pid,
+    })),
+    canWrite: state.canWrite,
+    unread: state.unread,
+    stats: state.stats,
+    pauses: state.pauses,
+    peers: peers && { confchg: peers.confchg, deliveries: peers.deliveries },
+    twins: state.twins,
+    rebooting: state.rebooting && serializeNode(state.rebooting),
+    since: state.since,
+  };
+}
+
+const serializeNode = (node: Node): NodeV1 => ({ id: node.id, name: node.name });
+
+const serializeConnection = (stats: ConnectionStats): ConnectionV1 => ({
+  connected: stats.connected,
+  connects: stats.connects,
+  dispatches: stats.dispatches,
+  dispatchErrors: stats.dispatchErrors,
+  callErrors: stats.callErrors,
+});
+
+const serializeConfiguration = (config: Configuration): ConfigurationV1 => ({
+  clusterName: config.clusterName,
+  transport: config.transport,
+  version: config.version,
+  cryptoCipher: config.cryptoCipher,
+  cryptoHash: config.cryptoHash,
+  qdevice: config.qdevice,
+  deviceHost: config.deviceHost,
+  tieBreaker: config.tieBreaker,
+  expectedVotes: config.expectedVotes,
+  tokenTimeout: config.tokenTimeout,
+  stateDir: config.stateDir,
+  nodes: config.nodes.map((node) => ({
+    ...serializeNode(node),
+    votes: node.votes,
+    links: node.links.map((link) => ({ number: link.number, address: link.address })),
+    unlisted: node.unlisted,
+  })),
+  hasNodeList: config.hasNodeList,
+  hash: config.hash,
+  reloadFailed: config.reloadFailed,
+  waitingForAll: config.waitingForAll,
+});
+
+const serializeVotes = (
+  votes: VotequorumInfo,
+): Readonly<Record<string, number | string>> => ({
+  nodeid: votes.nodeid,
+  nodeState: votes.nodeState,
+  nodeVotes: votes.nodeVotes,
+  nodeExpectedVotes: votes.nodeExpectedVotes,
+  highestExpected: votes.highestExpected,
+  totalVotes: votes.totalVotes,
+  quorum: votes.quorum,
+  flags: votes.flags,
+  qdeviceVotes: votes.qdeviceVotes,
+  qdeviceName: votes.qdeviceName,
+});
+
+const serializeTotem = (totem: TotemStats): Counts => ({
+  operational_token_lost: totem.operational_token_lost,
+  mcast_retx: totem.mcast_retx,
+  consensus_timeouts: totem.consensus_timeouts,
+  mtt_rx_token: totem.mtt_rx_token,
+  firewall_enabled_or_nic_failure: totem.firewall_enabled_or_nic_failure,
+});

@@ -1,0 +1,85 @@
+import {
+  type ConnectionName,
+  type ConnectionStats,
+  connectionNames,
+} from '../../../corosync-client/connection.ts';
+import type { MetricDefinition, Sample } from '../../../model/metric.ts';
+import type { CorosyncState } from '../state.ts';
+
+/** The errors that quorum_dispatch(3) and cpg_dispatch(3) document. They start at 0. */
+const DISPATCH_ERROR_CODES = [
+  'CS_ERR_TRY_AGAIN',
+  'CS_ERR_INVALID_PARAM',
+  'CS_ERR_ACCESS',
+  'CS_ERR_LIBRARY',
+  'CS_ERR_INTERRUPT',
+  'CS_ERR_NOT_SUPPORTED',
+  'CS_ERR_MESSAGE_ERROR',
+  'CS_ERR_NO_MEMORY',
+];
+
+/** Creates a function that collects the samples of all connections. */
+const readPerConnection =
+  (toSamples: (library: ConnectionName, stats: ConnectionStats) => readonly Sample[]) =>
+  ({ services }: CorosyncState): readonly Sample[] =>
+    connectionNames.flatMap((library) => toSamples(library, services[library]));
+
+/** The metrics about the exporter's IPC connections to Corosync. */
+export const connectionMetrics: readonly MetricDefinition<CorosyncState>[] = [
+  {
+    name: 'corosync_library_connected',
+    type: 'gauge',
+    help: '1 if the exporter is connected to Corosync through this library, else 0.',
+    labelNames: ['library'],
+    read: readPerConnection((library, { connected }) => [[{ library }, connected]]),
+  },
+  {
+    name: 'corosync_library_connects_total',
+    type: 'counter',
+    help: 'Number of connections that the exporter has made to Corosync.',
+    labelNames: ['library'],
+    read: readPerConnection((library, { connects }) => [[{ library }, connects]]),
+  },
+  {
+    name: 'corosync_dispatches_total',
+    type: 'counter',
+    help: 'Number of dispatch calls, with which the exporter reads events from Corosync.',
+    labelNames: ['library'],
+    read: readPerConnection((library, { dispatches }) => [[{ library }, dispatches]]),
+  },
+  {
+    name: 'corosync_dispatch_errors_total',
+    type: 'counter',
+    help: 'Number of dispatch calls that failed, by error code.',
+    labelNames: ['library', 'code'],
+    read: readPerConnection(listDispatchErrors),
+  },
+  {
+    name: 'corosync_call_errors_total',
+    type: 'counter',
+    help: 'Number of other calls to Corosync that failed, by function and error code.',
+    labelNames: ['library', 'call', 'code'],
+    read: readPerConnection(listCallErrors),
+  },
+];
+
+function listDispatchErrors(
+  library: ConnectionName,
+  { dispatchErrors }: ConnectionStats,
+): readonly Sample[] {
+  const documented =
+    library === 'quorum' || library === 'cpg' ? DISPATCH_ERROR_CODES : [];
+  const codes = new Set([...documented, ...Object.keys(dispatchErrors)]);
+  return Array.from(codes, (code) => [{ library, code }, dispatchErrors[code] ?? 0]);
+}
+
+function listCallErrors(
+  library: ConnectionName,
+  { callErrors }: ConnectionStats,
+): readonly Sample[] {
+  return Object.entries(callErrors).flatMap(([call, counts]) =>
+    Object.entries(counts).map(
+      ([code, count]): Sample => [{ library, call, code }, count],
+    ),
+  );
+}

@@ -1,0 +1,48 @@
+import { CpgReason } from '../../../../src/index.ts';
+import type { MetricDefinition, Sample } from '../../../model/metric.ts';
+import { nodeLabels } from '../../../model/node.ts';
+import { findMemberNodes } from '../membership.ts';
+import type { CorosyncState } from '../state.ts';
+
+const CODES_BY_REASON: Readonly<Record<string, number>> = {
+  join: CpgReason.CPG_REASON_JOIN,
+  leave: CpgReason.CPG_REASON_LEAVE,
+  nodedown: CpgReason.CPG_REASON_NODEDOWN,
+  nodeup: CpgReason.CPG_REASON_NODEUP,
+  procdown: CpgReason.CPG_REASON_PROCDOWN,
+};
+
+/** The metrics about CPG groups: those of the cluster's daemons, and the exporters' own. */
+export const cpgMetrics: readonly MetricDefinition<CorosyncState>[] = [
+  {
+    name: 'corosync_cpg_group_members',
+    type: 'gauge',
+    help: 'Number of processes that the node has in the CPG group.',
+    labelNames: ['group', 'node_id', 'node'],
+    read: listGroupMembers,
+  },
+  {
+    name: 'corosync_cpg_confchg_total',
+    type: 'counter',
+    help: "Number of times that an exporter joined or left the exporters' own CPG group.",
+    labelNames: ['reason'],
+    read: ({ peers }) =>
+      Object.entries(CODES_BY_REASON).map(([reason, code]) => [
+        { reason },
+        peers && (peers.confchg[code] ?? 0),
+      ]),
+  },
+  {
+    name: 'corosync_cpg_deliveries_total',
+    type: 'counter',
+    help: "Number of messages delivered in the exporters' own CPG group.",
+    read: ({ peers }) => peers?.deliveries,
+  },
+];
+
+function listGroupMembers(state: CorosyncState): readonly Sample[] {
+  const nodes = findMemberNodes(state);
+  return (state.groups ?? []).flatMap(({ name: group, members }) =>
+    nodes.map((node): Sample => [{ group, ...nodeLabels(node) }, members[node.id]]),
+  );
+}

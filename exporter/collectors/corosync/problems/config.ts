@@ -1,0 +1,121 @@
+import { commandOnNode, type Node } from '../../../model/node.ts';
+import { createProblem, type Problem } from '../../../model/problem.ts';
+import { formatList } from '../../../util/text.ts';
+import * as checks from '../checks.ts';
+import { findLocalNode, getLocalNodeName } from '../config.ts';
+import { findAbsentNodes, findMemberNodes } from '../membership.ts';
+import { listPendingConfigKeys, QDEVICE_CERTIFICATES } from '../pending-changes.ts';
+import type { CorosyncState } from '../state.ts';
+import { COROSYNC_CONF, formatConfigDiffCommand } from './commands.ts';
+
+/** The keys of corosync.conf that a reload does not apply. */
+const KEYS_NEEDING_RESTART: ReadonlySet<string> = new Set([
+  'version',
+  'transport',
+  'knet_transport',
+  'cluster_name',
+  'ip_version',
+  'netmtu',
+  'mcastaddr',
+  'mcastport',
+  'provider',
+]);
+
+/** Checks that the local node, on which Corosync runs, is still in corosync.conf. */
+export function* findRemovedLocalNode(state: CorosyncState): Iterable<Problem> {
+  const localNode = findLocalNode(state);
+  if (!localNode?.unlisted) return;
+  yield createProblem(
+    checks.CorosyncNodeNotConfigured,
+    { node: localNode.name },
+    {
+      cause:
+        'the node was removed from the nodelist, but Corosync still runs there. Stop Corosync, or add the node again',
+      command: `less ${COROSYNC_CONF}`,
+    },
+  );
+}
+
+/** Checks that the last reload of corosync.conf succeeded on the local node. */
+export function* findFailedReload(state: CorosyncState): Iterable<Problem> {
+  if (!state.configuration?.reloadFailed) return;
+  yield createProblem(
+    checks.CorosyncConfigReloadFailed,
+    { node: getLocalNodeName(state) },
+    {
+      cause: 'Corosync could not read or apply the file',
+      command: 'journalctl -u corosync -n 20',
+    },
+  );
+}
+
+/** Finds the nodes whose running configuration differs from the most common one. */
+export function* findDifferingConfigs(state: CorosyncState): Iterable<Problem> {
+  const getHash = ({ id }: Node) => state.views[id]?.hash;
+  const nodes = state.configuration?.nodes.filter(getHash) ?? [];
+  if (new Set(nodes.map(getHash)).size < 2) return;
+  const countEqual = (node: Node) =>
+    nodes.filter((other) => getHash(other) === getHash(node)).length;
+  const [reference] = [...nodes].sort((a, b) => countEqual(b) - countEqual(a));
+  for (const node of nodes) {
+    if (reference === undefined || getHash(node) === getHash(reference)) continue;
+    const diff = formatConfigDiffCommand(node.id === state.localId ? reference : node);
+    yield createProblem(
+      checks.CorosyncConfigDiffers,
+      { node: node.name },
+      {
+        cause: `it runs with other settings than ${reference.name}`,
+        command: `${diff}   # if the files are equal, reload them on all nodes: corosync-cfgtool -R`,
+      },
+    );
+  }
+}
+
+/** Finds the nodes on which corosync.conf or the qdevice certificates were not loaded. */
+export function* findUnappliedChanges(state: CorosyncState): Iterable<Problem> {
+  for (const node of state.configuration?.nodes ?? []) {
+    const pendingChanges = state.views[node.id]?.unread ?? [];
+    const labels = { node: node.name };
+    const scope = { blocksRebootOf: [node.name], owners: [node.name] };
+    const keys = listPendingConfigKeys(pendingChanges);
+    if (keys.length > 0) {
+      yield createProblem(checks.CorosyncConfigNotLoaded, labels, {
+        ...scope,
+        cause: `the file differs from the running configuration in ${formatList(keys)}`,
+        command: chooseReloadStep(state, node, keys),
+      });
+    }
+    if (pendingChanges.includes(QDEVICE_CERTIFICATES)) {
+      yield createProblem(checks.CorosyncQdeviceCertificatesNotLoaded, labels, {
+        ...scope,
+        cause: 'its certificates have changed, and it reads them only when it starts',
+        command: commandOnNode(node, state.localId, chooseQdeviceStep(state)),
+      });
+    }
+  }
+}
+
+/** A reload affects all nodes, so it is suggested only if all have the same changes. */
+function chooseReloadStep(
+  state: CorosyncState,
+  node: Node,
+  keys: readonly string[],
+): string {
+  if (keys.some((key) => KEYS_NEEDING_RESTART.has(key))) {
+    const show = commandOnNode(node, state.localId, `cat ${COROSYNC_CONF}`);
+    return `${show}   # a reload cannot apply this. Undo the change, or stop Corosync on all nodes before you start it again`;
+  }
+  const differing = findMemberNodes(state).find(
+    ({ id }) => listPendingConfigKeys(state.views[id]?.unread).join() !== keys.join(),
+  );
+  if (differing === undefined)
+    return 'corosync-cfgtool -R   # reloads the file on all nodes, so it must be the same everywhere';
+  const diff = formatConfigDiffCommand(node.id === state.localId ? differing : node);
+  return `${diff}   # make the file the same on all nodes, then reload it: corosync-cfgtool -R`;
+}
+
+/** While a node is offline, quorum can depend on the vote that a restart interrupts. */
+const chooseQdeviceStep = (state: CorosyncState): string =>
+  findAbsentNodes(state).length > 0
+    ? 'corosync-qdevice-tool -s   # restart corosync-qdevice only when all nodes are online'
+    : "systemctl restart corosync-qdevice   # interrupts the device's vote, so restart one node at a time";

@@ -1,0 +1,136 @@
+import { commandOnNode, type Node, nodeLabels } from '../../../model/node.ts';
+import { createProblem, type Problem } from '../../../model/problem.ts';
+import { formatList } from '../../../util/text.ts';
+import * as checks from '../checks.ts';
+import { listNodePairLinks, type NodePairLinks } from '../links.ts';
+import type { CorosyncState } from '../state.ts';
+
+const SHOW_LINKS = 'corosync-cfgtool -n';
+
+/** One exporter's report that a link from its own node to another node is down. */
+interface Observation {
+  readonly observer: Node;
+  readonly target: Node;
+}
+
+/**
+ * Finds links that are down between members. Each link number has at most one problem,
+ * which names a pair of nodes, a single node, or the link's whole network.
+ */
+export function* findDownLinks(state: CorosyncState): Iterable<Problem> {
+  const isAnyLinkDown = Object.values(state.views).some(
+    ({ down = {} }) => Object.keys(down).length > 0,
+  );
+  if (!isAnyLinkDown) return;
+  const degraded = listNodePairLinks(state).filter(
+    (pair) => pair.isInside && pair.down?.length && !isDisconnected(state, pair),
+  );
+  const numbers = new Set(degraded.flatMap(({ down = [] }) => down));
+  for (const link of [...numbers].sort()) {
+    const pairs = degraded.filter(({ down }) => down?.includes(link));
+    yield* reportDownLink(state, link, pairs);
+  }
+}
+
+/** A member that no link reaches is reported by `CorosyncNodeUnresponsive` instead. */
+const isDisconnected = (
+  state: CorosyncState,
+  { from, to, links }: NodePairLinks,
+): boolean =>
+  listReportedLinks(state, { observer: from, target: to }).length >= links ||
+  listReportedLinks(state, { observer: to, target: from }).length >= links;
+
+const listReportedLinks = (
+  { views }: CorosyncState,
+  { observer, target }: Observation,
+): readonly number[] => views[observer.id]?.down?.[target.id] ?? [];
+
+function* reportDownLink(
+  state: CorosyncState,
+  link: number,
+  pairs: readonly NodePairLinks[],
+): Iterable<Problem> {
+  const observations = listObservations(state, link, pairs);
+  const [[pair], [first]] = [pairs, observations];
+  if (pair === undefined || first === undefined) return;
+  const { from, to } = pair;
+  const { observer, target } = first;
+  if (pairs.length === 1) {
+    const isToLocal = to.id === state.localId;
+    yield createProblem(
+      checks.CorosyncLinkDown.pair,
+      { link, ...nodeLabels(target), peer: observer.name },
+      {
+        cause: 'knet gets no replies on it, and no other pair of nodes is affected',
+        command: commandOnNode(isToLocal ? to : from, state.localId, SHOW_LINKS),
+        alertingNode: observer.name,
+        legacyAbout: `Link ${link} between ${from.name} and ${to.name}`,
+      },
+    );
+    return;
+  }
+  // A node that is at one end of every failed pair is the likely cause.
+  const suspect = [from, to].find((node) =>
+    pairs.every((each) => each.from === node || each.to === node),
+  );
+  if (suspect === undefined) {
+    yield createProblem(
+      checks.CorosyncLinkDown.network,
+      { link, ...nodeLabels(target) },
+      {
+        cause:
+          'no single node is common to the failures, so check the switch of this link',
+        command: SHOW_LINKS,
+        alertingNode: observer.name,
+      },
+    );
+    return;
+  }
+  const witness = observations.find((each) => each.target === suspect) ?? first;
+  const others = pairs.map(
+    (each) => (each.from === suspect ? each.to : each.from).name,
+  );
+  yield createProblem(
+    checks.CorosyncLinkDown.node,
+    { link, ...nodeLabels(suspect) },
+    {
+      cause: `${formatList(others)} cannot reach it on this link`,
+      command: commandOnNode(suspect, state.localId, 'ip -statistics link'),
+      alertingNode: witness.observer.name,
+    },
+  );
+}
+
+/**
+ * Lists who reports a link as down. The result is sorted by node ID, so that all exporters
+ * choose the same observer, whatever the order of their corosync.conf.
+ */
+const listObservations = (
+  state: CorosyncState,
+  link: number,
+  pairs: readonly NodePairLinks[],
+): readonly Observation[] =>
+  pairs
+    .flatMap(({ from, to }) => [
+      { observer: from, target: to },
+      { observer: to, target: from },
+    ])
+    .filter((observation) => listReportedLinks(state, observation).includes(link))
+    .sort((a, b) => a.observer.id - b.observer.id || a.target.id - b.target.id);
+
+/** Finds the redundant rings that Corosync 2 has marked as faulty. */
+export function* findFaultyRings({
+  faultyRings = [],
+}: CorosyncState): Iterable<Problem> {
+  for (const [ring, isFaulty] of faultyRings.entries()) {
+    if (!isFaulty) continue;
+    yield createProblem(
+      checks.CorosyncRingFaulty,
+      { ring },
+      {
+        cause: 'Corosync has lost messages on this ring, and no longer uses it',
+        command: 'corosync-cfgtool -s',
+      },
+    );
+  }
+}

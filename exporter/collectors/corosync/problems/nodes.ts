@@ -1,0 +1,111 @@
+import { getDepartureKind, isNodeFailure } from '../../../model/event.ts';
+import { commandOnNode, type Node, nodeLabels } from '../../../model/node.ts';
+import { createProblem, type Problem } from '../../../model/problem.ts';
+import { sh } from '../../../util/shell.ts';
+import { HOUR_SECONDS } from '../../../util/time.ts';
+import * as checks from '../checks.ts';
+import { getFailureDetectionSeconds, listConfiguredNodes } from '../config.ts';
+import { isNodeReachable } from '../links.ts';
+import { findAbsentNodes } from '../membership.ts';
+import type { CorosyncState } from '../state.ts';
+import { wasShutDownCleanly } from './departures.ts';
+
+/** Long enough for two exporters to read their state, which takes each up to 16 s. */
+const PEER_HISTORY_WAIT_SECONDS = 40;
+
+/**
+ * Finds members that no local link reaches. Corosync removes them only after its timeouts,
+ * which take more than a minute with the settings that are recommended for clouds.
+ */
+export function* findUnresponsiveMembers(state: CorosyncState): Iterable<Problem> {
+  const { members = [], links = [] } = state;
+  if (links.every(({ connected }) => connected)) return;
+  // A node that is removed from corosync.conf loses its links before it leaves.
+  const unresponsive = listConfiguredNodes(state).filter(
+    ({ id }) => members.includes(id) && isNodeReachable(state, id) === false,
+  );
+  const timeoutSeconds = getFailureDetectionSeconds(state);
+  const evidence = links.some(({ connected }) => connected)
+    ? 'all links to it are down'
+    : "all links of this node are down, so the fault can also be in this node's network";
+  const cause = timeoutSeconds
+    ? `${evidence}. Corosync removes an unresponsive node after about ${Math.ceil(timeoutSeconds)} s`
+    : evidence;
+  for (const node of unresponsive) {
+    yield createProblem(checks.CorosyncNodeUnresponsive, nodeLabels(node), {
+      cause,
+      command: sh`ping ${node.name}`,
+    });
+  }
+}
+
+/** Finds configured nodes that are not members, or reports that the members are unknown. */
+export function* findOfflineNodes(state: CorosyncState): Iterable<Problem> {
+  if (state.members === undefined) {
+    yield createProblem(
+      checks.CorosyncMembershipUnknown,
+      {},
+      {
+        cause: 'Corosync before 3.1.0 reports its members only with a quorum provider',
+        command: 'corosync-quorumtool -s',
+      },
+    );
+  }
+  for (const node of findAbsentNodes(state)) {
+    yield createProblem(checks.CorosyncNodeMissing, nodeLabels(node), {
+      cause: wasShutDownCleanly(node.id, state.changes)
+        ? 'Corosync was shut down cleanly there'
+        : 'it is in corosync.conf, but is not a member of the cluster',
+      command: sh`ping ${node.name}`,
+    });
+  }
+}
+
+/** Finds nodes that have left unexpectedly within the last hour, even if they are back. */
+export function* findRecentNodeFailures(state: CorosyncState): Iterable<Problem> {
+  const { moves, members = [], views } = state;
+  // A peer may have seen a clean shutdown before this exporter started. Even with a peer
+  // report, the check has a short delay: the exporter of a node that has just rejoined
+  // has yet to send its own history.
+  const awaitsPeers = members.length > 1 && Object.keys(views).length < 2;
+  for (const { node, lastLoss = 0, lossAge = HOUR_SECONDS } of moves) {
+    if (lossAge >= HOUR_SECONDS) continue;
+    const time = new Date(lastLoss).toISOString().slice(11, 16);
+    const status = members.includes(node.id) ? '. It has rejoined' : '';
+    yield createProblem(checks.CorosyncNodeVanished, nodeLabels(node), {
+      cause: `a crash, a pause, fencing or a network failure at ${time} UTC${status}`,
+      command: commandOnNode(node, state.localId, chooseFailureLog(state, node)),
+      forSeconds: awaitsPeers ? PEER_HISTORY_WAIT_SECONDS : undefined,
+    });
+  }
+}
+
+/** The log of the previous boot explains nothing if the node did not reboot. */
+function chooseFailureLog({ changes }: CorosyncState, { id }: Node): string {
+  const failure = changes.filter(isNodeFailure).find(({ node }) => node.id === id);
+  return failure && getDepartureKind(failure) === 'isolated'
+    ? 'journalctl -u corosync --since=-1h'
+    : 'journalctl --boot=-1 --lines=100   # the end of its previous boot, if it has rebooted';
+}
+
+/** Finds nodes whose identity two machines have used within the last hour. */
+export function* findDuplicateNodes(state: CorosyncState): Iterable<Problem> {
+  for (const node of state.configuration?.nodes ?? []) {
+    if (!state.twins.includes(node.id)) continue;
+    yield createProblem(checks.CorosyncDuplicateNode, nodeLabels(node), {
+      cause:
+        'a second machine, such as a copy from a backup, has joined with its name and address. Power off one of the two',
+      command: sh`ip neighbour show ${node.links[0]?.address}   # shows the MAC address that responds`,
+    });
+  }
+}
+
+/** Reports the node that holds the reboot lock, if there is one. */
+export function* findRebootLockHolder(state: CorosyncState): Iterable<Problem> {
+  const holder = state.rebooting;
+  if (holder === undefined) return;
+  yield createProblem(checks.CorosyncRebootLockHeld, nodeLabels(holder), {
+    cause: 'may-reboot has approved its reboot, and it has not rebooted yet',
+    command: commandOnNode(holder, state.localId, 'uptime'),
+  });
+}

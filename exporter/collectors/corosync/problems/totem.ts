@@ -1,0 +1,96 @@
+import type { ClusterEvent } from '../../../model/event.ts';
+import { commandOnNode } from '../../../model/node.ts';
+import { createProblem, type Problem } from '../../../model/problem.ts';
+import { formatList } from '../../../util/text.ts';
+import * as checks from '../checks.ts';
+import { getLocalNodeName } from '../config.ts';
+import type { CorosyncState } from '../state.ts';
+import { RECENT_WINDOW_MS } from '../totem.ts';
+
+/** A healthy network also needs some retransmits. */
+const MAX_RETRANSMITS = 100;
+/** A node that restarts loses its links only once or twice. */
+const MAX_LINK_FAILURES = 3;
+/** Events that also cost tokens and messages on a healthy network. */
+const MEMBERSHIP_EVENT_KINDS: ReadonlySet<ClusterEvent['kind']> = new Set([
+  'membership',
+  'loss',
+  'quorum',
+  'up',
+]);
+
+const listRecentEvents = ({ changes, time }: CorosyncState): readonly ClusterEvent[] =>
+  changes.filter((event) => time - event.time < RECENT_WINDOW_MS);
+
+/** Finds the nodes on which Corosync has recently gone without CPU time for too long. */
+export function* findSchedulingDelays(state: CorosyncState): Iterable<Problem> {
+  const { localId, configuration } = state;
+  const delays = listRecentEvents(state).filter((event) => event.kind === 'pause');
+  if (delays.length === 0 || configuration === undefined) return;
+  const { nodes, tokenTimeout } = configuration;
+  const timeout = tokenTimeout ? `. The token timeout is ${tokenTimeout} s` : '';
+  for (const node of nodes) {
+    const lengths = delays
+      .filter(({ from }) => (from?.id ?? localId) === node.id)
+      .map(({ seconds }) => seconds);
+    if (lengths.length === 0) continue;
+    yield createProblem(
+      checks.CorosyncStarved,
+      { node: node.name },
+      {
+        cause: `it was not scheduled for ${Math.max(...lengths).toFixed(1)} s${timeout}`,
+        command: commandOnNode(node, localId, 'vmstat 1 5'),
+        alertingNode: node.name,
+      },
+    );
+  }
+}
+
+/**
+ * Checks for recent packet loss on the local node. The check has a delay, because Corosync
+ * loses the token some time before it reports that a node has left.
+ */
+export function* findPacketLoss(state: CorosyncState): Iterable<Problem> {
+  const events = listRecentEvents(state);
+  const hasMembershipChanged = events.some(({ kind }) =>
+    MEMBERSHIP_EVENT_KINDS.has(kind),
+  );
+  const symptoms = [
+    ...(hasMembershipChanged ? [] : listTotemSymptoms(state)),
+    ...(countLocalLinkFailures(events, state.localId) > MAX_LINK_FAILURES
+      ? [`links went down more than ${MAX_LINK_FAILURES} times`]
+      : []),
+  ];
+  if (symptoms.length === 0) return;
+  yield createProblem(
+    checks.CorosyncNetworkTrouble,
+    { node: getLocalNodeName(state) },
+    {
+      cause: `in the last three minutes, ${formatList(symptoms)}`,
+      command: 'ip -statistics link   # look for errors and drops',
+    },
+  );
+}
+
+function* listTotemSymptoms({ trouble, totem }: CorosyncState): Iterable<string> {
+  const { tokenLosses = 0, retransmits = 0 } = trouble ?? {};
+  if (tokenLosses > 0) yield 'the token was lost';
+  if (retransmits > MAX_RETRANSMITS)
+    yield `more than ${MAX_RETRANSMITS} messages were retransmitted`;
+  if (totem?.firewall_enabled_or_nic_failure === 1)
+    yield 'Corosync could not send (firewall_enabled_or_nic_failure)';
+}
+
+/** The links to a node that was shut down do not count, and neither do those of peers. */
+function countLocalLinkFailures(
+  events: readonly ClusterEvent[],
+  localId: number | undefined,
+): number {
+  const departed = events.flatMap((event) =>
+    event.kind === 'membership' ? event.left : [],
+  );
+  return events
+    .filter((event) => event.kind === 'links')
+    .filter(({ connected, from }) => !connected && (from?.id ?? localId) === localId)
+    .filter(({ node }) => !departed.some(({ id }) => id === node.id)).length;
+}

@@ -1,0 +1,162 @@
+import { VotequorumFlag, type VotequorumInfo } from '../../../../src/index.ts';
+import { nodeLabels } from '../../../model/node.ts';
+import {
+  createProblem,
+  type Problem,
+  type ProblemDetails,
+} from '../../../model/problem.ts';
+import type { ResourceManager } from '../../../model/service.ts';
+import { sh } from '../../../util/shell.ts';
+import * as checks from '../checks.ts';
+import { getLocalNodeName } from '../config.ts';
+import { findAbsentNodes, findMemberNodes } from '../membership.ts';
+import type { CorosyncState } from '../state.ts';
+import {
+  adjustsExpectedVotes,
+  allowsTwoQuoratePartitions,
+  countConfiguredVotes,
+  countVotesWithout,
+  hasFlag,
+  hasQuorumWithout,
+  hostsQuorumServer,
+  lacksQdeviceVote,
+} from '../votequorum.ts';
+import { wasShutDownCleanly } from './departures.ts';
+
+const SHOW_VOTES = 'corosync-quorumtool -s';
+
+/** Returns a phrase such as "2 votes are needed". */
+const formatNeededVotes = (count: number): string =>
+  `${count} ${count === 1 ? 'vote is' : 'votes are'} needed`;
+
+/** Checks that a configured quorum device votes for the local node. */
+export function* findQdeviceProblems(state: CorosyncState): Iterable<Problem> {
+  if (state.votes === undefined || !lacksQdeviceVote(state)) return;
+  yield createProblem(
+    checks.CorosyncQdeviceNotVoting,
+    { node: getLocalNodeName(state) },
+    explainMissingQdeviceVote(state.votes),
+  );
+}
+
+/** Returns the cause and the next step for a quorum device that does not vote. */
+export function explainMissingQdeviceVote(
+  votes: VotequorumInfo,
+): Pick<ProblemDetails, 'command'> & { readonly cause: string } {
+  if (!hasFlag(votes, VotequorumFlag.VOTEQUORUM_INFO_QDEVICE_REGISTERED)) {
+    return {
+      cause: 'corosync-qdevice is not registered with Corosync',
+      command: 'systemctl status corosync-qdevice',
+    };
+  }
+  return {
+    cause: hasFlag(votes, VotequorumFlag.VOTEQUORUM_INFO_QDEVICE_ALIVE)
+      ? 'corosync-qdevice runs, but its server is unreachable or votes for another partition'
+      : 'corosync-qdevice is registered, but sends no heartbeat',
+    command: 'timeout 5 corosync-qdevice-tool -sv',
+  };
+}
+
+/** Checks that quorum needs a majority of all votes, both now and after a restart. */
+export function* findLowExpectedVotes(state: CorosyncState): Iterable<Problem> {
+  const report = (cause: string): Problem =>
+    createProblem(
+      checks.CorosyncExpectedVotesTooLow,
+      {},
+      { cause, command: SHOW_VOTES },
+    );
+  const describeShare = (needed: number | undefined) =>
+    `quorum needs only ${needed} of ${countConfiguredVotes(state)} votes`;
+  if (allowsTwoQuoratePartitions(state)) {
+    yield report(describeShare(state.votes?.quorum));
+    return;
+  }
+  // The expected votes rise when nodes join, but a restart begins with the file's value.
+  const expected = state.configuration?.expectedVotes;
+  if (!expected) return;
+  const needed = Math.floor(expected / 2) + 1;
+  if (allowsTwoQuoratePartitions(state, needed))
+    yield report(
+      `after a restart, ${describeShare(needed)} (expected_votes: ${expected})`,
+    );
+}
+
+/** Finds the members without which the others would, or might, lose quorum. */
+export function* findNodesNeededForQuorum(state: CorosyncState): Iterable<Problem> {
+  const { votes, quorum } = state;
+  // Without a quorum provider, there are neither votes nor quorum.
+  if (votes === undefined && quorum === undefined) return;
+  if (quorum?.quorate === false) return;
+  for (const node of findMemberNodes(state)) {
+    const keepsQuorum = hasQuorumWithout(state, node.id);
+    if (keepsQuorum) continue;
+    const details = {
+      command: SHOW_VOTES,
+      blocksRebootOf: [node.name],
+      owners: [node.name],
+    };
+    if (keepsQuorum === undefined || votes === undefined) {
+      const cause = explainUnknownMargin(state, node.id);
+      yield createProblem(checks.CorosyncQuorumMarginUnknown, nodeLabels(node), {
+        ...details,
+        cause,
+      });
+      continue;
+    }
+    const remaining = countVotesWithout(state, node.id);
+    const qnetd = hostsQuorumServer(state, node.id)
+      ? '. The server of the quorum device runs on that node'
+      : '';
+    const canHaveSpareVote = votes.nodeExpectedVotes > votes.quorum;
+    yield createProblem(checks.CorosyncOneVoteFromQuorumLoss, nodeLabels(node), {
+      ...details,
+      cause: `${formatNeededVotes(votes.quorum)}, and ${remaining} would remain${qnetd}`,
+      forSeconds: canHaveSpareVote ? undefined : Infinity,
+    });
+  }
+}
+
+function explainUnknownMargin(state: CorosyncState, nodeId: number): string {
+  if (state.votes === undefined) return 'votequorum does not report the votes';
+  return countVotesWithout(state, nodeId) === undefined
+    ? 'the current votes differ from those in corosync.conf'
+    : 'the quorum device uses master_wins, and does not report which node it prefers';
+}
+
+/**
+ * Finds unreachable nodes that could run the same services as this partition, because
+ * they do not need it for quorum and will not be fenced.
+ */
+export function* findSplitBrainRisks(
+  state: CorosyncState,
+  { fencingDisabled, ignoresQuorum, watchdog, services }: ResourceManager,
+): Iterable<Problem> {
+  // A watchdog fences a node only if that node has lost quorum.
+  const reliesOnWatchdog = Boolean(watchdog) && services.length > 0;
+  if (!fencingDisabled && !reliesOnWatchdog) return;
+  const { votes, changes } = state;
+  const unreachable = findAbsentNodes(state).filter(
+    ({ id }) => !wasShutDownCleanly(id, changes),
+  );
+  const theirVotes = unreachable.reduce((sum, node) => sum + node.votes, 0);
+  const canBeQuorate =
+    votes !== undefined && !adjustsExpectedVotes(votes) && theirVotes >= votes.quorum;
+  if (!canBeQuorate && !ignoresQuorum) return;
+  const independence = canBeQuorate
+    ? `can keep quorum without this partition (${describeLowQuorum(votes)})`
+    : 'keeps its services without quorum (no-quorum-policy=ignore)';
+  const fencing = fencingDisabled
+    ? 'fencing is disabled'
+    : 'its watchdog does not reset it while it has quorum';
+  for (const node of unreachable) {
+    yield createProblem(checks.CorosyncSplitBrainRisk, nodeLabels(node), {
+      cause: `it is unreachable, ${independence}, and ${fencing}`,
+      command: sh`ping ${node.name}   # if it is running, stop the services on one side before you repair the network`,
+    });
+  }
+}
+
+const describeLowQuorum = (votes: VotequorumInfo): string =>
+  hasFlag(votes, VotequorumFlag.VOTEQUORUM_INFO_TWONODE)
+    ? 'two_node'
+    : `only ${formatNeededVotes(votes.quorum)}`;
