@@ -1,4 +1,5 @@
 import { getReadingValue, isResponding } from '../collectors/corosync/daemon.ts';
+import { serializeCorosyncStateV1 } from '../collectors/corosync/legacy-state-v1.ts';
 import { serializeProxmoxStateV1 } from '../collectors/proxmox/legacy-state-v1.ts';
 import {
   dedupeByLegacyLabels,
@@ -24,6 +25,7 @@ export function serializeStateV1(state: ClusterState): object {
   const proxmoxState = getReadingValue(proxmox) ?? lastProxmox;
   return {
     ...rest,
+    ...serializeCorosyncStateV1(state),
     alerts: dedupeByLegacyLabels(
       alerts.filter((alert) => alert.state === 'firing'),
     ).map(serializeLegacyAlert),
