@@ -1,20 +1,53 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { expect, test } from 'vitest';
+import type { Collector } from '../../exporter/collectors/collector.ts';
+import { collectors } from '../../exporter/collectors/index.ts';
 import { tempDir } from '../support/temp-dir.ts';
 
-test('the source in CONTRIBUTING.md works', async () => {
+/** Loads the example of CONTRIBUTING.md, with its sysfs directory replaced. */
+async function importExample(sysfs: string): Promise<Collector> {
   const [, code = ''] =
     /```ts\n(.*?)```/s.exec(readFileSync('CONTRIBUTING.md', 'utf8')) ?? [];
-  const file = join(tempDir, 'dlm.ts');
-  writeFileSync(file, code.replaceAll("'../", `'${resolve('exporter')}/`));
-  const { dlm, stopped } = await import(file);
+  const file = join(tempDir, 'collector.ts');
+  const source = code
+    .replace(
+      /from '(\.[^']+)'/g,
+      (_, path) => `from '${resolve('exporter/collectors/dlm', path)}'`,
+    )
+    .replace('/sys/kernel/dlm', sysfs);
+  writeFileSync(file, source);
+  return (await import(file)).dlmCollector;
+}
 
-  const problems = () => dlm.managerOf({ dlm: stopped(join(tempDir, 'dlm')) }).problems;
-  expect(problems()).toEqual([]);
+test('the collector in CONTRIBUTING.md needs only its registration to be served and documented', async () => {
+  const sysfs = join(tempDir, 'dlm');
   for (const [name, status] of Object.entries({ a: 'ff\n', b: '0\n' })) {
-    mkdirSync(join(tempDir, 'dlm', name), { recursive: true });
-    writeFileSync(join(tempDir, 'dlm', name, 'recover_status'), status);
+    mkdirSync(join(sysfs, name), { recursive: true });
+    writeFileSync(join(sysfs, name, 'recover_status'), status);
   }
-  expect(problems()).toMatchObject([{ about: 'Lockspace b', what: 'is stopped' }]);
+  const dlm = await importExample(sysfs);
+  (collectors as Collector[]).push(dlm);
+  // These modules read the list of collectors when they are loaded.
+  const { generatedFiles } = await import('../../scripts/generate/files.ts');
+  const { ClusterMonitor } = await import('../../exporter/monitor/cluster-monitor.ts');
+  const { createDemo } = await import('../../exporter/demo/scenario.ts');
+  const { exposeText } = await import('../support/expose-text.ts');
+
+  const sources = [dlm.createReader?.({}) as never];
+  const text = await exposeText(
+    new ClusterMonitor({ corosync: createDemo(), sources, join: false }),
+  )();
+  expect(text).toContain('dlm_lockspace_running{lockspace="a"} 1\n');
+  expect(text).toContain('corosync_exporter_collector_success{collector="dlm"} 1\n');
+  expect(text).toMatch(
+    /^corosync_health_check\{check="DlmLockspaceStopped",.*lockspace="b"/m,
+  );
+  expect(generatedFiles['config/alerts.yml']?.()).toContain(
+    'alert: DlmLockspaceStopped',
+  );
+  expect(generatedFiles['docs/alerts.md']?.()).toContain('### DlmLockspaceStopped');
+  expect(generatedFiles['docs/metrics.md']?.()).toContain(
+    '`dlm_lockspace_running{lockspace}`',
+  );
 });

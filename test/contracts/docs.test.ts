@@ -1,179 +1,153 @@
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
-import { parse } from 'yaml';
 import { cluster } from '../../dashboards/cluster.ts';
 import { clusters } from '../../dashboards/clusters.ts';
 import { services } from '../../dashboards/services.ts';
 import { settings } from '../../exporter/config/config.ts';
-import { knownProblems } from '../../exporter/health/legacy-phrases.ts';
-import { rulesIn } from '../e2e/alerts/promtool.ts';
-import { everyProblem, urgencyOf } from '../every-problem.ts';
-import { releasedRules, ruleFiles } from '../support/rule-files.ts';
+import { allChecks } from '../../exporter/health/catalog.ts';
+import { generatedFiles } from '../../scripts/generate/files.ts';
+import { allMetrics } from '../../scripts/generate/metric-reference.ts';
+import { ruleGroups } from '../../scripts/generate/rule-files.ts';
+import { alertingFiles } from '../support/rule-files.ts';
 
 const read = (file: string): string => readFileSync(file, 'utf8');
-const guides = readdirSync('docs').filter((name) => name.endsWith('.md'));
+const guides = execFileSync('find', ['docs', '-name', '*.md'], { encoding: 'utf8' })
+  .trim()
+  .split('\n');
 const documents = [
   'README.md',
   'CONTRIBUTING.md',
+  'CHANGELOG.md',
   'src/README.md',
-  ...guides.map((name) => `docs/${name}`),
+  'helpers/README.md',
+  ...guides,
 ];
 const dashboards = [cluster, clusters, services];
-const users = [
-  ...ruleFiles,
-  ...releasedRules,
+const allRuleFiles = Object.values(alertingFiles).flatMap(({ rules }) => rules);
+const metricUsers = [
+  ...allRuleFiles,
   ...dashboards.map(({ uid }) => `dashboards/${uid}.json`),
 ];
-const manifest = JSON.parse(read('package.json'));
+const alertNames = ruleGroups.flatMap(({ rules }) => rules.map(({ alert }) => alert));
 
-/** The name, type and help of each metric. */
-const metrics = [
-  ...read('test/metrics/demo.prom').matchAll(/^# HELP (\S+) (.*)\n# TYPE \S+ (\w+)$/gm),
-].map(([, name, help, type]) => ({
-  name: String(name),
-  row: `| ${type} | ${help} |`,
-}));
-
-test('docs/metrics.md lists every metric with its type and help, and no other', () => {
-  const rows = [
-    ...read('docs/metrics.md').matchAll(
-      /^\| `(\w+)(?:\{.*\})?` (\| (?:gauge|counter) \| .*)$/gm,
-    ),
-  ];
-  expect(rows.map(([, name, row]) => `${name} ${row}`)).toEqual(
-    metrics.map(({ name, row }) => `${name} ${row}`),
-  );
-});
-
-test('every metric is used by an alert, a dashboard or a runbook', () => {
-  const text = [...users, 'docs/runbooks.md'].map(read).join();
-  expect(
-    metrics
-      .map(({ name }) => name)
-      .filter((name) => !new RegExp(`\\b${name}\\b`).test(text)),
-  ).toEqual([]);
-});
-
-test('alerts and dashboards use no metric that does not exist', () => {
-  const known = new Set(metrics.map(({ name }) => name));
-  const prefixes = [...new Set([...known].map((name) => name.replace(/_.*/, '')))];
-  for (const file of users) {
-    const used =
-      read(file).match(new RegExp(`\\b(${prefixes.join('|')})_\\w+`, 'g')) ?? [];
-    const unknown = used.filter((name) => !known.has(name));
-    expect(unknown, file).toEqual([]);
-  }
-});
-
-test('the JSON files of the dashboards are up to date', () => {
-  for (const each of dashboards) {
-    expect(JSON.parse(read(`dashboards/${each.uid}.json`))).toEqual(
-      JSON.parse(JSON.stringify(each)),
-    );
-  }
-});
-
-test('every alert links to its runbook, which starts with commands', () => {
-  const rules = ruleFiles.flatMap(rulesIn);
-  const sections = read('docs/runbooks.md').split(/^## /m);
-  for (const { alert, annotations } of rules) {
-    // The exporter finds what this one is about.
-    if (alert === undefined || alert === 'CorosyncProblem') continue;
-    expect(annotations.runbook_url).toBe(
-      `${manifest.homepage}/blob/main/docs/runbooks.md#${alert.toLowerCase()}`,
-    );
-    expect(
-      sections.find((section) => section.startsWith(`${alert}\n`)),
-      alert,
-    ).toMatch(/\*\*Check\*\*\n\n {4}\S/);
-  }
-});
-
-const anchor = (heading: string) =>
+/** Returns the anchor that GitHub gives a heading. */
+const toAnchor = (heading: string) =>
   heading
     .toLowerCase()
     .replace(/[^\w -]/g, '')
     .replaceAll(' ', '-');
 
-/** Where links into a document can lead. */
-const anchorsIn = (file: string): string[] => [
+const listAnchors = (file: string): string[] => [
   ...Array.from(read(file).matchAll(/^#+ (.*)$/gm), ([, heading = '']) =>
-    anchor(heading),
+    toAnchor(heading),
   ),
   ...Array.from(read(file).matchAll(/<a id="(.*?)">/g), ([, id = '']) => id),
 ];
 
-const problems = everyProblem();
+test.each(Object.entries(generatedFiles))(
+  '%s is up to date (npm run generate)',
+  (file, render) => {
+    expect(read(file)).toBe(render());
+  },
+);
 
-test('docs/problems.md says about each problem how bad it is, and when somebody is called', () => {
-  const sections = read('docs/problems.md').matchAll(/^### (.*)\n\n\*\*(.*?)\.\*\*/gm);
-  expect(Array.from(sections, ([, what, urgency]) => `${what}: ${urgency}`)).toEqual(
-    knownProblems.map((what) => `${what}: ${urgencyOf(what, problems)}`),
-  );
+test('the JSON files of the dashboards are up to date (npm run generate)', () => {
+  for (const dashboard of dashboards)
+    expect(JSON.parse(read(`dashboards/${dashboard.uid}.json`))).toEqual(
+      JSON.parse(JSON.stringify(dashboard)),
+    );
 });
 
-test('exporter.yml knows the words of each problem', () => {
-  const words = new Set(problems.map(({ what }) => what));
-  expect([...words].sort()).toEqual([...knownProblems].sort());
+test('every alert has a reference entry with its meaning, diagnosis and fix', () => {
+  const entries = read('docs/alerts.md').split(/^### /m);
+  const isComplete = (alert: string) =>
+    /\*\*Meaning\.\*\*.*\*\*Diagnosis\.\*\*.*\*\*Fix\.\*\*/s.test(
+      entries.find((entry) => entry.startsWith(`${alert}\n`)) ?? '',
+    );
+  expect(alertNames.filter((alert) => !isComplete(alert))).toEqual([]);
 });
 
-test('links from the alerts of all versions lead somewhere', () => {
-  const urls = [...ruleFiles, ...releasedRules].flatMap((file) =>
-    [...read(file).matchAll(/runbooks\.md#([\w-]+)/g)].map(([, id = '']) => id),
-  );
-  expect(urls.length).toBeGreaterThan(40);
-  // These were headings, too.
-  const others = [
-    'planned-work',
-    'two-nodes-do-not-hear-each-other',
-    'ping-works-but-corosync-does-not-connect',
-    'remove-a-quorum-device-without-quorum',
-    'pacemakers-commands',
-    'end-a-maintenance',
-    'exceptions',
-    'useful-queries',
-  ];
-  expect(anchorsIn('docs/runbooks.md')).toEqual(
-    expect.arrayContaining([...urls, ...others]),
-  );
+test('rules and dashboards use only metrics that exist', () => {
+  const names = allMetrics.map(({ name }) => name);
+  const prefixes = new Set(names.map((name) => name.replace(/_.*/, '')));
+  const pattern = new RegExp(`\\b(${[...prefixes].join('|')})_\\w+`, 'g');
+  for (const file of metricUsers)
+    expect(
+      (read(file).match(pattern) ?? []).filter((name) => !names.includes(name)),
+      file,
+    ).toEqual([]);
 });
 
-test('Alertmanager knows the alerts of all files', () => {
-  const { route } = parse(read('config/alertmanager.yml'));
-  const warnings = route.routes.at(-1).matchers[0].replace(/^alertname=~"|"$/g, '');
-  const names = ruleFiles.flatMap(rulesIn).flatMap(({ alert }) => alert ?? []);
-  expect(names.filter((name) => !new RegExp(`^(${warnings})$`).test(name))).toEqual([]);
+test('the docs name only alerts that exist', () => {
+  const pattern = /\b(?:Corosync|Pacemaker|Proxmox|Drbd)[A-Z][a-z]\w+/g;
+  for (const file of [
+    'README.md',
+    ...guides.filter((each) => dirname(each) === 'docs'),
+  ])
+    expect(
+      (read(file).match(pattern) ?? []).filter((name) => !alertNames.includes(name)),
+      file,
+    ).toEqual([]);
+});
+
+test('the runbook links of all releases resolve', () => {
+  const links = allRuleFiles.flatMap((file) => [
+    ...read(file).matchAll(/(docs\/\w+\.md)#([\w-]+)/g),
+  ]);
+  expect(links.length).toBeGreaterThan(100);
+  const anchors = new Map(guides.map((file) => [file, listAnchors(file)]));
+  for (const [, file = '', anchor] of links)
+    expect(anchors.get(file), file).toContain(anchor);
+  // CorosyncProblem derives its link from the phrase.
+  expect(anchors.get('docs/problems.md')).toEqual(
+    expect.arrayContaining(
+      allChecks.map(({ id, legacy }) => toAnchor(legacy?.[1] ?? id)),
+    ),
+  );
+  // These were headings in a release.
+  expect(anchors.get('docs/runbooks.md')).toEqual(
+    expect.arrayContaining(
+      read('test/contracts/released-runbook-anchors.txt').trim().split('\n'),
+    ),
+  );
 });
 
 test('docs/configuration.md lists every setting', () => {
-  const rows = [...read('docs/configuration.md').matchAll(/^\| `([\w.-]+)` \|/gm)].map(
-    ([, name]) => name,
-  );
-  expect(rows).toEqual(Object.keys(settings));
+  const rows = read('docs/configuration.md').matchAll(/^\| `([\w.-]+)` \|/gm);
+  expect(Array.from(rows, ([, name]) => name)).toEqual(Object.keys(settings));
 });
 
-test('links between the documents lead somewhere', () => {
-  for (const document of documents) {
-    for (const [, target = ''] of read(document).matchAll(
-      /\]\((?!https?:)([^)]+)\)/g,
-    )) {
-      const [path = '', section] = target.split('#');
-      const file = path === '' ? document : join(dirname(document), path);
-      const message = `${document}: ${target}`;
-      if (section) expect(anchorsIn(file), message).toContain(section);
-      else expect(existsSync(file), message).toBe(true);
-    }
-  }
+test('the links between documents resolve', () => {
+  const broken = documents.flatMap((document) =>
+    Array.from(
+      read(document).matchAll(/\]\((?!https?:)([^)]+)\)/g),
+      ([, target = '']) => target,
+    )
+      .filter((target) => {
+        const [path = '', anchor] = target.split('#');
+        const file = path === '' ? document : join(dirname(document), path);
+        return (
+          !existsSync(file) ||
+          (anchor !== undefined && !listAnchors(file).includes(anchor))
+        );
+      })
+      .map((target) => `${document}: ${target}`),
+  );
+  expect(broken).toEqual([]);
 });
 
-test('the files that CONTRIBUTING.md names are there', () => {
-  const names = read('CONTRIBUTING.md').matchAll(
-    /`((?:config|dashboards|docs|exporter|packaging|src|test)\/[\w./-]+)`/g,
-  );
-  const files = Array.from(names, ([, name = '']) => name);
-  expect(files.length).toBeGreaterThan(10);
-  expect(files.filter((file) => !file.includes('NAME') && !existsSync(file))).toEqual(
+test('the source files that the docs name exist', () => {
+  const pattern =
+    /`((?:bench|config|dashboards|docs|exporter|helpers|packaging|scripts|src|test)\/[\w./-]+)`/g;
+  const paths = documents
+    .filter((file) => file !== 'CHANGELOG.md')
+    .flatMap((file) =>
+      Array.from(read(file).matchAll(pattern), ([, path = '']) => path),
+    );
+  expect(paths.length).toBeGreaterThan(10);
+  expect(paths.filter((path) => !path.includes('NAME') && !existsSync(path))).toEqual(
     [],
   );
 });
