@@ -137,3 +137,14 @@ export const DrbdKernelModuleMissing = defineCheck({
   impact: 'After a reboot, the replicas on {node} would be unavailable.',
   legacy: ['{node}', 'would start without DRBD'],
 });
+
+/** Fails when DRBD is configured on the local node, but its kernel has no suitable module. */
+export const DrbdCannotStart = defineCheck({
+  id: 'DrbdCannotStart',
+  severity: 'warning',
+  forSeconds: 5 * MINUTE_SECONDS,
+  labels: ['node'],
+  summary: 'DRBD cannot start on {node}',
+  impact:
+    'The replicas on {node} receive no writes, and services that use them cannot fail over to {node}.',
+});

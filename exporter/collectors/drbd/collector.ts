@@ -1,61 +1,33 @@
 import { listChecks } from '../../model/check.ts';
-import type { Manager } from '../../model/transitional.ts';
-import {
-  type Problems,
-  problem,
-  problemsOf as serviceProblems,
-  toDefinitions,
-  warning,
-} from '../../model/transitional.ts';
 import type { Collector } from '../collector.ts';
-import { getLocalNodeName } from '../corosync/config.ts';
-import { oldHelper } from '../helper-problems.ts';
+import { getReadingValue } from '../corosync/daemon.ts';
 import * as checks from './checks.ts';
-import { metrics } from './metrics.ts';
-import { problemsIn } from './problems.ts';
+import { drbdMetrics } from './metrics.ts';
+import { findDrbdProblems, findUnknownDrbdChecks } from './problems.ts';
 import { DrbdReader } from './reader.ts';
+import { memoizePerSnapshot } from './snapshot-cache.ts';
 import type { DrbdCluster } from './state.ts';
 
-/** DRBD, as the rest of the exporter sees it. It runs nothing itself. */
-const drbd = {
-  open: () => new DrbdReader(),
-  metrics,
-
-  managerOf(cluster: DrbdCluster): Manager {
-    return { services: [], nodes: [], problems: [...problemsOf(cluster)] };
-  },
-};
-
-function* problemsOf(cluster: DrbdCluster): Problems {
-  const { drbd } = cluster;
-  const about = `DRBD on ${getLocalNodeName(cluster)}`;
-  if (typeof drbd !== 'string') {
-    yield* problemsIn(drbd, cluster);
-    if (drbd.isOld) yield oldHelper('drbd-status', 'corosync-exporter-drbd');
-  }
-  if (drbd === 'silent') {
-    const command = 'timeout 5 drbdsetup status';
-    yield warning(about, 'does not answer', { command, needed: 'all' });
-  }
-  if (drbd === 'unwatched') {
-    yield problem('unknown', about, 'is not watched', {
-      why: 'nobody tells the exporter whether its copies are up to date',
-      command:
-        'systemctl enable --now corosync-exporter-drbd   # in a container, mount /run/corosync-exporter',
-      needed: 'all',
-    });
-  }
-}
-
+/** Monitors the DRBD resources of the local node: their replicas, connections and quorum. */
 export const drbdCollector: Collector<DrbdCluster> = {
   name: 'drbd',
-  metrics: [],
+  metrics: drbdMetrics,
   checks: listChecks(checks),
-  createReader: drbd.open,
-  discoverMetrics: (state) => toDefinitions(drbd.metrics(state)),
-  describeServices: drbd.managerOf,
-  findProblems(state) {
-    const { problems, services } = drbd.managerOf(state);
-    return [...problems, ...serviceProblems(services)];
+  createReader: () => new DrbdReader(),
+  findProblems: findDrbdProblems,
+  findUnknownChecks: findUnknownDrbdChecks,
+  listSubjects(state) {
+    const drbd = getReadingValue(state.drbd);
+    return drbd ? listLabelValues(drbd) : [];
   },
 };
+
+/** Includes the nodes, because a DRBD peer need not be a member of the cluster. */
+const listLabelValues = memoizePerSnapshot(({ resources }): readonly string[] => {
+  const values = new Set<string>();
+  for (const { name, replicas } of resources) {
+    values.add(name);
+    for (const { volume, node } of replicas) values.add(`${volume}`).add(node);
+  }
+  return [...values];
+});

@@ -1,59 +1,66 @@
 import type { ServiceEvent } from '../../model/service.ts';
 import { formatList } from '../../util/text.ts';
-import { isAlone } from './problems.ts';
-import type { DrbdState, Replica } from './state.ts';
+import { isDisconnected } from './replicas.ts';
+import { memoizePerSnapshot } from './snapshot-cache.ts';
+import type { DrbdState } from './state.ts';
+
+// The text of a note is part of its event ID, which is stored and sent to peers. A new
+// wording would show an event twice after an upgrade, or in a cluster of mixed versions.
+const formatDisconnect = (node: string): string =>
+  `DRBD lost the connection to ${node}`;
+const formatRecovery = (node: string): string => `${node} has all data of DRBD again`;
 
 /**
- * When connections were lost, and which nodes have all data again. drbd-status
- * remembers the first, and the second is what has changed since the state before.
+ * Lists one event per disconnected peer, for all of its resources. The time comes from
+ * drbd-status, so it survives a restart of the exporter.
  */
-export function eventsIn(
-  before: DrbdState | undefined,
-  now: DrbdState,
-): ServiceEvent[] {
-  const old = nodesOf(copiesIn(now).filter(isOld));
-  const lost = copiesIn(now).filter((copy) => copy.since && isAlone(copy));
-  return [
-    ...nodesOf(lost).map((node) => lossOf(lost.filter((copy) => copy.node === node))),
-    ...nodesOf(copiesIn(before).filter(isOld))
-      .filter((node) => !old.includes(node))
-      .map(returnOf),
-  ];
+export const listDisconnectEvents = memoizePerSnapshot(
+  ({ resources }): readonly ServiceEvent[] => {
+    const outages = new Map<string, { time: number; names: Set<string> }>();
+    for (const { name, replicas } of resources) {
+      for (const replica of replicas) {
+        const { node, staleSinceMs: time } = replica;
+        if (!time || !isDisconnected(replica)) continue;
+        const outage = outages.get(node) ?? { time, names: new Set<string>() };
+        outage.time = Math.min(outage.time, time);
+        outage.names.add(name);
+        outages.set(node, outage);
+      }
+    }
+    return Array.from(outages, ([node, { time, names }]) => ({
+      kind: 'note',
+      time,
+      node,
+      text: formatDisconnect(node),
+      importance: 2,
+      detail: formatList([...names]),
+    }));
+  },
+);
+
+/** Lists one event per node whose last stale replica has recovered between two snapshots. */
+export function listRecoveryEvents(
+  previous: DrbdState,
+  current: DrbdState,
+): readonly ServiceEvent[] {
+  const stillDegraded = findDegradedNodes(current);
+  return [...findDegradedNodes(previous)]
+    .filter((node) => !stillDegraded.has(node))
+    .map((node) => ({
+      kind: 'note',
+      time: Date.now(),
+      node,
+      text: formatRecovery(node),
+      importance: 0,
+      ends: formatDisconnect(node),
+    }));
 }
 
-type Named = Replica & { readonly resource: string };
-
-const copiesIn = (state: DrbdState | undefined): readonly Named[] =>
-  state?.resources.flatMap(({ name: resource, copies }) =>
-    copies.map((copy) => ({ ...copy, resource })),
-  ) ?? [];
-
-const nodesOf = (copies: readonly Replica[]) => [
-  ...new Set(copies.map(({ node }) => node)),
-];
-
-const isOld = (copy: Replica): boolean => copy.complete === false || isAlone(copy);
-
-const lossText = (node: string) => `DRBD lost the connection to ${node}`;
-
-/** One for all resources that lost the node. */
-const lossOf = (copies: readonly Named[]): ServiceEvent => {
-  const [{ node }] = copies as [Named];
-  return {
-    kind: 'note',
-    time: Math.min(...copies.map(({ since = 0 }) => since)),
-    node,
-    text: lossText(node),
-    importance: 2,
-    detail: formatList([...new Set(copies.map(({ resource }) => resource))]),
-  };
-};
-
-const returnOf = (node: string): ServiceEvent => ({
-  kind: 'note',
-  time: Date.now(),
-  node,
-  text: `${node} has all data of DRBD again`,
-  importance: 0,
-  ends: lossText(node),
+const findDegradedNodes = memoizePerSnapshot(({ resources }): ReadonlySet<string> => {
+  const nodes = new Set<string>();
+  for (const { replicas } of resources)
+    for (const replica of replicas)
+      if (replica.isUpToDate === false || isDisconnected(replica))
+        nodes.add(replica.node);
+  return nodes;
 });

@@ -1,42 +1,64 @@
-import type { Sample } from '../../model/metric.ts';
-import type { Metrics } from '../../model/transitional.ts';
+import type { MetricDefinition, Sample } from '../../model/metric.ts';
 import { getReadingValue, isResponding } from '../corosync/daemon.ts';
-import type { DrbdCluster, Replica } from './state.ts';
+import { memoizePerSnapshot } from './snapshot-cache.ts';
+import type { DrbdCluster, DrbdResource } from './state.ts';
 
-/** Which copies are old, and can the resources that are primary here be used? */
-export function metrics({ drbd }: DrbdCluster): Metrics {
-  const resources = getReadingValue(drbd)?.resources;
-  const measure = (
-    value: (copy: Replica, own?: Replica) => number | boolean | undefined,
-  ) =>
-    resources?.flatMap(({ name: resource, copies }) =>
-      copies.map((copy): Sample => {
-        const { volume, node } = copy;
-        const own = copies.find(
-          (each) => each.volume === volume && each.connection === 'local',
-        );
-        return [{ resource, volume, node }, value(copy, own)];
-      }),
-    );
-  return {
-    drbd_up: ['1 if DRBD on this node answers, else 0.', isResponding(drbd)],
-    drbd_resource_usable: [
-      '1 if this node can use the resource, which is primary there, else 0.',
-      resources
-        ?.filter(({ primary }) => primary)
-        .map(({ name, blocked }) => [{ resource: name }, blocked === undefined]),
-    ],
-    drbd_copy_up_to_date: [
-      '1 if the copy of the volume on the node has all data, else 0.',
-      // While everything is well, each node reports only its own: that saves most
-      // series.
-      measure((copy, own) =>
-        copy !== own && copy.complete && own?.complete ? undefined : copy.complete,
+/** The `drbd_*` metrics: whether resources are usable, and replicas are up to date. */
+export const drbdMetrics: readonly MetricDefinition<DrbdCluster>[] = [
+  {
+    name: 'drbd_up',
+    type: 'gauge',
+    help: 'Whether DRBD on this node is responding (1) or not (0).',
+    read: ({ drbd }) => isResponding(drbd),
+  },
+  {
+    name: 'drbd_resource_usable',
+    type: 'gauge',
+    help: 'Whether a resource that is primary on this node can serve I/O (1) or not (0).',
+    labelNames: ['resource'],
+    read: readPerResource(({ name, isPrimary, ioBlocker }) =>
+      isPrimary ? [[{ resource: name }, ioBlocker === undefined]] : [],
+    ),
+  },
+  {
+    name: 'drbd_copy_up_to_date',
+    type: 'gauge',
+    help: 'Whether the replica of a volume on a node is up to date (1) or not (0).',
+    labelNames: ['resource', 'volume', 'node'],
+    read: readPerResource(listUpToDateSamples),
+  },
+  {
+    name: 'drbd_copy_synced_ratio',
+    type: 'gauge',
+    help: 'Fraction of a replica that is in sync during a resync, from 0 to 1.',
+    labelNames: ['resource', 'volume', 'node'],
+    read: readPerResource(({ name: resource, replicas }) =>
+      replicas.flatMap(({ volume, node, resync }): Sample[] =>
+        resync ? [[{ resource, volume, node }, resync.percentInSync / 100]] : [],
       ),
-    ],
-    drbd_copy_synced_ratio: [
-      'Part of the volume that is on the node, while DRBD copies the rest.',
-      measure(({ synced }) => synced && synced / 100),
-    ],
+    ),
+  },
+];
+
+function readPerResource(
+  listSamples: (resource: DrbdResource) => readonly Sample[],
+): (state: DrbdCluster) => readonly Sample[] | undefined {
+  const listAll = memoizePerSnapshot(({ resources }) => resources.flatMap(listSamples));
+  return (state) => {
+    const drbd = getReadingValue(state.drbd);
+    return drbd && listAll(drbd);
   };
+}
+
+/** While a peer and the local replica are both up to date, only the local one has a series. */
+function listUpToDateSamples({ name: resource, replicas }: DrbdResource): Sample[] {
+  const healthyVolumes = new Set<number>();
+  const samples: Sample[] = [];
+  for (const { volume, node, connection, isUpToDate } of replicas) {
+    if (isUpToDate === undefined || (isUpToDate && healthyVolumes.has(volume)))
+      continue;
+    if (isUpToDate && connection === 'local') healthyVolumes.add(volume);
+    samples.push([{ resource, volume, node }, isUpToDate]);
+  }
+  return samples;
 }

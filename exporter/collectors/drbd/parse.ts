@@ -1,275 +1,259 @@
-import { type ConfigurationState, getLocalNodeName } from '../corosync/config.ts';
-import { neededIn, type Votes } from './quorum.ts';
-import type { DrbdQuorum, DrbdResource, DrbdState, Replica } from './state.ts';
+import {
+  type ConnectionStatus,
+  type DeviceStatus,
+  decodeHelperOutput,
+  type PeerDeviceStatus,
+  type ResourceStatus,
+} from './helper-output.ts';
+import { createPeerResolver, type NodeNames, UNNAMED_PEER } from './node-names.ts';
+import { findNodesRequiredForQuorum, type Voter } from './quorum.ts';
+import { groupByVolume } from './replicas.ts';
+import type {
+  DrbdQuorum,
+  DrbdResource,
+  DrbdState,
+  IoBlocker,
+  Replica,
+  Resync,
+} from './state.ts';
 
-/** What `drbdsetup status --json` prints for a resource, and what drbd-status adds. */
-interface Status {
-  readonly name: string;
-  readonly role: string;
-  readonly suspended: boolean;
-  /** It was a primary without quorum. */
-  readonly 'force-io-failures'?: boolean;
-  /** Null if DRBD has no quorum of its own. */
-  readonly votes?: Votes | null;
-  readonly devices: readonly Device[];
-  readonly connections: readonly Connection[];
-}
+/** A working resync never goes this long without progress. */
+const STALLED_RESYNC_SECONDS = 900;
 
-interface Device {
+/** The replication states in which the local node receives a resync. */
+const SYNC_TARGET_STATES: ReadonlySet<string> = new Set([
+  'SyncTarget',
+  'PausedSyncT',
+  'StartingSyncT',
+  'WFBitMapT',
+  'WFSyncUUID',
+]);
+
+/** The replication states in which the local node sends a resync. */
+const SYNC_SOURCE_STATES: ReadonlySet<string> = new Set([
+  'SyncSource',
+  'PausedSyncS',
+  'StartingSyncS',
+  'WFBitMapS',
+]);
+
+/** The replication states without a resync or verification, in DRBD 9 and 8.4. */
+const IDLE_STATES: ReadonlySet<string> = new Set(['Established', 'Connected']);
+
+/** One volume on a peer, together with its connection and the peer's node name. */
+interface PeerVolume {
   readonly volume: number;
-  readonly 'disk-state': string;
-  /** It has no disk on purpose. */
-  readonly client?: boolean;
-  readonly quorum?: boolean;
-  /** When it was up to date for the last time, in seconds since 1970. */
-  readonly since?: number;
+  readonly node: string;
+  readonly device: PeerDeviceStatus;
+  readonly connection: ConnectionStatus;
 }
 
-interface Connection {
-  readonly 'peer-node-id'?: number;
-  readonly name: string;
-  readonly 'connection-state': string;
-  readonly 'peer-role': string;
-  readonly peer_devices: readonly PeerDevice[];
+/** What the conversion of each volume needs to know about its resource. */
+interface ResourceContext {
+  readonly status: ResourceStatus;
+  readonly localNode: string;
+  readonly peersByVolume: ReadonlyMap<number, readonly PeerVolume[]>;
+  /** A disconnected node may have written, so even an UpToDate replica may be stale. */
+  readonly mayHaveMissedWrites: boolean;
 }
 
-interface PeerDevice {
-  readonly volume: number;
-  readonly 'replication-state': string;
-  readonly 'peer-disk-state': string;
-  readonly 'peer-client'?: boolean;
-  readonly 'resync-suspended'?: string;
-  /** KiB that this node has, and the other one lacks, or the other way round. */
-  readonly 'out-of-sync': number;
-  readonly 'percent-in-sync': number;
-  readonly since?: number;
-  /** For how many seconds that has not changed. */
-  readonly still?: number;
-}
-
-/** Seconds. Copying never rests for so long. */
-const PATIENCE = 900;
-
-/** DRBD 8.4 does not name the other node. */
-const PEER = 'peer';
-
-/** Reads what drbd-status writes. Undefined while it writes. */
-export function parseDrbdStatus(
-  text: string,
-  cluster: ConfigurationState,
-): DrbdState | undefined {
-  const [now = ''] = text.split('\n', 1);
-  const end = text.indexOf(`\n==> ${now}\n`);
-  if (now === '' || end < 0) return undefined;
-  const start = text.search(/^\[/m);
-  // Before version 0.6.0, only DRBD 9 had JSON, and nobody knew who votes.
-  if (start < 0) return { resources: [], isOld: true };
-  const found: readonly Status[] = JSON.parse(text.slice(start, end));
+/**
+ * Parses the file that drbd-status writes. Returns undefined if the file is incomplete,
+ * and throws if it is malformed.
+ */
+export function parseDrbdStatus(text: string, names: NodeNames): DrbdState | undefined {
+  const output = decodeHelperOutput(text);
+  if (output === undefined) return undefined;
+  const resolvePeer = createPeerResolver(names);
   return {
-    resources: found.map((status) => readResource(status, cluster)),
-    isOld: found.some(({ votes }) => votes === undefined),
+    localNode: names.local,
+    resources: output.resources.map((status) =>
+      parseResource(status, names.local, resolvePeer),
+    ),
+    isHelperOutdated: output.isHelperOutdated,
   };
 }
 
-function readResource(status: Status, cluster: ConfigurationState): DrbdResource {
-  const { name, role, devices, connections } = status;
-  const self = getLocalNodeName(cluster);
-  const peers = connections.map((connection) => ({
-    ...connection,
-    node: nodeOf(connection.name, cluster),
-  }));
-  const own = devices
-    .filter(({ client }) => !client)
-    .map((device) => readDevice(device, status, peers, self));
-  const others = peers.flatMap((peer) =>
-    peer.peer_devices
-      .filter((device) => !device['peer-client'])
-      .map((device) => readPeerDevice(device, peer, own, status, self)),
-  );
+function parseResource(
+  status: ResourceStatus,
+  localNode: string,
+  resolvePeer: (host: string) => string,
+): DrbdResource {
+  const peers: PeerVolume[] = [];
+  for (const connection of status.connections) {
+    const node = resolvePeer(connection.name);
+    for (const device of connection.peer_devices)
+      peers.push({ volume: device.volume, node, device, connection });
+  }
+  const context: ResourceContext = {
+    status,
+    localNode,
+    peersByVolume: groupByVolume(peers),
+    mayHaveMissedWrites: !canRuleOutUnseenWrites(status),
+  };
+
+  const replicas: Replica[] = [];
+  const upToDateVolumes = new Set<number>();
+  for (const device of status.devices) {
+    if (device.client) continue;
+    replicas.push(parseLocalReplica(device, context));
+    if (device['disk-state'] === 'UpToDate') upToDateVolumes.add(device.volume);
+  }
+  for (const peer of peers)
+    if (!peer.device['peer-client'])
+      replicas.push(parsePeerReplica(peer, upToDateVolumes.has(peer.volume), context));
+
   return {
-    name,
-    primary: role === 'Primary',
-    blocked: whyBlocked(status, self),
-    copies: [...own, ...others],
-    quorum: quorumOf(status, peers, self),
+    name: status.name,
+    isPrimary: status.role === 'Primary',
+    ioBlocker: findIoBlocker(context),
+    replicas,
+    quorum: assessQuorum(context, resolvePeer),
   };
 }
 
-/** A connection with Corosync's name of the other node. */
-type Peer = Connection & { readonly node: string };
+const isConnected = (connection: ConnectionStatus): boolean =>
+  connection['connection-state'] === 'Connected';
 
-const isTarget = /^(SyncTarget|PausedSyncT|StartingSyncT|WFBitMapT|WFSyncUUID)$/;
-const isSource = /^(SyncSource|PausedSyncS|StartingSyncS|WFBitMapS)$/;
+const isClient = (connection: ConnectionStatus): boolean =>
+  connection.peer_devices.every((device) => device['peer-client']);
 
-function readDevice(
-  { volume, 'disk-state': disk, since }: Device,
-  status: Status,
-  peers: readonly Peer[],
-  node: string,
+/** Whether the local node knows that no disconnected node has written to the resource. */
+const canRuleOutUnseenWrites = (status: ResourceStatus): boolean =>
+  status.role === 'Primary' ||
+  status.connections.some((peer) => peer['peer-role'] === 'Primary') ||
+  status.connections.every((peer) => isConnected(peer) || isClient(peer)) ||
+  (!!status.votes && status.devices.every(({ quorum }) => quorum));
+
+function parseLocalReplica(
+  { volume, 'disk-state': diskState, since }: DeviceStatus,
+  { localNode, peersByVolume, mayHaveMissedWrites }: ResourceContext,
 ): Replica {
-  const sources = peers.flatMap((peer) =>
-    peer.peer_devices
-      .filter(
-        (each) => each.volume === volume && isTarget.test(each['replication-state']),
-      )
-      .map((each) => progressOf(each, node, peer.node)),
-  );
-  const isUpToDate = disk === 'UpToDate';
-  // DRBD asks the others before it calls a copy up to date that was so before a restart.
-  const wasUpToDate = isUpToDate || disk === 'Consistent';
+  const isUpToDate = diskState === 'UpToDate';
+  // After a restart, a disk that was UpToDate is Consistent until DRBD has asked the peers.
+  const wasUpToDate = isUpToDate || diskState === 'Consistent';
+  const source = isUpToDate
+    ? undefined
+    : peersByVolume
+        .get(volume)
+        ?.find(({ device }) => SYNC_TARGET_STATES.has(device['replication-state']));
+  return {
+    volume,
+    node: localNode,
+    diskState,
+    connection: 'local',
+    isUpToDate: wasUpToDate && mayHaveMissedWrites ? undefined : isUpToDate,
+    staleSinceMs: since && 1000 * since,
+    resync: source && parseResync(source, localNode),
+  };
+}
+
+function parsePeerReplica(
+  peer: PeerVolume,
+  isLocalUpToDate: boolean,
+  { status, localNode, mayHaveMissedWrites }: ResourceContext,
+): Replica {
+  const { volume, node, device, connection } = peer;
+  const { 'peer-disk-state': diskState, 'replication-state': replication } = device;
+  // Only the primary's counter is reliable: DRBD 9 does not clear the counter between two
+  // secondaries for blocks that both have received from the primary.
+  const isOutOfSync =
+    status.role === 'Primary' && isLocalUpToDate && device['out-of-sync'] > 0;
+  // An online verification marks blocks as out of sync, but does not repair them.
+  const hasMismatch =
+    isOutOfSync &&
+    isConnected(connection) &&
+    diskState === 'UpToDate' &&
+    IDLE_STATES.has(replication);
+  const isKnownStale = isConnected(connection)
+    ? hasMismatch || diskState !== 'UpToDate'
+    : isOutOfSync || diskState === 'Outdated' || diskState === 'Inconsistent';
+  const isUncertain = mayHaveMissedWrites || !isConnected(connection);
   return {
     volume,
     node,
-    disk,
-    connection: 'local',
-    complete: wasUpToDate && !knowsWriter(status) ? undefined : isUpToDate,
-    since: since && 1000 * since,
-    ...(!isUpToDate && sources[0]),
+    diskState,
+    connection: classifyConnection(connection),
+    isUpToDate: isUncertain && !isKnownStale ? undefined : !isKnownStale,
+    staleSinceMs: device.since && 1000 * device.since,
+    resync: SYNC_SOURCE_STATES.has(replication)
+      ? parseResync(peer, localNode)
+      : undefined,
+    mismatchKiB: hasMismatch ? device['out-of-sync'] : undefined,
+    peerName: connection.name === UNNAMED_PEER ? undefined : connection.name,
   };
 }
 
-/** If not, a node without a connection can have written meanwhile. */
-const knowsWriter = ({ role, devices, connections, votes }: Status): boolean =>
-  role === 'Primary' ||
-  connections.some((each) => each['peer-role'] === 'Primary') ||
-  connections.every((each) => isConnected(each) || isClient(each)) ||
-  (!!votes && devices.every(({ quorum }) => quorum));
+function classifyConnection(connection: ConnectionStatus): Replica['connection'] {
+  if (isConnected(connection)) return 'connected';
+  return connection['connection-state'] === 'StandAlone'
+    ? 'standAlone'
+    : 'disconnected';
+}
 
-function readPeerDevice(
-  device: PeerDevice,
-  peer: Peer,
-  own: readonly Replica[],
-  status: Status,
-  self: string,
-): Replica {
-  const { volume, 'peer-disk-state': disk, 'out-of-sync': missing, since } = device;
-  // Only a primary knows: DRBD 9 forgets to clear what two others have got from it.
-  const differs =
-    status.role === 'Primary' &&
-    missing > 0 &&
-    own.some((copy) => copy.volume === volume && copy.disk === 'UpToDate');
+function parseResync({ device, node }: PeerVolume, localNode: string): Resync {
+  // If the resync is suspended for any other reason, DRBD resumes it by itself.
+  const reasons = device['resync-suspended'] ?? '';
+  const pausedByPeer = reasons === 'peer' ? node : undefined;
   return {
-    volume,
-    node: peer.node,
-    disk,
-    host: peer.name === PEER ? undefined : peer.name,
-    since: since && 1000 * since,
-    ...(isConnected(peer)
-      ? whileConnected(device, differs, status)
-      : whileLost(device, peer, differs)),
-    ...(isSource.test(device['replication-state']) &&
-      progressOf(device, self, peer.node)),
+    percentInSync: device['percent-in-sync'],
+    pausedOn: reasons.includes('user') ? localNode : pausedByPeer,
+    isStalled: (device.still ?? 0) > STALLED_RESYNC_SECONDS,
   };
 }
 
-function whileConnected(
-  { 'replication-state': replication, ...device }: PeerDevice,
-  differs: boolean,
-  status: Status,
-): Pick<Replica, 'connection' | 'complete' | 'differing'> {
-  const isUpToDate = device['peer-disk-state'] === 'UpToDate';
-  // A verification finds differences, and repairs nothing.
-  const isForgotten =
-    differs && isUpToDate && /^(Established|Connected)$/.test(replication);
-  const isComplete = isUpToDate && !isForgotten;
-  return {
-    connection: 'connected',
-    complete: isComplete && !knowsWriter(status) ? undefined : isComplete,
-    ...(isForgotten && { differing: device['out-of-sync'] }),
-  };
+function findIoBlocker({
+  status,
+  peersByVolume,
+}: ResourceContext): IoBlocker | undefined {
+  if (status.devices.some(({ quorum }) => quorum === false)) return 'noQuorum';
+  if (status['force-io-failures']) return 'forcedIoFailures';
+  if (status.role !== 'Primary') return undefined;
+  const canServe = ({ device, connection }: PeerVolume): boolean =>
+    isConnected(connection) && device['peer-disk-state'] === 'UpToDate';
+  const hasData = status.devices.every(
+    (device) =>
+      device['disk-state'] === 'UpToDate' ||
+      peersByVolume.get(device.volume)?.some(canServe),
+  );
+  if (!hasData) return 'noData';
+  return status.suspended ? 'suspended' : undefined;
 }
 
-function whileLost(
-  { 'peer-disk-state': disk }: PeerDevice,
-  connection: Connection,
-  differs: boolean,
-): Pick<Replica, 'connection' | 'complete'> {
-  const isOld = differs || disk === 'Outdated' || disk === 'Inconsistent';
-  return {
-    connection: connection['connection-state'] === 'StandAlone' ? 'refused' : 'lost',
-    complete: isOld ? false : undefined,
-  };
-}
-
-const isConnected = (connection: Connection): boolean =>
-  connection['connection-state'] === 'Connected';
-
-const isClient = ({ peer_devices }: Connection): boolean =>
-  peer_devices.every((device) => device['peer-client']);
-
-function progressOf(
-  { 'percent-in-sync': synced, 'resync-suspended': why = '', still = 0 }: PeerDevice,
-  self: string,
-  peer: string,
-): Pick<Replica, 'synced' | 'paused' | 'pausedOn' | 'stuck'> {
-  // With another reason, DRBD goes on by itself.
-  const pausedOn = /user/.test(why) ? self : why === 'peer' ? peer : undefined;
-  return { synced, paused: pausedOn !== undefined, pausedOn, stuck: still > PATIENCE };
-}
-
-/** Why this node cannot use the data, or could not as a primary. */
-function whyBlocked(status: Status, node: string): string | undefined {
-  const { role, suspended, devices, connections } = status;
-  if (devices.some(({ quorum }) => quorum === false))
-    return `DRBD on ${node} has no quorum`;
-  if (status['force-io-failures'])
-    return `programs on ${node} still use it, and get errors since it had no quorum`;
-  if (role !== 'Primary') return undefined;
-  const connected = connections
-    .filter(isConnected)
-    .flatMap((connection) => connection.peer_devices);
-  const isReachable = ({ volume, 'disk-state': disk }: Device) =>
-    disk === 'UpToDate' ||
-    connected.some(
-      (each) => each.volume === volume && each['peer-disk-state'] === 'UpToDate',
-    );
-  if (!devices.every(isReachable)) return `${node} reaches no complete copy`;
-  return suspended ? `DRBD on ${node} has suspended it` : undefined;
-}
-
-/** Each volume can have other copies. */
-function quorumOf(
-  { votes, devices }: Status,
-  peers: readonly Peer[],
-  self: string,
+function assessQuorum(
+  { status, localNode, peersByVolume }: ResourceContext,
+  resolvePeer: (host: string) => string,
 ): DrbdQuorum | undefined {
-  if (!votes) return undefined;
-  const voters = peers.filter(
-    (peer) => !votes.without.includes(peer['peer-node-id'] ?? -1),
-  );
-  const needed = devices.flatMap(({ volume, 'disk-state': disk, client = false }) =>
-    neededIn(votes, [
-      {
-        node: self,
-        isClient: client,
-        isThere: true,
-        isComplete: disk === 'UpToDate',
-      },
-      ...voters.flatMap((peer) =>
-        peer.peer_devices
-          .filter((each) => each.volume === volume)
-          .map((each) => ({
-            node: peer.node,
-            isClient: each['peer-client'] ?? false,
-            isThere: isConnected(peer),
-            isComplete: each['peer-disk-state'] === 'UpToDate',
-          })),
-      ),
-    ]),
-  );
-  const lost = voters.filter((peer) => !isConnected(peer)).map(({ node }) => node);
-  return { needed: [...new Set(needed)], lost };
+  const { votes: settings, devices, connections } = status;
+  if (!settings) return undefined;
+  const hasVote = (connection: ConnectionStatus): boolean =>
+    !settings.without.includes(connection['peer-node-id'] ?? -1);
+  const requiredNodes = new Set<string>();
+  // The volumes of one resource can have their replicas on different nodes.
+  for (const { volume, 'disk-state': diskState, client = false } of devices) {
+    const local: Voter = {
+      node: localNode,
+      isClient: client,
+      isReachable: true,
+      isUpToDate: diskState === 'UpToDate',
+    };
+    const peers = (peersByVolume.get(volume) ?? [])
+      .filter(({ connection }) => hasVote(connection))
+      .map(toVoter);
+    for (const node of findNodesRequiredForQuorum(settings, [local, ...peers]))
+      requiredNodes.add(node);
+  }
+  return {
+    requiredNodes: [...requiredNodes],
+    disconnectedVoters: connections
+      .filter((connection) => hasVote(connection) && !isConnected(connection))
+      .map(({ name }) => resolvePeer(name)),
+  };
 }
 
-/** DRBD has the names of the hosts, perhaps without their domain. */
-function nodeOf(host: string, { configuration, localId }: ConfigurationState): string {
-  const nodes = configuration?.nodes ?? [];
-  const others = nodes.filter(({ id }) => id !== localId);
-  if (host === PEER)
-    return others.length === 1 ? `${others[0]?.name}` : 'the other node';
-  const short = (name: string) => name.toLowerCase().replace(/\..*/, '');
-  const found =
-    nodes.find(({ name }) => name === host) ??
-    nodes.find(({ name }) => short(name) === short(host));
-  return found?.name ?? host;
-}
+const toVoter = ({ node, device, connection }: PeerVolume): Voter => ({
+  node,
+  isClient: device['peer-client'] ?? false,
+  isReachable: isConnected(connection),
+  isUpToDate: device['peer-disk-state'] === 'UpToDate',
+});

@@ -1,44 +1,48 @@
-/** What a resource needs of its nodes, if DRBD 9 itself decides who may write. */
-export interface Votes {
-  /** How many nodes with a copy: `majority`, `all` or a number. */
+/** The quorum options of a DRBD 9 resource, with the keys that drbd-status writes. */
+export interface QuorumSettings {
+  /** The option `quorum`: how many replicas are needed. `majority`, `all` or a number. */
   readonly needed: string;
-  /** How many of them must have all data: as above, or `off`. */
+  /** The option `quorum-minimum-redundancy`: how many must be UpToDate, or `off`. */
   readonly complete: string;
-  /** What DRBD calls the nodes that do not count. */
+  /** The DRBD node IDs of the peers that have no vote. */
   readonly without: readonly number[];
 }
 
+/** A node that takes part in the DRBD quorum of one volume. */
 export interface Voter {
   readonly node: string;
-  /** It has no disk on purpose, and only decides between two halves. */
+  /** The node is intentionally diskless, and only breaks a tie between two halves. */
   readonly isClient: boolean;
-  readonly isThere: boolean;
-  readonly isComplete: boolean;
+  /** The node is the local one, or is connected to it. */
+  readonly isReachable: boolean;
+  readonly isUpToDate: boolean;
 }
 
-/** Without one of these nodes, nobody may write. The rules are those of DRBD. */
-export function neededIn(
-  { needed, complete }: Votes,
-  nodes: readonly Voter[],
+/** Lists the nodes whose failure would cost a volume its quorum, by DRBD's own rules. */
+export function findNodesRequiredForQuorum(
+  settings: QuorumSettings,
+  voters: readonly Voter[],
 ): readonly string[] {
-  const clients = nodes.filter(({ isClient }) => isClient).length;
-  const copies = nodes.length - clients;
-  const hasQuorum = (present: readonly Voter[]) => {
-    const votes = present.filter(({ isClient }) => !isClient);
-    const whole = votes.filter(({ isComplete }) => isComplete);
-    const missing = countOf(needed, copies) - votes.length;
-    const isHalf = missing === 1 && copies % 2 === 0;
-    return isHalf
-      ? present.length - votes.length >= countOf('majority', clients)
-      : missing <= 0 && whole.length >= countOf(complete, copies);
+  const clientCount = voters.filter(({ isClient }) => isClient).length;
+  const replicaCount = voters.length - clientCount;
+  const votesNeeded = resolveThreshold(settings.needed, replicaCount);
+  const upToDateNeeded = resolveThreshold(settings.complete, replicaCount);
+  const tiebreakersNeeded = resolveThreshold('majority', clientCount);
+
+  const reachable = voters.filter(({ isReachable }) => isReachable);
+  const replicas = reachable.filter(({ isClient }) => !isClient);
+  const upToDateCount = replicas.filter(({ isUpToDate }) => isUpToDate).length;
+  const hasQuorumWithout = ({ isClient, isUpToDate }: Voter): boolean => {
+    const votes = replicas.length - Number(!isClient);
+    const isTie = votes === votesNeeded - 1 && replicaCount % 2 === 0;
+    if (isTie) return reachable.length - 1 - votes >= tiebreakersNeeded;
+    const upToDate = upToDateCount - Number(!isClient && isUpToDate);
+    return votes >= votesNeeded && upToDate >= upToDateNeeded;
   };
-  const present = nodes.filter(({ isThere }) => isThere);
-  return present
-    .filter((node) => !hasQuorum(present.filter((each) => each !== node)))
-    .map(({ node }) => node);
+  return reachable.filter((voter) => !hasQuorumWithout(voter)).map(({ node }) => node);
 }
 
-function countOf(setting: string, all: number): number {
-  if (setting === 'majority') return Math.floor(all / 2) + 1;
-  return setting === 'all' ? all : Number(setting) || 0;
+function resolveThreshold(setting: string, total: number): number {
+  if (setting === 'majority') return Math.floor(total / 2) + 1;
+  return setting === 'all' ? total : Number(setting) || 0;
 }

@@ -1,46 +1,102 @@
 import { existsSync, readFileSync, statSync } from 'node:fs';
-import type { CollectorReport } from '../collector.ts';
+import type { ServiceEvent } from '../../model/service.ts';
+import type { CollectorReader, CollectorReport } from '../collector.ts';
 import type { Reading } from '../corosync/daemon.ts';
 import type { CorosyncState } from '../corosync/state.ts';
-import { eventsIn } from './events.ts';
+import { listDisconnectEvents, listRecoveryEvents } from './events.ts';
+import { KernelModuleProbe } from './kernel-module.ts';
+import { getNodeNames, type NodeNames } from './node-names.ts';
 import { parseDrbdStatus } from './parse.ts';
 import type { DrbdCluster, DrbdState } from './state.ts';
 
-/** Milliseconds. drbd-status writes every ten seconds. */
-const MAX_AGE = 30_000;
+/** The age at which the helper's file is stale. drbd-status writes every ten seconds. */
+const MAX_FILE_AGE_MS = 30_000;
+
+/** Two writes within one tick of the kernel's clock get the same modification time. */
+const MTIME_RESOLUTION_MS = 20;
+
+/** The last snapshot, and the inputs from which it was parsed. */
+interface CachedSnapshot {
+  readonly drbd: DrbdState;
+  /** The snapshot as JSON, to recognize a new file with the same meaning. */
+  readonly json: string;
+  /** Undefined if the file could still change without getting a new modification time. */
+  readonly fileVersion: string | undefined;
+  readonly namesKey: string;
+}
 
 /**
- * What DRBD on this node says. drbd-status asks it, so that nobody here waits for it.
- * `proc` is there while DRBD is loaded.
+ * Reads the state of DRBD on the local node from the file that drbd-status writes, so that
+ * a DRBD that hangs in the kernel cannot block a scrape. It does not need Corosync.
  */
-export class DrbdReader {
+export class DrbdReader implements CollectorReader<DrbdCluster> {
   readonly name = 'drbd';
-  readonly #file: string;
-  readonly #proc: string;
-  #last: DrbdState | undefined;
+  readonly #statusFile: string;
+  readonly #procFile: string;
+  readonly #moduleProbe: KernelModuleProbe;
+  #cached: CachedSnapshot | undefined;
 
-  constructor(file = '/run/corosync-exporter/drbd', proc = '/proc/drbd') {
-    this.#file = file;
-    this.#proc = proc;
+  /** `procFile` exists while the DRBD module is loaded. */
+  constructor(
+    statusFile = '/run/corosync-exporter/drbd',
+    procFile = '/proc/drbd',
+    moduleProbe = new KernelModuleProbe({ procFile }),
+  ) {
+    this.#statusFile = statusFile;
+    this.#procFile = procFile;
+    this.#moduleProbe = moduleProbe;
   }
 
-  report(cluster: CorosyncState): CollectorReport<DrbdCluster> {
-    const drbd = this.#read(cluster);
-    if (typeof drbd === 'string') return { state: { drbd } };
-    const events = eventsIn(this.#last, drbd);
-    this.#last = drbd;
-    return { state: { drbd }, events };
+  report(corosync: CorosyncState): CollectorReport<DrbdCluster> {
+    const isLoaded = existsSync(this.#procFile);
+    const previous = this.#cached;
+    const drbd = isLoaded ? this.#read(getNodeNames(corosync)) : 'absent';
+    const state = { drbd, drbdModuleFault: this.#moduleProbe.findFault(isLoaded) };
+    if (typeof drbd === 'string') return { state };
+    return { state, events: this.#listEvents(previous, drbd) };
   }
 
-  #read(cluster: CorosyncState): Reading<DrbdState> {
-    if (!existsSync(this.#proc)) return 'absent';
-    if (!existsSync(this.#file)) return 'unwatched';
+  #read(names: NodeNames): Reading<DrbdState> {
+    if (!existsSync(this.#statusFile)) return 'unwatched';
     try {
-      const isOld = Date.now() - statSync(this.#file).mtimeMs > MAX_AGE;
-      const text = isOld ? '' : readFileSync(this.#file, 'utf8');
-      return parseDrbdStatus(text, cluster) ?? 'silent';
+      return this.#parseIfChanged(names) ?? 'silent';
     } catch {
       return 'silent';
     }
+  }
+
+  #parseIfChanged(names: NodeNames): DrbdState | undefined {
+    const { ino, size, mtimeMs, ctimeMs } = statSync(this.#statusFile);
+    const ageMs = Date.now() - mtimeMs;
+    if (ageMs > MAX_FILE_AGE_MS) return undefined;
+    const cached = this.#cached;
+    const fileVersion = [ino, size, mtimeMs, ctimeMs].join();
+    const namesKey = JSON.stringify(names);
+    if (cached?.fileVersion === fileVersion && cached.namesKey === namesKey)
+      return cached.drbd;
+
+    const parsed = parseDrbdStatus(readFileSync(this.#statusFile, 'utf8'), names);
+    if (parsed === undefined) return undefined;
+    // Most new files differ only in timestamps and I/O counters. Keeping the old object
+    // keeps the problems and metrics that are memoized for it.
+    const json = JSON.stringify(parsed);
+    this.#cached = {
+      drbd: json === cached?.json ? cached.drbd : parsed,
+      json,
+      fileVersion: ageMs > MTIME_RESOLUTION_MS ? fileVersion : undefined,
+      namesKey,
+    };
+    return this.#cached.drbd;
+  }
+
+  #listEvents(
+    previous: CachedSnapshot | undefined,
+    drbd: DrbdState,
+  ): readonly ServiceEvent[] {
+    const disconnects = listDisconnectEvents(drbd);
+    // When Corosync first responds, nodes can get new names. That is not a recovery.
+    return previous && previous.namesKey === this.#cached?.namesKey
+      ? [...disconnects, ...listRecoveryEvents(previous.drbd, drbd)]
+      : disconnects;
   }
 }

@@ -1,43 +1,61 @@
 import type { Service } from '../../model/service.ts';
-import { dateOf } from './problems.ts';
-import type { DrbdState, Replica } from './state.ts';
+import { formatUtcTime, groupByVolume } from './replicas.ts';
+import { memoizePerSnapshot } from './snapshot-cache.ts';
+import type { DrbdResource, DrbdState, Replica } from './state.ts';
+
+/** The disk states with which DRBD may promote a node. It refuses a known stale disk. */
+const PROMOTABLE_STATES: ReadonlySet<string> = new Set([
+  'UpToDate',
+  'Consistent',
+  'DUnknown',
+]);
+
+const indexResources = memoizePerSnapshot(
+  ({ resources }): ReadonlyMap<string, DrbdResource> =>
+    new Map(resources.map((resource) => [resource.name, resource])),
+);
 
 /**
- * DRBD decides nothing, so this completes what others predict: a service that would run
- * again finds only the data that is there.
+ * Corrects the failover prediction of a service with the state of its DRBD replicas. A
+ * service that could fail over gets a warning if it would find no current data there.
  */
-export function applyReplicaState(service: Service, { resources }: DrbdState): Service {
-  const { drbdResources: data = [], nodes, promoted = [], status: fate } = service;
-  const [host, ...others] = promoted.length > 0 ? promoted : nodes;
-  if (fate.level !== 'good' || host === undefined || others.length > 0) return service;
-  const own = resources.filter(({ name }) => data.includes(name));
-  const left = own
-    .flatMap(({ copies }) => volumesOf(copies))
-    .map((copies) => copies.filter(({ node }) => node !== host))
-    .find((copies) => !copies.some(({ complete }) => complete));
-  const isBlocked = own.some(({ quorum }) => quorum?.needed.includes(host));
-  if (left === undefined && !isBlocked) return service;
-  const what = left ? whatIsIn(left) : 'without the quorum of DRBD';
+export function applyReplicaState(service: Service, drbd: DrbdState): Service {
+  const { drbdResources, nodes, promoted = [], status } = service;
+  if (status.level !== 'good' || !drbdResources?.length) return service;
+  const [host, ...otherHosts] = promoted.length > 0 ? promoted : nodes;
+  if (host === undefined || otherHosts.length > 0) return service;
+  const index = indexResources(drbd);
+  const resources = drbdResources.flatMap((name) => index.get(name) ?? []);
+  const outcome = predictOutcome(resources, host);
+  if (outcome === undefined) return service;
   return {
     ...service,
-    status: { level: 'warning', text: `left ${what} if ${host} fails` },
+    status: { level: 'warning', text: `would ${outcome} if ${host} failed` },
   };
 }
 
-const volumesOf = (copies: readonly Replica[]): (readonly Replica[])[] =>
-  [...new Set(copies.map(({ volume }) => volume))].map((number) =>
-    copies.filter(({ volume }) => volume === number),
+/** Says what would happen to the data without `host`. Undefined if it would be intact. */
+function predictOutcome(
+  resources: readonly DrbdResource[],
+  host: string,
+): string | undefined {
+  const staleSurvivors = resources
+    .flatMap(({ replicas }) => [...groupByVolume(replicas).values()])
+    .map((replicas) => replicas.filter(({ node }) => node !== host))
+    .find((survivors) => !survivors.some(({ isUpToDate }) => isUpToDate));
+  if (staleSurvivors) return describeStaleData(staleSurvivors);
+  const losesQuorum = resources.some(({ quorum }) =>
+    quorum?.requiredNodes.includes(host),
   );
+  return losesQuorum ? 'lose DRBD quorum' : undefined;
+}
 
-/** DRBD uses no copy that it knows to be old. */
-function whatIsIn(copies: readonly Replica[]): string {
-  const usable = copies.find(({ disk }) =>
-    /^(UpToDate|Consistent|DUnknown)$/.test(disk),
-  );
-  if (usable === undefined) return 'without data';
-  if (usable.complete === undefined) return 'with data that might be old';
-  if (usable.differing !== undefined) return 'with data that differs';
-  return usable.since === undefined
-    ? 'with old data'
-    : `with the data of ${dateOf(usable.since)}`;
+function describeStaleData(survivors: readonly Replica[]): string {
+  const usable = survivors.find(({ diskState }) => PROMOTABLE_STATES.has(diskState));
+  if (usable === undefined) return 'have no usable replica';
+  if (usable.isUpToDate === undefined) return 'use data that may be outdated';
+  if (usable.mismatchKiB !== undefined) return 'use a replica with out-of-sync blocks';
+  return usable.staleSinceMs === undefined
+    ? 'use outdated data'
+    : `use data from ${formatUtcTime(usable.staleSinceMs)}`;
 }

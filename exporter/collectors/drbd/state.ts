@@ -1,61 +1,92 @@
 import type { Reading } from '../corosync/daemon.ts';
 import type { CorosyncState } from '../corosync/state.ts';
 
+/** A Corosync snapshot, extended with the state of DRBD on the local node. */
 export interface DrbdCluster extends CorosyncState {
   readonly drbd: Reading<DrbdState>;
+  /** Set if DRBD is configured on the local node, but the running kernel cannot run it. */
+  readonly drbdModuleFault?: KernelModuleFault | undefined;
 }
 
-/** DRBD as this node sees it, as plain data. Nodes have Corosync's names. */
+/** The evidence that the running kernel has no DRBD module for the configured resources. */
+export interface KernelModuleFault {
+  /** `tooOld`: DRBD 8.4 is loaded, but the configuration needs DRBD 9. */
+  readonly kind: 'missing' | 'tooOld';
+  /** The release of the running kernel, as `uname -r` prints it. */
+  readonly kernel: string;
+  /** The path of a file that configures a DRBD resource. */
+  readonly configFile: string;
+}
+
+/** The DRBD resources as the local node sees them. Nodes have Corosync's names if known. */
 export interface DrbdState {
-  /** Those that are stopped on this node are missing. */
+  /** The name of the local node in the replicas. */
+  readonly localNode: string;
+  /** The resources that are up on the local node. */
   readonly resources: readonly DrbdResource[];
-  /** drbd-status is older than this exporter, and does not tell all. */
-  readonly isOld?: boolean;
+  /** The helper drbd-status is from an older release, so its output is incomplete. */
+  readonly isHelperOutdated: boolean;
 }
 
-/** Volumes that DRBD replicates and promotes together. */
+/** A DRBD resource: a set of volumes that are replicated and promoted together. */
 export interface DrbdResource {
   readonly name: string;
-  /** This node may write to it. */
-  readonly primary: boolean;
-  /** Why this node cannot use it, or could not as a primary. Can follow "because". */
-  readonly blocked?: string | undefined;
-  readonly copies: readonly Replica[];
-  /** If DRBD itself decides who may write. */
+  /** The local node has the role Primary, so it may write to the resource. */
+  readonly isPrimary: boolean;
+  readonly ioBlocker?: IoBlocker | undefined;
+  /** The replicas of all volumes, the local ones first. */
+  readonly replicas: readonly Replica[];
+  /** Undefined if DRBD's own quorum is not enabled for the resource. */
   readonly quorum?: DrbdQuorum | undefined;
 }
 
+/**
+ * Why the local node cannot do I/O on a resource, or could not after a promotion:
+ *
+ * - `noQuorum`: the node has lost DRBD quorum.
+ * - `forcedIoFailures`: it was a primary without quorum, and the device is still open.
+ * - `noData`: it is primary, but reaches no UpToDate replica of some volume.
+ * - `suspended`: it is primary, and I/O is suspended for another reason.
+ */
+export type IoBlocker = 'noQuorum' | 'forcedIoFailures' | 'noData' | 'suspended';
+
+/** How close a resource is to losing DRBD's own quorum, which is separate from Corosync's. */
 export interface DrbdQuorum {
-  /** Nodes without which nobody may write. */
-  readonly needed: readonly string[];
-  /** Those that have a vote, and no connection to this node. */
-  readonly lost: readonly string[];
+  /** The nodes whose failure would cost the resource its quorum. */
+  readonly requiredNodes: readonly string[];
+  /** The nodes that have a vote, but are not connected to the local node. */
+  readonly disconnectedVoters: readonly string[];
 }
 
-/** A volume on one node. Nodes that use the disks of others on purpose have no copy. */
+/** The data of one volume on one node. An intentionally diskless client has no replica. */
 export interface Replica {
   readonly volume: number;
   readonly node: string;
-  /** It has all data; undefined if this node cannot know that. */
-  readonly complete: boolean | undefined;
-  /** In the words of DRBD, such as UpToDate, Outdated, Inconsistent or Diskless. */
-  readonly disk: string;
+  /** Whether it has all data of the volume. Undefined if the local node cannot know. */
+  readonly isUpToDate: boolean | undefined;
+  /** DRBD's disk state, such as UpToDate, Outdated, Inconsistent or Diskless. */
+  readonly diskState: string;
   /**
-   * `refused`: DRBD does not try to connect any more. Somebody has disconnected the
-   * nodes, or both have written without each other.
+   * The connection from the local node. In `standAlone`, DRBD no longer tries to connect,
+   * because the operator has disconnected the nodes or DRBD has detected a split brain.
    */
-  readonly connection: 'local' | 'connected' | 'lost' | 'refused';
-  /** Percentage of the volume that is there, while the rest is being copied. */
-  readonly synced?: number | undefined;
-  /** Somebody has paused that, and on which node. */
-  readonly paused?: boolean | undefined;
-  readonly pausedOn?: string | undefined;
-  /** It does not go on, and nobody has paused it. */
-  readonly stuck?: boolean | undefined;
-  /** KiB that are not the same as on this node, although DRBD calls both up to date. */
-  readonly differing?: number | undefined;
-  /** What DRBD 9 calls the node. */
-  readonly host?: string | undefined;
-  /** When it was last up to date, in milliseconds since 1970. */
-  readonly since?: number | undefined;
+  readonly connection: 'local' | 'connected' | 'disconnected' | 'standAlone';
+  /** Set while the replica is the target of a resync that involves the local node. */
+  readonly resync?: Resync | undefined;
+  /** The amount that differs from the local replica, although both are UpToDate. */
+  readonly mismatchKiB?: number | undefined;
+  /** The peer's name in the configuration of DRBD 9. DRBD 8.4 has none. */
+  readonly peerName?: string | undefined;
+  /** Since when the disk state has not been UpToDate, as Unix time in milliseconds. */
+  readonly staleSinceMs?: number | undefined;
+}
+
+/** The progress of a resynchronization, in which DRBD brings a replica up to date. */
+export interface Resync {
+  /** The part of the whole volume that is in sync, from 0 to 100. */
+  readonly percentInSync: number;
+  /** The node on which the operator has paused the resync. */
+  readonly pausedOn: string | undefined;
+  /** The resync has made no progress for a long time. */
+  readonly isStalled: boolean;
 }

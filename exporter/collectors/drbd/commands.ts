@@ -1,0 +1,42 @@
+import { overSsh, sh } from '../../util/shell.ts';
+import { UNKNOWN_NODE } from './node-names.ts';
+import type { DrbdResource, Replica } from './state.ts';
+
+/** Returns the read-only command that shows the roles and disk states of a resource. */
+export const formatStatusCommand = ({ name }: DrbdResource): string =>
+  sh`drbdadm status ${name}`;
+
+/**
+ * Returns a shell line for `localNode` that runs a command on `node`, with a comment.
+ * If the node has no known name, the comment says where to run the command.
+ */
+export function formatCommandForNode(
+  node: string,
+  localNode: string,
+  command: string,
+  comment: string,
+): string {
+  if (node === UNKNOWN_NODE) return `${command}   # on ${node}: ${comment}`;
+  return `${node === localNode ? command : overSsh(node, command)}   # ${comment}`;
+}
+
+/** Returns the command that drops the connection to a replica's node and opens it again. */
+export function formatReconnectCommand(
+  resource: DrbdResource,
+  replica: Replica,
+): string {
+  const target = formatConnectionName(resource, replica);
+  return sh`drbdadm disconnect ${target}; drbdadm connect ${target}`;
+}
+
+/** Returns the command that overwrites the blocks in which a peer's replica differs. */
+export function formatMismatchRepair(resource: DrbdResource, replica: Replica): string {
+  // DRBD 8.4 resyncs the marked blocks when it reconnects.
+  const command = replica.peerName
+    ? sh`drbdadm invalidate-remote --reset-bitmap=no ${formatConnectionName(resource, replica)}`
+    : formatReconnectCommand(resource, replica);
+  return `${command}   # overwrites those blocks on ${replica.node}, which cannot take over meanwhile`;
+}
+
+const formatConnectionName = ({ name }: DrbdResource, { peerName }: Replica): string =>
+  peerName ? `${name}:${peerName}` : name;

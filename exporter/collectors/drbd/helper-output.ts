@@ -1,0 +1,77 @@
+import type { QuorumSettings } from './quorum.ts';
+
+/** One resource of `drbdsetup status --json`, with the keys that drbd-status adds. */
+export interface ResourceStatus {
+  readonly name: string;
+  readonly role: string;
+  readonly suspended: boolean;
+  /** All I/O fails, because the node was a primary without quorum. */
+  readonly 'force-io-failures'?: boolean;
+  /** Null if DRBD's own quorum is off. Helpers before 0.6.0 omit the key. */
+  readonly votes?: QuorumSettings | null;
+  readonly devices: readonly DeviceStatus[];
+  readonly connections: readonly ConnectionStatus[];
+}
+
+/** One volume on the local node, in the output of drbd-status. */
+export interface DeviceStatus {
+  readonly volume: number;
+  readonly 'disk-state': string;
+  /** The node is intentionally diskless. */
+  readonly client?: boolean;
+  readonly quorum?: boolean;
+  /** Since when the disk state has not been UpToDate, as Unix time in seconds. */
+  readonly since?: number;
+}
+
+/** The connection of one resource to one peer, in the output of drbd-status. */
+export interface ConnectionStatus {
+  readonly 'peer-node-id'?: number;
+  readonly name: string;
+  readonly 'connection-state': string;
+  readonly 'peer-role': string;
+  readonly peer_devices: readonly PeerDeviceStatus[];
+}
+
+/** One volume on a peer as the local node sees it, in the output of drbd-status. */
+export interface PeerDeviceStatus {
+  readonly volume: number;
+  readonly 'replication-state': string;
+  readonly 'peer-disk-state': string;
+  /** The peer is intentionally diskless. */
+  readonly 'peer-client'?: boolean;
+  /** `no`, or the reasons why the resync is paused, separated by commas. */
+  readonly 'resync-suspended'?: string;
+  /** The KiB that one of the two nodes has and the other lacks. */
+  readonly 'out-of-sync': number;
+  readonly 'percent-in-sync': number;
+  /** Since when the disk state has not been UpToDate, as Unix time in seconds. */
+  readonly since?: number;
+  /** The seconds since `out-of-sync` last changed. */
+  readonly still?: number;
+}
+
+/** The decoded content of the file that drbd-status writes. */
+export interface HelperOutput {
+  readonly resources: readonly ResourceStatus[];
+  /** The helper is from an older release, so its output is incomplete. */
+  readonly isHelperOutdated: boolean;
+}
+
+/**
+ * Decodes the file that drbd-status writes. The helper overwrites it in place, with the same
+ * timestamp in the first and last line. Returns undefined while those differ.
+ */
+export function decodeHelperOutput(text: string): HelperOutput | undefined {
+  const [timestamp = ''] = text.split('\n', 1);
+  const end = text.lastIndexOf(`\n==> ${timestamp}\n`);
+  if (timestamp === '' || end < 0) return undefined;
+  const start = text.indexOf('\n[');
+  // Helpers before 0.6.0 wrote JSON for DRBD 9 only, and without the quorum settings.
+  if (start < 0) return { resources: [], isHelperOutdated: true };
+  const resources: readonly ResourceStatus[] = JSON.parse(text.slice(start, end));
+  return {
+    resources,
+    isHelperOutdated: resources.some(({ votes }) => votes === undefined),
+  };
+}

@@ -1,0 +1,111 @@
+import { readdirSync, readFileSync } from 'node:fs';
+import { hostname, release } from 'node:os';
+import { join } from 'node:path';
+import { shortenHostName } from './node-names.ts';
+import type { KernelModuleFault } from './state.ts';
+
+/** How long a result is reused, unless the module is loaded or unloaded meanwhile. */
+const RESULT_TTL_MS = 60_000;
+
+/** Where the operator and LINSTOR put resource files. drbd-utils itself installs none. */
+const RESOURCE_DIRECTORIES: readonly string[] = ['etc/drbd.d', 'var/lib/linstor.d'];
+
+/** Where `KernelModuleProbe` looks for its evidence. */
+export interface KernelModuleProbeOptions {
+  /** The path of /proc/drbd. */
+  readonly procFile: string;
+  /** The directory that contains etc/, lib/ and var/. */
+  readonly root?: string;
+}
+
+/**
+ * Detects that DRBD resources are configured for this host, but the running kernel has no
+ * module that can run them. It needs no privileges, and reports nothing without evidence:
+ * a module that is installed but not loaded yet is not a fault.
+ */
+export class KernelModuleProbe {
+  readonly #procFile: string;
+  readonly #root: string;
+  #cached:
+    | { fault: KernelModuleFault | undefined; isLoaded: boolean; expiresAtMs: number }
+    | undefined;
+
+  constructor({ procFile, root = '/' }: KernelModuleProbeOptions) {
+    this.#procFile = procFile;
+    this.#root = root;
+  }
+
+  /** Returns the fault, if any. `isLoaded` says whether a DRBD module is loaded now. */
+  findFault(isLoaded: boolean): KernelModuleFault | undefined {
+    const nowMs = performance.now();
+    if (this.#cached?.isLoaded !== isLoaded || nowMs > this.#cached.expiresAtMs) {
+      const fault = isLoaded ? this.#findOldModule() : this.#findMissingModule();
+      this.#cached = { fault, isLoaded, expiresAtMs: nowMs + RESULT_TTL_MS };
+    }
+    return this.#cached.fault;
+  }
+
+  #findMissingModule(): KernelModuleFault | undefined {
+    const files = this.#listResourceFiles();
+    if (files.length === 0) return undefined;
+    const kernel = release();
+    // Without the module index, as in a container, it is unknown what could be loaded.
+    const index = tryReadFile(join(this.#root, 'lib/modules', kernel, 'modules.dep'));
+    if (!index || index.includes('/drbd.ko')) return undefined;
+    const configFile = files.find((file) => {
+      const config = tryReadConfig(file);
+      // A resource file can hold a shared secret, so often only root may read it.
+      return config === undefined || includesLocalHost(config);
+    });
+    return configFile ? { kind: 'missing', kernel, configFile } : undefined;
+  }
+
+  /** A kernel that lacks LINBIT's DRBD 9 module loads the 8.4 module of Linux instead. */
+  #findOldModule(): KernelModuleFault | undefined {
+    if (!tryReadFile(this.#procFile)?.startsWith('version: 8')) return undefined;
+    const configFile = this.#listResourceFiles().find((file) => {
+      const config = tryReadConfig(file) ?? '';
+      return requiresDrbd9(config) && includesLocalHost(config);
+    });
+    return configFile ? { kind: 'tooOld', kernel: release(), configFile } : undefined;
+  }
+
+  #listResourceFiles(): readonly string[] {
+    return RESOURCE_DIRECTORIES.flatMap((relativePath) => {
+      const directory = join(this.#root, relativePath);
+      try {
+        return readdirSync(directory, { withFileTypes: true })
+          .filter((entry) => entry.name.endsWith('.res') && !entry.isDirectory())
+          .map(({ name }) => join(directory, name))
+          .sort();
+      } catch {
+        return [];
+      }
+    });
+  }
+}
+
+/** Returns the content of a file: empty if it does not exist, undefined if unreadable. */
+function tryReadFile(path: string): string | undefined {
+  try {
+    return readFileSync(path, 'utf8');
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code === 'ENOENT' ? '' : undefined;
+  }
+}
+
+const tryReadConfig = (path: string): string | undefined =>
+  tryReadFile(path)?.replace(/#.*|"/g, '');
+
+/** Resource files are often copied to all nodes, including those without a replica. */
+function includesLocalHost(config: string): boolean {
+  const localHost = shortenHostName(hostname());
+  const sections = config.matchAll(/(?<![^\s{};])on\s([^{};]+)\{/g);
+  return Array.from(sections, ([, hosts = '']) => hosts.split(/\s+/))
+    .flat()
+    .some((host) => shortenHostName(host) === localHost);
+}
+
+/** The drbdadm of DRBD 8.4 rejects a configuration with these keywords. */
+const requiresDrbd9 = (config: string): boolean =>
+  /(?<![^\s{};])(node-id|connection-mesh)[\s{]/.test(config);

@@ -1,0 +1,239 @@
+import type { CheckDefinition } from '../../model/check.ts';
+import { createProblem, type Problem } from '../../model/problem.ts';
+import { sh } from '../../util/shell.ts';
+import { formatList } from '../../util/text.ts';
+import * as checks from './checks.ts';
+import {
+  formatCommandForNode,
+  formatMismatchRepair,
+  formatReconnectCommand,
+  formatStatusCommand,
+} from './commands.ts';
+import { formatUtcTime, isDisconnected } from './replicas.ts';
+import type { DrbdResource, Replica, Resync } from './state.ts';
+
+/** One DRBD volume, with everything that the checks of its replicas depend on. */
+export interface VolumeContext {
+  readonly resource: DrbdResource;
+  readonly volume: number;
+  /** The replicas of this volume only. */
+  readonly replicas: readonly Replica[];
+  readonly localNode: string;
+  /** The nodes that are known not to be Corosync members now. */
+  readonly offlineNodes: ReadonlySet<string>;
+}
+
+/** What is wrong with one replica, and what to do about it. */
+interface ReplicaFault {
+  readonly check: CheckDefinition<'resource' | 'volume' | 'node'>;
+  readonly cause: string;
+  readonly command: string;
+  /** No action is needed, or the exporter on another node can judge that better. */
+  readonly isInformational?: boolean;
+}
+
+/** The disk states of a node that has detached its backing device, or is about to. */
+const DISKLESS_STATES: ReadonlySet<string> = new Set([
+  'Diskless',
+  'Failed',
+  'Detaching',
+]);
+
+/** Runs the checks on the replicas of one volume, including the one for a split brain. */
+export function* findReplicaProblems(context: VolumeContext): Iterable<Problem> {
+  const diverged: Replica[] = [];
+  for (const replica of context.replicas) {
+    if (replica.isUpToDate) continue;
+    if (mayHaveDiverged(replica, context.resource)) {
+      diverged.push(replica);
+      continue;
+    }
+    const fault = diagnoseReplica(replica, context);
+    if (fault) yield reportReplicaFault(replica, fault, context);
+  }
+  if (diverged.length > 0) yield reportSplitBrain(diverged, context);
+}
+
+/** An Outdated peer cannot have written, and with DRBD quorum only one side can have. */
+const mayHaveDiverged = (replica: Replica, { quorum }: DrbdResource): boolean =>
+  replica.connection === 'standAlone' &&
+  replica.isUpToDate === false &&
+  replica.diskState !== 'Outdated' &&
+  quorum === undefined;
+
+function reportSplitBrain(peers: readonly Replica[], context: VolumeContext): Problem {
+  const { resource, volume, localNode } = context;
+  const nodes = formatList(peers.map(({ node }) => node));
+  return createProblem(
+    checks.DrbdNoCompleteCopy.splitBrain,
+    { resource: resource.name, volume },
+    {
+      cause: `the connection from ${localNode} to ${nodes} is StandAlone, and their data has differed${formatSince(peers[0])}`,
+      command: `${formatStatusCommand(resource)}   # run it on both nodes before you choose which data to keep`,
+      legacyAbout: formatVolumeName(context),
+    },
+  );
+}
+
+function reportReplicaFault(
+  replica: Replica,
+  { check, cause, command, isInformational }: ReplicaFault,
+  context: VolumeContext,
+): Problem {
+  const { node } = replica;
+  // An offline node has its own alert.
+  const neverFires = isInformational || context.offlineNodes.has(node);
+  return createProblem(
+    check,
+    { resource: context.resource.name, volume: context.volume, node },
+    {
+      cause,
+      command,
+      forSeconds: neverFires ? Infinity : undefined,
+      blocksRebootOf: findIndispensableNodes(replica, context.replicas),
+      legacyAbout: `${formatVolumeName(context)} on ${node}`,
+    },
+  );
+}
+
+/** The volume number is shown only if the resource has several volumes. */
+const formatVolumeName = ({ resource, volume, replicas }: VolumeContext): string =>
+  replicas.length < resource.replicas.length
+    ? `${resource.name}/${volume}`
+    : resource.name;
+
+/** Lists the nodes that may hold the only current data while one replica is degraded. */
+function findIndispensableNodes(
+  degraded: Replica,
+  replicas: readonly Replica[],
+): readonly string[] {
+  // The last writer is unknown, so any replica could have the newest data.
+  if (degraded.isUpToDate === undefined && !isDisconnected(degraded))
+    return replicas.map(({ node }) => node);
+  const candidates = replicas.filter(
+    (replica) => replica !== degraded && replica.isUpToDate !== false,
+  );
+  const upToDate = candidates.filter(({ isUpToDate }) => isUpToDate);
+  const sources = upToDate.length > 0 ? upToDate : candidates;
+  return sources.length === 1 ? sources.map(({ node }) => node) : [];
+}
+
+function diagnoseReplica(
+  replica: Replica,
+  context: VolumeContext,
+): ReplicaFault | undefined {
+  const { resource, replicas, localNode } = context;
+  if (replica.mismatchKiB) {
+    return {
+      check: checks.DrbdReplicaMismatch,
+      cause: `DRBD counts blocks that differ from ${localNode} (out-of-sync), although both disks are UpToDate`,
+      command: formatMismatchRepair(resource, replica),
+    };
+  }
+  if (replica.resync) return diagnoseResync(replica, replica.resync, context);
+  if (isDisconnected(replica)) return diagnoseDisconnect(replica, context);
+  if (replica.isUpToDate === undefined) {
+    return {
+      check: checks.DrbdCopyOld.uncertain,
+      cause: `${describeDisconnect(replicas.find(isDisconnected), localNode)}, and that node may have written`,
+      command: formatStatusCommand(resource),
+    };
+  }
+  return diagnoseDiskState(replica, context);
+}
+
+function diagnoseResync(
+  replica: Replica,
+  { pausedOn, isStalled }: Resync,
+  { resource, localNode }: VolumeContext,
+): ReplicaFault {
+  const check = checks.DrbdCopyOld.outdated;
+  if (pausedOn) {
+    return {
+      check,
+      cause: `the resync is paused on ${pausedOn}`,
+      command: formatCommandForNode(
+        pausedOn,
+        localNode,
+        sh`drbdadm resume-sync ${resource.name}`,
+        'resumes the resync',
+      ),
+    };
+  }
+  if (isStalled) {
+    return {
+      check,
+      cause: 'the resync is making no progress',
+      command: `${formatReconnectCommand(resource, replica)}   # interrupts replication, and restarts the resync`,
+    };
+  }
+  return {
+    check,
+    cause: 'a resync is in progress',
+    command: formatStatusCommand(resource),
+    isInformational: true,
+  };
+}
+
+function diagnoseDisconnect(
+  replica: Replica,
+  { resource, localNode }: VolumeContext,
+): ReplicaFault | undefined {
+  const isRejected =
+    replica.connection === 'standAlone' && resource.quorum !== undefined;
+  const isKnownStale = replica.isUpToDate === false;
+  // A secondary cannot tell whether the peer has missed any writes.
+  if (!isKnownStale && !resource.isPrimary && !isRejected) return undefined;
+  // With DRBD quorum, peers reject a former primary that lost quorum until it is demoted.
+  // It has written nothing since. If the local node is blocked, it may be that primary.
+  const shouldDemotePeer = isRejected && resource.ioBlocker === undefined;
+  return {
+    check: isKnownStale ? checks.DrbdCopyOld.outdated : checks.DrbdCopyOld.disconnected,
+    cause: describeDisconnect(replica, localNode),
+    command: shouldDemotePeer
+      ? formatCommandForNode(
+          replica.node,
+          localNode,
+          sh`drbdadm secondary ${resource.name}`,
+          `demotes the former primary. Then, on ${localNode}: ${sh`drbdadm connect ${resource.name}`}`,
+        )
+      : formatStatusCommand(resource),
+  };
+}
+
+function diagnoseDiskState(
+  replica: Replica,
+  { resource, localNode }: VolumeContext,
+): ReplicaFault {
+  const { node, diskState, connection } = replica;
+  const cause = `its disk state has been ${diskState}${formatSince(replica)}`;
+  if (DISKLESS_STATES.has(diskState)) {
+    return {
+      check: checks.DrbdCopyOld.diskless,
+      cause,
+      command: formatCommandForNode(
+        node,
+        localNode,
+        'journalctl -k -n 50',
+        'look for errors of the backing device',
+      ),
+    };
+  }
+  return {
+    check: checks.DrbdCopyOld.outdated,
+    cause,
+    command: formatStatusCommand(resource),
+    // Only the peer itself knows whether a third node is resyncing it.
+    isInformational: connection !== 'local',
+  };
+}
+
+function describeDisconnect(peer: Replica | undefined, localNode: string): string {
+  const state = peer?.connection === 'standAlone' ? ' (StandAlone)' : '';
+  return `${localNode} has been disconnected from ${peer?.node ?? 'a peer'}${state}${formatSince(peer)}`;
+}
+
+const formatSince = (replica: Replica | undefined): string =>
+  replica?.staleSinceMs === undefined
+    ? ' for an unknown time'
+    : ` since ${formatUtcTime(replica.staleSinceMs)}`;
