@@ -1,5 +1,6 @@
 import { getReadingValue, isResponding } from '../collectors/corosync/daemon.ts';
 import { serializeCorosyncStateV1 } from '../collectors/corosync/legacy-state-v1.ts';
+import { serializeDrbdStateV1 } from '../collectors/drbd/legacy-state-v1.ts';
 import { serializeProxmoxStateV1 } from '../collectors/proxmox/legacy-state-v1.ts';
 import {
   dedupeByLegacyLabels,
@@ -20,12 +21,14 @@ export function serializeStateV1(state: ClusterState): object {
     settings,
     collectorErrors,
     collectorSeconds,
+    drbdModuleFault,
     ...rest
   } = state;
   const proxmoxState = getReadingValue(proxmox) ?? lastProxmox;
   return {
     ...rest,
     ...serializeCorosyncStateV1(state),
+    ...serializeDrbdStateV1(state),
     alerts: dedupeByLegacyLabels(
       alerts.filter((alert) => alert.state === 'firing'),
     ).map(serializeLegacyAlert),
