@@ -1,23 +1,26 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { SimulatedCorosync } from './simulated-corosync.ts';
 
-const ids = [1, 2, 3, 4, 5];
-const links = [0, 1];
-const SELF = 1;
+const NODE_IDS = [1, 2, 3, 4, 5];
+const LINK_NUMBERS = [0, 1];
+const LOCAL_NODE_ID = 1;
+const PHASE_DURATION_MS = 15_000;
 
-interface Situation {
-  /** Nodes that this node cannot reach. */
+/** The faults that are active during one phase of the demo. */
+interface Phase {
+  /** The nodes that the local node cannot reach. */
   readonly absent?: readonly number[];
   /** A link that is down between two nodes. */
   readonly broken?: {
     readonly between: readonly [number, number];
     readonly number: number;
   };
+  /** The local Corosync does not respond. */
   readonly frozen?: boolean;
 }
 
-/** What happens in --demo, over and over. */
-const script: readonly Situation[] = [
+/** The phases of `--demo`, which repeat forever. */
+const PHASES: readonly Phase[] = [
   {},
   { broken: { between: [1, 3], number: 1 } },
   { broken: { between: [2, 4], number: 0 } },
@@ -26,9 +29,9 @@ const script: readonly Situation[] = [
   { frozen: true },
 ];
 
-/** The corosync of --demo: node1 in a healthy cluster of five. */
+/** Creates the simulated Corosync of `--demo`: node1 in a healthy cluster of five nodes. */
 export function createDemo(): SimulatedCorosync {
-  const corosync = new SimulatedCorosync(SELF);
+  const corosync = new SimulatedCorosync(LOCAL_NODE_ID);
   corosync.configure({
     'totem.cluster_name': 'demo',
     'totem.config_version': 7,
@@ -37,7 +40,7 @@ export function createDemo(): SimulatedCorosync {
     'runtime.config.totem.token': 3000,
     'runtime.config.totem.knet_pmtud_interval': 30,
     'runtime.services.cfg.4.tx': 0,
-    ...Object.assign({}, ...ids.map(nodeKeys)),
+    ...Object.assign({}, ...NODE_IDS.map(nodeKeys)),
   });
   corosync.count({
     'stats.srp.operational_token_lost': 0,
@@ -46,27 +49,28 @@ export function createDemo(): SimulatedCorosync {
     'stats.srp.mtt_rx_token': 40,
     'stats.srp.firewall_enabled_or_nic_failure': 0,
   });
-  // A node has one link to itself.
-  for (const id of ids)
-    for (const number of id === SELF ? [0] : links) setLink(corosync, id, number, true);
-  enter(corosync, {});
+  // knet gives each node a single loopback link to itself.
+  for (const id of NODE_IDS)
+    for (const number of id === LOCAL_NODE_ID ? [0] : LINK_NUMBERS)
+      setLink(corosync, id, number, true);
+  applyPhase(corosync, {});
   return corosync;
 }
 
-/** Enters one situation after the other. */
+/** Injects the faults of `--demo` one after the other, in an endless loop. */
 export async function playScenario(corosync: SimulatedCorosync): Promise<never> {
   for (;;) {
-    for (const situation of script) {
-      enter(corosync, situation);
-      await sleep(15_000);
+    for (const phase of PHASES) {
+      applyPhase(corosync, phase);
+      await sleep(PHASE_DURATION_MS);
     }
   }
 }
 
-/** The keys of a node in cmap. */
+/** Returns the cmap keys that describe a node of the demo cluster. */
 export function nodeKeys(id: number): Record<string, string | number> {
   const prefix = `nodelist.node.${id - 1}`;
-  const addresses = links.map((number) => `192.0.2.${10 * number + id}`);
+  const addresses = LINK_NUMBERS.map((number) => `192.0.2.${10 * number + id}`);
   return {
     [`${prefix}.nodeid`]: id,
     [`${prefix}.name`]: `node${id}`,
@@ -79,32 +83,38 @@ export function nodeKeys(id: number): Record<string, string | number> {
   };
 }
 
-function enter(corosync: SimulatedCorosync, situation: Situation): void {
-  const { absent = [], broken, frozen = false } = situation;
+function applyPhase(corosync: SimulatedCorosync, phase: Phase): void {
+  const { absent = [], broken, frozen = false } = phase;
   corosync.condition = frozen ? 'frozen' : 'running';
   if (frozen) return;
-  const members = ids.filter((id) => !absent.includes(id));
+  const members = NODE_IDS.filter((id) => !absent.includes(id));
   for (const group of ['stonith-ng\0', 'corosync-exporter'])
-    corosync.groups.set(group, new Map(ids.map((id) => [id, 1])));
-  /** Numbers of the links that are down, by the id of the node at the other end. */
-  const downFrom = (id: number): Record<number, readonly number[]> => {
-    const down = Object.fromEntries(absent.map((peer) => [peer, links]));
+    corosync.groups.set(group, new Map(NODE_IDS.map((id) => [id, 1])));
+  /** Returns the numbers of a node's links that are down, by the ID of the peer. */
+  const listDownLinks = (id: number): Record<number, readonly number[]> => {
+    const down = Object.fromEntries(absent.map((peer) => [peer, LINK_NUMBERS]));
     const [one, other] = broken?.between ?? [];
     const peer = id === one ? other : id === other ? one : undefined;
     return peer === undefined ? down : { ...down, [peer]: [broken?.number ?? 0] };
   };
-  for (const id of ids.filter((id) => id !== SELF)) {
-    for (const number of links)
-      setLink(corosync, id, number, !downFrom(SELF)[id]?.includes(number));
+  for (const id of NODE_IDS.filter((id) => id !== LOCAL_NODE_ID)) {
+    for (const number of LINK_NUMBERS)
+      setLink(
+        corosync,
+        id,
+        number,
+        !listDownLinks(LOCAL_NODE_ID)[id]?.includes(number),
+      );
     if (members.includes(id))
       corosync.deliver(
         id,
-        JSON.stringify({ quorate: true, down: downFrom(id), notReady: [] }),
+        JSON.stringify({ quorate: true, down: listDownLinks(id), notReady: [] }),
       );
   }
   corosync.join(members);
 }
 
+/** Marks a link to a node as up or down in the stats map, and counts each failure. */
 export function setLink(
   corosync: SimulatedCorosync,
   id: number,
@@ -114,10 +124,10 @@ export function setLink(
   const prefix = `stats.knet.node${id}.link${number}`;
   const before = corosync.statistics.get(`${prefix}.connected`);
   if (before === Number(connected)) return;
-  const downs = Number(corosync.statistics.get(`${prefix}.down_count`) ?? 0);
+  const downCount = Number(corosync.statistics.get(`${prefix}.down_count`) ?? 0);
   corosync.count({
     [`${prefix}.connected`]: Number(connected),
-    [`${prefix}.down_count`]: connected ? downs : downs + 1,
+    [`${prefix}.down_count`]: connected ? downCount : downCount + 1,
     [`${prefix}.latency_ave`]: 200,
   });
 }

@@ -2,32 +2,33 @@ import type { HelperOutput } from '../collectors/pacemaker/helper-client.ts';
 import { PacemakerReader } from '../collectors/pacemaker/reader.ts';
 
 /**
- * The answers of crm_mon(8) in --demo. Somebody has moved the web server to node1, and
- * left a ban behind for all other nodes. Last night, mail could not be stopped on
- * node5, and node2 fenced node5 for that.
+ * Creates the Pacemaker reader of `--demo`. An operator has moved the group web to node1,
+ * and left bans on all other nodes. Five hours ago, mail failed to stop on node5, so node2
+ * fenced node5.
  */
 export const createDemoPacemaker = (
   members: () => readonly number[],
 ): PacemakerReader => new PacemakerReader(simulateHelperOutput(members));
 
+/** Simulates the files of the pacemaker-status helper for the current Corosync members. */
 export function simulateHelperOutput(members: () => readonly number[]): HelperOutput {
-  const night = new Date(Date.now() - 5 * 3_600_000).setUTCMinutes(12, 7);
+  const failureTimeMs = new Date(Date.now() - 5 * 3_600_000).setUTCMinutes(12, 7);
   return (name) => {
     const online = members();
     const texts = {
       status: `<pacemaker-result>
 <summary><cluster_options stonith-enabled="true" no-quorum-policy="stop" maintenance-mode="false"/></summary>
-<nodes>${nodes(online)}</nodes><resources>${resources(online)}</resources>${history(night)}<bans>${bans}</bans>
+<nodes>${renderNodes(online)}</nodes><resources>${renderResources(online)}</resources>${renderHistory(failureTimeMs)}<bans>${BANS_XML}</bans>
 </pacemaker-result>`,
       configuration: '',
       reasons: '',
-      losses,
+      losses: FAILOVER_BLOCKERS_XML,
     };
     return { text: `${texts[name]}<!-- ${online.join()} -->`, age: 0 };
   };
 }
 
-const nodes = (online: readonly number[]): string =>
+const renderNodes = (online: readonly number[]): string =>
   [1, 2, 3, 4, 5]
     .map(
       (id) =>
@@ -35,7 +36,7 @@ const nodes = (online: readonly number[]): string =>
     )
     .join('');
 
-function resources(online: readonly number[]): string {
+function renderResources(online: readonly number[]): string {
   const resource = (id: string, agent: string, on: number, role = 'Started') => {
     const active = online.length > 2 && online.includes(on);
     return `<resource id="${id}" resource_agent="${agent}" role="${active ? role : 'Stopped'}" active="${active}" managed="true">
@@ -50,8 +51,9 @@ ${resource('db', 'ocf:heartbeat:pgsqlms', 2, 'Promoted')}${resource('db', 'ocf:h
 ${resource('fence', 'stonith:fence_ipmilan', 4)}`;
 }
 
-function history(night: number): string {
-  const at = (seconds: number) => new Date(night + 1000 * seconds).toISOString();
+function renderHistory(failureTimeMs: number): string {
+  const at = (seconds: number) =>
+    new Date(failureTimeMs + 1000 * seconds).toISOString();
   return `
 <node_history><node name="node4"><resource_history id="mail">
   <operation_history task="start" rc="0" last-rc-change="${at(27)}" exec-time="900ms"/>
@@ -61,14 +63,14 @@ function history(night: number): string {
 <fence_history><fence_event action="reboot" target="node5" delegate="node2" status="success" completed="${at(24)}"/></fence_history>`;
 }
 
-const bans = [2, 3, 4, 5]
+const BANS_XML = [2, 3, 4, 5]
   .map(
     (id) =>
       `<ban id="cli-ban-vip-on-node${id}" resource="vip" node="node${id}" weight="-1000000"/>`,
   )
   .join('');
 
-const losses = ['vip', 'nginx']
+const FAILOVER_BLOCKERS_XML = ['vip', 'nginx']
   .map(
     (id) =>
       `<reason resource="${id}" kind="ban" name="vip" nodes="node2 node3 node4 node5" effects=""/>`,
