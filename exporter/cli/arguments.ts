@@ -1,105 +1,120 @@
-import { parseArgs } from 'node:util';
-import { pathExists, settings } from '../config/config.ts';
+import { type ParseArgsConfig, parseArgs } from 'node:util';
+import type { SettingFlags } from '../config/config.ts';
 import { ConfigError } from '../config/config-error.ts';
+import { isSettingName, pathMayExist, settings } from '../config/settings.ts';
 
-const DEFAULT_FILE = '/etc/corosync-exporter/exporter.yml';
+const DEFAULT_CONFIG_FILE = '/etc/corosync-exporter/exporter.yml';
+const SEE_HELP = 'See corosync-exporter --help';
 
-const actions = {
-  'config.check': 'Check the configuration and exit',
-  once: 'Print the metrics and exit; status 1 if Corosync does not answer',
+/** The flags that run instead of the server, with their help texts. */
+const ACTION_FLAGS = {
+  'config.check': 'Validate the configuration and exit',
+  once: 'Print the metrics and exit, with status 1 if Corosync is not responding',
   version: 'Print the version and exit',
   help: 'Print this help and exit',
 } as const;
 
-/** How many words can follow each command. */
-const commands = { serve: 0, doctor: 0, check: 1, 'may-reboot': 1 } as const;
+/** The number of positional arguments that each command accepts. */
+const MAX_ARGUMENTS = { serve: 0, doctor: 0, check: 1, 'may-reboot': 1 } as const;
 
-const seeHelp = 'See corosync-exporter --help';
+type Command = keyof typeof MAX_ARGUMENTS;
+type ActionFlag = keyof typeof ACTION_FLAGS;
 
+/** The parsed arguments of the program. */
 export interface CommandLine {
-  readonly action: keyof typeof commands | keyof typeof actions;
-  /** What follows the command. */
+  /** What to run: a command such as `check`, or a flag such as `--once`. */
+  readonly action: Command | ActionFlag;
+  /** The node name after `check` or `may-reboot`. */
   readonly node: string | undefined;
+  /** `--demo`: use a simulated cluster. */
   readonly demo: boolean;
+  /** `--now`: `check` includes pending alerts. */
   readonly now: boolean;
-  /** The YAML file with settings. */
-  readonly file: string | undefined;
-  /** Settings given as flags. */
-  readonly flags: Readonly<Record<string, string>>;
+  /** The path of exporter.yml, if there is one. */
+  readonly configFile: string | undefined;
+  readonly flags: SettingFlags;
 }
 
+/** Parses the program's arguments. Throws a ConfigError for an unknown flag or command. */
 export function parseCommandLine(args: readonly string[]): CommandLine {
-  const flag = { type: 'string' } as const;
-  const toggle = { type: 'boolean' } as const;
-  const { values, positionals } = parse({
-    args: [...args],
-    allowPositionals: true,
-    options: {
-      'config.file': flag,
-      demo: toggle,
-      now: toggle,
-      ...Object.fromEntries(Object.keys(settings).map((name) => [name, flag])),
-      ...Object.fromEntries(Object.keys(actions).map((name) => [name, toggle])),
-      help: { ...toggle, short: 'h' },
-    },
-  });
-  const [command = 'serve', node, ...more] = positionals;
+  const { values, positionals } = parseFlags(args);
+  const [command = 'serve', ...operands] = positionals;
   if (!isCommand(command))
-    throw new ConfigError(`unknown command ${command}. ${seeHelp}`);
-  if (positionals.length > 1 + commands[command])
-    throw new ConfigError(`${command}: unknown ${more[0] ?? node}. ${seeHelp}`);
-  const isSetting = ([name]: readonly [string, unknown]) =>
-    Object.hasOwn(settings, name);
-  const asked = Object.keys(actions).find((name) => values[name]);
+    throw new ConfigError(`unknown command ${command}. ${SEE_HELP}`);
+  const surplus = operands[MAX_ARGUMENTS[command]];
+  if (surplus !== undefined)
+    throw new ConfigError(`${command}: unexpected argument ${surplus}. ${SEE_HELP}`);
+  const actionFlag = (Object.keys(ACTION_FLAGS) as ActionFlag[]).find(
+    (name) => values[name],
+  );
   return {
-    action: (asked as keyof typeof actions) ?? command,
-    node,
+    action: actionFlag ?? command,
+    node: operands[0],
     demo: values.demo === true,
     now: values.now === true,
-    file: (values['config.file'] ??
-      (pathExists(DEFAULT_FILE) ? DEFAULT_FILE : undefined)) as CommandLine['file'],
+    configFile:
+      (values['config.file'] as string | undefined) ??
+      (pathMayExist(DEFAULT_CONFIG_FILE) ? DEFAULT_CONFIG_FILE : undefined),
     flags: Object.fromEntries(
-      Object.entries(values).filter(isSetting),
-    ) as CommandLine['flags'],
+      Object.entries(values).filter(([name]) => isSettingName(name)),
+    ) as SettingFlags,
   };
 }
 
-const isCommand = (name: string): name is keyof typeof commands =>
-  Object.hasOwn(commands, name);
+const isCommand = (name: string): name is Command => Object.hasOwn(MAX_ARGUMENTS, name);
 
-function parse(
-  config: NonNullable<Parameters<typeof parseArgs>[0]>,
-): ReturnType<typeof parseArgs> {
+function parseFlags(args: readonly string[]): ReturnType<typeof parseArgs> {
+  const text = { type: 'string' } as const;
+  const toggle = { type: 'boolean' } as const;
+  const options: ParseArgsConfig['options'] = {
+    ...Object.fromEntries(Object.keys(settings).map((name) => [name, text])),
+    ...Object.fromEntries(Object.keys(ACTION_FLAGS).map((name) => [name, toggle])),
+    'web.listen-address': { ...text, multiple: true },
+    'config.file': text,
+    demo: toggle,
+    now: toggle,
+    help: { ...toggle, short: 'h' },
+  };
   try {
-    return parseArgs(config);
+    return parseArgs({ args: [...args], allowPositionals: true, options });
   } catch (error) {
-    // The first sentence says what is wrong; the others explain Node's rules.
-    throw new ConfigError(`${(error as Error).message.split('. ')[0]}. ${seeHelp}`);
+    // Only the first sentence names the mistake. The others explain the parser's rules.
+    throw new ConfigError(`${(error as Error).message.split('. ')[0]}. ${SEE_HELP}`);
   }
 }
 
-export function usage(): string {
-  const line = (name: string, help: string) => `  ${name.padEnd(32)} ${help}`;
+/** Returns the text of `--help`. */
+export function formatUsage(): string {
+  const row = (name: string, help: string) => `  ${name.padEnd(30)} ${help}`;
   return [
     'A Prometheus exporter for Corosync, Pacemaker, Proxmox VE and DRBD.',
     '',
-    'Usage: corosync-exporter [FLAGS]',
-    '       corosync-exporter doctor         check this node, and print what to fix',
-    '       corosync-exporter check [NODE]   what is wrong, as a plugin for Icinga, Nagios, Checkmk or Zabbix',
-    '       corosync-exporter may-reboot [NODE]   status 0 if the others can do without the node',
+    'Usage: corosync-exporter [COMMAND] [FLAGS]',
     '',
-    'Settings, as flags or in a YAML file:',
-    ...Object.entries(settings).map(([name, { value, help }]) =>
-      line(`--${name}=${value}`, help),
+    'Commands:',
+    row('serve', 'Serve the metrics and the status page (the default)'),
+    row('doctor', 'Test the installation on this node; exit status 1 if a test fails'),
+    row('check [NODE]', 'Report the firing alerts, as a Nagios-compatible plugin'),
+    row('may-reboot [NODE]', 'Acquire the reboot lock; exit status 1 if it is refused'),
+    '',
+    'Settings, which can also be keys in the configuration file:',
+    ...Object.entries(settings).map(([name, setting]) =>
+      row(
+        `--${name}=${setting.placeholder}`,
+        setting.default ? `${setting.help} (default ${setting.default})` : setting.help,
+      ),
     ),
     '',
     'Other flags:',
-    line(
+    row(
       '--config.file=FILE',
-      `YAML file with settings; flags win (default ${DEFAULT_FILE}, if it exists)`,
+      `Configuration file; flags take precedence (default ${DEFAULT_CONFIG_FILE}, if it exists)`,
     ),
-    line('--demo', 'Show a simulated cluster with changing faults'),
-    line('--now', 'With check: also what has just begun, and might be over soon'),
-    ...Object.entries(actions).map(([name, help]) => line(`--${name}`, help)),
+    row('--demo', 'Use a simulated cluster with changing faults'),
+    row(
+      '--now',
+      'With check: also count pending alerts, without waiting for their delay',
+    ),
+    ...Object.entries(ACTION_FLAGS).map(([name, help]) => row(`--${name}`, help)),
   ].join('\n');
 }

@@ -2,85 +2,205 @@ import { getLocalNodeName } from '../collectors/corosync/config.ts';
 import { listProblems } from '../health/evaluate.ts';
 import { groupIntoMessages, type ProblemMessage } from '../health/messages.ts';
 import { selectOwnedProblems } from '../health/ownership.ts';
-import { blocksReboot, describeUnknownNode } from '../health/reboot-blockers.ts';
+import { describeUnknownNode } from '../health/reboot-blockers.ts';
 import {
   describeResourceManagers,
   findNodeAliases,
 } from '../health/resource-managers.ts';
 import type { ClusterState } from '../health/state.ts';
-import { needsAction, type Problem } from '../model/problem.ts';
+import type { Severity } from '../model/check.ts';
+import { getProblemKey, needsAction, type Problem } from '../model/problem.ts';
+import { formatList } from '../util/text.ts';
+import { HOUR_SECONDS, MINUTE_SECONDS } from '../util/time.ts';
+import type { ControlFailure } from './control-socket.ts';
+import { createNodeFilter } from './node-problems.ts';
+import {
+  formatPluginOutput,
+  joinWithinLimit,
+  type PluginDetail,
+} from './plugin-output.ts';
 
-/**
- * What a plugin says to Icinga, Nagios, Checkmk or Zabbix. See
- * https://www.monitoring-plugins.org/doc/guidelines.html
- */
+/** The result of the `check` command, which is a plugin for Nagios-compatible systems. */
 export interface CheckOutput {
+  /** The exit status: 0 is OK, 1 WARNING, 2 CRITICAL and 3 UNKNOWN. */
   readonly status: number;
+  /** `STATUS - text | perfdata`, followed by one line per problem. */
   readonly output: string;
 }
 
-const states = {
-  info: [0, 'OK'],
-  warning: [1, 'WARNING'],
-  critical: [2, 'CRITICAL'],
-  unknown: [3, 'UNKNOWN'],
-} as const;
+/** The results of the plugin, the worst first. */
+const RESULTS = [
+  { severity: 'critical', status: 2, word: 'CRITICAL' },
+  { severity: 'warning', status: 1, word: 'WARNING' },
+  { severity: 'unknown', status: 3, word: 'UNKNOWN' },
+] as const;
+const OK = { status: 0, word: 'OK' } as const;
 
-/**
- * Reports what somebody has to hear of, or all that is wrong `now`. With a node, only what
- * concerns it.
- */
-export function runCheck(state: ClusterState, node?: string, now = false): CheckOutput {
-  const names = findNodeAliases(state, describeResourceManagers(state), node);
-  // While Corosync is stopped, nobody knows the names.
-  if (state.up && node !== undefined && names.length === 0) {
-    const known = state.configuration?.nodes.map(({ name }) => name);
-    return resultOf('unknown', describeUnknownNode(known, node), []);
-  }
-  const findAll = () => listProblems(state).filter(needsAction);
-  const problems = now
-    ? findAll()
-    : state.alerts.filter((alert) => alert.state === 'firing');
-  const concerns = (problem: Problem) =>
-    blocksReboot(names, problem) ||
-    names.some((name) => Object.values(problem.labels).includes(name));
-  const messages = groupIntoMessages(
-    node === undefined
-      ? selectOwnedProblems(state, problems)
-      : problems.filter(concerns),
-  );
-  const [worst] = messages;
-  if (worst) return resultOf(worst.severity, titleOf(messages), messages);
-  if (node !== undefined) return resultOf('info', `${node} has no problems`, []);
-  const others = titleOf(groupIntoMessages(findAll()));
-  const title =
-    others === ''
-      ? `${getLocalNodeName(state)} sees no problems`
-      : `${getLocalNodeName(state)} has nothing to report. Too new, or reported by another node: ${others}`;
-  return resultOf('info', title, []);
+/** The problems of one snapshot, by how `check` reports them. */
+interface SelectedProblems {
+  /** The failing checks that determine the status. */
+  readonly current: readonly Problem[];
+  /** Firing alerts whose check cannot be evaluated now. They also determine the status. */
+  readonly held: readonly Problem[];
+  /** Alerts that do not count yet. */
+  readonly pending: readonly Problem[];
+  /** Problems that `check` reports on another node. */
+  readonly remote: readonly Problem[];
 }
 
-const titleOf = (messages: readonly ProblemMessage[]): string =>
-  messages.map(({ title }) => title).join(', ');
-
-/** One line, and then one for each problem. */
-function resultOf(
-  severity: ProblemMessage['severity'],
-  title: string,
-  messages: readonly ProblemMessage[],
+/**
+ * Reports the firing alerts as plugin output. With `now`, pending alerts count too, at their
+ * current severity. With `node`, only the problems that concern that node are reported.
+ * `serviceFailure` says why the snapshot does not come from the running exporter.
+ */
+export function runCheck(
+  state: ClusterState,
+  node?: string,
+  now = false,
+  serviceFailure?: ControlFailure,
 ): CheckOutput {
-  const [status, word] = states[severity];
-  const count = (each: ProblemMessage['severity']) =>
-    messages.filter((message) => message.severity === each).length;
-  const data = `critical=${count('critical')};;0 warning=${count('warning')};0`;
-  const lines = messages.map(({ text, command }) =>
-    toLine(command ? `${text} Next step: ${command}` : text),
+  const aliases = findNodeAliases(state, describeResourceManagers(state), node);
+  // While Corosync is down, the node names may be unknown.
+  if (state.up && node !== undefined && aliases.length === 0) {
+    const known = state.configuration?.nodes.map(({ name }) => name);
+    return createUnknownOutput(describeUnknownNode(known, node));
+  }
+  const selected = selectProblems(state, node === undefined ? undefined : aliases, now);
+  const current = groupIntoMessages(selected.current);
+  const held = groupIntoMessages(selected.held);
+  const count = (severity: Severity): number =>
+    [...current, ...held].filter((message) => message.severity === severity).length;
+  const { status, word } = RESULTS.find(({ severity }) => count(severity) > 0) ?? OK;
+
+  const titles = [
+    ...current.map(({ title, checkId }) => `${title} [${checkId}]`),
+    ...held.map(({ title, checkId }) => `${title} [${checkId}, not confirmed now]`),
+  ];
+  const headline =
+    titles.length > 0 ? joinWithinLimit(titles) : describeOk(state, selected, node);
+  const output = formatPluginOutput({
+    headline: `${word} - ${headline}${serviceFailure ? ' (evaluated without the service)' : ''}`,
+    perfdata: formatPerfdata(count('critical'), count('warning')),
+    details: [
+      ...current.map((message) => toDetail(message, message.severity)),
+      ...held.map((each) => toDetail(each, `${each.severity}, not confirmed now`)),
+      ...groupIntoMessages(selected.pending).map((each) => toDetail(each, 'pending')),
+    ],
+    footer: serviceFailure && {
+      text: `check evaluated the cluster alone, without alert delays, the event history or reports from other nodes. Cause: ${serviceFailure.cause}.`,
+      command: serviceFailure.command,
+    },
+  });
+  return { status, output };
+}
+
+const formatPerfdata = (critical: number, warning: number): string =>
+  `critical=${critical};;0 warning=${warning};0`;
+
+const createUnknownOutput = (text: string): CheckOutput => ({
+  status: 3,
+  output: formatPluginOutput({
+    headline: `UNKNOWN - ${text}`,
+    perfdata: formatPerfdata(0, 0),
+    details: [],
+  }),
+});
+
+function selectProblems(
+  state: ClusterState,
+  aliases: readonly string[] | undefined,
+  now: boolean,
+): SelectedProblems {
+  const concernsNode = aliases && createNodeFilter(state, aliases);
+  const selectOwn = (problems: readonly Problem[]): readonly Problem[] =>
+    concernsNode ? problems.filter(concernsNode) : selectOwnedProblems(state, problems);
+
+  const firing = state.alerts.filter((alert) => alert.state === 'firing');
+  const failing = listProblems(state).filter(
+    ({ forSeconds }) => forSeconds !== Infinity,
   );
+  const ownFailing = selectOwn(failing);
+  const current = now
+    ? ownFailing.filter(needsAction)
+    : selectOwn(firing.filter(({ isHeld }) => !isHeld));
   return {
-    status,
-    output: [`${toLine(`${word} - ${title}`)} | ${data}`, ...lines].join('\n'),
+    current,
+    held: selectOwn(firing.filter(({ isHeld }) => isHeld)),
+    pending: subtract(ownFailing, current),
+    remote: concernsNode ? [] : subtract(failing, ownFailing),
   };
 }
 
-/** After a vertical bar, monitoring systems expect numbers. */
-const toLine = (text: string): string => text.replace(/[|\p{C}]/gu, ' ');
+function subtract(
+  problems: readonly Problem[],
+  excluded: readonly Problem[],
+): readonly Problem[] {
+  const excludedKeys = new Set(excluded.map(getProblemKey));
+  return problems.filter((problem) => !excludedKeys.has(getProblemKey(problem)));
+}
+
+/** Names what is pending or reported elsewhere, so that OK is not mistaken for healthy. */
+function describeOk(
+  state: ClusterState,
+  { pending, remote }: SelectedProblems,
+  node: string | undefined,
+): string {
+  const activeSeconds = new Map(
+    state.alerts.map((alert) => [getProblemKey(alert), alert.activeSeconds]),
+  );
+  const describePending = (problems: readonly Problem[]): string => {
+    const ages = problems.map((each) => activeSeconds.get(getProblemKey(each)) ?? 0);
+    const seconds = Math.max(...ages);
+    return seconds < 1 ? 'pending' : `pending for ${formatAge(seconds)}`;
+  };
+  const notes = [
+    ...groupByCheck(pending).map(
+      (each) => `${describePending(each)}: ${identify(each)}`,
+    ),
+    ...groupByCheck(remote).map(
+      (each) => `reported by another node: ${identify(each)}`,
+    ),
+  ];
+  const scope = node ?? (remote.length > 0 ? getLocalNodeName(state) : undefined);
+  const title =
+    scope === undefined ? 'no firing alerts' : `no firing alerts for ${scope}`;
+  return notes.length === 0 ? title : `${title} (${joinWithinLimit(notes)})`;
+}
+
+function groupByCheck(problems: readonly Problem[]): readonly (readonly Problem[])[] {
+  const ids = new Set(problems.map(({ check }) => check.id));
+  return Array.from(ids, (id) => problems.filter(({ check }) => check.id === id));
+}
+
+/** Names problems of one check by its ID and their subjects: "PacemakerResourceDown web". */
+function identify(problems: readonly Problem[]): string {
+  const subjects = problems.flatMap(
+    ({
+      check: {
+        labels: [name = ''],
+      },
+      labels,
+    }) => {
+      if (!labels[name]) return [];
+      return name === 'link' || name === 'ring'
+        ? `${name} ${labels[name]}`
+        : labels[name];
+    },
+  );
+  return `${problems[0]?.check.id} ${formatList([...new Set(subjects)])}`.trim();
+}
+
+function formatAge(seconds: number): string {
+  if (seconds < 2 * MINUTE_SECONDS) return `${Math.floor(seconds)} s`;
+  if (seconds < 2 * HOUR_SECONDS) return `${Math.floor(seconds / MINUTE_SECONDS)} min`;
+  return `${Math.floor(seconds / HOUR_SECONDS)} h`;
+}
+
+const toDetail = (
+  { checkId, title, impact, cause, command }: ProblemMessage,
+  state: string,
+): PluginDetail => ({
+  checkId,
+  text: `${checkId} (${state}): ${title}. ${impact}${cause ? ` Cause: ${cause}.` : ''}`,
+  command,
+});

@@ -7,59 +7,92 @@ import type { RebootDecision } from '../health/reboot-blockers.ts';
 import { log } from '../util/log.ts';
 import type { CheckOutput } from './check.ts';
 
-/** Who answers which command, perhaps about one node. */
+/** The requests that the running exporter accepts on its control socket, by name. */
 export interface ControlHandlers {
   check(node?: string): Promise<CheckOutput>;
   'check-now'(node?: string): Promise<CheckOutput>;
   'may-reboot'(node?: string): Promise<RebootDecision>;
 }
 
-/** Milliseconds. The exporter reads the cluster twice, and waits for the others. */
-const PATIENCE = 12_000;
+/** For `may-reboot`, the exporter reads the cluster twice and waits for its peers. */
+const DEFAULT_TIMEOUT_MS = 12_000;
 
-const socketIn = (folder: string) => join(folder, 'socket');
+/** Returns the path of the control socket, through which commands reach the exporter. */
+export const getControlSocketPath = (stateDirectory: string): string =>
+  join(stateDirectory, 'socket');
 
-/** Lets commands on this node ask, without a password or a certificate. */
-export function serveControlSocket(folder: string, answers: ControlHandlers): void {
+/**
+ * Listens on the Unix socket for local commands, which need no password or certificate. A
+ * request is a handler's name and optionally a second line with a node. The reply is JSON.
+ */
+export function serveControlSocket(
+  stateDirectory: string,
+  handlers: ControlHandlers,
+): void {
+  const path = getControlSocketPath(stateDirectory);
   const server = createServer((socket) => {
-    // The client has gone.
+    // An error only means that the client has disconnected.
     socket.on('error', () => {});
-    socket.once('data', async (question) => {
-      const [command, node] = `${question}`.split('\n');
-      const answer = answers[command as keyof ControlHandlers];
+    socket.once('data', async (request) => {
+      const [command = '', node] = `${request}`.split('\n');
+      if (!Object.hasOwn(handlers, command)) return void socket.end();
       try {
-        socket.end(JSON.stringify(await answer?.(node)));
+        const reply = await handlers[command as keyof ControlHandlers](node);
+        socket.end(JSON.stringify(reply));
       } catch (error) {
-        log.error('Cannot answer', { command, error: `${error}` });
+        log.error('Control request failed', { command, error: `${error}` });
         socket.destroy();
       }
     });
   });
   server.on('error', ({ message }) =>
-    log.warn('Nobody can ask with corosync-exporter may-reboot', { error: message }),
+    log.warn('Cannot open the control socket; may-reboot will not work on this node', {
+      error: message,
+    }),
   );
-  rmSync(socketIn(folder), { force: true });
-  server.listen(socketIn(folder));
+  rmSync(path, { force: true });
+  server.listen(path);
 }
 
-/** Asks the exporter that runs on this node. */
+/** Sends a request to the exporter that runs on this node, and resolves to its reply. */
 export async function sendControlRequest<Command extends keyof ControlHandlers>(
-  folder: string,
+  stateDirectory: string,
   command: Command,
   node?: string,
+  timeoutMs = DEFAULT_TIMEOUT_MS,
 ): Promise<Awaited<ReturnType<ControlHandlers[Command]>>> {
-  const socket = connect(socketIn(folder));
-  socket.setTimeout(PATIENCE, () => socket.destroy(new Error('timeout')));
+  const socket = connect(getControlSocketPath(stateDirectory));
+  socket.setTimeout(timeoutMs, () => socket.destroy(new Error('timeout')));
   await once(socket, 'connect');
   socket.write(node === undefined ? command : `${command}\n${node}`);
   return JSON.parse(await text(socket));
 }
 
-/** The answer of `may-reboot` if nobody answers. */
-export const noAnswer = ({ code }: NodeJS.ErrnoException): RebootDecision => ({
-  yes: false,
-  reason: code === 'EACCES' ? 'Ask as root.' : silence,
-});
+/** Why a command could not reach the running exporter, and what to do about it. */
+export interface ControlFailure {
+  /** A clause without a final period. */
+  readonly cause: string;
+  readonly command: string;
+}
 
-const silence =
-  'No exporter answers on this node, so nobody would tell the other nodes that it reboots. Start it: systemctl restart corosync-exporter';
+/** Explains an error of `sendControlRequest()` to the operator. */
+export function explainControlFailure(
+  stateDirectory: string,
+  error: unknown,
+): ControlFailure {
+  const path = getControlSocketPath(stateDirectory);
+  const { code } = error as NodeJS.ErrnoException;
+  if (code === 'EACCES')
+    return {
+      cause: `this user may not access ${path}`,
+      command: 'sudo -i   # then run the command again as root',
+    };
+  const causes: Readonly<Record<string, string>> = {
+    ENOENT: `${path} does not exist, so corosync-exporter is either not running, or was started without this state directory (STATE_DIRECTORY)`,
+    ECONNREFUSED: `no process listens on ${path}, so corosync-exporter is either not running, or was started without this state directory (STATE_DIRECTORY)`,
+  };
+  return {
+    cause: causes[code ?? ''] ?? `corosync-exporter is not responding on ${path}`,
+    command: 'systemctl status corosync-exporter',
+  };
+}

@@ -4,11 +4,11 @@ import type { Config } from '../config/config.ts';
 import { nativeClient } from '../corosync-client/native-client.ts';
 import { ClusterMonitor, type MonitorOptions } from '../monitor/cluster-monitor.ts';
 
-/** The cluster that this node belongs to, or that of `--demo`. */
+/** Creates the monitor for the local cluster, or for the simulated cluster of `--demo`. */
 export async function createMonitor(
   config: Config,
   demo: boolean,
-  more: Partial<MonitorOptions> = {},
+  extraOptions: Partial<MonitorOptions> = {},
 ): Promise<ClusterMonitor> {
   const options = {
     interval: config['dispatch.interval'],
@@ -18,25 +18,25 @@ export async function createMonitor(
       overrides: config.overrides,
       selectsAttributes: config['pacemaker.attributes'] !== undefined,
     },
-    ...more,
+    ...extraOptions,
   };
-  if (demo) return createDemoCluster(options);
+  if (demo) return createDemoMonitor(options);
   checkLibraries();
-  const cluster: ClusterMonitor = new ClusterMonitor({
+  const monitor: ClusterMonitor = new ClusterMonitor({
     corosync: nativeClient,
     sources: createReaders({
       attributes: config['pacemaker.attributes'],
-      // Pacemaker deletes a failure as soon as it has fenced the node for it, so each
-      // of its answers counts.
-      onChange: () => void cluster.read(),
+      // Pacemaker deletes a failure as soon as it has fenced the node for it, so every
+      // status update is read, even between scrapes.
+      onChange: () => void monitor.read(),
     }),
     ...options,
   });
-  return cluster;
+  return monitor;
 }
 
-/** It does not exist, and loses a node, a link or its quorum now and then. */
-async function createDemoCluster(
+/** The simulated cluster loses a link, a node or its quorum in turn. */
+async function createDemoMonitor(
   options: Omit<MonitorOptions, 'corosync'>,
 ): Promise<ClusterMonitor> {
   const { createDemo, playScenario } = await import('../demo/scenario.ts');

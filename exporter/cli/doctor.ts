@@ -1,133 +1,127 @@
 import { spawnSync } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { exitImmediately } from '../../src/libc.ts';
 import type { Config } from '../config/config.ts';
 import { ConfigError } from '../config/config-error.ts';
 import { describeAccess, readWebConfig } from '../config/web-config.ts';
-import { listProblems } from '../health/evaluate.ts';
-import { groupIntoMessages } from '../health/messages.ts';
-import { type CorosyncOutage, outages } from '../model/event.ts';
-import { needsAction } from '../model/problem.ts';
+import { explainControlFailure, sendControlRequest } from './control-socket.ts';
 import { createMonitor } from './create-monitor.ts';
+import { diagnoseCluster, type Finding, SERVICE_NAME } from './doctor-findings.ts';
+import { getStateDirectory } from './state-directory.ts';
+import { escapeControlCharacters, printAndExit } from './terminal.ts';
 
-const ACCOUNT = 'corosync-exporter';
+const UNIT_DIRECTORIES = [
+  '/etc/systemd/system',
+  '/run/systemd/system',
+  '/usr/local/lib/systemd/system',
+  '/usr/lib/systemd/system',
+  '/lib/systemd/system',
+];
+/** Operators run `doctor` right after the installation, while the service is starting. */
+const SERVICE_START_TIMEOUT_MS = 5_000;
+const RETRY_INTERVAL_MS = 250;
 
-/** The steps are what to type. */
-type Finding = readonly [
-  level: 'ok' | 'note' | 'FAIL',
-  text: string,
-  ...steps: readonly string[],
+/**
+ * Runs the `doctor` command, which tests what the exporter needs on this node and prints
+ * the next step for each finding. It exits with status 1 if a test fails.
+ */
+export async function runDoctor(config: Config): Promise<void> {
+  const user = checkUser();
+  const monitor = await createMonitor(config, false, { join: false });
+  const findings = [
+    user,
+    ...diagnoseCluster(await monitor.read()),
+    await checkService(getStateDirectory(), isServiceInstalled()),
+    await checkWebConfig(config),
+  ];
+  const hasFailed = findings.some(({ level }) => level === 'FAIL');
+  const conclusion = hasFailed
+    ? 'Fix the lines marked FAIL, then run corosync-exporter doctor again.'
+    : 'The exporter can work on this node.';
+  const lines = [...findings.flatMap(formatFinding), '', conclusion];
+  printAndExit(`${lines.map(escapeControlCharacters).join('\n')}\n`, hasFailed ? 1 : 0);
+}
+
+const formatFinding = ({ level, text, details = [] }: Finding): readonly string[] => [
+  `${level.padEnd(4)}  ${text}`,
+  ...details.map((line) => `        ${line}`),
 ];
 
 /**
- * Tries what the exporter needs on this node, and prints what is wrong and what to
- * type. Exits with status 1 if something is.
+ * Corosync always grants access to root. So if the service user exists, root runs `doctor`
+ * again as that user, and exits with its status.
  */
-export async function doctor(config: Config): Promise<never> {
-  const findings = [identity(), ...(await corosync(config)), await web(config)];
-  for (const [level, text, ...steps] of findings) {
-    console.log(`${level.padEnd(4)}  ${text}`);
-    for (const step of steps.filter(Boolean)) console.log(`        ${step}`);
-  }
-  const healthy = findings.every(([level]) => level !== 'FAIL');
-  console.log(
-    healthy
-      ? '\nThe exporter can work on this node.'
-      : '\nFix the lines marked FAIL, then run corosync-exporter doctor again.',
-  );
-  return exitImmediately(healthy ? 0 : 1);
-}
-
-/**
- * Corosync always lets root in. So root starts the doctor again as the user of the
- * service, if there is one.
- */
-function identity(): Finding {
-  const account = spawnSync('id', ['-g', ACCOUNT], { encoding: 'utf8' });
-  if (process.getuid?.() !== 0) {
-    // Its steps would let in the wrong group, instead of the right one.
-    if (account.status === 0 && Number(account.stdout) !== gid) {
+function checkUser(): Finding {
+  const [uid, gid] = [process.getuid?.(), process.getgid?.()];
+  const serviceGroup = spawnSync('id', ['-g', SERVICE_NAME], { encoding: 'utf8' });
+  const hasServiceUser = serviceGroup.status === 0;
+  if (uid !== 0) {
+    // The suggested commands would grant access to the wrong group.
+    if (hasServiceUser && Number(serviceGroup.stdout) !== gid)
       throw new ConfigError(
-        'run the doctor as root: it then checks as the user of the service',
+        'run doctor as root, so that it can test as the service user',
       );
-    }
-    return ['ok', `User ${process.getuid?.()}, group ${gid}`];
+    return { level: 'ok', text: `Testing as user ${uid}, group ${gid}` };
   }
-  if (account.status !== 0)
-    return [
-      'note',
-      `There is no user ${ACCOUNT}. Checking as root, which Corosync always lets in`,
-    ];
+  if (!hasServiceUser)
+    return {
+      level: 'note',
+      text: `The user ${SERVICE_NAME} does not exist. Testing as root, which always has access to Corosync`,
+    };
   const command = [process.execPath, ...process.execArgv, ...process.argv.slice(1)];
-  const { status } = spawnSync('runuser', ['-u', ACCOUNT, '--', ...command], {
+  const { status } = spawnSync('runuser', ['-u', SERVICE_NAME, '--', ...command], {
     stdio: 'inherit',
   });
   return exitImmediately(status ?? 1);
 }
 
-async function corosync(config: Config): Promise<readonly Finding[]> {
-  const cluster = await createMonitor(config, false, { join: false });
-  const state = await cluster.read();
-  const errors = Object.values(state.services).flatMap(({ callErrors }) =>
-    Object.entries(callErrors).flatMap(([call, codes]) =>
-      Object.keys(codes).map((code) => `${call} returned ${code}`),
-    ),
+const isServiceInstalled = (): boolean =>
+  UNIT_DIRECTORIES.some((directory) =>
+    existsSync(join(directory, `${SERVICE_NAME}.service`)),
   );
-  if (state.problem !== undefined) {
-    const steps = [
-      ...remedies[state.problem],
-      ...errors.map((message) => `# ${message}`),
-    ];
-    return [['FAIL', outages[state.problem].title, ...steps]];
+
+/** Tests whether the exporter responds. That is required only if its unit is installed. */
+async function checkService(
+  stateDirectory: string,
+  isInstalled: boolean,
+): Promise<Finding> {
+  const deadline = performance.now() + (isInstalled ? SERVICE_START_TIMEOUT_MS : 0);
+  for (;;) {
+    try {
+      await sendControlRequest(
+        stateDirectory,
+        'check',
+        undefined,
+        SERVICE_START_TIMEOUT_MS,
+      );
+      return { level: 'ok', text: `The ${SERVICE_NAME} service is responding` };
+    } catch (error) {
+      if (performance.now() >= deadline) {
+        const { cause, command } = explainControlFailure(stateDirectory, error);
+        return {
+          level: isInstalled ? 'FAIL' : 'note',
+          text: `Cannot reach the ${SERVICE_NAME} service`,
+          details: [
+            `Cause: ${cause}.`,
+            ...(isInstalled ? [`Next step: ${command}`] : []),
+          ],
+        };
+      }
+    }
+    await sleep(RETRY_INTERVAL_MS);
   }
-  // Corosync 2 has no statistics.
-  const unexpected = errors.filter(
-    (message) => !message.endsWith('CS_ERR_NOT_SUPPORTED'),
-  );
-  const { pacemaker, proxmox, drbd } = state;
-  const answers = {
-    Corosync: state,
-    Pacemaker: pacemaker,
-    'Proxmox VE': proxmox,
-    DRBD: drbd,
-  };
-  return [
-    ...Object.entries(answers).flatMap(([name, answer]) =>
-      typeof answer === 'string' ? [] : [['ok', `${name} answers`] as const],
-    ),
-    ...groupIntoMessages(listProblems(state).filter(needsAction)).map(
-      ({ text, command }) => ['note', text, command] as const,
-    ),
-    ...unexpected.map((text) => ['FAIL', text] as const),
-  ];
 }
 
-const gid = process.getgid?.();
-const accessFile = `/etc/corosync/uidgid.d/${ACCOUNT}`;
-const remedies: Record<CorosyncOutage, readonly string[]> = {
-  refused: [
-    `corosync-cmapctl -s uidgid.gid.${gid} u8 1   # until Corosync restarts`,
-    ...(spawnSync('grep', ['-qw', `${gid}`, accessFile]).status === 0
-      ? []
-      : [
-          `mkdir -p /etc/corosync/uidgid.d; printf 'uidgid {\\n  gid: ${gid}\\n}\\n' > ${accessFile}   # after that`,
-        ]),
-  ],
-  frozen: [
-    'uptime; free -m   # overloaded?',
-    'systemctl kill --signal=KILL corosync   # if nothing else helps: other nodes might fence this one. Then start it again',
-  ],
-  isolated: ['# In a container, use --ipc=host.'],
-  full: ['df -h /dev/shm   # the exporter needs 16 MiB'],
-  stopped: ['systemctl status corosync   # in a container, use --network=host'],
-};
-
-async function web(config: Config): Promise<Finding> {
-  // Where the service starts.
+async function checkWebConfig(config: Config): Promise<Finding> {
+  // Relative paths must resolve as in the service, whose working directory is /.
   process.chdir('/');
   try {
-    return ['ok', describeAccess(await readWebConfig(config['web.config.file']))];
+    const web = await readWebConfig(config['web.config.file']);
+    return { level: 'ok', text: `Web server: ${describeAccess(web)}` };
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
-    return ['FAIL', error.message];
+    return { level: 'FAIL', text: error.message };
   }
 }

@@ -1,8 +1,10 @@
 import { once } from 'node:events';
 import type { Server } from 'node:http';
+import { isIPv6 } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { exitImmediately, returnLargeBlocks } from '../../src/libc.ts';
-import type { Config } from '../config/config.ts';
+import { type Config, hasOverrideSubjects } from '../config/config.ts';
+import type { ListenAddress } from '../config/settings.ts';
 import { describeAccess, readWebConfig, type WebConfig } from '../config/web-config.ts';
 import { AlertStore } from '../health/alert-store.ts';
 import { AlertTracker } from '../health/alert-tracker.ts';
@@ -15,44 +17,64 @@ import { version } from '../util/version.ts';
 import { runCheck } from './check.ts';
 import { serveControlSocket } from './control-socket.ts';
 import { createMonitor } from './create-monitor.ts';
+import { selectStateDirectory } from './state-directory.ts';
+import { logUnusedOverrides } from './unused-overrides.ts';
 
-/** A disk can hang. */
-const DISK_LIMIT = 2_000;
+// A hanging disk must not prevent the exporter from starting or stopping.
+const HISTORY_LOAD_TIMEOUT_MS = 2_000;
+const HISTORY_CLOSE_TIMEOUT_MS = 1_000;
 
-/** Runs the exporter until somebody stops it. */
+/** Starts the web server, the control socket and the poll loop. They run until a signal. */
 export async function serve(config: Config, demo: boolean): Promise<void> {
   const web = await readWebConfig(config['web.config.file']);
   returnLargeBlocks();
-  const folder = demo ? '' : (process.env.STATE_DIRECTORY ?? '');
-  const memory =
-    (folder && (await Promise.race([HistoryStore.open(folder), sleep(DISK_LIMIT)]))) ||
-    undefined;
-  exitOnSignal(memory);
-  const judge = new AlertTracker(memory && new AlertStore(folder));
-  const cluster = await createMonitor(config, demo, {
+  const stateDirectory = demo ? undefined : await selectStateDirectory();
+  const history = stateDirectory ? await openHistory(stateDirectory) : undefined;
+  exitOnSignal(history);
+  // The timers are read synchronously, so only from a disk that has just responded.
+  const alertStore =
+    history && stateDirectory ? new AlertStore(stateDirectory) : undefined;
+  const monitor = await createMonitor(config, demo, {
     onChange: logEvent,
-    memory,
-    judge,
+    memory: history,
+    judge: new AlertTracker(alertStore),
   });
-  const { port } = config['web.listen-address'];
-  const server = createWebServer(await createApp(cluster, port, web), web.tls);
-  await listen(server, config['web.listen-address'], web);
-  if (folder)
-    serveControlSocket(folder, {
-      check: async (node) => runCheck(await cluster.read(), node),
-      'check-now': async (node) => runCheck(await cluster.read(), node, true),
-      'may-reboot': (node) => cluster.acquireRebootLock(node),
+  const app = createApp(monitor, {
+    ...web,
+    port: config['web.listen-address'].port,
+    metricsPath: config['web.telemetry-path'],
+  });
+  for (const address of config.listenAddresses)
+    await listen(createWebServer(app, web.tls), address, web);
+  if (stateDirectory)
+    serveControlSocket(stateDirectory, {
+      check: async (node) => runCheck(await monitor.read(), node),
+      'check-now': async (node) => runCheck(await monitor.read(), node, true),
+      'may-reboot': (node) => monitor.acquireRebootLock(node),
     });
-  // Not earlier: a start that fails, and is tried every second, must not reach
-  // corosync.
-  void cluster.watch();
+  // Corosync is contacted last, because systemd repeats a failed start every second.
+  void monitor.watch();
+  if (hasOverrideSubjects(config)) void logUnusedOverrides(monitor);
 }
 
-function exitOnSignal(memory: HistoryStore | undefined): void {
+async function openHistory(directory: string): Promise<HistoryStore | undefined> {
+  const store = await Promise.race([
+    HistoryStore.open(directory),
+    sleep(HISTORY_LOAD_TIMEOUT_MS, undefined),
+  ]);
+  if (store === undefined)
+    log.warn(
+      'Timed out reading the event history; new events and alert timers will be lost on restart',
+      { directory },
+    );
+  return store;
+}
+
+function exitOnSignal(history: HistoryStore | undefined): void {
   for (const signal of ['SIGTERM', 'SIGINT'] as const) {
     process.once(signal, async () => {
-      await Promise.race([memory?.end(), sleep(DISK_LIMIT / 2)]);
-      // A call that corosync does not answer would keep process.exit() waiting.
+      await Promise.race([history?.end(), sleep(HISTORY_CLOSE_TIMEOUT_MS)]);
+      // process.exit() would wait for a call that a frozen Corosync never answers.
       exitImmediately(0);
     });
   }
@@ -60,18 +82,19 @@ function exitOnSignal(memory: HistoryStore | undefined): void {
 
 async function listen(
   server: Server,
-  address: Config['web.listen-address'],
+  address: ListenAddress,
   web: WebConfig,
 ): Promise<void> {
-  const host = address.host?.replace(/.*:.*/, '[$&]') ?? 'localhost';
-  const url = `${web.tls ? 'https' : 'http'}://${host}:${address.port}/`;
+  const { host = 'localhost', port } = address;
+  const url = `${web.tls ? 'https' : 'http'}://${isIPv6(host) ? `[${host}]` : host}:${port}/`;
   try {
     await once(server.listen(address), 'listening');
     log.info('Listening', { url, access: describeAccess(web), version });
   } catch (error) {
-    const text =
-      'Cannot listen. End the program that uses the port, or choose another web.listen-address';
-    log.error(text, { url, error: (error as NodeJS.ErrnoException).code });
+    log.error(
+      'Cannot listen. Stop the program that uses the port, or change web.listen-address',
+      { url, error: (error as NodeJS.ErrnoException).code },
+    );
     exitImmediately(1);
   }
 }

@@ -7,16 +7,21 @@ import {
 } from 'node:tls';
 import type { YamlSetting } from './yaml.ts';
 
+/** The TLS settings of the web server. */
 export interface TlsConfig {
+  /** The paths of the certificate, the key and the client CA, if there is one. */
   readonly files: readonly string[];
   readonly requireClientCertificate: boolean;
-  /** Reads the files again. Throws ConfigError if they cannot be used. */
+  /** Reads the files from disk. Throws a ConfigError if they cannot be used. */
   load(): SecureContextOptions;
 }
 
 type Settings = ReadonlyMap<string, YamlSetting>;
 
-/** Reads `tls_server_config`. Its files are relative to the folder of `file`. */
+/**
+ * Validates the section `tls_server_config`, and loads its files once. Relative paths start
+ * at the directory of `file`. Returns undefined if the section is empty.
+ */
 export function readTlsConfig(file: string, all: Settings): TlsConfig | undefined {
   const settings = new Map([...all].filter(([, { value }]) => value));
   const [first] = settings.values();
@@ -24,12 +29,12 @@ export function readTlsConfig(file: string, all: Settings): TlsConfig | undefine
   const [cert, key] = [settings.get('cert_file'), settings.get('key_file')];
   if (!cert || !key) throw first.error('TLS needs both cert_file and key_file');
   const ca = settings.get('client_ca_file');
-  const requireClientCertificate = requiresCertificate(settings, first);
-  const minVersion = minVersionOf(settings);
+  const requireClientCertificate = parseClientAuth(settings, first);
+  const minVersion = parseMinVersion(settings);
 
-  const pathOf = ({ value }: YamlSetting) => resolve(dirname(file), `${value}`);
-  const read = (setting: YamlSetting, content: string) =>
-    readPem(pathOf(setting), content, setting);
+  const resolvePath = ({ value }: YamlSetting) => resolve(dirname(file), `${value}`);
+  const read = (setting: YamlSetting, pemLabel: string) =>
+    readPem(resolvePath(setting), pemLabel, setting);
   const load = (): SecureContextOptions => {
     const options = {
       minVersion,
@@ -40,24 +45,24 @@ export function readTlsConfig(file: string, all: Settings): TlsConfig | undefine
     try {
       createSecureContext(options);
     } catch (error) {
-      throw key.error(remedyFor(`${error}`, options.key));
+      throw key.error(explainTlsError(`${error}`, options.key));
     }
     return options;
   };
   load();
-  const files = [cert, key, ...(ca ? [ca] : [])].map(pathOf);
+  const files = [cert, key, ...(ca ? [ca] : [])].map(resolvePath);
   return { files, requireClientCertificate, load };
 }
 
-function minVersionOf(settings: Settings): SecureVersion {
+function parseMinVersion(settings: Settings): SecureVersion {
   const setting = settings.get('min_version');
   if (setting === undefined || setting.value === 'TLS12') return 'TLSv1.2';
   if (setting.value === 'TLS13') return 'TLSv1.3';
   throw setting.error('write TLS12 or TLS13');
 }
 
-/** `first` is where an error is reported if nothing else is there. */
-function requiresCertificate(settings: Settings, first: YamlSetting): boolean {
+/** Returns whether clients need a certificate. `first` is the fallback location for errors. */
+function parseClientAuth(settings: Settings, first: YamlSetting): boolean {
   const type = settings.get('client_auth_type');
   const isRequired = type?.value === 'RequireAndVerifyClientCert';
   if (type && !isRequired && type.value !== 'NoClientCert')
@@ -69,7 +74,7 @@ function requiresCertificate(settings: Settings, first: YamlSetting): boolean {
   );
 }
 
-function readPem(path: string, content: string, { error }: YamlSetting): string {
+function readPem(path: string, pemLabel: string, { error }: YamlSetting): string {
   let text: string;
   try {
     text = readFileSync(path, 'latin1');
@@ -77,12 +82,12 @@ function readPem(path: string, content: string, { error }: YamlSetting): string 
     const { code } = reason as NodeJS.ErrnoException;
     throw error(`${path} cannot be read (${code}). Check the path and the permissions`);
   }
-  if (text.includes(`${content}-----`)) return text;
-  throw error(`write a PEM file with a ${content}. ${path} has none`);
+  if (text.includes(`${pemLabel}-----`)) return text;
+  throw error(`write a PEM file with a ${pemLabel}. ${path} has none`);
 }
 
-function remedyFor(error: string, key: string): string {
+function explainTlsError(error: string, key: string): string {
   if (error.includes('mismatch')) return 'write the key that belongs to cert_file';
-  if (key.includes('ENCRYPTED')) return 'remove the password with openssl pkey';
+  if (key.includes('ENCRYPTED')) return 'remove the passphrase with openssl pkey';
   return `the certificate or the key cannot be used: ${error}`;
 }

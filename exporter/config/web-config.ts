@@ -3,16 +3,16 @@ import { hasBcrypt } from '../../src/crypt.ts';
 import { readTlsConfig, type TlsConfig } from './tls-config.ts';
 import type { YamlSetting } from './yaml.ts';
 
-/** TLS, users and headers from a file in the format of Prometheus' exporter-toolkit. */
+/** The TLS settings, users and response headers from a file in exporter-toolkit's format. */
 export interface WebConfig {
   readonly tls?: TlsConfig | undefined;
-  /** bcrypt hashes by user. */
+  /** The bcrypt hash of each user's password, by user name. */
   readonly users: ReadonlyMap<string, string>;
   readonly headers: ReadonlyMap<string, string>;
 }
 
-/** NAME stands for any name. */
-const names = [
+/** The supported keys. NAME stands for any user or header name. */
+const SUPPORTED_KEYS = [
   'tls_server_config.cert_file',
   'tls_server_config.key_file',
   'tls_server_config.client_ca_file',
@@ -22,58 +22,69 @@ const names = [
   'http_server_config.headers.NAME',
   'http_server_config.http2',
 ];
-/** The format has these, too. Without them, nobody else gets in. */
-const dispensable =
-  /^(rate_limit|tls_server_config\.(cipher_suites|curve_preferences|max_version|prefer_server_cipher_suites))\b/;
-const bcrypt = /^\$2[aby]\$\d\d\$[./\w]{53}$/;
+/** Keys of the format that are not supported, and whose removal gives no client access. */
+const REMOVABLE_KEYS = [
+  'rate_limit',
+  'tls_server_config.cipher_suites',
+  'tls_server_config.curve_preferences',
+  'tls_server_config.max_version',
+  'tls_server_config.prefer_server_cipher_suites',
+];
+const BCRYPT_HASH = /^\$2[aby]\$\d\d\$[./\w]{53}$/;
 
-/** Without a file everybody who reaches the port gets in. */
+/** Reads the file in `web.config.file`. Without one, there is no TLS and no authentication. */
 export async function readWebConfig(file: string | undefined): Promise<WebConfig> {
   if (file === undefined) return { users: new Map(), headers: new Map() };
   const { readYamlSettings } = await import('./yaml.ts');
-  const settings = (await readYamlSettings(file)).filter(isKnown);
+  const settings = (await readYamlSettings(file)).filter(validateSetting);
   return {
-    tls: readTlsConfig(file, below('tls_server_config.', settings)),
-    users: readUsers(below('basic_auth_users.', settings)),
-    headers: readHeaders(below('http_server_config.headers.', settings)),
+    tls: readTlsConfig(file, selectSection('tls_server_config.', settings)),
+    users: readUsers(selectSection('basic_auth_users.', settings)),
+    headers: readHeaders(selectSection('http_server_config.headers.', settings)),
   };
 }
 
-/** False for the name of a group with nothing below it. Throws for anything else. */
-function isKnown({ key, value, error }: YamlSetting): boolean {
-  const isGroup = [...names, 'rate_limit.'].some((name) => name.startsWith(`${key}.`));
-  if (isGroup && value === undefined) return false;
-  const isName = names.some(
-    (name) => key === name || (/NAME$/.test(name) && key.startsWith(name.slice(0, -4))),
+/** Returns true for a supported setting and false for an empty section. Otherwise it throws. */
+function validateSetting({ key, value, error }: YamlSetting): boolean {
+  const isSection = [...SUPPORTED_KEYS, 'rate_limit.'].some((name) =>
+    name.startsWith(`${key}.`),
   );
-  if (!isName) throw error(remedyFor(key, value));
+  if (isSection && value === undefined) return false;
+  const isName = SUPPORTED_KEYS.some(
+    (name) =>
+      key === name || (name.endsWith('NAME') && key.startsWith(name.slice(0, -4))),
+  );
+  if (!isName) throw error(explainUnsupportedKey(key, value));
   if (typeof value === 'object') throw error('write one value, not a list');
   return true;
 }
 
-/** Never says to remove what keeps people out. */
-function remedyFor(key: string, value: YamlSetting['value']): string {
+/** Returns the remedy for an unsupported key. It never advises removing access control. */
+function explainUnsupportedKey(key: string, value: YamlSetting['value']): string {
   if (/basic_?auth|user|password/i.test(key) || /\$2[aby]\$/.test(`${value}`))
     return 'write "basic_auth_users:", and below it, indented, NAME: HASH, with a space after the colon';
-  if (dispensable.test(key))
+  if (REMOVABLE_KEYS.some((name) => `${key}.`.startsWith(`${name}.`)))
     return 'this exporter does not support it. Remove the line';
-  const full = names.find((name) => name.endsWith(`.${key}`));
+  const full = SUPPORTED_KEYS.find((name) => name.endsWith(`.${key}`));
   if (full) return `indent it below ${full.replace(/\..*/, '')}`;
-  return `unknown setting. Use one of ${names.join(', ')}`;
+  return `unknown setting. Use one of ${SUPPORTED_KEYS.join(', ')}`;
 }
 
-/** The settings of a group, by the rest of their names. */
-const below = (group: string, settings: readonly YamlSetting[]) =>
+/** Returns the settings of a section, by their key within it. */
+const selectSection = (
+  prefix: string,
+  settings: readonly YamlSetting[],
+): ReadonlyMap<string, YamlSetting> =>
   new Map(
     settings
-      .filter(({ key }) => key.startsWith(group))
-      .map((setting) => [setting.key.slice(group.length), setting]),
+      .filter(({ key }) => key.startsWith(prefix))
+      .map((setting) => [setting.key.slice(prefix.length), setting]),
   );
 
 function readUsers(settings: ReadonlyMap<string, YamlSetting>): WebConfig['users'] {
   const users = new Map<string, string>();
   for (const [user, { value, error }] of settings) {
-    if (!bcrypt.test(`${value}`))
+    if (!BCRYPT_HASH.test(`${value}`))
       throw error('write a bcrypt hash, as htpasswd -nB prints it');
     if (!hasBcrypt())
       throw error(
@@ -99,12 +110,12 @@ function readHeaders(settings: ReadonlyMap<string, YamlSetting>): WebConfig['hea
   return headers;
 }
 
-/** What a client needs to get in. */
+/** Describes the protocol and the required credentials, such as "HTTPS, with a password". */
 export function describeAccess({ tls, users }: WebConfig): string {
-  const needs = [
+  const credentials = [
     users.size > 0 && 'a password',
     tls?.requireClientCertificate && 'a client certificate',
   ];
-  const access = needs.filter(Boolean).join(' and ');
-  return `${tls ? 'HTTPS' : 'HTTP'}, ${access ? `with ${access}` : 'open to everybody who reaches the port'}`;
+  const access = credentials.filter(Boolean).join(' and ');
+  return `${tls ? 'HTTPS' : 'HTTP'}, ${access ? `with ${access}` : 'without authentication'}`;
 }

@@ -5,17 +5,21 @@ import {
   isMap,
   isScalar,
   isSeq,
+  Lexer,
   LineCounter,
+  Parser,
   parseDocument,
   type Scalar,
   type YAMLMap,
 } from 'yaml';
 import { ConfigError } from './config-error.ts';
 
-// The library needs 7 MB of memory, so only those load this module who have a file.
+// The YAML library needs 7 MB of memory, so this module is imported only if there is a file.
 
-/** Larger files do not fit in the memory that the first line of main.ts grants. */
+/** A larger file would not fit into the heap limit in the first line of main.ts. */
 const MAX_KIB = 128;
+/** The parser keeps every open collection in memory. Valid settings need four levels. */
+const MAX_DEPTH = 32;
 
 /**
  * One value of a YAML file. Keys are joined by dots: `dispatch: { interval: 1s }` is
@@ -23,64 +27,83 @@ const MAX_KIB = 128;
  */
 export interface YamlSetting {
   readonly key: string;
-  /** Undefined if nothing is there, as after `dispatch:` with only comments below. */
+  /** Undefined if the key has no value, as after `dispatch:` with only comments below. */
   readonly value: string | readonly string[] | undefined;
-  /**
-   * Returns the error to throw if the value is wrong; it names the file, the line and
-   * the key.
-   */
+  /** Creates the error for an invalid value. It names the file, the line and the key. */
   error(remedy: string): ConfigError;
 }
 
-/** Reads the settings of a YAML file in their order. */
+/** Reads the settings of a YAML file, in file order. Throws a ConfigError if it is invalid. */
 export async function readYamlSettings(file: string): Promise<YamlSetting[]> {
   const text = await readText(file);
+  rejectDeepNesting(text, file);
   const lines = new LineCounter();
-  const document = parseDocument(text, {
-    lineCounter: lines,
-    prettyErrors: false,
-    // The library compares each key with all others, which takes 20 seconds for 30,000
-    // of them.
-    uniqueKeys: false,
-  });
-  rejectMistakes(document, text, file, lines);
+  const document = parseWithoutStackTraces(text, lines);
+  rejectSyntaxErrors(document, text, file, lines);
   const { contents } = document;
-  // After `---`, nothing is a value, too.
+  // An empty document that starts with `---` has a null scalar as its contents.
   if (contents === null || (isScalar(contents) && contents.value === null)) return [];
   if (!isMap(contents)) throw new ConfigError(`${file}:1: write "key: value" lines`);
-  const collector = new Collector(file, lines);
-  collector.visit(contents, { path: '', line: 1 });
-  return collector.settings;
+  const visitor = new SettingsVisitor(file, lines);
+  visitor.visit(contents, { path: '', line: 1 });
+  return visitor.settings;
 }
 
-/** By what is in the line. The library only says what YAML forbids. */
-const remedies = [
+/** The library creates an Error per invalid character. Their stacks would exhaust the heap. */
+function parseWithoutStackTraces(text: string, lineCounter: LineCounter): Document {
+  const { stackTraceLimit } = Error;
+  Error.stackTraceLimit = 0;
+  try {
+    // The library's check for unique keys is quadratic, and takes 20 seconds for 30,000
+    // keys. SettingsVisitor detects duplicates instead.
+    return parseDocument(text, { lineCounter, prettyErrors: false, uniqueKeys: false });
+  } finally {
+    Error.stackTraceLimit = stackTraceLimit;
+  }
+}
+
+/** Runs only the streaming parser, so that it can stop before the heap is exhausted. */
+function rejectDeepNesting(text: string, file: string): void {
+  let line = 1;
+  const parser = new Parser(() => (line += 1));
+  for (const lexeme of new Lexer().lex(text)) {
+    for (const _ of parser.next(lexeme));
+    if (parser.stack.length > MAX_DEPTH)
+      throw new ConfigError(
+        `${file}:${line}: not valid YAML: nested too deeply. Close each [ and {`,
+      );
+  }
+}
+
+/** Remedies for common syntax errors, by a pattern of the line. The library gives none. */
+const SYNTAX_REMEDIES = [
   [/^ *\t/, '. Write spaces instead'],
   [/^```/, '. Remove the lines with ```'],
   [/: +[[*&!]/, '. Put the value in quotes'],
 ] as const;
 
-function rejectMistakes(
-  { errors: [mistake] }: Document,
+function rejectSyntaxErrors(
+  { errors: [error] }: Document,
   text: string,
   file: string,
   lines: LineCounter,
 ): void {
-  if (mistake === undefined) return;
-  const { line } = lines.linePos(mistake.pos[0]);
-  const wrong = text.split('\n')[line - 1] ?? '';
-  const [, remedy = ''] = remedies.find(([pattern]) => pattern.test(wrong)) ?? [];
-  throw new ConfigError(`${file}:${line}: not valid YAML: ${mistake.message}${remedy}`);
+  if (error === undefined) return;
+  const { line } = lines.linePos(error.pos[0]);
+  const source = text.split('\n')[line - 1] ?? '';
+  const [, remedy = ''] =
+    SYNTAX_REMEDIES.find(([pattern]) => pattern.test(source)) ?? [];
+  throw new ConfigError(`${file}:${line}: not valid YAML: ${error.message}${remedy}`);
 }
 
-/** Where a value is in the file. */
-interface Place {
+/** The dotted key and the line number of a value. */
+interface Location {
   readonly path: string;
   readonly line: number;
 }
 
-/** Walks through a document, and collects its values. */
-class Collector {
+/** Flattens a YAML document into a list of settings. */
+class SettingsVisitor {
   readonly settings: YamlSetting[] = [];
   readonly #anchors = new Map<string, string | undefined>();
   readonly #file: string;
@@ -91,75 +114,79 @@ class Collector {
     this.#lines = lines;
   }
 
-  visit(node: unknown, place: Place): void {
-    if (isMap(node) && node.items.length > 0) return this.#visitKeys(node, place);
-    const error = (remedy: string) => this.#error(place, remedy);
-    this.settings.push({ key: place.path, value: this.#read(node, place), error });
+  visit(node: unknown, location: Location): void {
+    if (isMap(node) && node.items.length > 0) return this.#visitKeys(node, location);
+    const error = (remedy: string) => this.#error(location, remedy);
+    this.settings.push({
+      key: location.path,
+      value: this.#read(node, location),
+      error,
+    });
   }
 
-  #visitKeys({ items }: YAMLMap, outer: Place): void {
+  #visitKeys({ items }: YAMLMap, outer: Location): void {
     const names = new Set<string>();
     for (const { key, value } of items) {
       const name = this.#readText(key, outer) ?? '';
       const path = outer.path === '' ? name : `${outer.path}.${name}`;
-      const place = { path, line: this.#lineOf(key) ?? outer.line };
-      if (names.has(name)) throw this.#error(place, 'appears twice. Remove one');
+      const location = { path, line: this.#findLine(key) ?? outer.line };
+      if (names.has(name)) throw this.#error(location, 'appears twice. Remove one');
       names.add(name);
-      this.visit(value, place);
+      this.visit(value, location);
     }
   }
 
-  #read(node: unknown, place: Place): YamlSetting['value'] {
+  #read(node: unknown, location: Location): YamlSetting['value'] {
     if (isMap(node)) return undefined;
-    if (!isSeq(node)) return this.#readText(node, place);
+    if (!isSeq(node)) return this.#readText(node, location);
     if (node.items.some(isMap))
-      throw this.#error(place, 'write the lines below it without -');
-    return node.items.map((item) => this.#readText(item, place) ?? '');
+      throw this.#error(location, 'write the lines below it without -');
+    return node.items.map((item) => this.#readText(item, location) ?? '');
   }
 
-  #readText(node: unknown, place: Place): string | undefined {
+  #readText(node: unknown, location: Location): string | undefined {
     if (node === null) return undefined;
     if (isAlias(node) && this.#anchors.has(node.source)) {
       return this.#anchors.get(node.source);
     }
-    if (!isScalar(node)) throw this.#error(place, 'write a text in quotes');
-    const text = textOf(node);
-    if (text?.includes('\uFFFD')) throw this.#error(place, 'save the file in UTF-8');
+    if (!isScalar(node)) throw this.#error(location, 'write a string in quotes');
+    const text = getScalarText(node);
+    if (text?.includes('\uFFFD')) throw this.#error(location, 'save the file in UTF-8');
     if (node.anchor) this.#anchors.set(node.anchor, text);
     return text;
   }
 
-  #lineOf(key: unknown): number | undefined {
+  #findLine(key: unknown): number | undefined {
     if (!isScalar(key) || !key.range) return undefined;
     return this.#lines.linePos(key.range[0]).line;
   }
 
-  #error({ path, line }: Place, remedy: string): ConfigError {
+  #error({ path, line }: Location, remedy: string): ConfigError {
     return new ConfigError(`${this.#file}:${line}: ${path}: ${remedy}`);
   }
 }
 
-function textOf({ value, source }: Scalar): string | undefined {
+function getScalarText({ value, source }: Scalar): string | undefined {
   if (value === null) return undefined;
-  // 1.10 is not 1.1.
+  // A number keeps its spelling, so that 1.10 does not become 1.1.
   return typeof value === 'number' ? source : String(value);
 }
 
 async function readText(file: string): Promise<string> {
-  const bytes = await readStart(file);
+  const bytes = await readUpToLimit(file);
   if (bytes.length > MAX_KIB * 1024) {
     throw new ConfigError(`${file}: too large. Write at most ${MAX_KIB} KiB`);
   }
-  const text = new TextDecoder(encodingOf(bytes)).decode(bytes);
+  const text = new TextDecoder(detectEncoding(bytes)).decode(bytes);
   if (text.includes('\0')) {
     throw new ConfigError(`${file}: not a text file. Save it in UTF-8`);
   }
-  // Text that was copied from a web page has no-break spaces.
+  // Text copied from a web page can contain no-break spaces.
   return text.replace(/\r\n?/g, '\n').replaceAll('\xA0', ' ');
 }
 
-/** Not readFile(): it never returns from /dev/zero. */
-async function readStart(file: string): Promise<Buffer> {
+/** Reads one byte more than the limit at most. readFile() never returns from /dev/zero. */
+async function readUpToLimit(file: string): Promise<Buffer> {
   const stream = createReadStream(file, { end: MAX_KIB * 1024 });
   try {
     return Buffer.concat(await stream.toArray());
@@ -171,8 +198,8 @@ async function readStart(file: string): Promise<Buffer> {
   }
 }
 
-/** Some editors save UTF-16, with a mark at the beginning. */
-function encodingOf(bytes: Buffer): string {
+/** Detects UTF-16, which some editors save, by its byte order mark. */
+function detectEncoding(bytes: Buffer): string {
   const mark = bytes.toString('hex', 0, 2);
   if (mark === 'fffe') return 'utf-16le';
   return mark === 'feff' ? 'utf-16be' : 'utf-8';

@@ -4,6 +4,7 @@ import express, {
   type Request,
   type RequestHandler,
 } from 'express';
+import { DEFAULT_METRICS_PATH } from '../config/settings.ts';
 import type { WebConfig } from '../config/web-config.ts';
 import {
   createExposition,
@@ -12,55 +13,68 @@ import {
 } from '../metrics/exposition.ts';
 import type { ClusterMonitor } from '../monitor/cluster-monitor.ts';
 import { log } from '../util/log.ts';
-import { basicAuth } from './basic-auth.ts';
+import { requireBasicAuth } from './basic-auth.ts';
 import { serializeStateV1 } from './legacy-state-v1.ts';
-import { serviceDiscovery } from './service-discovery.ts';
+import { createServiceDiscoveryHandler } from './service-discovery.ts';
 import { contentSecurityPolicy, renderPage } from './status-page/page.ts';
 
-/**
- * Everything that the exporter serves. `port` is the one that its neighbours listen on,
- * too.
- */
-export async function createApp(
-  cluster: ClusterMonitor,
-  port: number,
-  { tls, users, headers }: WebConfig,
-): Promise<Express> {
+/** The settings of the HTTP routes, in addition to those of `web.config.file`. */
+export interface AppOptions extends WebConfig {
+  /** The port that service discovery announces for all nodes. */
+  readonly port: number;
+  readonly metricsPath?: string;
+}
+
+/** Creates the Express application with all HTTP routes of the exporter. */
+export function createApp(
+  monitor: ClusterMonitor,
+  { port, metricsPath = DEFAULT_METRICS_PATH, tls, users, headers }: AppOptions,
+): Express {
   const app = express()
     .disable('x-powered-by')
     .disable('etag')
     .set('query parser', 'simple')
-    .use(setHeaders(headers), refuseOtherMethods);
-  if (users.size > 0) app.use(basicAuth(users));
+    .use(setHeaders(headers), allowOnlyGet);
+  if (users.size > 0) app.use(requireBasicAuth(users));
 
-  app.get('/metrics', sendMetrics(createExposition(cluster)));
+  app.get(metricsPath, createMetricsHandler(createExposition(monitor)));
   app.get('/', async (_, response) => {
     response.set('Content-Security-Policy', contentSecurityPolicy).type('html');
-    response.send(renderPage(await cluster.read()));
+    response.send(renderPage(await monitor.read(), metricsPath));
   });
   app.get('/api/v1/state', async (_, response) => {
-    response.json(serializeStateV1(await cluster.read()));
+    response.json(serializeStateV1(await monitor.read()));
   });
-  app.get('/api/v1/may-reboot', answerMayReboot(cluster));
-  app.get('/http_sd', serviceDiscovery(cluster, port, tls !== undefined));
+  app.get('/api/v1/may-reboot', createMayRebootHandler(monitor));
+  app.get(
+    '/http_sd',
+    createServiceDiscoveryHandler(monitor, {
+      port,
+      usesTls: tls !== undefined,
+      customPath: metricsPath === DEFAULT_METRICS_PATH ? undefined : metricsPath,
+    }),
+  );
   app.get('/-/healthy', (_, response) => void response.send('Healthy\n'));
   app.get('/-/ready', async (_, response) => {
-    const { up } = await cluster.read();
-    response.status(up ? 200 : 503).send(up ? 'Ready\n' : 'Corosync does not answer\n');
+    const { up } = await monitor.read();
+    response
+      .status(up ? 200 : 503)
+      .send(up ? 'Ready\n' : 'Corosync is not responding\n');
   });
-  // Express would wait for the body of the request first.
+  // The default handler of Express would wait for the request body first.
   app.use((_, response) => void response.status(404).send('Not found\n'));
-  return app.use(reportError);
+  return app.use(handleError);
 }
 
 const setHeaders =
   (headers: WebConfig['headers']): RequestHandler =>
   (request, response, next) => {
     for (const [name, value] of headers) response.set(name, value);
-    // Node would set a timer for it, and wake up later.
+    // Node.js caches its own Date header with a timer, which costs an extra wakeup.
     response.set('Date', new Date().toUTCString());
-    // Node knows whether the client wants to come back. Nobody reads a body.
+    // Node.js decides on keep-alive from the request, so a configured header is ignored.
     response.removeHeader('Connection');
+    // No route reads a request body, so the connection cannot be reused after one.
     if (hasBody(request)) response.set('Connection', 'close');
     next();
   };
@@ -68,33 +82,32 @@ const setHeaders =
 const hasBody = ({ headers }: Request): boolean =>
   'content-length' in headers || 'transfer-encoding' in headers;
 
-const refuseOtherMethods: RequestHandler = ({ method }, response, next) => {
+const allowOnlyGet: RequestHandler = ({ method }, response, next) => {
   if (method === 'GET' || method === 'HEAD') return next();
   response.set('Allow', 'GET, HEAD').status(405).send('Use GET\n');
 };
 
-const sendMetrics =
-  (expose: () => Promise<ExpositionChunks>): RequestHandler =>
+const createMetricsHandler =
+  (scrape: () => Promise<ExpositionChunks>): RequestHandler =>
   async (_, response) => {
-    const parts = await expose();
-    const length = parts.reduce((sum, part) => sum + Buffer.byteLength(part), 0);
+    const chunks = await scrape();
+    const length = chunks.reduce((sum, chunk) => sum + Buffer.byteLength(chunk), 0);
     response.set({ 'Content-Type': METRICS_CONTENT_TYPE, 'Content-Length': length });
-    for (const part of parts) response.write(part);
+    for (const chunk of chunks) response.write(chunk);
     response.end();
   };
 
-const answerMayReboot =
-  (cluster: ClusterMonitor): RequestHandler =>
+const createMayRebootHandler =
+  (monitor: ClusterMonitor): RequestHandler =>
   async ({ query: { node } }, response) => {
-    // Without a name, a typing error would be an answer about another node.
-    if (typeof node !== 'string') {
-      return void response.status(400).send('node is the name of a node\n');
-    }
-    const answer = await cluster.acquireRebootLock(node);
-    response.status(answer.yes ? 200 : 503).json(answer);
+    // There is no default, or a misspelled parameter would approve the wrong node.
+    if (typeof node !== 'string')
+      return void response.status(400).send('Name one node: ?node=NAME\n');
+    const decision = await monitor.acquireRebootLock(node);
+    response.status(decision.yes ? 200 : 503).json(decision);
   };
 
-const reportError: ErrorRequestHandler = (error, { path }, response, _) => {
-  log.error('A request failed', { path, error: error.stack });
+const handleError: ErrorRequestHandler = (error, { path }, response, _) => {
+  log.error('HTTP request failed', { path, error: error.stack });
   response.status(500).send('Internal error; see the log of the exporter\n');
 };

@@ -2,22 +2,22 @@ import { createHmac, randomBytes } from 'node:crypto';
 import type { RequestHandler } from 'express';
 import { isPasswordOf } from '../../src/crypt.ts';
 
-/** More passwords than this do not wait to be checked. */
-const MAX_WAITING = 10;
+/** The most password checks that can be queued. Further requests get status 503. */
+const MAX_QUEUE_LENGTH = 10;
 
 /**
- * Lets in users by their password. Prometheus sends it with every scrape, so a password
- * that was right is not hashed again.
+ * Creates middleware that requires HTTP basic authentication. Prometheus sends the password
+ * with every scrape, so accepted credentials are cached instead of being hashed again.
  */
-export function basicAuth(users: ReadonlyMap<string, string>): RequestHandler {
+export function requireBasicAuth(users: ReadonlyMap<string, string>): RequestHandler {
   const key = randomBytes(32);
-  /** What each user has sent when it was right. */
+  /** The HMAC of the last accepted credentials, by user name. */
   const accepted = new Map<string, string>();
-  // Checked for unknown users, so that they take as long as known ones.
-  const [anyHash = ''] = users.values();
-  // One hash at a time, or a flood of wrong passwords would take all threads.
-  let idle: Promise<unknown> = Promise.resolve();
-  let waiting = 0;
+  // An unknown user is checked against this hash, so that timing does not reveal user names.
+  const [decoyHash = ''] = users.values();
+  // Hashes run one at a time, so that wrong passwords cannot occupy the whole thread pool.
+  let queue: Promise<unknown> = Promise.resolve();
+  let queueLength = 0;
 
   return async ({ headers, socket }, response, next) => {
     const [, encoded = ''] = /^Basic +(\S+)$/i.exec(headers.authorization ?? '') ?? [];
@@ -25,14 +25,14 @@ export function basicAuth(users: ReadonlyMap<string, string>): RequestHandler {
     const [, user = '', password = ''] = /^([^:]*):(.*)$/s.exec(text) ?? [];
     const digest = createHmac('sha256', key).update(encoded).digest('hex');
     if (encoded && accepted.get(user) !== digest) {
-      if (waiting >= MAX_WAITING)
+      if (queueLength >= MAX_QUEUE_LENGTH)
         return void response.status(503).send('Too many passwords to check\n');
       const hash = users.get(user);
-      const check = idle.then(
-        () => !socket.destroyed && isPasswordOf(hash ?? anyHash, password),
+      const check = queue.then(
+        () => !socket.destroyed && isPasswordOf(hash ?? decoyHash, password),
       );
-      waiting += 1;
-      idle = check.catch(() => {}).finally(() => (waiting -= 1));
+      queueLength += 1;
+      queue = check.catch(() => {}).finally(() => (queueLength -= 1));
       if ((await check) && hash) accepted.set(user, digest);
     }
     if (encoded && accepted.get(user) === digest) return next();

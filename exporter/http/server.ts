@@ -6,58 +6,60 @@ import type { Express } from 'express';
 import type { TlsConfig } from '../config/tls-config.ts';
 import { log } from '../util/log.ts';
 
-/**
- * In milliseconds. Every half a minute, Node looks for connections that took longer,
- * and closes them.
- */
-const limits = { headersTimeout: 5_000, requestTimeout: 5_000, maxHeaderSize: 16_384 };
+/** The timeouts are in milliseconds. Node.js enforces them only every 30 seconds. */
+const REQUEST_LIMITS = {
+  headersTimeout: 5_000,
+  requestTimeout: 5_000,
+  maxHeaderSize: 16_384,
+};
 const MAX_CONNECTIONS = 256;
 /**
- * More connections than this do not wait for their first request. The others are for
- * scrapes.
+ * The most connections that may be waiting for a request. The oldest is closed beyond that,
+ * so that there is always room for a scrape.
  */
-const MAX_IDLE = 128;
+const MAX_IDLE_CONNECTIONS = 128;
 /**
- * Prometheus comes back on the same connection, which saves more than half of the CPU
- * time with TLS. Few people scrape less than once a minute.
+ * Lets Prometheus reuse its connection, which saves more than half of the CPU time with
+ * TLS. Scrape intervals are rarely longer than a minute.
  */
-const KEPT = 75_000;
+const KEEP_ALIVE_TIMEOUT_MS = 75_000;
 /**
- * Ends connections of clients that do not read what they asked for. The exporter wakes
- * up every 16 seconds anyway, and a shorter limit would wake it once more for each
- * scrape.
+ * Closes the connection of a client that does not read its response. The exporter wakes up
+ * every 16 seconds anyway, and a shorter timeout would add a wakeup to each scrape.
  */
-const SILENCE = 20_000;
+const INACTIVITY_TIMEOUT_MS = 20_000;
 
-/** An HTTP or HTTPS server for the app. */
+/** Creates an HTTP or HTTPS server with connection limits. It does not listen yet. */
 export function createWebServer(app: Express, tls: TlsConfig | undefined): Server {
-  const server = tls === undefined ? createServer(limits) : createSecureServer(tls);
+  const server =
+    tls === undefined ? createServer(REQUEST_LIMITS) : createSecureServer(tls);
   server.maxConnections = MAX_CONNECTIONS;
-  server.timeout = SILENCE;
-  server.keepAliveTimeout = KEPT;
-  answer(server, app);
+  server.timeout = INACTIVITY_TIMEOUT_MS;
+  server.keepAliveTimeout = KEEP_ALIVE_TIMEOUT_MS;
+  routeRequests(server, app);
   return server;
 }
 
-function answer(server: Server, app: Express): void {
-  // By address, because with TLS a request has another socket than its connection.
+/** Passes requests to the app, and limits idle connections and pipelining. */
+function routeRequests(server: Server, app: Express): void {
+  // Keyed by address, because with TLS, a request and its connection have different sockets.
   const idle = new Map<string, Socket>();
-  const client = ({ remoteAddress, remotePort }: Socket) =>
+  const getClientKey = ({ remoteAddress, remotePort }: Socket) =>
     `${remoteAddress} ${remotePort}`;
   server.on('request', (request, response) => {
     const { socket } = request;
-    const key = client(socket);
-    // A client that sends many requests at once would fill the memory.
+    const key = getClientKey(socket);
+    // Pipelined requests are refused, because their responses would fill the memory.
     if (!idle.delete(key)) return void socket.destroy();
     response.on('finish', () => idle.set(key, socket));
     app(request, response);
   });
   server.on('connection', (socket: Socket) => {
-    const key = client(socket);
+    const key = getClientKey(socket);
     idle.set(key, socket);
     socket.on('close', () => idle.delete(key));
     const [oldest] = idle;
-    if (idle.size <= MAX_IDLE || oldest === undefined) return;
+    if (idle.size <= MAX_IDLE_CONNECTIONS || oldest === undefined) return;
     idle.delete(oldest[0]);
     oldest[1].destroy();
   });
@@ -68,24 +70,24 @@ function createSecureServer({
   requireClientCertificate,
   load,
 }: TlsConfig): Server {
-  const stamp = () => files.map(modified).join();
-  let loaded = stamp();
+  const readVersion = () => files.map(getChangeTimeMs).join();
+  let loadedVersion = readVersion();
   const server = createTlsServer({
-    ...limits,
+    ...REQUEST_LIMITS,
     handshakeTimeout: 5_000,
     ...load(),
     requestCert: requireClientCertificate,
   });
-  // Before the handshake: new connections get the new certificate.
+  // This runs before the handshake, so that the connection gets a renewed certificate.
   server.prependListener('connection', () => {
-    const now = stamp();
-    if (now === loaded) return;
-    loaded = now;
+    const version = readVersion();
+    if (version === loadedVersion) return;
+    loadedVersion = version;
     try {
       server.setSecureContext(load());
-      log.info('Certificate loaded again');
+      log.info('Reloaded the TLS certificate');
     } catch (error) {
-      log.warn('The new certificate cannot be used; the old one stays', {
+      log.warn('Cannot load the new TLS certificate; keeping the old one', {
         error: (error as Error).message,
       });
     }
@@ -93,10 +95,10 @@ function createSecureServer({
   return server;
 }
 
-/** Undefined if the file cannot be reached. */
-function modified(file: string): number | undefined {
+/** Returns the ctime of a file, or undefined if the file is not accessible. */
+function getChangeTimeMs(file: string): number | undefined {
   try {
-    // Also changes when somebody corrects the permissions.
+    // Unlike mtime, ctime also changes when the operator corrects the permissions.
     return statSync(file).ctimeMs;
   } catch {
     return undefined;

@@ -19,9 +19,9 @@ import { afterEach, beforeAll, describe, expect, test, vi } from 'vitest';
 import { readWebConfig } from '../../exporter/config/web-config.ts';
 import { createDemo } from '../../exporter/demo/scenario.ts';
 import { createApp } from '../../exporter/http/app.ts';
-import { basicAuth } from '../../exporter/http/basic-auth.ts';
+import { requireBasicAuth } from '../../exporter/http/basic-auth.ts';
 import { createWebServer } from '../../exporter/http/server.ts';
-import type { Target } from '../../exporter/http/service-discovery.ts';
+import type { TargetGroup } from '../../exporter/http/service-discovery.ts';
 import { ClusterMonitor } from '../../exporter/monitor/cluster-monitor.ts';
 import { log } from '../../exporter/util/log.ts';
 import { tempDir } from '../support/temp-dir.ts';
@@ -39,12 +39,17 @@ beforeAll(() => {
 });
 
 /** Serves the simulated cluster with this web configuration, and returns the port. */
-async function serve(text = '', corosync = createDemo()): Promise<number> {
+async function serve(
+  text = '',
+  corosync = createDemo(),
+  metricsPath = '/metrics',
+): Promise<number> {
   const file = join(tempDir, 'web.yml');
   writeFileSync(file, text);
   const config = await readWebConfig(file);
-  const cluster = new ClusterMonitor({ corosync, join: true });
-  const server = createWebServer(await createApp(cluster, 15405, config), config.tls);
+  const monitor = new ClusterMonitor({ corosync, join: true });
+  const app = createApp(monitor, { ...config, port: 15405, metricsPath });
+  const server = createWebServer(app, config.tls);
   servers.push(server);
   await once(server.listen(0, '127.0.0.1'), 'listening');
   return (server.address() as AddressInfo).port;
@@ -52,9 +57,7 @@ async function serve(text = '', corosync = createDemo()): Promise<number> {
 
 const tls = 'tls_server_config:\n  cert_file: server.pem\n  key_file: server.key\n';
 
-/**
- * The name in the certificate of the server, the status of the answer, and its text.
- */
+/** Sends an HTTPS request. Returns the CN of the server's certificate, the status and the body. */
 async function get(port: number, client?: string, path = '/-/healthy') {
   const read = (name: string) => readFileSync(certificate(name));
   const identity = client && {
@@ -79,7 +82,7 @@ async function get(port: number, client?: string, path = '/-/healthy') {
   ] as const;
 }
 
-test('every page that version 0.1.0 offered is still there', async () => {
+test('serves every route of release 0.1.0', async () => {
   const url = `http://127.0.0.1:${await serve()}`;
   for (const path of [
     '/',
@@ -94,7 +97,7 @@ test('every page that version 0.1.0 offered is still there', async () => {
   }
 });
 
-test('while Corosync is stopped the exporter is not ready, and lists no nodes that it does not know', async () => {
+test('/-/ready and /http_sd return 503 if Corosync has been stopped since the start', async () => {
   const corosync = createDemo();
   corosync.condition = 'stopped';
   const url = `http://127.0.0.1:${await serve('', corosync)}`;
@@ -102,7 +105,7 @@ test('while Corosync is stopped the exporter is not ready, and lists no nodes th
     expect((await fetch(url + path)).status, path).toBe(503);
 });
 
-test('/api/v1/may-reboot answers 200 if the node may reboot, else 503', async () => {
+test('/api/v1/may-reboot returns 200 if the node may reboot, and 503 otherwise', async () => {
   const corosync = createDemo();
   const url = `http://127.0.0.1:${await serve('', corosync)}/api/v1/may-reboot`;
   const ask = async (query: string) => {
@@ -111,18 +114,20 @@ test('/api/v1/may-reboot answers 200 if the node may reboot, else 503', async ()
   };
   expect(await ask('?node=node2')).toEqual([
     200,
-    '{"yes":true,"reason":"The other nodes can do without node2."}',
+    '{"yes":true,"reason":"node2 may reboot."}',
   ]);
   corosync.join([1, 2, 3, 4]);
   expect(await ask('?node=node2')).toEqual([
     503,
-    '{"yes":false,"reason":"node5 is missing."}',
+    expect.stringMatching(
+      /^{"yes":false,"reason":"Do not reboot node2. node5 is offline/,
+    ),
   ]);
   for (const query of ['', '?name=node2', '?node=node1&node=node2'])
     expect((await ask(query))[0], query).toBe(400);
 });
 
-test('clients that are slow, or do not read, are dropped', () => {
+test('the server has timeouts for clients that send or read slowly', () => {
   const { timeout, headersTimeout, requestTimeout } = createWebServer(
     express(),
     undefined,
@@ -131,8 +136,8 @@ test('clients that are slow, or do not read, are dropped', () => {
   expect(Math.max(headersTimeout, requestTimeout)).toBeLessThan(10_000);
 });
 
-test('a flood of passwords is refused instead of checked', async () => {
-  const auth = basicAuth(new Map([['me', `$2y$08$${'a'.repeat(53)}`]]));
+test('password checks beyond the queue limit get status 503', async () => {
+  const auth = requireBasicAuth(new Map([['me', `$2y$08$${'a'.repeat(53)}`]]));
   const headers = {
     authorization: `Basic ${Buffer.from('me:wrong').toString('base64')}`,
   };
@@ -148,7 +153,7 @@ test('a flood of passwords is refused instead of checked', async () => {
   expect(statuses).toContain(503);
 });
 
-test('Prometheus gets its own text format', async () => {
+test('/metrics uses the Prometheus text format', async () => {
   const response = await fetch(`http://127.0.0.1:${await serve()}/metrics`);
   expect(response.headers.get('content-type')).toBe(
     'text/plain; version=0.0.4; charset=utf-8',
@@ -156,12 +161,12 @@ test('Prometheus gets its own text format', async () => {
   expect(await response.text()).toMatch(/^corosync_up 1$/m);
 });
 
-test('large metrics arrive whole, also with letters that need two bytes', async () => {
+test('large metrics with multibyte characters arrive complete', async () => {
   const corosync = createDemo();
   const name = 'ö'.repeat(20_000);
   corosync.configure({ 'nodelist.node.1.name': name });
   const url = `http://127.0.0.1:${await serve('', corosync)}/metrics`;
-  for (const _ of ['written', 'remembered']) {
+  for (const _ of ['formatted', 'cached']) {
     const text = await (await fetch(url)).text();
     expect(text).toContain(`corosync_membership_member{node_id="2",node="${name}"} 1`);
     const metrics = text.split('\n\n');
@@ -171,11 +176,11 @@ test('large metrics arrive whole, also with letters that need two bytes', async 
   }
 });
 
-test('/http_sd lists the nodes by name or by the address of a link, and calls the cluster as you like', async () => {
+test('/http_sd lists the nodes by name or by the address of a link, and accepts another cluster name', async () => {
   const port = await serve();
-  const targets = async (query: string): Promise<Target[]> => {
+  const targets = async (query: string): Promise<TargetGroup[]> => {
     const response = await fetch(`http://127.0.0.1:${port}/http_sd${query}`);
-    return (await response.json()) as Target[];
+    return (await response.json()) as TargetGroup[];
   };
   const labels = { cluster: 'demo', instance: 'node1' };
   expect((await targets(''))[0]).toEqual({ targets: ['node1:15405'], labels });
@@ -204,8 +209,18 @@ test('/http_sd lists the nodes by name or by the address of a link, and calls th
   }
 });
 
+test('web.telemetry-path moves the metrics, and the page and /http_sd follow', async () => {
+  const url = `http://127.0.0.1:${await serve('', createDemo(), '/ha/stats')}`;
+  const read = async (path: string) => (await fetch(url + path)).text();
+  expect(await read('/ha/stats')).toMatch(/^corosync_up 1$/m);
+  expect((await fetch(`${url}/metrics`)).status).toBe(404);
+  expect(await read('/')).toContain('<a href="ha/stats">Metrics</a>');
+  const [group] = JSON.parse(await read('/http_sd'));
+  expect(group.labels).toMatchObject({ __metrics_path__: '/ha/stats' });
+});
+
 describe('with users', () => {
-  /** Of the password "secret", made by another library. */
+  /** The hash of the password "secret", created by an independent library. */
   const hash = '$04$pIbO6vplLUa3eh01D8dwrOMqyhRkYK9NaCXcG4/JR.p5ut24QS6Cu';
   const login = async (port: number, text?: string) => {
     const headers =
@@ -216,19 +231,19 @@ describe('with users', () => {
   };
 
   test.each(['$2a', '$2b', '$2y'])(
-    'only the right password gets in: %s',
+    'only the correct password is accepted, with hash version %s',
     async (version) => {
       const port = await serve(`basic_auth_users:\n  prometheus: ${version}${hash}\n`);
       expect(await login(port)).toBe(401);
       expect(await login(port, 'prometheus:wrong')).toBe(401);
-      expect(await login(port, 'nobody:secret')).toBe(401);
+      expect(await login(port, 'stranger:secret')).toBe(401);
       expect(await login(port, 'prometheus:secret')).toBe(200);
       expect(await login(port, 'prometheus:secret')).toBe(200);
       expect(await login(port, 'prometheus:wrong')).toBe(401);
     },
   );
 
-  test('any other header does not', async () => {
+  test('random Authorization headers are rejected', async () => {
     const port = await serve(`basic_auth_users:\n  prometheus: $2b${hash}\n`);
     const encoded = string({ unit: 'binary' }).map((text) =>
       Buffer.from(text).toString('base64'),
@@ -248,26 +263,26 @@ describe('with users', () => {
     );
   });
 
-  test('an unknown user takes as long as a known one', async () => {
+  test('rejecting an unknown user takes as long as rejecting a known one', async () => {
     const port = await serve(
       `basic_auth_users:\n  prometheus: $2b$10$${hash.slice(4)}\n`,
     );
     const fastest = {
-      nobody: Number.POSITIVE_INFINITY,
+      stranger: Number.POSITIVE_INFINITY,
       prometheus: Number.POSITIVE_INFINITY,
     };
     for (let i = 0; i < 16; i += 1) {
-      const user = i % 2 ? 'nobody' : 'prometheus';
+      const user = i % 2 ? 'stranger' : 'prometheus';
       const start = performance.now();
       await login(port, `${user}:wrong`);
       fastest[user] = Math.min(fastest[user], performance.now() - start);
     }
-    // Without a hash to check, it would take a fiftieth.
-    expect(fastest.nobody).toBeGreaterThan(fastest.prometheus / 4);
+    // Without a hash to check, it would be 50 times faster.
+    expect(fastest.stranger).toBeGreaterThan(fastest.prometheus / 4);
   });
 });
 
-test('a client that sends many requests at once gets one answer at most', async () => {
+test('pipelined requests get at most one response', async () => {
   const socket = connect(await serve(), '127.0.0.1');
   socket.write('GET /metrics HTTP/1.1\r\nHost: a\r\n\r\n'.repeat(2_000));
   let text = '';
@@ -292,14 +307,14 @@ test.each(['POST', 'OPTIONS', 'DELETE'])(
   },
 );
 
-test('HEAD gets what GET gets, without the body', async () => {
+test('HEAD succeeds, and has no body', async () => {
   const head = await fetch(`http://127.0.0.1:${await serve()}/metrics`, {
     method: 'HEAD',
   });
   expect([head.status, await head.text()]).toEqual([200, '']);
 });
 
-test('a connection stays open for the next scrape, unless the client wants its end', async () => {
+test('a connection stays open for the next scrape, unless the client asks to close it', async () => {
   const socket = connect(await serve(), '127.0.0.1').setEncoding('utf8');
   const ask = (more = '') =>
     socket.write(`GET /-/healthy HTTP/1.1\r\nHost: a\r\n${more}\r\n`);
@@ -309,7 +324,7 @@ test('a connection stays open for the next scrape, unless the client wants its e
   expect((await socket.toArray()).join('')).toContain('Healthy');
 });
 
-test('an answer does not wait for the body of the request, and ends the connection', async () => {
+test('a response does not wait for the request body, and closes the connection', async () => {
   const port = await serve(
     'http_server_config:\n  headers:\n    Connection: keep-alive\n',
   );
@@ -354,14 +369,14 @@ describe('with TLS', () => {
     expect(await get(port)).toEqual(['renewed', 200, 'Healthy\n']);
     writeFileSync(join(tempDir, 'server.pem'), 'broken');
     expect(await get(port)).toEqual(['renewed', 200, 'Healthy\n']);
-    // A loop, as root can read everything else.
+    // A symlink loop makes the file unreadable even for root.
     rmSync(join(tempDir, 'server.pem'));
     symlinkSync('server.pem', join(tempDir, 'server.pem'));
     expect(await get(port)).toEqual(['renewed', 200, 'Healthy\n']);
     rmSync(join(tempDir, 'server.pem'));
     replace('server');
     expect(await get(port)).toEqual(['server', 200, 'Healthy\n']);
-    // A key that could not be read, until somebody has corrected its permissions.
+    // Imitates a key whose permissions are corrected later, which does not change its mtime.
     const key = join(tempDir, 'server.key');
     const { mtime } = statSync(key);
     copyFileSync(certificate('renewed.pem'), join(tempDir, 'server.pem'));
@@ -376,7 +391,7 @@ describe('with TLS', () => {
     replace('server');
   });
 
-  test('clients need a certificate of the authority if the configuration demands one', async () => {
+  test('with RequireAndVerifyClientCert, clients need a certificate from the CA', async () => {
     const port = (ca: string) =>
       serve(
         `${tls}  client_ca_file: ${ca}\n  client_auth_type: RequireAndVerifyClientCert\n`,

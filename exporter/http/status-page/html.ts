@@ -1,4 +1,4 @@
-/** Text that is HTML already. */
+/** A string of markup that `html` inserts without escaping it. */
 export class Html {
   readonly text: string;
   constructor(text: string) {
@@ -8,7 +8,7 @@ export class Html {
 
 type Value = string | number | undefined | false | Html | readonly Html[];
 
-/** A template that escapes every value, except HTML made by another template. */
+/** Template tag for markup. It escapes every value except Html, and omits false and undefined. */
 export function html(parts: TemplateStringsArray, ...values: readonly Value[]): Html {
   return new Html(parts.reduce((text, part, i) => text + toHtml(values[i - 1]) + part));
 }

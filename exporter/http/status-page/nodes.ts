@@ -2,54 +2,72 @@ import { isIP } from 'node:net';
 import type { ClusterState } from '../../health/state.ts';
 import type { ResourceManager } from '../../model/service.ts';
 
-/** A node as the page shows it. */
+/** A longer list of service names is replaced by their number. */
+const MAX_NOTE_LENGTH = 20;
+
+/** A node as the topology on the status page shows it. */
 export interface PageNode {
   readonly id: number;
-  /** Its name without the domain that all nodes share. */
+  /** The node's name, without the domain if all nodes share it. */
   readonly label: string;
-  readonly self: boolean;
+  readonly isLocal: boolean;
   /**
-   * `bad`: without quorum, or without corosync. `unknown`: corosync on this node does
-   * not say.
+   * `bad`: the node has no quorum, or Corosync is down there. `offline`: it is not a member.
+   * `unknown`: the local Corosync does not report its members.
    */
-  readonly state: 'good' | 'bad' | 'absent' | 'unknown';
-  /** Services on it would not run again if it failed. */
-  readonly vital: boolean;
-  /** What runs on it, in a few words. */
+  readonly state: 'good' | 'bad' | 'offline' | 'unknown';
+  /** The node runs a service that cannot fail over. */
+  readonly isSinglePointOfFailure: boolean;
+  /** A few words below the name: the node's services, or a state such as "standby". */
   readonly note: string;
 }
 
-export function nodesOf(
+/** Lists the nodes in corosync.conf, with the state and the texts that the page shows. */
+export function listPageNodes(
   state: ClusterState,
-  { services, nodes }: ResourceManager,
+  { services, nodes: managedNodes }: ResourceManager,
 ): PageNode[] {
-  const all = state.configuration?.nodes ?? [];
-  const [first = ''] = all.map(({ name }) => name);
-  const domain = isIP(first) ? '' : first.replace(/^[^.]*/, '');
-  const isShared = all.every(({ name }) => name.endsWith(domain));
-  return all.map(({ id, name }) => {
-    const host = nodes.find((node) => node.id === id);
-    const own = services
-      .filter((each) => !each.everywhere && each.nodes.includes(host?.name ?? ''))
+  const nodes = state.configuration?.nodes ?? [];
+  const domain = findCommonDomain(nodes.map(({ name }) => name));
+  return nodes.map(({ id, name }) => {
+    const managed = managedNodes.find((node) => node.id === id);
+    const serviceNames = services
+      .filter((each) => !each.everywhere && each.nodes.includes(managed?.name ?? ''))
       .flatMap(({ names }) => names);
-    const work = own.join(', ').length > 20 ? `${own.length} services` : own.join(', ');
-    const condition = conditionOf(id, state);
+    const nodeState = getNodeState(id, state);
     return {
       id,
-      label: isShared ? name.slice(0, name.length - domain.length) : name,
-      self: id === state.localId,
-      state: condition,
-      vital: services.some(({ status: fate }) => fate.node && fate.node === host?.name),
-      note: condition === 'absent' ? 'missing' : (host?.note ?? work),
+      label: name.slice(0, name.length - domain.length),
+      isLocal: id === state.localId,
+      state: nodeState,
+      isSinglePointOfFailure: services.some(
+        ({ status }) => status.node && status.node === managed?.name,
+      ),
+      note:
+        nodeState === 'offline'
+          ? 'offline'
+          : (managed?.note ?? abbreviate(serviceNames)),
     };
   });
 }
 
-function conditionOf(
+/** Returns the suffix that all names share, such as ".example.com", or an empty string. */
+function findCommonDomain(names: readonly string[]): string {
+  const [first = ''] = names;
+  const domain = isIP(first) ? '' : first.replace(/^[^.]*/, '');
+  return names.every((name) => name.endsWith(domain)) ? domain : '';
+}
+
+function abbreviate(serviceNames: readonly string[]): string {
+  const list = serviceNames.join(', ');
+  return list.length > MAX_NOTE_LENGTH ? `${serviceNames.length} services` : list;
+}
+
+function getNodeState(
   id: number,
   { up, localId, members, quorum, views }: ClusterState,
 ): PageNode['state'] {
   if (members === undefined) return id === localId && !up ? 'bad' : 'unknown';
-  if (!members.includes(id)) return 'absent';
+  if (!members.includes(id)) return 'offline';
   return (views[id]?.quorate ?? quorum?.quorate ?? true) ? 'good' : 'bad';
 }

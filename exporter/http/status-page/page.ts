@@ -1,162 +1,124 @@
 import { createHash } from 'node:crypto';
 import { getLocalNodeName } from '../../collectors/corosync/config.ts';
-import { getReadingValue } from '../../collectors/corosync/daemon.ts';
 import { listNodePairLinks } from '../../collectors/corosync/links.ts';
-import type { ProblemMessage } from '../../health/messages.ts';
+import { DEFAULT_METRICS_PATH } from '../../config/settings.ts';
 import { describeResourceManagers } from '../../health/resource-managers.ts';
 import type { ClusterState } from '../../health/state.ts';
 import {
-  findWorstIncident,
-  groupIncidents,
-  type Incident,
-} from '../../history/incidents.ts';
-import {
   type ResourceManager,
   type Service,
+  type ServiceStatus,
   sortByStatus,
 } from '../../model/service.ts';
-import { script, style } from './assets.ts';
+import { REFRESH_SCRIPT, STYLE_SHEET } from './assets.ts';
+import { formatTimeOfDay, renderHistory } from './history.ts';
 import { Html, html } from './html.ts';
-import { nodesOf } from './nodes.ts';
-import { serviceList } from './services.ts';
-import { type HealthSummary, summarizeHealth } from './summary.ts';
-import { draw } from './topology.ts';
+import { listPageNodes } from './nodes.ts';
+import { renderSummary } from './problems.ts';
+import { renderServices } from './services.ts';
+import { summarizeHealth } from './summary.ts';
+import { renderTopology } from './topology.ts';
 
-const MAX_INCIDENTS = 10;
-
-const sha256 = (text: string) =>
+const toHashSource = (text: string): string =>
   `'sha256-${createHash('sha256').update(text).digest('base64')}'`;
 
 /**
- * The page contains all it needs. Nothing else runs in it, whatever a node is called.
+ * The Content-Security-Policy header of the status page. It allows only the page's own
+ * inline style and script, so a node or resource name cannot inject code.
  */
 export const contentSecurityPolicy = [
   "default-src 'none'",
-  `style-src ${sha256(style)}`,
-  `script-src ${sha256(script)}`,
+  `style-src ${toHashSource(STYLE_SHEET)}`,
+  `script-src ${toHashSource(REFRESH_SCRIPT)}`,
   "connect-src 'self'",
   "frame-ancestors 'none'",
 ].join('; ');
 
-/** The page at `/`: the whole cluster as this node sees it. */
-export function renderPage(state: ClusterState): string {
-  const all = describeResourceManagers(state);
-  const isBlind = state.quorum?.quorate === false && !all.ignoresQuorum;
-  const services = sortByStatus(isBlind ? all.services.map(onlyHere) : all.services);
-  const manager = { ...all, services };
-  const verdict = summarizeHealth(state, manager);
-  const cluster = state.configuration?.clusterName || 'Corosync';
+/** Renders the status page at `/`, which shows the whole cluster as this node sees it. */
+export function renderPage(
+  state: ClusterState,
+  metricsPath = DEFAULT_METRICS_PATH,
+): string {
+  const reported = describeResourceManagers(state);
+  const lacksQuorum = state.quorum?.quorate === false && !reported.ignoresQuorum;
+  const services = sortByStatus(
+    lacksQuorum ? reported.services.map(limitToPartition) : reported.services,
+  );
+  const manager = { ...reported, services };
+  const summary = summarizeHealth(state, manager);
+  const clusterName = state.configuration?.clusterName || 'Corosync';
+  // The links are relative, so that they work behind a reverse proxy.
   return html`<!doctype html>
 <html lang="en">
 <head>
 <meta charset="utf-8">
 <meta name="viewport" content="width=device-width">
-<title>${verdict.title} · ${cluster}</title>
-<style>${new Html(style)}</style>
+<title>${summary.title} · ${clusterName}</title>
+<style>${new Html(STYLE_SHEET)}</style>
 <noscript><meta http-equiv="refresh" content="5"></noscript>
 </head>
 <body>
 <main>
-${header(cluster, state)}
-${verdictBox(verdict)}
-${drawing(state, manager, verdict)}
-${facts(state, manager)}
-${changes(state, all)}
-<footer><a href="metrics">Metrics</a> <a href="api/v1/state">JSON</a></footer>
+${renderHeader(clusterName, state)}
+${renderSummary(summary)}
+${renderCluster(state, manager, summary.title)}
+${renderDetails(state, manager)}
+${renderHistory(state, reported)}
+<footer><a href="${metricsPath.slice(1)}">Metrics</a> <a href="api/v1/state">JSON</a></footer>
 </main>
-<script>${new Html(script)}</script>
+<script>${new Html(REFRESH_SCRIPT)}</script>
 </body>
 </html>
 `.text;
 }
 
-/** A partition without quorum does not know what runs elsewhere. */
-function onlyHere(service: Service): Service {
+/**
+ * A partition without quorum does not know what runs elsewhere. Nor does an active resource
+ * necessarily work there: DLM, for example, blocks GFS2 until quorum returns.
+ */
+function limitToPartition(service: Service): Service {
   if (service.status.level === 'off') return service;
-  const runs = service.nodes.length > 0;
-  const fate = runs ? { text: 'still runs here' } : { text: 'not running here' };
-  return { ...service, status: { ...fate, level: runs ? 'unknown' : 'bad' } };
+  const status: ServiceStatus =
+    service.nodes.length > 0
+      ? { level: 'unknown', text: 'may be blocked without quorum' }
+      : { level: 'bad', text: 'not running in this partition' };
+  return { ...service, status };
 }
 
-function header(cluster: string, state: ClusterState): Html {
+function renderHeader(clusterName: string, state: ClusterState): Html {
   const { time, simulated } = state;
-  return html`<header><b>${cluster}</b> <span>seen by ${getLocalNodeName(state)} at <time datetime="${new Date(time).toISOString()}">${clockOf(time)} UTC</time></span>${
+  return html`<header><b>${clusterName}</b> <span>as seen by ${getLocalNodeName(state)} at <time datetime="${new Date(time).toISOString()}">${formatTimeOfDay(time)} UTC</time></span>${
     simulated && html` <em>Simulated</em>`
   }</header>`;
 }
 
-const verdictBox = ({ level, title, text, command, more }: HealthSummary): Html =>
-  html`<div id="verdict" class="${level}" role="status"><h1>${title}</h1>
-${text && html`<p>${text}</p>`}
-${command && html`<p>Next step: <code>${command}</code></p>`}
-<ul>${more.map(item)}</ul></div>`;
-
-const item = ({ severity, text, command }: ProblemMessage): Html =>
-  html`<li>${text} ${severity !== 'info' && html`<code>${command}</code>`}</li>`;
-
-function drawing(
+function renderCluster(
   state: ClusterState,
   manager: ResourceManager,
-  { title }: HealthSummary,
+  title: string,
 ): Html {
-  const nodes = nodesOf(state, manager);
-  const description = `${nodes.length} nodes. ${title}`;
-  return html`<div id="drawing">${nodes.length > 0 && draw(nodes, listNodePairLinks(state), description)}
-${manager.services.length > 0 && serviceList(manager.services)}</div>`;
+  const nodes = listPageNodes(state, manager);
+  const altText = `${nodes.length} nodes. ${title}`;
+  return html`<div id="cluster">${nodes.length > 0 && renderTopology(nodes, listNodePairLinks(state), altText)}
+${manager.services.length > 0 && renderServices(manager.services)}</div>`;
 }
 
-function facts(
+function renderDetails(
   { votes, links = [] }: ClusterState,
   { watchdog }: ResourceManager,
 ): Html {
-  const working = links.filter(({ connected }) => connected).length;
-  const slowest = 1000 * Math.max(...links.map(({ latency = 0 }) => latency));
+  const connectedCount = links.filter(({ connected }) => connected).length;
+  const maxLatencyMs = 1000 * Math.max(...links.map(({ latency = 0 }) => latency));
   const rows = {
     Votes: votes
-      ? `${votes.totalVotes} of ${votes.nodeExpectedVotes}, ${votes.quorum} needed`
-      : 'Not known',
-    'Links from here':
-      links.length > 0 ? `${working} of ${links.length} work` : 'Not known',
-    'Slowest round trip': slowest > 0 && `${slowest.toPrecision(2)} ms`,
+      ? `${votes.totalVotes} of ${votes.nodeExpectedVotes}, ${votes.quorum} needed for quorum`
+      : 'Unknown',
+    'Links of this node':
+      links.length > 0 ? `${connectedCount} of ${links.length} connected` : 'Unknown',
+    'Highest link latency': maxLatencyMs > 0 && `${maxLatencyMs.toPrecision(2)} ms`,
     Watchdog: watchdog,
   };
-  return html`<section id="facts"><dl>${Object.entries(rows).map(
+  return html`<section id="details"><dl>${Object.entries(rows).map(
     ([name, value]) => html`${value && html`<dt>${name}</dt><dd>${value}</dd>`}`,
   )}</dl></section>`;
-}
-
-function changes(state: ClusterState, manager: ResourceManager): Html {
-  const { time, since, pacemaker } = state;
-  const incidents = groupIncidents(state, manager).slice(0, MAX_INCIDENTS);
-  const worst = findWorstIncident(incidents, time);
-  return html`<section id="changes"><h2>What happened</h2>
-${incidents.map((incident) => renderIncident(incident, incident === worst, time))}
-<p><small>Watched since ${when(since, time)} UTC.${
-    getReadingValue(pacemaker) &&
-    ' What is older comes from Pacemaker, which forgets most of it.'
-  }</small></p></section>`;
-}
-
-/** One incident. Only one is unfolded. */
-function renderIncident(
-  { title, time, level, cost, lines, more: left }: Incident,
-  open: boolean,
-  now: number,
-): Html {
-  const head = html`<time datetime="${new Date(time).toISOString()}">${when(time, now)}</time> <span class="${level}">${title}</span>`;
-  const [first, second] = lines;
-  if (!second) return html`<p>${head} <small>${cost || first?.detail}</small></p>`;
-  return html`<details id="at-${first?.time}"${open && html` open`}><summary>${head} <small>${cost}</small></summary>
-<ol>${lines.map(({ time: at, text, detail }) => html`<li><time>${clockOf(at)}</time> <span>${text} <small>${detail}</small></span></li>`)}${left > 0 && html`<li>and ${left} that matter less</li>`}</ol></details>`;
-}
-
-const clockOf = (time: number): string => new Date(time).toISOString().slice(11, 19);
-
-/** "03:12" today, or "20 Dec, 03:12". */
-function when(time: number, now: number): string {
-  const [, day, month] = new Date(time).toUTCString().split(' ');
-  const [date, today] = [time, now].map((at) =>
-    new Date(at).toISOString().slice(0, 10),
-  );
-  return `${date === today ? '' : `${Number(day)} ${month}, `}${clockOf(time).slice(0, 5)}`;
 }

@@ -1,68 +1,80 @@
-import type { Service } from '../../model/service.ts';
+import type { Service, ServiceStatus } from '../../model/service.ts';
 import { formatList } from '../../util/text.ts';
 import { type Html, html } from './html.ts';
 
-const FEW = 10;
+/** With more services, those without a problem are in a collapsed list. */
+const MAX_EXPANDED_SERVICES = 10;
 
-/**
- * Each service, where it runs, and whether it would run again. Of many, only those with
- * a problem are unfolded.
- */
-export function serviceList(services: readonly Service[]): Html {
-  const isFine = ({ status: fate }: Service) => /^(good|off)$/.test(fate.level);
-  const fine = services.filter(isFine);
-  const others = services.filter((service) => !isFine(service));
+/** Renders the list of services, with where each one runs and whether it can fail over. */
+export function renderServices(services: readonly Service[]): Html {
+  const healthy = services.filter(({ status }) => isHealthy(status));
+  const unhealthy = services.filter(({ status }) => !isHealthy(status));
   const list =
-    services.length <= FEW
-      ? html`<ul>${services.map(row)}</ul>`
-      : html`<ul>${byCause(others).map(row)}</ul>
-<details id="all-services"><summary>${fine.length} services without a problem</summary><ul>${fine.map(row)}</ul></details>`;
+    services.length <= MAX_EXPANDED_SERVICES
+      ? html`<ul>${services.map(renderRow)}</ul>`
+      : html`<ul>${mergeByStatus(unhealthy).map(renderRow)}</ul>
+<details id="healthy-services"><summary>${healthy.length} services without a problem</summary><ul>${healthy.map(renderRow)}</ul></details>`;
   return html`<section id="services"><h2>Services</h2>${list}</section>`;
 }
 
-function row(service: Service): Html {
-  const { names, parts, everywhere, status: fate } = service;
+const isHealthy = ({ level }: ServiceStatus): boolean =>
+  level === 'good' || level === 'off';
+
+function renderRow(service: Service): Html {
+  const { names, parts, status } = service;
   const members = parts.map(({ id }) => id);
-  const group = names.length === 1 && members.join() !== names[0];
-  const text = everywhere && fate.level === 'good' ? '' : whatHappens(service);
-  const { reason: why, command, level } = fate;
-  const reason =
-    why &&
-    html`<small>${why}</small>${level !== 'off' && command && html`<code>${command}</code>`}`;
-  return html`<li><div><b>${formatList(names)}</b>${group && html` <small>${formatList(members)}</small>`}</div>
-<div>${whereOf(service)}</div>
-<div class="fate"><span class="${fate.level}">${text}</span>${reason}</div></li>`;
+  const isGroup = names.length === 1 && members.join() !== names[0];
+  const location = describeLocation(service);
+  const text = describeStatus(service);
+  const { reason, command, level } = status;
+  const explanation =
+    reason &&
+    html`<small>${reason}</small>${level !== 'off' && command && html`<code>${command}</code>`}`;
+  return html`<li><div><b>${formatList(names)}</b>${isGroup && html` <small>${formatList(members)}</small>`}</div>
+<div class="status">${location}<span class="${level}">${location && text && ', '}${text}</span>${explanation}</div></li>`;
 }
 
-function whereOf({ nodes, promoted = [], everywhere }: Service): string {
-  if (everywhere) return 'on every node';
+/** Returns a phrase such as "running on node1". It is empty for a stopped service. */
+function describeLocation({
+  nodes,
+  promoted = [],
+  everywhere,
+  status,
+}: Service): string {
+  // Pacemaker also counts a failed, blocked or stopping instance as active.
+  const isRunning =
+    isHealthy(status) || (status.node !== undefined && status.level !== 'bad');
+  const verb = isRunning ? 'running' : 'active';
+  if (nodes.length === 0) return '';
+  if (everywhere && status.level === 'good') return `${verb} on every node`;
+  if (promoted.length === 0) return `${verb} on ${formatList(nodes)}`;
   const others = nodes.filter((node) => !promoted.includes(node));
-  if (promoted.length === 0) return formatList(nodes);
-  return `promoted on ${formatList(promoted)}${others.length > 0 ? `, also on ${formatList(others)}` : ''}`;
+  const unpromoted = others.length > 0 ? `, unpromoted on ${formatList(others)}` : '';
+  return `promoted on ${formatList(promoted)}${unpromoted}`;
 }
 
-/** Reports one cause once, whatever it does to how many services. */
-function byCause(services: readonly Service[]): readonly Service[] {
+function describeStatus({ nodes, everywhere, status }: Service): string {
+  // A clone that runs on every node has no need to fail over.
+  if (everywhere && status.level === 'good') return '';
+  return status.node !== undefined && nodes.length > 1
+    ? `${status.text} if ${status.node} fails`
+    : status.text;
+}
+
+/** Merges services that have the same status, so that a common cause is shown once. */
+function mergeByStatus(services: readonly Service[]): readonly Service[] {
   const merged = new Map<string, Service>();
   for (const service of services) {
-    const { node, ...fate } = service.status;
-    const key = JSON.stringify(fate);
-    const before = merged.get(key);
-    const isSameNode = before === undefined || before.status.node === node;
+    const { node, ...commonStatus } = service.status;
+    const key = JSON.stringify(commonStatus);
+    const previous = merged.get(key);
+    const isSameNode = previous === undefined || previous.status.node === node;
     merged.set(key, {
       ...service,
-      names: [...(before?.names ?? []), ...service.names],
-      nodes: [...new Set([...(before?.nodes ?? []), ...service.nodes])],
-      status: isSameNode ? service.status : { ...fate, node: 'their node' },
+      names: [...(previous?.names ?? []), ...service.names],
+      nodes: [...new Set([...(previous?.nodes ?? []), ...service.nodes])],
+      status: isSameNode ? service.status : { ...commonStatus, node: 'their node' },
     });
   }
   return [...merged.values()];
-}
-
-/** The second half of a sentence: "would not run again if node1 failed". */
-function whatHappens({ names, status: { level, text, node } }: Service): string {
-  if (node !== undefined) return `${text} if ${node} failed`;
-  return level === 'good' || level === 'unknown'
-    ? text
-    : `${names.length === 1 ? 'is' : 'are'} ${text}`;
 }

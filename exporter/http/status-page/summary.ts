@@ -3,82 +3,74 @@ import { countSpareVotes } from '../../collectors/corosync/votequorum.ts';
 import { listProblems } from '../../health/evaluate.ts';
 import { groupIntoMessages, type ProblemMessage } from '../../health/messages.ts';
 import type { ClusterState } from '../../health/state.ts';
+import type { Severity } from '../../model/check.ts';
 import type { ResourceManager } from '../../model/service.ts';
 import { pluralize } from '../../util/text.ts';
 
-/** What is going on, in a title and a few sentences, and what to type next. */
+/** The content of the box at the top of the status page. */
 export interface HealthSummary {
   readonly level: 'good' | 'warning' | 'bad';
+  /** The summary of the worst problem, or "Quorate" if none needs action. */
   readonly title: string;
+  /** A few sentences on quorum and failover readiness. */
   readonly text: string;
-  readonly command?: string;
-  /** What matters less. */
+  /** The problem in the title. */
+  readonly worst?: ProblemMessage;
+  /** The remaining problems, the most severe first. */
   readonly more: readonly ProblemMessage[];
 }
 
-const levels = {
+const LEVELS: Readonly<Record<Severity, HealthSummary['level']>> = {
   critical: 'bad',
   warning: 'warning',
   unknown: 'warning',
   info: 'good',
-} as const;
+};
 
+/** Summarizes the current problems and the quorum for the top of the status page. */
 export function summarizeHealth(
   state: ClusterState,
   manager: ResourceManager,
 ): HealthSummary {
   const messages = groupIntoMessages(listProblems(state));
-  const [first, ...others] = messages;
-  // Nobody has to do anything.
-  if (first === undefined || first.severity === 'info') {
+  const [worst, ...others] = messages;
+  if (worst === undefined || worst.severity === 'info') {
+    const sentences = [
+      state.members && findAbsentNodes(state).length === 0 && 'All nodes are online.',
+      describeQuorum(state),
+      // An informational problem can qualify this, such as guests that are not in HA.
+      messages.length === 0 && canAllFailOver(manager) && 'All services can fail over.',
+    ];
     return {
       level: 'good',
       title: state.quorum ? 'Quorate' : 'Corosync is running',
-      text: join(
-        state.members && findAbsentNodes(state).length === 0 && 'All nodes are here.',
-        spare(state),
-        messages.length === 0 && readiness(manager),
-      ),
+      text: sentences.filter(Boolean).join(' '),
       more: messages,
     };
   }
   return {
-    level: levels[first.severity],
-    title: titleOf(first, state),
-    text: join(first.cause && `Why: ${first.cause}.`, spare(state)),
-    command: first.command,
+    level: LEVELS[worst.severity],
+    title: worst.title,
+    text: describeQuorum(state),
+    worst,
     more: others,
   };
 }
 
-const join = (...sentences: readonly (string | false | undefined)[]) =>
-  sentences.filter(Boolean).join(' ');
-
-/**
- * While Corosync agrees on its members, nobody knows whether the new ones have quorum.
- */
-const titleOf = (
-  { title }: ProblemMessage,
-  { quorum, syncing }: ClusterState,
-): string =>
-  quorum?.quorate && !syncing
-    ? `Quorate, but ${title.replace(/^Link(?=s? (\d|between))/, 'link')}`
-    : title;
-
-function spare(state: ClusterState): string | undefined {
+function describeQuorum(state: ClusterState): string {
   if (state.up && state.votes === undefined) return 'No quorum provider is configured.';
+  // During a membership change, it is not known whether the new members have quorum.
+  if (!state.quorum?.quorate || state.syncing) return '';
   const votes = countSpareVotes(state);
-  return votes === undefined
-    ? undefined
-    : `The cluster can lose ${votes} ${pluralize('vote', votes)} and keep running.`;
+  if (votes === undefined) return 'The cluster is quorate.';
+  return votes === 0
+    ? 'The cluster is quorate, but cannot lose another vote.'
+    : `The cluster is quorate, and can lose ${votes} ${pluralize('vote', votes)}.`;
 }
 
-/** Not if somebody has to know more, such as that not all guests are in HA. */
-function readiness({ services }: ResourceManager): string | false {
-  const running = services.filter(
-    ({ nodes, status: fate }) => nodes.length > 0 || fate.level !== 'off',
+function canAllFailOver({ services }: ResourceManager): boolean {
+  const enabled = services.filter(
+    ({ nodes, status }) => nodes.length > 0 || status.level !== 'off',
   );
-  const isReady =
-    running.length > 0 && running.every(({ status: fate }) => fate.level === 'good');
-  return isReady && 'All services would run again if a node failed.';
+  return enabled.length > 0 && enabled.every(({ status }) => status.level === 'good');
 }

@@ -1,0 +1,88 @@
+import { type Config, hasOverrideSubjects } from '../config/config.ts';
+import { version } from '../util/version.ts';
+import { type CommandLine, formatUsage } from './arguments.ts';
+import type { CheckOutput } from './check.ts';
+import {
+  type ControlFailure,
+  explainControlFailure,
+  sendControlRequest,
+} from './control-socket.ts';
+import { createMonitor } from './create-monitor.ts';
+import { formatRebootDecision, requestRebootLock } from './may-reboot.ts';
+import { getStateDirectory } from './state-directory.ts';
+import { printAndExit } from './terminal.ts';
+
+/** Leaves time to evaluate without the service within the 10 s timeout of NRPE. */
+const CHECK_REQUEST_TIMEOUT_MS = 4_000;
+
+/**
+ * One-shot commands do not join the exporters' CPG group, because each join would increase
+ * the counters of the running exporters.
+ */
+const ONE_SHOT = { join: false } as const;
+
+type Action = (config: Config, commandLine: CommandLine) => Promise<void>;
+
+/** The implementation of each command. Each one imports only the modules that it needs. */
+export const actions: Readonly<Record<CommandLine['action'], Action>> = {
+  async serve(config, { demo }) {
+    const { serve } = await import('./serve.ts');
+    await serve(config, demo);
+  },
+  async once(config, { demo }) {
+    const { createExposition } = await import('../metrics/exposition.ts');
+    const monitor = await createMonitor(config, demo, ONE_SHOT);
+    const text = (await createExposition(monitor)()).join('');
+    printAndExit(text, /^corosync_up 1$/m.test(text) ? 0 : 1);
+  },
+  async check(config, commandLine) {
+    const { output, status } = await obtainCheckOutput(config, commandLine);
+    printAndExit(`${output}\n`, status);
+  },
+  async 'may-reboot'(config, { demo, node }) {
+    const decision = demo
+      ? await (await createMonitor(config, demo)).acquireRebootLock(node)
+      : await requestRebootLock(getStateDirectory(), node);
+    printAndExit(formatRebootDecision(decision), decision.yes ? 0 : 1);
+  },
+  async doctor(config) {
+    const { runDoctor } = await import('./doctor.ts');
+    await runDoctor(config);
+  },
+  async 'config.check'(config) {
+    const { describeAccess, readWebConfig } = await import('../config/web-config.ts');
+    const web = await readWebConfig(config['web.config.file']);
+    console.log(`The configuration is valid\n${describeAccess(web)}`);
+    if (hasOverrideSubjects(config))
+      console.log(
+        'The node and resource names in overrides can only be verified against the running cluster. Run: corosync-exporter doctor',
+      );
+  },
+  help: async () => console.log(formatUsage()),
+  version: async () => console.log(`corosync-exporter ${version}`),
+};
+
+/** Prefers the running exporter, which has the alert timers, the history and the peer reports. */
+async function obtainCheckOutput(
+  config: Config,
+  { demo, node, now }: CommandLine,
+): Promise<CheckOutput> {
+  let failure: ControlFailure | undefined;
+  if (!demo) {
+    const directory = getStateDirectory();
+    try {
+      const request = now ? 'check-now' : 'check';
+      return await sendControlRequest(
+        directory,
+        request,
+        node,
+        CHECK_REQUEST_TIMEOUT_MS,
+      );
+    } catch (error) {
+      failure = explainControlFailure(directory, error);
+    }
+  }
+  const { runCheck } = await import('./check.ts');
+  const monitor = await createMonitor(config, demo, ONE_SHOT);
+  return runCheck(await monitor.read(), node, true, failure);
+}

@@ -1,0 +1,49 @@
+import { once } from 'node:events';
+import { stat } from 'node:fs/promises';
+import { connect } from 'node:net';
+import { log } from '../util/log.ts';
+import { getControlSocketPath } from './control-socket.ts';
+
+const DEFAULT_STATE_DIRECTORY = '/var/lib/corosync-exporter';
+
+/** Returns the directory with the event history, the alert timers and the control socket. */
+export const getStateDirectory = (): string =>
+  process.env.STATE_DIRECTORY || DEFAULT_STATE_DIRECTORY;
+
+/**
+ * Returns the state directory that the server may write to. Without STATE_DIRECTORY, as when
+ * it is started by hand, that is the default directory if it is safe to use. Otherwise the
+ * reason is logged, and the result is undefined.
+ */
+export async function selectStateDirectory(
+  defaultDirectory = DEFAULT_STATE_DIRECTORY,
+): Promise<string | undefined> {
+  if (process.env.STATE_DIRECTORY) return process.env.STATE_DIRECTORY;
+  const reason = await explainWhyUnusable(defaultDirectory);
+  if (reason === undefined) return defaultDirectory;
+  log.warn(
+    'No state directory, so may-reboot and check cannot reach this exporter, and a restart loses the event history. Set STATE_DIRECTORY',
+    { directory: defaultDirectory, reason },
+  );
+  return undefined;
+}
+
+async function explainWhyUnusable(directory: string): Promise<string | undefined> {
+  const stats = await stat(directory).catch(() => undefined);
+  if (!stats?.isDirectory()) return 'it does not exist';
+  // Files that root creates there would be unwritable for the service afterwards.
+  if (stats.uid !== process.getuid?.()) return 'it belongs to another user';
+  return (await isInUse(directory)) ? 'another exporter is using it' : undefined;
+}
+
+async function isInUse(directory: string): Promise<boolean> {
+  const socket = connect(getControlSocketPath(directory));
+  try {
+    await once(socket, 'connect');
+    return true;
+  } catch {
+    return false;
+  } finally {
+    socket.destroy();
+  }
+}

@@ -1,0 +1,30 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { CorosyncExporterUnusedOverride } from '../health/checks.ts';
+import { evaluateChecks } from '../health/evaluate.ts';
+import type { ClusterMonitor } from '../monitor/cluster-monitor.ts';
+import { log } from '../util/log.ts';
+
+const FIRST_DELAY_MS = 5_000;
+const MAX_DELAY_MS = 600_000;
+
+/**
+ * Logs each override in exporter.yml that matches no node or resource, once per process.
+ * It looks again at growing intervals, because the names are unknown while the cluster starts.
+ */
+export async function logUnusedOverrides(monitor: ClusterMonitor): Promise<never> {
+  const loggedKeys = new Set<string | undefined>();
+  for (let delayMs = FIRST_DELAY_MS; ; delayMs = Math.min(2 * delayMs, MAX_DELAY_MS)) {
+    await sleep(delayMs);
+    const { problems } = evaluateChecks(await monitor.read());
+    for (const { check, labels, cause } of problems) {
+      if (check !== CorosyncExporterUnusedOverride || loggedKeys.has(labels.setting))
+        continue;
+      loggedKeys.add(labels.setting);
+      log.warn('An override in exporter.yml matches nothing', {
+        check: check.id,
+        setting: labels.setting,
+        reason: cause,
+      });
+    }
+  }
+}

@@ -1,0 +1,186 @@
+import { lstatSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { parseDurationMs } from './duration.ts';
+
+/** The path under which the metrics are served, unless `web.telemetry-path` is set. */
+export const DEFAULT_METRICS_PATH = '/metrics';
+
+const LOG_LEVELS = ['debug', 'info', 'warn', 'error'] as const;
+const LOG_FORMATS = ['logfmt', 'json'] as const;
+
+/** A TCP address for the web server. Without a host, it listens on all interfaces. */
+export interface ListenAddress {
+  readonly host?: string;
+  readonly port: number;
+}
+
+/** The parsed value of each setting, by the name of its flag and YAML key. */
+export interface SettingValues {
+  /** The first listen address. Service discovery announces its port. */
+  readonly 'web.listen-address': ListenAddress;
+  readonly 'web.telemetry-path': string;
+  readonly 'web.config.file': string | undefined;
+  /** In milliseconds. */
+  readonly 'dispatch.interval': number;
+  readonly 'cpg.join': boolean;
+  readonly 'collector.stats': RegExp | undefined;
+  readonly 'pacemaker.attributes': RegExp | undefined;
+  readonly 'log.level': (typeof LOG_LEVELS)[number];
+  readonly 'log.format': (typeof LOG_FORMATS)[number];
+}
+
+/** The name of a setting, which is both its flag and its key in exporter.yml. */
+export type SettingName = keyof SettingValues;
+
+/** Declares how one setting is parsed, and how `--help` describes it. */
+export interface SettingDefinition<Value> {
+  readonly default?: string;
+  /** Stands for the value in `--help`, such as `FILE`. */
+  readonly placeholder: string;
+  readonly help: string;
+  /**
+   * Throws an InvalidValueError if the text is invalid. `directory` is the directory of the
+   * YAML file, and undefined for a flag.
+   */
+  parse(text: string, directory?: string): Value;
+}
+
+/** Thrown by the parser of a setting. The message says what to write instead. */
+export class InvalidValueError extends Error {}
+
+/** The definitions of all settings, in the order of `--help` and the documentation. */
+export const settings: {
+  readonly [Name in SettingName]: SettingDefinition<SettingValues[Name]>;
+} = {
+  'web.listen-address': {
+    default: ':15405',
+    placeholder: 'ADDRESS',
+    help: 'Address to listen on; repeat the flag for several',
+    parse: parseAddress,
+  },
+  'web.telemetry-path': {
+    default: DEFAULT_METRICS_PATH,
+    placeholder: 'PATH',
+    help: 'Path under which to serve the metrics',
+    parse: parseMetricsPath,
+  },
+  'web.config.file': {
+    placeholder: 'FILE',
+    help: 'File with TLS settings and users, in the format of exporter-toolkit',
+    parse: parseFilePath,
+  },
+  'dispatch.interval': {
+    default: '1s',
+    placeholder: 'DURATION',
+    help: 'Pause after each batch of Corosync events, to limit CPU usage',
+    parse: parseDispatchIntervalMs,
+  },
+  'cpg.join': {
+    default: 'true',
+    placeholder: 'BOOLEAN',
+    help: 'Exchange reports with the other exporters in a CPG group',
+    parse: (text) => parseChoice(text, ['true', 'false']) === 'true',
+  },
+  'collector.stats': {
+    placeholder: 'REGEX',
+    help: "Also expose the matching keys of Corosync's stats map, such as ^stats.srp",
+    parse: parseRegExp,
+  },
+  'pacemaker.attributes': {
+    placeholder: 'REGEX',
+    help: 'Also expose the matching Pacemaker attributes, such as ^hana_.*_sync_state',
+    parse: parseRegExp,
+  },
+  'log.level': {
+    default: 'info',
+    placeholder: 'LEVEL',
+    help: 'Lowest level to log: debug, info, warn or error',
+    parse: (text) => parseChoice(text, LOG_LEVELS),
+  },
+  'log.format': {
+    default: 'logfmt',
+    placeholder: 'FORMAT',
+    help: 'Format of the log: logfmt or json',
+    parse: (text) => parseChoice(text, LOG_FORMATS),
+  },
+};
+
+/** Whether a flag or YAML key is the name of a setting. */
+export const isSettingName = (name: string): name is SettingName =>
+  Object.hasOwn(settings, name);
+
+/**
+ * Returns false only if a path is known not to exist. An inaccessible configuration file
+ * must cause an error, because without it the exporter could run without authentication.
+ */
+export function pathMayExist(path: string): boolean {
+  try {
+    lstatSync(path);
+    return true;
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code !== 'ENOENT';
+  }
+}
+
+function parseAddress(text: string): ListenAddress {
+  const [, ipv6, host = ipv6, port] =
+    /^(?:\[(.+)\]|([^:]*)):(\d{1,5})$/.exec(text) ?? [];
+  if (port === undefined || Number(port) > 65535)
+    throw new InvalidValueError('write HOST:PORT or :PORT, such as 192.0.2.1:15405');
+  return host ? { host, port: Number(port) } : { port: Number(port) };
+}
+
+/** The first segments of the exporter's other routes. */
+const RESERVED_PATH_SEGMENTS: ReadonlySet<string> = new Set(['api', 'http_sd', '-']);
+
+function parseMetricsPath(text: string): string {
+  // Express would read characters such as ":" and "*" as a pattern.
+  const [, firstSegment] = /^\/([\w-][\w.-]*)(?:\/[\w-][\w.-]*)*$/.exec(text) ?? [];
+  if (!firstSegment || RESERVED_PATH_SEGMENTS.has(firstSegment.toLowerCase()))
+    throw new InvalidValueError('write a path that is not in use, such as /metrics');
+  return text;
+}
+
+function parseDispatchIntervalMs(text: string): number {
+  const intervalMs = parseDurationMs(text);
+  if (!(intervalMs >= 100 && intervalMs <= 15_000))
+    throw new InvalidValueError('write a duration between 100ms and 15s, such as 1s');
+  return intervalMs;
+}
+
+function parseFilePath(text: string, directory?: string): string {
+  if (text === '') throw new InvalidValueError('write the path of a file');
+  if (directory === undefined) return text;
+  // Older releases resolved the path from the working directory, which is / for the service.
+  const path = [directory, '', '/']
+    .map((base) => resolve(base, text))
+    .find(pathMayExist);
+  if (path) return path;
+  throw new InvalidValueError(
+    `there is no file ${resolve(directory, text)}. Write the path of a file`,
+  );
+}
+
+function parseChoice<Choice extends string>(
+  text: string,
+  choices: readonly Choice[],
+): Choice {
+  const choice = choices.find((each) => each === text);
+  if (choice !== undefined) return choice;
+  throw new InvalidValueError(
+    `write ${choices.slice(0, -1).join(', ')} or ${choices.at(-1)}`,
+  );
+}
+
+/** An empty pattern disables the setting, instead of matching everything. */
+function parseRegExp(text: string): RegExp | undefined {
+  if (text === '') return undefined;
+  try {
+    // grep and Markdown tables write an alternation as "\|". No name contains a real "|".
+    return new RegExp(text.replaceAll('\\|', '|'));
+  } catch (error) {
+    throw new InvalidValueError(
+      `write a regular expression (${(error as Error).message})`,
+    );
+  }
+}

@@ -1,0 +1,52 @@
+import { createRequire } from 'node:module';
+import type { ProblemMessage } from '../../health/messages.ts';
+import { type Html, html } from './html.ts';
+import type { HealthSummary } from './summary.ts';
+
+/** Further problems are in a collapsed list, so that the topology remains in view. */
+const MAX_EXPANDED_PROBLEMS = 6;
+
+const { homepage } = createRequire(import.meta.url)(
+  'corosync-exporter/package.json',
+) as { homepage: string };
+
+/** Renders the box at the top of the status page, with every problem and its next step. */
+export function renderSummary({
+  level,
+  title,
+  text,
+  worst,
+  more,
+}: HealthSummary): Html {
+  const expanded = more.slice(0, MAX_EXPANDED_PROBLEMS);
+  const collapsed = more.slice(MAX_EXPANDED_PROBLEMS);
+  return html`<div id="summary" class="${level}" role="status"><h1>${title}</h1>
+${worst && renderWorstProblem(worst)}
+${text && html`<p>${text}</p>`}
+<ul>${expanded.map(renderProblem)}</ul>
+${collapsed.length > 0 && html`<details id="more-problems"><summary>${collapsed.length} more</summary><ul>${collapsed.map(renderProblem)}</ul></details>`}</div>`;
+}
+
+const renderWorstProblem = ({
+  checkId,
+  impact,
+  cause,
+  command,
+}: ProblemMessage): Html =>
+  html`<p>${renderReferenceLink(checkId)}</p>
+<p>${impact}</p>
+${cause && html`<p>Cause: ${cause}.</p>`}
+${command && html`<p>Next step: <code>${command}</code></p>`}`;
+
+const renderProblem = ({
+  checkId,
+  title,
+  impact,
+  cause,
+  command,
+}: ProblemMessage): Html =>
+  html`<li><b>${title}</b> ${renderReferenceLink(checkId)}
+<small>${impact} ${cause && `Cause: ${cause}.`} ${command && html`Next step: <code>${command}</code>`}</small></li>`;
+
+const renderReferenceLink = (checkId: string): Html =>
+  html`<a class="check-id" href="${homepage}/blob/main/docs/alerts.md#${checkId.toLowerCase()}" rel="noreferrer">${checkId}</a>`;
