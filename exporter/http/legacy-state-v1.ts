@@ -1,6 +1,7 @@
 import { getReadingValue, isResponding } from '../collectors/corosync/daemon.ts';
 import { serializeCorosyncStateV1 } from '../collectors/corosync/legacy-state-v1.ts';
 import { serializeDrbdStateV1 } from '../collectors/drbd/legacy-state-v1.ts';
+import { serializePacemakerStateV1 } from '../collectors/pacemaker/legacy-state-v1.ts';
 import { serializeProxmoxStateV1 } from '../collectors/proxmox/legacy-state-v1.ts';
 import {
   dedupeByLegacyLabels,
@@ -37,8 +38,7 @@ export function serializeStateV1(state: ClusterState): object {
     views: Object.fromEntries(
       Object.entries(views).map(([id, { stays, ...view }]) => [id, view]),
     ),
-    pacemakerUp: isResponding(pacemaker),
-    pacemaker: getReadingValue(pacemaker),
+    ...serializePacemakerStateV1(state),
     proxmoxUp: isResponding(proxmox),
     proxmox: proxmoxState && serializeProxmoxStateV1(proxmoxState),
   };

@@ -156,7 +156,7 @@ export function buildPacemaker(
 ): PacemakerState {
   return {
     fencing: true,
-    watchdog: false,
+    watchdogFencing: false,
     maintenance: false,
     withoutQuorum: 'stop',
     nodes: Array.from({ length: nodes }, (_, i) => pacemakerNode(i + 1)),
@@ -209,7 +209,7 @@ export function resource(
     managed: true,
     blocked: false,
     failed: false,
-    needs: [],
+    dependencies: [],
     starting: [],
     active: nodes.map((node) => ({
       node: node.replace('*', ''),

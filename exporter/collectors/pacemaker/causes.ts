@@ -1,214 +1,414 @@
-import { sh } from '../../util/shell.ts';
+import { overSsh, sh } from '../../util/shell.ts';
 import { formatList, formatListWithVerb } from '../../util/text.ts';
 
-/** Why something does not run, or would not run again. Data until somebody reads it. */
-export interface Cause extends Partial<Subject> {
-  readonly kind: string;
-  /** Another resource has to run first, and this is why it does not. */
+/**
+ * The kinds of causes that the helper writes to reasons.xml and losses.xml. Their spelling
+ * is a released format. `describeCause()` shows what each one means.
+ */
+export const HELPER_CAUSE_KINDS = [
+  'attribute',
+  'ban',
+  'constraint',
+  'disabled',
+  'failed',
+  'full',
+  'locked',
+  'maintenance',
+  'maintenanceMode',
+  'noDevice',
+  'noNode',
+  'offline',
+  'optIn',
+  'order',
+  'outdated',
+  'quorum',
+  'refused',
+  'rival',
+  'schedule',
+  'shutdown',
+  'soon',
+  'standby',
+  'stopAll',
+  'ticket',
+  'ticketLost',
+  'unclean',
+  'unfenced',
+  'unfit',
+  'unhealthy',
+  'unmanaged',
+] as const;
+
+/**
+ * The kinds of causes that the exporter derives itself. `unrecognized` stands for a kind
+ * from a newer helper.
+ */
+export const DERIVED_CAUSE_KINDS = [
+  'helperOutdated',
+  'hostMaintenance',
+  'noDeviceForNode',
+  'noOtherNode',
+  'removedNode',
+  'retrying',
+  'simulationPending',
+  'starting',
+  'stopping',
+  'unknownTargets',
+  'unmanagedDependent',
+  'unrecognized',
+] as const;
+
+/** Identifies the kind of obstacle that keeps a resource from running or failing over. */
+export type CauseKind =
+  | (typeof HELPER_CAUSE_KINDS)[number]
+  | (typeof DERIVED_CAUSE_KINDS)[number];
+
+/** Why a resource does not run, or could not fail over. `explainCause()` puts it in words. */
+export interface Cause {
+  readonly kind: CauseKind;
+  /** The helper's name for an unrecognized kind. */
+  readonly helperKind?: string;
+  /** The resource, fence device, ticket or node that the cause concerns. */
+  readonly name?: string;
+  /** A constraint ID, a second resource, an attribute name, or the agent's exit reason. */
+  readonly detail?: string;
+  readonly nodes?: readonly string[];
+  /** The cause concerns this other resource, which must run first. */
   readonly waitsFor?: string | undefined;
-  /** A fence device cannot be used, and without it nothing on the node is recovered. */
+  /** The cause makes this fence device unusable, which prevents any recovery of the node. */
   readonly device?: string | undefined;
-  /** What else has to change, too. */
+  /** Further causes that must be removed as well. */
   readonly others?: readonly Cause[];
-  /** What Pacemaker would do at once after the command. Its scheduler has tried that. */
+  /** What Pacemaker would do right after the fix, according to the simulation. */
   readonly effects?: string | undefined;
+  /** The resource in `name` is the connection to a Pacemaker remote node. */
+  readonly isRemoteConnection?: boolean;
+  /** The resource in `name` is unmanaged through `maintenance=true`, not `is-managed`. */
+  readonly isResourceMaintenance?: boolean;
 }
 
-interface Subject {
-  /** A resource, a fence device, a ticket or a node. */
-  readonly name: string;
-  /** The id of a constraint, another resource, an attribute, or what an agent said. */
-  readonly detail: string;
-  readonly nodes: readonly string[];
-}
+const PINNING_KINDS = new Set<CauseKind>(['constraint', 'optIn', 'schedule']);
 
-/** Somebody has written constraints that leave no other node for the resource. */
-export const isPinned = ({ kind }: Cause): boolean =>
-  /^(constraint|optIn|schedule)$/.test(kind);
+/** Whether the operator's own constraints leave the resource no other node. */
+export const isPinned = ({ kind }: Cause): boolean => PINNING_KINDS.has(kind);
 
-/**
- * During maintenance, services can start, stop or change their role without Pacemaker.
- * If it does not look again before the end, it stops or demotes what it does not
- * expect.
- */
-const lookAgain = (command: string) => `${command}   # before the maintenance ends`;
+const MAINTENANCE_KINDS = new Set<CauseKind>([
+  'hostMaintenance',
+  'maintenance',
+  'maintenanceMode',
+  'unmanaged',
+  'unmanagedDependent',
+]);
 
-type Explanation = readonly [text: string, command: string, changesCluster?: true];
+/** Whether the cause is that the cluster, a node or a resource is under maintenance. */
+export const isMaintenance = ({ kind }: Cause): boolean => MAINTENANCE_KINDS.has(kind);
 
-/**
- * Half a sentence that can follow "because", and the next command.
- * test/collectors/pacemaker/cause.system.test.ts tries each one that changes the cluster.
- */
-export const explanations: Readonly<Record<string, (about: Subject) => Explanation>> = {
-  maintenanceMode: () => [
-    'the cluster is in maintenance mode (ask who works on it)',
-    lookAgain('crm_resource --refresh'),
-  ],
-  maintenance: ({ nodes }) => [
-    `${formatListWithVerb(nodes)} in maintenance (ask who works on it)`,
-    lookAgain(sh`crm_resource --refresh --node ${nodes[0]}`),
-  ],
-  hostMaintenance: ({ name }) => [
-    `${name} is in maintenance, so Pacemaker would fence it, but start this elsewhere up to 15 minutes later`,
-    lookAgain(sh`crm_resource --refresh --node ${name}`),
-  ],
-  unmanaged: ({ name }) => [
-    `Pacemaker does not manage ${name || 'any resource'}`,
-    name
-      ? sh`crm_resource --refresh --resource ${name}   # before Pacemaker manages it again`
-      : lookAgain('crm_resource --refresh'),
-  ],
-  standby: ({ nodes }) => [
-    `${formatListWithVerb(nodes)} in standby`,
-    sh`crm_standby --node ${nodes[0]} --delete`,
-    true,
-  ],
-  offline: ({ nodes }) => [
-    `${formatListWithVerb(nodes)} offline`,
-    'crm_mon --one-shot',
-  ],
-  shutdown: ({ nodes }) => [
-    `${formatListWithVerb(nodes)} shutting down`,
-    'crm_mon --one-shot',
-  ],
-  unhealthy: ({ nodes }) => [
-    `${formatListWithVerb(nodes)} unhealthy`,
-    'crm_mon --one-shot --show-node-attributes',
-  ],
-  unclean: ({ name }) => [
-    `${name} is not fenced`,
-    sh`stonith_admin --history ${name} --verbose`,
-  ],
-  unfenced: ({ name }) => [
-    `${name} may not use the shared disks before it is unfenced`,
-    sh`stonith_admin --history ${name} --verbose`,
-  ],
-  joining: ({ name }) => [`${name} has not finished joining`, 'crm_mon --one-shot'],
-  alone: () => ['no other node is online', 'crm_mon --one-shot'],
-  quorum: () => ['the other nodes would lose quorum', 'corosync-quorumtool -s'],
-  noDevice: () => ['there is no fence device', 'stonith_admin --list-registered'],
-  noDeviceFor: ({ name }) => [
-    `there is no fence device for ${name}`,
-    sh`stonith_admin --list ${name}`,
-  ],
-  unknownTargets: ({ name, detail }) => [
-    `only ${name} itself knows whether it can switch off ${detail}`,
-    sh`stonith_admin --list ${detail}`,
-  ],
-  ban: ({ name, nodes }) => [
-    `a ban keeps ${name} away from ${formatList(nodes)}`,
-    sh`crm_resource --clear --resource ${name}`,
-    true,
-  ],
-  outdated: ({ name, nodes }) => [
-    `DRBD allows no promotion of ${name}${nodes.length > 0 ? ` on ${formatList(nodes)}` : ''} before its data there is up to date`,
-    'drbdadm status',
-  ],
-  unfit: ({ name, nodes }) => [
-    `the agent of ${name} does not allow its promotion on ${formatList(nodes)}`,
-    'crm_mon --one-shot --show-node-attributes',
-  ],
-  attribute: ({ name, detail }) => [
-    `the node attribute ${detail} keeps ${name} away`,
-    'crm_mon --one-shot --show-node-attributes',
-  ],
-  // Only what crm_resource added can be removed with it.
-  constraint: ({ name, detail, nodes }) => [
-    `the constraint ${detail} keeps ${name} away${nodes.length > 0 ? ` from ${formatList(nodes)}` : ''}`,
-    sh`crm_resource --constraints --resource ${name}`,
-  ],
-  optIn: () => [
-    'no constraint allows another node (symmetric-cluster=false)',
-    'crm_simulate --live-check --show-scores',
-  ],
-  order: ({ name }) => [
-    `the constraint ${name} has to be met first`,
-    sh`cibadmin --query --xpath ${`//*[@id="${name}"]`}`,
-  ],
-  schedule: ({ name, detail }) => [
-    `the constraint ${detail} does not allow ${name} at this time`,
-    sh`crm_resource --constraints --resource ${name}`,
-  ],
-  rival: ({ name, detail }) => [
-    `${name} may not run beside ${detail}`,
-    sh`crm_resource --constraints --resource ${name}`,
-  ],
-  full: () => [
-    'no node has enough capacity left',
-    'crm_simulate --live-check --show-utilization',
-  ],
-  failed: ({ name, nodes, detail }) => [
-    `${name} has failed on ${formatList(nodes)}${detail && ` (${detail})`}`,
-    sh`crm_resource --cleanup --resource ${name}`,
-    true,
-  ],
-  refused: ({ name, nodes, detail }) => [
-    `${name} cannot run on ${formatList(nodes)}${detail && ` (${detail})`}`,
-    sh`crm_resource --refresh --resource ${name}`,
-    true,
-  ],
-  retrying: ({ name, nodes, detail }) => [
-    `${name} has failed on ${formatList(nodes)} (${detail}), and Pacemaker tries again`,
-    'journalctl -u pacemaker --since -1h',
-  ],
-  starting: ({ name, nodes }) => [
-    `${name} is being started on ${formatList(nodes)}`,
-    'crm_mon --one-shot --inactive',
-  ],
-  // crm_resource changes no template and no default.
-  disabled: ({ name, detail }) => [
-    name ? `${name} is disabled` : 'resources are disabled by default',
-    detail
-      ? sh`cibadmin --delete --xpath ${`//*[@id="${detail}"]`}`
-      : sh`crm_resource --resource ${name} --meta --delete-parameter target-role`,
-    true,
-  ],
-  stopAll: () => [
-    'all resources are disabled (stop-all-resources)',
-    'crm_attribute --name stop-all-resources --query',
-  ],
-  ticketLost: ({ name }) => [
-    `no site has the ticket ${name}`,
-    sh`crm_ticket --info --ticket ${name}`,
-  ],
-  ticket: ({ name }) => [
-    `this site does not have the ticket ${name}`,
-    sh`crm_ticket --info --ticket ${name}`,
-  ],
-  locked: ({ name }) => [`it waits for ${name}, which was shut down`, sh`ping ${name}`],
-  settling: () => [
-    'Pacemaker has changed something a moment ago, and might not be done',
-    'crm_mon --one-shot',
-  ],
-  unasked: () => [
-    'pacemaker-status is older than this exporter, and does not say whether somebody wants that',
-    'systemctl cat corosync-exporter-pacemaker',
-  ],
-  noNode: () => [
-    'Pacemaker finds no suitable node',
-    'crm_simulate --live-check --show-scores',
-  ],
-};
-
-export function explainCause(cause: Cause): {
+/** A cause in words, with the next step for the operator. */
+export interface CauseExplanation {
+  /** A clause without a final period. */
   readonly text: string;
+  /** A shell command. If it changes the cluster, its comment states the effects. */
   readonly command: string;
-} {
-  const { waitsFor, device, others = [], effects } = cause;
-  const found = [cause, ...others].map(({ kind, ...about }) => {
-    // A newer pacemaker-status can know more.
-    const explanation = explanations[kind] ?? explanations.noNode;
-    return explanation?.({ name: '', detail: '', nodes: [], ...about }) ?? ['', ''];
-  });
-  const reason = found.map(([text]) => text).join(', and ');
+}
+
+/** The text and the commands for a single cause. It has at least one of the commands. */
+export interface CauseDescription {
+  readonly text: string;
+  /** The command to start with. It starts, stops and moves nothing. */
+  readonly firstStep?: string;
+  /** The command that removes the cause, and so can start, stop or move resources. */
+  readonly fix?: string;
+}
+
+const SHOW_STATUS = 'crm_mon --one-shot';
+const SHOW_ATTRIBUTES = 'crm_mon --one-shot --show-node-attributes';
+const SHOW_SCORES = 'crm_simulate --live-check --show-scores';
+const SHOW_LOG = 'journalctl -u pacemaker --since -1h';
+const UNKNOWN_EFFECTS = 'can stop, move or restart resources';
+
+/** Puts a cause in words, including its further causes, and chooses the next step. */
+export function explainCause(cause: Cause): CauseExplanation {
+  const { waitsFor, device, others = [] } = cause;
+  const causes = [cause, ...others];
+  const reason = causes.map((each) => describeCause(each).text).join(', and ');
   const text =
-    device === undefined ? reason : `its fence device would not work, as ${reason}`;
-  // If several changes are needed, one of them alone does not help.
-  const look = found.find(([, , changesCluster]) => !changesCluster);
-  const command = look?.[1] ?? found.map(([, each]) => each).join(' && ');
-  const comment = !look && (effects ?? 'can stop, move or restart services');
+    device === undefined ? reason : `its fence device is unusable because ${reason}`;
   return {
     text: waitsFor === undefined ? text : `waiting for ${waitsFor} (${text})`,
-    command: comment ? `${command}   # ${comment}` : command,
+    command: chooseCommand(causes, cause.effects ?? UNKNOWN_EFFECTS),
   };
 }
+
+/** `effects` is empty if the simulation shows that the fixes change no placement. */
+function chooseCommand(causes: readonly Cause[], effects: string): string {
+  const descriptions = causes.map(describeCause);
+  // If one cause has no fix, fixing the others does not help.
+  const withoutFix = descriptions.find(({ fix }) => fix === undefined);
+  if (withoutFix) return withoutFix.firstStep ?? SHOW_STATUS;
+  const fixes = descriptions.map(({ fix }) => fix).join(' && ');
+
+  // During maintenance, resources can start, stop or change roles without Pacemaker. Unless
+  // it probes them again first, it stops or demotes whatever it does not expect. The
+  // simulation knows no more than Pacemaker, so its effects are not quoted.
+  const maintenance = causes.find(isMaintenance);
+  if (maintenance)
+    return `${describeCause(maintenance).firstStep}   # only probes. When the work is done and crm_mon shows the true state, run "${fixes}", which ${UNKNOWN_EFFECTS}`;
+
+  // Nothing shows whether the operator has already removed the cause of a failure.
+  const diagnosis = descriptions.find(({ firstStep }) => firstStep)?.firstStep;
+  if (diagnosis)
+    return `${diagnosis}   # fix the error first: "${fixes}" only retries${effects && `, and ${effects}`}`;
+  return effects ? `${fixes}   # ${effects}` : fixes;
+}
+
+/**
+ * Returns the text and the commands for one cause, without its further causes.
+ * test/collectors/pacemaker/commands.system.test.ts runs the fixes against the scheduler.
+ */
+export function describeCause(cause: Cause): CauseDescription {
+  const { kind, name = '', detail = '', nodes = [] } = cause;
+  const nodeList = formatList(nodes);
+  const showConstraints = sh`crm_resource --constraints --resource ${name}`;
+  const showFencingHistory = sh`stonith_admin --history ${name} --verbose`;
+  const showTicket = sh`crm_ticket --info --ticket ${name}`;
+  const readOnly = (text: string, firstStep: string) => ({ text, firstStep });
+  switch (kind) {
+    // Maintenance
+    case 'maintenanceMode':
+      return {
+        text: 'the cluster is in maintenance mode (maintenance-mode=true)',
+        firstStep: 'crm_resource --refresh',
+        fix: 'crm_attribute --name maintenance-mode --delete',
+      };
+    case 'maintenance':
+      return {
+        text: `${formatListWithVerb(nodes)} in maintenance`,
+        ...endNodeMaintenance(nodes[0]),
+      };
+    case 'hostMaintenance':
+      return {
+        text: `${name} is in maintenance, so Pacemaker would fence it, but take up to 15 minutes to start the resource elsewhere`,
+        ...endNodeMaintenance(name),
+      };
+    case 'unmanaged':
+      return {
+        text: name ? `${name} is unmanaged` : 'resources are unmanaged by default',
+        ...manageResource(cause),
+      };
+    case 'unmanagedDependent':
+      return {
+        text: `${detail} cannot stop before ${name}, which is unmanaged`,
+        ...manageResource(cause),
+      };
+
+    // Nodes
+    case 'standby':
+      return {
+        text: `${formatListWithVerb(nodes)} in standby`,
+        fix: sh`crm_standby --node ${nodes[0]} --delete`,
+      };
+    case 'offline':
+      return readOnly(`${formatListWithVerb(nodes)} offline`, SHOW_STATUS);
+    case 'shutdown':
+      return readOnly(`${formatListWithVerb(nodes)} shutting down`, SHOW_STATUS);
+    case 'unhealthy':
+      return readOnly(`${formatListWithVerb(nodes)} unhealthy`, SHOW_ATTRIBUTES);
+    case 'noOtherNode':
+      return readOnly('no other node is online', SHOW_STATUS);
+    case 'quorum':
+      return readOnly('the other nodes would lose quorum', 'corosync-quorumtool -s');
+    case 'locked':
+      return readOnly(
+        `shutdown-lock keeps the resource on ${name}, which was shut down`,
+        sh`ping ${name}`,
+      );
+    case 'full':
+      return readOnly(
+        'no node has enough capacity left',
+        'crm_simulate --live-check --show-utilization',
+      );
+    case 'removedNode':
+      return {
+        text: `${name} was removed from corosync.conf, but Pacemaker still waits to fence it`,
+        fix: sh`crm_node --force --remove ${name}`,
+      };
+
+    // Fencing
+    case 'unclean':
+      return readOnly(`${name} is unclean and has not been fenced`, showFencingHistory);
+    case 'unfenced':
+      return readOnly(
+        `${name} must be unfenced before it can use the shared disks`,
+        showFencingHistory,
+      );
+    case 'noDevice':
+      return readOnly(
+        'no fence device is configured',
+        'stonith_admin --list-registered',
+      );
+    case 'noDeviceForNode':
+      return readOnly(
+        `no fence device can fence ${name}`,
+        sh`stonith_admin --list ${name}`,
+      );
+    case 'unknownTargets':
+      return readOnly(
+        `fence device ${name} has no static host list, so it is unknown whether it can fence ${detail}`,
+        sh`stonith_admin --list ${detail}`,
+      );
+
+    // Constraints
+    case 'ban':
+      return {
+        text: `${name} is banned from ${nodeList}`,
+        fix: sh`crm_resource --clear --resource ${name}`,
+      };
+    case 'constraint':
+      // crm_resource --clear removes only the constraints that crm_resource has created.
+      return readOnly(
+        `constraint ${detail} keeps ${name} off ${nodeList || 'the available nodes'}`,
+        showConstraints,
+      );
+    case 'attribute':
+      return readOnly(
+        `a rule on node attribute ${detail} keeps ${name} off the available nodes`,
+        SHOW_ATTRIBUTES,
+      );
+    case 'optIn':
+      return readOnly(
+        'no constraint allows another node (symmetric-cluster=false)',
+        SHOW_SCORES,
+      );
+    case 'order':
+      return readOnly(
+        `constraint ${name} is not satisfied`,
+        sh`cibadmin --query --xpath ${`//*[@id="${name}"]`}`,
+      );
+    case 'schedule':
+      return readOnly(
+        `constraint ${detail} does not allow ${name} to run at this time`,
+        showConstraints,
+      );
+    case 'rival':
+      return readOnly(`${name} may not share a node with ${detail}`, showConstraints);
+    case 'ticket':
+      return readOnly(`ticket ${name} is not granted to this site`, showTicket);
+    case 'ticketLost':
+      return readOnly(`ticket ${name} is not granted to any site`, showTicket);
+
+    // Promotion
+    case 'outdated':
+      return readOnly(
+        `DRBD prevents the promotion of ${name}${nodeList && ` on ${nodeList}`} until the replica is up to date`,
+        'drbdadm status',
+      );
+    case 'unfit':
+      return readOnly(
+        `the agent of ${name} does not allow promotion on ${nodeList}`,
+        SHOW_ATTRIBUTES,
+      );
+
+    // Failures
+    case 'failed':
+      return {
+        ...describeFailure(cause, 'failed'),
+        fix: sh`crm_resource --cleanup --resource ${name}`,
+      };
+    case 'refused':
+      return {
+        ...describeFailure(cause, 'cannot run'),
+        fix: sh`crm_resource --refresh --resource ${name}`,
+      };
+    case 'retrying': {
+      const { text, firstStep } = describeFailure(cause, 'failed');
+      return readOnly(`${text}, and Pacemaker is retrying`, firstStep);
+    }
+
+    // Disabled resources
+    case 'disabled':
+      return {
+        text: name ? `${name} is disabled` : 'resources are disabled by default',
+        // crm_resource cannot change a template or a resource default.
+        fix: detail
+          ? sh`cibadmin --delete --xpath ${`//*[@id="${detail}"]`}`
+          : sh`crm_resource --resource ${name} --meta --delete-parameter target-role`,
+      };
+    case 'stopAll':
+      return readOnly(
+        'all resources are disabled (stop-all-resources=true)',
+        'crm_attribute --name stop-all-resources --query',
+      );
+
+    // Transitions, and unknown causes
+    case 'starting':
+      return readOnly(
+        `${name} is starting on ${nodeList}`,
+        'crm_mon --one-shot --inactive',
+      );
+    case 'stopping':
+      return readOnly(`${name} is stopping on ${nodeList}`, SHOW_STATUS);
+    case 'soon':
+    case 'simulationPending':
+      return readOnly('a Pacemaker transition may still be in progress', SHOW_STATUS);
+    case 'helperOutdated':
+      return readOnly(
+        'pacemaker-status is older than the exporter, and does not report whether the stop is intentional',
+        'systemctl cat corosync-exporter-pacemaker',
+      );
+    case 'noNode':
+    case 'unrecognized':
+      return readOnly('Pacemaker finds no eligible node', SHOW_SCORES);
+  }
+}
+
+/** The text quotes the agent's exit reason, and the command shows the log that has more. */
+function describeFailure(
+  { name = '', detail = '', nodes = [], isRemoteConnection }: Cause,
+  verb: 'failed' | 'cannot run',
+): { text: string; firstStep: string } {
+  const evidence = `on ${formatList(nodes)}${detail && ` (${detail})`}`;
+  if (isRemoteConnection) {
+    return {
+      text: `the connection to remote node ${name} failed ${evidence}`,
+      firstStep: overSsh(name, 'systemctl status pacemaker_remote'),
+    };
+  }
+  const [node] = nodes;
+  return {
+    text: `${name} ${verb} ${evidence}`,
+    firstStep: node === undefined ? SHOW_LOG : overSsh(node, SHOW_LOG),
+  };
+}
+
+type Commands = Omit<CauseDescription, 'text'>;
+
+const endNodeMaintenance = (node: string | undefined): Commands => ({
+  firstStep: sh`crm_resource --refresh --node ${node}`,
+  fix: sh`crm_attribute --node ${node} --name maintenance --delete`,
+});
+
+function manageResource({ name, isResourceMaintenance }: Cause): Commands {
+  if (!name) {
+    return {
+      firstStep: 'crm_resource --refresh',
+      fix: 'crm_attribute --type rsc_defaults --name is-managed --delete',
+    };
+  }
+  // Unlike deleting the attribute, setting it also overrides a resource default.
+  const [attribute, value] = isResourceMaintenance
+    ? ['maintenance', 'false']
+    : ['is-managed', 'true'];
+  return {
+    firstStep: sh`crm_resource --refresh --resource ${name}`,
+    fix: sh`crm_resource --resource ${name} --meta --set-parameter ${attribute} --parameter-value ${value}`,
+  };
+}
+
+/**
+ * Returns the cause for an unclean node that corosync.conf no longer lists. Removing the
+ * node from Pacemaker takes the place of fencing, so the command carries a warning.
+ */
+export const createRemovedNodeCause = (name: string): Cause => ({
+  kind: 'removedNode',
+  name,
+  effects: `only if ${name} is powered off: starts the resources that wait for its fencing`,
+});

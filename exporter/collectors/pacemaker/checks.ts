@@ -297,6 +297,7 @@ export const PacemakerStaleNode = defineCheck({
   labels: ['node'],
   summary: 'Pacemaker still lists the removed node {node}',
   impact: 'Pacemaker may try to fence it before it starts resources.',
+  isLikelyCause: true,
   inhibitedBy: WITHOUT_QUORUM,
   legacy: ['{node}', 'is still listed by Pacemaker'],
 });

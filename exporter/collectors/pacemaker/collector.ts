@@ -1,105 +1,84 @@
 import { listChecks } from '../../model/check.ts';
-import type { Problem } from '../../model/problem.ts';
-import type { Manager } from '../../model/transitional.ts';
-import {
-  type Metrics,
-  problemsOf as serviceProblems,
-  toDefinitions,
-  warning,
-} from '../../model/transitional.ts';
-import { memoizeLast } from '../../util/memoize.ts';
-import { sh } from '../../util/shell.ts';
-import type { Collector, CollectorOptions } from '../collector.ts';
-import { silence } from '../corosync/daemon.ts';
-import { oldHelper } from '../helper-problems.ts';
+import { createProblem, type Problem } from '../../model/problem.ts';
+import type { ResourceManager } from '../../model/service.ts';
+import type { Collector } from '../collector.ts';
+import { getLocalNodeName } from '../corosync/config.ts';
+import { getReadingValue, reportMissingHelper } from '../corosync/daemon.ts';
+import { reportOutdatedHelper } from '../helper-problems.ts';
+import { assessPacemaker, createClusterContext } from './assessment.ts';
 import * as checks from './checks.ts';
-import { race } from './fencing.ts';
 import { openHelperOutput, requestRefresh } from './helper-client.ts';
-import { metrics } from './metrics.ts';
-import { joining } from './problems.ts';
-import { daemon, PacemakerReader } from './reader.ts';
-import * as sbd from './sbd.ts';
-import { managerOf } from './services.ts';
-import type { PacemakerCluster, PacemakerState } from './state.ts';
+import { listResourceNames } from './lookup.ts';
+import { pacemakerMetrics } from './metrics.ts';
+import { findFenceRace } from './problems/fencing.ts';
+import { findJoiningNodes } from './problems/nodes.ts';
+import { findRepeatedFailures } from './problems/resources.ts';
+import { findLostSbdDevices, findNodesWithoutSbd } from './problems/sbd.ts';
+import { PACEMAKER_DAEMON, PacemakerReader } from './reader.ts';
+import type { PacemakerCluster } from './state.ts';
+import { findUnknownChecks } from './unknown-checks.ts';
 
-/** Pacemaker, as the rest of the exporter sees it. */
-const pacemaker = {
-  open: ({ attributes, onChange }: CollectorOptions) =>
+/** Monitors Pacemaker and SBD through the files of the helper pacemaker-status. */
+export const pacemakerCollector: Collector<PacemakerCluster> = {
+  name: 'pacemaker',
+  metrics: pacemakerMetrics,
+  checks: listChecks(checks),
+  createReader: ({ attributes, onChange }) =>
     new PacemakerReader(
       openHelperOutput(undefined, onChange),
       attributes,
       requestRefresh,
     ),
-
-  metrics: (cluster: PacemakerCluster): Metrics => ({
-    ...metrics(cluster),
-    ...sbd.metrics(cluster),
-  }),
-
-  managerOf(cluster: PacemakerCluster): Manager {
-    const { services, nodes, problems, ...rest } = managerIn(cluster);
-    return {
-      services,
-      nodes,
-      problems: [...sbd.problems(cluster), ...problems],
-      ...rest,
-    };
-  },
+  findProblems,
+  findUnknownChecks,
+  describeServices,
+  listSubjects,
 };
 
-function managerIn(cluster: PacemakerCluster): Manager {
-  const { pacemaker } = cluster;
-  if (typeof pacemaker === 'string') {
-    return {
-      services: [],
-      nodes: [],
-      problems: [...silence(daemon, pacemaker, cluster)],
-    };
+function* findProblems(cluster: PacemakerCluster): Iterable<Problem> {
+  yield* findNodesWithoutSbd(cluster);
+  yield* findLostSbdDevices(cluster);
+  if (cluster.pacemaker === 'silent') yield reportUnresponsive(cluster);
+  if (cluster.pacemaker === 'unwatched')
+    yield reportMissingHelper(PACEMAKER_DAEMON, cluster);
+
+  const state = getReadingValue(cluster.pacemaker);
+  if (state === undefined) return;
+  if (state.unasked) {
+    const node = getLocalNodeName(cluster);
+    yield reportOutdatedHelper('pacemaker-status', PACEMAKER_DAEMON.helper, node);
   }
-  const views = Object.entries(cluster.views).map(([id, { notReady, losses }]) => [
-    id,
-    { notReady, losses },
-  ]);
-  const manager = judge(pacemaker, JSON.stringify(Object.fromEntries(views)));
-  const { hasNodeList, nodes = [] } = cluster.configuration ?? {};
-  const isListed = (id: number) => !hasNodeList || nodes.some((node) => node.id === id);
-  const removed = pacemaker.nodes
-    .filter(({ id }) => id !== undefined && !isListed(id))
-    .map(({ name }) => name);
-  return {
-    ...manager,
-    nodes: manager.nodes.filter(({ name }) => !removed.includes(name)),
-    problems: [
-      ...(pacemaker.unasked ? [oldHelper('pacemaker-status', daemon.helper)] : []),
-      ...joining(pacemaker.nodes, cluster),
-      ...race(pacemaker, cluster),
-      ...removed.map(leftOver),
-      ...manager.problems,
-    ],
-  };
+  // These three also depend on Corosync or on the time, so the assessment cannot cache them.
+  yield* findJoiningNodes(state, cluster);
+  yield* findFenceRace(state, cluster);
+  yield* findRepeatedFailures(state, cluster.time);
+  yield* assessPacemaker(state, createClusterContext(state, cluster)).problems;
 }
 
-const leftOver = (name: string): Problem =>
-  warning(name, 'is still listed by Pacemaker', {
-    why: 'it was removed from corosync.conf, so it cannot come back',
-    command: sh`crm_node --force --remove ${name}`,
-  });
+const reportUnresponsive = (cluster: PacemakerCluster): Problem =>
+  createProblem(
+    checks.PacemakerDown,
+    { node: getLocalNodeName(cluster) },
+    {
+      cause:
+        'there is no current status, so Pacemaker or its helper is stopped, starting or frozen',
+      command: `systemctl status ${PACEMAKER_DAEMON.service} ${PACEMAKER_DAEMON.helper}`,
+    },
+  );
 
-/** With many resources that takes long, and the answer stays the same for hours. */
-const judge = memoizeLast((state: PacemakerState, views: string): Manager => {
-  const known = JSON.parse(views);
-  return managerOf(state, (id) => known[id]);
-});
+function describeServices(cluster: PacemakerCluster): ResourceManager | undefined {
+  const state = getReadingValue(cluster.pacemaker);
+  return state && assessPacemaker(state, createClusterContext(state, cluster)).manager;
+}
 
-export const pacemakerCollector: Collector<PacemakerCluster> = {
-  name: 'pacemaker',
-  metrics: [],
-  checks: listChecks(checks),
-  createReader: pacemaker.open,
-  discoverMetrics: (state) => toDefinitions(pacemaker.metrics(state)),
-  describeServices: pacemaker.managerOf,
-  findProblems(state) {
-    const { problems, services } = pacemaker.managerOf(state);
-    return [...problems, ...serviceProblems(services)];
-  },
-};
+/** The list includes fence devices and removed nodes, which `describeServices()` omits. */
+function listSubjects({ pacemaker, sbd = [] }: PacemakerCluster): string[] {
+  const { resources = [], nodes = [] } = getReadingValue(pacemaker) ?? {};
+  return [
+    PACEMAKER_DAEMON.name,
+    'pacemaker-status',
+    ...resources.flatMap(listResourceNames),
+    ...nodes.map(({ name }) => name),
+    ...sbd.map(({ device }) => device),
+  ];
+}

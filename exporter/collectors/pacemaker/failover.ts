@@ -1,91 +1,120 @@
 import type { FailoverBlocker } from '../../model/service.ts';
 import { type Cause, explainCause, isPinned } from './causes.ts';
-import { whyUnfenceable } from './fencing.ts';
-import type { Reasons } from './parse/simulation.ts';
-import { inWords, isFenceDevice, servingIn } from './resource-status.ts';
+import { findFencingObstacle } from './fencing.ts';
+import type { CausesByResource } from './parse/simulation.ts';
+import {
+  completeCause,
+  isFenceDevice,
+  listServingInstances,
+} from './resource-status.ts';
 import type { PacemakerState, Resource } from './state.ts';
 
-/**
- * The resources that run on the node, without fence devices: Pacemaker fences without
- * running them.
- */
-export const runningOn = ({ resources }: PacemakerState, name: string): Resource[] =>
-  resources.filter(
-    (each) => !isFenceDevice(each) && each.active.some(({ node }) => node === name),
-  );
-
-/** Ids of the resources that nobody could use without this node. */
-export const onlyOn = ({ resources }: PacemakerState, name: string): string[] =>
-  resources
-    .filter((each) => servingIn(each).length > 0)
-    .filter((each) => servingIn(each).every(({ node }) => node === name))
-    .map(({ id }) => id);
-
-/** What Pacemaker's scheduler predicts for the failure of a node. */
-export interface Prediction {
+/** The result of simulating the failure of one node. */
+export interface FailureSimulation {
+  /** The name of the node that fails. */
   readonly node: string;
-  /** Why resources would not run again. */
-  readonly reasons: Reasons;
-  /** The other nodes would have quorum. */
+  /** Why resources would not start on the remaining nodes. */
+  readonly causes: CausesByResource;
+  /** The remaining nodes would keep quorum. */
   readonly quorate: boolean;
 }
 
-/** What runs on the node, and would not run again if it failed now. */
-export function lossesIn(
-  now: PacemakerState,
-  prediction: Prediction,
+/**
+ * Lists the resources that are active on a node. Fence devices are left out, because
+ * Pacemaker can use them without running them.
+ */
+export const listResourcesOnNode = (
+  { resources }: PacemakerState,
+  nodeName: string,
+): Resource[] =>
+  resources.filter(
+    (each) => !isFenceDevice(each) && each.active.some(({ node }) => node === nodeName),
+  );
+
+/** Lists the IDs of the resources that serve clients from this node, and from no other. */
+export const listResourcesServedOnlyBy = (
+  { resources }: PacemakerState,
+  nodeName: string,
+): string[] =>
+  resources
+    .filter((resource) => {
+      const serving = listServingInstances(resource);
+      return serving.length > 0 && serving.every(({ node }) => node === nodeName);
+    })
+    .map(({ id }) => id);
+
+/**
+ * Whether another node already serves a resource. If the instance on the given node is
+ * promoted, only another promoted instance counts.
+ */
+export function isServedElsewhere({ active }: Resource, nodeName: string): boolean {
+  const isPromotedHere = active.some(
+    ({ node, promoted }) => node === nodeName && promoted,
+  );
+  return active.some(
+    ({ node, promoted }) => node !== nodeName && (promoted || !isPromotedHere),
+  );
+}
+
+/** Lists why resources of the simulated node could not fail over, with one entry per cause. */
+export function findFailoverBlockers(
+  state: PacemakerState,
+  simulation: FailureSimulation,
 ): FailoverBlocker[] {
-  const losses = new Map<string, FailoverBlocker>();
-  for (const resource of runningOn(now, prediction.node)) {
-    const cause = whyNotReady(resource, now, prediction);
+  const fencingObstacle = findFencingObstacle(
+    simulation.node,
+    state,
+    simulation.causes,
+  );
+  const blockers = new Map<string, FailoverBlocker & { resources: string[] }>();
+  for (const resource of listResourcesOnNode(state, simulation.node)) {
+    const cause = findFailoverCause(resource, state, simulation, fencingObstacle);
     if (cause === undefined) continue;
-    // Each reason is said once.
-    const { text: why, command } = explainCause(cause);
-    const { resources = [] } = losses.get(why) ?? {};
-    losses.set(why, {
-      resources: [...resources, resource.id],
-      why,
+    const { text, command } = explainCause(cause);
+    const resources = blockers.get(text)?.resources ?? [];
+    resources.push(resource.id);
+    blockers.set(text, {
+      resources,
+      why: text,
       command,
       device: cause.device,
       isMeant: (isPinned(cause) && !cause.device) || undefined,
     });
   }
-  return [...losses.values()];
+  return [...blockers.values()];
 }
 
-/** The scheduler assumes that there is quorum, and that fencing works. */
-function whyNotReady(
+/** Adds quorum and fencing to the simulation, which assumes that both work. */
+function findFailoverCause(
   resource: Resource,
   state: PacemakerState,
-  { node: name, reasons, quorate }: Prediction,
+  { node: failedNode, causes, quorate }: FailureSimulation,
+  fencingObstacle: Cause | undefined,
 ): Cause | undefined {
-  const isBlocked = !quorate && state.withoutQuorum !== 'ignore';
-  const isAlone = !state.nodes.some((node) => node.online && node.name !== name);
-  const cause = reasons.get(resource.id);
-  // A clone can need something that runs only on this node.
-  if (goesOn(resource, name) && !cause)
-    return isBlocked && state.withoutQuorum !== 'freeze'
+  const lacksQuorum = !quorate && state.withoutQuorum !== 'ignore';
+  const cause = causes.get(resource.id);
+  // A clone has a cause if it depends on a resource that runs only on the failed node.
+  if (isServedElsewhere(resource, failedNode) && !cause)
+    return lacksQuorum && state.withoutQuorum !== 'freeze'
       ? { kind: 'quorum' }
       : undefined;
-  if (isBlocked) return { kind: isAlone ? 'alone' : 'quorum' };
-  const unfenceable = whyUnfenceable(name, state, reasons);
-  if (unfenceable && isDecisive(unfenceable, cause)) return unfenceable;
-  if (cause?.kind === 'maintenance' && cause.name === name)
-    return { kind: 'hostMaintenance', name };
-  return cause && inWords(cause, resource, state);
+  if (lacksQuorum) {
+    const hasPeer = state.nodes.some(
+      ({ name, online }) => online && name !== failedNode,
+    );
+    return { kind: hasPeer ? 'quorum' : 'noOtherNode' };
+  }
+  if (fencingObstacle && takesPrecedence(fencingObstacle, cause))
+    return fencingObstacle;
+  if (cause?.kind === 'maintenance' && cause.name === failedNode)
+    return { kind: 'hostMaintenance', name: failedNode };
+  return cause && completeCause(cause, resource, state);
 }
-
-/** What also keeps the resource away, such as a standby, is not the device's fault. */
-const isDecisive = ({ kind, name }: Cause, own: Cause | undefined): boolean =>
-  kind !== 'unknownTargets' &&
-  (kind !== own?.kind || name !== own.name || isPinned(own));
 
 /**
- * It also serves on other nodes. What is promoted on this one has to be promoted there.
+ * A cause that also stops the resource itself, such as a node in standby, is not reported
+ * as a fault of the fence device.
  */
-export function goesOn({ active }: Resource, name: string): boolean {
-  const isPromoted = active.some(({ node, promoted }) => node === name && promoted);
-  return active.some(
-    ({ node, promoted }) => node !== name && (promoted || !isPromoted),
-  );
-}
+const takesPrecedence = ({ kind, name }: Cause, ownCause: Cause | undefined): boolean =>
+  kind !== 'unknownTargets' &&
+  (kind !== ownCause?.kind || name !== ownCause.name || isPinned(ownCause));

@@ -1,82 +1,94 @@
 import { type FSWatcher, readFileSync, statSync, watch } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
-import { text } from 'node:stream/consumers';
+import { text as readStream } from 'node:stream/consumers';
 import { memoizeLast } from '../../util/memoize.ts';
 import type { SbdDevice } from './state.ts';
 
-/** Where pacemaker-status writes. */
-const FOLDER = '/run/corosync-exporter';
-/** Sixteen nodes with fifty resources need 40 KB. */
-const MAX_BYTES = 4 * 1024 * 1024;
+/** The directory in which the helper pacemaker-status publishes its files. */
+const HELPER_DIRECTORY = '/run/corosync-exporter';
+/** Larger files are ignored. Sixteen nodes with fifty resources need 40 KB. */
+const MAX_FILE_BYTES = 4 * 1024 * 1024;
+/** How long a refresh may take. The other exporters wait for the reboot decision meanwhile. */
+const REFRESH_TIMEOUT_MS = 4_000;
 
 /**
- * Returns what Pacemaker knows (`status`), its `configuration`, why services do not run
- * (`reasons`), or why they would not run again if this node failed now (`losses`).
- * Undefined where nobody asks Pacemaker.
+ * Reads one XML file of the helper pacemaker-status, or returns undefined if it is missing:
+ *
+ * - `status`: the output of crm_mon(8).
+ * - `configuration`: the CIB's configuration section, without secrets.
+ * - `reasons`: why resources do not run, and the other findings of the simulation.
+ * - `losses`: why resources could not fail over if the local node failed now.
  */
 export type HelperOutput = (
   name: 'status' | 'configuration' | 'reasons' | 'losses',
 ) => HelperFile | undefined;
 
+/** The content of one helper file, with the helper's latest liveness report. */
 export interface HelperFile {
   readonly text: string;
-  /** Milliseconds since Pacemaker has shown that it is not frozen. */
+  /** Milliseconds since the helper last confirmed that no Pacemaker daemon is frozen. */
   readonly age: number;
-  /** The pid of Pacemaker's controller then. */
+  /** The PID of Pacemaker's controller at that time. Set only for the status. */
   readonly controller?: number | undefined;
+  /** The local SBD devices at that time. Filled in only for the status. */
   readonly sbd?: readonly SbdDevice[];
 }
 
 /**
- * The files of pacemaker-status. `onChange` is called once when the status has changed
- * after it was read.
+ * Returns a function that reads the files of the helper pacemaker-status. After each read
+ * of the status, `onChange` is called once when the status next changes.
  */
-export function openHelperOutput(folder = FOLDER, onChange?: () => void): HelperOutput {
-  const watchStatus = onChange && watcherOf(join(folder, 'status.xml'), onChange);
-  const reader = (file: string) => readerOf(join(folder, file));
-  const read = {
-    status: reader('status.xml'),
-    configuration: reader('configuration.xml'),
-    reasons: reader('reasons.xml'),
-    losses: reader('losses.xml'),
-    alive: reader('alive'),
+export function openHelperOutput(
+  directory = HELPER_DIRECTORY,
+  onChange?: () => void,
+): HelperOutput {
+  const watchStatus =
+    onChange && createOneShotWatcher(join(directory, 'status.xml'), onChange);
+  const open = (file: string) => createCachedReader(join(directory, file));
+  const readers = {
+    status: open('status.xml'),
+    configuration: open('configuration.xml'),
+    reasons: open('reasons.xml'),
+    losses: open('losses.xml'),
   };
-  let sign = { time: 0, seen: Number.NEGATIVE_INFINITY };
+  const readLiveness = open('alive');
+  let heartbeat = { mtimeMs: 0, monotonicMs: Number.NEGATIVE_INFINITY };
   return (name) => {
     if (name === 'status') watchStatus?.();
-    const answer = read[name]();
-    if (answer === undefined) return undefined;
-    // The other answers are as old as the status.
-    const alive = name === 'status' ? read.alive() : undefined;
-    if (alive && alive.time !== sign.time) {
-      // From here on the age does not depend on the clock, which can jump.
-      const age = Math.max(0, Date.now() - alive.time);
-      sign = { time: alive.time, seen: performance.now() - age };
+    const file = readers[name]();
+    if (file === undefined) return undefined;
+    // The other files count as being as old as the status.
+    const liveness = name === 'status' ? readLiveness() : undefined;
+    if (liveness && liveness.mtimeMs !== heartbeat.mtimeMs) {
+      // From here on, the age is independent of the wall clock, which can jump.
+      const { mtimeMs } = liveness;
+      const ageMs = Math.max(0, Date.now() - mtimeMs);
+      heartbeat = { mtimeMs, monotonicMs: performance.now() - ageMs };
     }
-    const age = performance.now() - sign.seen;
-    return { text: answer.text, age, ...readSigns(alive?.text ?? '') };
+    const age = performance.now() - heartbeat.monotonicMs;
+    return { text: file.text, age, ...parseLiveness(liveness?.text ?? '') };
   };
 }
 
-/** Milliseconds. The other exporters wait for the answer. */
-const PATIENCE = 4_000;
-
 /**
- * Lets pacemaker-status ask Pacemaker again, because crm_mon can report a change twenty
- * seconds late. Resolves to false if the answers can still be old.
+ * Makes the helper query Pacemaker again, because a running crm_mon can report a change
+ * twenty seconds late. Resolves to false if the helper's files may still be stale.
  */
-export async function requestRefresh(folder = FOLDER): Promise<boolean> {
-  const socket = connect(join(folder, 'questions'));
-  socket.setTimeout(PATIENCE, () => socket.destroy(new Error('timeout')));
-  return text(socket).then(
+export async function requestRefresh(directory = HELPER_DIRECTORY): Promise<boolean> {
+  const socket = connect(join(directory, 'questions'));
+  socket.setTimeout(REFRESH_TIMEOUT_MS, () => socket.destroy(new Error('timeout')));
+  return readStream(socket).then(
     (reply) => reply === 'done',
     () => false,
   );
 }
 
-/** Reads the file `alive`. It is empty for a moment while it is written. */
-function readSigns(text: string): Pick<HelperFile, 'controller' | 'sbd'> {
+/**
+ * Parses the file `alive`: the controller's PID, then a line such as `1 /dev/sdb` for each
+ * SBD device. The file can be empty for a moment while it is written.
+ */
+function parseLiveness(text: string): Pick<HelperFile, 'controller' | 'sbd'> {
   const [controller, ...devices] = text.trim().split('\n');
   const sbd = devices.map((line) => ({
     device: line.slice(2),
@@ -85,41 +97,45 @@ function readSigns(text: string): Pick<HelperFile, 'controller' | 'sbd'> {
   return { controller: Number(controller) || undefined, sbd };
 }
 
-/** Returns a function that reports the next change of a file, once for each call. */
-function watcherOf(path: string, onChange: () => void): () => void {
+/** Returns a function that arranges one call of `onChange` at the next change of a file. */
+function createOneShotWatcher(path: string, onChange: () => void): () => void {
   let watcher: FSWatcher | undefined;
-  const stop = () => {
+  const stop = (): void => {
     watcher?.close();
     watcher = undefined;
   };
-  const report = () => {
-    // Each status is a new file.
+  const notify = (): void => {
+    // The helper replaces the file, so this watcher would see no further change.
     stop();
     onChange();
   };
   return () => {
     try {
-      watcher ??= watch(path, { persistent: false }, report).on('error', stop);
+      watcher ??= watch(path, { persistent: false }, notify).on('error', stop);
     } catch {
-      // There is no file yet, or the system watches too many.
+      // The file does not exist yet, or the system's limit on watches is reached.
     }
   };
 }
 
 /**
- * Returns a function that reads a file, unless it is the same as before. Undefined if it is
- * missing. The text of a large or special file is empty.
+ * Returns a function that reads a file only when it has changed. The result is undefined
+ * for a missing file, and has an empty text for an oversized or special file.
  */
-function readerOf(path: string): () => { text: string; time: number } | undefined {
-  const textOf = memoizeLast((..._version: number[]) => readFileSync(path, 'utf8'));
+function createCachedReader(
+  path: string,
+): () => { text: string; mtimeMs: number } | undefined {
+  const readVersion = memoizeLast((..._version: number[]) =>
+    readFileSync(path, 'utf8'),
+  );
   return () => {
     try {
-      // An exception costs more than all the rest.
+      // An exception for a missing file would cost more than everything else here.
       const stat = statSync(path, { throwIfNoEntry: false });
       if (stat === undefined) return undefined;
-      const { ino, size, ctimeMs, mtimeMs: time } = stat;
-      const isSmall = stat.isFile() && size <= MAX_BYTES;
-      return { text: isSmall ? textOf(ino, size, ctimeMs) : '', time };
+      const { ino, size, ctimeMs, mtimeMs } = stat;
+      const isAcceptable = stat.isFile() && size <= MAX_FILE_BYTES;
+      return { text: isAcceptable ? readVersion(ino, size, ctimeMs) : '', mtimeMs };
     } catch {
       return undefined;
     }

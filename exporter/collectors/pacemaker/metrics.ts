@@ -1,12 +1,12 @@
-import type { Sample } from '../../model/metric.ts';
+import type { MetricDefinition, Sample } from '../../model/metric.ts';
 import type { ServiceEvent } from '../../model/service.ts';
-import type { Metrics } from '../../model/transitional.ts';
 import { memoizeLast } from '../../util/memoize.ts';
 import { getReadingValue, isResponding } from '../corosync/daemon.ts';
-import { runningOn } from './failover.ts';
-import { isJoining } from './problems.ts';
+import { listResourcesOnNode } from './failover.ts';
+import { type FailoverPrediction, findFailoverRisk } from './failover-status.ts';
+import { cachePerSnapshot } from './lookup.ts';
+import { isJoining } from './problems/nodes.ts';
 import { isDown, isStarting } from './resource-status.ts';
-import { lossOf, type View } from './service-status.ts';
 import type {
   PacemakerCluster,
   PacemakerNode,
@@ -14,158 +14,229 @@ import type {
   Resource,
 } from './state.ts';
 
-const nodeConditions = [
-  'online',
-  'standby',
-  'maintenance',
-  'pending',
-  'unclean',
-  'unhealthy',
-  'dc',
-] as const;
+/** The Prometheus metrics for Pacemaker and SBD. */
+export const pacemakerMetrics: readonly MetricDefinition<PacemakerCluster>[] = [
+  {
+    name: 'pacemaker_up',
+    type: 'gauge',
+    help: 'Whether Pacemaker on this node has provided a complete, current status (1) or not (0).',
+    read: ({ pacemaker }) => isResponding(pacemaker),
+  },
+  {
+    name: 'pacemaker_fencing_enabled',
+    type: 'gauge',
+    help: 'Whether fencing is enabled in the cluster options (1) or not (0).',
+    read: ({ pacemaker }) => getReadingValue(pacemaker)?.fencing,
+  },
+  {
+    name: 'pacemaker_maintenance_mode',
+    type: 'gauge',
+    help: 'Whether the whole cluster is in maintenance mode (1) or not (0).',
+    read: ({ pacemaker }) => getReadingValue(pacemaker)?.maintenance,
+  },
+  {
+    name: 'pacemaker_node_condition',
+    type: 'gauge',
+    help: 'Whether a condition, such as online, standby or unclean, applies to the node (1) or not (0).',
+    labelNames: ['node', 'condition'],
+    read: (cluster) =>
+      getReadingValue(cluster.pacemaker)?.nodes.flatMap((node) =>
+        sampleNodeConditions(node, cluster),
+      ),
+  },
+  {
+    name: 'pacemaker_resource_running',
+    type: 'gauge',
+    help: 'An active instance of the resource, with its node and role; always 1.',
+    labelNames: ['resource', 'node', 'role'],
+    read: readOncePerStatus(sampleInstances),
+  },
+  {
+    name: 'pacemaker_resource_condition',
+    type: 'gauge',
+    help: 'Whether a condition, such as down, failed or unmanaged, applies to the resource (1) or not (0).',
+    labelNames: ['resource', 'condition'],
+    read: readOncePerStatus((state) =>
+      state.resources.flatMap((resource) => sampleResourceConditions(resource, state)),
+    ),
+  },
+  {
+    name: 'pacemaker_resource_fail_count',
+    type: 'gauge',
+    help: "Pacemaker's fail count for the resource on the node, where 1000000 means INFINITY.",
+    labelNames: ['resource', 'node'],
+    read: readOncePerStatus(sampleFailCounts),
+  },
+  {
+    name: 'pacemaker_resource_last_start_timestamp_seconds',
+    type: 'gauge',
+    help: 'Unix time of the last start or promotion of the resource on the node, in seconds.',
+    labelNames: ['resource', 'node'],
+    read: readOncePerStatus((state) =>
+      sampleLastEvents(state, ['started', 'promoted']),
+    ),
+  },
+  {
+    name: 'pacemaker_resource_last_failure_timestamp_seconds',
+    type: 'gauge',
+    help: "Unix time of the last failure of the resource on the node, in seconds, with the agent's exit reason.",
+    labelNames: ['resource', 'node', 'reason'],
+    read: readOncePerStatus((state) => sampleLastEvents(state, ['failed'])),
+  },
+  {
+    name: 'pacemaker_node_last_fencing_timestamp_seconds',
+    type: 'gauge',
+    help: 'Unix time at which the node was last fenced, in seconds.',
+    labelNames: ['node', 'by'],
+    read: readOncePerStatus((state) => sampleLastEvents(state, ['fenced'])),
+  },
+  {
+    name: 'pacemaker_failover_ready',
+    type: 'gauge',
+    help: 'Whether the resource on this node would run elsewhere if the node failed now (1) or not (0).',
+    labelNames: ['resource', 'node'],
+    read: readFailoverReadiness,
+  },
+  {
+    name: 'pacemaker_node_attribute',
+    type: 'gauge',
+    help: 'A node attribute that the setting pacemaker.attributes selects; always 1.',
+    labelNames: ['node', 'name', 'value'],
+    read: readOncePerStatus(({ attributes }) =>
+      attributes.map(({ node, name, value }) => [{ node, name, value }, 1]),
+    ),
+  },
+  {
+    name: 'pacemaker_cluster_attribute',
+    type: 'gauge',
+    help: 'A cluster option that the setting pacemaker.attributes selects; always 1.',
+    labelNames: ['name', 'value'],
+    read: readOncePerStatus(({ clusterAttributes = [] }) =>
+      clusterAttributes.map(({ name, value }) => [{ name, value }, 1]),
+    ),
+  },
+  {
+    name: 'sbd_device_up',
+    type: 'gauge',
+    help: 'Whether sbd on this node watches the device and the device responds (1) or not (0).',
+    labelNames: ['device'],
+    read: ({ sbd }) => sbd?.map(({ device, up }) => [{ device }, up]),
+  },
+];
 
-const resourceConditions = {
-  down: isDown,
-  starting: isStarting,
-  blocked: ({ blocked }: Resource) => blocked,
-  failed: ({ failed }: Resource) => failed,
-  unmanaged: ({ managed }: Resource) => !managed,
-  disabled: ({ disabled }: Resource) => disabled,
-  duplicate: ({ duplicates = [] }: Resource) => duplicates.length > 0,
-};
-
-/** What does Pacemaker run, where, and would it run again if this node failed? */
-export function metrics(cluster: PacemakerCluster): Metrics {
-  const state = getReadingValue(cluster.pacemaker);
-  const { views, localId = 0 } = cluster;
-  const { notReady, losses } = views[localId] ?? {};
-  return {
-    pacemaker_up: [
-      '1 if Pacemaker on this node answered completely and in time, else 0.',
-      isResponding(cluster.pacemaker),
-    ],
-    pacemaker_fencing_enabled: ['1 if fencing is enabled, else 0.', state?.fencing],
-    pacemaker_maintenance_mode: [
-      '1 if the whole cluster is in maintenance mode, else 0.',
-      state?.maintenance,
-    ],
-    pacemaker_node_condition: [
-      '1 if the condition applies to the node, else 0.',
-      state?.nodes.flatMap((node) => conditionsOf(node, cluster)),
-    ],
-    ...resourceMetrics(state),
-    ...failoverMetrics(state, localId, JSON.stringify({ notReady, losses })),
-    pacemaker_node_attribute: [
-      'A node attribute that pacemaker.attributes selects. Always 1.',
-      state?.attributes.map(({ node, name, value }) => [{ node, name, value }, 1]),
-    ],
-    pacemaker_cluster_attribute: [
-      'A cluster option that pacemaker.attributes selects. Always 1.',
-      state?.clusterAttributes?.map(({ name, value }) => [{ name, value }, 1]),
-    ],
+/** Sampling is slow with many resources, and the status can be unchanged for hours. */
+function readOncePerStatus(
+  sample: (state: PacemakerState) => readonly Sample[],
+): (cluster: PacemakerCluster) => readonly Sample[] | undefined {
+  const getSamples = cachePerSnapshot(sample);
+  return ({ pacemaker }) => {
+    const state = getReadingValue(pacemaker);
+    return state && getSamples(state);
   };
 }
 
-/** With many resources that takes long, and the result stays the same for hours. */
-const resourceMetrics = memoizeLast(
-  (state: PacemakerState | undefined): Metrics => ({
-    pacemaker_resource_running: [
-      'Where the resource runs. Always 1.',
-      state && placesIn(state).map((place) => [place, 1]),
-    ],
-    pacemaker_resource_condition: [
-      '1 if the condition applies to the resource, else 0.',
-      state?.resources.flatMap((resource) => resourceConditionsOf(resource, state)),
-    ],
-    pacemaker_resource_fail_count: [
-      'Failures of the resource on the node.',
-      state && failCounts(state),
-    ],
-    pacemaker_resource_last_start_timestamp_seconds: [
-      'When the resource was last started or promoted on the node, in seconds since 1970.',
-      timesOf(state, ['started', 'promoted']),
-    ],
-    pacemaker_resource_last_failure_timestamp_seconds: [
-      'When the resource last failed on the node, in seconds since 1970, and what its agent said.',
-      timesOf(state, ['failed']),
-    ],
-    pacemaker_node_last_fencing_timestamp_seconds: [
-      'When the node was last fenced, in seconds since 1970.',
-      timesOf(state, ['fenced']),
-    ],
-  }),
-);
+function sampleNodeConditions(
+  node: PacemakerNode,
+  cluster: PacemakerCluster,
+): Sample[] {
+  const { name, id, online, standby, maintenance, pending, unclean, unhealthy, dc } =
+    node;
+  return Object.entries({
+    online,
+    standby,
+    maintenance,
+    pending,
+    unclean,
+    unhealthy,
+    dc,
+    remote: id === undefined,
+    joining: cluster.groups && isJoining(node, cluster),
+  }).map(([condition, value]) => [{ node: name, condition }, value]);
+}
 
-const failoverMetrics = memoizeLast(
-  (state: PacemakerState | undefined, localId: number, view: string): Metrics => ({
-    pacemaker_failover_ready: [
-      '1 if the resource on this node would run elsewhere if the node failed now, else 0.',
-      state && readiness(state, localId, JSON.parse(view)),
-    ],
-  }),
-);
+function sampleResourceConditions(resource: Resource, state: PacemakerState): Sample[] {
+  const { id, blocked, failed, managed, disabled, duplicates = [] } = resource;
+  return Object.entries({
+    down: isDown(resource, state),
+    starting: isStarting(resource),
+    blocked,
+    failed,
+    unmanaged: !managed,
+    disabled,
+    duplicate: duplicates.length > 0,
+  }).map(([condition, value]) => [{ resource: id, condition }, value]);
+}
 
-function conditionsOf(each: PacemakerNode, cluster: PacemakerCluster): Sample[] {
-  const { name: node, id } = each;
+function sampleInstances({ resources }: PacemakerState): Sample[] {
+  return resources.flatMap(({ id, active, promotable }) =>
+    active.map(({ node, promoted }): Sample => {
+      const role = promoted ? 'promoted' : promotable ? 'unpromoted' : 'started';
+      return [{ resource: id, node, role }, 1];
+    }),
+  );
+}
+
+function sampleFailCounts({ resources, failures }: PacemakerState): Sample[] {
+  // A series that began with the first failure would hide that failure from delta().
+  const zeros = resources.flatMap(({ id, active }) =>
+    active.map(({ node }): Sample => [{ resource: id, node }, 0]),
+  );
+  // The registry keeps the last value of a repeated label set.
   return [
-    ...nodeConditions.map(
-      (condition): Sample => [{ node, condition }, each[condition]],
-    ),
-    [{ node, condition: 'remote' }, id === undefined],
-    [{ node, condition: 'joining' }, cluster.groups && isJoining(each, cluster)],
+    ...zeros,
+    ...failures.map(({ resource, node, count }): Sample => [{ resource, node }, count]),
   ];
 }
 
-const resourceConditionsOf = (resource: Resource, state: PacemakerState): Sample[] =>
-  Object.entries(resourceConditions).map(([condition, applies]) => [
-    { resource: resource.id, condition },
-    applies(resource, state),
-  ]);
-
-const placesIn = ({ resources }: PacemakerState) =>
-  resources.flatMap(({ id, active, promotable }) =>
-    active.map(({ node, promoted }) => {
-      const role = promoted ? 'promoted' : promotable ? 'unpromoted' : 'started';
-      return { resource: id, node, role };
-    }),
-  );
-
-const failCounts = (state: PacemakerState): Sample[] => [
-  // A series that begins with its first failure would hide it from delta().
-  ...placesIn(state).map(({ resource, node }): Sample => [{ resource, node }, 0]),
-  ...state.failures.map(
-    ({ resource, node, count }): Sample => [{ resource, node }, count],
-  ),
-];
-
-function readiness(
-  state: PacemakerState,
-  localId: number,
-  view: View,
-): Sample[] | undefined {
-  const node = state.nodes.find(({ id }) => id === localId)?.name;
-  if (node === undefined || view.notReady === undefined) return undefined;
-  return runningOn(state, node).map((resource) => {
-    const loss = lossOf(resource, node, state, view);
-    const isKnown = !loss || loss.level === 'warning';
-    return [{ resource: resource.id, node }, isKnown ? !loss : undefined];
-  });
-}
-
-/** The last event of these kinds, for each node or each resource on it. */
-function timesOf(
-  state: PacemakerState | undefined,
+/** Samples the time of the latest event of these kinds, per node or per resource and node. */
+function sampleLastEvents(
+  { events }: PacemakerState,
   kinds: readonly ServiceEvent['kind'][],
-): Sample[] | undefined {
-  const events = state?.events.filter(({ kind }) => kinds.includes(kind)).reverse();
-  const last = new Map(
-    events?.map((event) => [
+): Sample[] {
+  const oldestFirst = events.filter(({ kind }) => kinds.includes(kind)).reverse();
+  const latest = new Map(
+    oldestFirst.map((event) => [
       'resource' in event ? `${event.resource} ${event.node}` : event.node,
       event,
     ]),
   );
-  return (
-    state &&
-    [...last.values()].map(({ time, kind, ...labels }) => [labels, time / 1000])
-  );
+  return Array.from(latest.values(), ({ time, kind, ...labels }) => [
+    labels,
+    time / 1000,
+  ]);
+}
+
+function readFailoverReadiness(
+  cluster: PacemakerCluster,
+): readonly Sample[] | undefined {
+  const { pacemaker, views, localId = 0 } = cluster;
+  const state = getReadingValue(pacemaker);
+  const { notReady, losses } = views[localId] ?? {};
+  return state && notReady && getReadinessSampler(state)(localId, notReady, losses);
+}
+
+/** The reader returns the same arrays for as long as its prediction is unchanged. */
+const getReadinessSampler = cachePerSnapshot((state: PacemakerState) =>
+  memoizeLast(
+    (
+      localId: number,
+      notReady: FailoverPrediction['notReady'],
+      losses: FailoverPrediction['losses'],
+    ) => sampleReadiness(state, localId, { notReady, losses }),
+  ),
+);
+
+/** The value is omitted for a pinned resource, and where the outcome is unknown. */
+function sampleReadiness(
+  state: PacemakerState,
+  localId: number,
+  prediction: FailoverPrediction,
+): Sample[] | undefined {
+  const node = state.nodes.find(({ id }) => id === localId)?.name;
+  if (node === undefined) return undefined;
+  return listResourcesOnNode(state, node).map((resource) => {
+    const risk = findFailoverRisk(resource, node, state, prediction);
+    const isKnown = risk === undefined || risk.kind === 'notReady';
+    return [{ resource: resource.id, node }, isKnown ? risk === undefined : undefined];
+  });
 }

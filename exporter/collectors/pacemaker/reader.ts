@@ -1,20 +1,22 @@
 import { memoizeLast } from '../../util/memoize.ts';
-import type { CollectorReport } from '../collector.ts';
+import type { CollectorReader, CollectorReport } from '../collector.ts';
 import { classifyUnreported, type Daemon, type Reading } from '../corosync/daemon.ts';
 import type { CorosyncState } from '../corosync/state.ts';
 import { hasQuorumWithout } from '../corosync/votequorum.ts';
-import { lossesIn, onlyOn } from './failover.ts';
+import { findFailoverBlockers, listResourcesServedOnlyBy } from './failover.ts';
+import type { FailoverPrediction } from './failover-status.ts';
 import {
   type HelperFile,
   type HelperOutput,
   openHelperOutput,
 } from './helper-client.ts';
 import { parseStatus } from './parse/crm-mon.ts';
-import { readReasons } from './parse/simulation.ts';
-import { withMemory } from './retained-events.ts';
+import { parseCauses } from './parse/simulation.ts';
+import { addRetainedEvents } from './retained-events.ts';
 import type { PacemakerCluster, PacemakerState } from './state.ts';
 
-export const daemon: Daemon = {
+/** Pacemaker's name, the CPG group of its controller, and its systemd units. */
+export const PACEMAKER_DAEMON: Daemon = {
   name: 'Pacemaker',
   group: 'crmd',
   service: 'pacemaker',
@@ -22,122 +24,142 @@ export const daemon: Daemon = {
 };
 
 /**
- * Milliseconds. pacemaker-status looks after Pacemaker every ten seconds, or later if a
- * prediction takes long.
+ * The age at which a status is stale. The helper checks Pacemaker's daemons every ten
+ * seconds, or later if a simulation takes long.
  */
-const MAX_AGE = 45_000;
+const MAX_STATUS_AGE_MS = 45_000;
+
 /**
- * What Pacemaker on this node says. pacemaker-status asks it, so that nobody here waits
- * for it or needs access to it.
+ * Reads the status of the local Pacemaker from the files of the helper pacemaker-status, so
+ * that the exporter never waits for Pacemaker and needs no access to it. The files are
+ * parsed only when they change.
  */
-export class PacemakerReader {
+export class PacemakerReader implements CollectorReader<PacemakerCluster> {
   readonly name = 'pacemaker';
-  readonly #answers: HelperOutput;
-  readonly #ask: () => Promise<boolean>;
-  readonly #parseStatus: ReturnType<typeof createParser>;
-  readonly #predicted = memoizeLast(predictionIn);
+  readonly #readFile: HelperOutput;
+  readonly #attributePattern: RegExp | undefined;
+  readonly #requestRefresh: () => Promise<boolean>;
+  readonly #parse = memoizeLast(this.#parseFiles.bind(this));
+  readonly #predictFailover = memoizeLast(predictFailover);
+  readonly #summarizeForHistory = memoizeLast(summarizeForHistory);
+  #previousState: PacemakerState | undefined;
 
   /**
-   * `attributes` selects node attributes by their name, and `ask` renews the answers.
+   * `attributePattern` selects node attributes by name. `requestRefresh` makes the helper
+   * query Pacemaker again, and resolves to whether it has done so.
    */
   constructor(
-    answers: HelperOutput = openHelperOutput(),
-    attributes?: RegExp,
-    ask = async () => true,
+    readFile: HelperOutput = openHelperOutput(),
+    attributePattern?: RegExp,
+    requestRefresh = async (): Promise<boolean> => true,
   ) {
-    this.#answers = answers;
-    this.#ask = ask;
-    this.#parseStatus = createParser(attributes);
+    this.#readFile = readFile;
+    this.#attributePattern = attributePattern;
+    this.#requestRefresh = requestRefresh;
   }
 
-  async report(cluster: CorosyncState): Promise<CollectorReport<PacemakerCluster>> {
-    if (!cluster.up) return { state: { pacemaker: 'outdated' } };
-    const status = this.#answers('status');
-    const known = status
-      ? this.#read(status, cluster)
-      : classifyUnreported(daemon, cluster);
-    const report = typeof known === 'string' ? {} : happened(known);
-    // While corosync agrees on a new membership, Pacemaker answers with old data.
-    // Without the process groups, nobody knows whether its controller still runs.
-    if (cluster.syncing || (status?.controller && !cluster.groups))
-      return { ...report, state: { pacemaker: 'outdated' } };
+  async report(corosync: CorosyncState): Promise<CollectorReport<PacemakerCluster>> {
+    if (!corosync.up) return { state: { pacemaker: 'outdated' } };
+    const status = this.#readFile('status');
+    const reading = status
+      ? this.#readState(status, corosync)
+      : classifyUnreported(PACEMAKER_DAEMON, corosync);
+    const history =
+      typeof reading === 'string' ? {} : this.#summarizeForHistory(reading);
+    // During a membership change, Pacemaker reports stale data. Without the CPG groups, it
+    // is unknown whether the controller that produced the status still runs.
+    if (corosync.syncing || (status?.controller && !corosync.groups))
+      return { ...history, state: { pacemaker: 'outdated' } };
+    const hasState = status !== undefined && typeof reading !== 'string';
     return {
-      ...report,
-      state: { pacemaker: known, sbd: status?.sbd },
-      ...this.#predict(status, known, cluster),
+      ...history,
+      state: { pacemaker: reading, sbd: status?.sbd },
+      ...(hasState && this.#readPrediction(status, reading, corosync)),
     };
   }
 
   async refresh(): Promise<string> {
-    // Where nobody asks Pacemaker, report() says so.
-    const isRenewed = this.#answers('status') === undefined || (await this.#ask());
-    return isRenewed ? '' : 'Pacemaker does not answer in time. Ask again.';
+    // Without a helper there is nothing to refresh, and report() shows that.
+    if (this.#readFile('status') === undefined) return '';
+    return (await this.#requestRefresh())
+      ? ''
+      : 'Pacemaker did not respond in time. Try again.';
   }
 
-  #read(
+  #readState(
     status: HelperFile,
     { localId, groups }: CorosyncState,
   ): Reading<PacemakerState> {
-    const crmd = groups?.find(({ name }) => name === daemon.group);
-    // The answers end with their controller. Corosync or the file might not tell.
-    const isSame = !groups || !status.controller || crmd?.pid === status.controller;
-    if (status.age >= MAX_AGE || !isSame) return 'silent';
-    const configuration = this.#answers('configuration')?.text;
-    // The last reason of a service that still does not run.
-    const reasons = this.#answers('reasons')?.text;
-    const state = this.#parseStatus(status.text, configuration, reasons);
-    // Until it has joined the others, Pacemaker reports that every node is offline.
+    // A status is valid only while its controller runs. Corosync or the helper may be
+    // unable to name that process.
+    const controllerPid = groups?.find(
+      ({ name }) => name === PACEMAKER_DAEMON.group,
+    )?.pid;
+    const isSameController =
+      !groups || !status.controller || controllerPid === status.controller;
+    if (status.age >= MAX_STATUS_AGE_MS || !isSameController) return 'silent';
+    const state = this.#parse(
+      status.text,
+      this.#readFile('configuration')?.text,
+      this.#readFile('reasons')?.text,
+    );
+    // Until Pacemaker has joined the cluster, it reports every node as offline.
     const hasJoined = state?.nodes.some(({ id, online }) => online && id === localId);
-    if (!state || !hasJoined) return 'silent';
-    if (stampOf(reasons ?? '') === stampOf(status.text)) return state;
+    return state && hasJoined ? state : 'silent';
+  }
+
+  /** Causes from an earlier simulation still apply to resources that have not started. */
+  #parseFiles(
+    status: string,
+    configuration: string | undefined,
+    reasons: string | undefined,
+  ): PacemakerState | undefined {
+    const parsed = parseStatus(status, configuration, this.#attributePattern, reasons);
+    const state = parsed && addRetainedEvents(parsed, this.#previousState);
+    this.#previousState = state;
+    if (!state || haveSameGeneration(status, reasons ?? '')) return state;
     return { ...state, settling: true, unasked: reasons === undefined };
   }
 
-  /** What would not run again if this node failed now, and why. */
-  #predict(
-    status: HelperFile | undefined,
-    now: Reading<PacemakerState>,
-    cluster: CorosyncState,
-  ): Pick<CollectorReport<never>, 'notReady' | 'losses'> {
-    const { localId = 0 } = cluster;
-    const quorate = hasQuorumWithout(cluster, localId);
-    const failover = this.#answers('losses');
-    if (!status || !failover || typeof now === 'string' || quorate === undefined)
-      return {};
-    // After a change, the prediction follows a moment later.
-    if (stampOf(failover.text) !== stampOf(status.text)) return {};
-    const node = now.nodes.find(({ id }) => id === localId)?.name ?? '';
-    return this.#predicted(now, failover.text, node, quorate);
+  #readPrediction(
+    status: HelperFile,
+    state: PacemakerState,
+    corosync: CorosyncState,
+  ): FailoverPrediction {
+    const { localId = 0 } = corosync;
+    const quorate = hasQuorumWithout(corosync, localId);
+    const simulation = this.#readFile('losses');
+    if (!simulation || quorate === undefined) return {};
+    // After a change, the simulation follows a few seconds later.
+    if (!haveSameGeneration(status.text, simulation.text)) return {};
+    const node = state.nodes.find(({ id }) => id === localId)?.name ?? '';
+    return this.#predictFailover(state, simulation.text, node, quorate);
   }
 }
 
-/** What would not run again without the node. */
-function predictionIn(
-  now: PacemakerState,
-  answer: string,
+function predictFailover(
+  state: PacemakerState,
+  simulationXml: string,
   node: string,
   quorate: boolean,
-): Pick<CollectorReport<never>, 'notReady' | 'losses'> {
-  const losses = lossesIn(now, { node, reasons: readReasons(answer), quorate });
-  return { notReady: losses.flatMap(({ resources }) => resources), losses };
+): FailoverPrediction {
+  const causes = parseCauses(simulationXml);
+  const blockers = findFailoverBlockers(state, { node, causes, quorate });
+  return { notReady: blockers.flatMap(({ resources }) => resources), losses: blockers };
 }
 
-/** What Pacemaker remembers, and what runs only on one node. */
-const happened = memoizeLast((state: PacemakerState) => {
-  const online = state.nodes.filter((node) => node.online);
-  const places = online.map(({ id, name }) => ({ id, services: onlyOn(state, name) }));
-  return { events: state.events, places };
+/** Returns Pacemaker's events, and the resources that each online node serves alone. */
+const summarizeForHistory = (
+  state: PacemakerState,
+): Pick<CollectorReport<never>, 'events' | 'places'> => ({
+  events: state.events,
+  places: state.nodes
+    .filter(({ online }) => online)
+    .map(({ id, name }) => ({ id, services: listResourcesServedOnlyBy(state, name) })),
 });
 
-/** pacemaker-status ends both answers with the same comment if they belong together. */
-const stampOf = (text: string) => /<!--.*-->\s*$/.exec(text.slice(-40))?.[0];
-
-/** Parses answers only when one of them has changed. */
-function createParser(attributes?: RegExp) {
-  let last: PacemakerState | undefined;
-  return memoizeLast((text: string, configuration?: string, reasons?: string) => {
-    const state = parseStatus(text, configuration, attributes, reasons);
-    last = state && withMemory(state, last);
-    return last;
-  });
+/** The helper ends a status, and the simulation results for it, with the same XML comment. */
+function haveSameGeneration(statusXml: string, simulationXml: string): boolean {
+  const readComment = (xml: string) => /<!--.*-->\s*$/.exec(xml.slice(-40))?.[0];
+  return readComment(statusXml) === readComment(simulationXml);
 }

@@ -1,77 +1,156 @@
 import type { Cause } from './causes.ts';
-import { failureOn, lastEventOf } from './parse/operations.ts';
-import type { PacemakerState, Resource } from './state.ts';
+import {
+  findLastFailure,
+  findLastStartOrFailure,
+  listDependents,
+  listMembers,
+  listResourceNames,
+} from './lookup.ts';
+import { isMonitorFailure } from './parse/operations.ts';
+import type { PacemakerState, Resource, ResourceInstance } from './state.ts';
 
-// What does not run although it should, and why?
+/** Whether a resource is a fence device. */
+export const isFenceDevice = ({ agent }: Pick<Resource, 'agent'>): boolean =>
+  agent.startsWith('stonith:');
+
+/** Whether a resource is the connection to a Pacemaker remote node or guest node. */
+export const isRemoteConnection = ({ agent, bundle }: Resource): boolean =>
+  agent === 'ocf:pacemaker:remote' && bundle === undefined;
+
+/** Whether the operator has made a resource unmanaged. crm_mon also calls blocked ones so. */
+export const isUnmanaged = ({ managed, blocked }: Resource): boolean =>
+  !managed && !blocked;
+
+/** Lists the instances that serve clients: all active ones, or only the promoted ones. */
+export const listServingInstances = ({
+  active,
+  promotable,
+}: Resource): readonly ResourceInstance[] =>
+  active.filter(({ promoted }) => promoted || !promotable);
 
 /**
- * It should run, or be promoted, and is not. For some seconds after a change, nobody
- * knows whether somebody wants that. Pacemaker also uses a fence device that does not
- * run, unless it cannot run anywhere.
+ * Whether a resource should serve clients, but does not. The role of an unmanaged resource
+ * is ignored: after a restart, Pacemaker has only probed whether it runs.
  */
-export const isDown = (resource: Resource, state: PacemakerState): boolean =>
-  isIdle(resource) &&
-  !isStarting(resource) &&
-  (isFenceDevice(resource)
-    ? resource.cause !== undefined
-    : !/^(settling|unasked)$/.test(whyDown(resource, state).kind));
-
-/** It is being started or promoted, or waits for a resource that is. */
-export const isStarting = (resource: Resource): boolean =>
-  isIdle(resource) && (resource.starting.length > 0 || resource.cause?.kind === 'soon');
-
-/** Why the resource does not run, although it should. */
-export function whyDown(resource: Resource, state: PacemakerState): Cause {
-  const { id: name, starting: nodes, cause, active } = resource;
-  const broken = active.filter(({ failed }) => failed).map(({ node }) => node);
-  const last =
-    broken.length > 0 ? failureOn(broken, name, state) : lastEventOf(name, state);
-  const failure =
-    last?.kind === 'failed'
-      ? { kind: 'failed', name, nodes: [last.node], detail: last.reason }
-      : undefined;
-  if (nodes.length > 0 || cause?.kind === 'soon') {
-    if (failure && !failure.detail.startsWith('monitor:'))
-      return { ...failure, kind: 'retrying' };
-    return nodes.length > 0 ? { kind: 'starting', name, nodes } : { kind: 'settling' };
-  }
-  const unknown = state.unasked ? 'unasked' : state.settling ? 'settling' : 'noNode';
-  return cause ?? failure ?? { kind: unknown };
+export function isUnavailable(resource: Resource): boolean {
+  const { disabled, disabledBy, managed, promotable, active } = resource;
+  const mustBePromoted = promotable && managed && !disabledBy;
+  return !disabled && !active.some(({ promoted }) => promoted || !mustBePromoted);
 }
 
-/** Adds what the agent said, and for which other resource this one waits. */
-export function inWords(
+/** Whether a resource is being started or promoted, or waits for another one that is. */
+export const isStarting = (resource: Resource): boolean =>
+  isUnavailable(resource) &&
+  (resource.starting.length > 0 || resource.cause?.kind === 'soon');
+
+/**
+ * Whether a resource is unavailable, and is known to be neither starting nor stopped
+ * intentionally. That is unknown for a few seconds after each change.
+ */
+export function isDown(resource: Resource, state: PacemakerState): boolean {
+  if (!isUnavailable(resource) || isStarting(resource)) return false;
+  // Pacemaker also uses a stopped fence device, unless the device cannot run anywhere.
+  if (isFenceDevice(resource)) return resource.cause !== undefined;
+  return !isUndetermined(findDownCause(resource, state));
+}
+
+/** Whether a cause only says that the simulation has not provided the real one. */
+export const isUndetermined = ({ kind }: Cause): boolean =>
+  kind === 'simulationPending' || kind === 'helperOutdated';
+
+/** Returns the reason why a resource is unavailable, blocked or failed. */
+export function findDownCause(resource: Resource, state: PacemakerState): Cause {
+  const { id, starting, cause } = resource;
+  const failure = findCurrentFailure(resource, state);
+  if (starting.length > 0 || cause?.kind === 'soon') {
+    // A restart after a failed monitor is the first attempt, not a retry.
+    if (failure && !isMonitorFailure(failure.detail ?? ''))
+      return { ...failure, kind: 'retrying' };
+    return starting.length > 0
+      ? { kind: 'starting', name: id, nodes: starting }
+      : { kind: 'simulationPending' };
+  }
+  const known =
+    cause ??
+    failure ??
+    (resource.blocked ? findStopBlocker(resource, state) : undefined);
+  if (known) return known;
+  if (state.unasked) return { kind: 'helperOutdated' };
+  return { kind: state.settling ? 'simulationPending' : 'noNode' };
+}
+
+/** Finds the failure of a failed instance, or the last failure if no start has followed. */
+function findCurrentFailure(
+  resource: Resource,
+  state: PacemakerState,
+): Cause | undefined {
+  const { id, active } = resource;
+  const failedNodes = active.filter(({ failed }) => failed).map(({ node }) => node);
+  const event =
+    failedNodes.length > 0
+      ? findLastFailure(state, id, failedNodes)
+      : findLastStartOrFailure(state, id);
+  if (event?.kind !== 'failed') return undefined;
+  return {
+    kind: 'failed',
+    name: id,
+    nodes: [event.node],
+    detail: event.reason,
+    isRemoteConnection: isRemoteConnection(resource),
+  };
+}
+
+/**
+ * Finds an active, unmanaged resource that must stop before the given one. Pacemaker never
+ * stops an unmanaged resource, so it cannot stop the given one either.
+ */
+export function findStopBlocker(
+  resource: Resource,
+  state: PacemakerState,
+): Cause | undefined {
+  const dependents = new Set(listDependents(state, resource.id));
+  // The loop also visits the entries that it adds.
+  for (const dependent of dependents) {
+    if (dependent.active.length === 0) continue;
+    if (isUnmanaged(dependent)) {
+      const cause = createUnmanagedCause(dependent);
+      return { ...cause, kind: 'unmanagedDependent', detail: resource.id };
+    }
+    for (const next of listDependents(state, dependent.id)) dependents.add(next);
+  }
+  return undefined;
+}
+
+/** Returns the cause for an unmanaged resource. It names the element that has the setting. */
+export const createUnmanagedCause = ({ id, unmanagedBy }: Resource): Cause => ({
+  kind: 'unmanaged',
+  name: unmanagedBy?.name ?? id,
+  isResourceMaintenance: unmanagedBy?.detail === 'maintenance',
+});
+
+/**
+ * Completes a cause from the simulation with what only the status shows: the agent's exit
+ * reason, and whether the cause concerns another resource that this one waits for.
+ */
+export function completeCause(
   cause: Cause,
   resource: Resource,
   state: PacemakerState,
 ): Cause {
   const { kind, name = '', nodes = [] } = cause;
-  const reason = failureOn(nodes, name, state)?.reason ?? '';
-  const detail = /^(failed|refused)$/.test(kind) ? reason : (cause.detail ?? '');
-  const other = state.resources.find((each) => isOneOf(each, [name]));
-  const isNear = isOneOf(resource, [name, detail, other?.group ?? name]);
-  return { ...cause, detail, waitsFor: other && !isNear ? name : undefined };
+  const detail =
+    kind === 'failed' || kind === 'refused'
+      ? (findLastFailure(state, name, nodes)?.reason ?? '')
+      : (cause.detail ?? '');
+  const [subject] = listMembers(state, name);
+  if (subject === undefined) return { ...cause, detail };
+  const related = [name, detail, subject.group];
+  const isOwn = listResourceNames(resource).some((each) => related.includes(each));
+  return {
+    ...cause,
+    detail,
+    waitsFor: isOwn ? undefined : name,
+    isRemoteConnection: isRemoteConnection(subject),
+    isResourceMaintenance: subject.unmanagedBy?.detail === 'maintenance',
+  };
 }
-
-/** A name can be that of a group, a clone or a bundle. */
-export const isOneOf = (
-  { id, group, clone, bundle }: Resource,
-  names: readonly string[],
-): boolean => [id, group, clone, bundle].some((name) => name && names.includes(name));
-
-/**
- * It does not serve anybody, although it should. Nobody knows the role of what
- * Pacemaker does not manage: after its restart, it has only asked whether that runs.
- */
-export function isIdle(resource: Resource): boolean {
-  const { disabled, disabledBy, managed, promotable, active } = resource;
-  const needsRole = promotable && managed && !disabledBy;
-  return !disabled && !active.some(({ promoted }) => promoted || !needsRole);
-}
-
-/** Where it serves somebody. A replica does not. */
-export const servingIn = ({ active, promotable }: Resource): Resource['active'] =>
-  active.filter(({ promoted }) => promoted || !promotable);
-
-export const isFenceDevice = ({ agent }: Pick<Resource, 'agent'>) =>
-  agent.startsWith('stonith:');

@@ -1,59 +1,56 @@
 import type { ServiceEvent } from '../../model/service.ts';
-import { newestFirst } from './parse/operations.ts';
-import { isIdle } from './resource-status.ts';
+import { findLastFailure, findResource, listResourceEvents } from './lookup.ts';
+import { sortNewestFirst } from './parse/operations.ts';
+import { isUnavailable } from './resource-status.ts';
 import type { PacemakerState } from './state.ts';
 
-/** Adds events that Pacemaker has forgotten, or never remembers. */
-export const withMemory = (
+/**
+ * Adds the events that Pacemaker never records (duplicate instances), or has discarded
+ * since the previous snapshot (expired failures).
+ */
+export const addRetainedEvents = (
   state: PacemakerState,
-  before: PacemakerState | undefined,
+  previous: PacemakerState | undefined,
 ): PacemakerState => ({
   ...state,
-  events: newestFirst([
+  events: sortNewestFirst([
     ...state.events,
-    ...duplicatesIn(state, before),
-    ...forgottenFailures(state, before),
+    ...listDuplicateEvents(state, previous),
+    ...listExpiredFailures(state, previous),
   ]),
 });
 
-type Duplicate = Extract<ServiceEvent, { kind: 'duplicate' }>;
-
-/** The time is that of the first status in which a service ran twice. */
-function duplicatesIn(
+/** Each event keeps the time of the first snapshot that showed the duplicate. */
+function listDuplicateEvents(
   { resources }: PacemakerState,
-  before: PacemakerState | undefined,
+  previous: PacemakerState | undefined,
 ): ServiceEvent[] {
   const time = Date.now();
-  const found = resources.flatMap(({ id: resource, duplicates = [] }) => {
-    const [node = '', ...others] = [...new Set(duplicates)].sort();
-    return others.map(
-      (other): Duplicate => ({ kind: 'duplicate', time, resource, node, other }),
-    );
+  return resources.flatMap(({ id: resource, duplicates = [] }) => {
+    const [node = '', ...otherNodes] = [...new Set(duplicates)].sort();
+    return otherNodes.map((other): ServiceEvent => {
+      const earlier = (previous ? listResourceEvents(previous, resource) : []).find(
+        (event) => event.kind === 'duplicate' && event.other === other,
+      );
+      return earlier ?? { kind: 'duplicate', time, resource, node, other };
+    });
   });
-  return found.map((event) => before?.events.find(isSameAs(event)) ?? event);
 }
-
-const isSameAs =
-  ({ resource, other }: Duplicate) =>
-  (event: ServiceEvent) =>
-    event.kind === 'duplicate' && event.resource === resource && event.other === other;
 
 /**
- * With a `failure-timeout`, Pacemaker forgets a failure before it tries again. It
- * counts until the resource runs.
+ * With a `failure-timeout`, Pacemaker discards a failure before it retries. The exporter
+ * keeps the failure until the resource runs.
  */
-function forgottenFailures(
-  { resources, events }: PacemakerState,
-  before: PacemakerState | undefined,
-): ServiceEvent[] {
-  const idle = resources.filter(isIdle).map(({ id }) => id);
-  const known = events.flatMap((event) =>
-    event.kind === 'failed' ? [`${event.resource} ${event.node}`] : [],
-  );
-  return (before?.events ?? []).filter(
-    (event) =>
-      event.kind === 'failed' &&
-      idle.includes(event.resource) &&
-      !known.includes(`${event.resource} ${event.node}`),
-  );
-}
+const listExpiredFailures = (
+  state: PacemakerState,
+  previous: PacemakerState | undefined,
+): ServiceEvent[] =>
+  (previous?.events ?? []).filter((event) => {
+    if (event.kind !== 'failed') return false;
+    const resource = findResource(state, event.resource);
+    return (
+      resource !== undefined &&
+      isUnavailable(resource) &&
+      !findLastFailure(state, resource.id, [event.node])
+    );
+  });

@@ -1,162 +1,181 @@
-import type { ServiceStatus } from '../../model/service.ts';
-import { formatList } from '../../util/text.ts';
-import type { CollectorReport } from '../collector.ts';
-import type { Cause } from './causes.ts';
-import { goesOn } from './failover.ts';
-import { whyUnfenceable } from './fencing.ts';
-import type { Group } from './groups.ts';
-import { isIdle, isStarting, servingIn, whyDown } from './resource-status.ts';
+import {
+  type Cause,
+  createRemovedNodeCause,
+  explainCause,
+  isMaintenance,
+} from './causes.ts';
+import {
+  determineFailoverStatus,
+  type PredictionsByNodeId,
+} from './failover-status.ts';
+import { findNode } from './lookup.ts';
+import {
+  findDownCause,
+  isStarting,
+  isUnavailable,
+  isUndetermined,
+  isUnmanaged,
+  listServingInstances,
+} from './resource-status.ts';
+import type { ServiceGroup } from './service-groups.ts';
 import type { PacemakerState, Resource } from './state.ts';
 
-/** What an exporter predicts for the failure of its node. */
-export type View = Pick<CollectorReport<never>, 'notReady' | 'losses'>;
+/** The condition of a Pacemaker service. It selects the page's text and the health check. */
+export type ServiceStatusKind =
+  // The service is unavailable or at risk now.
+  | 'duplicate'
+  | 'stopped'
+  | 'blocked'
+  | 'failed'
+  | 'partial'
+  | 'unpromoted'
+  // Pacemaker is working on it.
+  | 'starting'
+  | 'moving'
+  // It is not serving, intentionally or for an unknown reason.
+  | 'disabled'
+  | 'stoppedIntentionally'
+  | 'unpromotedIntentionally'
+  | 'stoppedForUnknownReason'
+  // It is running, and the kind says whether it could fail over.
+  | 'ready'
+  | 'notReady'
+  | 'pinned'
+  | 'failoverUnknown';
 
-/** By Corosync's id of the node; undefined if no exporter reports from there. */
-export type Outlook = (id: number) => View | undefined;
-
-/** Perhaps with its cause as data, until somebody reads it. */
-export type Found = ServiceStatus & {
-  readonly cause?: Cause | undefined;
-  /** The fence device that would not work. */
+/** The condition of a Pacemaker service, with its evidence and the next step. */
+export interface PacemakerServiceStatus {
+  readonly kind: ServiceStatusKind;
+  /** The node whose failure the service would not, or might not, survive. */
+  readonly node?: string;
+  /** The evidence, as a clause without a final period. */
+  readonly reason?: string;
+  readonly command?: string;
+  /** The fence device that prevents a failover. */
   readonly device?: string | undefined;
-};
+  /** A managed resource has a fault that no unmanaged member of the service explains. */
+  readonly hasManagedFault?: boolean;
+}
 
-/** How a service is, or would be after a failure. */
-export const fateOf = (group: Group, state: PacemakerState, outlook: Outlook): Found =>
-  defectOf(group, state) ??
-  stopOf(group) ??
-  startOf(group, state) ??
-  restOf(group) ??
-  fateAfterFailure(group, state, outlook);
+/** What the status of a service depends on, apart from Pacemaker's own status. */
+export interface ClusterContext {
+  readonly predictions: PredictionsByNodeId;
+  /** The nodes that Pacemaker still lists, although corosync.conf does not. */
+  readonly removedNodes: readonly string[];
+}
 
-function defectOf(
-  { resources, nodes }: Group,
+/** Determines whether a service is running and, if so, whether it could fail over. */
+export const determineServiceStatus = (
+  service: ServiceGroup,
   state: PacemakerState,
-): Found | undefined {
+  { predictions, removedNodes }: ClusterContext,
+): PacemakerServiceStatus =>
+  findFault(service, state) ??
+  findRunningStop(service) ??
+  findRunningStart(service, state, removedNodes) ??
+  findIntentionalStop(service) ??
+  determineFailoverStatus(service, state, predictions);
+
+function createStatus(kind: ServiceStatusKind, cause?: Cause): PacemakerServiceStatus {
+  if (cause === undefined) return { kind };
+  const { text: reason, command } = explainCause(cause);
+  return { kind, reason, command };
+}
+
+function findFault(
+  service: ServiceGroup,
+  state: PacemakerState,
+): PacemakerServiceStatus | undefined {
+  const { resources, nodes } = service;
   if (resources.some(({ duplicates = [] }) => duplicates.length > 0))
-    return { level: 'bad', text: 'running twice' };
-  const broken = resources.find(
-    (each) => each.blocked || each.failed || (isIdle(each) && !isStarting(each)),
+    return { kind: 'duplicate' };
+  const faulty = resources.filter(
+    (each) => each.blocked || each.failed || (isUnavailable(each) && !isStarting(each)),
   );
-  if (broken === undefined) return undefined;
-  const cause = whyDown(broken, state);
-  // It is perhaps on its way to another node.
-  if (cause.kind === 'settling')
-    return stopOf({ resources }) ?? { level: 'warning', text: 'moving', cause };
-  if (cause.kind === 'unasked') return { level: 'unknown', text: 'not running', cause };
-  const text = nodes.length === 0 && !broken.blocked ? 'down' : defectIn(broken);
-  return { level: 'bad', text, cause };
+  const unmanagedIds = new Set(resources.filter(isUnmanaged).map(({ id }) => id));
+  // The fault of an unmanaged member is expected, and must not hide that of a managed one.
+  const managedFault =
+    unmanagedIds.size > 0
+      ? faulty.find((each) => isManagedFault(each, unmanagedIds, state))
+      : undefined;
+  const resource = managedFault ?? faulty[0];
+  if (resource === undefined) return undefined;
+
+  const cause = findDownCause(resource, state);
+  // The service may be between its stop on one node and its start on another.
+  if (cause.kind === 'simulationPending')
+    return findRunningStop(service) ?? createStatus('moving', cause);
+  if (cause.kind === 'helperOutdated')
+    return createStatus('stoppedForUnknownReason', cause);
+  const kind =
+    nodes.length === 0 && !resource.blocked ? 'stopped' : classifyFault(resource);
+  return { ...createStatus(kind, cause), hasManagedFault: managedFault !== undefined };
 }
 
-function defectIn({ blocked, failed, promotable }: Resource): string {
+function isManagedFault(
+  resource: Resource,
+  unmanagedIds: ReadonlySet<string>,
+  state: PacemakerState,
+): boolean {
+  if (unmanagedIds.has(resource.id)) return false;
+  const cause = findDownCause(resource, state);
+  if (isUndetermined(cause)) return false;
+  return (
+    resource.failed || !(isMaintenance(cause) || unmanagedIds.has(cause.name ?? ''))
+  );
+}
+
+function classifyFault({ blocked, failed, promotable }: Resource): ServiceStatusKind {
   if (blocked) return 'blocked';
-  if (failed) return 'failing';
-  return promotable ? 'not promoted' : 'incomplete';
+  if (failed) return 'failed';
+  return promotable ? 'unpromoted' : 'partial';
 }
 
-/** A stop can hang, such as that of a file system that is busy. */
-function stopOf({ resources }: Pick<Group, 'resources'>): Found | undefined {
+/** A stop can hang until its timeout, for example on a busy file system. */
+function findRunningStop({
+  resources,
+}: ServiceGroup): PacemakerServiceStatus | undefined {
   for (const resource of resources) {
-    const serving = servingIn(resource);
+    const serving = listServingInstances(resource);
     if (resource.disabledBy || serving.length === 0) continue;
     if (!serving.every(({ stopping }) => stopping)) continue;
-    const why = `${resource.id} is being stopped on ${formatList(serving.map(({ node }) => node))}`;
-    return {
-      level: 'warning',
-      text: 'moving',
-      reason: why,
-      command: 'crm_mon --one-shot',
-    };
+    const nodes = serving.map(({ node }) => node);
+    return createStatus('moving', { kind: 'stopping', name: resource.id, nodes });
   }
   return undefined;
 }
 
-function startOf({ resources }: Group, state: PacemakerState): Found | undefined {
+function findRunningStart(
+  { resources }: ServiceGroup,
+  state: PacemakerState,
+  removedNodes: readonly string[],
+): PacemakerServiceStatus | undefined {
   const resource = resources.find(isStarting);
   if (resource === undefined) return undefined;
-  const cause = whyDown(resource, state);
-  return cause.kind === 'retrying'
-    ? { level: 'bad', text: 'down', cause }
-    : { level: 'warning', text: 'starting', cause };
+  const cause = findDownCause(resource, state);
+  if (cause.kind === 'retrying') return createStatus('stopped', cause);
+  // The simulation leaves removed nodes out, and so predicts a start that the real
+  // scheduler holds back until it has fenced them.
+  const unfenced =
+    state.fencing && cause.kind === 'simulationPending'
+      ? removedNodes.find((name) => findNode(state, name)?.unclean)
+      : undefined;
+  return createStatus('starting', unfenced ? createRemovedNodeCause(unfenced) : cause);
 }
 
-/** It serves nobody, and somebody wants that. */
-function restOf({ resources, nodes, promoted }: Group): Found | undefined {
-  const resting = resources.find(({ disabledBy }) => disabledBy);
-  const cause = resting?.disabledBy;
+function findIntentionalStop({
+  resources,
+  nodes,
+  promoted,
+}: ServiceGroup): PacemakerServiceStatus | undefined {
+  const resource = resources.find(({ disabledBy }) => disabledBy);
+  const cause = resource?.disabledBy;
   if (nodes.length > 0)
-    return resting?.promotable && promoted.length === 0
-      ? { level: 'off', text: 'not promoted on purpose', cause }
+    return resource?.promotable && promoted.length === 0
+      ? createStatus('unpromotedIntentionally', cause)
       : undefined;
-  // If the service itself is disabled, the page needs no reason.
+  // A service that is itself disabled needs no further explanation.
   return cause?.kind === 'disabled' && cause.waitsFor === undefined
-    ? { level: 'off', text: 'disabled' }
-    : { level: 'off', text: 'stopped on purpose', cause };
-}
-
-/** Would it run again, whichever of its nodes failed? */
-function fateAfterFailure(
-  { resources, nodes, promoted }: Group,
-  state: PacemakerState,
-  outlook: Outlook,
-): Found {
-  const viewOf = (node: string) => {
-    const id = state.nodes.find(({ name }) => name === node)?.id;
-    return id === undefined ? undefined : outlook(id);
-  };
-  const found = nodes.flatMap((node) =>
-    resources
-      .filter(({ active }) => active.some((instance) => instance.node === node))
-      .flatMap((each) => lossOf(each, node, state, viewOf(node)) ?? []),
-  );
-  const decisive = promoted.length > 0 ? promoted : nodes;
-  return (
-    found.find(({ level }) => level !== 'unknown') ??
-    found[0] ??
-    predictionOf(decisive, state, viewOf)
-  );
-}
-
-/** Why the resource would not run again, or perhaps not, if the node failed. */
-export function lossOf(
-  resource: Resource,
-  node: string,
-  state: PacemakerState,
-  { notReady = [], losses = [] }: View = {},
-): Found | undefined {
-  if (!notReady.includes(resource.id)) {
-    const cause = whyUnfenceable(node, state);
-    const isUnclear = cause?.kind === 'unknownTargets' && !goesOn(resource, node);
-    return isUnclear
-      ? { level: 'unknown', text: 'might not run again', node, cause }
-      : undefined;
-  }
-  const loss = losses.find(({ resources }) => resources.includes(resource.id));
-  const { why, command, device, isMeant } = loss ?? {};
-  return isMeant
-    ? { level: 'off', text: 'meant for one node', reason: why, command }
-    : {
-        level: 'warning',
-        text: 'would not run again',
-        node,
-        reason: why,
-        command,
-        device,
-      };
-}
-
-function predictionOf(
-  nodes: readonly string[],
-  state: PacemakerState,
-  viewOf: (node: string) => View | undefined,
-): Found {
-  if (nodes.some((node) => viewOf(node)?.notReady))
-    return { level: 'good', text: 'would run again' };
-  const remote = state.nodes.filter(({ id }) => id === undefined);
-  if (nodes.every((node) => remote.some(({ name }) => name === node)))
-    return { level: 'unknown', text: 'not known for a remote node' };
-  const silent = nodes.filter((node) => !viewOf(node));
-  return silent.length > 0
-    ? { level: 'unknown', text: `no exporter reports from ${formatList(silent)}` }
-    : { level: 'unknown', text: 'the prediction is being made' };
+    ? { kind: 'disabled' }
+    : createStatus('stoppedIntentionally', cause);
 }

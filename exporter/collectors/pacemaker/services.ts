@@ -1,79 +1,111 @@
-import type { Service, ServicePart } from '../../model/service.ts';
-import type { Manager } from '../../model/transitional.ts';
-import { HOUR_SECONDS } from '../../util/time.ts';
-import { explainCause } from './causes.ts';
-import { type Group, groupsIn } from './groups.ts';
-import { problemsIn } from './problems.ts';
-import { isIdle } from './resource-status.ts';
-import { type Found, fateOf, type Outlook } from './service-status.ts';
+import type {
+  ManagedNode,
+  ResourceManager,
+  Service,
+  ServicePart,
+  ServiceStatus,
+} from '../../model/service.ts';
+import { findResource } from './lookup.ts';
+import { isUnavailable } from './resource-status.ts';
+import type { ServiceGroup } from './service-groups.ts';
+import type { PacemakerServiceStatus, ServiceStatusKind } from './service-status.ts';
 import type { PacemakerNode, PacemakerState, Resource } from './state.ts';
 
-/** What Pacemaker runs, and what is wrong. */
-export function managerOf(state: PacemakerState, outlook: Outlook): Manager {
-  const found = groupsIn(state).map((group) => ({
-    group,
-    fate: fateOf(group, state, outlook),
-  }));
+/** The resources of one service, together with the status determined for them. */
+export interface AssessedService extends ServiceGroup {
+  readonly status: PacemakerServiceStatus;
+}
+
+/** The level and the text with which the status page shows each kind of service status. */
+export const STATUS_DISPLAY: Readonly<
+  Record<ServiceStatusKind, Pick<ServiceStatus, 'level' | 'text'>>
+> = {
+  duplicate: { level: 'bad', text: 'running on several nodes' },
+  stopped: { level: 'bad', text: 'down' },
+  blocked: { level: 'bad', text: 'blocked' },
+  failed: { level: 'bad', text: 'failed' },
+  partial: { level: 'bad', text: 'partly running' },
+  unpromoted: { level: 'bad', text: 'not promoted' },
+  starting: { level: 'warning', text: 'starting' },
+  moving: { level: 'warning', text: 'moving' },
+  disabled: { level: 'off', text: 'disabled' },
+  stoppedIntentionally: { level: 'off', text: 'stopped intentionally' },
+  unpromotedIntentionally: { level: 'off', text: 'unpromoted intentionally' },
+  stoppedForUnknownReason: { level: 'unknown', text: 'not running' },
+  ready: { level: 'good', text: 'can fail over' },
+  notReady: { level: 'warning', text: 'cannot fail over' },
+  pinned: { level: 'off', text: 'pinned to its node' },
+  failoverUnknown: { level: 'unknown', text: 'might not fail over' },
+};
+
+/** Describes Pacemaker's services and nodes in the form that it shares with Proxmox VE. */
+export function describeResourceManager(
+  state: PacemakerState,
+  services: readonly AssessedService[],
+  removedNodes: readonly string[],
+): ResourceManager {
+  const availableNodes = state.nodes.filter(
+    ({ online, standby }) => online && !standby,
+  );
   return {
-    services: found.map(({ group, fate }) => serviceOf(group, fate, state)),
-    problems: [...problemsIn(state, found)],
-    nodes: state.nodes.map(nodeOf),
+    services: services.map((each) => describeService(each, availableNodes, state)),
+    nodes: state.nodes
+      .filter(({ name }) => !removedNodes.includes(name))
+      .map(describeNode),
     ignoresQuorum: state.withoutQuorum === 'ignore',
     freezesWithoutQuorum: state.withoutQuorum === 'freeze',
     fencingDisabled: !state.fencing,
   };
 }
 
-function serviceOf(
-  { name, resources, nodes, promoted }: Group,
-  { cause, device, ...fate }: Found,
+function describeService(
+  { name, resources, nodes, promoted, status }: AssessedService,
+  availableNodes: readonly PacemakerNode[],
   state: PacemakerState,
 ): Service {
-  const usable = state.nodes.filter(({ online, standby }) => online && !standby);
-  const everywhere =
-    nodes.length > 1 &&
-    promoted.length === 0 &&
-    usable.every((node) => nodes.includes(node.name));
-  const { text: why = fate.reason, command = fate.command } = cause
-    ? explainCause(cause)
-    : {};
-  // Pacemaker does not manage either what it has blocked.
-  const isWorkedOn = resources.some(({ managed, blocked }) => !managed && !blocked);
+  const { kind, node, reason, command } = status;
   return {
     names: [name],
-    parts: resources.map(partOf),
+    parts: resources.map(describePart),
     nodes,
     promoted,
-    everywhere,
-    drbdResources: dataOf(resources, state),
+    everywhere:
+      nodes.length > 1 &&
+      promoted.length === 0 &&
+      availableNodes.every((each) => nodes.includes(each.name)),
+    drbdResources: listDrbdResources(resources, state),
     status: {
-      ...fate,
-      reason: why,
+      ...STATUS_DISPLAY[kind],
+      ...(node !== undefined && { node }),
+      reason,
       command,
-      forSeconds: isWorkedOn ? 4 * HOUR_SECONDS : undefined,
     },
   };
 }
 
-/** The resources of DRBD that these resources manage, or need. */
-function dataOf(resources: readonly Resource[], state: PacemakerState): string[] {
-  const found = new Set(resources);
-  // What is added meanwhile has its turn, too.
-  for (const { needs } of found) {
-    const isNeeded = ({ id }: Resource) =>
-      needs.some(({ resource }) => resource === id);
-    for (const other of state.resources.filter(isNeeded)) found.add(other);
+/** Lists the DRBD resources that the given resources manage, or depend on indirectly. */
+function listDrbdResources(
+  resources: readonly Resource[],
+  state: PacemakerState,
+): string[] {
+  const reachable = new Set(resources);
+  // The loop also visits the entries that it adds.
+  for (const { dependencies } of reachable) {
+    for (const { resource: id } of dependencies) {
+      const dependency = id === undefined ? undefined : findResource(state, id);
+      if (dependency) reachable.add(dependency);
+    }
   }
-  return [...found].flatMap(({ data }) => data ?? []);
+  return [...reachable].flatMap(({ drbdResource }) => drbdResource ?? []);
 }
 
-function partOf(resource: Resource): ServicePart {
+function describePart(resource: Resource): ServicePart {
   const { id, clone, promotable } = resource;
-  const back = promotable ? 'promoted' : clone ? undefined : 'started';
-  return { id, isUnavailable: isIdle(resource), recoveryEvent: back };
+  const recoveryEvent = promotable ? 'promoted' : clone ? undefined : 'started';
+  return { id, isUnavailable: isUnavailable(resource), recoveryEvent };
 }
 
-const nodeOf = ({ id, name, standby }: PacemakerNode): Manager['nodes'][number] => ({
+const describeNode = ({ id, name, standby }: PacemakerNode): ManagedNode => ({
   id,
   name,
   ...(standby && { note: 'standby' }),

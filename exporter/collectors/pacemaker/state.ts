@@ -3,214 +3,228 @@ import type { Reading } from '../corosync/daemon.ts';
 import type { CorosyncState } from '../corosync/state.ts';
 import type { Cause } from './causes.ts';
 
+/** A Corosync snapshot, extended with the status of Pacemaker and SBD on the local node. */
 export interface PacemakerCluster extends CorosyncState {
   readonly pacemaker: Reading<PacemakerState>;
   /**
-   * Configured on this node. Empty where sbd does not run; undefined where Pacemaker
-   * does not answer.
+   * The SBD devices configured on this node. Empty if sbd does not run here, and undefined
+   * if the helper has no current status.
    */
   readonly sbd?: readonly SbdDevice[] | undefined;
 }
 
-/** A disk through which nodes are fenced. */
+/** A shared disk that carries SBD's fencing messages. */
 export interface SbdDevice {
   readonly device: string;
-  /** sbd on this node watches it, and it answers. */
+  /** sbd on this node watches the device, and the device responds. */
   readonly up: boolean;
 }
 
 /**
- * Pacemaker right now, as plain data: what crm_mon(8) reports. Nodes are named as
- * Pacemaker names them.
+ * The status of Pacemaker as crm_mon(8) reports it, with details from the CIB and the
+ * results of the helper's simulation. Nodes have their Pacemaker names.
  */
 export interface PacemakerState {
-  /** Its scheduler has not yet seen this status, so it is perhaps not done. */
+  /** The simulation has not caught up with this status, so a transition may be running. */
   readonly settling?: boolean;
-  /** pacemaker-status is older than this exporter, and asks no scheduler. */
+  /** The helper is from a release that publishes no simulation results. */
   readonly unasked?: boolean;
+  /** Fencing is enabled (`stonith-enabled` or `fencing-enabled`). */
   readonly fencing: boolean;
-  /**
-   * A node that has lost the others switches itself off, and Pacemaker relies on that.
-   */
-  readonly watchdog: boolean;
-  /** One node waits before it fences another one. */
-  readonly delaysFencing?: boolean;
+  /** Pacemaker relies on an isolated node to reset itself (`stonith-watchdog-timeout`). */
+  readonly watchdogFencing: boolean;
+  /** A fence device or `priority-fencing-delay` makes a node wait before it fences a peer. */
+  readonly hasFencingDelay?: boolean;
+  /** The whole cluster is in maintenance mode. */
   readonly maintenance: boolean;
-  /**
-   * What a partition without quorum does: stop, ignore, freeze, demote, fence or
-   * suicide.
-   */
+  /** The option `no-quorum-policy`: stop, ignore, freeze, demote, fence or suicide. */
   readonly withoutQuorum: string;
   readonly nodes: readonly PacemakerNode[];
-  /** The instances of a clone and the replicas of a bundle are one resource. */
+  /** All instances of a clone, or replicas of a bundle, count as one resource. */
   readonly resources: readonly Resource[];
-  /** What else the scheduler has found. */
+  /** Simulation results other than the causes of stopped resources. */
   readonly findings?: readonly Finding[];
-  readonly failures: readonly Failures[];
+  readonly failures: readonly FailCount[];
   readonly bans: readonly Ban[];
   /**
-   * What Pacemaker remembers, the newest first. It forgets the older one of two of a
-   * kind.
+   * Pacemaker's operation and fencing history, the newest event first. Pacemaker keeps only
+   * the latest event of each kind.
    */
   readonly events: readonly ServiceEvent[];
-  /** Node attributes that --pacemaker.attributes selects. */
+  /** The node attributes that the setting `pacemaker.attributes` selects. */
   readonly attributes: readonly NodeAttribute[];
-  /**
-   * Cluster options that it selects. Some agents for SAP HANA keep their state there.
-   */
+  /** The cluster options that it selects. Some SAP HANA agents keep their state there. */
   readonly clusterAttributes?: readonly Omit<NodeAttribute, 'node'>[];
 }
 
+/** A Pacemaker node attribute, such as `pingd` or a promotion score. */
 export interface NodeAttribute {
   readonly node: string;
   readonly name: string;
   readonly value: string;
 }
 
+/** A cluster node, remote node or guest node, with its status in Pacemaker. */
 export interface PacemakerNode {
   readonly name: string;
-  /**
-   * Corosync's id of the node. Remote nodes and guests are not members of Corosync's
-   * cluster.
-   */
+  /** Corosync's node ID. Remote and guest nodes have none. */
   readonly id?: number | undefined;
   readonly online: boolean;
   readonly standby: boolean;
-  /** A resource with `on-fail=standby` has failed on it. */
+  /** The node is in standby because a resource with `on-fail=standby` failed there. */
   readonly standbyOnFail?: boolean;
-  /** It waits until its resources have stopped. */
+  /** The node is shutting down, and waits for its resources to stop. */
   readonly shutdown?: boolean;
   readonly maintenance: boolean;
+  /** The node is a Corosync member, but has not joined Pacemaker. */
   readonly pending: boolean;
+  /** The node must be fenced before Pacemaker recovers its resources. */
   readonly unclean: boolean;
-  /** Its health attributes keep resources away from it. */
+  /** Its health attributes keep resources off the node. */
   readonly unhealthy: boolean;
+  /** The node is the Designated Controller. */
   readonly dc: boolean;
-  /** Nothing starts on it, because this fence device could not unfence it. */
-  readonly fencedOffBy?: string | undefined;
-  /** Undefined if Pacemaker does not look at that. */
-  readonly capacity?: Amounts | undefined;
-  /** Fence devices that can switch it off. Those in one list have to work together. */
+  /** The fence device that failed to unfence the node, so that nothing can start there. */
+  readonly failedUnfencingDevice?: string | undefined;
+  /** Undefined if the placement strategy ignores utilization. */
+  readonly capacity?: Utilization | undefined;
+  /** The alternative ways to fence the node. All devices in one inner list must succeed. */
   readonly fencedBy: readonly (readonly string[])[];
 }
 
-/** By the names that somebody has chosen, such as `memory`. */
-export type Amounts = Readonly<Record<string, number>>;
+/** Utilization attributes of a node or resource, by names such as `memory` or `cpu`. */
+export type Utilization = Readonly<Record<string, number>>;
 
+/** A primitive resource with all its instances, or the containers of a bundle. */
 export interface Resource {
   readonly id: string;
-  /** Such as `ocf:heartbeat:IPaddr2`. Fence devices start with `stonith:`. */
+  /** The resource agent, such as `ocf:heartbeat:IPaddr2` or `stonith:fence_ipmilan`. */
   readonly agent: string;
-  /** The group that it belongs to. */
+  /** The group that contains the resource. */
   readonly group?: string | undefined;
+  /** The clone that contains the resource. */
   readonly clone?: string | undefined;
   /**
-   * The bundle that it runs in. A bundle is itself a resource: its containers and their
-   * addresses.
+   * The bundle that the resource runs in. The bundle is also a resource of its own, which
+   * stands for its containers and their IP addresses.
    */
   readonly bundle?: string | undefined;
-  /** It has an instance that can be promoted. */
   readonly promotable: boolean;
-  /** How many instances may be promoted. */
-  readonly primaries?: number;
-  /** Nodes on which it runs, and its agent does not allow a promotion. */
-  readonly unfit?: readonly string[];
-  /** It is meant to be stopped. */
+  /** How many instances may be promoted at the same time. */
+  readonly promotedMax?: number;
+  /** The nodes on which the resource runs, but its agent does not allow a promotion. */
+  readonly unpromotableNodes?: readonly string[];
+  /** The resource is stopped intentionally. */
   readonly disabled: boolean;
-  /** Why it is meant to be stopped, or unpromoted. */
+  /** Why the resource is intentionally stopped or unpromoted. */
   readonly disabledBy?: Cause | undefined;
   readonly managed: boolean;
-  /** The setting that keeps Pacemaker from managing it. */
+  /** The meta attribute that makes the resource unmanaged, and where it is set. */
   readonly unmanagedBy?: Cause | undefined;
-  /** Why it does not run although it should, as Pacemaker's scheduler found out. */
+  /** Why the resource does not run although it should, according to the simulation. */
   readonly cause?: Cause | undefined;
   readonly blocked: boolean;
   readonly failed: boolean;
   /**
-   * The nodes that a fence device is for, in lower case; undefined if it is for each
-   * one. `unknown`: only the device itself knows.
+   * The nodes that a fence device can fence, in lower case. Undefined if it can fence any
+   * node, and `unknown` if only the device itself has the list.
    */
   readonly targets?: readonly string[] | 'unknown' | undefined;
-  /** The resource of DRBD that it manages. */
-  readonly data?: string | undefined;
-  /** It runs only after these. */
-  readonly needs: readonly Relation[];
-  /** An instance waits only for what it needs on its own node. */
+  /** The DRBD resource that this resource manages. */
+  readonly drbdResource?: string | undefined;
+  /** The resources and tickets without which this resource cannot run. */
+  readonly dependencies: readonly Relation[];
+  /** A clone instance waits only for the instances of its dependencies on the same node. */
   readonly interleaved?: boolean;
-  /** How much it takes of a node's capacity, if that matters. */
-  readonly load?: Amounts | undefined;
-  /** It may not run beside these. */
-  readonly rivals?: readonly Relation[];
-  /** Pacemaker does not notice if it dies. */
-  readonly unwatched?: boolean;
-  /** Where it runs: one entry a node. */
-  readonly active: readonly Instance[];
-  /** Nodes on which it is being started or promoted, and does not serve anybody yet. */
+  /** The capacity that it uses. Undefined if the placement strategy ignores utilization. */
+  readonly utilization?: Utilization | undefined;
+  /** The resources with which it may not share a node. */
+  readonly antiColocations?: readonly Relation[];
+  /** An active instance has no recurring monitor, so Pacemaker would not notice a crash. */
+  readonly lacksMonitor?: boolean;
+  /** The active instances, at most one per node. */
+  readonly active: readonly ResourceInstance[];
+  /** The nodes on which it is being started or promoted, and does not serve clients yet. */
   readonly starting: readonly string[];
-  /**
-   * The nodes on which it runs, or is promoted, at the same time, although it may on
-   * one only.
-   */
+  /** The nodes on which it is active, or promoted, although fewer nodes are allowed. */
   readonly duplicates?: readonly string[];
 }
 
-/** @see findings in problems.ts */
+/**
+ * The kinds of simulation findings, spelled as the helper writes them:
+ *
+ * - `twin`: a clean stop of the node would leave the unmanaged resource running there,
+ *   while Pacemaker starts it on another node.
+ * - `stops`: a clean shutdown of the node would stop the resource everywhere.
+ * - `restart`: the clone restarts on all nodes when one node rejoins.
+ * - `failed`: only an earlier failure keeps a clone instance off the node.
+ * - `unfit`: only its agent prevents the promotion of the instance on the node.
+ */
+export const FINDING_KINDS = ['twin', 'stops', 'restart', 'failed', 'unfit'] as const;
+
+/** A risk or a degraded clone that the helper found by simulating the cluster. */
 export interface Finding {
-  readonly kind: string;
+  /** `unrecognized` is a kind from a newer helper, which the checks ignore. */
+  readonly kind: (typeof FINDING_KINDS)[number] | 'unrecognized';
+  /** The helper's name for an unrecognized kind. */
+  readonly helperKind?: string;
   readonly resource: string;
+  /** Empty if the finding concerns no particular node. */
   readonly node: string;
-  readonly other: string;
+  /** The node on which a second instance would start. Empty for the other kinds. */
+  readonly otherNode: string;
 }
 
-export interface Instance {
+/** An active instance of a resource on one node. */
+export interface ResourceInstance {
   readonly node: string;
   readonly promoted: boolean;
-  /** It has failed, or Pacemaker has blocked it after a failure. */
+  /** The instance has failed, or Pacemaker has blocked it after a failure. */
   readonly failed?: boolean;
-  /** It has failed once, and Pacemaker was told to ignore that. */
-  readonly ignored?: boolean;
-  /** It is being stopped or demoted, which can take as long as its timeout. */
+  /** An operation has failed, and `on-fail=ignore` applies. */
+  readonly failureIgnored?: boolean;
+  /** The instance is being stopped or demoted, which can last until the timeout. */
   readonly stopping?: boolean;
 }
 
-/** Another resource, or a ticket of a geo cluster. */
+/** What a constraint ties a resource to: another resource, or the ticket of a geo cluster. */
 export interface Relation {
   readonly resource?: string;
   readonly ticket?: string;
-  /** Only where the other resource is promoted. */
+  /** The constraint refers to the promoted instance of the other resource. */
   readonly promoted?: boolean;
-  /** This one may run nevertheless, but not be promoted. */
-  readonly toPromote?: boolean;
-  /** It runs on the node of the other resource. */
-  readonly beside?: boolean;
-  /** It starts after the other resource, and stops before that does. */
+  /** The constraint restricts only the promotion of this resource, not its start. */
+  readonly forPromotion?: boolean;
+  /** This resource must run on the same node as the other one. */
+  readonly colocated?: boolean;
+  /** This resource starts after the other one, and stops before it. */
   readonly ordered?: boolean;
 }
 
 /**
- * Failures of a resource on a node. Pacemaker does not start it there again once
- * `count` reaches `threshold`.
+ * The fail count of a resource on a node. Once `count` reaches `threshold`, Pacemaker no
+ * longer starts the resource there.
  */
-export interface Failures {
+export interface FailCount {
   readonly resource: string;
   readonly node: string;
   readonly count: number;
-  /** 0: no limit. */
+  /** The `migration-threshold`. 0 means no limit. */
   readonly threshold: number;
-  /** Why Pacemaker does not even try it there, such as `not installed`. */
-  readonly refusal?: string | undefined;
+  /** A result such as `not installed`, after which Pacemaker does not retry on the node. */
+  readonly hardError?: string | undefined;
 }
 
 /**
- * A constraint that keeps a resource away from a node, such as `crm_resource --ban` and
- * `--move` leave behind.
+ * A location constraint that keeps a resource off a node, such as the ones that
+ * `crm_resource --ban` and `--move` leave behind.
  */
 export interface Ban {
   readonly id: string;
   readonly resource: string;
   readonly node: string;
-  /** It may run there, but not be promoted. */
-  readonly promotion?: boolean;
-  /** It depends on this attribute of the node, such as `pingd`, or on the `#date`. */
+  /** The resource may run on the node, but may not be promoted there. */
+  readonly promotedOnly?: boolean;
+  /** The node attribute that the ban depends on, such as `pingd`, or `#date` for the time. */
   readonly attribute?: string | undefined;
 }

@@ -1,96 +1,132 @@
-import { type Element, elements, find, parseXml } from './xml.ts';
+import {
+  findChild,
+  getElementId,
+  listChildren,
+  parseXml,
+  type XmlElement,
+} from './xml.ts';
 
-type Values = ReadonlyMap<string, string>;
+/** The name-value pairs (`nvpair` elements) of an attribute set in the CIB. */
+export type NameValuePairs = ReadonlyMap<string, string>;
 
-/** The part of Pacemaker's configuration that crm_mon(8) does not show. */
+/** The kinds of attribute sets that a resource or node can have in the CIB. */
+export type AttributeSetTag = 'instance_attributes' | 'meta_attributes' | 'utilization';
+
+const RESOURCE_TAGS = new Set([
+  'primitive',
+  'template',
+  'group',
+  'clone',
+  'master',
+  'bundle',
+]);
+
+/** Pacemaker's configuration (the CIB), for the details that crm_mon(8) does not show. */
 export class Cib {
-  readonly options: Values;
-  /** What holds for each resource that does not say otherwise. */
-  readonly defaults: Values;
-  /** By their names. */
-  readonly nodes: ReadonlyMap<string, Element>;
-  /** The fencing topology. */
-  readonly levels: readonly Element['attributes'][];
-  readonly constraints: readonly Element[];
-  /** The members of each group, in their order. */
+  /** The cluster options. */
+  readonly options: NameValuePairs;
+  /** The meta attributes that apply to every resource that does not set its own. */
+  readonly resourceDefaults: NameValuePairs;
+  /** The `node` elements by node name. */
+  readonly nodes: ReadonlyMap<string, XmlElement>;
+  /** The attributes of each level in the fencing topology. */
+  readonly fencingLevels: readonly XmlElement['attributes'][];
+  readonly constraints: readonly XmlElement[];
+  /** The member IDs of each group, in start order. */
   readonly groups: string[][] = [];
-  /** Groups, clones, bundles and templates, too. */
-  readonly #resources = new Map<string, Element>();
+  /** Primitives, groups, clones, bundles and templates by ID. */
+  readonly #resources = new Map<string, XmlElement>();
   readonly #parents = new Map<string, string | undefined>();
-  /** What a group, a clone, a bundle or a tag has, and what is made from a template. */
+  /** The direct members of each group, clone, bundle and tag, and each template's users. */
   readonly #members = new Map<string, string[]>();
 
   constructor(xml: string) {
     const root = parseXml(xml).find(({ tagName }) => tagName === 'configuration');
-    const section = (name: string) => elements(find(root, name)[0]?.children);
-    this.options = new Map(section('crm_config').flatMap(pairs));
-    this.defaults = valuesIn(root, 'meta_attributes');
+    const readSection = (name: string) => listChildren(findChild(root, name));
+    this.options = new Map(readSection('crm_config').flatMap(readPairs));
+    // The helper removes the enclosing rsc_defaults element.
+    this.resourceDefaults = readAttributeSets(root, 'meta_attributes');
     this.nodes = new Map(
-      section('nodes').map((node) => [`${node.attributes.uname}`, node]),
+      readSection('nodes').map((node) => [`${node.attributes.uname}`, node]),
     );
-    this.levels = section('fencing-topology').map(({ attributes }) => attributes);
-    this.constraints = section('constraints');
-    for (const tag of section('tags'))
-      this.#members.set(idOf(tag), find(tag, 'obj_ref').map(idOf));
-    this.#add(section('resources'));
+    this.fencingLevels = readSection('fencing-topology').map((each) => each.attributes);
+    this.constraints = readSection('constraints');
+    for (const tag of readSection('tags'))
+      this.#members.set(
+        getElementId(tag),
+        listChildren(tag, 'obj_ref').map(getElementId),
+      );
+    this.#addResources(readSection('resources'));
   }
 
-  has(resource: string): boolean {
-    return this.#resources.has(resource);
+  hasResource(id: string): boolean {
+    return this.#resources.has(id);
   }
 
-  parametersOf(resource: string): Values {
-    return this.valuesOf(resource, 'instance_attributes');
+  /** Returns the agent parameters of a resource, including those of its template. */
+  getParameters(id: string): NameValuePairs {
+    return this.getAttributes(id, 'instance_attributes');
   }
 
-  /** With those of its template. */
-  valuesOf(resource: string, block: string): Values {
-    const element = this.#resources.get(resource);
+  /** Returns one kind of attributes of a resource, including those of its template. */
+  getAttributes(id: string, tag: AttributeSetTag): NameValuePairs {
+    const element = this.#resources.get(id);
     const template = this.#resources.get(`${element?.attributes.template}`);
-    return new Map([...valuesIn(template, block), ...valuesIn(element, block)]);
+    return new Map([
+      ...readAttributeSets(template, tag),
+      ...readAttributeSets(element, tag),
+    ]);
   }
 
-  /** A meta attribute of the resource and of what is around it, the nearest first. */
-  metaOf(resource: string | undefined, name: string): [owner: string, value: string][] {
-    if (resource === undefined) return [];
-    const value = this.valuesOf(resource, 'meta_attributes').get(name);
-    const around = this.metaOf(this.#parents.get(resource), name);
-    return value === undefined ? around : [[resource, value], ...around];
+  /** Lists where a meta attribute is set on a resource or its parents, the nearest first. */
+  findMetaAttribute(
+    id: string | undefined,
+    name: string,
+  ): { readonly owner: string; readonly value: string }[] {
+    if (id === undefined) return [];
+    const value = this.getAttributes(id, 'meta_attributes').get(name);
+    const inherited = this.findMetaAttribute(this.#parents.get(id), name);
+    return value === undefined ? inherited : [{ owner: id, value }, ...inherited];
   }
 
-  /** The single resources for which a name in a constraint stands. */
-  membersOf(name: string): readonly string[] {
-    const found = new Set([name]);
-    // What is added meanwhile has its turn, too.
-    for (const each of found)
-      for (const member of this.#members.get(each) ?? []) found.add(member);
-    return [...found].filter((each) => !this.#members.has(each));
+  /** Expands an ID in a constraint to the IDs of the primitives that it stands for. */
+  listPrimitives(id: string): readonly string[] {
+    const ids = new Set([id]);
+    // The loop also visits the entries that it adds.
+    for (const each of ids)
+      for (const member of this.#members.get(each) ?? []) ids.add(member);
+    return [...ids].filter((each) => !this.#members.has(each));
   }
 
-  #add(found: readonly Element[], parent?: string): void {
-    for (const element of found.filter(({ tagName }) => RESOURCE.test(tagName))) {
-      const id = idOf(element);
-      if (this.has(id)) continue;
+  #addResources(elements: readonly XmlElement[], parent?: string): void {
+    for (const element of elements) {
+      const id = getElementId(element);
+      if (!RESOURCE_TAGS.has(element.tagName) || this.hasResource(id)) continue;
       this.#resources.set(id, element);
       this.#parents.set(id, parent);
       for (const owner of [parent, element.attributes.template])
-        if (owner && owner !== id)
-          this.#members.set(owner, [...(this.#members.get(owner) ?? []), id]);
+        if (owner && owner !== id) this.#addMember(owner, id);
       if (element.tagName === 'group')
-        this.groups.push(find(element, 'primitive').map(idOf));
-      this.#add(elements(element.children), id);
+        this.groups.push(listChildren(element, 'primitive').map(getElementId));
+      this.#addResources(listChildren(element), id);
     }
+  }
+
+  #addMember(owner: string, id: string): void {
+    const members = this.#members.get(owner);
+    if (members) members.push(id);
+    else this.#members.set(owner, [id]);
   }
 }
 
-const RESOURCE = /^(primitive|template|group|clone|master|bundle)$/;
+/** Merges the attribute sets of one kind that are direct children of a CIB element. */
+export const readAttributeSets = (
+  element: XmlElement | undefined,
+  tag: AttributeSetTag,
+): NameValuePairs => new Map(listChildren(element, tag).flatMap(readPairs));
 
-export const idOf = ({ attributes }: Element): string => String(attributes.id);
-
-export const valuesIn = (element: Element | undefined, block: string): Values =>
-  new Map(find(element, block).flatMap(pairs));
-
-const pairs = (set: Element) =>
-  find(set, 'nvpair').map(
-    ({ attributes: { name, value } }) => [String(name), String(value)] as const,
-  );
+const readPairs = (set: XmlElement): [name: string, value: string][] =>
+  listChildren(set, 'nvpair').map(({ attributes: { name, value } }) => [
+    String(name),
+    String(value),
+  ]);

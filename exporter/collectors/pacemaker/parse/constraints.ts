@@ -1,113 +1,149 @@
+import { groupByKeys } from '../lookup.ts';
 import type { Relation, Resource } from '../state.ts';
-import { type Cib, idOf } from './cib.ts';
-import { type Attribute, type Element, find } from './xml.ts';
+import type { Cib } from './cib.ts';
+import { isPromotedRole, parseScore, SCORE_INFINITY } from './values.ts';
+import {
+  getElementId,
+  listChildren,
+  type XmlAttribute,
+  type XmlElement,
+} from './xml.ts';
 
-/** The name of a resource, group, clone, bundle or tag, and what is said about it. */
-type Statement = readonly [name: string, relation: Relation];
+/** The ID of a resource, group, clone, bundle or tag, and one relation that it has. */
+type Edge = readonly [id: string, relation: Relation];
 
-/** Adds what constraints say: what each resource needs, and what it may not run beside. */
-export function withRelations(resources: readonly Resource[], cib: Cib): Resource[] {
-  const inGroups = cib.groups.flatMap((members) => inOrder(members));
-  const needs = byResource([...inGroups, ...cib.constraints.flatMap(needsIn)], cib);
-  const rivals = byResource(cib.constraints.flatMap(rivalsIn), cib);
+/** A `resource_set`, or one side of a constraint between two resources. */
+interface ResourceSet {
+  readonly members: readonly string[];
+  /** The constraint refers to the promoted role of the members. */
+  readonly promoted: boolean;
+  /** Each member depends on the previous one. */
+  readonly sequential?: boolean;
+  /** One running member is enough for the next set (`require-all=false`). */
+  readonly requiresAny?: boolean;
+}
+
+/** Adds the dependencies and anti-colocations that groups and mandatory constraints define. */
+export function addRelations(resources: readonly Resource[], cib: Cib): Resource[] {
+  const getDependencies = indexByPrimitive(cib, [
+    ...cib.groups.flatMap((members) => chainMembers(members)),
+    ...cib.constraints.flatMap(readDependencies),
+  ]);
+  const getAntiColocations = indexByPrimitive(
+    cib,
+    cib.constraints.flatMap(readAntiColocations),
+  );
   return resources.map((resource) => ({
     ...resource,
-    needs: needs.get(resource.id) ?? [],
-    rivals: rivals.get(resource.id) ?? [],
+    dependencies: getDependencies(resource.id),
+    antiColocations: getAntiColocations(resource.id),
   }));
 }
 
-function byResource(statements: readonly Statement[], cib: Cib) {
-  const relations = new Map<string, Relation[]>();
-  for (const [name, relation] of statements) {
-    const others = relation.resource
-      ? cib.membersOf(relation.resource).map((resource) => ({ ...relation, resource }))
-      : [relation];
-    for (const id of cib.membersOf(name))
-      relations.set(id, [...(relations.get(id) ?? []), ...others]);
-  }
-  return relations;
+/** Expands both ends of each edge to primitives, and returns a lookup by primitive ID. */
+function indexByPrimitive(
+  cib: Cib,
+  edges: readonly Edge[],
+): (id: string) => Relation[] {
+  const expanded = edges.map(([id, relation]) => ({
+    ids: cib.listPrimitives(id),
+    relations: relation.resource
+      ? cib
+          .listPrimitives(relation.resource)
+          .map((resource) => ({ ...relation, resource }))
+      : [relation],
+  }));
+  const index = groupByKeys(expanded, ({ ids }) => ids);
+  return (id) => index.get(id)?.flatMap(({ relations }) => relations) ?? [];
 }
 
-/** Each member needs the one before it. */
-const inOrder = (members: readonly string[], how: Relation = {}): Statement[] =>
-  members.slice(1).map((member, i) => [member, { resource: `${members[i]}`, ...how }]);
+/** Makes each member depend on the previous one. */
+const chainMembers = (members: readonly string[], relation: Relation = {}): Edge[] =>
+  members
+    .slice(1)
+    .map((member, index) => [member, { resource: `${members[index]}`, ...relation }]);
 
-/** Most constraints only prefer something. */
-function needsIn(constraint: Element): Statement[] {
-  const { tagName, attributes: at } = constraint;
-  const sets = find(constraint, 'resource_set').map(setIn);
-  const orPair = (...pair: Step[]) => (sets.length > 0 ? sets : pair);
+/** A constraint that only expresses a preference creates no dependency. */
+function readDependencies(constraint: XmlElement): Edge[] {
+  const { tagName, attributes } = constraint;
+  const sets = listChildren(constraint, 'resource_set').map(readResourceSet);
+  const getSetsOr = (...sides: ResourceSet[]) => (sets.length > 0 ? sets : sides);
   if (tagName === 'rsc_ticket') {
-    const need = { ticket: `${at.ticket}`, toPromote: isPromoted(at['rsc-role']) };
-    const names = orPair(single(at.rsc)).flatMap(({ members }) => members);
-    return names.map((name) => [name, need]);
+    const relation = {
+      ticket: `${attributes.ticket}`,
+      forPromotion: isPromotedRole(attributes['rsc-role']),
+    };
+    return getSetsOr(createSide(attributes.rsc))
+      .flatMap(({ members }) => members)
+      .map((id) => [id, relation]);
   }
-  if (tagName === 'rsc_colocation' && scoreOf(at.score) >= INFINITY) {
-    const steps = orPair(
-      single(at.rsc, at['rsc-role']),
-      single(at['with-rsc'], at['with-rsc-role']),
+  if (tagName === 'rsc_colocation' && parseScore(attributes.score) >= SCORE_INFINITY) {
+    const dependentsFirst = getSetsOr(
+      createSide(attributes.rsc, attributes['rsc-role']),
+      createSide(attributes['with-rsc'], attributes['with-rsc-role']),
     );
-    return needsAlong(steps.reverse(), { beside: true });
+    return chainSets(dependentsFirst.reverse(), { colocated: true });
   }
-  const { 'first-action': first = 'start', 'then-action': then = first } = at;
-  const isMandatory = at.kind ? at.kind === 'Mandatory' : scoreOf(at.score ?? '1') > 0;
-  if (tagName !== 'rsc_order' || !isMandatory || /stop|demote/.test(`${first} ${then}`))
-    return [];
-  const steps = orPair(single(at.first, first), single(at.then, then));
-  return needsAlong(steps, { ordered: at.symmetrical !== 'false' });
+  if (tagName !== 'rsc_order') return [];
+  const { kind, score, first, then, symmetrical } = attributes;
+  const {
+    'first-action': firstAction = 'start',
+    'then-action': thenAction = firstAction,
+  } = attributes;
+  const isMandatory = kind ? kind === 'Mandatory' : parseScore(score ?? '1') > 0;
+  const ordersStop = [firstAction, thenAction].some(
+    (action) => action === 'stop' || action === 'demote',
+  );
+  if (!isMandatory || ordersStop) return [];
+  return chainSets(
+    getSetsOr(createSide(first, firstAction), createSide(then, thenAction)),
+    { ordered: symmetrical !== 'false' },
+  );
 }
 
-/** The pairs that a constraint keeps apart. */
-function rivalsIn({ tagName, attributes: at }: Element): Statement[] {
-  const isApart = tagName === 'rsc_colocation' && scoreOf(at.score) <= -INFINITY;
-  if (!isApart || !at.rsc) return [];
-  const other = `${at['with-rsc']}`;
-  const [own, theirs] = [isPromoted(at['rsc-role']), isPromoted(at['with-rsc-role'])];
+/** A colocation with the score -INFINITY applies in both directions. */
+function readAntiColocations({ tagName, attributes }: XmlElement): Edge[] {
+  const { rsc: id, score } = attributes;
+  const isAntiColocation =
+    tagName === 'rsc_colocation' && parseScore(score) <= -SCORE_INFINITY;
+  if (!isAntiColocation || !id) return [];
+  const otherId = `${attributes['with-rsc']}`;
+  const promoted = isPromotedRole(attributes['rsc-role']);
+  const otherPromoted = isPromotedRole(attributes['with-rsc-role']);
   return [
-    [at.rsc, { resource: other, promoted: theirs, toPromote: own }],
-    [other, { resource: at.rsc, promoted: own, toPromote: theirs }],
+    [id, { resource: otherId, promoted: otherPromoted, forPromotion: promoted }],
+    [otherId, { resource: id, promoted, forPromotion: otherPromoted }],
   ];
 }
 
-const INFINITY = 1_000_000;
-const scoreOf = (score: Attribute): number =>
-  Number(`${score}`.replace(/infinity/i, `${INFINITY}`));
-const isPromoted = (role: Attribute) => /^(promoted?|master)$/i.test(`${role}`);
-
-/** A set of resources, or one side of a constraint. */
-interface Step {
-  readonly members: readonly string[];
-  readonly promoted: boolean;
-  readonly sequential?: boolean;
-  /** One of the members is enough for the next step. */
-  readonly any?: boolean;
-}
-
-const single = (name: Attribute, role?: Attribute): Step => ({
-  members: [`${name}`],
-  promoted: isPromoted(role),
+const createSide = (id: XmlAttribute, roleOrAction?: XmlAttribute): ResourceSet => ({
+  members: [`${id}`],
+  promoted: isPromotedRole(roleOrAction),
 });
 
-const setIn = (set: Element): Step => ({
-  members: find(set, 'resource_ref').map(idOf),
-  promoted: isPromoted(set.attributes.role ?? set.attributes.action),
+const readResourceSet = (set: XmlElement): ResourceSet => ({
+  members: listChildren(set, 'resource_ref').map(getElementId),
+  promoted: isPromotedRole(set.attributes.role ?? set.attributes.action),
   sequential: set.attributes.sequential !== 'false',
-  any: set.attributes['require-all'] === 'false',
+  requiresAny: set.attributes['require-all'] === 'false',
 });
 
-/** The members of each step need those of the step before. */
-const needsAlong = (steps: readonly Step[], how: Relation): Statement[] =>
-  steps.flatMap(({ members, promoted: toPromote, sequential }, i) => {
-    const { members: before = [], promoted = false, any } = steps[i - 1] ?? {};
-    const needs = (any ? [] : before).map((resource) => ({
-      resource,
-      promoted,
-      toPromote,
-      ...how,
-    }));
+/** Makes the members of each set depend on those of the previous set. */
+const chainSets = (sets: readonly ResourceSet[], base: Relation): Edge[] =>
+  sets.flatMap(({ members, promoted: forPromotion, sequential }, index) => {
+    const previous = sets[index - 1];
+    const relations =
+      previous === undefined || previous.requiresAny
+        ? []
+        : previous.members.map((resource) => ({
+            resource,
+            promoted: previous.promoted,
+            forPromotion,
+            ...base,
+          }));
+    const withinSet = { promoted: forPromotion, forPromotion, ...base };
     return [
-      ...inOrder(sequential ? members : [], { promoted: toPromote, toPromote, ...how }),
-      ...members.flatMap((member) => needs.map((need): Statement => [member, need])),
+      ...chainMembers(sequential ? members : [], withinSet),
+      ...members.flatMap((id) => relations.map((relation): Edge => [id, relation])),
     ];
   });

@@ -1,250 +1,271 @@
-import { fencingOf, hasDelay, targetsOf } from '../fencing.ts';
+import type { Cause } from '../causes.ts';
+import { findNode } from '../lookup.ts';
+import { isFenceDevice } from '../resource-status.ts';
 import type {
   Ban,
-  Failures,
-  Instance,
   NodeAttribute,
   PacemakerNode,
   PacemakerState,
   Resource,
 } from '../state.ts';
 import { Cib } from './cib.ts';
-import { withRelations } from './constraints.ts';
-import { refusalIn, withDetails } from './details.ts';
-import { type History, historiesIn, type Names, readEvents } from './operations.ts';
+import { addRelations } from './constraints.ts';
 import {
-  type Hosts,
-  hostOf,
-  readHosts,
+  hasFencingDelay,
+  listFencingMethods,
+  readFenceTargets,
+} from './fence-devices.ts';
+import { addStateV1Details } from './legacy-details.ts';
+import {
+  dropFailedDuplicates,
+  indexOperations,
+  lacksRecurringMonitor,
+  listFailCounts,
+  listPromotedNodes,
+  markIgnoredFailures,
+  type OperationLookup,
+} from './operation-results.ts';
+import { type NameResolver, readEvents, readResourceHistories } from './operations.ts';
+import {
+  type ContainerHosts,
+  readContainerHosts,
   readResources,
-  withoutFailed,
-  withoutNumber,
+  resolveHost,
+  stripInstanceNumber,
 } from './resources.ts';
-import { readFindings, readReasons, withReasons } from './simulation.ts';
-import { type Attribute, type Element, find, isTrue, parseXml } from './xml.ts';
+import { applyCauses, parseCauses, parseFindings } from './simulation.ts';
+import {
+  isCibFalse,
+  isCibTrue,
+  isNonZeroDuration,
+  isTrue,
+  SCORE_INFINITY,
+} from './values.ts';
+import {
+  findChild,
+  listChildren,
+  parseXml,
+  type XmlAttribute,
+  type XmlElement,
+} from './xml.ts';
 
 /**
- * Reads the XML of crm_mon(8), and of cibadmin(8) for the configuration. Undefined if
- * it describes no nodes: Pacemaker is stopped, starting or frozen. `selected` are the
- * names of the node attributes to keep.
+ * Parses the XML output of crm_mon(8), together with the CIB's configuration and the
+ * helper's reasons.xml. The result is undefined if the status lists no nodes, which means
+ * that Pacemaker is stopped, starting or frozen. `attributePattern` selects the node
+ * attributes and cluster options to keep.
  */
 export function parseStatus(
-  xml: string,
+  statusXml: string,
   configurationXml = '',
-  selected?: RegExp,
+  attributePattern?: RegExp,
   reasonsXml = '',
 ): PacemakerState | undefined {
-  const result = parseXml(xml).find(({ tagName }) => tagName === 'pacemaker-result');
-  const hosts = readHosts(find(result, 'resources')[0]);
-  const nodes = find(find(result, 'nodes')[0], 'node').filter(
+  const root = parseXml(statusXml).find(
+    ({ tagName }) => tagName === 'pacemaker-result',
+  );
+  const hosts = readContainerHosts(findChild(root, 'resources'));
+  const nodeElements = listChildren(findChild(root, 'nodes'), 'node').filter(
     ({ attributes }) => !hosts.has(String(attributes.name)),
   );
-  if (nodes.length === 0) return undefined;
+  if (nodeElements.length === 0) return undefined;
 
   const cib = new Cib(configurationXml);
-  const state = withDetails(readState(result, nodes, hosts, cib), cib, result, hosts);
+  let state = readState(root, nodeElements, hosts, cib);
+  state = addFencing(state, cib);
+  state = addUnmanagedCauses(state, cib);
+  state = addStateV1Details(state, cib, root, hosts);
+  state = applyCauses(state, parseCauses(reasonsXml));
   return {
-    ...withFencing(withReasons(state, readReasons(reasonsXml)), cib),
-    findings: readFindings(reasonsXml),
-    delaysFencing: hasDelay(state.resources, cib),
-    attributes: readAttributes(find(result, 'node_attributes')[0], selected),
-    clusterAttributes: selectOptions(cib, selected),
+    ...state,
+    findings: parseFindings(reasonsXml),
+    attributes: readNodeAttributes(
+      findChild(root, 'node_attributes'),
+      attributePattern,
+    ),
+    clusterAttributes: [...cib.options]
+      .filter(([name]) => attributePattern?.test(name))
+      .map(([name, value]) => ({ name, value })),
   };
 }
 
 function readState(
-  result: Element | undefined,
-  nodes: readonly Element[],
-  hosts: Hosts,
+  root: XmlElement | undefined,
+  nodeElements: readonly XmlElement[],
+  hosts: ContainerHosts,
   cib: Cib,
 ): PacemakerState {
-  const section = (name: string) => find(result, name)[0];
-  const options = find(section('summary'), 'cluster_options')[0]?.attributes ?? {};
-  const isStopped = isTrue(options['stop-all-resources']);
-  const found = readResources(section('resources'), hosts, isStopped);
-  const names: Names = {
-    resourceOf: (part) => found.owners.get(withoutNumber(part)),
-    nodeOf: (node) => hostOf(node, hosts),
+  const options =
+    findChild(findChild(root, 'summary'), 'cluster_options')?.attributes ?? {};
+  const listed = readResources(
+    findChild(root, 'resources'),
+    hosts,
+    isTrue(options['stop-all-resources']),
+  );
+  const names: NameResolver = {
+    resolveResource: (id) => listed.ownerIds.get(stripInstanceNumber(id)),
+    resolveNode: (name) => resolveHost(name, hosts),
   };
-  const histories = historiesIn(result, names);
-  const events = readEvents(result, names, histories);
-  const resources = found.resources
-    .map((resource) => withoutFailed(resource, events))
-    .map((resource) => withIgnored(resource, histories))
-    .map((resource) => configured(resource, cib))
-    .map((each) => ({ ...each, unwatched: isUnwatched(each, histories) }));
-  const bans = find(section('bans'), 'ban').flatMap(readBan);
+  const histories = readResourceHistories(root, names);
+  const events = readEvents(root, names, histories);
+  const getOperations = indexOperations(histories);
+  const resources = listed.resources
+    .map((resource) => dropFailedDuplicates(resource, { events }))
+    .map((resource) => markIgnoredFailures(resource, getOperations))
+    .map((resource) => completeResource(resource, cib, getOperations));
   return {
-    ...readOptions(options, cib),
-    nodes: nodes.map((node) => readNode(node, cib)),
-    resources: withRelations(resources, cib).map(withMachines(nodes)),
-    failures: readFailures(histories),
+    ...readClusterOptions(options, cib),
+    nodes: nodeElements.map((element) => readNode(element, cib)),
+    resources: addGuestDependencies(addRelations(resources, cib), nodeElements),
+    failures: listFailCounts(histories),
     events,
-    bans,
+    bans: listChildren(findChild(root, 'bans'), 'ban').flatMap(readBan),
     attributes: [],
   };
 }
 
-const withFencing = (state: PacemakerState, cib: Cib): PacemakerState => ({
-  ...state,
-  nodes: state.nodes.map((node) => ({
-    ...node,
-    fencedBy: fencingOf(node.name, cib, state.resources),
-  })),
-});
-
-/** Where more instances are promoted than may be. */
-function duplicatesOf({ bundle, active, duplicates = [] }: Resource, most: number) {
-  const promoted = active.filter((each) => each.promoted).map(({ node }) => node);
-  // Some databases have several, such as Galera, which mostly runs in a bundle.
-  return duplicates.length > 0 || promoted.length <= most || bundle
-    ? duplicates
-    : promoted;
-}
-
-/** Adds what only the configuration says. */
-function configured(resource: Resource, cib: Cib): Resource {
-  const { id } = resource;
-  const [most] = ['promoted-max', 'master-max'].flatMap((name) => cib.metaOf(id, name));
-  const primaries = Number(most?.[1]) || 1;
+/** Adds the fields that come from the CIB or from the operation history. */
+function completeResource(
+  resource: Resource,
+  cib: Cib,
+  getOperations: OperationLookup,
+): Resource {
+  const { id, bundle, duplicates = [] } = resource;
+  const [setting] = ['promoted-max', 'master-max'].flatMap((name) =>
+    cib.findMetaAttribute(id, name),
+  );
+  const promotedMax = Number(setting?.value) || 1;
+  const promotedNodes = listPromotedNodes(resource, getOperations);
+  // Some databases have several primaries, such as Galera, which usually runs in a bundle.
+  const hasTooManyPromoted = promotedNodes.length > promotedMax && !bundle;
   return {
     ...resource,
-    targets: targetsOf(resource, cib),
-    primaries,
-    duplicates: duplicatesOf(resource, primaries),
-    data: cib.parametersOf(id).get('drbd_resource'),
+    targets: readFenceTargets(resource, cib),
+    promotedMax,
+    duplicates:
+      duplicates.length === 0 && hasTooManyPromoted ? promotedNodes : duplicates,
+    drbdResource: cib.getParameters(id).get('drbd_resource'),
+    lacksMonitor: lacksRecurringMonitor(resource, getOperations),
   };
 }
 
-/** The connection to a guest node needs its virtual machine, which is a resource. */
-function withMachines(nodes: readonly Element[]): (resource: Resource) => Resource {
-  const machines = new Map(
-    nodes.map(({ attributes: at }) => [at.name, at.id_as_resource]),
+/** The connection to a guest node depends on the resource that runs its virtual machine. */
+function addGuestDependencies(
+  resources: readonly Resource[],
+  nodeElements: readonly XmlElement[],
+): Resource[] {
+  const machineByGuest = new Map(
+    nodeElements.map(({ attributes }) => [attributes.name, attributes.id_as_resource]),
   );
-  return (resource) => {
-    const machine = machines.get(resource.id);
+  return resources.map((resource) => {
+    const machine = machineByGuest.get(resource.id);
     return machine
-      ? { ...resource, needs: [...resource.needs, { resource: machine }] }
+      ? { ...resource, dependencies: [...resource.dependencies, { resource: machine }] }
       : resource;
+  });
+}
+
+function addFencing(state: PacemakerState, cib: Cib): PacemakerState {
+  const devices = state.resources.filter(isFenceDevice);
+  const devicesById = new Map(devices.map((device) => [device.id, device]));
+  return {
+    ...state,
+    hasFencingDelay: hasFencingDelay(devices, cib),
+    nodes: state.nodes.map((node) => ({
+      ...node,
+      fencedBy: listFencingMethods(node.name, devicesById, cib),
+    })),
   };
 }
 
-type Options = Pick<
-  PacemakerState,
-  'fencing' | 'watchdog' | 'maintenance' | 'withoutQuorum'
->;
+const addUnmanagedCauses = (state: PacemakerState, cib: Cib): PacemakerState => ({
+  ...state,
+  resources: state.resources.map((resource) =>
+    resource.managed
+      ? resource
+      : { ...resource, unmanagedBy: findUnmanagedCause(resource, state, cib) },
+  ),
+});
 
-function readOptions(at: Element['attributes'], { options }: Cib): Options {
-  // Since 3.0.2, Pacemaker prefers the first name.
-  const timeout =
+function findUnmanagedCause(
+  { id, active, blocked }: Resource,
+  state: PacemakerState,
+  cib: Cib,
+): Cause | undefined {
+  const settings = { maintenance: isCibTrue, 'is-managed': isCibFalse };
+  for (const [attribute, makesUnmanaged] of Object.entries(settings))
+    for (const { owner, value } of cib.findMetaAttribute(id, attribute))
+      if (makesUnmanaged(value))
+        return { kind: 'unmanaged', name: owner, detail: attribute };
+  const isNodeInMaintenance = active.some(
+    ({ node }) => findNode(state, node)?.maintenance,
+  );
+  if (blocked || state.maintenance || isNodeInMaintenance) return undefined;
+  // Only the resource defaults are left as an explanation.
+  return { kind: 'unmanaged', name: id, detail: 'is-managed' };
+}
+
+function readClusterOptions(
+  summary: XmlElement['attributes'],
+  { options }: Cib,
+): Pick<
+  PacemakerState,
+  'fencing' | 'watchdogFencing' | 'maintenance' | 'withoutQuorum'
+> {
+  // Since 3.0.2, Pacemaker prefers the names that start with "fencing".
+  const watchdogTimeout =
     options.get('fencing-watchdog-timeout') ?? options.get('stonith-watchdog-timeout');
   return {
-    fencing: isTrue(at['fencing-enabled'] ?? at['stonith-enabled']),
-    watchdog: /[1-9]/.test(timeout ?? ''),
-    maintenance: isTrue(at['maintenance-mode']),
-    withoutQuorum: String(at['no-quorum-policy']),
+    fencing: isTrue(summary['fencing-enabled'] ?? summary['stonith-enabled']),
+    watchdogFencing: isNonZeroDuration(watchdogTimeout),
+    maintenance: isTrue(summary['maintenance-mode']),
+    withoutQuorum: String(summary['no-quorum-policy']),
   };
 }
 
-function readNode({ attributes: at }: Element, cib: Cib): PacemakerNode {
-  return {
-    name: String(at.name),
-    id: at.type === 'member' ? Number(at.id) : undefined,
-    online: isTrue(at.online),
-    standby: isTrue(at.standby),
-    standbyOnFail: isTrue(at.standby_onfail),
-    shutdown: isTrue(at.shutdown),
-    maintenance: isTrue(at.maintenance),
-    pending: isTrue(at.pending),
-    unclean: isTrue(at.unclean),
-    unhealthy: isUnhealthy(at.health, cib),
-    dc: isTrue(at.is_dc),
-    fencedBy: [],
-  };
-}
+const readNode = ({ attributes }: XmlElement, cib: Cib): PacemakerNode => ({
+  name: String(attributes.name),
+  id: attributes.type === 'member' ? Number(attributes.id) : undefined,
+  online: isTrue(attributes.online),
+  standby: isTrue(attributes.standby),
+  standbyOnFail: isTrue(attributes.standby_onfail),
+  shutdown: isTrue(attributes.shutdown),
+  maintenance: isTrue(attributes.maintenance),
+  pending: isTrue(attributes.pending),
+  unclean: isTrue(attributes.unclean),
+  unhealthy: isUnhealthy(attributes.health, cib),
+  dc: isTrue(attributes.is_dc),
+  fencedBy: [],
+});
 
-function isUnhealthy(health: Attribute, { options }: Cib): boolean {
-  // crm_mon calls every node green if health does not matter, which is the default.
+/** Without a `node-health-strategy`, which is the default, crm_mon shows all nodes green. */
+function isUnhealthy(health: XmlAttribute, { options }: Cib): boolean {
   const avoidsYellow =
     options.get('node-health-strategy') === 'only-green' ||
-    /^-INFINITY$/i.test(options.get('node-health-yellow') ?? '');
+    options.get('node-health-yellow')?.toUpperCase() === '-INFINITY';
   return health === 'red' || (health === 'yellow' && avoidsYellow);
 }
 
-/** The oldest first. */
-const operationsOf = (id: string, node: string, histories: readonly History[]) =>
-  histories
-    .filter((history) => history.resource === id && history.node === node)
-    .flatMap(({ operations }) => operations.map(({ attributes }) => attributes));
-
-/** With `on-fail=ignore`, Pacemaker calls it started. Its monitors know better. */
-function withIgnored(resource: Resource, histories: readonly History[]): Resource {
-  const isDead = ({ node, ignored }: Instance) => {
-    if (!ignored) return false;
-    const all = operationsOf(resource.id, node, histories);
-    const start = all.map(({ interval }) => !interval).lastIndexOf(true);
-    const monitors = all.slice(start + 1);
-    const results = new Map(monitors.map(({ call, rc }) => [call, Number(rc)]));
-    // 8 is promoted, and from 190 on it is degraded or not done yet.
-    return [...results.values()].some((rc) => rc !== 0 && rc !== 8 && rc < 190);
-  };
-  if (!resource.active.some(isDead)) return resource;
-  const active = resource.active.map((each) => ({ ...each, failed: isDead(each) }));
-  return { ...resource, failed: true, active };
-}
-
-/** Pacemaker has started it on a node, and does not look again whether it runs there. */
-const isUnwatched = (
-  { id, managed, active }: Resource,
-  histories: readonly History[],
-): boolean =>
-  // During maintenance, Pacemaker watches nothing.
-  managed &&
-  active.some(({ node }) => {
-    const operations = operationsOf(id, node, histories);
-    return operations.length > 0 && !operations.some(({ interval }) => interval);
-  });
-
-/** The instances of a clone and the parts of a bundle can have counts of their own. */
-function readFailures(histories: readonly History[]): Failures[] {
-  const failures = new Map<string, Failures>();
-  for (const history of histories) {
-    const { resource, node, counts } = history;
-    const refusal = refusalIn(history);
-    const count = Number(counts['fail-count'] ?? 0);
-    const threshold = Number(counts['migration-threshold'] ?? 0);
-    const key = `${resource} ${node}`;
-    if (refusal || count > (failures.get(key)?.count ?? 0))
-      failures.set(key, { resource, node, count, threshold, refusal });
-  }
-  return [...failures.values()];
-}
-
-/** Pacemaker also lists constraints that only prefer other nodes. */
-function readBan({ attributes: at }: Element): Ban[] {
-  if (Number(at.weight) > -1_000_000) return [];
+function readBan({ attributes }: XmlElement): Ban[] {
+  // crm_mon also lists constraints that only prefer other nodes.
+  if (Number(attributes.weight) > -SCORE_INFINITY) return [];
   return [
     {
-      id: String(at.id),
-      resource: String(at.resource),
-      node: String(at.node),
-      promotion: isTrue(at['promoted-only'] ?? at.master_only),
+      id: String(attributes.id),
+      resource: String(attributes.resource),
+      node: String(attributes.node),
+      promotedOnly: isTrue(attributes['promoted-only'] ?? attributes.master_only),
     },
   ];
 }
 
-const selectOptions = ({ options }: Cib, selected: RegExp | undefined) =>
-  [...options]
-    .filter(([name]) => selected?.test(name))
-    .map(([name, value]) => ({ name, value }));
-
-const readAttributes = (
-  section: Element | undefined,
-  selected: RegExp | undefined,
+const readNodeAttributes = (
+  section: XmlElement | undefined,
+  pattern: RegExp | undefined,
 ): NodeAttribute[] =>
-  find(section, 'node').flatMap((node) =>
-    find(node, 'attribute')
-      .filter(({ attributes }) => selected?.test(String(attributes.name)))
+  listChildren(section, 'node').flatMap((node) =>
+    listChildren(node, 'attribute')
+      .filter(({ attributes }) => pattern?.test(String(attributes.name)))
       .map(({ attributes: { name, value } }) => ({
         node: String(node.attributes.name),
         name: String(name),

@@ -1,146 +1,139 @@
 import type { ServiceEvent } from '../../../model/service.ts';
-import type { PacemakerState } from '../state.ts';
-import { type Attribute, type Element, elements, find } from './xml.ts';
+import { findChild, listChildren, type XmlAttribute, type XmlElement } from './xml.ts';
 
-/** Texts of agents end here. */
-const MAX_REASON = 200;
+/** A failure reason is cut off after this many characters. */
+const MAX_REASON_LENGTH = 200;
 
 /**
- * Translates the names that crm_mon(8) uses inside of bundles. Undefined if there is no
- * such resource or node any more.
+ * Maps the names in crm_mon's history to resources and nodes, which differs inside bundles.
+ * The result is undefined if the resource or node no longer exists.
  */
-export interface Names {
-  readonly resourceOf: (id: Attribute) => string | undefined;
-  readonly nodeOf: (name: Attribute) => string | undefined;
+export interface NameResolver {
+  resolveResource(id: XmlAttribute): string | undefined;
+  resolveNode(name: XmlAttribute): string | undefined;
 }
 
-/** What Pacemaker remembers of a resource on a node. */
-export interface History {
+/** The attributes of one `operation_history` element, such as `task`, `rc` and `interval`. */
+export type Operation = XmlElement['attributes'];
+
+/** The operations and the fail count that Pacemaker keeps for one resource on one node. */
+export interface ResourceHistory {
   readonly resource: string;
   readonly node: string;
-  /** The counts of its failures. */
-  readonly counts: Element['attributes'];
-  readonly operations: readonly Element[];
+  readonly failCount: number;
+  readonly migrationThreshold: number;
+  /** The oldest first. */
+  readonly operations: readonly Operation[];
 }
 
-type Failure = Extract<ServiceEvent, { kind: 'failed' }>;
-
-/** The last start or failure of the resource on any node, or on one of these. */
-export const lastEventOf = (
-  resource: string,
-  { events }: Pick<PacemakerState, 'events'>,
-  nodes?: readonly string[],
-) =>
-  events.find(
-    (event) =>
-      /^(started|promoted|failed)$/.test(event.kind) &&
-      'resource' in event &&
-      event.resource === resource &&
-      (nodes?.includes(event.node) ?? true),
-  );
-
-/** The last failure of the resource on these nodes, in the words of its agent. */
-export const failureOn = (
-  nodes: readonly string[],
-  resource: string | undefined,
-  { events }: PacemakerState,
-) =>
-  events.find(
-    (event): event is Failure =>
-      event.kind === 'failed' &&
-      event.resource === resource &&
-      nodes.includes(event.node),
-  );
-
-export const newestFirst = (events: readonly ServiceEvent[]): ServiceEvent[] =>
+/** Returns a copy of the events, sorted from the newest to the oldest. */
+export const sortNewestFirst = (events: readonly ServiceEvent[]): ServiceEvent[] =>
   [...events].sort((a, b) => b.time - a.time);
 
-/** The failures, fencings, starts and stops that crm_mon(8) lists. */
-export function readEvents(
-  result: Element | undefined,
-  names: Names,
-  histories: readonly History[] = historiesIn(result, names),
-): ServiceEvent[] {
-  const section = (name: string) => elements(find(result, name)[0]?.children);
-  const events = [
-    ...histories.flatMap((history) =>
-      history.operations.flatMap((each) => readOperation(each, history)),
-    ),
-    ...section('failures').flatMap((failure) => readFailure(failure, names)),
-    ...section('fence_history').flatMap(readFencing),
-  ];
-  return newestFirst(events.filter(({ time }) => time > 0));
-}
-
-export const historiesIn = (
-  result: Element | undefined,
-  { nodeOf, resourceOf }: Names,
-): History[] =>
-  find(find(result, 'node_history')[0], 'node').flatMap((host) => {
-    const node = nodeOf(host.attributes.name);
-    return elements(host.children).flatMap(({ attributes: counts, children }) => {
-      const resource = resourceOf(counts.id);
-      const operations = elements(children);
-      return node && resource ? [{ resource, node, counts, operations }] : [];
+/** Reads the section `node_history` of crm_mon's root element. */
+export const readResourceHistories = (
+  root: XmlElement | undefined,
+  names: NameResolver,
+): ResourceHistory[] =>
+  listChildren(findChild(root, 'node_history'), 'node').flatMap((nodeElement) => {
+    const node = names.resolveNode(nodeElement.attributes.name);
+    return listChildren(nodeElement).flatMap((element) => {
+      const { attributes } = element;
+      const resource = names.resolveResource(attributes.id);
+      if (!node || !resource) return [];
+      return {
+        resource,
+        node,
+        failCount: Number(attributes['fail-count'] ?? 0),
+        migrationThreshold: Number(attributes['migration-threshold'] ?? 0),
+        operations: listChildren(element).map((operation) => operation.attributes),
+      };
     });
   });
 
-const kinds = {
-  start: 'started',
-  promote: 'promoted',
-  demote: 'demoted',
-  stop: 'stopped',
-} as const;
+/** Reads the starts, stops, failures and fencing actions that crm_mon lists, newest first. */
+export function readEvents(
+  root: XmlElement | undefined,
+  names: NameResolver,
+  histories: readonly ResourceHistory[] = readResourceHistories(root, names),
+): ServiceEvent[] {
+  const readSection = (name: string) => listChildren(findChild(root, name));
+  const events = [
+    ...histories.flatMap((history) =>
+      history.operations.flatMap((operation) => readOperation(operation, history)),
+    ),
+    ...readSection('failures').flatMap((failure) => readFailure(failure, names)),
+    ...readSection('fence_history').flatMap(readFencing),
+  ];
+  return sortNewestFirst(events.filter(({ time }) => time > 0));
+}
+
+const EVENT_KIND_BY_TASK = new Map([
+  ['start', 'started'],
+  ['promote', 'promoted'],
+  ['demote', 'demoted'],
+  ['stop', 'stopped'],
+] as const);
 
 function readOperation(
-  { attributes: at }: Element,
-  { resource, node }: History,
+  operation: Operation,
+  { resource, node }: ResourceHistory,
 ): ServiceEvent[] {
-  const kind = kinds[at.task as keyof typeof kinds];
-  if (kind === undefined || at.rc !== '0') return [];
-  // Nobody can use the service from the beginning of its stop to the end of its start.
-  const isEnd = kind === 'stopped' || kind === 'demoted';
-  const time = timeOf(at['last-rc-change']) + (isEnd ? 0 : durationOf(at['exec-time']));
+  const kind = EVENT_KIND_BY_TASK.get(operation.task as 'start');
+  if (kind === undefined || operation.rc !== '0') return [];
+  // An outage lasts from the beginning of the stop to the end of the start.
+  const beganAt = parseTime(operation['last-rc-change']);
+  const beginsOutage = kind === 'stopped' || kind === 'demoted';
+  const time = beginsOutage
+    ? beganAt
+    : beganAt + parseDurationMs(operation['exec-time']);
   return [{ time, kind, resource, node }];
 }
 
-function readFailure(
-  { attributes: at }: Element,
-  { nodeOf, resourceOf }: Names,
-): ServiceEvent[] {
-  const operation = `${at.op_key}`;
-  const resource = resourceOf(
-    operation.slice(0, operation.lastIndexOf(`_${at.task}_`)),
+function readFailure({ attributes }: XmlElement, names: NameResolver): ServiceEvent[] {
+  // The key has the form RESOURCE_TASK_INTERVAL.
+  const key = `${attributes.op_key}`;
+  const resource = names.resolveResource(
+    key.slice(0, key.lastIndexOf(`_${attributes.task}_`)),
   );
-  const node = nodeOf(at.node);
+  const node = names.resolveNode(attributes.node);
   if (resource === undefined || node === undefined) return [];
-  const time = timeOf(at['last-rc-change']);
-  return [{ time, kind: 'failed', resource, node, reason: reasonOf(at) }];
+  const time = parseTime(attributes['last-rc-change']);
+  return [{ time, kind: 'failed', resource, node, reason: formatReason(attributes) }];
 }
 
-function reasonOf(at: Element['attributes']): string {
-  // Pacemaker 3 calls a complete operation done.
-  const result = /^(complete|Done)$/.test(`${at.status}`) ? at.exitstatus : at.status;
-  const reason = [`${at.task}: ${result}`, at.exitreason ?? ''];
-  return reason
-    .filter((text) => text !== '')
-    .join('. ')
-    .slice(0, MAX_REASON);
+/** The result is a metric label and is stored in the history, so its format is fixed. */
+function formatReason({ task, status, exitstatus, exitreason }: Operation): string {
+  // Pacemaker 3 calls a completed operation "Done".
+  const result = status === 'complete' || status === 'Done' ? exitstatus : status;
+  const reason = exitreason
+    ? `${task}: ${result}. ${exitreason}`
+    : `${task}: ${result}`;
+  return reason.slice(0, MAX_REASON_LENGTH);
 }
 
-function readFencing({ attributes: at }: Element): ServiceEvent[] {
-  if (at.status === 'pending' || at.action === 'on') return [];
-  const kind = at.status === 'success' ? 'fenced' : 'fencingFailed';
-  const by = String(at.delegate || at.origin);
-  return [{ time: timeOf(at.completed), kind, node: String(at.target), by }];
+/** Whether the reason of a failure event, `TASK: RESULT`, is that of a monitor operation. */
+export const isMonitorFailure = (reason: string): boolean =>
+  reason.startsWith('monitor:');
+
+function readFencing({ attributes }: XmlElement): ServiceEvent[] {
+  const { status, action, target, delegate, origin, completed } = attributes;
+  // The action "on" is unfencing.
+  if (status === 'pending' || action === 'on') return [];
+  const kind = status === 'success' ? 'fenced' : 'fencingFailed';
+  const by = String(delegate || origin);
+  return [{ time: parseTime(completed), kind, node: String(target), by }];
 }
 
 /**
- * Reads `Mon Dec 21 18:36:07 2026` and `2026-12-21 18:35:39Z`; 0 if it is neither.
- * pacemaker-status makes both UTC.
+ * Parses `Mon Dec 21 18:36:07 2026` or `2026-12-21 18:35:39Z` to milliseconds since 1970,
+ * and anything else to 0. The helper runs crm_mon in UTC.
  */
-const timeOf = (text: Attribute): number =>
-  Date.parse(/Z$|[+-]\d\d:?\d\d$/.test(`${text}`) ? `${text}` : `${text} UTC`) || 0;
+function parseTime(text: XmlAttribute): number {
+  const hasTimeZone = /Z$|[+-]\d\d:?\d\d$/.test(`${text}`);
+  return Date.parse(hasTimeZone ? `${text}` : `${text} UTC`) || 0;
+}
 
-/** Milliseconds in `38ms`. */
-const durationOf = (text: Attribute): number => Number.parseInt(`${text}`, 10) || 0;
+/** Parses a duration such as `38ms`. */
+const parseDurationMs = (text: XmlAttribute): number =>
+  Number.parseInt(`${text}`, 10) || 0;

@@ -1,203 +1,186 @@
-import type { ServiceEvent } from '../../../model/service.ts';
 import { isFenceDevice } from '../resource-status.ts';
-import type { Instance, Resource } from '../state.ts';
-import { lastEventOf } from './operations.ts';
-import { type Attribute, type Element, elements, find, isTrue } from './xml.ts';
+import type { Resource, ResourceInstance } from '../state.ts';
+import { isPromotedRole, isTrue, isUnpromotedRole } from './values.ts';
+import { findChild, listChildren, type XmlAttribute, type XmlElement } from './xml.ts';
 
-/** What a resource has from the groups, clones and bundles around it. */
+/** What a resource inherits from the groups, clones and bundles that contain it. */
 type Inherited = Pick<
   Resource,
   'group' | 'clone' | 'bundle' | 'promotable' | 'disabled'
 >;
 
-/**
- * The resources that crm_mon(8) lists, and the `owners` of their parts: the address of a
- * bundle belongs to that. `disabled`: all of them are meant to be stopped.
- */
-export function readResources(
-  section: Element | undefined,
-  hosts: Hosts,
-  disabled: boolean,
-): {
-  readonly resources: readonly Resource[];
-  readonly owners: ReadonlyMap<string, string>;
-} {
-  const found = new Map<string, Resource>();
-  const owners = new Map<string, string>();
-  for (const [part, inherited] of partsOf(section, { promotable: false, disabled })) {
-    const instance = readInstance(part, inherited, hosts);
-    const same = found.get(instance.id);
-    found.set(instance.id, same ? mergeInstances(same, instance) : instance);
-    owners.set(withoutNumber(part.attributes.id), instance.id);
-  }
-  return { resources: [...found.values()], owners };
-}
-
-/** The instances of a clone can have numbers. */
-export const withoutNumber = (id: Attribute) => String(id).replace(/:\d+$/, '');
-
-/** One for each instance of a clone, and for each part of a bundle. */
-function* partsOf(
-  parent: Element | undefined,
-  inherited: Inherited,
-): Generator<readonly [Element, Inherited]> {
-  for (const element of elements(parent?.children)) {
-    const { tagName, attributes: at } = element;
-    if (tagName === 'replica') yield* partsOf(element, inherited);
-    else if (tagName !== 'resource')
-      yield* partsOf(element, inheritedIn(element, inherited));
-    else if (!isTrue(at.removed ?? at.orphaned)) yield [element, inherited];
-  }
-}
-
-const inheritedIn = (
-  { tagName, attributes: at }: Element,
-  inherited: Inherited,
-): Inherited => ({
-  ...inherited,
-  [tagName]: withoutNumber(at.id),
-  promotable: inherited.promotable || isTrue(at.multi_state),
-  disabled: inherited.disabled || isTrue(at.disabled),
-});
-
-function readInstance(element: Element, inherited: Inherited, hosts: Hosts): Resource {
-  const { attributes: at } = element;
-  // Pacemaker 2.0 writes ocf::heartbeat:pgsql.
-  const agent = String(at.resource_agent).replace('::', ':');
-  const id = idOf(at.id, agent, inherited.bundle);
-  const isInRole = isPromoted(at.role) || isUnpromoted(at.role);
-  return {
-    ...inherited,
-    id,
-    agent,
-    promotable: inherited.promotable || isInRole,
-    ...targetOf(id, at, inherited.disabled),
-    managed: isTrue(at.managed),
-    blocked: isTrue(at.blocked),
-    failed: isTrue(at.failed) && !isTrue(at.failure_ignored),
-    needs: [],
-    ...placesOf(element, agent, hosts),
-  };
-}
-
-export const isPromoted = (role: Attribute) =>
-  /^(promoted|master)$/i.test(String(role));
-const isUnpromoted = (role: Attribute) => /^(unpromoted|slave)$/i.test(String(role));
-
-/** The container of a bundle and its address are the bundle itself. */
-function idOf(id: Attribute, agent: string, bundle: string | undefined): string {
-  const isBundle =
-    bundle !== undefined && /:(docker|podman|rkt|remote|IPaddr2)$/.test(agent);
-  return isBundle ? bundle : withoutNumber(id);
-}
-
-/** What somebody wants it to do. */
-function targetOf(
-  id: string,
-  { target_role: target, locked_to: lockedTo }: Element['attributes'],
-  isDisabled: boolean,
-): Pick<Resource, 'disabled' | 'disabledBy'> {
-  if (lockedTo)
-    return { disabled: true, disabledBy: { kind: 'locked', name: lockedTo } };
-  const disabled = isDisabled || /^stopped$/i.test(String(target));
-  const isLimited = disabled || isUnpromoted(target);
-  return {
-    disabled,
-    disabledBy: isLimited ? { kind: 'disabled', name: id } : undefined,
-  };
-}
-
-/** Where it runs, and where it starts. */
-function placesOf(
-  element: Element,
-  agent: string,
-  hosts: Hosts,
-): Pick<Resource, 'active' | 'duplicates' | 'starting'> {
-  const { role, active } = element.attributes;
-  // "cached" means that the node is online. Otherwise nobody knows whether the resource
-  // runs.
-  const nodes = find(element, 'node')
-    .filter(({ attributes }) => isTrue(active) && isTrue(attributes.cached))
-    .flatMap(({ attributes }) => hostOf(attributes.name, hosts) ?? []);
-  const promoted = isPromoted(role) || role === 'Demoting';
-  const failed = isTrue(element.attributes.failed);
-  const more = {
-    ...(isTrue(element.attributes.failure_ignored) && { ignored: true }),
-    ...(/^(Stopping|Demoting)$/.test(`${role}`) && { stopping: true }),
-  };
-  // Live migration needs both nodes, and a second fence device does no harm.
-  const isSingle = role !== 'Migrating' && !isFenceDevice({ agent });
-  return {
-    active:
-      role === 'Starting'
-        ? []
-        : nodes.map((node) => ({ node, promoted, failed, ...more })),
-    duplicates: nodes.length > 1 && isSingle ? nodes : [],
-    starting: role === 'Starting' || role === 'Promoting' ? nodes : [],
-  };
-}
+/** The agents of the resources that Pacemaker creates implicitly for a bundle. */
+const BUNDLE_AGENT_TYPES = new Set(['docker', 'podman', 'rkt', 'remote', 'IPaddr2']);
 
 /**
- * Pacemaker also lists the nodes on which it has failed to look. On those, the resource
- * does not count as running, and so not as running twice.
+ * Maps each bundle container, which Pacemaker treats as a node, to the node that hosts it.
+ * The value is undefined while the container is stopped.
  */
-export function withoutFailed(
-  resource: Resource,
-  events: readonly ServiceEvent[],
-): Resource {
-  const { id, failed, active, duplicates = [] } = resource;
-  if (!failed || duplicates.length === 0) return resource;
-  const runs = (node: string) => lastEventOf(id, { events }, [node])?.kind !== 'failed';
-  const left = duplicates.filter(runs);
-  return {
-    ...resource,
-    active: active.filter(({ node }) => runs(node)),
-    duplicates: left.length > 1 ? left : [],
-  };
-}
+export type ContainerHosts = ReadonlyMap<string, string | undefined>;
 
-function mergeInstances(one: Resource, other: Resource): Resource {
-  const active = new Map<string, Instance>();
-  for (const instance of [...one.active, ...other.active]) {
-    if (instance.promoted || !active.has(instance.node))
-      active.set(instance.node, instance);
-  }
-  return {
-    ...one,
-    promotable: one.promotable || other.promotable,
-    disabled: one.disabled || other.disabled,
-    disabledBy: one.disabledBy ?? other.disabledBy,
-    managed: one.managed && other.managed,
-    blocked: one.blocked || other.blocked,
-    failed: one.failed || other.failed,
-    active: [...active.values()],
-    starting: [...one.starting, ...other.starting],
-    duplicates: [...(one.duplicates ?? []), ...(other.duplicates ?? [])],
-  };
-}
-
-/**
- * Pacemaker sees each container of a bundle as a node. This map has the node that the
- * container really runs on.
- */
-export type Hosts = ReadonlyMap<string, string | undefined>;
-
-export function readHosts(resources: Element | undefined): Hosts {
+/** Reads the hosts of all bundle containers from crm_mon's `resources` section. */
+export function readContainerHosts(section: XmlElement | undefined): ContainerHosts {
   const hosts = new Map<string, string | undefined>();
-  for (const bundle of find(resources, 'bundle')) {
+  for (const bundle of listChildren(section, 'bundle')) {
     const { id, type } = bundle.attributes;
-    for (const replica of find(bundle, 'replica')) {
+    for (const replica of listChildren(bundle, 'replica')) {
       const number = replica.attributes.id;
-      const container = find(replica, 'resource').find(
+      const container = listChildren(replica, 'resource').find(
         ({ attributes }) => attributes.id === `${id}-${type}-${number}`,
       );
-      const host = find(container, 'node')[0]?.attributes.name ?? undefined;
+      const host = findChild(container, 'node')?.attributes.name ?? undefined;
       hosts.set(`${id}-${number}`, host);
     }
   }
   return hosts;
 }
 
-/** The node itself, unless it is a container. */
-export const hostOf = (node: Attribute, hosts: Hosts): string | undefined =>
+/** Returns the host of a bundle container, and any other node name unchanged. */
+export const resolveHost = (
+  node: XmlAttribute,
+  hosts: ContainerHosts,
+): string | undefined =>
   hosts.has(String(node)) ? hosts.get(String(node)) : String(node);
+
+/** Removes the number from the ID of a clone instance: `db:1` becomes `db`. */
+export const stripInstanceNumber = (id: XmlAttribute): string =>
+  String(id).replace(/:\d+$/, '');
+
+/**
+ * Reads crm_mon's `resources` section. `ownerIds` maps each ID in that section to the
+ * resource that it is merged into, such as the IP address of a bundle to the bundle.
+ */
+export function readResources(
+  section: XmlElement | undefined,
+  hosts: ContainerHosts,
+  areAllDisabled: boolean,
+): {
+  readonly resources: readonly Resource[];
+  readonly ownerIds: ReadonlyMap<string, string>;
+} {
+  const resources = new Map<string, Resource>();
+  const ownerIds = new Map<string, string>();
+  const topLevel = { promotable: false, disabled: areAllDisabled };
+  for (const [element, inherited] of walkResources(section, topLevel)) {
+    const resource = readResource(element, inherited, hosts);
+    const earlier = resources.get(resource.id);
+    resources.set(resource.id, earlier ? mergeInstances(earlier, resource) : resource);
+    ownerIds.set(stripInstanceNumber(element.attributes.id), resource.id);
+  }
+  return { resources: [...resources.values()], ownerIds };
+}
+
+/** Yields each `resource` element: one per clone instance, and one per part of a bundle. */
+function* walkResources(
+  parent: XmlElement | undefined,
+  inherited: Inherited,
+): Generator<readonly [XmlElement, Inherited]> {
+  for (const element of listChildren(parent)) {
+    const { tagName, attributes } = element;
+    if (tagName === 'replica') yield* walkResources(element, inherited);
+    else if (tagName !== 'resource')
+      yield* walkResources(element, inheritFrom(element, inherited));
+    else if (!isTrue(attributes.removed ?? attributes.orphaned))
+      yield [element, inherited];
+  }
+}
+
+/** The tag of the enclosing element is `group`, `clone` or `bundle`. */
+const inheritFrom = (
+  { tagName, attributes }: XmlElement,
+  outer: Inherited,
+): Inherited => ({
+  ...outer,
+  [tagName]: stripInstanceNumber(attributes.id),
+  promotable: outer.promotable || isTrue(attributes.multi_state),
+  disabled: outer.disabled || isTrue(attributes.disabled),
+});
+
+function readResource(
+  element: XmlElement,
+  inherited: Inherited,
+  hosts: ContainerHosts,
+): Resource {
+  const { attributes } = element;
+  const { bundle } = inherited;
+  // Pacemaker 2.0 writes ocf::heartbeat:pgsql.
+  const agent = String(attributes.resource_agent).replace('::', ':');
+  // The containers of a bundle, their connections and their addresses count as the bundle.
+  const isImplicit = BUNDLE_AGENT_TYPES.has(agent.slice(agent.lastIndexOf(':') + 1));
+  const id =
+    bundle !== undefined && isImplicit ? bundle : stripInstanceNumber(attributes.id);
+  const hasRole = isPromotedRole(attributes.role) || isUnpromotedRole(attributes.role);
+  return {
+    ...inherited,
+    id,
+    agent,
+    promotable: inherited.promotable || hasRole,
+    ...readTargetRole(id, attributes, inherited.disabled),
+    managed: isTrue(attributes.managed),
+    blocked: isTrue(attributes.blocked),
+    failed: isTrue(attributes.failed) && !isTrue(attributes.failure_ignored),
+    dependencies: [],
+    ...readPlacement(element, agent, hosts),
+  };
+}
+
+function readTargetRole(
+  id: string,
+  { target_role: targetRole, locked_to: lockedTo }: XmlElement['attributes'],
+  isParentDisabled: boolean,
+): Pick<Resource, 'disabled' | 'disabledBy'> {
+  if (lockedTo)
+    return { disabled: true, disabledBy: { kind: 'locked', name: lockedTo } };
+  const disabled = isParentDisabled || targetRole?.toLowerCase() === 'stopped';
+  const isRestricted = disabled || isUnpromotedRole(targetRole);
+  return {
+    disabled,
+    disabledBy: isRestricted ? { kind: 'disabled', name: id } : undefined,
+  };
+}
+
+function readPlacement(
+  element: XmlElement,
+  agent: string,
+  hosts: ContainerHosts,
+): Pick<Resource, 'active' | 'duplicates' | 'starting'> {
+  const { role, active, failed, failure_ignored: failureIgnored } = element.attributes;
+  // "cached" means that the node is online. Otherwise the resource's state is unknown.
+  const nodes = listChildren(element, 'node')
+    .filter(({ attributes }) => isTrue(active) && isTrue(attributes.cached))
+    .flatMap(({ attributes }) => resolveHost(attributes.name, hosts) ?? []);
+  const createInstance = (node: string): ResourceInstance => ({
+    node,
+    promoted: isPromotedRole(role) || role === 'Demoting',
+    failed: isTrue(failed),
+    ...(isTrue(failureIgnored) && { failureIgnored: true }),
+    ...((role === 'Stopping' || role === 'Demoting') && { stopping: true }),
+  });
+  // A live migration involves two nodes, and a second copy of a fence device is harmless.
+  const allowsSeveralNodes = role === 'Migrating' || isFenceDevice({ agent });
+  return {
+    active: role === 'Starting' ? [] : nodes.map(createInstance),
+    duplicates: nodes.length > 1 && !allowsSeveralNodes ? nodes : [],
+    starting: role === 'Starting' || role === 'Promoting' ? nodes : [],
+  };
+}
+
+function mergeInstances(first: Resource, second: Resource): Resource {
+  const activeByNode = new Map<string, ResourceInstance>();
+  for (const instance of [...first.active, ...second.active]) {
+    if (instance.promoted || !activeByNode.has(instance.node))
+      activeByNode.set(instance.node, instance);
+  }
+  return {
+    ...first,
+    promotable: first.promotable || second.promotable,
+    disabled: first.disabled || second.disabled,
+    disabledBy: first.disabledBy ?? second.disabledBy,
+    managed: first.managed && second.managed,
+    blocked: first.blocked || second.blocked,
+    failed: first.failed || second.failed,
+    active: [...activeByNode.values()],
+    starting: [...first.starting, ...second.starting],
+    duplicates: [...(first.duplicates ?? []), ...(second.duplicates ?? [])],
+  };
+}

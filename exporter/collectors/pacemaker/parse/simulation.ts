@@ -1,73 +1,96 @@
-import type { Cause } from '../causes.ts';
-import { inWords, servingIn } from '../resource-status.ts';
-import type { Finding, PacemakerState, Resource } from '../state.ts';
-import { type Element, elements, parseXml } from './xml.ts';
+import { type Cause, type CauseKind, HELPER_CAUSE_KINDS } from '../causes.ts';
+import { completeCause, listServingInstances } from '../resource-status.ts';
+import {
+  FINDING_KINDS,
+  type Finding,
+  type PacemakerState,
+  type Resource,
+} from '../state.ts';
+import { listChildren, parseXml, type XmlElement } from './xml.ts';
 
-// pacemaker-status tries on copies of the configuration what could be repaired or
-// changed. The reason is what has to change before Pacemaker's scheduler runs the
-// resource.
+// The helper applies candidate repairs to copies of the CIB. The cause of a stopped
+// resource is the repair after which Pacemaker's scheduler would start it.
 
-/** Why resources do not run, by their ids. */
-export type Reasons = ReadonlyMap<string, Cause>;
+/** The causes that keep resources from running in a simulation, by resource ID. */
+export type CausesByResource = ReadonlyMap<string, Cause>;
 
-export const readReasons = (xml: string): Reasons =>
+/** Parses the `reason` elements in the helper's reasons.xml or losses.xml. */
+export const parseCauses = (xml: string): CausesByResource =>
   new Map(
     parseXml(xml)
       .filter(({ tagName }) => tagName === 'reason')
-      .map((reason) => [
-        String(reason.attributes.resource),
-        { ...causeOf(reason), others: elements(reason.children).map(causeOf) },
+      .map((element) => [
+        String(element.attributes.resource),
+        { ...readCause(element), others: listChildren(element).map(readCause) },
       ]),
   );
 
-const causeOf = ({ attributes: at }: Element): Cause => ({
-  kind: String(at.kind),
-  name: at.name ?? '',
-  detail: at.detail ?? '',
-  nodes: at.nodes?.split(' ').filter(Boolean).sort() ?? [],
-  effects: at.effects ?? undefined,
+const readCause = ({ attributes }: XmlElement): Cause => ({
+  ...readKind(String(attributes.kind), HELPER_CAUSE_KINDS),
+  name: attributes.name ?? '',
+  detail: attributes.detail ?? '',
+  nodes: attributes.nodes?.split(' ').filter(Boolean).sort() ?? [],
+  effects: attributes.effects ?? undefined,
 });
 
-export const readFindings = (xml: string): Finding[] =>
+/** Parses all other elements in the helper's reasons.xml. Their tag is the kind of finding. */
+export const parseFindings = (xml: string): Finding[] =>
   parseXml(xml)
     .filter(({ tagName }) => tagName !== 'reason')
-    .map(({ tagName: kind, attributes: { resource, node, other } }) => ({
-      kind,
+    .map(({ tagName, attributes: { resource, node, other } }) => ({
+      ...readKind(tagName, FINDING_KINDS),
       resource: `${resource}`,
-      node: `${node}`,
-      other: `${other}`,
+      node: node ?? '',
+      otherNode: other ?? '',
     }));
 
-/** Somebody wants that, or others have taken the place of the resource. */
-const isIntended = ({ kind }: Cause): boolean =>
-  /^(rival|full|schedule|disabled|stopAll|ticket|locked)$/.test(kind);
+/** A newer helper can write kinds that this release does not know. */
+function readKind<Kind extends string>(
+  helperKind: string,
+  knownKinds: readonly Kind[],
+): { kind: Kind } | { kind: 'unrecognized'; helperKind: string } {
+  const kind = knownKinds.find((known) => known === helperKind);
+  return kind === undefined ? { kind: 'unrecognized', helperKind } : { kind };
+}
 
-/** Adds why resources do not run. Some of them are stopped on purpose. */
-export const withReasons = (
+/** The operator has chosen these causes, or has given other resources precedence. */
+const INTENTIONAL_KINDS = new Set<CauseKind>([
+  'disabled',
+  'full',
+  'locked',
+  'rival',
+  'schedule',
+  'stopAll',
+  'ticket',
+]);
+
+/** Attaches causes to the stopped resources, and marks intentional stops as disabled. */
+export const applyCauses = (
   state: PacemakerState,
-  reasons: Reasons,
+  causes: CausesByResource,
 ): PacemakerState => ({
   ...state,
   resources: state.resources.map((resource) =>
-    withReason(resource, reasons.get(resource.id), state),
+    applyCause(resource, causes.get(resource.id), state),
   ),
 });
 
-function withReason(
+function applyCause(
   resource: Resource,
-  reason: Cause | undefined,
+  simulated: Cause | undefined,
   state: PacemakerState,
 ): Resource {
   const { active, disabled, blocked } = resource;
-  // The status can be newer than the reason.
-  if (!reason || servingIn(resource).length > 0) return resource;
-  const cause = inWords(reason, resource, state);
-  if (!isIntended(reason)) return disabled ? resource : { ...resource, cause };
+  // The status can be newer than the simulation.
+  if (!simulated || listServingInstances(resource).length > 0) return resource;
+  const cause = completeCause(simulated, resource, state);
+  if (!INTENTIONAL_KINDS.has(cause.kind))
+    return disabled ? resource : { ...resource, cause };
   return {
     ...resource,
     disabled: disabled || active.length === 0,
     disabledBy: cause,
-    // Pacemaker calls it blocked if it waits for a ticket whose loss freezes it.
+    // crm_mon shows a stopped resource as blocked if its ticket has loss-policy=freeze.
     blocked: blocked && active.length > 0,
   };
 }

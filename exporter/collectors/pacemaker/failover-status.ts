@@ -1,0 +1,116 @@
+import type { FailoverBlocker } from '../../model/service.ts';
+import { overSsh } from '../../util/shell.ts';
+import { formatList } from '../../util/text.ts';
+import type { CollectorReport } from '../collector.ts';
+import { explainCause } from './causes.ts';
+import { isServedElsewhere } from './failover.ts';
+import { findFencingObstacle } from './fencing.ts';
+import { cachePerSnapshot, findNode } from './lookup.ts';
+import { listServingNodes, type ServiceGroup } from './service-groups.ts';
+import type { PacemakerServiceStatus } from './service-status.ts';
+import type { PacemakerState, Resource } from './state.ts';
+
+/** What the exporter on one node predicts for the failure of that node. */
+export type FailoverPrediction = Pick<CollectorReport<never>, 'notReady' | 'losses'>;
+
+/** The failover predictions by Corosync node ID. A node without an exporter has no entry. */
+export type PredictionsByNodeId = ReadonlyMap<number, FailoverPrediction>;
+
+/** Determines whether a running service would survive the failure of any one of its nodes. */
+export function determineFailoverStatus(
+  service: ServiceGroup,
+  state: PacemakerState,
+  predictions: PredictionsByNodeId,
+): PacemakerServiceStatus {
+  const getPrediction = (nodeName: string): FailoverPrediction | undefined => {
+    const id = findNode(state, nodeName)?.id;
+    return id === undefined ? undefined : predictions.get(id);
+  };
+  const risks = service.nodes.flatMap((node) =>
+    service.resources
+      .filter(({ active }) => active.some((instance) => instance.node === node))
+      .flatMap(
+        (each) => findFailoverRisk(each, node, state, getPrediction(node)) ?? [],
+      ),
+  );
+  const risk = risks.find(({ kind }) => kind !== 'failoverUnknown') ?? risks[0];
+  if (risk) return risk;
+  const nodes = listServingNodes(service);
+  if (nodes.some((node) => getPrediction(node)?.notReady)) return { kind: 'ready' };
+  const withoutExporter = nodes.filter((node) => !getPrediction(node));
+  return {
+    kind: 'failoverUnknown',
+    ...explainMissingPrediction(nodes, withoutExporter, state),
+  };
+}
+
+function explainMissingPrediction(
+  nodes: readonly string[],
+  withoutExporter: readonly string[],
+  state: PacemakerState,
+): { reason: string; command: string } {
+  const isRemote = (name: string): boolean => {
+    const node = findNode(state, name);
+    return node !== undefined && node.id === undefined;
+  };
+  if (nodes.every(isRemote)) {
+    return {
+      reason: 'the exporter does not simulate the failure of a remote node',
+      command: 'crm_simulate --live-check --show-scores',
+    };
+  }
+  const [node] = withoutExporter;
+  if (node !== undefined) {
+    return {
+      reason: `no exporter reports from ${formatList(withoutExporter)}`,
+      command: overSsh(node, 'systemctl status corosync-exporter'),
+    };
+  }
+  return {
+    reason: 'the failover simulation is still running',
+    command: 'journalctl -u corosync-exporter-pacemaker -n 20',
+  };
+}
+
+/**
+ * Returns the status of a resource that would not, or might not, survive the failure of
+ * one node. Undefined if nothing speaks against a failover.
+ */
+export function findFailoverRisk(
+  resource: Resource,
+  node: string,
+  state: PacemakerState,
+  prediction: FailoverPrediction | undefined,
+): PacemakerServiceStatus | undefined {
+  const blockers = prediction && indexBlockers(prediction);
+  if (!blockers?.has(resource.id)) {
+    const cause = findFencingObstacle(node, state);
+    if (cause?.kind !== 'unknownTargets' || isServedElsewhere(resource, node))
+      return undefined;
+    const { text: reason, command } = explainCause(cause);
+    return { kind: 'failoverUnknown', node, reason, command };
+  }
+  // A peer omits the causes if its report would otherwise be too large.
+  const {
+    why: reason = `the simulation on ${node} finds no node to take over`,
+    command = 'crm_simulate --live-check --show-scores',
+    device,
+    isMeant: isIntentional,
+  } = blockers.get(resource.id) ?? {};
+  return isIntentional
+    ? { kind: 'pinned', reason, command }
+    : { kind: 'notReady', node, reason, command, device };
+}
+
+/** Maps the ID of each resource that could not fail over to its blocker, if that is known. */
+const indexBlockers = cachePerSnapshot(
+  ({ notReady = [], losses = [] }: FailoverPrediction) => {
+    const blockers = new Map<string, FailoverBlocker | undefined>(
+      notReady.map((id) => [id, undefined]),
+    );
+    for (const blocker of losses)
+      for (const id of blocker.resources)
+        if (blockers.has(id)) blockers.set(id, blockers.get(id) ?? blocker);
+    return blockers;
+  },
+);

@@ -1,0 +1,109 @@
+import type { ServiceEvent } from '../../model/service.ts';
+import type { PacemakerNode, PacemakerState, Resource } from './state.ts';
+
+// Indexed lookups in a snapshot. A cluster can have thousands of resources and events, so
+// a linear search inside a loop over the resources would be too slow.
+
+/** Wraps a function of a snapshot, or of a part of one, so that it runs once per object. */
+export function cachePerSnapshot<Snapshot extends object, Result>(
+  compute: (snapshot: Snapshot) => Result,
+): (snapshot: Snapshot) => Result {
+  const results = new WeakMap<Snapshot, Result>();
+  return (snapshot) => {
+    if (!results.has(snapshot)) results.set(snapshot, compute(snapshot));
+    return results.get(snapshot) as Result;
+  };
+}
+
+/** Groups items under each of their keys, in their order. Undefined keys are skipped. */
+export function groupByKeys<Item>(
+  items: Iterable<Item>,
+  getKeys: (item: Item) => readonly (string | undefined)[],
+): ReadonlyMap<string, readonly Item[]> {
+  const groups = new Map<string, Item[]>();
+  for (const item of items) {
+    for (const key of getKeys(item)) {
+      if (key === undefined) continue;
+      const group = groups.get(key);
+      if (group) group.push(item);
+      else groups.set(key, [item]);
+    }
+  }
+  return groups;
+}
+
+/** Lists the ID of a resource, and those of the group, clone and bundle that contain it. */
+export const listResourceNames = ({ id, group, clone, bundle }: Resource): string[] =>
+  [id, group, clone, bundle].filter((name) => name !== undefined);
+
+const indexResources = cachePerSnapshot((resources: readonly Resource[]) => ({
+  byId: new Map(resources.map((resource) => [resource.id, resource])),
+  byName: groupByKeys(resources, listResourceNames),
+}));
+
+const indexDependents = cachePerSnapshot((resources: readonly Resource[]) =>
+  groupByKeys(resources, ({ dependencies }) =>
+    dependencies.map(({ resource, colocated }) => (colocated ? undefined : resource)),
+  ),
+);
+
+const indexNodes = cachePerSnapshot(
+  (nodes: readonly PacemakerNode[]) => new Map(nodes.map((node) => [node.name, node])),
+);
+
+const indexEvents = cachePerSnapshot((events: readonly ServiceEvent[]) =>
+  groupByKeys(events, (event) => ('resource' in event ? [event.resource] : [])),
+);
+
+type WithResources = Pick<PacemakerState, 'resources'>;
+type WithEvents = Pick<PacemakerState, 'events'>;
+
+/** Finds a resource by its ID. */
+export const findResource = (state: WithResources, id: string): Resource | undefined =>
+  indexResources(state.resources).byId.get(id);
+
+/** Lists the resources that a name stands for: one primitive, or a group, clone or bundle. */
+export const listMembers = (state: WithResources, name: string): readonly Resource[] =>
+  indexResources(state.resources).byName.get(name) ?? [];
+
+/** Lists the resources that a group or an order constraint starts directly after this one. */
+export const listDependents = (state: WithResources, id: string): readonly Resource[] =>
+  indexDependents(state.resources).get(id) ?? [];
+
+/** Finds a node by its Pacemaker name. */
+export const findNode = (
+  { nodes }: PacemakerState,
+  name: string,
+): PacemakerNode | undefined => indexNodes(nodes).get(name);
+
+/** Lists the events of one resource, the newest first. */
+export const listResourceEvents = (
+  { events }: WithEvents,
+  resource: string,
+): readonly ServiceEvent[] => indexEvents(events).get(resource) ?? [];
+
+/** Finds the latest start, promotion or failure of a resource, on one node or on any. */
+export const findLastStartOrFailure = (
+  state: WithEvents,
+  resource: string,
+  onNode?: string,
+): ServiceEvent | undefined =>
+  listResourceEvents(state, resource).find(
+    ({ kind, node }) =>
+      (kind === 'started' || kind === 'promoted' || kind === 'failed') &&
+      (onNode === undefined || node === onNode),
+  );
+
+/** A failed operation of a resource, with the exit reason of its agent. */
+export type FailureEvent = Extract<ServiceEvent, { kind: 'failed' }>;
+
+/** Finds the latest failure of a resource on any of the given nodes. */
+export const findLastFailure = (
+  state: WithEvents,
+  resource: string,
+  nodes: readonly string[],
+): FailureEvent | undefined =>
+  listResourceEvents(state, resource).find(
+    (event): event is FailureEvent =>
+      event.kind === 'failed' && nodes.includes(event.node),
+  );

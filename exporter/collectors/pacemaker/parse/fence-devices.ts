@@ -1,0 +1,93 @@
+import { isFenceDevice } from '../resource-status.ts';
+import type { Resource } from '../state.ts';
+import type { Cib, NameValuePairs } from './cib.ts';
+import { isNonZeroDuration } from './values.ts';
+
+/** `delay` is a parameter of the fence agent, and the others are Pacemaker's own. */
+const DELAY_PARAMETERS = ['pcmk_delay_base', 'pcmk_delay_max', 'delay'];
+
+/** Agents that only assist other devices, and cannot fence a node by themselves. */
+const AUXILIARY_AGENT_SUFFIXES = ['_kdump', '_heuristics_ping'];
+
+/** Whether Pacemaker, or one of the given fence devices, waits before it fences a node. */
+export const hasFencingDelay = (devices: readonly Resource[], cib: Cib): boolean =>
+  isNonZeroDuration(cib.options.get('priority-fencing-delay')) ||
+  devices.some(({ id }) => {
+    const parameters = cib.getParameters(id);
+    return DELAY_PARAMETERS.some((name) => isNonZeroDuration(parameters.get(name)));
+  });
+
+/** Determines from its parameters which nodes a fence device can fence. */
+export function readFenceTargets(
+  { id, agent }: Resource,
+  cib: Cib,
+): Resource['targets'] {
+  if (!isFenceDevice({ agent }) || !cib.hasResource(id)) return undefined;
+  const parameters = cib.getParameters(id);
+  const hostList = parameters.get('pcmk_host_list');
+  const hostMap = parameters.get('pcmk_host_map');
+  const hostCheck =
+    parameters.get('pcmk_host_check') ?? (hostList || hostMap ? 'static-list' : '');
+  if (hostCheck === 'none') return undefined;
+  if (hostCheck === 'static-list') return parseHostNames(hostList, hostMap);
+  // SBD can fence any node, because each node writes its own name to the devices.
+  if (agent.endsWith('_sbd') || agent.endsWith('/sbd')) return undefined;
+  const named = listNodesInParameters(parameters, cib);
+  return named.length > 0 ? named : 'unknown';
+}
+
+/** A host map assigns the ports of a power switch, as in `node1:1,2;node2:3`. */
+const parseHostNames = (hostList = '', hostMap = ''): string[] =>
+  [
+    ...(hostList.match(/[^\s,;]+/g) ?? []),
+    ...(hostMap.match(/[^\s;:=]+(?=[:=])/g) ?? []),
+  ].map((name) => name.toLowerCase());
+
+/** A device for a single node usually names it in a parameter such as `hostname`. */
+function listNodesInParameters(parameters: NameValuePairs, { nodes }: Cib): string[] {
+  const nodeNames = new Set(Array.from(nodes.keys(), (name) => name.toLowerCase()));
+  return [...parameters]
+    .filter(([name]) => !name.startsWith('pcmk_'))
+    .map(([, value]) => value.toLowerCase())
+    .filter((value) => nodeNames.has(value));
+}
+
+/**
+ * Lists the alternative ways to fence a node. Each one is a list of device IDs, all of
+ * which must succeed. `devices` holds all fence devices by ID.
+ */
+export function listFencingMethods(
+  nodeName: string,
+  devices: ReadonlyMap<string, Resource>,
+  { fencingLevels }: Cib,
+): string[][] {
+  const name = nodeName.toLowerCase();
+  const capableIds = [...devices.values()]
+    .filter(({ targets }) => !Array.isArray(targets) || targets.includes(name))
+    .map(({ id }) => id);
+  const isAuxiliary = (id: string): boolean =>
+    AUXILIARY_AGENT_SUFFIXES.some((suffix) => devices.get(id)?.agent.endsWith(suffix));
+  return applyTopology(name, fencingLevels, capableIds)
+    .filter((ids) => ids.every((id) => devices.has(id)))
+    .map((ids) => ids.filter((id) => !isAuxiliary(id)))
+    .filter((ids) => ids.length > 0);
+}
+
+/** If the topology has levels for a node, Pacemaker uses no other devices for it. */
+function applyTopology(
+  lowerCaseName: string,
+  levels: Cib['fencingLevels'],
+  capableIds: readonly string[],
+): string[][] {
+  const listDevices = (level: Cib['fencingLevels'][number]) =>
+    `${level.devices}`.split(',');
+  const ownLevels = levels.filter(
+    ({ target }) => target?.toLowerCase() === lowerCaseName,
+  );
+  if (ownLevels.length > 0) return ownLevels.map(listDevices);
+  // Any level for a pattern or an attribute could apply, so all their devices must work.
+  const possibleIds = levels.filter(({ target }) => !target).flatMap(listDevices);
+  return possibleIds.length > 0 && capableIds.length > 0
+    ? [[...new Set([...capableIds, ...possibleIds])]]
+    : capableIds.map((id) => [id]);
+}

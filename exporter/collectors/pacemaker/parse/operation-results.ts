@@ -1,0 +1,130 @@
+import { findLastStartOrFailure, groupByKeys } from '../lookup.ts';
+import type {
+  FailCount,
+  PacemakerState,
+  Resource,
+  ResourceInstance,
+} from '../state.ts';
+import type { Operation, ResourceHistory } from './operations.ts';
+import { isNonZeroDuration } from './values.ts';
+
+// Corrects crm_mon's summary of a resource with the results of its operations.
+
+const OCF_SUCCESS = 0;
+const OCF_ERR_UNIMPLEMENTED = 3;
+const OCF_RUNNING_PROMOTED = 8;
+/** This result and all higher ones mean that the resource is degraded, or not yet known. */
+const OCF_DEGRADED = 190;
+/** Wrong parameters, an unimplemented action, missing permissions or a missing program. */
+const OCF_HARD_ERRORS = new Set([2, OCF_ERR_UNIMPLEMENTED, 4, 5]);
+
+/** Returns the operations of a resource on a node, the oldest first. */
+export type OperationLookup = (resource: string, node: string) => readonly Operation[];
+
+/** Indexes resource histories. Clone instances and bundle parts can each have their own. */
+export function indexOperations(
+  histories: readonly ResourceHistory[],
+): OperationLookup {
+  const index = groupByKeys(histories, ({ resource, node }) => [`${resource} ${node}`]);
+  return (resource, node) =>
+    index.get(`${resource} ${node}`)?.flatMap(({ operations }) => operations) ?? [];
+}
+
+/**
+ * Removes failed instances from a resource that seems to run twice. crm_mon also lists a
+ * resource as active on the nodes where its probe has failed.
+ */
+export function dropFailedDuplicates(
+  resource: Resource,
+  history: Pick<PacemakerState, 'events'>,
+): Resource {
+  const { id, failed, active, duplicates = [] } = resource;
+  if (!failed || duplicates.length === 0) return resource;
+  const isRunning = (node: string): boolean =>
+    findLastStartOrFailure(history, id, node)?.kind !== 'failed';
+  const remaining = duplicates.filter(isRunning);
+  return {
+    ...resource,
+    active: active.filter(({ node }) => isRunning(node)),
+    duplicates: remaining.length > 1 ? remaining : [],
+  };
+}
+
+/**
+ * Marks an instance as failed while one of its monitors fails. With `on-fail=ignore`,
+ * crm_mon shows it as started.
+ */
+export function markIgnoredFailures(
+  resource: Resource,
+  getOperations: OperationLookup,
+): Resource {
+  const isFailing = ({ node, failureIgnored }: ResourceInstance): boolean => {
+    if (!failureIgnored) return false;
+    const operations = getOperations(resource.id, node);
+    const lastOneOff = operations.map(({ interval }) => !interval).lastIndexOf(true);
+    const monitors = operations.slice(lastOneOff + 1);
+    const latestResults = new Map(monitors.map(({ call, rc }) => [call, Number(rc)]));
+    return [...latestResults.values()].some(
+      (rc) => rc !== OCF_SUCCESS && rc !== OCF_RUNNING_PROMOTED && rc < OCF_DEGRADED,
+    );
+  };
+  if (!resource.active.some(isFailing)) return resource;
+  const active = resource.active.map((each) => ({ ...each, failed: isFailing(each) }));
+  return { ...resource, failed: true, active };
+}
+
+/**
+ * Lists the nodes on which a resource really is promoted. crm_mon can show a failed start
+ * as "Promoted" for a moment, so a failed instance counts only if its history confirms
+ * the role.
+ */
+export function listPromotedNodes(
+  { id, active }: Resource,
+  getOperations: OperationLookup,
+): string[] {
+  const hasReachedRole = (node: string): boolean => {
+    const operations = getOperations(id, node);
+    const lastStart = operations.map(({ task }) => task).lastIndexOf('start');
+    return operations
+      .slice(lastStart + 1)
+      .some(
+        ({ task, rc }) =>
+          Number(rc) === (task === 'promote' ? OCF_SUCCESS : OCF_RUNNING_PROMOTED),
+      );
+  };
+  return active
+    .filter(
+      ({ node, promoted, failed }) => promoted && (!failed || hasReachedRole(node)),
+    )
+    .map(({ node }) => node);
+}
+
+/** Whether Pacemaker has started a resource on a node, but runs no recurring monitor there. */
+export const lacksRecurringMonitor = (
+  { id, managed, active }: Resource,
+  getOperations: OperationLookup,
+): boolean =>
+  // Pacemaker cancels all monitors during maintenance.
+  managed &&
+  active.some(({ node }) => {
+    const operations = getOperations(id, node);
+    return operations.length > 0 && !operations.some(({ interval }) => interval);
+  });
+
+/** Lists the fail counts, with the highest one if several instances on a node have one. */
+export function listFailCounts(histories: readonly ResourceHistory[]): FailCount[] {
+  const failCounts = new Map<string, FailCount>();
+  for (const history of histories) {
+    const { resource, node, failCount: count, migrationThreshold: threshold } = history;
+    const hardError = history.operations.find(isHardError)?.rc_text ?? undefined;
+    const key = `${resource} ${node}`;
+    if (hardError || count > (failCounts.get(key)?.count ?? 0))
+      failCounts.set(key, { resource, node, count, threshold, hardError });
+  }
+  return [...failCounts.values()];
+}
+
+/** If a recurring monitor is unimplemented, Pacemaker only restarts the resource. */
+const isHardError = ({ rc, interval }: Operation): boolean =>
+  OCF_HARD_ERRORS.has(Number(rc)) &&
+  !(Number(rc) === OCF_ERR_UNIMPLEMENTED && isNonZeroDuration(interval));

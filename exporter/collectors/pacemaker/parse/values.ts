@@ -1,0 +1,34 @@
+import type { XmlAttribute } from './xml.ts';
+
+// The spellings of booleans, roles and scores in Pacemaker's XML.
+
+/** The number that Pacemaker uses for INFINITY in scores and fail counts. */
+export const SCORE_INFINITY = 1_000_000;
+
+/** Converts a Pacemaker score, such as `100` or `-INFINITY`, to a number. */
+export const parseScore = (score: XmlAttribute): number =>
+  Number(`${score}`.replace(/infinity/i, `${SCORE_INFINITY}`));
+
+/** Whether a boolean attribute in crm_mon's output is true. */
+export const isTrue = (value: XmlAttribute): boolean => value === 'true';
+
+/** Whether a duration such as `15s` or `0` is set, and is not zero. */
+export const isNonZeroDuration = (value: XmlAttribute): boolean =>
+  /[1-9]/.test(value ?? '');
+
+function createKeywordTest(...keywords: string[]): (value: XmlAttribute) => boolean {
+  const accepted = new Set(keywords);
+  return (value) => accepted.has(value?.toLowerCase() ?? '');
+}
+
+/** Whether a value in the CIB is one of Pacemaker's spellings of true. */
+export const isCibTrue = createKeywordTest('true', 'yes', 'on', 'y', '1');
+
+/** Whether a value in the CIB is one of Pacemaker's spellings of false. */
+export const isCibFalse = createKeywordTest('false', 'no', 'off', 'n', '0');
+
+/** Whether a value is the promoted role (`Master` in Pacemaker 2.0) or the promote action. */
+export const isPromotedRole = createKeywordTest('promoted', 'master', 'promote');
+
+/** Whether a value is the unpromoted role (`Slave` in Pacemaker 2.0). */
+export const isUnpromotedRole = createKeywordTest('unpromoted', 'slave');

@@ -1,0 +1,59 @@
+import { VotequorumFlag } from '../../../../src/index.ts';
+import { createProblem, type Problem } from '../../../model/problem.ts';
+import { sh } from '../../../util/shell.ts';
+import type { CorosyncState } from '../../corosync/state.ts';
+import { hasFlag } from '../../corosync/votequorum.ts';
+import { explainCause } from '../causes.ts';
+import * as checks from '../checks.ts';
+import { listFenceDevices } from '../fencing.ts';
+import { findDownCause, isDown } from '../resource-status.ts';
+import type { AssessedService } from '../services.ts';
+import type { PacemakerState } from '../state.ts';
+
+/**
+ * Reports the fence devices that have failed or are disabled. A device is skipped if the
+ * failover problem of a service already names it.
+ */
+export function* findUnavailableFenceDevices(
+  state: PacemakerState,
+  services: readonly AssessedService[],
+): Iterable<Problem> {
+  if (!state.fencing || state.maintenance) return;
+  const alreadyReported = new Set(services.map(({ status }) => status.device));
+  for (const device of listFenceDevices(state)) {
+    if (alreadyReported.has(device.id)) continue;
+    const cause = device.disabledBy ?? findDownCause(device, state);
+    if (!device.disabled && !isDown(device, state) && cause.kind !== 'retrying')
+      continue;
+    const { text, command } = explainCause(cause);
+    yield createProblem(
+      checks.PacemakerFenceDeviceUnavailable,
+      { resource: device.id },
+      { cause: text, command },
+    );
+  }
+}
+
+/** Reports a two-node cluster whose nodes would fence each other after a network failure. */
+export function* findFenceRace(
+  state: PacemakerState,
+  { configuration, votes }: CorosyncState,
+): Iterable<Problem> {
+  const [device] = listFenceDevices(state);
+  if (!state.fencing || state.hasFencingDelay || !device) return;
+  if (configuration?.nodes.length !== 2 || configuration.qdevice) return;
+  // With auto_tie_breaker only one node keeps quorum, and the other one does not fence
+  // unless Pacemaker ignores quorum.
+  const hasTieBreaker =
+    votes && hasFlag(votes, VotequorumFlag.VOTEQUORUM_INFO_AUTO_TIE_BREAKER);
+  if (hasTieBreaker && state.withoutQuorum !== 'ignore') return;
+  yield createProblem(
+    checks.PacemakerFenceRace,
+    {},
+    {
+      cause:
+        'the cluster has two nodes, no quorum device and no fencing delay (pcmk_delay_max, pcmk_delay_base, delay or priority-fencing-delay)',
+      command: sh`crm_resource --resource ${device.id} --set-parameter pcmk_delay_max --parameter-value 15s   # restarts only this device`,
+    },
+  );
+}

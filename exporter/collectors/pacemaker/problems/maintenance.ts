@@ -1,0 +1,83 @@
+import { createProblem, type Problem } from '../../../model/problem.ts';
+import { sh } from '../../../util/shell.ts';
+import { explainCause } from '../causes.ts';
+import * as checks from '../checks.ts';
+import { findNode } from '../lookup.ts';
+import { createUnmanagedCause, isUnmanaged } from '../resource-status.ts';
+import type { PacemakerNode, PacemakerState, Resource } from '../state.ts';
+
+/**
+ * Reports what the operator has turned off, usually for a short time: nodes in standby or
+ * maintenance, maintenance mode, unmanaged resources and disabled fencing.
+ */
+export function* findMaintenanceProblems(state: PacemakerState): Iterable<Problem> {
+  for (const node of state.nodes)
+    if (node.standby || node.maintenance) yield reportInactiveNode(node);
+
+  if (state.maintenance) {
+    const { command } = explainCause({ kind: 'maintenanceMode' });
+    const cause = 'the cluster option maintenance-mode is true';
+    yield createProblem(checks.PacemakerUnattended.cluster, {}, { cause, command });
+  } else {
+    for (const resource of state.resources)
+      if (isUnmanaged(resource) && !isOnNodeInMaintenance(resource, state))
+        yield reportUnmanagedResource(resource);
+  }
+
+  if (!state.fencing) {
+    yield createProblem(
+      checks.PacemakerFencingDisabled,
+      {},
+      {
+        cause: 'the cluster option stonith-enabled or fencing-enabled is false',
+        command: 'stonith_admin --list-registered',
+      },
+    );
+  }
+}
+
+function reportInactiveNode(node: PacemakerNode): Problem {
+  const { name, standby, standbyOnFail, maintenance, pending } = node;
+  const variant = standby ? 'standby' : 'maintenance';
+  const endStandby = sh`crm_standby --node ${name} --delete`;
+  const standbyCommand = standbyOnFail
+    ? 'crm_mon --one-shot --failcounts'
+    : `crm_mon --one-shot   # when the work is done, run "${endStandby}", which can move resources to ${name}`;
+  return createProblem(
+    checks.PacemakerUnattended[variant],
+    { node: name },
+    {
+      cause: standbyOnFail
+        ? 'a resource with on-fail=standby failed there'
+        : `its node attribute ${variant} is set`,
+      command: maintenance
+        ? explainCause({ kind: 'maintenance', nodes: [name] }).command
+        : standbyCommand,
+      // A node that only votes, and never runs Pacemaker, is in standby permanently.
+      forSeconds: pending ? Infinity : undefined,
+    },
+  );
+}
+
+/** The connection to a remote node has the node's name, and shares its maintenance. */
+const isOnNodeInMaintenance = (
+  { id, active }: Resource,
+  state: PacemakerState,
+): boolean =>
+  [id, ...active.map(({ node }) => node)].some(
+    (name) => findNode(state, name)?.maintenance,
+  );
+
+function reportUnmanagedResource(resource: Resource): Problem {
+  const cause = createUnmanagedCause(resource);
+  const setting = cause.isResourceMaintenance ? 'maintenance=true' : 'is-managed=false';
+  return createProblem(
+    checks.PacemakerUnattended.unmanaged,
+    { resource: resource.id },
+    {
+      cause: `${setting} applies to ${cause.name}`,
+      command: explainCause(cause).command,
+      owners: resource.active.map(({ node }) => node),
+    },
+  );
+}

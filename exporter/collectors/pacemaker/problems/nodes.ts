@@ -1,0 +1,145 @@
+import { createProblem, type Problem } from '../../../model/problem.ts';
+import { overSsh, sh } from '../../../util/shell.ts';
+import { formatList } from '../../../util/text.ts';
+import { type Cause, createRemovedNodeCause, explainCause } from '../causes.ts';
+import * as checks from '../checks.ts';
+import { listResourcesOnNode } from '../failover.ts';
+import { findLastFailure, findNode } from '../lookup.ts';
+import { findStopBlocker, isUnmanaged } from '../resource-status.ts';
+import type { PacemakerCluster, PacemakerNode, PacemakerState } from '../state.ts';
+
+type Advice = { readonly cause: string; readonly command: string };
+
+function advise(cause: Cause): Advice {
+  const { text, command } = explainCause(cause);
+  return { cause: text, command };
+}
+
+/** Reports what keeps Pacemaker from recovering resources: no DC, unclean or removed nodes. */
+export function* findRecoveryProblems(
+  state: PacemakerState,
+  removedNodes: readonly string[],
+): Iterable<Problem> {
+  for (const node of removedNodes)
+    yield createProblem(
+      checks.PacemakerStaleNode,
+      { node },
+      adviseOnRemovedNode(node, state),
+    );
+
+  const unclean = state.nodes.filter((node) => node.unclean);
+  if (unclean.length === 0 && !state.nodes.some(({ dc }) => dc)) {
+    yield createProblem(
+      checks.PacemakerNoDc,
+      {},
+      { cause: 'no node has won the DC election', command: 'crm_mon --one-shot' },
+    );
+  }
+  const variant = state.fencing ? 'unfenced' : 'unconfirmed';
+  for (const { name: node } of unclean) {
+    const advice = removedNodes.includes(node)
+      ? adviseOnRemovedNode(node, state)
+      : adviseOnUncleanNode(node, state);
+    yield createProblem(checks.PacemakerNodeUnclean[variant], { node }, advice);
+  }
+}
+
+function adviseOnRemovedNode(node: string, state: PacemakerState): Advice {
+  if (state.fencing && findNode(state, node)?.unclean)
+    return advise(createRemovedNodeCause(node));
+  return {
+    cause: `${node} is in the CIB, but no longer in corosync.conf, so it cannot rejoin`,
+    command: sh`crm_node --force --remove ${node}   # deletes the node from the CIB, and stops nothing`,
+  };
+}
+
+function adviseOnUncleanNode(node: string, state: PacemakerState): Advice {
+  if (!state.fencing) {
+    return {
+      cause: `Pacemaker is waiting for ${node} to join and report its resources`,
+      command: 'crm_mon --one-shot',
+    };
+  }
+  const lastAttempt = state.events.find(
+    (event) =>
+      event.node === node &&
+      (event.kind === 'fenced' || event.kind === 'fencingFailed'),
+  );
+  return {
+    cause:
+      lastAttempt?.kind === 'fencingFailed'
+        ? `the last attempt to fence ${node} failed`
+        : `Pacemaker is waiting for ${node} to be fenced`,
+    command: explainCause({ kind: 'unclean', name: node }).command,
+  };
+}
+
+/**
+ * Whether Pacemaker's controller runs on a node, but has not finished joining. crm_mon also
+ * shows a node as pending if Pacemaker never runs there.
+ */
+export function isJoining(
+  { pending, id }: PacemakerNode,
+  { groups }: PacemakerCluster,
+): boolean {
+  if (!pending || id === undefined) return false;
+  return Boolean(groups?.find(({ name }) => name === 'crmd')?.members[id]);
+}
+
+/** Reports the nodes on which Pacemaker runs, but has not finished joining the cluster. */
+export const findJoiningNodes = (
+  { nodes }: PacemakerState,
+  cluster: PacemakerCluster,
+): Problem[] =>
+  nodes
+    .filter((node) => !node.unclean && isJoining(node, cluster))
+    .map(({ name: node }) =>
+      createProblem(
+        checks.PacemakerNodeUnclean.joining,
+        { node },
+        {
+          cause: `Pacemaker runs on ${node}, but crm_mon shows the node as pending`,
+          command: overSsh(node, 'journalctl -u pacemaker -n 20'),
+        },
+      ),
+    );
+
+/** Reports the nodes on which Pacemaker is shutting down, and what each one waits for. */
+export const findShutdownProblems = (state: PacemakerState): Problem[] =>
+  state.nodes
+    .filter(({ shutdown, online }) => shutdown && online)
+    .map(({ name: node }) =>
+      createProblem(
+        checks.PacemakerNodeShuttingDown,
+        { node },
+        adviseOnShutdown(node, state),
+      ),
+    );
+
+/** Pacemaker exits as soon as it has stopped all managed resources on the node. */
+function adviseOnShutdown(node: string, state: PacemakerState): Advice {
+  const remaining = listResourcesOnNode(state, node).filter(
+    (each) => !isUnmanaged(each),
+  );
+  for (const resource of remaining) {
+    const blocker = findStopBlocker(resource, state);
+    if (blocker) return advise(blocker);
+  }
+  const stuck =
+    remaining.find(({ failed }) => failed) ?? remaining.find(({ blocked }) => blocked);
+  if (stuck) {
+    const reason = findLastFailure(state, stuck.id, [node])?.reason ?? 'it is blocked';
+    const cleanup = sh`crm_resource --cleanup --resource ${stuck.id} --node ${node}`;
+    return {
+      cause: `Pacemaker cannot stop ${stuck.id} (${reason})`,
+      command: `${overSsh(node, 'journalctl -u pacemaker --since -1h')}   # fix the error first: "${cleanup}" only retries the stop`,
+    };
+  }
+  return {
+    cause:
+      remaining.length > 0
+        ? `Pacemaker is waiting for ${formatList(remaining.map(({ id }) => id))} to stop`
+        : 'Pacemaker is completing its last actions',
+    command: 'crm_mon --one-shot',
+  };
+}

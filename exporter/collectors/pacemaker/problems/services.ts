@@ -1,0 +1,58 @@
+import { createProblem, type Problem } from '../../../model/problem.ts';
+import { HOUR_SECONDS } from '../../../util/time.ts';
+import * as checks from '../checks.ts';
+import { isUnmanaged } from '../resource-status.ts';
+import { listServingNodes } from '../service-groups.ts';
+import type { AssessedService } from '../services.ts';
+
+/** How long the operator can work on an unmanaged resource before its alerts fire. */
+const UNMANAGED_DELAY_SECONDS = 4 * HOUR_SECONDS;
+
+/** Reports the services that are down, starting or moving, or that could not fail over. */
+export const findServiceProblems = (services: readonly AssessedService[]): Problem[] =>
+  services.flatMap((service) => findServiceProblem(service) ?? []);
+
+function findServiceProblem(service: AssessedService): Problem | undefined {
+  const { name: resource, resources, status } = service;
+  const { kind, node, reason: cause, command = 'crm_mon --one-shot' } = status;
+  const nodes = node === undefined ? listServingNodes(service) : [node];
+  const details = { cause, command, blocksRebootOf: nodes, owners: nodes };
+  const isUnderMaintenance = resources.some(isUnmanaged) && !status.hasManagedFault;
+  const forSeconds = isUnderMaintenance ? UNMANAGED_DELAY_SECONDS : undefined;
+  switch (kind) {
+    case 'stopped':
+    case 'blocked':
+    case 'failed':
+    case 'partial':
+    case 'unpromoted':
+      return createProblem(
+        checks.PacemakerResourceDown[kind],
+        { resource },
+        { ...details, forSeconds },
+      );
+    case 'starting':
+    case 'moving':
+      return createProblem(
+        checks.PacemakerResourceStarting[kind],
+        { resource },
+        { cause, command },
+      );
+    case 'notReady':
+      return createProblem(
+        checks.PacemakerFailoverNotReady,
+        { resource, node: node ?? '' },
+        { ...details, forSeconds },
+      );
+    case 'failoverUnknown':
+    case 'stoppedForUnknownReason':
+      return createProblem(checks.PacemakerFailoverUnknown, { resource }, details);
+    // findDuplicateResources() reports this kind.
+    case 'duplicate':
+    case 'disabled':
+    case 'stoppedIntentionally':
+    case 'unpromotedIntentionally':
+    case 'pinned':
+    case 'ready':
+      return undefined;
+  }
+}

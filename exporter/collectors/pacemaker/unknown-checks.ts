@@ -1,0 +1,51 @@
+import { type CheckDefinition, listChecks } from '../../model/check.ts';
+import { CorosyncExporterHelperOutdated } from '../helper-checks.ts';
+import * as checks from './checks.ts';
+import type { PacemakerCluster } from './state.ts';
+
+const {
+  PacemakerDown,
+  PacemakerSbdDown,
+  PacemakerSbdMissing,
+  PacemakerSbdCannotFence,
+  PacemakerSbdDeviceDown,
+  ...statusChecks
+} = checks;
+
+/** The checks that need a current status from crm_mon. */
+const NEED_STATUS = listChecks({ ...statusChecks, CorosyncExporterHelperOutdated });
+
+/**
+ * The checks that need a simulation of the current status. PacemakerResourceDown is not
+ * among them: a running resource passes it, and a stopped one counts as moving, which
+ * inhibits the check for that resource alone.
+ */
+const NEED_SIMULATION = listChecks({
+  notReady: checks.PacemakerFailoverNotReady,
+  degraded: checks.PacemakerCloneDegraded,
+  notInterleaved: checks.PacemakerCloneNotInterleaved,
+  device: checks.PacemakerFenceDeviceUnavailable,
+  monitor: checks.PacemakerMonitorMissing,
+  wouldDuplicate: checks.PacemakerRebootWouldDuplicateResource,
+  wouldStop: checks.PacemakerRebootWouldStopResource,
+});
+
+/** Lists the Pacemaker checks whose input is stale or missing in a snapshot. */
+export function findUnknownChecks(cluster: PacemakerCluster): CheckDefinition[] {
+  const { pacemaker, groups, sbd, votes, views, localId = 0 } = cluster;
+  if (pacemaker === 'absent') return [];
+  const unknown: CheckDefinition[] = [];
+  if (!groups) unknown.push(PacemakerSbdDown, PacemakerSbdMissing);
+  if (!sbd) unknown.push(PacemakerSbdCannotFence, PacemakerSbdDeviceDown);
+  if (typeof pacemaker === 'string') {
+    if (pacemaker !== 'silent') unknown.push(PacemakerDown);
+    return [...unknown, ...NEED_STATUS];
+  }
+  if (!votes) unknown.push(checks.PacemakerFenceRace);
+  if (pacemaker.settling) unknown.push(...NEED_SIMULATION);
+  // The helper publishes the failover prediction a moment after its other results.
+  else if (!views[localId]?.notReady) unknown.push(checks.PacemakerFailoverNotReady);
+  // An old helper cannot tell a resource that is down from one that was disabled.
+  if (pacemaker.unasked) unknown.push(checks.PacemakerResourceDown.stopped);
+  return unknown;
+}
