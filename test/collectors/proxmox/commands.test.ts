@@ -2,72 +2,79 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 
-// Commands for Proxmox VE that change something. Its own ha-manager (5.2) understood
-// each one, and its own simulator did this. `says`: what has to stand near the command,
-// wherever the exporter or a document has it.
+/**
+ * The commands that change something in Proxmox VE. Each one was accepted by ha-manager 5.2,
+ * and had this `effect` in Proxmox's simulator. `warning` must appear near the command,
+ * wherever the exporter or a document suggests it.
+ */
+const verifiedCommands: Readonly<Record<string, { effect: string; warning?: RegExp }>> =
+  {
+    'set ID --state disabled': { effect: 'stops ID if it runs', warning: /stops/ },
+    'set ID --state stopped': { effect: 'stops ID', warning: /stops/ },
+    'set ID --state ignored': { effect: 'stops managing ID, and leaves it as it is' },
+    'set ID --state started': { effect: 'starts ID where its configuration is' },
+    'crm-command arm-ha': {
+      effect: 'applies the state changes that were configured while HA was disarmed',
+      warning: /start, stop and move guests/,
+    },
+    'crm-command node-maintenance disable NODE': {
+      effect:
+        'migrates virtual machines back, and stops containers to start them there',
+      warning: /containers/,
+    },
+    'crm-command node-maintenance enable NODE': {
+      effect: 'migrates virtual machines, and stops containers to start them elsewhere',
+      warning: /containers/,
+    },
+    'rules add node-affinity NAME --resources ID --nodes NODE --strict 1': {
+      effect: 'moves ID to NODE',
+      warning: /moves it/,
+    },
+  };
 
-const tried: Readonly<Record<string, { did: string; says?: RegExp }>> = {
-  'set ID --state disabled': { did: 'stops ID if it runs', says: /stops/ },
-  'set ID --state stopped': { did: 'stops ID', says: /stops/ },
-  'set ID --state ignored': { did: 'forgets ID, which goes on as it is' },
-  'set ID --state started': { did: 'starts ID where its configuration is' },
-  'crm-command arm-ha': {
-    did: 'starts and stops what somebody has configured meanwhile',
-    says: /start, stop and move guests/,
-  },
-  'crm-command node-maintenance disable NODE': {
-    did: 'migrates virtual machines back, and stops containers to start them there',
-    says: /containers/,
-  },
-  'crm-command node-maintenance enable NODE': {
-    did: 'migrates virtual machines, and stops containers to start them elsewhere',
-    says: /containers/,
-  },
-  'rules add node-affinity NAME --resources ID --nodes NODE --strict 1': {
-    did: 'moves ID to NODE',
-    says: /moves it/,
-  },
-};
-
-const files = ['exporter/collectors/proxmox', 'docs', 'config'].flatMap((folder) =>
-  readdirSync(folder, { withFileTypes: true })
+const listFiles = (directory: string): string[] =>
+  readdirSync(directory, { withFileTypes: true })
     .filter((entry) => entry.isFile())
-    .map(({ name }) => join(folder, name)),
-);
+    .map(({ name }) => join(directory, name));
 
-/** The commands in a text, each with its section or the lines around it. */
-function commandsIn(text: string): { command: string; around: string }[] {
+const files = [
+  ...['exporter/collectors/proxmox', 'docs', 'config'].flatMap(listFiles),
+  ...listFiles('exporter/collectors/corosync').filter((path) => path.endsWith('.md')),
+];
+
+/** Finds the ha-manager commands in a text, each with its section and what follows it. */
+function findHaCommands(text: string): { command: string; around: string }[] {
   const found = text.matchAll(
     /ha-manager ((?:set|crm-command|rules add) [^`'"&;#\n]*)/g,
   );
   return Array.from(found, ({ 1: command = '', index }) => ({
     command: command
       .replace(/vm:100|\$\{id\}/, 'ID')
-      .replace(/\$\{other\.name\}|\$\(hostname\)/, 'NODE')
+      .replace(/\$\{node\}|\$\(hostname\)/, 'NODE')
       .trim(),
     around: `${text.slice(0, index).split(/^## /m).at(-1)}${text.slice(index, index + 300)}`,
   }));
 }
 
-test('each command was tried, and says what it interrupts', () => {
+test('every suggested ha-manager command was verified, and says what it interrupts', () => {
   const seen = new Set<string>();
   for (const file of files) {
-    for (const { command, around } of commandsIn(readFileSync(file, 'utf8'))) {
-      // The exporter puts the state behind it.
+    for (const { command, around } of findHaCommands(readFileSync(file, 'utf8'))) {
+      // The state is appended at run time.
       if (command.endsWith('--state')) continue;
-      expect(Object.keys(tried), file).toContain(command);
+      expect(Object.keys(verifiedCommands), file).toContain(command);
       seen.add(command);
-      // docs/updates.md describes the playbook.
+      // The documentation describes the effects of the playbook.
       if (file.endsWith('.yml')) continue;
-      const { did, says = /./ } = tried[command] ?? {};
-      expect(around, `${file}: ${command} ${did}`).toMatch(says);
+      const { effect, warning = /./ } = verifiedCommands[command] ?? {};
+      expect(around, `${file}: ${command} ${effect}`).toMatch(warning);
     }
   }
-  expect([...seen].sort()).toEqual(Object.keys(tried).sort());
+  expect([...seen].sort()).toEqual(Object.keys(verifiedCommands).sort());
 });
 
-/** Without a guest or a cluster, each of its programs understood these. */
-const understood = [
+/** Commands whose syntax the real programs accepted, on a node without guests or a cluster. */
+const acceptedCommands = [
   'pvecm delnode NAME',
   'pvecm nodes',
   'pvecm qdevice remove',
@@ -82,7 +89,7 @@ const understood = [
   'qm set 100 --ide2 none,media=cdrom',
 ];
 
-test('the other programs of Proxmox VE understand their commands', () => {
+test('every suggested qm, pvecm, pvesm and pvesr command has a verified syntax', () => {
   const found = new Set<string>();
   for (const file of files) {
     const commands = readFileSync(file, 'utf8').matchAll(
@@ -91,10 +98,10 @@ test('the other programs of Proxmox VE understand their commands', () => {
     for (const [command] of commands)
       found.add(
         command
-          .replace('${vm}', '100')
+          .replace('${vmid}', '100')
           .replace(/ on .*/, '')
           .trim(),
       );
   }
-  expect([...found].sort()).toEqual(understood);
+  expect([...found].sort()).toEqual(acceptedCommands);
 });

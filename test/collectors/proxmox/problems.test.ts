@@ -1,211 +1,232 @@
-import { writeFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { watchdogOf } from '../../../exporter/collectors/proxmox/problems.ts';
-import { ProxmoxReader } from '../../../exporter/collectors/proxmox/reader.ts';
-import { managerOf } from '../../../exporter/collectors/proxmox/services.ts';
+import { getLegacyLabels } from '../../../exporter/health/legacy-phrases.ts';
+import { needsAction } from '../../../exporter/model/problem.ts';
 import {
+  assess,
+  buildPinRule,
   type Files,
-  file,
-  idle,
-  messages,
+  IDLE_LRM,
+  identifyProblem,
   seconds,
   started,
-  stateOf,
   status,
-  textOf,
-  textsOf,
-  three,
+  THREE_GUESTS,
 } from './pve.ts';
 
-const lost =
-  'HA is not ready for a failure: if one more node fails, quorum is lost, and nodes with guests reset themselves.';
-const stuck =
-  'vm:100, vm:101 and ct:102 cannot fail over: the other nodes would lose quorum.';
-const resources = (...ids: string[]): Files => ({
-  'ha/resources.cfg': ids.map((id) => `${id.replace(':', ': ')}\n`).join('\n'),
+const buildResources = (id: string): Files => ({
+  'ha/resources.cfg': `${id.replace(':', ': ')}\n`,
 });
-const old = { timestamp: seconds() - 1_728_000 };
+const twentyDaysOld = { timestamp: seconds() - 20 * 86_400 };
 
-test.each<[what: string, files: Files, says: readonly string[], members?: number[]]>([
-  ['all is well', status(three), []],
-  [
-    'somebody has disarmed HA',
-    status(three, { disarm: {} }),
-    [
-      'HA recovers nothing: HA is disarmed.',
-      'vm:100, vm:101 and ct:102 cannot fail over: HA is disarmed.',
-    ],
-  ],
-  [
-    'the HA manager is dead',
-    status(three, { timestamp: 0 }),
-    [
-      'HA recovers nothing: the HA manager on node1 does not work.',
-      'ct:102 cannot fail over: the HA manager does not work.',
-    ],
-  ],
-  [
-    'it never ran, and shall run a guest',
-    { ...status({}), ...resources('vm:100'), 'ha/manager_status': '' },
-    [
-      'HA recovers nothing: no node has an HA manager that works.',
-      'vm:100 waits for the HA manager.',
-    ],
-  ],
-  [
-    'it stopped long before somebody gave it a guest',
-    { ...status({}, old), ...resources('vm:100') },
-    [
-      'HA recovers nothing: the HA manager on node1 does not work.',
-      'vm:100 waits for the HA manager.',
-    ],
-  ],
-  ['it rests, because it has no guests', status({}, old), []],
-  ['it sees a new guest in a moment', { ...status(three), ...resources('vm:200') }, []],
-  [
-    'a node without a LRM',
-    status(three, {}, { node3: { ...idle, timestamp: 0 } }),
-    [
-      'node3 has no LRM: the HA manager cannot start guests there.',
-      'vm:100, vm:101 and ct:102 cannot fail over: no LRM runs on node3.',
-    ],
-  ],
-  [
-    'one node is missing, and one has guests',
-    status(three, {}, { node2: idle, node3: idle }),
-    [lost, stuck],
-    [1, 2],
-  ],
-  [
-    'one node with guests is missing',
-    status({ ...three, 'vm:103': started('node3'), 'vm:104': started('node3') }),
-    [
-      lost,
-      stuck,
-      'vm:103 and vm:104 are down: node3 is gone, and others take over its guests within four minutes.',
-    ],
-    [1, 2],
-  ],
-])('%s', (_, files, says, members = [1, 2, 3]) => {
-  expect(textsOf(files, { members })).toEqual(says);
+const MANAGER_DOWN = 'ProxmoxHaDown/manager';
+const QUEUED = { 'ProxmoxGuestQueued/stalled vm:100': 'ha/resources.cfg' };
+const expectNoneReady = (cause: string) => ({
+  'ProxmoxFailoverNotReady vm:100 node1': cause,
+  'ProxmoxFailoverNotReady vm:101 node1': cause,
+  'ProxmoxFailoverNotReady ct:102 node2': cause,
+});
+const NO_MARGIN = {
+  ProxmoxNoQuorumMargin: 'node1 and node2',
+  ...expectNoneReady('the remaining nodes would lose quorum'),
+};
+
+interface Case {
+  readonly title: string;
+  readonly files: Files;
+  readonly members?: readonly number[];
+  /** The problems that need action, in order, each with a part of its cause. */
+  readonly expected: Readonly<Record<string, string>>;
+}
+
+test.each<Case>([
+  {
+    title: 'a healthy cluster has no problem',
+    files: status(THREE_GUESTS),
+    expected: {},
+  },
+  {
+    title: 'no guest can fail over while HA is disarmed',
+    files: status(THREE_GUESTS, { disarm: {} }),
+    expected: {
+      [MANAGER_DOWN]: 'HA is disarmed',
+      ...expectNoneReady('HA is disarmed'),
+    },
+  },
+  {
+    title: 'a dead HA manager is only replaced if its own node fails',
+    files: status(THREE_GUESTS, { timestamp: 0 }),
+    expected: {
+      [MANAGER_DOWN]: 'pve-ha-crm on node1',
+      'ProxmoxFailoverNotReady ct:102 node2': 'the HA manager on node1 is not active',
+    },
+  },
+  {
+    title: 'a guest waits for an HA manager that has never run',
+    files: { ...status({}), ...buildResources('vm:100'), 'ha/manager_status': '' },
+    expected: { [MANAGER_DOWN]: 'any online node', ...QUEUED },
+  },
+  {
+    title: 'a guest waits for an HA manager that stopped long ago',
+    files: { ...status({}, twentyDaysOld), ...buildResources('vm:100') },
+    expected: { [MANAGER_DOWN]: 'pve-ha-crm on node1', ...QUEUED },
+  },
+  {
+    title: 'an HA manager without guests may be idle',
+    files: status({}, twentyDaysOld),
+    expected: {},
+  },
+  {
+    title: 'a guest that was just added needs no action',
+    files: { ...status(THREE_GUESTS), ...buildResources('vm:200') },
+    expected: {},
+  },
+  {
+    title: 'a dead LRM on an idle node endangers the guests of all other nodes',
+    files: status(THREE_GUESTS, {}, { node3: { ...IDLE_LRM, timestamp: 0 } }),
+    expected: {
+      'ProxmoxHaDown/lrm node3': 'has not updated its status',
+      ...expectNoneReady('pve-ha-lrm is not running on node3'),
+    },
+  },
+  {
+    title: 'two of three nodes have no quorum margin',
+    files: status(THREE_GUESTS, {}, { node2: IDLE_LRM, node3: IDLE_LRM }),
+    members: [1, 2],
+    expected: NO_MARGIN,
+  },
+  {
+    title: 'the guests of an offline node are down until they are recovered',
+    files: status({
+      ...THREE_GUESTS,
+      'vm:103': started('node3'),
+      'vm:104': started('node3'),
+    }),
+    members: [1, 2],
+    expected: {
+      ...NO_MARGIN,
+      'ProxmoxGuestDown/stopped vm:103': 'node3 is offline, and the HA manager needs',
+      'ProxmoxGuestDown/stopped vm:104': 'node3 is offline, and the HA manager needs',
+    },
+  },
+])('$title', ({ files, members, expected }) => {
+  const problems = assess(files, { members }).problems.filter(needsAction);
+  expect(problems.map((problem) => [identifyProblem(problem), problem.cause])).toEqual(
+    Object.entries(expected).map(([id, cause]) => [id, expect.stringContaining(cause)]),
+  );
 });
 
-test('a node that is about to go says for which guests it waits', () => {
-  const departureOf = (mode: string, rules = '') =>
-    messages(
-      { ...status(three, {}, { node2: { mode } }), 'ha/rules.cfg': rules },
-      { outlook: { quorate: true }, isComplete: true },
-    ).map(({ text, command }) => [text, command]);
-  expect(departureOf('maintenance')).toEqual([
-    ['node2 is in maintenance.', 'ha-manager status'],
+test('a per-instance alert is raised by the affected node', () => {
+  const lrms = { node2: { mode: 'maintenance' }, node3: { timestamp: 0 } };
+  const { problems } = assess(status(THREE_GUESTS, { disarm: {} }, lrms));
+  const perInstance = problems.filter(({ check }) => check.perInstance);
+  expect(perInstance.map((each) => [identifyProblem(each), each.alertingNode])).toEqual(
+    [
+      [MANAGER_DOWN, ''],
+      ['ProxmoxHaDown/lrm node3', 'node3'],
+      ['ProxmoxMaintenance node2', 'node2'],
+    ],
+  );
+});
+
+test('a node that is out of service alerts sooner if a guest cannot leave it', () => {
+  const findProblems = (mode: string, rules: Files = {}) =>
+    assess({ ...status(THREE_GUESTS, {}, { node2: { mode } }), ...rules }).problems;
+  expect(findProblems('maintenance')).toMatchObject([
+    {
+      check: { id: 'ProxmoxMaintenance' },
+      labels: { node: 'node2' },
+      command: 'ha-manager status',
+      forSeconds: 4 * 3600,
+      blocksRebootOf: 'others',
+    },
   ]);
-  const pin = 'node-affinity: pin\n\tnodes node2\n\tresources ct:102\n\tstrict 1\n';
-  expect(departureOf('shutdown', pin)).toEqual([
-    [
-      'node2 is shutting down: it waits for ct:102, which cannot move.',
-      'ha-manager set ct:102 --state stopped   # stops it, so that its node can go. Afterwards: --state started',
-    ],
+  expect(findProblems('shutdown', buildPinRule('ct:102', 'node2'))).toMatchObject([
+    {
+      check: { id: 'ProxmoxNodeShuttingDown' },
+      labels: { node: 'node2' },
+      cause: 'the node is waiting for ct:102, which cannot move',
+      command: expect.stringContaining(
+        'ha-manager set ct:102 --state stopped   # stops',
+      ),
+      forSeconds: 15 * 60,
+    },
   ]);
 });
 
-test('another node takes over from the HA manager within three minutes', () => {
-  const texts = (age: number) =>
-    textsOf(status({ 'vm:100': started('node2') }, { timestamp: seconds() - age }), {
-      members: [2, 3],
-      outlook: { quorate: true },
-    });
-  expect(texts(170)).toEqual([]);
-  expect(texts(200)).toEqual([
-    'HA recovers nothing: no node has an HA manager that works.',
-  ]);
+test('another node has three minutes to replace the HA manager of a failed node', () => {
+  const findProblems = (ageSeconds: number) => {
+    const files = status(
+      { 'vm:100': started('node2') },
+      { timestamp: seconds() - ageSeconds },
+    );
+    return assess(files, { members: [2, 3], keepsQuorum: true }).problems;
+  };
+  expect(findProblems(170)).toEqual([]);
+  expect(findProblems(200).map(identifyProblem)).toEqual([MANAGER_DOWN]);
 });
 
-test('the page knows which guests nobody recovers', () => {
-  const files = {
+test('running guests outside HA are counted per node', () => {
+  const { problems } = assess({
     ...status({ 'vm:100': started('node1') }),
     guests: [
-      // A guest that stands still is in HA, too.
+      // A paused guest still counts as managed.
       'vm:100 node1 io-error',
       'vm:107 node1 running',
       'ct:108 node1 ',
       'vm:109 node1 stopped',
       'vm:110 node2 running',
     ].join('\n'),
-  };
-  expect(textsOf(files, { isComplete: true })).toEqual([
-    '1 of 3 guests on node1 and no guest on node2 are in HA.',
-    'vm:100 is down: it is paused, because its disk has failed or is full.',
+  });
+  expect(problems.map(identifyProblem)).toEqual([
+    'ProxmoxGuestsOutsideHa node1',
+    'ProxmoxGuestsOutsideHa node2',
+    'ProxmoxGuestDown/stopped vm:100',
+  ]);
+  expect(
+    problems.slice(0, 2).map((each) => [each.cause, getLegacyLabels(each).about]),
+  ).toEqual([
+    ['HA manages 1 of 3 guests', '1 of 3 guests on node1'],
+    ['HA manages 0 of 1 guest', 'no guest on node2'],
   ]);
 });
 
-test('a node with the server of the quorum device must not fail', () => {
-  const files = { ...status(three), device: 'ct:102 node2' };
-  const cost = 'so the cluster would lose two votes and its quorum';
-  expect(textsOf(files, { outlook: { quorate: false } })).toContain(
-    `node2 must not fail: the server of the quorum device is ct:102, which runs there, ${cost}.`,
-  );
-  expect(textsOf(files)).toEqual([]);
+test('the node that hosts the quorum server is reported if quorum depends on it', () => {
+  const files = { ...status(THREE_GUESTS), device: 'ct:102 node2' };
+  expect(assess(files, { keepsQuorum: false }).problems[0]).toMatchObject({
+    check: { id: 'ProxmoxQdeviceInCluster' },
+    labels: { node: 'node2' },
+    cause: expect.stringContaining('ct:102'),
+    blocksRebootOf: ['node2'],
+  });
+  expect(assess(files).problems).toEqual([]);
 });
 
 test('a command that can stop or move a guest says so', () => {
+  const inMaintenance = { node2: { maintenance: 1 }, node3: { maintenance: 1 } };
   const commands = [
-    status(three, { disarm: {} }),
-    status(three, {
-      node_request: { node2: { maintenance: 1 }, node3: { maintenance: 1 } },
-    }),
-    status({ ...three, 'vm:100': { node: 'node1', state: 'error' } }),
-  ].flatMap((files) => messages(files).map(({ command }) => command));
-  const harmless = /^(ssh \S+ )?(less|pvecm|systemctl status|ha-manager status)/;
-  for (const command of commands.filter((each) => each && !harmless.test(each)))
+    status(THREE_GUESTS, { disarm: {} }),
+    status(THREE_GUESTS, { node_request: inMaintenance }),
+    status({ ...THREE_GUESTS, 'vm:100': { node: 'node1', state: 'error' } }),
+  ].flatMap((files) => assess(files).problems.map(({ command }) => command));
+  const readOnly = /^(ssh \S+ )?(less|pvecm|systemctl status|ha-manager status)/;
+  for (const command of commands.filter((each) => !readOnly.test(each)))
     expect(command).toMatch(/ {3}# .*(stop|move)/);
   expect(commands.join()).toMatch(/arm-ha.*node-maintenance.*--state disabled/);
 });
 
-test('the page knows whether the watchdog is armed, also without quorum', () => {
-  const proxmox = new ProxmoxReader(file);
-  const watchdog = (lrm: object, more = {}) => {
-    writeFileSync(file, textOf(status(three, more, { node1: lrm })));
-    proxmox.read([1, 2, 3]);
-    return watchdogOf(proxmox.last, 1);
-  };
-  expect(watchdog({})).toBe(
-    'After a minute without quorum or /etc/pve, node1 resets itself with 2 guests',
-  );
-  expect(watchdog(idle, { master_node: 'node2' })).toBe(
-    'HA is idle here, so no watchdog is armed',
-  );
-  expect(watchdog(idle)).toBe(
-    'The HA manager runs here, so node1 resets itself if Corosync hangs for a minute',
-  );
-  // People disarm HA before they work on the network.
-  expect(watchdog(idle, { disarm: { state: 'disarming' } })).toContain('resets itself');
-  expect(watchdog(idle, { disarm: { state: 'disarmed' } })).toContain('no watchdog');
-  // An LRM that crashes leaves the watchdog armed, and one that somebody stops does
-  // not.
-  const crashed = { timestamp: 1 };
-  expect(watchdog(crashed)).toContain('resets itself with');
-  expect(watchdog({ ...crashed, mode: 'restart' }, { master_node: 'node2' })).toContain(
-    'no watchdog',
-  );
-});
-
-test('a locked guest would run again after a failure, but not after a reboot', () => {
-  const files = {
-    ...status(three),
-    ...resources('vm:100'),
+test("a locked guest can fail over, but blocks its node's reboot", () => {
+  const { problems, services } = assess({
+    ...status(THREE_GUESTS),
+    ...buildResources('vm:100'),
     '100.conf': 'lock: snapshot',
-  };
-  const { problems, services } = managerOf(stateOf(files), () => ({
-    quorate: true,
-    lost: [],
-  }));
-  expect(services[0]?.status.text).toBe('would run again');
+  });
+  expect(services[0]?.status.text).toBe('can fail over');
   expect(problems).toMatchObject([
     {
-      about: 'vm:100',
-      what: 'is locked',
-      command: 'ssh node1 qm unlock 100   # if no task works on it',
-      needed: ['node1'],
+      check: { id: 'ProxmoxGuestLocked' },
+      labels: { guest: 'vm:100' },
+      command: expect.stringContaining('ssh node1 qm unlock 100   # only if no task'),
+      blocksRebootOf: ['node1'],
     },
   ]);
 });

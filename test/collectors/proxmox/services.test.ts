@@ -1,16 +1,15 @@
 import { expect, test } from 'vitest';
-import { managerOf } from '../../../exporter/collectors/proxmox/services.ts';
-import { started, stateOf, status } from './pve.ts';
+import { describeHaManager } from '../../../exporter/collectors/proxmox/services.ts';
+import { assess, buildContext, readState, started, status } from './pve.ts';
 
-test('a guest is away if it should run, and does not run on a node that is there', () => {
+test('a guest is unavailable if it should run, but does not run on an online node', () => {
   const guests = {
     'vm:100': started('node1'),
     'vm:101': started('node3'),
     'vm:102': { node: 'node1', state: 'stopped' },
   };
-  const resources = 'vm: 102\n\tstate stopped\n';
-  const files = { ...status(guests), 'ha/resources.cfg': resources };
-  const { services } = managerOf(stateOf(files, [1, 2]), () => ({ quorate: true }));
+  const files = { ...status(guests), 'ha/resources.cfg': 'vm: 102\n\tstate stopped\n' };
+  const { services } = assess(files, { members: [1, 2], keepsQuorum: true });
   expect(
     services.map(({ nodes, parts }) => [nodes[0], parts[0]?.isUnavailable]),
   ).toEqual([
@@ -20,8 +19,8 @@ test('a guest is away if it should run, and does not run on a node that is there
   ]);
 });
 
-test('a node in maintenance says so', () => {
-  const state = stateOf(status({}, {}, { node2: { mode: 'maintenance' } }));
-  const { nodes } = managerOf(state, () => ({ quorate: true }));
+test('a node in maintenance has a note', () => {
+  const state = readState(status({}, {}, { node2: { mode: 'maintenance' } }));
+  const { nodes } = describeHaManager(state, buildContext(state));
   expect(nodes.map(({ note }) => note)).toEqual([undefined, 'maintenance', undefined]);
 });

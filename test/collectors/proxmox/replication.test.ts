@@ -5,12 +5,12 @@ import type { ProxmoxState } from '../../../exporter/collectors/proxmox/state.ts
 import { read, replication, settings, start } from '../../helpers/proxmox-status.ts';
 import { file, seconds, started, status } from './pve.ts';
 
-test('a replica counts if it was made', async () => {
+test('a replica allows failover if it exists and is kept up to date', async () => {
   const day = 86_400;
-  const jobs = { node1: ['node2', 'node3'] };
-  const state = (id: number, ...targets: object[]) => [
+  const targetNodes = ['node2', 'node3'];
+  const buildJobStates = (id: number, ...jobs: object[]) => [
     id,
-    Object.fromEntries(targets.map((job, i) => [`local/${jobs.node1[i]}`, job])),
+    Object.fromEntries(jobs.map((job, i) => [`local/${targetNodes[i]}`, job])),
   ];
   const good = { last_sync: seconds(), fail_count: 0, storeid_list: ['tank'] };
   const old = { ...good, last_sync: seconds() - 9 * day };
@@ -23,13 +23,17 @@ test('a replica counts if it was made', async () => {
     replication,
     JSON.stringify(
       Object.fromEntries([
-        state(100, good, good),
-        state(101, good),
-        state(102, { last_sync: 0, fail_count: 3, error: 'a } "104": {' }, failing),
-        state(103, good, failing),
-        state(105, good, good),
-        state(106, old, old),
-        state(107, good, old),
+        buildJobStates(100, good, good),
+        buildJobStates(101, good),
+        buildJobStates(
+          102,
+          { last_sync: 0, fail_count: 3, error: 'a } "104": {' },
+          failing,
+        ),
+        buildJobStates(103, good, failing),
+        buildJobStates(105, good, good),
+        buildJobStates(106, old, old),
+        buildJobStates(107, good, old),
       ]),
     ),
   );
@@ -39,7 +43,7 @@ test('a replica counts if it was made', async () => {
     ...status(Object.fromEntries(ids.map((id) => [`vm:${id}`, started('node1')]))),
     ...settings,
     '.members': `{"nodename":"node1",${members['.members']?.slice(1)}`,
-    // Somebody has disabled the last job.
+    // The last job is disabled.
     'replication.cfg': `${ids
       .map((id) => `local: ${id}-0\n\ttarget node2\n\nlocal: ${id}-1\n\ttarget node3\n`)
       .join('\n')}\tdisable\n`,
@@ -53,17 +57,17 @@ test('a replica counts if it was made', async () => {
       'scsi0: tank:vm-1-disk-0\nscsi1: thin:vm-1-disk-1',
   });
   await read(proxmox).toBeTypeOf('object');
-  const found = failoverOf('node1', proxmox.read([1, 2, 3]) as ProxmoxState);
+  const outcome = failoverOf('node1', proxmox.read([1, 2, 3]) as ProxmoxState);
   rmSync(replication);
-  expect([...found].map(([, reason]) => reason?.[0])).toEqual([
+  expect([...outcome].map(([, blocker]) => blocker?.cause)).toEqual([
     undefined,
-    'node3 has no copy of scsi0',
-    'node2 has no copy of scsi0',
-    'its copy on node3 is 21 days old',
-    'its replication has made no copy yet',
+    'scsi0 has no replica on node3',
+    'scsi0 has no replica on node2',
+    'the replica on node3 is 21 days old',
+    'replication has never succeeded',
     'scsi1 is on thin, a local storage',
     undefined,
-    'its copy on node3 is 9 days old',
+    'the replica on node3 is 9 days old',
   ]);
   expect(readFileSync(file, 'utf8')).not.toContain('secret');
 });

@@ -1,0 +1,136 @@
+import { writeFileSync } from 'node:fs';
+import { expect, test } from 'vitest';
+import { proxmoxCollector } from '../../../exporter/collectors/proxmox/collector.ts';
+import { ProxmoxReader } from '../../../exporter/collectors/proxmox/reader.ts';
+import type { ProxmoxCluster } from '../../../exporter/collectors/proxmox/state.ts';
+import { buildCluster } from '../../support/states.ts';
+import {
+  type Files,
+  file,
+  formatHelperOutput,
+  identifyProblem,
+  started,
+  status,
+} from './pve.ts';
+
+/** Takes node1's snapshot of a cluster in which these nodes are in the CPG group of pmxcfs. */
+function takeSnapshot(
+  pmxcfsNodes: readonly number[],
+  files: Files,
+  views = {},
+): ProxmoxCluster {
+  writeFileSync(file, formatHelperOutput(files));
+  const members = Object.fromEntries(pmxcfsNodes.map((id) => [id, 1]));
+  const cluster = buildCluster({ groups: [{ name: 'pve_dcdb_v1', members }] });
+  const { state } = new ProxmoxReader(file).report(cluster);
+  return { ...cluster, ...state, views: { ...cluster.views, ...views } };
+}
+
+const listServices = (cluster: ProxmoxCluster) =>
+  proxmoxCollector.describeServices?.(cluster)?.services;
+const listProblemIds = (cluster: ProxmoxCluster): readonly string[] =>
+  Array.from(
+    proxmoxCollector.findProblems(cluster, { services: [], nodes: [] }),
+    identifyProblem,
+  );
+const listUnknownIds = (cluster: ProxmoxCluster) =>
+  proxmoxCollector.findUnknownChecks?.(cluster).map(({ id }) => id);
+
+const oneGuest = status({ 'vm:100': started('node2') });
+
+test('a stale copy of /etc/pve is reported, and its content is ignored', () => {
+  const current = takeSnapshot([1, 2, 3], oneGuest);
+  expect(listServices(current)).toMatchObject([{ names: ['vm:100'] }]);
+  expect(listProblemIds(current)).toEqual([]);
+  const stale = takeSnapshot([2, 3], oneGuest);
+  expect(listServices(stale)).toEqual([]);
+  expect(listProblemIds(stale)).toEqual(['ProxmoxClusterFilesystemStale node1']);
+});
+
+test('an unresponsive or missing helper is reported', () => {
+  const cluster = takeSnapshot([1, 2, 3], oneGuest);
+  expect(listProblemIds({ ...cluster, proxmox: 'silent' })).toEqual([
+    'ProxmoxHaDown/unresponsive node1',
+  ]);
+  expect(listProblemIds({ ...cluster, proxmox: 'unwatched' })).toEqual([
+    'CorosyncExporterHelperMissing Proxmox VE node1',
+  ]);
+});
+
+test('a check without the data that it needs is unknown, not passing', () => {
+  const cluster = takeSnapshot([1, 2, 3], oneGuest);
+  expect(listUnknownIds(cluster)).toEqual([]);
+  expect(listUnknownIds({ ...cluster, proxmox: 'absent' })).toEqual([]);
+  for (const proxmox of ['silent', 'unwatched', 'outdated'] as const)
+    expect(listUnknownIds({ ...cluster, proxmox })).toContain('ProxmoxGuestDown');
+  expect(listUnknownIds({ ...cluster, votes: undefined })).toContain(
+    'ProxmoxNoQuorumMargin',
+  );
+});
+
+test("the exporter on a guest's own node decides whether its replication works", () => {
+  const files = {
+    ...oneGuest,
+    'storage.cfg': 'zfspool: tank\n',
+    'replication.cfg': 'local: 100-0\n\ttarget node1\n\nlocal: 100-1\n\ttarget node3\n',
+    '100.conf': 'scsi0: tank:',
+  };
+  const evaluate = (notReady: readonly string[] | undefined) => {
+    const cluster = takeSnapshot([1, 2, 3], files, { 2: { quorate: true, notReady } });
+    return { ...listServices(cluster)?.[0]?.status, problems: listProblemIds(cluster) };
+  };
+  const command = 'ssh node2 pvesr status';
+  expect(evaluate([])).toMatchObject({ level: 'good', problems: [] });
+  expect(evaluate(['vm:100'])).toMatchObject({
+    level: 'warning',
+    reason: 'node2 reports a missing or outdated replica',
+    command,
+    problems: ['ProxmoxFailoverNotReady vm:100 node2'],
+  });
+  expect(evaluate(undefined)).toMatchObject({
+    level: 'unknown',
+    command,
+    problems: ['ProxmoxFailoverUnknown vm:100'],
+  });
+});
+
+test('the report for the peers lists the local guests that cannot fail over', () => {
+  const findNotReady = (files: Files) => {
+    writeFileSync(file, formatHelperOutput(files));
+    return new ProxmoxReader(file).report(buildCluster()).notReady;
+  };
+  expect(findNotReady(status({}))).toBeUndefined();
+  const withLocalDisk = {
+    ...status({ 'vm:100': started('node1'), 'vm:101': started('node1') }),
+    'storage.cfg': 'zfspool: tank\n',
+    '100.conf': 'scsi0: tank:',
+  };
+  expect(findNotReady(withLocalDisk)).toEqual(['vm:100']);
+});
+
+test('an unchanged scrape reuses the services, problems and samples of 1,000 guests', () => {
+  const guests = Array.from({ length: 1000 }, (_, i) => [
+    `vm:${100 + i}`,
+    started(`node${1 + (i % 3)}`),
+  ]);
+  const files = { ...status(Object.fromEntries(guests)), '100.conf': 'scsi0: local:a' };
+  writeFileSync(file, formatHelperOutput(files));
+  const reader = new ProxmoxReader(file);
+  const scrape = (): readonly unknown[] => {
+    const corosync = buildCluster();
+    const cluster = { ...corosync, ...reader.report(corosync).state };
+    const perGuest = proxmoxCollector.metrics.filter(({ labelNames }) => labelNames);
+    return [
+      listServices(cluster),
+      ...proxmoxCollector.findProblems(cluster, { services: [], nodes: [] }),
+      ...perGuest.map((metric) => metric.read(cluster)),
+    ];
+  };
+  const first = scrape();
+  expect(scrape().map((result, i) => result === first[i])).toEqual([
+    true,
+    true,
+    true,
+    true,
+  ]);
+});
