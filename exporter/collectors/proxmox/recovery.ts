@@ -173,8 +173,9 @@ function selectHighest<T>(
 /** A strict rule that allows only the guest's current node pins it there on purpose. */
 function diagnoseStrictRule(rule: AffinityRule, guest: Guest): RecoveryBlocker {
   const allowed = Object.keys(rule.nodes);
+  const where = allowed.length > 0 ? `only on ${formatList(allowed)}` : 'on no node';
   const blocker = {
-    cause: `the HA ${rule.name} allows the guest only on ${formatList(allowed)}`,
+    cause: `the HA ${rule.name} allows the guest ${where}`,
     command: 'less /etc/pve/ha/*.cfg',
   };
   return allowed.join() === guest.node ? { ...blocker, kind: 'pinned' } : blocker;

@@ -3,7 +3,7 @@ import type { Guest, ProxmoxState } from '../state.ts';
 import { type GuestDependency, parseGuestConfig } from './guest-config.ts';
 import { type HelperFiles, parseTable } from './helper-output.ts';
 import { parseReplication } from './replication.ts';
-import { getResourceId, parseAffinityRules } from './rules.ts';
+import { type ConfiguredRule, getResourceId, parseAffinityRules } from './rules.ts';
 import { parseSections, type Section } from './section-config.ts';
 import { parseStorages } from './storage.ts';
 
@@ -14,7 +14,8 @@ export type GuestSettings = Pick<
 >;
 
 /** The configuration that affects HA: resources, rules, storages and guest configurations. */
-export interface HaConfig extends Pick<ProxmoxState, 'rules' | 'qdeviceServer'> {
+export interface HaConfig extends Pick<ProxmoxState, 'qdeviceServer'> {
+  readonly rules: readonly ConfiguredRule[];
   /** The requested state of each HA resource, by its ID, such as `vm:100`. */
   readonly requestedStates: ReadonlyMap<string, string>;
   /** Returns the settings of a guest that is currently on `node`. */

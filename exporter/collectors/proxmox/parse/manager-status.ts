@@ -3,6 +3,7 @@ import type { ProxmoxNode, ProxmoxState } from '../state.ts';
 import type { GuestParser, GuestStatusJson } from './guests.ts';
 import type { HaConfig } from './ha-config.ts';
 import type { HelperFiles } from './helper-output.ts';
+import { invertNegativeNodeRules } from './rules.ts';
 
 /** Proxmox VE considers the HA manager or an LRM dead when its status is older than this. */
 const MAX_STATUS_AGE_SECONDS = 30;
@@ -80,7 +81,7 @@ export function parseManagerStatus(
     isManagerWatchdogReleased: disarm?.state === 'disarmed',
     nodes,
     ...guestLists,
-    rules: config.rules,
+    rules: invertNegativeNodeRules(config.rules, Object.keys(nodelist)),
     qdeviceServer: config.qdeviceServer,
     hostname: nodename,
   };

@@ -2,6 +2,12 @@ import type { AffinityRule } from '../state.ts';
 import type { HelperFiles } from './helper-output.ts';
 import { isFlagSet, parseList, parseSections, type Section } from './section-config.ts';
 
+/** An HA rule or group as it is written in its configuration file. */
+export interface ConfiguredRule extends AffinityRule {
+  /** `nodes` lists the nodes to avoid: a node rule with `affinity negative` ("Avoid Nodes"). */
+  readonly avoidsNodes?: boolean;
+}
+
 /**
  * Parses the enabled HA rules and the HA groups. Proxmox VE 8 has groups instead of rules,
  * and version 9 keeps them until all nodes are upgraded. `resources` is ha/resources.cfg.
@@ -9,7 +15,7 @@ import { isFlagSet, parseList, parseSections, type Section } from './section-con
 export function parseAffinityRules(
   files: HelperFiles,
   resources: readonly Section[],
-): readonly AffinityRule[] {
+): readonly ConfiguredRule[] {
   const rules = parseSections(files.get('ha/rules.cfg'))
     .filter(({ disable }) => disable === undefined)
     .map(parseRule);
@@ -28,14 +34,34 @@ export function parseAffinityRules(
 /** Returns the ID, such as `vm:100`, of a section in ha/resources.cfg. */
 export const getResourceId = ({ type, id }: Section): string => `${type}:${id}`;
 
-function parseRule({ id, affinity, resources, nodes, strict }: Section): AffinityRule {
+/**
+ * Replaces the nodes of each negative node affinity rule with all other cluster nodes, which
+ * gives the equivalent positive rule. Negative rules have no priorities.
+ */
+export const invertNegativeNodeRules = (
+  rules: readonly ConfiguredRule[],
+  clusterNodes: readonly string[],
+): readonly AffinityRule[] =>
+  rules.map((rule) => {
+    if (!rule.avoidsNodes) return rule;
+    const { name, guests, kind, nodes, strict } = rule;
+    const others = clusterNodes.filter((node) => !Object.hasOwn(nodes, node));
+    const priorities = Object.fromEntries(others.map((node) => [node, 0]));
+    return { name, guests, kind, nodes: priorities, strict };
+  });
+
+/** Both section types have the property `affinity`, so only the type tells them apart. */
+function parseRule(section: Section): ConfiguredRule {
+  const { type, id, resources, nodes, strict } = section;
+  const affinity = section.affinity === 'negative' ? 'negative' : 'positive';
+  const kind = type === 'resource-affinity' ? affinity : 'node-affinity';
   return {
     name: `rule ${id}`,
     guests: parseList(resources),
-    kind:
-      affinity === 'positive' || affinity === 'negative' ? affinity : 'node-affinity',
+    kind,
     nodes: parseNodePriorities(nodes),
     strict: isFlagSet(strict),
+    avoidsNodes: kind === 'node-affinity' && affinity === 'negative',
   };
 }
 
