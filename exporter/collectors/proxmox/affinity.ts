@@ -19,13 +19,13 @@ export function resolveAffinity(
     rules.filter(
       (rule) => rule.kind === kind && rule.guests.some((each) => guests.includes(each)),
     );
-  const addPositive = (guests: readonly string[]): readonly string[] => [
-    ...new Set([
-      ...guests,
-      ...findRules('positive', guests).flatMap((rule) => rule.guests),
-    ]),
-  ];
-  const group = addPositive(addPositive([guest]));
+  // Proxmox VE merges positive rules that share a guest.
+  const addPositive = (guests: readonly string[]): readonly string[] => {
+    const linked = findRules('positive', guests).flatMap((rule) => rule.guests);
+    const all = [...new Set([...guests, ...linked])];
+    return all.length > new Set(guests).size ? addPositive(all) : all;
+  };
+  const group = addPositive([guest]);
   const apart = findRules('negative', group).flatMap(({ guests }) => guests);
   return {
     nodeRule:

@@ -31,6 +31,26 @@ describe('resource affinity', () => {
       reason: 'negative affinity with vm:102 excludes every eligible node',
     });
   });
+
+  // vm:100 to vm:104 are linked pair by pair, in an order that one pass cannot merge.
+  const chain = [103, 100, 102, 101].map((id) =>
+    buildResourceRule('positive', id, id + 1),
+  );
+
+  test('a node rule applies along a whole chain of positive rules', () => {
+    const rules = [...chain, buildNodeRule(104, 'node1,node2', 'strict 1')];
+    expect(findStatus([1, 1, 1, 1, 1], rules)?.text).toBe('can fail over');
+    expect(findStatus([1, 1, 1, 1, 1], rules, node2InMaintenance)?.text).toBe(
+      'cannot fail over',
+    );
+  });
+
+  test('negative affinity applies along a whole chain of positive rules', () => {
+    const rules = [...chain, buildResourceRule('negative', 104, 105)];
+    const nodes = [1, 1, 1, 1, 1, 3];
+    expect(findStatus(nodes, rules)?.text).toBe('can fail over');
+    expect(findStatus(nodes, rules, node2InMaintenance)?.text).toBe('cannot fail over');
+  });
 });
 
 describe('node affinity', () => {
