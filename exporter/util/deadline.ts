@@ -1,32 +1,41 @@
-/** Corosync did not answer in time. */
-export const TIMED_OUT = Symbol('late');
+/** The result of a task that has not finished by its deadline. */
+export const TIMED_OUT = Symbol('timed out');
 
 /**
- * Wraps a task that hangs while corosync does. Callers share the run in progress, and
- * get `late` if it has not ended within `deadline` milliseconds after it started, or at
- * the time `until` of performance.now(): only the first of them ever waits that long.
+ * Starts a task, or joins the run in progress. `until` is an additional deadline for this
+ * caller, on the clock of `performance.now()`.
  */
-export function withDeadline<T>(deadline: number, task: () => Promise<T>) {
-  let running: { readonly since: number; readonly result: Promise<T> } | undefined;
-  return async (until = Number.POSITIVE_INFINITY): Promise<T | typeof TIMED_OUT> => {
+export type DeadlineTask<T> = (until?: number) => Promise<T | typeof TIMED_OUT>;
+
+/**
+ * Limits the wait for a task that hangs while Corosync is frozen. Callers share the run in
+ * progress, and get `TIMED_OUT` once it has taken `timeoutMs`. The task is not cancelled,
+ * so only the first caller waits for the whole timeout.
+ */
+export function withDeadline<T>(
+  timeoutMs: number,
+  task: () => Promise<T>,
+): DeadlineTask<T> {
+  let running: { readonly startedAt: number; readonly result: Promise<T> } | undefined;
+  return async (until = Number.POSITIVE_INFINITY) => {
     running ??= {
-      since: performance.now(),
+      startedAt: performance.now(),
       result: task().finally(() => {
         running = undefined;
       }),
     };
-    const { since, result } = running;
-    const wait = Math.min(since + deadline, until) - performance.now();
-    if (wait <= 0) {
-      // After a pause of this process, the answer can have long arrived. Nothing may
-      // wait for a run that never ends.
+    const { startedAt, result } = running;
+    const remainingMs = Math.min(startedAt + timeoutMs, until) - performance.now();
+    if (remainingMs <= 0) {
+      // If this process was paused, the result may have arrived long ago, so the event loop
+      // gets one turn. A callback on a run that never ends would leak memory.
       await new Promise((resolve) => setImmediate(resolve));
       return running?.result === result ? TIMED_OUT : result;
     }
     return new Promise((resolve, reject) => {
-      // After a pause of this process, timers run before answers that have long
-      // arrived: let those win.
-      const timer = setTimeout(() => setImmediate(resolve, TIMED_OUT), wait);
+      // After a pause of this process, timers run before I/O that has long completed.
+      // setImmediate() lets that result win.
+      const timer = setTimeout(() => setImmediate(resolve, TIMED_OUT), remainingMs);
       result.then(resolve, reject).finally(() => clearTimeout(timer));
     });
   };

@@ -1,34 +1,37 @@
-type Fields = Readonly<Record<string, string | number | boolean | undefined>>;
+/** The key-value pairs that follow a log message. Undefined values are omitted. */
+type LogFields = Readonly<Record<string, string | number | boolean | undefined>>;
 
-/** Writes one line to stderr, in logfmt like Prometheus. */
+/** The prefix that gives a line the priority LOG_CRIT in the journal; see sd-daemon(3). */
+const JOURNAL_CRITICAL_PREFIX = '<2>';
+const UNQUOTED_VALUE = /^[\w.:/+[\]-]+$/;
+
+/** Writes log lines to stderr in logfmt, as Prometheus does. */
+export const log = {
+  info: (message: string, fields?: LogFields): void => write('info', message, fields),
+  warn: (message: string, fields?: LogFields): void => write('warn', message, fields),
+  error: (message: string, fields?: LogFields): void => write('error', message, fields),
+  /**
+   * Logs an error that makes journald sync to disk at once. It otherwise waits for
+   * minutes, and the last lines are lost if the node is reset.
+   */
+  critical(message: string, fields?: LogFields): void {
+    const prefix = process.env.JOURNAL_STREAM ? JOURNAL_CRITICAL_PREFIX : '';
+    write('error', message, fields, prefix);
+  },
+};
+
 function write(
-  level: string,
+  level: 'info' | 'warn' | 'error',
   message: string,
-  fields: Fields = {},
-  priority = '',
+  fields: LogFields = {},
+  prefix = '',
 ): void {
-  const line = Object.entries({
-    time: new Date().toISOString(),
-    level,
-    msg: message,
-    ...fields,
-  })
+  const all = { time: new Date().toISOString(), level, msg: message, ...fields };
+  const pairs = Object.entries(all)
     .filter(([, value]) => value !== undefined)
-    .map(
-      ([key, value]) =>
-        `${key}=${/^[\w.:/+[\]-]+$/.test(String(value)) ? value : JSON.stringify(String(value))}`,
-    );
-  process.stderr.write(`${priority}${line.join(' ')}\n`);
+    .map(([key, value]) => `${key}=${formatValue(String(value))}`);
+  process.stderr.write(`${prefix}${pairs.join(' ')}\n`);
 }
 
-export const log = {
-  info: (message: string, fields?: Fields) => write('info', message, fields),
-  warn: (message: string, fields?: Fields) => write('warn', message, fields),
-  error: (message: string, fields?: Fields) => write('error', message, fields),
-  /**
-   * After this line, journald writes everything to the disk at once. Otherwise it waits
-   * for minutes, and a node that is reset takes them along.
-   */
-  critical: (message: string, fields?: Fields) =>
-    write('error', message, fields, process.env.JOURNAL_STREAM ? '<2>' : ''),
-};
+const formatValue = (value: string): string =>
+  UNQUOTED_VALUE.test(value) ? value : JSON.stringify(value);

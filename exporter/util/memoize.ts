@@ -1,4 +1,7 @@
-/** Returns a function that computes its result again only for other arguments. */
+/**
+ * Wraps a function so that it returns its last result as long as the arguments are
+ * identical (`===`) to those of the last call.
+ */
 export function memoizeLast<Arguments extends unknown[], Result>(
   compute: (...args: Arguments) => Result,
 ): (...args: Arguments) => Result {

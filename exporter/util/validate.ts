@@ -1,16 +1,25 @@
-/** Whether a value from a file, or from another program, is what it should be. */
+/** Checks that a value from a file or from another program has the expected type. */
 export type Validator = (value: unknown) => boolean;
 
+/** Whether a value is a string. */
 export const isString: Validator = (value) => typeof value === 'string';
+
+/** Whether a value is a boolean. */
 export const isBoolean: Validator = (value) => typeof value === 'boolean';
+
+/** Creates a validator for arrays whose elements all pass the given validator. */
 export const isListOf =
-  (check: Validator): Validator =>
+  (isElement: Validator): Validator =>
   (value) =>
-    Array.isArray(value) && value.every(check);
+    Array.isArray(value) && value.every(isElement);
+
+/** Whether a value is an array of strings. */
 export const isStringList = isListOf(isString);
+
+/** Whether a value is an array of finite numbers. */
 export const isNumberList = isListOf(Number.isFinite);
 
-/** Empty if the text is not JSON. */
+/** Parses a JSON object. Text that is not valid JSON yields an empty object. */
 export function parseJsonObject(text: string): Readonly<Record<string, unknown>> {
   try {
     return Object(JSON.parse(text));

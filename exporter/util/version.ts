@@ -1,6 +1,6 @@
 import { createRequire } from 'node:module';
 
-/** The version in package.json. */
+/** The exporter's version, from package.json. */
 export const { version } = createRequire(import.meta.url)(
   'corosync-exporter/package.json',
 ) as { version: string };

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
 import { withDeadline } from '../../exporter/util/deadline.ts';
 
-test('an answer that arrived while this process was paused is not late', async () => {
-  const arrives = () => new Promise((resolve) => setImmediate(resolve, 'answer'));
-  const answer = withDeadline(20, arrives)();
+test('a result that arrived while the process was paused does not time out', async () => {
+  const task = () => new Promise((resolve) => setImmediate(resolve, 'done'));
+  const result = withDeadline(20, task)();
   const until = performance.now() + 50;
   while (performance.now() < until);
-  expect(await answer).toBe('answer');
+  expect(await result).toBe('done');
 });

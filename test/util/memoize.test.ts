@@ -1,7 +1,7 @@
 import { expect, test, vi } from 'vitest';
 import { memoizeLast } from '../../exporter/util/memoize.ts';
 
-test('a result is computed again only for other arguments', () => {
+test('a result is recomputed only when the arguments change', () => {
   const compute = vi.fn((a: number, b: string) => `${a}${b}`);
   const join = memoizeLast(compute);
   expect([join(1, 'a'), join(1, 'a'), join(1, 'b'), join(1, 'a')]).toEqual([
