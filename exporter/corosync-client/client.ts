@@ -1,20 +1,29 @@
 import type { Cmap, CmapMap, Cpg, Quorum, Votequorum } from '../../src/index.ts';
 
+/** The names of the methods that a connection to any Corosync service has. */
 export type CommonMethods = 'dispatch' | 'endDispatch' | 'close' | 'fdGet';
+
+/** The calls of libquorum that the exporter uses. */
 export type QuorumConnection = Pick<
   Quorum,
   CommonMethods | 'provider' | 'trackstart' | 'getquorate'
 >;
+
+/** The calls of libvotequorum that the exporter uses. */
 export type VotequorumConnection = Pick<Votequorum, CommonMethods | 'getinfo'>;
+
+/** The calls of libcpg that the exporter uses. */
 export type CpgConnection = Pick<
   Cpg,
   CommonMethods | 'join' | 'mcastJoined' | 'localGet' | 'iterate' | 'membershipGet'
 >;
+
+/** The calls of libcmap that the exporter uses. */
 export type CmapConnection = Pick<Cmap, CommonMethods | 'get' | 'keys' | 'track'>;
 
 /**
- * What the exporter uses of corosync. For --demo and quick tests there is a simulated
- * one.
+ * The exporter's access to the local Corosync: its IPC services and its files. `--demo`
+ * and the unit tests use a simulated implementation.
  */
 export interface CorosyncClient {
   quorum(): Promise<QuorumConnection>;
@@ -22,14 +31,17 @@ export interface CorosyncClient {
   cpg(): Promise<CpgConnection>;
   cmap(map: CmapMap): Promise<CmapConnection>;
   /**
-   * Resolves to true when callbacks are due on one of these descriptors, or to false
-   * when the time in milliseconds is over.
+   * Waits for events. Resolves to true when one of the descriptors is readable, or to false
+   * after the timeout.
    */
-  readable(descriptors: readonly number[], timeout: number): Promise<boolean>;
-  /** Whether it can write to its folder; undefined if that is not known. */
-  canWrite(folder: string): Promise<boolean | undefined>;
-  /** The text of corosync.conf; undefined if the exporter does not see it. */
+  readable(descriptors: readonly number[], timeoutMs: number): Promise<boolean>;
+  /** Whether Corosync can write to its state directory. Undefined if that is unknown. */
+  canWrite(stateDir: string): Promise<boolean | undefined>;
+  /** Reads corosync.conf. Resolves to undefined if the exporter cannot read the file. */
   readFile(): Promise<string | undefined>;
-  /** Other files that are newer than what has read them. */
+  /**
+   * Lists what else would change at the next restart: `certificates` of the quorum device,
+   * or the `drbd` kernel module.
+   */
   unreadFiles(): Promise<readonly string[]>;
 }

@@ -1,9 +1,8 @@
 import type { Connection } from '../../src/connection.ts';
 import { CorosyncError, CsError, csErrorName, DispatchMode } from '../../src/index.ts';
-import type { Sample } from '../model/metric.ts';
-import type { Metrics } from '../model/transitional.ts';
 import type { CommonMethods } from './client.ts';
 
+/** The values of the label `library`: one for each IPC connection that has metrics. */
 export const connectionNames = [
   'quorum',
   'votequorum',
@@ -11,58 +10,64 @@ export const connectionNames = [
   'cmap',
   'cmap_stats',
 ] as const;
+
+/** The name of one of the exporter's IPC connections to Corosync. */
 export type ConnectionName = (typeof connectionNames)[number];
 
+/** The part of a snapshot that describes the exporter's IPC connections to Corosync. */
 export interface ConnectionsState {
+  /** The connections that are open now. */
   readonly connected: readonly ConnectionName[];
   readonly services: Readonly<Record<ConnectionName, ConnectionStats>>;
 }
 
-/** What happened on the connection to a service since the exporter started. */
+/** Counters for the connection to one Corosync service, since the exporter started. */
 export interface ConnectionStats {
   readonly connected: boolean;
   readonly connects: number;
   readonly dispatches: number;
-  /** By the name of the result code. */
+  /** Failed dispatch calls, by the name of the result code. */
   readonly dispatchErrors: Readonly<Record<string, number>>;
-  /** By the C function and the name of the result code. */
+  /** Other failed calls, by the C function and then by the name of the result code. */
   readonly callErrors: Readonly<Record<string, Readonly<Record<string, number>>>>;
 }
 
-const RETRY = 1_000;
-/** Corosync logs an error for every connection that it refuses. */
-const RETRY_REFUSED = 30_000;
-/**
- * Every call but cpg_iteration_next notices within two seconds that corosync is gone.
- */
-const STUCK = 5_000;
-const PATIENCE = 1_000;
-
-const { CS_OK, CS_ERR_LIBRARY, CS_ERR_BAD_HANDLE } = CsError;
-const { CS_ERR_ACCESS, CS_ERR_NOT_SUPPORTED, CS_ERR_NO_SPACE, CS_ERR_NO_MEMORY } =
-  CsError;
-/** After these results the connection is dead. */
-const fatal: readonly number[] = [CS_ERR_LIBRARY, CS_ERR_BAD_HANDLE];
-/** These do not go away by themselves. */
-const refusals: readonly number[] = [
-  CS_ERR_ACCESS,
-  CS_ERR_NOT_SUPPORTED,
-  CS_ERR_NO_SPACE,
-  CS_ERR_NO_MEMORY,
-];
-
-/** How to use one of corosync's services. */
+/** How a `ManagedConnection` connects to its Corosync service and handles its events. */
 export interface ConnectionOptions<Conn, Event> {
   connect(): Promise<Conn>;
-  /** What is done once on each new connection. */
+  /** Runs once on each new connection, before any task. */
   setUp?(connection: Conn): Promise<void> | void;
-  /** Takes the events, in their order. */
+  /** Receives the dispatched events, in order. */
   handle?(event: Event): void;
 }
 
+const RECONNECT_DELAY_MS = 1_000;
+/** Longer than the usual delay, because Corosync logs an error for each refused connection. */
+const REFUSED_RECONNECT_DELAY_MS = 30_000;
 /**
- * One of corosync's services. Connects on first use, and again after the connection was
- * lost. Counts what happens.
+ * How long a call may hang on a dead connection before the process exits. Every call
+ * except cpg_iteration_next notices within two seconds that Corosync is gone.
+ */
+const HUNG_CALL_TIMEOUT_MS = 5_000;
+/** A task that has run for this long counts as stalled. */
+const STALL_TIMEOUT_MS = 1_000;
+
+/** Result codes after which the connection is dead. */
+const FATAL_CODES: ReadonlySet<number> = new Set([
+  CsError.CS_ERR_LIBRARY,
+  CsError.CS_ERR_BAD_HANDLE,
+]);
+/** Result codes of a connection attempt that a quick retry would not change. */
+const REFUSAL_CODES: ReadonlySet<number> = new Set([
+  CsError.CS_ERR_ACCESS,
+  CsError.CS_ERR_NOT_SUPPORTED,
+  CsError.CS_ERR_NO_SPACE,
+  CsError.CS_ERR_NO_MEMORY,
+]);
+
+/**
+ * An IPC connection to one Corosync service. It connects on first use, reconnects after a
+ * failure, runs one call at a time, and counts calls that fail.
  */
 export class ManagedConnection<
   Conn extends Pick<Connection<Event>, CommonMethods>,
@@ -71,23 +76,20 @@ export class ManagedConnection<
   readonly name: ConnectionName;
   readonly #options: ConnectionOptions<Conn, Event>;
   #connection: Conn | undefined;
-  /** The connection that a call is using, and since when. */
-  #used: { readonly connection: Conn; readonly since: number } | undefined;
-  #stuck: NodeJS.Timeout | undefined;
+  /** The connection that the running task uses, and when the task started. */
+  #activeTask: { readonly connection: Conn; readonly startedAt: number } | undefined;
+  #hungCallTimer: NodeJS.Timeout | undefined;
   #retryAt = 0;
-  /** Why the last attempt to connect failed: a cs_error_t, or 0. */
-  failure = 0;
+  #connectErrorCode: number | undefined;
   /**
-   * Settles when the last task is done. The libraries allow one call at a time on a
-   * connection, besides dispatch.
+   * Settles when the last queued task is done. Apart from dispatch, the libraries allow one
+   * call at a time on a connection.
    */
-  #idle: Promise<unknown> = Promise.resolve();
-  readonly #counts = {
-    connects: 0,
-    dispatches: 0,
-    dispatchErrors: {} as Record<string, number>,
-    callErrors: {} as Record<string, Record<string, number>>,
-  };
+  #queue: Promise<unknown> = Promise.resolve();
+  #connects = 0;
+  #dispatches = 0;
+  readonly #dispatchErrors: Record<string, number> = {};
+  readonly #callErrors: Record<string, Record<string, number>> = {};
 
   constructor(name: ConnectionName, options: ConnectionOptions<Conn, Event>) {
     this.name = name;
@@ -98,48 +100,67 @@ export class ManagedConnection<
     return this.#connection !== undefined;
   }
 
-  /** When to connect, on the clock of performance.now(). */
+  /** The `cs_error_t` of the last connection attempt, if it failed. */
+  get connectErrorCode(): number | undefined {
+    return this.#connectErrorCode;
+  }
+
+  /** The earliest time for the next connection attempt, on the monotonic clock. */
   get retryAt(): number {
     return this.connected ? Number.POSITIVE_INFINITY : this.#retryAt;
   }
 
-  /** Becomes readable when events are due. */
+  /** The file descriptor that becomes readable when events are queued. */
   get descriptor(): number | undefined {
     return this.#connection?.fdGet();
   }
 
-  get state(): ConnectionStats {
-    return { connected: this.connected, ...this.#counts };
+  get stats(): ConnectionStats {
+    return {
+      connected: this.connected,
+      connects: this.#connects,
+      dispatches: this.#dispatches,
+      dispatchErrors: this.#dispatchErrors,
+      callErrors: this.#callErrors,
+    };
   }
 
   /**
-   * Runs a task on the connection, after those before it. Resolves to undefined without
-   * a connection, or if a call fails.
+   * Runs a task on the connection, after all earlier tasks. Resolves to undefined if there
+   * is no connection, or if a call to Corosync fails.
    */
   use<T>(task: (connection: Conn) => Promise<T>): Promise<T | undefined> {
-    const result = this.#idle.then(() => this.#run(task));
-    this.#idle = result.catch(() => {});
+    const result = this.#queue.then(() => this.#run(task));
+    this.#queue = result.catch(() => {});
     return result;
   }
 
-  /**
-   * Ends the connection if a task has waited on it for more than a second. The tasks
-   * after it do nothing.
-   */
-  abortIfStalled(): void {
-    if (this.#used === undefined || performance.now() - this.#used.since < PATIENCE)
-      return;
-    this.#retryAt = performance.now() + RETRY;
-    this.#used.connection.endDispatch();
+  /** Connects, unless the connection is open or it is too early for another attempt. */
+  async connect(): Promise<void> {
+    await this.use(async () => {});
   }
 
-  /** Runs the callbacks that are due. Never blocks. */
+  /**
+   * Shuts the connection down if a task has been waiting on it for more than a second. The
+   * tasks queued behind it resolve to undefined.
+   */
+  abortIfStalled(): void {
+    const task = this.#activeTask;
+    if (!task || performance.now() - task.startedAt < STALL_TIMEOUT_MS) return;
+    this.#retryAt = performance.now() + RECONNECT_DELAY_MS;
+    task.connection.endDispatch();
+  }
+
+  /** Dispatches all queued events to the handler. It never blocks. */
   drain(): void {
-    if (this.#connection === undefined) return;
-    const { code, events } = this.#connection.dispatch(DispatchMode.CS_DISPATCH_ALL);
-    this.#counts.dispatches += 1;
-    if (code !== CS_OK) count(this.#counts.dispatchErrors, csErrorName(code));
-    if (fatal.includes(code)) this.#drop(this.#connection);
+    if (this.#connection) this.#dispatch(this.#connection, { isDead: false });
+  }
+
+  #dispatch(connection: Conn, { isDead }: { isDead: boolean }): void {
+    const { code, events } = connection.dispatch(DispatchMode.CS_DISPATCH_ALL);
+    this.#dispatches += 1;
+    if (code !== CsError.CS_OK) increment(this.#dispatchErrors, csErrorName(code));
+    if (isDead || FATAL_CODES.has(code)) this.#drop(connection);
     for (const event of events) this.#options.handle?.(event);
   }
 
@@ -148,116 +169,66 @@ export class ManagedConnection<
     try {
       connection = await this.#open();
       if (connection === undefined) return undefined;
-      this.#used = { connection, since: performance.now() };
+      this.#activeTask = { connection, startedAt: performance.now() };
       return await task(connection);
     } catch (error) {
       if (!(error instanceof CorosyncError)) throw error;
-      this.#counts.callErrors[error.call] ??= {};
-      count(
-        this.#counts.callErrors[error.call] as Record<string, number>,
-        csErrorName(error.code),
-      );
-      if (connection !== undefined && fatal.includes(error.code))
+      this.#countCallError(error);
+      if (connection && connection === this.#connection && FATAL_CODES.has(error.code))
         this.#drop(connection);
       return undefined;
     } finally {
-      this.#used = undefined;
-      clearTimeout(this.#stuck);
-      // It died meanwhile.
+      this.#activeTask = undefined;
+      clearTimeout(this.#hungCallTimer);
+      // The connection was dropped while the task was using it.
       if (connection !== this.#connection) await connection?.close();
     }
   }
 
   async #open(): Promise<Conn | undefined> {
     if (performance.now() < this.retryAt) return this.#connection;
-    this.#retryAt = performance.now() + RETRY;
-    this.failure = 0;
+    this.#retryAt = performance.now() + RECONNECT_DELAY_MS;
+    this.#connectErrorCode = undefined;
     let connection: Conn | undefined;
     try {
       connection = await this.#options.connect();
-      this.#used = { connection, since: performance.now() };
+      this.#activeTask = { connection, startedAt: performance.now() };
       await this.#options.setUp?.(connection);
     } catch (error) {
       if (error instanceof CorosyncError) {
-        this.failure = error.code;
-        if (refusals.includes(error.code))
-          this.#retryAt = performance.now() + RETRY_REFUSED;
+        this.#connectErrorCode = error.code;
+        if (REFUSAL_CODES.has(error.code))
+          this.#retryAt = performance.now() + REFUSED_RECONNECT_DELAY_MS;
       }
-      // Nobody may hang up what is closing.
-      this.#used = undefined;
+      // abortIfStalled() must not touch a connection that is being closed.
+      this.#activeTask = undefined;
       await connection?.close();
       throw error;
     }
     this.#connection = connection;
-    this.#counts.connects += 1;
+    this.#connects += 1;
     return connection;
   }
 
-  /**
-   * Forgets a dead connection at once, and closes it when its last call has returned.
-   */
+  /** Forgets a dead connection at once, and closes it when its last call has returned. */
   #drop(connection: Conn): void {
-    if (connection !== this.#connection) return;
     this.#connection = undefined;
-    if (this.#used === undefined) return void connection.close();
-    this.#stuck = setTimeout(() => {
-      throw new Error(`A call to corosync's ${this.name} service never returned`);
-    }, STUCK);
+    if (this.#activeTask === undefined) {
+      void connection.close();
+      return;
+    }
+    this.#hungCallTimer = setTimeout(() => {
+      throw new Error(`A call to Corosync's ${this.name} service never returned`);
+    }, HUNG_CALL_TIMEOUT_MS);
+  }
+
+  #countCallError({ call, code }: CorosyncError): void {
+    const counts = this.#callErrors[call] ?? {};
+    increment(counts, csErrorName(code));
+    this.#callErrors[call] = counts;
   }
 }
 
-function count(counts: Record<string, number>, key: string): void {
+function increment(counts: Record<string, number>, key: string): void {
   counts[key] = (counts[key] ?? 0) + 1;
-}
-
-/** What quorum_dispatch(3) and cpg_dispatch(3) can return besides CS_OK. */
-const dispatchCodes = [
-  'CS_ERR_TRY_AGAIN',
-  'CS_ERR_INVALID_PARAM',
-  'CS_ERR_ACCESS',
-  'CS_ERR_LIBRARY',
-  'CS_ERR_INTERRUPT',
-  'CS_ERR_NOT_SUPPORTED',
-  'CS_ERR_MESSAGE_ERROR',
-  'CS_ERR_NO_MEMORY',
-];
-
-export function metrics({ services }: ConnectionsState): Metrics {
-  const libraries = connectionNames.map((library) => ({
-    library,
-    ...services[library],
-  }));
-  return {
-    corosync_library_connected: [
-      '1 if this Corosync library is connected, else 0.',
-      libraries.map(({ library, connected }) => [{ library }, connected]),
-    ],
-    corosync_library_connects_total: [
-      'Connections made to Corosync.',
-      libraries.map(({ library, connects }) => [{ library }, connects]),
-    ],
-    corosync_dispatches_total: [
-      'Times that the exporter read events from Corosync.',
-      libraries.map(({ library, dispatches }) => [{ library }, dispatches]),
-    ],
-    corosync_dispatch_errors_total: [
-      'Times that reading events failed.',
-      libraries.flatMap(({ library, dispatchErrors: errors }) => {
-        const codes = library === 'quorum' || library === 'cpg' ? dispatchCodes : [];
-        return [...new Set([...codes, ...Object.keys(errors)])].map(
-          (code): Sample => [{ library, code }, errors[code] ?? 0],
-        );
-      }),
-    ],
-    corosync_call_errors_total: [
-      'Other calls to Corosync that failed.',
-      libraries.flatMap(({ library, callErrors }) =>
-        Object.entries(callErrors).flatMap(([call, codes]) =>
-          Object.entries(codes).map(
-            ([code, count]): Sample => [{ library, call, code }, count],
-          ),
-        ),
-      ),
-    ],
-  };
 }

@@ -5,6 +5,7 @@ import { findChangedFiles } from '../collectors/corosync/config-drift.ts';
 import { canWrite } from '../collectors/corosync/state-dir.ts';
 import type { CorosyncClient } from './client.ts';
 
+/** The client for the real Corosync on this node, through the bindings in src/. */
 export const nativeClient: CorosyncClient = {
   quorum: () => Quorum.connect(),
   votequorum: () => Votequorum.connect(),

@@ -1,75 +1,91 @@
-import { type CmapEvent, type CpgEvent, CpgReason } from '../../src/index.ts';
-import type { CmapConnection } from '../corosync-client/client.ts';
-import type { ManagedConnection } from '../corosync-client/connection.ts';
-import { TIMED_OUT, withDeadline } from '../util/deadline.ts';
+import { type CpgEvent, CpgReason } from '../../src/index.ts';
+import type { RingEntry, RingListener } from '../model/ring.ts';
+import { type DeadlineTask, TIMED_OUT, withDeadline } from '../util/deadline.ts';
 import type { EventHistory } from './history.ts';
-import type { RingEntry } from './membership-log.ts';
 import type { Departure } from './membership-record.ts';
 
-/**
- * An exporter that leaves the group, and its node within this time, were both stopped.
- */
-const GOODBYE = 60_000;
-const DEADLINE = 2_000;
+/** A node that leaves within this time after its exporter left the group was shut down. */
+const SHUTDOWN_WINDOW_MS = 60_000;
+const READ_TIMEOUT_MS = 2_000;
 
 /**
- * Who said goodbye before it left. See "What happened" in docs/design.md.
+ * Distinguishes a clean shutdown of a node from a failure, and records each new ring in the
+ * history with that information. There are two signs of a clean shutdown:
+ *
+ * - systemd stops Corosync with `corosync-cfgtool -H`, which is announced to all nodes. The
+ *   announcement never arrives too late, but it is only counted and names no node.
+ * - When Corosync is stopped, the node's exporter leaves the CPG group before the node
+ *   leaves the ring.
  */
-export class CleanShutdownDetector {
-  /**
-   * When exporters said goodbye, on the clock of performance.now(). Where somebody
-   * stops Corosync, the exporter leaves the group first.
-   */
-  readonly #goodbyes = new Map<number, number>();
-  /**
-   * systemd lets Corosync announce to all nodes that it stops. That never comes too late,
-   * but has no name. Corosync counts from 0 when it starts.
-   */
-  readonly #countStops: ReturnType<typeof withDeadline<unknown>>;
-  readonly #story: EventHistory;
-  /** Settles when the last membership is in the story, to keep their order. */
-  #told: Promise<void> = Promise.resolve();
+export class CleanShutdownDetector implements RingListener {
+  readonly #history: EventHistory;
+  readonly #readShutdownCount: DeadlineTask<number | undefined>;
+  /** When each exporter left the group while its node was up, on the monotonic clock. */
+  readonly #exporterLeftAt = new Map<number, number>();
+  /** Settles when the last ring has been recorded. It keeps the rings in order. */
+  #queue: Promise<void> = Promise.resolve();
 
-  constructor(cmap: ManagedConnection<CmapConnection, CmapEvent>, story: EventHistory) {
-    this.#countStops = withDeadline<unknown>(DEADLINE, () =>
-      cmap.use((connection) => connection.get('runtime.services.cfg.2.rx')),
-    );
-    this.#story = story;
+  /**
+   * `readShutdownCount` returns the number of shutdown announcements that the local
+   * Corosync has received. Corosync counts from 0 when it starts.
+   */
+  constructor(
+    history: EventHistory,
+    readShutdownCount: () => Promise<number | undefined>,
+  ) {
+    this.#history = history;
+    this.#readShutdownCount = withDeadline(READ_TIMEOUT_MS, readShutdownCount);
   }
 
-  /** Exporters have joined or left the group. */
-  hear({ joined, left }: Extract<CpgEvent, { kind: 'confchg' }>): void {
+  /** Notes which exporters have joined or left the exporters' CPG group. */
+  handleGroupChange({ joined, left }: Extract<CpgEvent, { kind: 'confchg' }>): void {
     for (const { nodeid, reason } of left) {
       if (reason !== CpgReason.CPG_REASON_NODEDOWN)
-        this.#goodbyes.set(nodeid, performance.now());
+        this.#exporterLeftAt.set(nodeid, performance.now());
     }
-    for (const { nodeid } of joined) this.#goodbyes.delete(nodeid);
-    if (joined.length > 0) this.#story.membershipLog.greetedAt = performance.now();
+    for (const { nodeid } of joined) this.#exporterLeftAt.delete(nodeid);
   }
 
-  /** This node is in new memberships. */
-  enter(arrivals: readonly RingEntry[]): void {
-    this.#told = this.#told.then(() => this.#enter(arrivals));
+  /** Records rings that the local node has entered, once the shutdown count is known. */
+  enter(rings: readonly RingEntry[]): void {
+    this.#queue = this.#queue.then(() => this.#record(rings));
   }
 
-  async #enter(arrivals: readonly RingEntry[]): Promise<void> {
-    const count = await this.#countStops();
-    const { store: memory, membershipLog: stays } = this.#story;
-    const stops = Number((count === TIMED_OUT ? memory.current?.stops : count) ?? 0);
-    const isPolite = (id: number) =>
-      performance.now() - (this.#goodbyes.get(id) ?? -GOODBYE) < GOODBYE;
-    for (const arrival of arrivals) {
-      const { members = [], stops: before = stops } = memory.current ?? {};
-      const gone = members.filter((id) => !arrival.members.includes(id));
-      // Corosync's goodbyes have no names, so those of the exporters come first.
-      gone.sort((a, b) => Number(isPolite(b)) - Number(isPolite(a)));
-      const left: Record<number, Departure> = {};
-      for (const [i, id] of gone.entries()) {
-        const goodbye =
-          i < stops - before ? 'corosync' : isPolite(id) ? 'exporter' : undefined;
-        left[id] = { goodbye, services: stays.places.get(id) };
-      }
-      this.#story.enter({ ...arrival, stops, left });
+  async #record(rings: readonly RingEntry[]): Promise<void> {
+    const result = await this.#readShutdownCount();
+    const lastCount = this.#history.currentMembership?.shutdownCount;
+    const shutdownCount = (result === TIMED_OUT ? lastCount : result) ?? 0;
+    for (const ring of rings) {
+      const left = this.#classifyDepartures(ring, shutdownCount);
+      this.#history.enter({ ...ring, stops: shutdownCount, left });
     }
+  }
+
+  /** Describes how each member of the previous ring left, if it is not in the new one. */
+  #classifyDepartures(
+    ring: RingEntry,
+    shutdownCount: number,
+  ): Record<number, Departure> {
+    const previous = this.#history.currentMembership;
+    const announcements = shutdownCount - (previous?.shutdownCount ?? shutdownCount);
+    const gone = previous?.members.filter((id) => !ring.members.includes(id)) ?? [];
+    // Announcements name no node, so they go first to the nodes whose exporter has left.
+    gone.sort(
+      (a, b) => Number(this.#hasExporterLeft(b)) - Number(this.#hasExporterLeft(a)),
+    );
+    const departures: Record<number, Departure> = {};
+    for (const [index, id] of gone.entries()) {
+      const exporterSignal = this.#hasExporterLeft(id) ? 'exporter' : undefined;
+      departures[id] = {
+        goodbye: index < announcements ? 'corosync' : exporterSignal,
+        services: this.#history.getNodeServices(id),
+      };
+    }
+    return departures;
+  }
+
+  #hasExporterLeft(nodeId: number): boolean {
+    const leftAt = this.#exporterLeftAt.get(nodeId);
+    return leftAt !== undefined && performance.now() - leftAt < SHUTDOWN_WINDOW_MS;
   }
 }

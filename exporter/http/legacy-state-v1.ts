@@ -8,6 +8,7 @@ import {
   serializeLegacyAlert,
 } from '../health/legacy-phrases.ts';
 import type { ClusterState, HealthSettings } from '../health/state.ts';
+import { serializePeerReportsV1 } from '../peers/legacy-protocol.ts';
 
 /**
  * What /api/v1/state shows: everything that is known, with two keys for each of these.
@@ -34,10 +35,7 @@ export function serializeStateV1(state: ClusterState): object {
       alerts.filter((alert) => alert.state === 'firing'),
     ).map(serializeLegacyAlert),
     settings: serializeLegacySettings(settings),
-    // What follows from the stays is in the changes.
-    views: Object.fromEntries(
-      Object.entries(views).map(([id, { stays, ...view }]) => [id, view]),
-    ),
+    views: serializePeerReportsV1(views),
     ...serializePacemakerStateV1(state),
     proxmoxUp: isResponding(proxmox),
     proxmox: proxmoxState && serializeProxmoxStateV1(proxmoxState),

@@ -1,146 +1,300 @@
-import type { CollectorReader, CollectorReport } from '../collectors/collector.ts';
-import { CorosyncReader, type ReaderOptions } from '../collectors/corosync/reader.ts';
+import type { CollectorReader } from '../collectors/collector.ts';
+import { getFailureDetectionSeconds } from '../collectors/corosync/config.ts';
+import { listDownLinks } from '../collectors/corosync/links.ts';
 import type { CorosyncState } from '../collectors/corosync/state.ts';
 import { collectors } from '../collectors/index.ts';
+import type { CorosyncClient } from '../corosync-client/client.ts';
 import { AlertTracker } from '../health/alert-tracker.ts';
 import { evaluateChecks } from '../health/evaluate.ts';
+import { reportCollectorFailure } from '../health/problems.ts';
 import {
   decideReboot,
   findNodeId,
   type RebootDecision,
 } from '../health/reboot-blockers.ts';
 import type { ClusterState, HealthSettings } from '../health/state.ts';
+import { CleanShutdownDetector } from '../history/clean-shutdown.ts';
 import { EventHistory } from '../history/history.ts';
 import type { HistoryStore } from '../history/store.ts';
 import type { ClusterEvent } from '../model/event.ts';
+import { CollectorErrorLog } from './collector-error-log.ts';
+import { type ReaderResult, refreshReader, runReader } from './collector-runner.ts';
+import { PeerNetwork } from './peer-network.ts';
+import { runPollLoop } from './poll-loop.ts';
+import { CorosyncSession } from './session.ts';
+import { type CorosyncSnapshot, SnapshotReader } from './snapshot-reader.ts';
 
-type Report = CollectorReport<ClusterState>;
+const DEFAULT_DISPATCH_INTERVAL_MS = 1_000;
+/** Assumed while the token timeout is unknown. */
+const DEFAULT_FAILURE_DETECTION_SECONDS = 60;
 
-export interface MonitorOptions extends ReaderOptions {
-  /** What else is asked on this node. */
+/** A component counts as absent, unless a reader reports on it. */
+const ABSENT_COMPONENTS = Object.fromEntries(
+  collectors.filter((each) => each.createReader).map(({ name }) => [name, 'absent']),
+) as Record<'pacemaker' | 'proxmox' | 'drbd', 'absent'>;
+
+/** The dependencies and settings of a `ClusterMonitor`. */
+export interface MonitorOptions {
+  readonly corosync: CorosyncClient;
+  /** Whether to join the CPG groups for peer reports and the reboot lock: `cpg.join`. */
+  readonly join: boolean;
+  /** The pause of the poll loop after each event, in milliseconds: `dispatch.interval`. */
+  readonly interval?: number;
+  /** Selects additional keys of Corosync's stats map: `collector.stats`. */
+  readonly stats?: RegExp | undefined;
+  /** The cluster is the simulated one of `--demo`. */
+  readonly simulated?: boolean;
+  /** The readers of the components other than Corosync. */
   readonly sources?: readonly CollectorReader[];
+  /** Holds the event history. By default, it is kept in memory only. */
   readonly memory?: HistoryStore | undefined;
+  /** Tracks pending and firing alerts. By default, its timers are kept in memory only. */
   readonly judge?: AlertTracker;
   readonly settings?: HealthSettings;
-  /** Hears of each change. */
-  readonly onChange?: (change: ClusterEvent) => void;
+  /** Called once for each new cluster event, normally to log it. */
+  readonly onChange?: (event: ClusterEvent) => void;
 }
 
-/** Puts together what Corosync, the sources and the other exporters say. */
+/**
+ * Produces the cluster state that all outputs are based on. Each read collects snapshots of
+ * Corosync and the other components, records their events, exchanges reports with the
+ * peers, and evaluates the health checks.
+ */
 export class ClusterMonitor {
-  readonly #corosync: CorosyncReader;
-  readonly #sources: readonly CollectorReader[];
-  readonly #story: EventHistory;
-  readonly #judge: AlertTracker;
+  readonly #session: CorosyncSession;
+  readonly #corosync: SnapshotReader;
+  readonly #readers: readonly CollectorReader[];
+  readonly #history: EventHistory;
+  readonly #shutdowns: CleanShutdownDetector;
+  readonly #peers: PeerNetwork;
+  readonly #alertTracker: AlertTracker;
   readonly #settings: HealthSettings;
+  readonly #dispatchIntervalMs: number;
+  readonly #errorLog = new CollectorErrorLog();
   #metricErrors: Readonly<Record<string, string>> = {};
 
-  constructor({
-    sources = [],
-    memory,
-    judge = new AlertTracker(),
-    settings = { overrides: [] },
-    onChange,
-    ...options
-  }: MonitorOptions) {
-    this.#judge = judge;
-    this.#settings = settings;
-    this.#story = new EventHistory({ onEvent: onChange, store: memory });
-    this.#corosync = new CorosyncReader(options, this.#story, (id) =>
-      this.#objectionTo(id),
+  constructor(options: MonitorOptions) {
+    this.#readers = options.sources ?? [];
+    this.#alertTracker = options.judge ?? new AlertTracker();
+    this.#settings = options.settings ?? { overrides: [] };
+    this.#dispatchIntervalMs = options.interval ?? DEFAULT_DISPATCH_INTERVAL_MS;
+    const session = new CorosyncSession(options.corosync, {
+      joinsGroups: options.join,
+    });
+    this.#session = session;
+    this.#corosync = new SnapshotReader({
+      session,
+      files: options.corosync,
+      statsPattern: options.stats,
+      simulated: options.simulated ?? false,
+      sendProbeMessage: () => this.#peers.resendReport(),
+      listener: {
+        onEvent: (event) => this.#history.record(event),
+        onLivenessChange: (event, isStart) => this.#recordLiveness(event, isStart),
+        // Only logged, because the history derives quorum events from the rings.
+        onQuorumChange: (event) => this.#history.report(event),
+        onRings: (rings) => this.#shutdowns.enter(rings),
+      },
+    });
+    const resolveNode = (id: number) => this.#corosync.resolveNode(id);
+    this.#history = new EventHistory({
+      onEvent: options.onChange,
+      store: options.memory,
+      resolveNode,
+    });
+    this.#shutdowns = new CleanShutdownDetector(this.#history, () =>
+      this.#corosync.readShutdownCount(),
     );
-    this.#sources = sources;
+    this.#peers = new PeerNetwork({
+      session,
+      resolveNode,
+      findRebootBlocker: (id) => this.#findRebootBlocker(id),
+    });
+    session.subscribe({
+      onPeerGroupEvent: (event) => {
+        if (event.kind !== 'confchg') return;
+        this.#shutdowns.handleGroupChange(event);
+        if (event.joined.length > 0) this.#history.notePeerJoined();
+      },
+    });
   }
 
-  /** Notices what happens between reads. Never returns. */
+  /** Runs the poll loop, which handles events between reads. It never returns. */
   watch(): Promise<never> {
-    return this.#corosync.watch(() => this.read());
+    return runPollLoop({
+      session: this.#session,
+      reader: this.#corosync,
+      read: () => this.read(),
+      pauseMs: this.#dispatchIntervalMs,
+    });
   }
 
+  /** Returns the current cluster state. A collector that throws loses only its own part. */
   async read(): Promise<ClusterState> {
-    const { store: memory, membershipLog: stays, events } = this.#story;
-    memory.correct();
+    this.#history.applyClockCorrection();
     const startedAt = performance.now();
-    const corosync = await this.#corosync.read();
-    const collectorSeconds = { corosync: (performance.now() - startedAt) / 1000 };
-    if (corosync.localId !== undefined) this.#story.identify(corosync.localId);
-    if (corosync.up) stays.sign();
-    const reports = await Promise.all(
-      this.#sources.map((source) => source.report(corosync)),
+    const { snapshot, errors } = await this.#corosync.read();
+    const corosyncSeconds = (performance.now() - startedAt) / 1000;
+    const corosync = this.#addPeersAndHistory(snapshot);
+    if (corosync.localId !== undefined) this.#history.identify(corosync.localId);
+    if (corosync.up) this.#history.recordHeartbeat();
+
+    const results = await Promise.all(
+      this.#readers.map((reader) => runReader(reader, corosync)),
     );
-    for (const report of reports) {
-      for (const { id, services } of report.places ?? [])
-        if (id !== undefined) stays.places.set(id, services);
-      events.remember(report.events ?? []);
+    this.#recordServices(results);
+    if (corosync.up && !corosync.syncing) this.#exchangeReports(corosync, results);
+
+    const components: Partial<ClusterState> = {};
+    const collectorSeconds: Record<string, number> = { corosync: corosyncSeconds };
+    const exceptions = new Map<string, unknown>();
+    if (errors.length > 0) exceptions.set('corosync', errors[0]);
+    for (const { name, report, durationSeconds, failure } of results) {
+      Object.assign(components, report.state);
+      collectorSeconds[name] = durationSeconds;
+      if (failure) exceptions.set(name, failure.error);
     }
-    if (corosync.up && !corosync.syncing) this.#talk(corosync, reports);
-    const states = reports.map(({ state }) => state);
-    const state: ClusterState = {
+    const collectorErrors = { ...this.#metricErrors };
+    for (const [name, error] of exceptions) {
+      collectorErrors[name] = String(error);
+      this.#errorLog.logFailure(name, error);
+    }
+    const state = this.#evaluate({
       ...corosync,
-      ...(Object.fromEntries(
-        collectors
-          .filter((each) => each.createReader)
-          .map(({ name }) => [name, 'absent']),
-      ) as Record<'pacemaker' | 'proxmox' | 'drbd', 'absent'>),
-      alerts: [],
-      collectorErrors: this.#metricErrors,
-      collectorSeconds,
-      ...(Object.assign({}, ...states) as Partial<ClusterState>),
+      ...ABSENT_COMPONENTS,
+      ...components,
+      // The readers and the exchange can have added events and reports.
+      changes: this.#history.list,
+      views: corosync.up ? this.#peers.reports : {},
       settings: this.#settings,
-      changes: this.#story.list,
-      views: corosync.up ? this.#corosync.views : {},
-    };
-    const evaluation = evaluateChecks(state);
-    const { collectorErrors } = evaluation;
-    return { ...state, collectorErrors, alerts: this.#judge.update(evaluation) };
+      alerts: [],
+      collectorErrors,
+      collectorSeconds,
+    });
+    this.#errorLog.update(state.collectorErrors);
+    return state;
   }
 
   /** Notes which collectors failed to produce their metrics in the last scrape. */
   recordMetricErrors(errors: Readonly<Record<string, string>>): void {
     this.#metricErrors = errors;
+    for (const [name, error] of Object.entries(errors))
+      this.#errorLog.logFailure(name, error);
   }
 
   /**
-   * Reserves the reboot for a node, so that only one hears yes. `name` is as for
-   * `mayReboot()`.
+   * Decides whether a node may reboot, and acquires the cluster-wide reboot lock for it if
+   * so. `nodeName` is as for `decideReboot()`, and defaults to the local node.
    */
-  async acquireRebootLock(name?: string): Promise<RebootDecision> {
+  async acquireRebootLock(nodeName?: string): Promise<RebootDecision> {
     const state = await this.read();
-    const answer = answerIn(state, name);
-    const id = findNodeId(state, name);
-    if (!answer.yes || id === undefined) return answer;
-    if (state.peers === undefined) return { yes: false, reason: alone };
-    const { reservations } = this.#corosync;
-    const reason = await reservations.reserve(id, state.members ?? []);
-    return reason === undefined ? answer : { yes: false, reason };
+    const decision = decideRebootIfKnown(state, nodeName);
+    const nodeId = decision.yes ? findNodeId(state, nodeName) : undefined;
+    if (nodeId === undefined) return decision;
+    const refusal = this.#session.joinsGroups
+      ? await this.#peers.rebootLock.acquire(nodeId, state.members ?? [])
+      : 'Cannot acquire the reboot lock: cpg.join is false, so all nodes could reboot at the same time. Remove cpg.join from the settings of this exporter.';
+    return refusal === undefined ? decision : { yes: false, reason: refusal };
   }
 
-  /** Why this node cannot do without another one, or itself; empty if it can. */
-  async #objectionTo(id: number): Promise<string> {
-    const doubts = await Promise.all(this.#sources.map((source) => source.refresh?.()));
-    const state = await this.read();
-    const { yes, reason } = answerIn(state, this.#story.nodeOf(id).name);
-    return yes ? doubts.filter(Boolean).join(' ') : reason;
+  /** Returns the local node's reason to refuse the reboot of a node, which can be itself. */
+  async #findRebootBlocker(nodeId: number): Promise<string | undefined> {
+    const refreshFailures = await Promise.all(this.#readers.map(refreshReader));
+    const { name } = this.#corosync.resolveNode(nodeId);
+    const decision = decideRebootIfKnown(await this.read(), name);
+    if (!decision.yes) return decision.reason;
+    return refreshFailures.filter((reason) => reason !== '').join(' ') || undefined;
   }
 
-  /** Hears what the other exporters tell, and tells them what this node knows. */
-  #talk(corosync: CorosyncState, reports: readonly Report[]): void {
-    // A node can have left since Corosync was read.
-    const account = this.#story.exchange(this.#corosync.views, corosync.time);
-    const known = reports.some((report) => report.notReady);
-    const notReady = known
-      ? reports.flatMap((report) => report.notReady ?? [])
-      : undefined;
-    const losses = reports.flatMap((report) => report.losses ?? []);
-    this.#corosync.share(corosync, { notReady, losses, ...account });
+  /** Corosync responding at startup is only logged, unless the history ends with an outage. */
+  #recordLiveness(event: ClusterEvent, isStart: boolean): void {
+    const last = this.#history.list.find(
+      ({ kind }) => kind === 'up' || kind === 'down',
+    );
+    if (isStart && last?.kind !== 'down') this.#history.report(event);
+    else this.#history.record(event);
+  }
+
+  /** Brings the history and the peers up to date with a snapshot, and adds their parts. */
+  #addPeersAndHistory(snapshot: CorosyncSnapshot): CorosyncState {
+    if (!snapshot.syncing) this.#history.notice();
+    if (snapshot.up && !snapshot.syncing)
+      this.#peers.confirmMembership(
+        getFailureDetectionSeconds(snapshot) ?? DEFAULT_FAILURE_DETECTION_SECONDS,
+      );
+    return {
+      ...snapshot,
+      moves: snapshot.moves.map((counts) => ({
+        ...counts,
+        ...this.#history.lossesOf(counts.node.id),
+        // Outside the CPG group, a clean shutdown can look like a failure.
+        ...(!this.#session.joinsGroups && { losses: undefined }),
+      })),
+      ...this.#peers.getState(snapshot.up),
+      since: this.#history.since,
+      changes: this.#history.list,
+    };
+  }
+
+  #recordServices(results: readonly ReaderResult[]): void {
+    for (const { report } of results) {
+      for (const { id, services } of report.places ?? [])
+        if (id !== undefined) this.#history.setNodeServices(id, services);
+      this.#history.recordServiceEvents(report.events ?? []);
+    }
+  }
+
+  /** Merges the peers' history into the local one, and publishes this node's report. */
+  #exchangeReports(corosync: CorosyncState, results: readonly ReaderResult[]): void {
+    // Not the reports in the snapshot: a node can have left since it was taken.
+    const historySync = this.#history.exchange(this.#peers.reports, corosync.time);
+    const reports = results.map(({ report }) => report);
+    const hasPrediction = reports.some((report) => report.notReady);
+    this.#peers.publish(corosync.localId, {
+      quorate: this.#corosync.isQuorate,
+      down: listDownLinks(corosync),
+      notReady: hasPrediction
+        ? reports.flatMap((report) => report.notReady ?? [])
+        : undefined,
+      losses: reports.flatMap((report) => report.losses ?? []),
+      ...historySync,
+      hash: corosync.configuration?.hash,
+      canWrite: corosync.canWrite,
+      unread: corosync.unread,
+    });
+  }
+
+  /** Adds the alerts to a snapshot. If the evaluation throws, that is the only alert. */
+  #evaluate(state: ClusterState): ClusterState {
+    try {
+      const evaluation = evaluateChecks(state);
+      const alerts = this.#alertTracker.update(evaluation);
+      return { ...state, collectorErrors: evaluation.collectorErrors, alerts };
+    } catch (error) {
+      this.#errorLog.logFailure('health', error);
+      const problem = reportCollectorFailure(state, 'health', String(error));
+      return {
+        ...state,
+        collectorErrors: { ...state.collectorErrors, health: String(error) },
+        alerts: [{ ...problem, state: 'firing', activeSeconds: 0, isHeld: false }],
+      };
+    }
   }
 }
 
-/** A daemon that runs services seems to be absent while Corosync does not list them. */
-const answerIn = (state: ClusterState, node?: string): RebootDecision =>
-  state.up && !state.syncing && state.groups === undefined
-    ? { yes: false, reason: 'Corosync does not answer everything in time. Ask again.' }
-    : decideReboot(state, node);
-
-const alone =
-  'This exporter does not talk to the others, so all nodes could reboot at the same time. Delete cpg.join from its settings.';
+/** Like `decideReboot()`, but refuses if the snapshot is not a sound basis for a decision. */
+function decideRebootIfKnown(state: ClusterState, nodeName?: string): RebootDecision {
+  const { health: evaluationError } = state.collectorErrors;
+  if (evaluationError !== undefined)
+    return {
+      yes: false,
+      reason: `The health checks failed to run (${evaluationError}).`,
+    };
+  // Without the list of CPG groups, a resource manager would seem to be absent.
+  if (state.up && !state.syncing && state.groups === undefined)
+    return {
+      yes: false,
+      reason: 'Corosync did not list its process groups in time. Try again.',
+    };
+  return decideReboot(state, nodeName);
+}

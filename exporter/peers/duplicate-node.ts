@@ -1,68 +1,64 @@
 import { readFileSync } from 'node:fs';
-import type { MembershipState } from '../collectors/corosync/membership.ts';
-import { critical, type Metrics, type Problems } from '../model/transitional.ts';
-import { sh } from '../util/shell.ts';
-import type { PeerReport } from './exchange.ts';
+import type { PeerReport } from '../model/peers.ts';
 
-export interface DuplicateNodeState extends MembershipState {
-  /** Ids of nodes of which two machines were in the cluster within the last hour. */
-  readonly twins: readonly number[];
+/** How long a duplicate node is reported after it was detected. */
+const RETENTION_MS = 3_600_000;
+
+/** The boot ID in a node's last report, and when it was seen on the monotonic clock. */
+interface Sighting {
+  readonly bootId: string;
+  readonly seenAt: number;
 }
 
-const HOUR = 3_600_000;
-
-/** Seconds since this machine has booted, or this node of a lab. */
+/** Returns the seconds since this machine booted, or since a simulated boot in the test lab. */
 export function readUptimeSeconds(): number {
-  const [, boot] = /^btime (\d+)$/m.exec(readFileSync('/proc/stat', 'utf8')) ?? [];
-  // Somebody can set the clock meanwhile.
-  const now = Math.min(Date.now(), performance.timeOrigin + performance.now());
-  return Math.round(now / 1000 - Number(boot));
+  const [, bootTime] = /^btime (\d+)$/m.exec(readFileSync('/proc/stat', 'utf8')) ?? [];
+  // The wall clock can have been stepped since this process started.
+  const nowMs = Math.min(Date.now(), performance.timeOrigin + performance.now());
+  return Math.round(nowMs / 1000 - Number(bootTime));
 }
 
 /**
- * Notices a copy of a node, such as one that was made from its backup: a machine that
- * had already booted while the node with its name was still there.
+ * Detects two machines with the same node ID, such as a node and a copy restored from its
+ * backup. The sign is a new boot ID from a machine that was already running while the
+ * previous one was still a member.
  */
 export class DuplicateNodeDetector {
-  /** In which boot each node was last heard, and when. */
-  readonly #heard = new Map<number, { readonly boot: string; readonly at: number }>();
-  readonly #found = new Map<number, number>();
+  readonly #sightings = new Map<number, Sighting>();
+  /** When each duplicate was detected, on the monotonic clock, by node ID. */
+  readonly #detectedAt = new Map<number, number>();
 
-  /** This node might have been paused, and its clock with it. */
-  forget(): void {
-    this.#heard.clear();
+  /** The node IDs that two machines have used within the last hour. */
+  get duplicateIds(): readonly number[] {
+    return [...this.#detectedAt]
+      .filter(([, detectedAt]) => performance.now() - detectedAt < RETENTION_MS)
+      .map(([nodeId]) => nodeId);
   }
 
-  /** Corosync notices at most `patience` seconds later that a node is gone. */
-  notice(views: Readonly<Record<number, PeerReport>>, patience: number): void {
-    const at = performance.now();
-    for (const [id, { boot, age = 0 }] of Object.entries(views)) {
-      if (boot === undefined) continue;
-      const last = this.#heard.get(Number(id));
-      const isOther = last !== undefined && last.boot !== boot;
-      if (isOther && 1000 * (age - patience) > at - last.at)
-        this.#found.set(Number(id), at);
-      this.#heard.set(Number(id), { boot, at });
+  /** Forgets when the nodes were last seen. Call it if the local clock may have been paused. */
+  forgetSightings(): void {
+    this.#sightings.clear();
+  }
+
+  /**
+   * Compares the current reports with the previous ones. A node can still be seen for
+   * `failureDetectionSeconds` after it has failed, until Corosync notices.
+   */
+  update(
+    reports: Readonly<Record<number, PeerReport>>,
+    failureDetectionSeconds: number,
+  ): void {
+    const now = performance.now();
+    for (const [key, report] of Object.entries(reports)) {
+      if (report.boot === undefined) continue;
+      const nodeId = Number(key);
+      const previous = this.#sightings.get(nodeId);
+      if (previous !== undefined && previous.bootId !== report.boot) {
+        const maxAbsenceSeconds =
+          (now - previous.seenAt) / 1000 + failureDetectionSeconds;
+        if ((report.age ?? 0) > maxAbsenceSeconds) this.#detectedAt.set(nodeId, now);
+      }
+      this.#sightings.set(nodeId, { bootId: report.boot, seenAt: now });
     }
   }
-
-  get found(): readonly number[] {
-    return [...this.#found].flatMap(([id, at]) =>
-      performance.now() - at < HOUR ? [id] : [],
-    );
-  }
 }
-
-export function* problems({ twins, configuration }: DuplicateNodeState): Problems {
-  for (const { id, name, links } of configuration?.nodes ?? []) {
-    if (!twins.includes(id)) continue;
-    yield critical(name, 'is there twice', {
-      why: 'another machine has its name and address, such as a copy from a backup. Switch one of them off',
-      command: sh`ip neighbour show ${links[0]?.address}   # whose network card answers?`,
-      needed: 'others',
-    });
-  }
-}
-
-/** Its problems say it all. */
-export const metrics = (): Metrics => ({});

@@ -2,166 +2,185 @@ import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { CpgEvent } from '../../src/index.ts';
 import type { Node } from '../model/node.ts';
-import type { PeerReport, RebootLockState } from '../model/peers.ts';
-import { info, type Problems } from '../model/transitional.ts';
-import { sh } from '../util/shell.ts';
+import type { PeerReport } from '../model/peers.ts';
+import {
+  decodeLockMessage,
+  encodeLockMessage,
+  type LockMessage,
+  supportsRebootLock,
+} from './legacy-protocol.ts';
 
-/** Milliseconds. A node that has not rebooted by then has to ask again. */
-const VALID = 600_000;
-/** The others ask Pacemaker, and read their whole state, before they answer. */
-const DEADLINE = 7_000;
-const STEP = 20;
-const RETRY = 100;
-const RETRY_LIMIT = 3_000;
+/** A node that has not rebooted within this time loses the lock. */
+const LOCK_TTL_MS = 600_000;
+/** Each peer refreshes Pacemaker's status and reads its whole state before it replies. */
+const REPLY_TIMEOUT_MS = 7_000;
+const REPLY_POLL_INTERVAL_MS = 20;
+const SEND_RETRY_DELAY_MS = 100;
+const SEND_TIMEOUT_MS = 3_000;
 
-/** What exporters say in their group since version 0.6.0. Older ones ignore it. */
-interface Message {
-  readonly question: string;
-  /** May the node with this id reboot? */
-  readonly reboot?: number;
-  /** Why not; empty for a yes. */
-  readonly reason?: string;
-  /** Somebody has said no, so the others are free again. */
-  readonly over?: boolean;
-}
-
-interface Reservation {
-  readonly node: number;
-  readonly question: string;
-  /** On the clock of performance.now(). */
-  readonly since: number;
-  readonly boot: string | undefined;
-}
-
-interface Exporter {
-  /** Resolves to false while Corosync takes no message, as when it changes its members. */
+/** What the reboot lock needs from the rest of the exporter. */
+export interface RebootLockOptions {
+  /**
+   * Multicasts a message to the lock's CPG group. Resolves to false while Corosync accepts
+   * no messages, as during a membership change.
+   */
   send(text: string): Promise<boolean>;
-  /** Handles the messages that have arrived. */
+  /** Passes the messages that have arrived to `RebootLock.handle()`. */
   receive(): void;
-  nodeOf(id: number): Node;
-  /** What the exporter on a node has told. */
-  viewOf(id: number): PeerReport | undefined;
-  /** Why this node cannot do without another one now; empty if it can. */
-  objectionTo(id: number): Promise<string>;
+  resolveNode(id: number): Node;
+  /** Returns the current report of the exporter on a node. */
+  getPeerReport(nodeId: number): PeerReport | undefined;
+  /** Resolves to the local node's reason to refuse a node's reboot, if it has one. */
+  findRebootBlocker(nodeId: number): Promise<string | undefined>;
 }
+
+/** A request's hold on the lock. */
+interface Claim {
+  readonly requestId: string;
+  readonly nodeId: number;
+  /** On the monotonic clock. */
+  readonly claimedAt: number;
+  /** The node's boot ID at that time. */
+  readonly bootId: string | undefined;
+}
+
+/** The replies to one request: for each node ID, its refusal, or undefined for approval. */
+type Replies = Map<number, string | undefined>;
 
 /**
- * One node reboots at a time. Corosync delivers messages in the same order everywhere, so
- * all exporters reserve the reboot for the same node. It gets a yes if each of them says
- * so, and as long as one of them runs, no other node does.
+ * A cluster-wide lock that lets one node reboot at a time. Corosync delivers the requests in
+ * the same order everywhere, so all exporters agree on the holder. The lock is granted if
+ * every exporter approves, and is held as long as one of them keeps running. See
+ * docs/design/reboot-lock.md.
  */
 export class RebootLock {
-  readonly #exporter: Exporter;
-  /** All for one node, the newest last. A question that gets a no ends only its own. */
-  #held: readonly Reservation[] = [];
-  /** To the questions of this exporter, by node id. */
-  readonly #replies = new Map<string, Map<number, string>>();
+  readonly #options: RebootLockOptions;
+  /** All for the same node, the newest last. A denied request releases only its own claim. */
+  #claims: readonly Claim[] = [];
+  /** The replies to this exporter's open requests, by request ID. */
+  readonly #openRequests = new Map<string, Replies>();
 
-  constructor(exporter: Exporter) {
-    this.#exporter = exporter;
+  constructor(options: RebootLockOptions) {
+    this.#options = options;
   }
 
-  get state(): RebootLockState {
-    const { node } = this.#current ?? {};
-    return { rebooting: node === undefined ? undefined : this.#exporter.nodeOf(node) };
+  /** The node that holds the lock, if any. */
+  get holder(): Node | undefined {
+    const claim = this.#listValidClaims().at(-1);
+    return claim && this.#options.resolveNode(claim.nodeId);
   }
 
-  get #valid(): readonly Reservation[] {
-    return this.#held.filter(({ node, since, boot }) => {
-      const now = this.#exporter.viewOf(node)?.boot;
-      const isBack = boot !== undefined && now !== undefined && now !== boot;
-      return !isBack && performance.now() - since < VALID;
+  /**
+   * Requests the lock for a node from the exporters on all members. Resolves to the reason
+   * if the request is denied, and to undefined if the lock is granted.
+   */
+  async acquire(
+    nodeId: number,
+    members: readonly number[],
+  ): Promise<string | undefined> {
+    const requestId = randomUUID();
+    const replies: Replies = new Map();
+    this.#openRequests.set(requestId, replies);
+    const until = performance.now() + REPLY_TIMEOUT_MS;
+    await this.#send({ kind: 'request', requestId, nodeId });
+    while (
+      this.#findMissingReply(members, replies) !== undefined &&
+      findRefusal(replies) === undefined &&
+      performance.now() < until
+    ) {
+      await sleep(REPLY_POLL_INTERVAL_MS);
+      this.#options.receive();
+    }
+    this.#openRequests.delete(requestId);
+    const denial = findRefusal(replies) ?? this.#verifyGrant(nodeId, members, replies);
+    if (denial !== undefined) await this.#send({ kind: 'release', requestId });
+    return denial;
+  }
+
+  /** Handles an event in the lock's CPG group. */
+  handle(event: CpgEvent): void {
+    if (event.kind !== 'deliver') return;
+    const message = decodeLockMessage(Buffer.from(event.message).toString());
+    if (message === undefined) return;
+    const { requestId } = message;
+    switch (message.kind) {
+      case 'request':
+        void this.#reply(requestId, message.nodeId);
+        break;
+      case 'reply':
+        this.#openRequests.get(requestId)?.set(event.nodeid, message.refusal);
+        break;
+      case 'release':
+        this.#claims = this.#claims.filter((claim) => claim.requestId !== requestId);
+        break;
+    }
+  }
+
+  /** A claim ends when its node reports a new boot ID, or when its TTL has elapsed. */
+  #listValidClaims(): readonly Claim[] {
+    return this.#claims.filter(({ nodeId, claimedAt, bootId }) => {
+      const currentBootId = this.#options.getPeerReport(nodeId)?.boot;
+      const hasRebooted =
+        bootId !== undefined && currentBootId !== undefined && currentBootId !== bootId;
+      return !hasRebooted && performance.now() - claimedAt < LOCK_TTL_MS;
     });
   }
 
-  get #current(): Reservation | undefined {
-    return this.#valid.at(-1);
+  /** Returns a member that has yet to reply. Exporters before 0.6.0 are not waited for. */
+  #findMissingReply(members: readonly number[], replies: Replies): number | undefined {
+    return members.find((id) => {
+      const report = this.#options.getPeerReport(id);
+      return !replies.has(id) && (report === undefined || supportsRebootLock(report));
+    });
   }
 
-  /** Asks the exporters on these nodes. Returns why the node may not reboot, if so. */
-  async reserve(node: number, asked: readonly number[]): Promise<string | undefined> {
-    const question = randomUUID();
-    const replies = new Map<number, string>();
-    this.#replies.set(question, replies);
-    const refusal = () => [...replies.values()].find((reason) => reason !== '');
-    const silent = () => asked.find((id) => !replies.has(id) && !this.#isOld(id));
-    const until = performance.now() + DEADLINE;
-    await this.#say({ question, reboot: node });
-    while (silent() !== undefined && !refusal() && performance.now() < until) {
-      await sleep(STEP);
-      this.#exporter.receive();
+  /** Returns why a request that no exporter has refused is denied anyway, if it is. */
+  #verifyGrant(
+    nodeId: number,
+    members: readonly number[],
+    replies: Replies,
+  ): string | undefined {
+    const missingId = this.#findMissingReply(members, replies);
+    if (missingId !== undefined) {
+      const { name } = this.#options.resolveNode(missingId);
+      return `Cannot acquire the reboot lock: corosync-exporter is not responding on ${name}, so the effect on that node is unknown. Run on ${name}: systemctl restart corosync-exporter`;
     }
-    this.#replies.delete(question);
-    const reason = refusal() ?? this.#doubtAbout(node, silent());
-    if (reason !== undefined) await this.#say({ question, over: true });
-    return reason;
+    if (this.holder?.id === nodeId) return undefined;
+    const { name } = this.#options.resolveNode(nodeId);
+    return `Cannot acquire the reboot lock: ${name} rebooted during the request.`;
   }
 
-  /** Exporters before version 0.6.0 do not answer. */
-  #isOld(id: number): boolean {
-    const view = this.#exporter.viewOf(id);
-    return view !== undefined && view.stays === undefined;
-  }
-
-  #doubtAbout(node: number, silent: number | undefined): string | undefined {
-    if (silent === undefined)
-      return this.#current?.node === node ? undefined : 'It has rebooted meanwhile.';
-    const { name } = this.#exporter.nodeOf(silent);
-    return `The exporter on ${name} does not answer, so it is not known what that node needs. Start it there: systemctl restart corosync-exporter`;
-  }
-
-  handle(event: CpgEvent): void {
-    if (event.kind !== 'deliver') return;
-    const { question, reboot, reason, over } = parse(event.message);
-    if (question === undefined) return;
-    if (reboot !== undefined) void this.#answer(question, reboot);
-    if (reason !== undefined) this.#replies.get(question)?.set(event.nodeid, reason);
-    if (over) this.#held = this.#held.filter((each) => each.question !== question);
-  }
-
-  async #answer(question: string, node: number): Promise<void> {
-    const { nodeOf, viewOf, objectionTo } = this.#exporter;
-    const current = this.#current;
-    // A node that asks again gets the same answer.
-    const isFree = current === undefined || current.node === node;
-    if (isFree) {
-      const since = performance.now();
-      const boot = viewOf(node)?.boot;
-      this.#held = [...this.#valid, { node, question, since, boot }];
+  async #reply(requestId: string, nodeId: number): Promise<void> {
+    const { holder } = this;
+    let refusal: string | undefined;
+    if (holder !== undefined && holder.id !== nodeId) {
+      refusal = `${holder.name} holds the reboot lock and is about to reboot.`;
+    } else {
+      // The holder may request the lock again. The claim comes before the first await,
+      // because it must follow the order in which the requests were delivered.
+      this.#addClaim(requestId, nodeId);
+      refusal = await this.#options
+        .findRebootBlocker(nodeId)
+        .catch(
+          (error) => `An exporter failed to check for reboot blockers (${error}).`,
+        );
     }
-    const reason = isFree
-      ? await objectionTo(node).catch((error) => `The exporter cannot judge: ${error}.`)
-      : `${nodeOf(current.node).name} is about to reboot.`;
-    await this.#say({ question, reason });
+    await this.#send({ kind: 'reply', requestId, refusal });
   }
 
-  async #say(message: Message): Promise<void> {
-    const until = performance.now() + RETRY_LIMIT;
-    const text = JSON.stringify(message);
-    while (!(await this.#exporter.send(text)) && performance.now() < until)
-      await sleep(RETRY);
+  #addClaim(requestId: string, nodeId: number): void {
+    const bootId = this.#options.getPeerReport(nodeId)?.boot;
+    const claim = { requestId, nodeId, claimedAt: performance.now(), bootId };
+    this.#claims = [...this.#listValidClaims(), claim];
   }
-}
 
-/** Any process that corosync lets in can write to the group. */
-function parse(message: Uint8Array): Partial<Message> {
-  const text = Buffer.from(message).toString();
-  if (!text.startsWith('{"question":')) return {};
-  try {
-    const { question, reboot, reason, over } = JSON.parse(text);
-    return {
-      question: String(question),
-      ...(Number.isInteger(reboot) && { reboot }),
-      ...(typeof reason === 'string' && { reason }),
-      ...(over === true && { over }),
-    };
-  } catch {
-    return {};
+  async #send(message: LockMessage): Promise<void> {
+    const until = performance.now() + SEND_TIMEOUT_MS;
+    const text = encodeLockMessage(message);
+    while (!(await this.#options.send(text)) && performance.now() < until)
+      await sleep(SEND_RETRY_DELAY_MS);
   }
 }
 
-export function* problems({ rebooting }: RebootLockState): Problems {
-  if (rebooting === undefined) return;
-  const command = sh`ssh ${rebooting.name} uptime`;
-  yield info(rebooting.name, 'is about to reboot', { command, needed: 'others' });
-}
+const findRefusal = (replies: Replies): string | undefined =>
+  [...replies.values()].find((refusal) => refusal !== undefined);

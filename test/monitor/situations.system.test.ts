@@ -4,8 +4,8 @@ import { Exporter, hasMetAll, isUp, type Scrape } from '../lab/exporter.ts';
 import { Lab } from '../lab/lab.ts';
 import { note, since } from '../lab/note.ts';
 
-// What an operator sees when something happens to a cluster of three nodes with two
-// links.
+// Injects faults into a real cluster of three nodes with two links, and checks the metrics,
+// the status page and the log.
 let lab: Lab;
 let exporters: Exporter[];
 const at = (nodeid: number) => exporters[nodeid - 1] as Exporter;
@@ -16,7 +16,7 @@ beforeAll(async () => {
 });
 afterAll(() => lab?.down());
 
-const lines = [
+const HEALTHY_SERIES = [
   'corosync_quorum_quorate 1',
   'corosync_quorum_lost_seconds 0',
   'corosync_down_seconds 0',
@@ -26,16 +26,16 @@ const lines = [
   'corosync_votequorum_total_votes 3',
 ];
 const isHealthy = (scrape: Scrape) =>
-  lines.every((line) => scrape.body.includes(`\n${line}\n`)) &&
+  HEALTHY_SERIES.every((line) => scrape.body.includes(`\n${line}\n`)) &&
   scrape.body.match(/^corosync_link_connected\{.*\} 1$/gm)?.length === 4 &&
   scrape.body.match(/^corosync_library_connected\{.*\} 1$/gm)?.length === 5 &&
   hasMetAll(lab)(scrape);
 
-/** Waits until the exporter on a node logs this, without a scrape. */
-const logged = (nodeid: number, text: string) =>
+/** Waits, without scraping, until the exporter on a node has logged this text. */
+const waitForLog = (nodeid: number, text: string) =>
   expect.poll(() => at(nodeid).lines.join('\n')).toContain(text);
 
-test('a healthy cluster has no fault on any node', async () => {
+test('every node of a healthy cluster reports full membership and all links', async () => {
   for (const exporter of exporters) {
     const { body } = await exporter.until(isHealthy);
     expect(body).toContain(
@@ -44,7 +44,7 @@ test('a healthy cluster has no fault on any node', async () => {
   }
 });
 
-test('a dead link is named on both ends, and the page of the third node shows it', async () => {
+test('a failed link is reported at both ends, and on the status page of the third node', async () => {
   const link = (name: string, nodeid: number) =>
     `corosync_link_${name}{node_id="${nodeid}",node="node${nodeid}",link="1"}`;
   const before = await at(1).until(isHealthy);
@@ -68,8 +68,8 @@ test('a dead link is named on both ends, and the page of the third node shows it
   const repaired = performance.now();
   const { value } = await at(1).until(isHealthy);
   note(
-    'a link between two nodes is dead',
-    `both ends name it; the page of a third node draws it after ${seen}`,
+    'a link between two nodes fails',
+    `both ends report it; the status page of a third node shows it after ${seen}`,
     `up again after ${since(repaired)}`,
   );
   expect(value(link('downs_total', 2))).toBeGreaterThan(
@@ -77,7 +77,7 @@ test('a dead link is named on both ends, and the page of the third node shows it
   );
 });
 
-test('a node that is cut off notices it without a scrape, and everybody counts it once', async () => {
+test('an isolated node logs the loss of quorum without a scrape, and each transition is counted once', async () => {
   const counters = [
     [1, 'corosync_membership_node_leaves_total{node_id="3",node="node3"}'],
     [1, 'corosync_membership_node_joins_total{node_id="3",node="node3"}'],
@@ -94,7 +94,7 @@ test('a node that is cut off notices it without a scrape, and everybody counts i
   at(3).lines.splice(0);
   const cut = performance.now();
   lab.partition([1, 2], [3]);
-  await logged(3, 'Quorum lost');
+  await waitForLog(3, 'Quorum lost');
   const noticed = since(cut);
   const { body } = await at(3).until(
     ({ value }) => Number(value('corosync_quorum_lost_seconds')) > 0,
@@ -112,30 +112,30 @@ test('a node that is cut off notices it without a scrape, and everybody counts i
   const repaired = performance.now();
   expect(await count()).toEqual(before.map((value) => value + 1));
   note(
-    'a node is cut off',
+    'a node is isolated',
     `quorum lost, noticed after ${noticed} without a scrape`,
-    `whole again after ${since(repaired)}; each join counted once`,
+    `recovered after ${since(repaired)}; each join counted once`,
   );
 });
 
-test('a frozen corosync is down, its state is absent, and SIGTERM works', async () => {
+test('a frozen Corosync is reported as down without stale state, and the exporter still exits on SIGTERM', async () => {
   await at(2).until(isHealthy);
   lab.node(2).freeze();
   const times: number[] = [];
   const isDown = ({ value, took }: Scrape) => {
     times.push(Math.round(took));
-    // Only the first one waits for corosync.
+    // Only the first scrape waits for Corosync.
     return value('corosync_up') === 0 && took < 500;
   };
   const { body } = await at(2).until(isDown);
   expect(body).not.toMatch(
     /^corosync_(quorum_quorate|membership_member|votequorum_total|link_c)/m,
   );
-  expect((await at(2).scrape('/')).body).toContain('Corosync does not answer');
+  expect((await at(2).scrape('/')).body).toContain('Corosync is not responding');
   expect(await at(2).end('SIGTERM')).toBe(0);
   exporters[1] = new Exporter(lab, 2);
-  await logged(2, 'Corosync does not answer');
-  // Corosync records a pause of four fifths of its token timeout.
+  await waitForLog(2, 'Corosync is not responding');
+  // Corosync records a scheduling delay from four fifths of its token timeout upwards.
   await sleep(3_000);
   lab.node(2).thaw();
   const thawed = performance.now();
@@ -147,22 +147,22 @@ test('a frozen corosync is down, its state is absent, and SIGTERM works', async 
   note(
     'Corosync is frozen',
     `corosync_up 0 and no state; scrapes took ${times.join(', ')} ms`,
-    `complete ${since(thawed)} after the thaw`,
+    `all metrics back ${since(thawed)} after it resumed`,
   );
 });
 
-test('ten kills of corosync are noticed without a scrape, counted and survived, and leave nothing behind', async () => {
+test('the exporter notices ten kills of Corosync without a scrape, reconnects, and leaks no descriptor', async () => {
   const connects = 'corosync_library_connects_total{library="cpg"}';
   const before = Number((await at(2).until(isHealthy)).value(connects));
   const { descriptors } = at(2);
   const times: number[] = [];
   for (let i = 0; i < 10; i += 1) {
-    // Handles what came during the last one. If the exporter listed the groups when
-    // corosync dies, it would have to end.
+    // This handles the events of the last round. If Corosync died while the exporter was
+    // listing the CPG groups, that call would hang and the exporter would exit.
     await at(2).scrape();
     at(2).lines.splice(0);
     await lab.node(2).kill();
-    await logged(2, 'Cannot connect to Corosync');
+    await waitForLog(2, 'Cannot connect to Corosync');
     await lab.node(2).start();
     const started = performance.now();
     await at(2).until(isUp);
@@ -178,7 +178,7 @@ test('ten kills of corosync are noticed without a scrape, counted and survived, 
   );
 });
 
-test('on a network that loses a third of the packets, exporters do not keep corosync busy', async () => {
+test('with one third of the packets lost, the exporters do not make Corosync use a whole CPU', async () => {
   const match = 'udp dport 5405-5412 numgen random mod 100 < 33 drop';
   await lab.exec(3, 'nft', ['add table inet lab']);
   await lab.exec(3, 'nft', [
@@ -197,16 +197,16 @@ test('on a network that loses a third of the packets, exporters do not keep coro
   );
   await lab.exec(3, 'nft', ['delete table inet lab']);
   const repaired = performance.now();
-  // A change can still catch a call to cpg, but hardly on two nodes.
+  // A membership change can still stall a CPG call, but that is unlikely on two nodes.
   expect(shares.toSorted((a, b) => a - b)[1]).toBeLessThan(0.1);
-  // Corosync itself can hang after so many changes. That has an alert and a runbook.
-  const whole = await at(1)
+  // Corosync itself can hang after so many membership changes. An alert covers that.
+  const recovery = await at(1)
     .until(isHealthy)
     .then(() => `after ${since(repaired)}`)
     .catch(() => 'not within two minutes');
   note(
     'a network loses a third of the packets',
     `Corosync uses at most ${(100 * Math.max(...shares)).toFixed(1)} % of a CPU; the slowest scrape took ${Math.round(slowest)} ms`,
-    `whole again ${whole}`,
+    `recovered ${recovery}`,
   );
 });

@@ -3,17 +3,17 @@ import { ClusterMonitor } from '../../exporter/monitor/cluster-monitor.ts';
 import { CpgReason } from '../../src/index.ts';
 import { corosync, pass, read, scrape } from '../support/simulation.ts';
 
-/** The nodes whose exporters this one knows. */
-const known = async () => Object.keys((await read()).views).join();
+/** The IDs of the nodes for which the local exporter has a report. */
+const listReportingNodes = async () => Object.keys((await read()).views).join();
 
-test('what an exporter says about its node arrives as it was sent', async () => {
-  const view = {
+test('a peer report arrives as it was sent', async () => {
+  const report = {
     quorate: false,
     down: { 3: [1], 12: [0, 1] },
     notReady: ['vip', 'прокси'],
   };
-  corosync.deliver(2, JSON.stringify(view));
-  expect((await read()).views[2]).toEqual(view);
+  corosync.deliver(2, JSON.stringify(report));
+  expect((await read()).views[2]).toEqual(report);
 });
 
 test.each([
@@ -27,13 +27,13 @@ test.each([
   { quorate: true, notReady: 'vip' },
   { quorate: true, notReady: ['vip', 1] },
   { quorate: true, padding: 'x'.repeat(20_000) },
-])('a message of a stranger is ignored: %j', async (message) => {
+])('an invalid or oversized message is ignored: %j', async (message) => {
   const { views } = await read();
   corosync.deliver(2, typeof message === 'string' ? message : JSON.stringify(message));
   expect((await read()).views).toEqual(views);
 });
 
-test('an exporter of a later version can tell of more than this one knows', async () => {
+test('event kinds of a later version are skipped, and the rest of the report is kept', async () => {
   const pause = { time: 1, kind: 'pause', seconds: 2 };
   corosync.deliver(
     2,
@@ -42,33 +42,33 @@ test('an exporter of a later version can tell of more than this one knows', asyn
   expect((await read()).views[2]).toEqual({ quorate: true, news: [pause] });
 });
 
-test('exporters are forgotten when their node fails, or when they are silent', async () => {
-  expect(await known()).toBe('1,2,3,4,5');
+test('a report is dropped when its node fails, or when it is not repeated', async () => {
+  expect(await listReportingNodes()).toBe('1,2,3,4,5');
   corosync.join([1, 2, 3]);
-  expect(await known()).toBe('1,2,3');
+  expect(await listReportingNodes()).toBe('1,2,3');
   await pass(30);
   corosync.deliver(2, JSON.stringify({ quorate: true }));
   await pass(30);
-  expect(await known()).toBe('1,2');
+  expect(await listReportingNodes()).toBe('1,2');
 });
 
-test('after a restart of Corosync, only the exporters that it still reaches are known', async () => {
+test('after a restart of Corosync, only the reports of reachable nodes remain', async () => {
   corosync.condition = 'stopped';
   await pass(2);
   corosync.condition = 'running';
   corosync.join([1, 2]);
   await pass(2);
-  expect(await known()).toBe('1,2');
+  expect(await listReportingNodes()).toBe('1,2');
 });
 
-test('exporters that come and go are counted, and so are their messages', async () => {
+test('joins, leaves and messages in the CPG group are counted', async () => {
   const messages = async () =>
     Number((await scrape())('corosync_cpg_deliveries_total'));
   const before = await messages();
   corosync.join([1, 2, 3]);
   corosync.join([1, 2, 3, 4]);
   corosync.deliver(4, 'hello');
-  // The second one is its own.
+  // The second message is the local exporter's own report.
   expect(await messages()).toBe(before + 2);
   const {
     CPG_REASON_JOIN: join,
@@ -82,7 +82,7 @@ test('exporters that come and go are counted, and so are their messages', async 
   });
 });
 
-test('a change reaches the others at once, and without one they hear of a living exporter before they forget it', async () => {
+test('a changed report is sent at once, and an unchanged one is repeated before it expires', async () => {
   const deliver = vi.spyOn(corosync, 'deliver');
   corosync.count({ 'stats.knet.node2.link0.connected': 0 });
   await pass(2);
@@ -96,7 +96,7 @@ test('a change reaches the others at once, and without one they hear of a living
   expect(deliver.mock.calls.length).toBeLessThan(4);
 });
 
-test('many readers do not make it send more than once a second', async () => {
+test('frequent reads repeat the report at most once a second', async () => {
   const deliver = vi.spyOn(corosync, 'deliver');
   for (let i = 0; i < 50; i += 1) {
     void read();
@@ -106,16 +106,16 @@ test('many readers do not make it send more than once a second', async () => {
 });
 
 test.each([
-  ['reach the others', 1, ['прокси-0']],
-  ['are left out if one message cannot hold them', 900, undefined],
-])('services that would not run again %s', async (_, count, received) => {
+  ['are sent to the peers', 1, ['прокси-0']],
+  ['are left out if they do not fit into one message', 900, undefined],
+])('resources that cannot fail over %s', async (_, count, received) => {
   const notReady = Array.from({ length: count }, (_, i) => `прокси-${i}`);
-  const sources = [{ report: () => ({ notReady }) }];
+  const sources = [{ name: 'pacemaker', report: () => ({ notReady }) }];
   const deliver = vi.spyOn(corosync, 'deliver');
   await read(new ClusterMonitor({ corosync, join: true, sources }));
   await pass(1);
   corosync.deliver(2, String(deliver.mock.lastCall?.[1]));
-  const view = (await read()).views[2];
-  expect(view).toMatchObject({ quorate: true, down: {} });
-  expect(view?.notReady).toEqual(received);
+  const report = (await read()).views[2];
+  expect(report).toMatchObject({ quorate: true, down: {} });
+  expect(report?.notReady).toEqual(received);
 });

@@ -2,6 +2,8 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { Exporter, program, withStateDir } from '../lab/exporter.ts';
 import { Lab } from '../lab/lab.ts';
 
+const NODE_IDS = [1, 2, 3];
+
 let lab: Lab;
 let exporters: Exporter[];
 beforeAll(async () => {
@@ -10,31 +12,34 @@ beforeAll(async () => {
 });
 afterAll(() => lab?.down());
 
-const ids = [1, 2, 3];
-/** What the command on a node prints, and its exit status. */
-async function ask(id: number, ...args: string[]): Promise<string> {
-  const folder = `STATE_DIRECTORY=${lab.node(id).stateDir}`;
-  const command = [folder, program, 'may-reboot', ...args];
+/** Runs `may-reboot` on a node, and returns its exit status followed by its output. */
+async function runMayReboot(id: number, ...args: string[]): Promise<string> {
+  const variable = `STATE_DIRECTORY=${lab.node(id).stateDir}`;
+  const command = [variable, program, 'may-reboot', ...args];
   const { code, stdout } = await lab.exec(id, 'env', command);
   return `${code} ${stdout.trim()}`;
 }
-const yes = (id: number) => `0 The other nodes can do without node${id}.`;
 
-test('of three nodes that ask at the same moment, one hears yes, and the others for whom they wait', async () => {
-  for (let i = 0; i < 10; i++) {
-    const answers = await Promise.all(ids.map((id) => ask(id)));
-    const first = ids.filter((id) => answers[id - 1] === yes(id));
-    expect(first).toHaveLength(1);
-    const [id = 0] = first;
-    for (const other of ids.filter((each) => each !== id))
-      expect(answers[other - 1]).toBe(`1 node${id} is about to reboot.`);
-    // It has rebooted.
-    lab.node(id).reboot();
-    await exporters[id - 1]?.end('SIGTERM');
-    exporters[id - 1] = new Exporter(lab, id, withStateDir(lab, id));
-    for (const other of ids)
+test('exactly one of three concurrent requests is granted, and the denials name the holder', async () => {
+  for (let round = 0; round < 10; round++) {
+    const results = await Promise.all(NODE_IDS.map((id) => runMayReboot(id)));
+    const granted = NODE_IDS.filter(
+      (id) => results[id - 1] === `0 node${id} may reboot.`,
+    );
+    expect(granted, results.join('\n')).toHaveLength(1);
+    const [holder = 0] = granted;
+    for (const other of NODE_IDS.filter((id) => id !== holder))
+      expect(results[other - 1]).toMatch(
+        new RegExp(`^1 .*node${holder} holds the reboot lock`),
+      );
+    // A new boot ID releases the lock.
+    lab.node(holder).reboot();
+    await exporters[holder - 1]?.end('SIGTERM');
+    exporters[holder - 1] = new Exporter(lab, holder, withStateDir(lab, holder));
+    // A request for an unknown node shows that an exporter is ready, and takes no lock.
+    for (const id of NODE_IDS)
       await expect
-        .poll(() => ask(other, 'node9'), { interval: 100, timeout: 30_000 })
-        .toMatch(/No node/);
+        .poll(() => runMayReboot(id, 'node9'), { interval: 100, timeout: 30_000 })
+        .toMatch(/Unknown node/);
   }
 }, 300_000);

@@ -2,68 +2,82 @@ import { syncBuiltinESMExports } from 'node:module';
 import timers from 'node:timers/promises';
 import { array, assert, asyncProperty, constantFrom, nat, tuple } from 'fast-check';
 import { afterAll, beforeAll, beforeEach, expect, test, vi } from 'vitest';
+import { REBOOT_LOCK_GROUP } from '../../exporter/model/peers.ts';
 import { RebootLock } from '../../exporter/peers/reboot-lock.ts';
 
-// Three exporters and what Corosync does for them: messages arrive in the same order, but
-// each exporter takes them when it has time.
+// Three exporters on a model of CPG: messages reach all of them in the same order, but each
+// exporter handles them at its own pace.
 
-const MINUTE = 60_000;
-const ids = [1, 2, 3];
-const nodeOf = (id: number) => ({ id, name: `node${id}` });
+const MINUTE_MS = 60_000;
+const NODE_IDS = [1, 2, 3];
+const GRANTED = 'granted';
 
+/** Everything that has been multicast, in order. */
 let messages: { readonly nodeid: number; readonly text: string }[];
-let boots: Record<number, string>;
-/** Why nobody may reboot now, by the id of the node that says so. */
-let objections: Record<number, string>;
+let bootIds: Record<number, string>;
+/** The reason for which a node's exporter refuses every reboot, by node ID. */
+let blockers: Record<number, string | undefined>;
 let exporters: Record<number, Exporter>;
 
 class Exporter {
-  readonly reservations: RebootLock;
-  readonly receive: () => void;
+  readonly lock: RebootLock;
   isFrozen = false;
+  /** Messages from before the exporter started are not delivered to it. */
+  #received = messages.length;
 
   constructor(nodeid: number) {
-    // It hears nothing of what was said before.
-    let heard = messages.length;
-    this.receive = () => {
-      while (!this.isFrozen && heard < messages.length) {
-        const { nodeid, text } = messages[heard++] as (typeof messages)[number];
-        const message = Buffer.from(text);
-        const rest = { kind: 'deliver', group: 'corosync-exporter', pid: 1 } as const;
-        this.reservations.handle({ ...rest, nodeid, message });
-      }
-    };
-    this.reservations = new RebootLock({
+    this.lock = new RebootLock({
       send: async (text) => messages.push({ nodeid, text }) > 0,
-      receive: this.receive,
-      nodeOf,
-      viewOf: (id) => ({ quorate: true, boot: boots[id], stays: [] }),
-      objectionTo: async () => objections[nodeid] ?? '',
+      receive: () => this.receive(),
+      resolveNode: (id) => ({ id, name: `node${id}` }),
+      getPeerReport: (id) => ({ quorate: true, boot: bootIds[id], stays: [] }),
+      findRebootBlocker: async () => blockers[nodeid],
     });
   }
-}
 
-const exporter = (id: number) => exporters[id] as Exporter;
-const restart = (id: number) => {
-  exporters[id] = new Exporter(id);
-};
-/** Why the node may not reboot, says the exporter on another one, or there. */
-const ask = (node: number, by = node) => exporter(by).reservations.reserve(node, ids);
-
-async function pass(milliseconds: number): Promise<void> {
-  for (let left = milliseconds; left > 0; left -= 500) {
-    await vi.advanceTimersByTimeAsync(Math.min(left, 500));
-    for (const id of ids) exporter(id).receive();
+  receive(): void {
+    while (!this.isFrozen && this.#received < messages.length) {
+      const { nodeid, text } = messages[this.#received++] as (typeof messages)[number];
+      const message = Buffer.from(text);
+      const group = REBOOT_LOCK_GROUP;
+      this.lock.handle({ kind: 'deliver', group, pid: 1, nodeid, message });
+    }
   }
 }
 
-async function answerTo(question: Promise<string | undefined>): Promise<string> {
-  let answer: string | undefined;
-  void question.then((reason) => {
-    answer = reason ?? 'yes';
-  });
-  while (answer === undefined) await pass(100);
-  return answer;
+const getExporter = (id: number) => exporters[id] as Exporter;
+const heldBy = (id: number) =>
+  `node${id} holds the reboot lock and is about to reboot.`;
+
+function restartExporter(id: number): void {
+  exporters[id] = new Exporter(id);
+}
+
+function resetCluster(): void {
+  messages = [];
+  bootIds = { 1: 'a', 2: 'b', 3: 'c' };
+  blockers = {};
+  exporters = {};
+  for (const id of NODE_IDS) restartExporter(id);
+}
+
+async function advance(durationMs: number): Promise<void> {
+  for (let remainingMs = durationMs; remainingMs > 0; remainingMs -= 500) {
+    await vi.advanceTimersByTimeAsync(Math.min(remainingMs, 500));
+    for (const id of NODE_IDS) getExporter(id).receive();
+  }
+}
+
+/** Requests the lock for a node, and returns `GRANTED` or the reason for the denial. */
+async function acquire(nodeId: number, requesterId = nodeId): Promise<string> {
+  let result: string | undefined;
+  void getExporter(requesterId)
+    .lock.acquire(nodeId, NODE_IDS)
+    .then((denial) => {
+      result = denial ?? GRANTED;
+    });
+  while (result === undefined) await advance(100);
+  return result;
 }
 
 beforeAll(() => {
@@ -73,113 +87,108 @@ beforeAll(() => {
   syncBuiltinESMExports();
 });
 afterAll(() => vi.useRealTimers());
-const begin = () => {
-  messages = [];
-  boots = { 1: 'a', 2: 'b', 3: 'c' };
-  objections = {};
-  exporters = {};
-  for (const id of ids) restart(id);
-};
-beforeEach(begin);
+beforeEach(resetCluster);
 
-test('one of them gets a yes, again if it asks again, until it has rebooted', async () => {
-  const answers = await Promise.all(ids.map((id) => answerTo(ask(id))));
-  expect(answers).toEqual([
-    'yes',
-    'node1 is about to reboot.',
-    'node1 is about to reboot.',
-  ]);
-  await pass(9 * MINUTE);
-  expect(await answerTo(ask(1, 3))).toBe('yes');
-  await pass(9 * MINUTE);
-  expect(await answerTo(ask(2))).toBe('node1 is about to reboot.');
-  boots[1] = 'd';
-  expect(await answerTo(ask(2))).toBe('yes');
+test('one of three concurrent requests wins, and its node can renew the lock until it reboots', async () => {
+  const results = await Promise.all(NODE_IDS.map((id) => acquire(id)));
+  expect(results).toEqual([GRANTED, heldBy(1), heldBy(1)]);
+  await advance(9 * MINUTE_MS);
+  expect(await acquire(1, 3)).toBe(GRANTED);
+  await advance(9 * MINUTE_MS);
+  expect(await acquire(2)).toBe(heldBy(1));
+  bootIds[1] = 'd';
+  expect(await acquire(2)).toBe(GRANTED);
 });
 
-test('a node that does not reboot gives way after ten minutes', async () => {
-  expect(await answerTo(ask(1))).toBe('yes');
-  await pass(10 * MINUTE);
-  expect(await answerTo(ask(2))).toBe('yes');
+test('the lock expires after ten minutes if its node does not reboot', async () => {
+  expect(await acquire(1)).toBe(GRANTED);
+  await advance(10 * MINUTE_MS);
+  expect(await acquire(2)).toBe(GRANTED);
 });
 
-test('as long as one exporter runs, it remembers for those that have just started', async () => {
-  expect(await answerTo(ask(1))).toBe('yes');
-  restart(1);
-  restart(2);
-  expect(await answerTo(ask(2))).toBe('node1 is about to reboot.');
-  expect(await answerTo(ask(1))).toBe('yes');
+test('the lock survives restarts as long as one exporter keeps running', async () => {
+  expect(await acquire(1)).toBe(GRANTED);
+  restartExporter(1);
+  restartExporter(2);
+  expect(await acquire(2)).toBe(heldBy(1));
+  expect(await acquire(1)).toBe(GRANTED);
 });
 
-test('a no keeps nobody waiting, and takes no yes back', async () => {
-  objections[3] = 'db needs node1.';
-  expect(await answerTo(ask(1))).toBe('db needs node1.');
-  objections = {};
-  expect(await answerTo(ask(2))).toBe('yes');
-  objections[3] = 'db needs node2.';
-  expect(await answerTo(ask(2))).toBe('db needs node2.');
-  expect(await answerTo(ask(1))).toBe('node2 is about to reboot.');
+test('a denied request does not hold the lock, and does not revoke an earlier grant', async () => {
+  blockers[3] = 'db needs node1.';
+  expect(await acquire(1)).toBe('db needs node1.');
+  blockers = {};
+  expect(await acquire(2)).toBe(GRANTED);
+  blockers[3] = 'db needs node2.';
+  expect(await acquire(2)).toBe('db needs node2.');
+  expect(await acquire(1)).toBe(heldBy(2));
 });
 
-test('of several questions about one node, each no ends only its own', async () => {
-  const askTwice = () => Promise.all([answerTo(ask(1)), answerTo(ask(1, 2))]);
-  objections[3] = 'db needs node1.';
-  await askTwice();
-  objections = {};
-  expect(await answerTo(ask(2))).toBe('yes');
-  boots[2] = 'd';
-  expect(await answerTo(ask(1))).toBe('yes');
-  objections[3] = 'db needs node1.';
-  await askTwice();
-  objections = {};
-  expect(await answerTo(ask(2))).toBe('node1 is about to reboot.');
+test('each of several denied requests for one node releases only its own claim', async () => {
+  const requestTwice = () => Promise.all([acquire(1), acquire(1, 2)]);
+  blockers[3] = 'db needs node1.';
+  await requestTwice();
+  blockers = {};
+  expect(await acquire(2)).toBe(GRANTED);
+  bootIds[2] = 'd';
+  expect(await acquire(1)).toBe(GRANTED);
+  blockers[3] = 'db needs node1.';
+  await requestTwice();
+  blockers = {};
+  expect(await acquire(2)).toBe(heldBy(1));
 });
 
-test('an exporter that does not answer has not said yes', async () => {
-  exporter(3).isFrozen = true;
-  expect(await answerTo(ask(1))).toMatch(/^The exporter on node3 does not answer/);
-  exporter(3).isFrozen = false;
-  expect(await answerTo(ask(2))).toBe('yes');
-});
-
-test('whatever happens, two nodes never have a yes at the same time', async () => {
-  const event = tuple(
-    constantFrom('ask', 'ask', 'ask', 'restart', 'reboot', 'object', 'pass'),
-    constantFrom(...ids),
-    constantFrom(...ids),
-    nat(2 * MINUTE),
+test('a request is denied if an exporter does not reply', async () => {
+  getExporter(3).isFrozen = true;
+  expect(await acquire(1)).toMatch(
+    /^Cannot acquire the reboot lock: corosync-exporter is not responding on node3/,
   );
-  let count = 0;
+  getExporter(3).isFrozen = false;
+  expect(await acquire(2)).toBe(GRANTED);
+});
+
+test('two nodes never hold the lock at once, in any sequence of requests and restarts', async () => {
+  const step = tuple(
+    constantFrom('request', 'request', 'request', 'restart', 'reboot', 'block', 'wait'),
+    constantFrom(...NODE_IDS),
+    constantFrom(...NODE_IDS),
+    nat(2 * MINUTE_MS),
+  );
+  let grants = 0;
   await assert(
-    asyncProperty(array(event, { maxLength: 30 }), async (events) => {
-      begin();
-      /** When each node heard yes, until it has rebooted. */
-      const allowed = new Map<number, number>();
-      const together: number[][] = [];
-      const hear = (id: number, reason: string | undefined) => {
-        if (reason !== undefined) return;
-        allowed.set(id, performance.now());
-        const recent = [...allowed].filter(
-          ([, at]) => performance.now() - at < 9.8 * MINUTE,
+    asyncProperty(array(step, { maxLength: 30 }), async (steps) => {
+      resetCluster();
+      /** When each node was granted the lock, until it reboots. */
+      const grantedAt = new Map<number, number>();
+      const holdersAtEachGrant: number[][] = [];
+      const recordResult = (id: number, denial: string | undefined) => {
+        if (denial !== undefined) return;
+        grantedAt.set(id, performance.now());
+        const unexpired = [...grantedAt].filter(
+          ([, time]) => performance.now() - time < 9.8 * MINUTE_MS,
         );
-        together.push(recent.map(([node]) => node));
+        holdersAtEachGrant.push(unexpired.map(([holderId]) => holderId));
       };
-      for (const [what, id, other, time] of events) {
-        if (what === 'ask') void ask(id, other).then((reason) => hear(id, reason));
-        if (what === 'object') objections[id] = objections[id] ? '' : 'no';
-        if (what === 'reboot') {
-          boots[id] = `${messages.length} ${time}`;
-          allowed.delete(id);
+      for (const [action, id, requesterId, durationMs] of steps) {
+        if (action === 'request')
+          void getExporter(requesterId)
+            .lock.acquire(id, NODE_IDS)
+            .then((denial) => recordResult(id, denial));
+        if (action === 'block') blockers[id] = blockers[id] ? undefined : 'blocked';
+        if (action === 'reboot') {
+          bootIds[id] = `${messages.length} ${durationMs}`;
+          grantedAt.delete(id);
         }
-        // The third one remembers.
-        if (/^re/.test(what) && id !== 3) restart(id);
-        await pass(what === 'pass' ? time : time % 300);
+        // The exporter of node3 never restarts, so one exporter always knows the holder.
+        if ((action === 'restart' || action === 'reboot') && id !== 3)
+          restartExporter(id);
+        await advance(action === 'wait' ? durationMs : durationMs % 300);
       }
-      await pass(8_000);
-      count += together.length;
-      expect(together.filter((each) => each.length > 1)).toEqual([]);
+      await advance(8_000);
+      grants += holdersAtEachGrant.length;
+      expect(holdersAtEachGrant.filter((holders) => holders.length > 1)).toEqual([]);
     }),
     { seed: 1, numRuns: 300 },
   );
-  expect(count).toBeGreaterThan(100);
+  expect(grants).toBeGreaterThan(100);
 });

@@ -7,23 +7,26 @@ import type { ClusterEvent } from '../../exporter/model/event.ts';
 import { ClusterMonitor } from '../../exporter/monitor/cluster-monitor.ts';
 import { exposeText } from './expose-text.ts';
 
-// Each test of a file that imports this has the real program on a simulated corosync:
-// five nodes with two links.
+// Importing this module gives each test a running ClusterMonitor on a simulated Corosync,
+// with fake timers.
+
+/** The simulated Corosync of the current test: five nodes with two links each. */
 export let corosync: SimulatedCorosync;
+/** The monitor of the current test. Its poll loop is running. */
 export let cluster: ClusterMonitor;
-/** As it has reported them. */
+/** The events that the monitor has reported, oldest first. */
 export let changes: ClusterEvent[];
 let expose: () => Promise<string>;
 
 beforeAll(() => {
   vi.useFakeTimers();
-  // They do not reach this module by themselves.
+  // Fake timers do not cover node:timers/promises.
   timers.setTimeout = (delay, value) =>
     new Promise((resolve) => setTimeout(resolve, delay, value as never));
   syncBuiltinESMExports();
 });
 beforeEach(async () => {
-  // Those of the last exporter.
+  // This stops the poll loop of the previous test.
   vi.clearAllTimers();
   corosync = createDemo();
   changes = [];
@@ -37,10 +40,10 @@ beforeEach(async () => {
   await pass(1);
 });
 
-/** The clock stands still, but for this. */
+/** Advances the fake clock, which otherwise does not move. */
 export const pass = (seconds: number) => vi.advanceTimersByTimeAsync(1000 * seconds);
 
-/** Waits for a result while the clock runs on. */
+/** Advances the fake clock until a promise resolves, which must take less than 3 s. */
 export async function whileTimePasses<T>(promise: Promise<T>): Promise<T> {
   let result: { readonly value: T } | undefined;
   void promise.then((value) => (result = { value }));
@@ -50,8 +53,10 @@ export async function whileTimePasses<T>(promise: Promise<T>): Promise<T> {
   return result.value;
 }
 
+/** Reads the cluster state while the fake clock advances. */
 export const read = (from = cluster) => whileTimePasses(from.read());
 
+/** Scrapes the metrics, and returns a function that looks up the value of a series. */
 export async function scrape(
   from = expose,
 ): Promise<(series: string) => number | undefined> {
@@ -62,5 +67,6 @@ export async function scrape(
   };
 }
 
+/** Returns the series of `corosync_membership_member` for a node. */
 export const member = (id: number) =>
   `corosync_membership_member{node_id="${id}",node="node${id}"}`;

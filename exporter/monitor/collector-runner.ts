@@ -1,0 +1,51 @@
+import type { CollectorReader, CollectorReport } from '../collectors/collector.ts';
+import type { CorosyncState } from '../collectors/corosync/state.ts';
+import type { ClusterState } from '../health/state.ts';
+
+/** The outcome of running one collector's reader. */
+export interface ReaderResult {
+  /** The name of the collector. */
+  readonly name: string;
+  readonly report: CollectorReport<ClusterState>;
+  readonly durationSeconds: number;
+  /** Present if the reader threw an exception. */
+  readonly failure?: { readonly error: unknown };
+}
+
+/**
+ * Runs and times a collector's reader, and never rejects. If the reader throws, its part
+ * of the snapshot is `outdated`, so that the component is not mistaken for an absent one.
+ */
+export async function runReader(
+  reader: CollectorReader,
+  corosync: CorosyncState,
+): Promise<ReaderResult> {
+  const { name } = reader;
+  const startedAt = performance.now();
+  const getElapsedSeconds = (): number => (performance.now() - startedAt) / 1000;
+  try {
+    const result = reader.report(corosync);
+    // An await would add the time of the other readers to that of a synchronous one.
+    const report = result instanceof Promise ? await result : result;
+    return { name, report, durationSeconds: getElapsedSeconds() };
+  } catch (error) {
+    return {
+      name,
+      report: { state: { [name]: 'outdated' } },
+      durationSeconds: getElapsedSeconds(),
+      failure: { error },
+    };
+  }
+}
+
+/**
+ * Brings a collector's data up to date before a reboot is approved. Resolves to a reason
+ * to refuse the reboot if that fails or throws, and to an empty string otherwise.
+ */
+export async function refreshReader(reader: CollectorReader): Promise<string> {
+  try {
+    return (await reader.refresh?.()) ?? '';
+  } catch (error) {
+    return `The ${reader.name} collector could not refresh its data (${error}).`;
+  }
+}

@@ -1,0 +1,100 @@
+import type { Node } from '../model/node.ts';
+import type { DuplicateNodeState, PeerReport, PeersState } from '../model/peers.ts';
+import { DuplicateNodeDetector, readUptimeSeconds } from '../peers/duplicate-node.ts';
+import { PeerExchange } from '../peers/exchange.ts';
+import { RebootLock } from '../peers/reboot-lock.ts';
+import type { CorosyncSession } from './session.ts';
+
+/** What a `PeerNetwork` needs from the rest of the exporter. */
+export interface PeerNetworkOptions {
+  readonly session: CorosyncSession;
+  readonly resolveNode: (id: number) => Node;
+  /** Resolves to the local node's reason to refuse a node's reboot, if it has one. */
+  readonly findRebootBlocker: (nodeId: number) => Promise<string | undefined>;
+}
+
+/**
+ * This exporter's link to the exporters on the other nodes. It connects the peer reports,
+ * the reboot lock and the duplicate node detection to the session's CPG groups.
+ */
+export class PeerNetwork {
+  readonly rebootLock: RebootLock;
+  readonly #session: CorosyncSession;
+  readonly #exchange = new PeerExchange();
+  readonly #duplicates = new DuplicateNodeDetector();
+  #uptimeAtJoinSeconds = 0;
+  /** When the membership was last known, on the monotonic clock. */
+  #membershipConfirmedAt = performance.now();
+
+  constructor({ session, resolveNode, findRebootBlocker }: PeerNetworkOptions) {
+    this.#session = session;
+    this.rebootLock = new RebootLock({
+      send: (text) => this.#sendLockMessage(text),
+      receive: () => session.lockGroup.drain(),
+      getPeerReport: (id) => this.reports[id],
+      resolveNode,
+      findRebootBlocker,
+    });
+    session.subscribe({
+      onCpgConnected: () => {
+        this.#uptimeAtJoinSeconds = readUptimeSeconds();
+        if (session.joinsGroups) this.#exchange.reset();
+      },
+      onPeerGroupEvent: (event) => this.#exchange.handle(event),
+      onLockGroupEvent: (event) => this.rebootLock.handle(event),
+      onQuorumEvent: ({ members }) => {
+        // A node that finds itself alone might have been paused, and its clock with it.
+        if (members.length === 1) this.#duplicates.forgetSightings();
+      },
+    });
+  }
+
+  /**
+   * The current report of each exporter, including this one, by node ID. Reports do not
+   * expire during a membership change, because no exporter can send one then.
+   */
+  get reports(): Readonly<Record<number, PeerReport>> {
+    return this.#exchange.getReports(this.#membershipConfirmedAt);
+  }
+
+  /** Returns the peers' part of a snapshot. It has no reports while Corosync is down. */
+  getState(isCorosyncUp: boolean): PeersState & DuplicateNodeState {
+    return {
+      peers: this.#session.joinsGroups ? this.#exchange.stats : undefined,
+      views: isCorosyncUp ? this.reports : {},
+      twins: this.#duplicates.duplicateIds,
+      rebooting: this.rebootLock.holder,
+    };
+  }
+
+  /**
+   * Expires old reports and looks for duplicate nodes. Call it after each read that found
+   * a stable membership, with the time that Corosync needs to notice a failed node.
+   */
+  confirmMembership(failureDetectionSeconds: number): void {
+    this.#membershipConfirmedAt = performance.now();
+    this.#duplicates.update(this.reports, failureDetectionSeconds);
+  }
+
+  /** Stores the local node's report, and sends it to the peers if it has changed. */
+  publish(localId: number | undefined, localReport: PeerReport): void {
+    const report: PeerReport = { ...localReport, age: this.#uptimeAtJoinSeconds };
+    if (localId !== undefined) this.#exchange.storeLocalReport(localId, report);
+    if (this.#session.joinsGroups)
+      void this.#session.cpg.use((cpg) => this.#exchange.sendIfChanged(cpg, report));
+  }
+
+  /** Sends the last report again, and resolves when Corosync has accepted it. */
+  async resendReport(): Promise<void> {
+    const { cpg } = this.#session;
+    await cpg.use((each) => this.#exchange.resend(each, () => cpg.connected));
+  }
+
+  async #sendLockMessage(text: string): Promise<boolean> {
+    const isSent = await this.#session.lockGroup.use(async (cpg) => {
+      await cpg.mcastJoined(Buffer.from(text));
+      return true;
+    });
+    return isSent ?? false;
+  }
+}

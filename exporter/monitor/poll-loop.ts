@@ -1,0 +1,48 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { withDeadline } from '../util/deadline.ts';
+import type { CorosyncSession } from './session.ts';
+import type { SnapshotReader } from './snapshot-reader.ts';
+
+/**
+ * The longest time between two reads. It is just above the usual scrape interval of
+ * 15 seconds, so that the loop adds no reads to those of Prometheus.
+ */
+const MAX_READ_INTERVAL_MS = 16_000;
+
+/** What the poll loop waits on, and what it calls. */
+export interface PollLoopOptions {
+  readonly session: CorosyncSession;
+  readonly reader: Pick<SnapshotReader, 'lastReadAt' | 'hasUnreadChanges'>;
+  /** Reads the whole cluster state, which also reconnects to Corosync. */
+  readonly read: () => Promise<unknown>;
+  /** The pause after each event, so that an unstable cluster cannot keep the exporter busy. */
+  readonly pauseMs: number;
+}
+
+/**
+ * Handles Corosync's events between scrapes, as they happen. It also reads the cluster when
+ * no scrape does, to notice outages and to reconnect. It never returns.
+ */
+export async function runPollLoop({
+  session,
+  reader,
+  read,
+  pauseMs,
+}: PollLoopOptions): Promise<never> {
+  const getNextReadAt = (): number =>
+    Math.min(reader.lastReadAt + MAX_READ_INTERVAL_MS, session.quorum.retryAt);
+  let wakeAt = 0;
+  // The wait needs a deadline of its own: while Corosync is frozen, hanging calls can
+  // occupy every thread of the pool, so that poll(2) does not even start.
+  const waitForEvents = withDeadline(Number.POSITIVE_INFINITY, () =>
+    session.waitForEvents(wakeAt - performance.now()),
+  );
+  for (;;) {
+    if (reader.hasUnreadChanges || performance.now() >= getNextReadAt()) await read();
+    wakeAt = Math.max(getNextReadAt(), performance.now() + pauseMs);
+    if ((await waitForEvents(wakeAt)) === true) {
+      session.drain();
+      await sleep(pauseMs);
+    }
+  }
+}

@@ -1,0 +1,173 @@
+import {
+  type CmapEvent,
+  CmapMap,
+  type CpgEvent,
+  type QuorumEvent,
+  TrackFlags,
+} from '../../src/index.ts';
+import { trackConfiguration } from '../collectors/corosync/config-reader.ts';
+import type {
+  CmapConnection,
+  CorosyncClient,
+  CpgConnection,
+  QuorumConnection,
+  VotequorumConnection,
+} from '../corosync-client/client.ts';
+import {
+  type ConnectionsState,
+  ManagedConnection,
+} from '../corosync-client/connection.ts';
+import { PEER_REPORT_GROUP, REBOOT_LOCK_GROUP } from '../model/peers.ts';
+
+/** Receives the events of a `CorosyncSession`. Every method is optional. */
+export interface SessionListener {
+  /** Called before the first event of the connection. */
+  onQuorumConnected?(hasQuorumProvider: boolean): void;
+  onQuorumEvent?(event: QuorumEvent): void;
+  /** `drain()` has found the quorum connection dead: Corosync has exited. */
+  onQuorumDisconnected?(): void;
+  /** Called after the exporter has joined the group of the peer reports, if it does. */
+  onCpgConnected?(): void;
+  /** An event in the CPG group of the peer reports. */
+  onPeerGroupEvent?(event: CpgEvent): void;
+  /** An event in the CPG group of the reboot lock. */
+  onLockGroupEvent?(event: CpgEvent): void;
+  onCmapConnected?(): void;
+  /** A configuration key in cmap has changed. */
+  onConfigChange?(): void;
+  onStatsConnected?(): void;
+  /** A tracked key in the stats map has changed. */
+  onStatsChange?(event: CmapEvent): void;
+}
+
+/**
+ * Owns the exporter's six IPC connections to Corosync, and delivers their events to
+ * listeners in a consistent order. See docs/design/corosync-ipc.md.
+ */
+export class CorosyncSession {
+  readonly quorum: ManagedConnection<QuorumConnection, QuorumEvent>;
+  readonly votequorum: ManagedConnection<VotequorumConnection, never>;
+  /** Lists the CPG groups, and carries the peer reports. */
+  readonly cpg: ManagedConnection<CpgConnection, CpgEvent>;
+  readonly cmap: ManagedConnection<CmapConnection, CmapEvent>;
+  readonly stats: ManagedConnection<CmapConnection, CmapEvent>;
+  /** Each message here wakes the exporter, so only the reboot lock may use this group. */
+  readonly lockGroup: ManagedConnection<CpgConnection, CpgEvent>;
+  /** Whether the exporter joins the exporters' CPG groups: the setting `cpg.join`. */
+  readonly joinsGroups: boolean;
+  readonly #client: CorosyncClient;
+  readonly #listeners: SessionListener[] = [];
+
+  /** Each connection is opened when it is first used. */
+  constructor(client: CorosyncClient, { joinsGroups }: { joinsGroups: boolean }) {
+    this.#client = client;
+    this.joinsGroups = joinsGroups;
+    this.quorum = new ManagedConnection('quorum', {
+      connect: () => client.quorum(),
+      setUp: (quorum) => {
+        this.#notify((listener) => listener.onQuorumConnected?.(quorum.provider));
+        return quorum.trackstart(
+          TrackFlags.CS_TRACK_CURRENT | TrackFlags.CS_TRACK_CHANGES,
+        );
+      },
+      handle: (event) => {
+        // Corosync notifies CPG groups before quorum clients. Keeping that order shows
+        // whether an exporter left its group before its node left the ring.
+        this.cpg.drain();
+        this.#notify((listener) => listener.onQuorumEvent?.(event));
+      },
+    });
+    this.votequorum = new ManagedConnection('votequorum', {
+      connect: () => client.votequorum(),
+    });
+    this.cpg = new ManagedConnection('cpg', {
+      connect: () => client.cpg(),
+      setUp: async (cpg) => {
+        if (joinsGroups) await cpg.join(PEER_REPORT_GROUP);
+        this.#notify((listener) => listener.onCpgConnected?.());
+      },
+      handle: (event) => this.#notify((listener) => listener.onPeerGroupEvent?.(event)),
+    });
+    this.cmap = new ManagedConnection('cmap', {
+      connect: () => client.cmap(CmapMap.CMAP_MAP_ICMAP),
+      setUp: (cmap) => {
+        this.#notify((listener) => listener.onCmapConnected?.());
+        return trackConfiguration(cmap);
+      },
+      handle: () => this.#notify((listener) => listener.onConfigChange?.()),
+    });
+    this.stats = new ManagedConnection('cmap_stats', {
+      connect: () => client.cmap(CmapMap.CMAP_MAP_STATS),
+      setUp: () => this.#notify((listener) => listener.onStatsConnected?.()),
+      handle: (event) => this.#notify((listener) => listener.onStatsChange?.(event)),
+    });
+    this.lockGroup = new ManagedConnection('cpg', {
+      connect: () => client.cpg(),
+      setUp: (cpg) => cpg.join(REBOOT_LOCK_GROUP),
+      handle: (event) => this.#notify((listener) => listener.onLockGroupEvent?.(event)),
+    });
+  }
+
+  /** The state and counters of all connections except that of the reboot lock. */
+  get state(): ConnectionsState {
+    return {
+      connected: this.#reported
+        .filter((each) => each.connected)
+        .map(({ name }) => name),
+      services: {
+        quorum: this.quorum.stats,
+        votequorum: this.votequorum.stats,
+        cpg: this.cpg.stats,
+        cmap: this.cmap.stats,
+        cmap_stats: this.stats.stats,
+      },
+    };
+  }
+
+  /** The `cs_error_t` of each of those connections whose last connection attempt failed. */
+  get connectErrorCodes(): readonly number[] {
+    return this.#reported.flatMap(({ connectErrorCode }) => connectErrorCode ?? []);
+  }
+
+  /** Adds a listener. Listeners are called in the order in which they were added. */
+  subscribe(listener: SessionListener): void {
+    this.#listeners.push(listener);
+  }
+
+  /** Delivers the queued events of all connections. It never blocks. */
+  drain(): void {
+    const wasConnected = this.quorum.connected;
+    for (const connection of [...this.#reported, this.lockGroup]) connection.drain();
+    if (wasConnected && !this.quorum.connected)
+      this.#notify((listener) => listener.onQuorumDisconnected?.());
+  }
+
+  /**
+   * Resolves to true when there are events to drain, or to false after the timeout. Peer
+   * reports do not end the wait, because they can stay queued until the next read.
+   */
+  waitForEvents(timeoutMs: number): Promise<boolean> {
+    const watched = [this.quorum, this.cmap, this.stats, this.lockGroup];
+    const descriptors = watched.flatMap(({ descriptor }) => descriptor ?? []);
+    return this.#client.readable(descriptors, timeoutMs);
+  }
+
+  /**
+   * Closes the cmap connections on which a request is stalled. Corosync uses a whole CPU
+   * while a request waits for the end of a membership change. The CPG connection stays
+   * open, because a call on it might then never return.
+   */
+  abortStalledRequests(): void {
+    this.cmap.abortIfStalled();
+    this.stats.abortIfStalled();
+  }
+
+  /** The connections that appear in the metrics, in the order in which they are drained. */
+  get #reported() {
+    return [this.quorum, this.votequorum, this.cpg, this.cmap, this.stats] as const;
+  }
+
+  #notify(call: (listener: SessionListener) => void): void {
+    for (const listener of this.#listeners) call(listener);
+  }
+}

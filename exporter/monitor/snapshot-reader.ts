@@ -1,0 +1,424 @@
+import {
+  type CmapValue,
+  CsError,
+  VotequorumFlag,
+  type VotequorumInfo,
+} from '../../src/index.ts';
+import { findConfigDrift } from '../collectors/corosync/config-drift.ts';
+import { ConfigurationReader } from '../collectors/corosync/config-reader.ts';
+import { CpgGroupReader } from '../collectors/corosync/cpg-groups.ts';
+import { LinkReader } from '../collectors/corosync/links.ts';
+import { LivenessTracker } from '../collectors/corosync/liveness.ts';
+import { MembershipTracker } from '../collectors/corosync/membership.ts';
+import type { CmapSettings } from '../collectors/corosync/nodelist.ts';
+import type { CorosyncState } from '../collectors/corosync/state.ts';
+import { readSelectedStats, StatsMap } from '../collectors/corosync/stats.ts';
+import { readCorosync2Totem, TotemReader } from '../collectors/corosync/totem.ts';
+import { hasFlag } from '../collectors/corosync/votequorum.ts';
+import type {
+  CorosyncClient,
+  VotequorumConnection,
+} from '../corosync-client/client.ts';
+import type { ClusterEvent, CorosyncOutage } from '../model/event.ts';
+import type { Node } from '../model/node.ts';
+import type { DuplicateNodeState, PeersState } from '../model/peers.ts';
+import type { RingEntry } from '../model/ring.ts';
+import { type DeadlineTask, TIMED_OUT, withDeadline } from '../util/deadline.ts';
+import { memoizeLast } from '../util/memoize.ts';
+import type { CorosyncSession, SessionListener } from './session.ts';
+
+const PROBE_TIMEOUT_MS = 1_000;
+const DETAIL_TIMEOUT_MS = 2_000;
+/** The limit for a whole read, which keeps a scrape below three seconds. */
+const READ_TIMEOUT_MS = 2_800;
+const DRIFT_CHECK_INTERVAL_MS = 60_000;
+/** Counts the shutdown announcements (`corosync-cfgtool -H`) that Corosync has received. */
+const SHUTDOWN_COUNT_KEY = 'runtime.services.cfg.2.rx';
+
+/** The outage that a failed connection attempt proves. Other result codes prove none. */
+const OUTAGE_BY_ERROR_CODE: ReadonlyMap<number | undefined, CorosyncOutage> = new Map([
+  [CsError.CS_ERR_ACCESS, 'refused'],
+  [CsError.CS_ERR_NOT_EXIST, 'isolated'],
+  [CsError.CS_ERR_NO_SPACE, 'full'],
+  [CsError.CS_ERR_NO_MEMORY, 'full'],
+]);
+
+/** The state of the local Corosync, without the parts from the peers and the history. */
+export type CorosyncSnapshot = Omit<
+  CorosyncState,
+  keyof PeersState | keyof DuplicateNodeState | 'since' | 'changes'
+>;
+
+/** The result of one read of Corosync. */
+export interface SnapshotResult {
+  readonly snapshot: CorosyncSnapshot;
+  /** The exceptions thrown while details were read. Those details are missing. */
+  readonly errors: readonly unknown[];
+}
+
+/** Receives what a `SnapshotReader` observes, both during and between reads. */
+export interface SnapshotListener {
+  /** A link, the quorum device or Corosync's scheduling has changed. */
+  onEvent(event: ClusterEvent): void;
+  /** Corosync has started or stopped responding. `isStart`: it answered the first probe. */
+  onLivenessChange(event: ClusterEvent, isStart: boolean): void;
+  /** The local node has gained or lost quorum. */
+  onQuorumChange(event: ClusterEvent): void;
+  /** The local node has entered these rings, oldest first. */
+  onRings(rings: readonly RingEntry[]): void;
+}
+
+/** What a `SnapshotReader` reads, and where its events go. */
+export interface SnapshotReaderOptions {
+  readonly session: CorosyncSession;
+  readonly files: Pick<CorosyncClient, 'canWrite' | 'readFile' | 'unreadFiles'>;
+  readonly listener: SnapshotListener;
+  /**
+   * Sends a CPG message, and resolves when Corosync has accepted it. It is called only if
+   * the session joins the exporters' groups.
+   */
+  readonly sendProbeMessage: () => Promise<void>;
+  /** Selects additional keys of the stats map. */
+  readonly statsPattern: RegExp | undefined;
+  readonly simulated: boolean;
+}
+
+/** Corosync's response to the liveness probe. */
+interface ProbeResponse {
+  readonly quorate: boolean;
+  /** Undefined without votequorum. */
+  readonly votes?: VotequorumInfo;
+  /** The total votes as another member counts them. */
+  readonly votesOfOthers?: number;
+}
+
+type Details = Partial<CorosyncSnapshot>;
+type DetailResult =
+  | { readonly details: Details | undefined }
+  | { readonly error: unknown };
+
+/**
+ * Takes snapshots of the local Corosync. A read has a deadline, and omits whatever Corosync
+ * has not confirmed by then. docs/design/corosync-ipc.md explains the order of its steps.
+ */
+export class SnapshotReader {
+  readonly #options: SnapshotReaderOptions;
+  readonly #session: CorosyncSession;
+  readonly #liveness: LivenessTracker;
+  readonly #membership: MembershipTracker;
+  readonly #links: LinkReader;
+  readonly #totem: TotemReader;
+  readonly #config = new ConfigurationReader();
+  readonly #groups = new CpgGroupReader();
+  /** The last values that Corosync has announced for tracked keys of the stats map. */
+  readonly #trackedStats = new Map<string, CmapValue | undefined>();
+  #localId: number | undefined;
+  /** Whether the quorum device voted for this node at the last probe. */
+  #isDeviceVoting: boolean | undefined;
+  #lastReadAt = Number.NEGATIVE_INFINITY;
+
+  readonly #probeLiveness = withDeadline(PROBE_TIMEOUT_MS, () => this.#askQuorum());
+  readonly #probeSync = withDeadline(PROBE_TIMEOUT_MS, () => this.#waitForSync());
+  readonly #configTask = createDetailTask(() => this.#readConfig());
+  /** Each task has its own deadline, so a slow one does not lose the others' results. */
+  readonly #detailTasks = [
+    createDetailTask(() => this.#readLinksAndTotem()),
+    createDetailTask(() => this.#joinLockGroup()),
+    createDetailTask(() => this.#readGroups()),
+    createDetailTask(() => this.#readFiles()),
+    createDetailTask(() => this.#readSelectedStats()),
+  ];
+  /** Reads the files again after a reload, and whenever `_interval` changes. */
+  readonly #findPendingChanges = memoizeLast(
+    async (settings: CmapSettings, _interval: number): Promise<readonly string[]> => {
+      const { files } = this.#options;
+      const text = await files.readFile();
+      const drift = text ? findConfigDrift(text, settings) : [];
+      return [...drift, ...(await files.unreadFiles())];
+    },
+  );
+
+  constructor(options: SnapshotReaderOptions) {
+    const { session, listener } = options;
+    this.#options = options;
+    this.#session = session;
+    this.#liveness = new LivenessTracker((event, isStart) =>
+      listener.onLivenessChange(event, isStart),
+    );
+    this.#membership = new MembershipTracker(
+      { enter: (rings) => listener.onRings(rings) },
+      (event) => listener.onQuorumChange(event),
+    );
+    this.#links = new LinkReader((event) => listener.onEvent(event));
+    this.#totem = new TotemReader((pause) =>
+      listener.onEvent({ kind: 'pause', ...pause }),
+    );
+    session.subscribe(this.#createSessionListener());
+  }
+
+  /** When the last read started, on the monotonic clock. */
+  get lastReadAt(): number {
+    return this.#lastReadAt;
+  }
+
+  /** Whether Corosync has announced a change of configuration or links since it was read. */
+  get hasUnreadChanges(): boolean {
+    const { cmap, stats } = this.#session;
+    return (
+      (cmap.connected && !this.#config.isCurrent) ||
+      (stats.connected && this.#links.changed)
+    );
+  }
+
+  /** The quorum state in Corosync's last notification, which can be newer than a snapshot. */
+  get isQuorate(): boolean {
+    return this.#membership.quorate ?? false;
+  }
+
+  /** Returns the node with this ID, named as in the configuration. */
+  resolveNode(id: number): Node {
+    return this.#config.nodeOf(id);
+  }
+
+  /** Reads how many shutdown announcements Corosync has received since it started. */
+  async readShutdownCount(): Promise<number | undefined> {
+    const count = await this.#session.cmap.use((cmap) => cmap.get(SHUTDOWN_COUNT_KEY));
+    return count === undefined ? undefined : Number(count);
+  }
+
+  /** Takes a snapshot. Concurrent reads share their calls to Corosync. */
+  async read(): Promise<SnapshotResult> {
+    this.#lastReadAt = performance.now();
+    const until = this.#lastReadAt + READ_TIMEOUT_MS;
+    const probed = await this.#probeAndDrain();
+    // During a membership change, no request may be sent except to votequorum.
+    const wasSyncing =
+      probed !== undefined &&
+      (this.#membership.syncing || (await this.#probeSync(until)) === TIMED_OUT);
+    const results = probed && !wasSyncing ? await this.#readDetails(until) : [];
+    // Corosync can have stopped meanwhile, or have begun a membership change.
+    const response = this.#liveness.problem ? undefined : probed;
+    const syncing = response !== undefined && (wasSyncing || this.#membership.syncing);
+    if (syncing) this.#session.abortStalledRequests();
+    const details: Details = {};
+    const errors: unknown[] = [];
+    for (const result of results) {
+      if ('error' in result) errors.push(result.error);
+      else Object.assign(details, result.details);
+    }
+    return { snapshot: this.#buildSnapshot(response, syncing, details), errors };
+  }
+
+  #createSessionListener(): SessionListener {
+    return {
+      onQuorumConnected: (hasProvider) =>
+        this.#membership.restart(this.#localId, hasProvider),
+      onQuorumEvent: (event) => {
+        this.#membership.handle(event);
+        // The members' addresses are in cmap, and a reload may have just added them.
+        this.#config.change();
+      },
+      // Corosync might be running again before the next probe.
+      onQuorumDisconnected: () => this.#liveness.notice('stopped'),
+      onCpgConnected: () => this.#groups.refresh(),
+      onPeerGroupEvent: ({ kind }) => {
+        // The exporters' own group is listed only after this event.
+        if (kind === 'confchg') this.#groups.refresh();
+      },
+      onCmapConnected: () => this.#config.restart(),
+      onConfigChange: () => this.#config.change(),
+      onStatsConnected: () => this.#trackedStats.clear(),
+      onStatsChange: ({ key, value }) => {
+        this.#trackedStats.set(key, value);
+        if (key.startsWith('stats.knet.')) this.#links.changed = true;
+      },
+    };
+  }
+
+  /**
+   * Checks that Corosync responds, and then handles the queued events. In this order, the
+   * events are at least as recent as the response.
+   */
+  async #probeAndDrain(): Promise<ProbeResponse | undefined> {
+    const response = await this.#probeLiveness();
+    this.#liveness.notice(this.#classifyOutage(response));
+    this.#session.drain();
+    return response === TIMED_OUT ? undefined : response;
+  }
+
+  #classifyOutage(
+    response: ProbeResponse | undefined | typeof TIMED_OUT,
+  ): CorosyncOutage | undefined {
+    if (response === TIMED_OUT) return 'frozen';
+    if (response !== undefined) return undefined;
+    return OUTAGE_BY_ERROR_CODE.get(this.#session.quorum.connectErrorCode) ?? 'stopped';
+  }
+
+  /**
+   * The liveness probe. Corosync answers it even during a membership change, so no response
+   * means that Corosync is frozen or not running.
+   */
+  async #askQuorum(): Promise<ProbeResponse | undefined> {
+    const { quorum, votequorum } = this.#session;
+    if (!quorum.connected) await quorum.connect();
+    if (!quorum.connected) return undefined;
+    // votequorum comes first: a request to quorum waits for the end of a membership change.
+    const response = this.#membership.hasProvider
+      ? await votequorum.use((connection) => this.#readVotes(connection))
+      : undefined;
+    if (response) return response;
+    const quorate = await quorum.use((connection) => connection.getquorate());
+    return quorate === undefined ? undefined : { quorate };
+  }
+
+  async #readVotes(votequorum: VotequorumConnection): Promise<ProbeResponse> {
+    const votes = await votequorum.getinfo(0);
+    this.#localId = votes.nodeid;
+    this.#trackDeviceVote(votes);
+    const otherId = this.#membership.members?.find((id) => id !== votes.nodeid) ?? 0;
+    // A quorum device can vote for some nodes only. The call fails if the other node has
+    // just left.
+    const otherVotes = this.#config.value?.qdevice
+      ? await votequorum.getinfo(otherId).catch(() => votes)
+      : votes;
+    return {
+      votes,
+      votesOfOthers: otherVotes.totalVotes,
+      quorate: hasFlag(votes, VotequorumFlag.VOTEQUORUM_INFO_QUORATE),
+    };
+  }
+
+  #trackDeviceVote(votes: VotequorumInfo): void {
+    const isVoting = hasFlag(votes, VotequorumFlag.VOTEQUORUM_INFO_QDEVICE_CAST_VOTE);
+    const { listener } = this.#options;
+    if (this.#isDeviceVoting === !isVoting)
+      listener.onEvent({ time: Date.now(), kind: 'device', votes: isVoting });
+    this.#isDeviceVoting = isVoting;
+  }
+
+  /**
+   * Resolves when no membership change is in progress. During one, Corosync answers only
+   * votequorum, and uses a whole CPU while any other request waits. A CPG message is the
+   * better probe, because it fails instead of waiting.
+   */
+  async #waitForSync(): Promise<void> {
+    if (this.#session.joinsGroups) await this.#options.sendProbeMessage();
+    else await this.#session.quorum.use((quorum) => quorum.getquorate());
+  }
+
+  async #readDetails(until: number): Promise<readonly DetailResult[]> {
+    const isConfigCurrent = this.#config.isCurrent && this.#session.cmap.connected;
+    const needsConfig = !isConfigCurrent || this.#localId === undefined;
+    const results = [
+      ...(needsConfig ? [await this.#configTask(until)] : []),
+      ...(await Promise.all(this.#detailTasks.map((task) => task(until)))),
+    ];
+    return results.filter((result) => typeof result === 'object');
+  }
+
+  async #readConfig(): Promise<undefined> {
+    const { cpg, cmap } = this.#session;
+    if (this.#localId === undefined)
+      this.#localId = await cpg.use((connection) => connection.localGet());
+    // Connecting starts the tracking, which reveals changes that happen during the read.
+    await cmap.connect();
+    await this.#config.read(cmap, () => ({
+      members: this.#membership.members ?? [],
+      seen: [...this.#membership.moves.keys()],
+    }));
+  }
+
+  async #readLinksAndTotem(): Promise<Details | undefined> {
+    const { stats, cmap } = this.#session;
+    const others = this.#config.value?.nodes.filter(({ id }) => id !== this.#localId);
+    const details = await stats.use(async (connection) => {
+      const map = new StatsMap(connection, this.#trackedStats);
+      const links = await this.#links.read(map, others ?? []);
+      return { links, ...(await this.#totem.read(map)) };
+    });
+    // Corosync 2 has no stats map.
+    return stats.connected ? details : cmap.use(readCorosync2Totem);
+  }
+
+  /** Joining is a request too, so it has to wait until no membership change is in progress. */
+  async #joinLockGroup(): Promise<undefined> {
+    if (this.#session.joinsGroups) await this.#session.lockGroup.connect();
+  }
+
+  async #readGroups(): Promise<Details> {
+    const { cpg } = this.#session;
+    return { groups: await cpg.use((each) => this.#groups.read(each, this.#localId)) };
+  }
+
+  async #readFiles(): Promise<Details | undefined> {
+    const { value: configuration, settings } = this.#config;
+    if (!configuration || !settings) return undefined;
+    const canWrite = await this.#options.files.canWrite(configuration.stateDir);
+    const interval = Math.floor(performance.now() / DRIFT_CHECK_INTERVAL_MS);
+    return { canWrite, unread: await this.#findPendingChanges(settings, interval) };
+  }
+
+  async #readSelectedStats(): Promise<Details | undefined> {
+    const { statsPattern } = this.#options;
+    if (!statsPattern) return undefined;
+    return {
+      stats: await this.#session.stats.use((map) =>
+        readSelectedStats(map, statsPattern),
+      ),
+    };
+  }
+
+  #buildSnapshot(
+    response: ProbeResponse | undefined,
+    syncing: boolean,
+    details: Details,
+  ): CorosyncSnapshot {
+    const up = response !== undefined;
+    const isStable = up && !syncing;
+    // Corosync can refuse some connections and accept others.
+    const refusal = this.#session.connectErrorCodes
+      .map((code) => OUTAGE_BY_ERROR_CODE.get(code))
+      .find((outage) => outage !== undefined);
+    return {
+      time: Date.now(),
+      simulated: this.#options.simulated,
+      up,
+      syncing,
+      downFor: this.#liveness.downFor,
+      problem: this.#liveness.problem ?? refusal,
+      ...this.#session.state,
+      localId: this.#localId,
+      configuration: this.#config.value,
+      configurationConfirmed:
+        isStable && this.#session.cmap.connected && this.#config.isCurrent,
+      votes: response?.votes,
+      votesOfOthers: response?.votesOfOthers,
+      ...this.#membership.stateWith(response?.quorate, isStable),
+      moves: this.#countJoinsAndLeaves(),
+      ...(isStable && details),
+      pauses: this.#totem.pauses,
+    };
+  }
+
+  /** Covers every node that is configured, or has ever been a member. */
+  #countJoinsAndLeaves(): CorosyncSnapshot['moves'] {
+    const { moves } = this.#membership;
+    const configuredIds = this.#config.value?.nodes.map(({ id }) => id) ?? [];
+    return [...new Set([...moves.keys(), ...configuredIds])].map((id) => ({
+      node: this.resolveNode(id),
+      ...(moves.get(id) ?? { joins: 0, leaves: 0 }),
+    }));
+  }
+}
+
+/** Gives a read its deadline, and turns an exception into a result. */
+function createDetailTask(
+  read: () => Promise<Details | undefined>,
+): DeadlineTask<DetailResult> {
+  return withDeadline<DetailResult>(DETAIL_TIMEOUT_MS, () =>
+    read().then(
+      (details) => ({ details }),
+      (error: unknown) => ({ error }),
+    ),
+  );
+}

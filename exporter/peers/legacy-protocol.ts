@@ -1,0 +1,251 @@
+// The messages that exporters send to each other, with the keys that were released.
+// docs/formats/peer-messages.md describes them.
+
+import { isClusterEvent } from '../model/event.ts';
+import {
+  type HistorySync,
+  isSharedMembershipRecord,
+} from '../model/legacy-history-sync.ts';
+import type { PeerReport } from '../model/peers.ts';
+import type { FailoverBlocker } from '../model/service.ts';
+import {
+  isBoolean,
+  isListOf,
+  isString,
+  isStringList,
+  parseJsonObject,
+  type Validator,
+} from '../util/validate.ts';
+
+/** The size limit of a peer report, in bytes. Exporters ignore larger messages. */
+export const MAX_REPORT_BYTES = 16_384;
+
+/** A message that is valid JSON but not a report, so that every exporter ignores it. */
+export const EMPTY_MESSAGE = '{}';
+
+/** The space that is kept free for `appendSendTime()`. */
+const SEND_TIME_BYTES = 32;
+const SEND_TIME_SUFFIX = /,"clock":(\d+)}$/;
+/** Version 0.6.0 ignores a lock message that does not start with this text. */
+const LOCK_MESSAGE_PREFIX = '{"question":';
+
+/** A peer report as it is sent. `PeerReport` documents the meaning of the values. */
+interface WireReport extends HistorySync {
+  readonly quorate: boolean;
+  readonly down?: Readonly<Record<number, readonly number[]>> | undefined;
+  readonly notReady?: readonly string[] | undefined;
+  readonly losses?: readonly WireFailoverBlocker[] | undefined;
+  readonly age?: number | undefined;
+  readonly hash?: number | undefined;
+  readonly canWrite?: boolean | undefined;
+  readonly unread?: readonly string[] | undefined;
+}
+
+interface WireFailoverBlocker {
+  readonly resources: readonly string[];
+  readonly why: string;
+  readonly command: string;
+  readonly device?: string | undefined;
+  readonly isMeant?: boolean | undefined;
+}
+
+/** One entry of `views` in /api/v1/state: a peer report without its membership records. */
+export type PeerReportV1 = Omit<WireReport, 'stays'>;
+
+/** A message of the reboot lock. Exporters have sent these since version 0.6.0. */
+export type LockMessage =
+  /** Asks every exporter whether a node may reboot. */
+  | { readonly kind: 'request'; readonly requestId: string; readonly nodeId: number }
+  /** One exporter's answer. Without `refusal`, it approves the request. */
+  | {
+      readonly kind: 'reply';
+      readonly requestId: string;
+      readonly refusal: string | undefined;
+    }
+  /** Withdraws a request that was denied, so that another node can take the lock. */
+  | { readonly kind: 'release'; readonly requestId: string };
+
+type WireLockMessage =
+  | { readonly question: string; readonly reboot: number }
+  | { readonly question: string; readonly reason: string }
+  | { readonly question: string; readonly over: true };
+
+/**
+ * Encodes a peer report as JSON. To stay within the size limit, it drops the events first,
+ * because they matter less than the failover prediction; then the failover blockers; then
+ * the resource list and the membership records. Undefined if the report still does not fit.
+ */
+export function encodePeerReport(report: PeerReport): string | undefined {
+  const full: WireReport = { ...toWireReport(report), clock: undefined };
+  const withoutEvents = { ...full, news: undefined };
+  const withoutBlockers = { ...withoutEvents, losses: undefined };
+  // The key `stays` must remain, or the peers would take this for a version before 0.6.0.
+  const minimal = { ...withoutBlockers, notReady: undefined, stays: [] };
+  for (const candidate of [full, withoutEvents, withoutBlockers, minimal]) {
+    const text = JSON.stringify(candidate);
+    if (Buffer.byteLength(text) < MAX_REPORT_BYTES - SEND_TIME_BYTES) return text;
+  }
+  return undefined;
+}
+
+/**
+ * Decodes and validates a peer report. Returns undefined for any other text, since every
+ * process that Corosync admits can write to the group. Unknown keys and unknown kinds of
+ * events are skipped, because a later version may send them.
+ */
+export function decodePeerReport(text: string): PeerReport | undefined {
+  const message: unknown = parseJsonObject(text);
+  if (!isWireReport(message)) return undefined;
+  return {
+    quorate: message.quorate,
+    down: message.down,
+    notReady: message.notReady,
+    losses: message.losses?.map(fromWireBlocker),
+    age: message.age,
+    hash: message.hash,
+    canWrite: message.canWrite,
+    unread: message.unread,
+    news: message.news?.filter(isClusterEvent),
+    stays: message.stays?.filter(isSharedMembershipRecord),
+    clock: message.clock,
+    boot: message.boot,
+  };
+}
+
+/** Adds the sender's wall clock to an encoded report, if it contains events to be dated. */
+export const appendSendTime = (text: string, nowMs: number): string =>
+  text.includes('"news":') ? `${text.slice(0, -1)},"clock":${nowMs}}` : text;
+
+/**
+ * Reverses `appendSendTime()`. Most messages differ from the previous one only in that
+ * time, so a receiver can compare `content` instead of decoding the report again.
+ */
+export function splitSendTime(text: string): {
+  readonly content: string;
+  readonly sentAtMs: number | undefined;
+} {
+  const match = SEND_TIME_SUFFIX.exec(text);
+  return match
+    ? { content: `${text.slice(0, match.index)}}`, sentAtMs: Number(match[1]) }
+    : { content: text, sentAtMs: undefined };
+}
+
+/** Whether the sender of a report answers lock requests, as it does since version 0.6.0. */
+export const supportsRebootLock = (report: PeerReport): boolean =>
+  report.stays !== undefined;
+
+/**
+ * Maps the peer reports to `views` in /api/v1/state. Membership records are left out,
+ * because `changes` has the events that are derived from them.
+ */
+export function serializePeerReportsV1(
+  reports: Readonly<Record<number, PeerReport>>,
+): Record<string, PeerReportV1> {
+  return Object.fromEntries(
+    Object.entries(reports).map(([nodeId, report]) => {
+      const { stays, ...view } = toWireReport(report);
+      return [nodeId, view];
+    }),
+  );
+}
+
+/** Encodes a message of the reboot lock as JSON. */
+export const encodeLockMessage = (message: LockMessage): string =>
+  JSON.stringify(toWireLockMessage(message));
+
+/**
+ * Decodes and validates a message of the reboot lock. Returns undefined for any other text,
+ * since every process that Corosync admits can write to the group.
+ */
+export function decodeLockMessage(text: string): LockMessage | undefined {
+  if (!text.startsWith(LOCK_MESSAGE_PREFIX)) return undefined;
+  const { question: requestId, reboot, reason, over } = parseJsonObject(text);
+  if (typeof requestId !== 'string') return undefined;
+  if (typeof reboot === 'number' && Number.isInteger(reboot))
+    return { kind: 'request', requestId, nodeId: reboot };
+  if (typeof reason === 'string')
+    return { kind: 'reply', requestId, refusal: reason || undefined };
+  return over === true ? { kind: 'release', requestId } : undefined;
+}
+
+function toWireLockMessage(message: LockMessage): WireLockMessage {
+  const question = message.requestId;
+  switch (message.kind) {
+    case 'request':
+      return { question, reboot: message.nodeId };
+    case 'reply':
+      return { question, reason: message.refusal ?? '' };
+    case 'release':
+      return { question, over: true };
+  }
+}
+
+const toWireReport = (report: PeerReport): WireReport => ({
+  quorate: report.quorate,
+  down: report.down,
+  notReady: report.notReady,
+  losses: report.losses?.map(toWireBlocker),
+  news: report.news,
+  stays: report.stays,
+  boot: report.boot,
+  age: report.age,
+  hash: report.hash,
+  canWrite: report.canWrite,
+  unread: report.unread,
+  clock: report.clock,
+});
+
+const toWireBlocker = (blocker: FailoverBlocker): WireFailoverBlocker => ({
+  resources: blocker.resources,
+  why: blocker.why,
+  command: blocker.command,
+  device: blocker.device,
+  isMeant: blocker.isMeant,
+});
+
+/** An optional value of the wrong type is dropped, and does not invalidate the report. */
+const fromWireBlocker = (blocker: WireFailoverBlocker): FailoverBlocker => ({
+  resources: blocker.resources,
+  why: blocker.why,
+  command: blocker.command,
+  device: isString(blocker.device) ? blocker.device : undefined,
+  isMeant: isBoolean(blocker.isMeant) ? blocker.isMeant : undefined,
+});
+
+const isWireBlocker: Validator = (value) => {
+  const { resources, why, command } = Object(value);
+  return isStringList(resources) && isString(why) && isString(command);
+};
+
+const isLinksByNodeId: Validator = (value) =>
+  typeof value === 'object' &&
+  value !== null &&
+  Object.entries(value).every(
+    ([nodeId, links]) => /^\d+$/.test(nodeId) && isListOf(Number.isInteger)(links),
+  );
+
+/** The elements of `news` and `stays` are validated one by one, after the report. */
+const REPORT_VALIDATORS: Readonly<Record<keyof WireReport, Validator>> = {
+  quorate: isBoolean,
+  down: isLinksByNodeId,
+  notReady: isStringList,
+  losses: isListOf(isWireBlocker),
+  age: Number.isFinite,
+  hash: Number.isInteger,
+  canWrite: isBoolean,
+  unread: isStringList,
+  news: Array.isArray,
+  stays: Array.isArray,
+  clock: Number.isFinite,
+  boot: isString,
+};
+
+function isWireReport(value: unknown): value is WireReport {
+  const message = Object(value);
+  return (
+    message.quorate !== undefined &&
+    Object.entries(REPORT_VALIDATORS).every(
+      ([key, isValid]) => message[key] === undefined || isValid(message[key]),
+    )
+  );
+}
