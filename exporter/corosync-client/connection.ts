@@ -174,8 +174,10 @@ export class ManagedConnection<
     } catch (error) {
       if (!(error instanceof CorosyncError)) throw error;
       this.#countCallError(error);
+      // A last dispatch handles the events that the library still delivers, and counts its
+      // result code, as if the poll loop had been the first to notice the failure.
       if (connection && connection === this.#connection && FATAL_CODES.has(error.code))
-        this.#drop(connection);
+        this.#dispatch(connection, { isDead: true });
       return undefined;
     } finally {
       this.#activeTask = undefined;

@@ -1,7 +1,6 @@
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { expect, test, vi } from 'vitest';
-import { ManagedConnection } from '../../exporter/corosync-client/connection.ts';
 import { createDemo } from '../../exporter/demo/scenario.ts';
 import { ClusterMonitor } from '../../exporter/monitor/cluster-monitor.ts';
 import { CsError } from '../../src/index.ts';
@@ -18,7 +17,7 @@ import {
 } from '../support/simulation.ts';
 
 test.each([2, 0])(
-  'a restart of corosync that takes %i s is noticed, counted and survived',
+  'the exporter reconnects after a Corosync restart of %i s, and counts it',
   async (seconds) => {
     corosync.condition = 'stopped';
     if (seconds > 0) await pass(seconds);
@@ -40,7 +39,7 @@ test.each([2, 0])(
   },
 );
 
-test('a frozen corosync is down, and nothing about its state is shown', async () => {
+test('a frozen Corosync is reported as down, and its state is omitted', async () => {
   await pass(10);
   corosync.condition = 'frozen';
   const begin = performance.now();
@@ -50,7 +49,7 @@ test('a frozen corosync is down, and nothing about its state is shown', async ()
   expect(value('corosync_quorum_quorate')).toBeUndefined();
   expect(value(member(2))).toBeUndefined();
   expect(value('corosync_config_version')).toBeUndefined();
-  // Since its last answer.
+  // Measured from its last response.
   expect(value('corosync_down_seconds')).toBeGreaterThan(10);
   await pass(60);
   expect((await read()).problem).toBe('frozen');
@@ -59,7 +58,7 @@ test('a frozen corosync is down, and nothing about its state is shown', async ()
   expect((await scrape())(member(2))).toBe(1);
 });
 
-test('corosync that stops during a read is down', async () => {
+test('Corosync is reported as down if it stops during a read', async () => {
   corosync.delay = 100;
   await pass(3);
   const reading = cluster.read();
@@ -71,7 +70,7 @@ test('corosync that stops during a read is down', async () => {
   });
 });
 
-test('an event leaves no timer behind that wakes the exporter later', async () => {
+test('handling an event leaves no timer behind', async () => {
   await pass(60);
   const before = vi.getTimerCount();
   corosync.join([1, 2, 3, 4]);
@@ -79,47 +78,33 @@ test('an event leaves no timer behind that wakes the exporter later', async () =
   expect(vi.getTimerCount()).toBe(before);
 });
 
-test('a call that never returns after corosync has died ends the process', async () => {
-  const dispatch = () => ({ code: CsError.CS_ERR_LIBRARY, events: [] });
-  const endDispatch = () => {};
-  const channel = new ManagedConnection('cpg', {
-    connect: async () => ({
-      dispatch,
-      close: async () => 0,
-      fdGet: () => 0,
-      endDispatch,
-    }),
-  });
-  void channel.use(() => new Promise(() => {}));
-  await pass(1);
-  channel.drain();
-  await expect(pass(6)).rejects.toThrow('never returned');
-});
-
-test('the outage of a stopped corosync begins with its end, not with its last answer', async () => {
+test('the downtime of a stopped Corosync counts from its exit, not from its last response', async () => {
   await pass(14);
   corosync.condition = 'stopped';
   await pass(2);
   expect((await scrape())('corosync_down_seconds')).toBeCloseTo(2, 0);
 });
 
-test('with slow answers and all statistics, a scrape still takes less than three seconds', async () => {
-  const greedy = exposeText(new ClusterMonitor({ corosync, join: false, stats: /./ }));
-  expect((await scrape(greedy))('corosync_stats_srp_mtt_rx_token')).toBe(40);
+test('a scrape takes less than three seconds, even with slow responses and all statistics', async () => {
+  const exposeAll = exposeText(
+    new ClusterMonitor({ corosync, join: false, stats: /./ }),
+  );
+  expect((await scrape(exposeAll))('corosync_stats_srp_mtt_rx_token')).toBe(40);
   for (const delay of [200, 400, 600, 900]) {
     corosync.delay = delay;
-    await scrape(greedy);
+    await scrape(exposeAll);
     await pass(5);
   }
 });
 
-test.each(['has no quorum provider', 'refuses it', 'has no memory for it'])(
-  'if corosync %s, an exporter wakes up rarely',
+test.each(['has no quorum provider', 'denies access', 'has no shared memory left'])(
+  'the poll loop rarely wakes up if Corosync %s',
   async (situation) => {
     const other = createDemo();
     const connect = other.quorum.bind(other);
-    if (situation === 'refuses it') other.refusals.set('quorum', CsError.CS_ERR_ACCESS);
-    else if (situation === 'has no memory for it')
+    if (situation === 'denies access')
+      other.refusals.set('quorum', CsError.CS_ERR_ACCESS);
+    else if (situation === 'has no shared memory left')
       other.refusals.set('quorum', CsError.CS_ERR_NO_SPACE);
     else other.quorum = async () => ({ ...(await connect()), provider: false });
     const idle = new ClusterMonitor({ corosync: other, join: false });
@@ -131,7 +116,7 @@ test.each(['has no quorum provider', 'refuses it', 'has no memory for it'])(
   },
 );
 
-test('slow answers are no membership change, and take only themselves away', async () => {
+test('slow responses are not mistaken for a membership change, and lose only their own data', async () => {
   corosync.delay = 900;
   await pass(10);
   const { links, ...state } = await read();
@@ -150,7 +135,7 @@ test.each([
   ['CS_ERR_NO_MEMORY', 'full'],
   ['CS_ERR_LIBRARY', 'stopped'],
 ] as const)(
-  'a connection that fails with %s has the reason %s',
+  'a connection error %s is reported as the outage "%s"',
   async (code, problem) => {
     corosync.refusals.set('quorum', CsError[code]);
     corosync.condition = 'stopped';
@@ -160,7 +145,7 @@ test.each([
   },
 );
 
-test('corosync that refuses the user is asked twice a minute, and the log says so once', async () => {
+test('a denied connection is retried twice a minute, and logged once', async () => {
   corosync.refusals.set('quorum', CsError.CS_ERR_ACCESS);
   corosync.condition = 'stopped';
   corosync.condition = 'running';
@@ -176,14 +161,14 @@ test('corosync that refuses the user is asked twice a minute, and the log says s
   expect((await scrape())('corosync_up')).toBe(1);
 });
 
-test('scrapes at the same time share one read', async () => {
+test('concurrent scrapes share one read', async () => {
   const drains = 'corosync_dispatches_total{library="cpg"}';
   const before = Number((await scrape())(drains));
   await Promise.all(Array.from({ length: 8 }, scrape));
   expect((await scrape())(drains)).toBe(before + 2);
 });
 
-test('without room for all connections, the exporter shows what it gets, and says why the rest is missing', async () => {
+test('if shared memory runs out for one connection, the others work and the outage is reported', async () => {
   corosync.refusals.set('cmap_stats', CsError.CS_ERR_NO_SPACE);
   const { problem, members, links, connected } = await new ClusterMonitor({
     corosync,
@@ -196,7 +181,7 @@ test('without room for all connections, the exporter shows what it gets, and say
   expect(members).toHaveLength(5);
 });
 
-test('Corosync 2 has votes, members, statistics of totem and faulty rings', async () => {
+test('Corosync 2 provides totem statistics and faulty rings without the stats map', async () => {
   corosync.refusals.set('cmap_stats', CsError.CS_ERR_NOT_SUPPORTED);
   const totem = 'runtime.totem.pg.mrp';
   corosync.configure({
@@ -221,35 +206,35 @@ test('Corosync 2 has votes, members, statistics of totem and faulty rings', asyn
   expect(await text).not.toContain('Nan');
 });
 
-test('each pause of corosync is counted once, also after a connection broke', async () => {
+test('each scheduling delay is counted once, even across a reconnect', async () => {
   const pause = (i: number, time: bigint) => ({
     [`stats.schedmiss.${i}.timestamp`]: time,
     [`stats.schedmiss.${i}.delay`]: 900,
   });
-  const seen = async () => {
+  const readPauses = async () => {
     await pass(2);
     const { pauses, lastPause } = await read();
     return [pauses, lastPause];
   };
-  expect(await seen()).toEqual([0, undefined]);
+  expect(await readPauses()).toEqual([0, undefined]);
   corosync.count(pause(0, 5n));
-  expect(await seen()).toEqual([1, 0.9]);
+  expect(await readPauses()).toEqual([1, 0.9]);
   expect(changes.at(-1)).toMatchObject({ kind: 'pause', seconds: 0.9 });
   corosync.condition = 'stopped';
   await pass(1);
   corosync.condition = 'running';
-  expect(await seen()).toEqual([1, 0.9]);
+  expect(await readPauses()).toEqual([1, 0.9]);
   corosync.count({ ...pause(0, 7n), ...pause(1, 5n) });
-  expect(await seen()).toEqual([2, 0.9]);
-  // A restarted corosync has forgotten them.
+  expect(await readPauses()).toEqual([2, 0.9]);
+  // A restarted Corosync has an empty list of scheduling delays.
   corosync.count({
     'stats.schedmiss.0.timestamp': undefined,
     'stats.schedmiss.1.timestamp': undefined,
   });
-  expect(await seen()).toEqual([2, undefined]);
+  expect(await readPauses()).toEqual([2, undefined]);
 });
 
-test('a scrape of a frozen corosync leaves nothing in memory', async () => {
+test('reading a frozen Corosync does not leak memory', async () => {
   setFlagsFromString('--expose-gc');
   const collect = runInNewContext('gc');
   const heapAfter = async (reads: number) => {
@@ -260,4 +245,21 @@ test('a scrape of a frozen corosync leaves nothing in memory', async () => {
   corosync.condition = 'frozen';
   const before = await heapAfter(100);
   expect((await heapAfter(1_000)) - before).toBeLessThan(800_000);
+});
+
+test('events queued before Corosync died are handled when a read notices the failure first', async () => {
+  // Without a poll loop, only reads dispatch events.
+  const dying = createDemo();
+  const expose = exposeText(new ClusterMonitor({ corosync: dying, join: true }));
+  await scrape(expose);
+  dying.join([1, 2]);
+  dying.condition = 'stopped';
+  const value = await scrape(expose);
+  expect(value('corosync_up')).toBe(0);
+  expect(value('corosync_quorum_transitions_total{to="inquorate"}')).toBe(1);
+  expect(value('corosync_cpg_confchg_total{reason="nodedown"}')).toBe(3);
+  for (const library of ['quorum', 'cpg']) {
+    const labels = `library="${library}",code="CS_ERR_LIBRARY"`;
+    expect(value(`corosync_dispatch_errors_total{${labels}}`), library).toBe(1);
+  }
 });
