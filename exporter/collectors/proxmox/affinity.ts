@@ -1,36 +1,95 @@
+import { groupBy } from './group-by.ts';
 import type { AffinityRule } from './state.ts';
 
-/** The combined effect of all affinity rules on one guest. */
-export interface GuestAffinity {
-  /** The node affinity rule of the guest, or else of a guest that it is kept together with. */
-  readonly nodeRule: AffinityRule | undefined;
-  /** The guests that must run on the same node. */
-  readonly together: readonly string[];
-  /** The guests that must run on other nodes. */
-  readonly apart: readonly string[];
+/**
+ * Guests that must run on the same node. Proxmox VE merges positive rules that share a guest,
+ * and applies the other rules of each member to all of them. A guest with only negative
+ * affinity forms a group by itself.
+ */
+export interface AffinityGroup {
+  readonly guests: readonly string[];
+  /** For each negative rule of a member: the groups that it keeps apart, this one included. */
+  readonly separations: readonly (readonly AffinityGroup[])[];
 }
 
-/** Combines the rules for a guest. Proxmox VE rejects rules that contradict each other. */
-export function resolveAffinity(
-  rules: readonly AffinityRule[],
-  guest: string,
-): GuestAffinity {
-  const findRules = (kind: AffinityRule['kind'], guests: readonly string[]) =>
-    rules.filter(
-      (rule) => rule.kind === kind && rule.guests.some((each) => guests.includes(each)),
-    );
-  // Proxmox VE merges positive rules that share a guest.
-  const addPositive = (guests: readonly string[]): readonly string[] => {
-    const linked = findRules('positive', guests).flatMap((rule) => rule.guests);
-    const all = [...new Set([...guests, ...linked])];
-    return all.length > new Set(guests).size ? addPositive(all) : all;
-  };
-  const group = addPositive([guest]);
-  const apart = findRules('negative', group).flatMap(({ guests }) => guests);
+/** The effective affinity rules, by guest ID. */
+export interface AffinityIndex {
+  /** A guest's own node affinity rule, or else that of another member of its group. */
+  readonly nodeRules: ReadonlyMap<string, AffinityRule>;
+  /** A guest without resource affinity has no group. */
+  readonly groups: ReadonlyMap<string, AffinityGroup>;
+}
+
+interface MutableGroup extends AffinityGroup {
+  readonly guests: string[];
+  readonly separations: (readonly AffinityGroup[])[];
+}
+
+/**
+ * Resolves the rules for all guests, in time linear in the size of the rules. It assumes that
+ * they do not contradict each other, because Proxmox VE rejects such rules.
+ */
+export function indexAffinityRules(rules: readonly AffinityRule[]): AffinityIndex {
+  const byKind = groupBy(rules, ({ kind }) => kind);
+  const groups = mergePositiveRules(byKind.get('positive') ?? []);
+  for (const { guests } of byKind.get('negative') ?? []) {
+    const separated = [...new Set(guests.map((id) => ensureGroup(groups, id)))];
+    for (const group of separated) group.separations.push(separated);
+  }
   return {
-    nodeRule:
-      findRules('node-affinity', [guest])[0] ?? findRules('node-affinity', group)[0],
-    together: group.slice(1),
-    apart: addPositive(apart).filter((each) => !group.includes(each)),
+    groups,
+    nodeRules: assignNodeRules(byKind.get('node-affinity') ?? [], groups),
   };
+}
+
+/** Lists the groups whose guests may not share a node with those of the given group. */
+export const listSeparatedGroups = (group: AffinityGroup): readonly AffinityGroup[] =>
+  [...new Set(group.separations.flat())].filter((other) => other !== group);
+
+function ensureGroup(groups: Map<string, MutableGroup>, id: string): MutableGroup {
+  const group = groups.get(id) ?? { guests: [id], separations: [] };
+  groups.set(id, group);
+  return group;
+}
+
+/** Finds the connected components of the positive rules by breadth-first search. */
+function mergePositiveRules(rules: readonly AffinityRule[]): Map<string, MutableGroup> {
+  const memberships = groupBy(
+    rules.flatMap((rule) => rule.guests.map((id) => ({ id, rule }))),
+    ({ id }) => id,
+  );
+  const unvisited = new Set(rules);
+  const groups = new Map<string, MutableGroup>();
+  for (const first of memberships.keys()) {
+    if (groups.has(first)) continue;
+    const group = ensureGroup(groups, first);
+    // The loop also visits the guests that it appends.
+    for (const member of group.guests)
+      for (const { rule } of memberships.get(member) ?? []) {
+        if (!unvisited.delete(rule)) continue;
+        for (const id of rule.guests.filter((each) => !groups.has(each))) {
+          groups.set(id, group);
+          group.guests.push(id);
+        }
+      }
+  }
+  return groups;
+}
+
+/** Where several rules apply to a guest or group, the first one wins. */
+function assignNodeRules(
+  rules: readonly AffinityRule[],
+  groups: AffinityIndex['groups'],
+): AffinityIndex['nodeRules'] {
+  const byGuest = new Map<string, AffinityRule>();
+  const byGroup = new Map<AffinityGroup, AffinityRule>();
+  for (const rule of rules)
+    for (const id of rule.guests) {
+      const group = groups.get(id);
+      if (!byGuest.has(id)) byGuest.set(id, rule);
+      if (group && !byGroup.has(group)) byGroup.set(group, rule);
+    }
+  for (const [group, rule] of byGroup)
+    for (const id of group.guests) if (!byGuest.has(id)) byGuest.set(id, rule);
+  return byGuest;
 }

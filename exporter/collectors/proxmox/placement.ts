@@ -2,7 +2,7 @@ import { overSsh, sh } from '../../util/shell.ts';
 import { formatList, pluralize } from '../../util/text.ts';
 import { formatReplicationStatusCommand, formatUnlockCommand } from './commands.ts';
 import type { GuestDependency } from './parse/guest-config.ts';
-import type { HelperFiles } from './parse/helper-output.ts';
+import type { MappingKind, ResourceMappings } from './parse/mappings.ts';
 import type { ReplicationLookup } from './parse/replication.ts';
 import type { Storage } from './parse/storage.ts';
 import type { PlacementRestriction } from './state.ts';
@@ -13,7 +13,7 @@ export interface PlacementContext {
   readonly type: string;
   readonly vmid: string;
   readonly node: string;
-  readonly files: HelperFiles;
+  readonly mappings: ResourceMappings;
   readonly storages: ReadonlyMap<string, Storage>;
   readonly getReplication: ReplicationLookup;
 }
@@ -44,7 +44,8 @@ function checkDependency(
 ): readonly PlacementRestriction[] {
   const { kind, values, mapping, shared } = dependency;
   if (kind === 'lock') return values.flatMap((lock) => checkLock(lock, context));
-  if (mapping !== undefined) return [checkMapping(dependency, mapping, context.files)];
+  if (mapping !== undefined)
+    return [checkMapping(dependency, mapping, context.mappings)];
   // A guest also starts without its USB device.
   if (kind === 'usb' || shared) return [];
   if (kind === 'hostpci') return [restrictToHost(dependency, 'device', context)];
@@ -81,20 +82,23 @@ function restrictToHost(
   };
 }
 
+const MAPPING_KINDS: Readonly<Record<string, MappingKind>> = {
+  hostpci: 'pci',
+  usb: 'usb',
+};
+
 /** If the target node lacks a mapped device, the HA manager tries another node. */
 function checkMapping(
   { name, kind }: GuestDependency,
   mapping: string,
-  files: HelperFiles,
+  mappings: ResourceMappings,
 ): PlacementRestriction {
-  const file = `mapping/${{ hostpci: 'pci', usb: 'usb' }[kind] ?? 'directory'}.cfg`;
-  const sections = files.get(file)?.split(/\n(?=\S)/) ?? [];
-  const section = sections.find((each) => each.startsWith(`${mapping}\n`)) ?? '';
-  const nodes = Array.from(section.matchAll(/node=(.*)/g), ([, node = '']) => node);
+  const mappingKind = MAPPING_KINDS[kind] ?? 'directory';
+  const nodes = mappings[mappingKind].get(mapping) ?? [];
   const where = nodes.length > 0 ? `only on ${formatList(nodes)}` : 'on no node';
   return {
     cause: `${name} uses the mapping ${mapping}, which exists ${where}`,
-    command: `less /etc/pve/${file}`,
+    command: `less /etc/pve/mapping/${mappingKind}.cfg`,
     allowedNodes: nodes,
     allowsRelocation: true,
   };

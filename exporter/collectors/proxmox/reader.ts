@@ -7,6 +7,7 @@ import { isClusterFilesystemStale, PROXMOX_DAEMON } from './daemon.ts';
 import { deriveGuestEvents } from './events.ts';
 import { listLocalReadiness } from './failover.ts';
 import { createFailoverContext } from './failover-context.ts';
+import { groupBy } from './group-by.ts';
 import { createGuestParser } from './parse/guests.ts';
 import { parseHaConfig } from './parse/ha-config.ts';
 import { splitHelperOutput } from './parse/helper-output.ts';
@@ -120,12 +121,9 @@ const getTimestamp = (text: string): string => text.slice(0, text.indexOf('\n'))
 function groupRunningGuests(
   guests: readonly Guest[],
 ): ReadonlyMap<string, readonly string[]> {
-  const idsByNode = new Map<string, string[]>();
-  for (const { id, node, running } of guests) {
-    if (!running) continue;
-    const ids = idsByNode.get(node) ?? [];
-    ids.push(id);
-    idsByNode.set(node, ids);
-  }
-  return idsByNode;
+  const byNode = groupBy(
+    guests.filter(({ running }) => running),
+    ({ node }) => node,
+  );
+  return new Map(Array.from(byNode, ([node, own]) => [node, own.map(({ id }) => id)]));
 }

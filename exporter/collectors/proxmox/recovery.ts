@@ -1,6 +1,11 @@
 import { sh } from '../../util/shell.ts';
 import { formatList, formatListWithVerb } from '../../util/text.ts';
-import { type GuestAffinity, resolveAffinity } from './affinity.ts';
+import {
+  type AffinityIndex,
+  indexAffinityRules,
+  listSeparatedGroups,
+} from './affinity.ts';
+import { memoizePerSource } from './cache.ts';
 import {
   ARM_HA_COMMAND,
   formatClearErrorCommand,
@@ -8,6 +13,8 @@ import {
   formatManagerStatusCommand,
   HA_STATUS_COMMAND,
 } from './commands.ts';
+import { groupBy } from './group-by.ts';
+import { GroupOccupancy } from './occupancy.ts';
 import { findViolatedRestriction } from './placement.ts';
 import { isOutOfService, shouldRun } from './queries.ts';
 import type {
@@ -47,11 +54,8 @@ export function failoverOf(
   const candidates = survivors.filter(
     (node) => !isOutOfService(node.state) && node.state !== 'fence',
   );
-  const survives = (node: string): boolean =>
-    survivors.some(({ name }) => name === node);
-  const locations = new Map(
-    state.guests.map((guest) => [guest.id, listOccupiedNodes(guest).filter(survives)]),
-  );
+  const index = indexGuests(state.guests, state.rules);
+  const occupancy = new GroupOccupancy(index.occupancy);
   const clusterBlocker = findClusterBlocker(state, survivors, candidates, keepsQuorum);
   const recover = (guest: Guest): RecoveryBlocker | undefined => {
     if (guest.state === 'error') return diagnoseErrorState(guest.id);
@@ -61,20 +65,46 @@ export function failoverOf(
         cause: `the guest is in the freeze state until pve-ha-lrm on ${failedNode} is back`,
         command: HA_STATUS_COMMAND,
       };
-    const affinity = resolveAffinity(state.rules, guest.id);
-    return placeGuest(guest, candidates, affinity, locations);
+    return placeGuest(guest, candidates, index, occupancy);
   };
 
   // The guests of nodes that failed earlier are recovered first, and can take up a node.
-  for (const guest of state.guests)
-    if (guest.node !== failedNode && !survives(guest.node)) recover(guest);
+  const survivorNames = new Set(survivors.map(({ name }) => name));
+  for (const guest of index.groupedGuests)
+    if (guest.node !== failedNode && !survivorNames.has(guest.node)) recover(guest);
   const outcome = new Map<string, RecoveryBlocker | undefined>();
-  for (const guest of state.guests.filter(({ node }) => node === failedNode)) {
+  for (const guest of index.guestsByNode.get(failedNode) ?? []) {
     const blocker = recover(guest);
     if (shouldRun(guest)) outcome.set(guest.id, blocker);
   }
   return outcome;
 }
+
+/** The lookup tables that the simulations of all nodes share. */
+interface GuestIndex extends AffinityIndex {
+  readonly guestsByNode: ReadonlyMap<string, readonly Guest[]>;
+  /** The guests with resource affinity. Only their location can affect other guests. */
+  readonly groupedGuests: readonly Guest[];
+  /** Where those guests are before the failure. */
+  readonly occupancy: GroupOccupancy;
+}
+
+const indexGuests = memoizePerSource(
+  (guests: readonly Guest[], rules: readonly AffinityRule[]): GuestIndex => {
+    const affinity = indexAffinityRules(rules);
+    const occupancy = new GroupOccupancy();
+    for (const guest of guests) {
+      const group = affinity.groups.get(guest.id);
+      if (group) occupancy.add(group, guest);
+    }
+    return {
+      ...affinity,
+      guestsByNode: groupBy(guests, ({ node }) => node),
+      groupedGuests: guests.filter(({ id }) => affinity.groups.has(id)),
+      occupancy,
+    };
+  },
+);
 
 /** Returns the cause and the remedy for a guest that is in the HA manager's error state. */
 export const diagnoseErrorState = (id: string): Diagnosis => ({
@@ -112,27 +142,45 @@ function findClusterBlocker(
 function placeGuest(
   guest: Guest,
   candidates: readonly ProxmoxNode[],
-  { nodeRule, together, apart }: GuestAffinity,
-  locations: Map<string, readonly string[]>,
+  { nodeRules, groups }: AffinityIndex,
+  occupancy: GroupOccupancy,
 ): RecoveryBlocker | undefined {
-  const countOn = ({ name }: ProxmoxNode, guests: readonly string[]): number =>
-    guests.filter((each) => locations.get(each)?.includes(name)).length;
-  const allowed = candidates.filter(
-    ({ name }) => !nodeRule?.strict || name in nodeRule.nodes,
-  );
-  if (nodeRule && allowed.length === 0) return diagnoseStrictRule(nodeRule, guest);
+  const nodeRule = nodeRules.get(guest.id);
+  const preferred = nodeRule ? selectPreferredNodes(nodeRule, candidates) : candidates;
+  if (nodeRule && preferred.length === 0) return diagnoseStrictRule(nodeRule, guest);
+  const group = groups.get(guest.id);
+  if (group === undefined) return findStartFailure(guest, preferred);
+
   // The HA manager does not fall back to a lower priority if negative affinity excludes
   // all nodes of the highest one.
-  const preferred = selectHighest(allowed, ({ name }) => nodeRule?.nodes[name] ?? -1);
-  const free = preferred.filter((node) => countOn(node, apart) === 0);
-  if (free.length === 0)
+  const separated = listSeparatedGroups(group);
+  const taken = new Set(
+    separated.flatMap((other) => [...occupancy.getCounts(other).keys()]),
+  );
+  const free = preferred.filter(({ name }) => !taken.has(name));
+  if (free.length === 0) {
+    const others = formatList(separated.flatMap(({ guests }) => guests));
     return {
-      cause: `negative affinity with ${formatList(apart)} excludes every eligible node`,
+      cause: `negative affinity with ${others} excludes every eligible node`,
       command: 'less /etc/pve/ha/rules.cfg',
     };
-  const targets = selectHighest(free, (node) => countOn(node, together));
-  locations.set(guest.id, [targets[0]?.name ?? '']);
+  }
+
+  // Positive affinity selects the nodes that have most of the group's other members.
+  occupancy.remove(group, guest);
+  const counts = occupancy.getCounts(group);
+  const targets = selectHighest(free, ({ name }) => counts.get(name) ?? 0);
+  occupancy.addRecovered(group, targets[0]?.name ?? '');
   return findStartFailure(guest, targets);
+}
+
+/** Selects the candidates with the rule's highest priority. Unlisted nodes come last. */
+function selectPreferredNodes(
+  { nodes, strict }: AffinityRule,
+  candidates: readonly ProxmoxNode[],
+): readonly ProxmoxNode[] {
+  const allowed = strict ? candidates.filter(({ name }) => name in nodes) : candidates;
+  return selectHighest(allowed, ({ name }) => nodes[name] ?? -1);
 }
 
 /**
@@ -179,11 +227,4 @@ function diagnoseStrictRule(rule: AffinityRule, guest: Guest): RecoveryBlocker {
     command: 'less /etc/pve/ha/*.cfg',
   };
   return allowed.join() === guest.node ? { ...blocker, kind: 'pinned' } : blocker;
-}
-
-/** Lists the nodes on which the HA manager counts a guest when it applies affinity rules. */
-function listOccupiedNodes({ node, target, state }: Guest): readonly string[] {
-  if (state === 'stopped' || state === 'request_start') return [];
-  if (target === undefined) return [node];
-  return state === 'request_start_balance' ? [target] : [node, target];
 }

@@ -2,6 +2,7 @@ import { findRestrictions } from '../placement.ts';
 import type { Guest, ProxmoxState } from '../state.ts';
 import { type GuestDependency, parseGuestConfig } from './guest-config.ts';
 import { type HelperFiles, parseTable } from './helper-output.ts';
+import { parseMappings } from './mappings.ts';
 import { parseReplication } from './replication.ts';
 import { type ConfiguredRule, getResourceId, parseAffinityRules } from './rules.ts';
 import { parseSections, type Section } from './section-config.ts';
@@ -28,7 +29,7 @@ export function parseHaConfig(files: HelperFiles): HaConfig {
   const resources = new Map(sections.map((each) => [getResourceId(each), each]));
   const [[guest = '', node = ''] = []] = parseTable(files.get('device'));
   const environment = {
-    files,
+    mappings: parseMappings(files),
     storages: parseStorages(files),
     getReplication: parseReplication(files),
   };

@@ -1,3 +1,4 @@
+import { groupBy } from '../group-by.ts';
 import { type HelperFiles, parseTable } from './helper-output.ts';
 import { isFlagSet, parseSections } from './section-config.ts';
 
@@ -28,7 +29,11 @@ export type ReplicationLookup = (vmid: string, node: string) => GuestReplication
  * of all jobs, but only the guest's node has their results.
  */
 export function parseReplication(files: HelperFiles): ReplicationLookup {
-  const jobs = parseSections(files.get('replication.cfg'));
+  // The ID of a job is the VMID and a number, as in 100-0.
+  const jobsByVmid = groupBy(
+    parseSections(files.get('replication.cfg')),
+    ({ id }) => id.split('-')[0],
+  );
   const [[localNode] = [], ...rows] = parseTable(files.get('replicas'));
   const results = new Map(
     rows.map(([vmid, target, age, result]) => [
@@ -37,14 +42,14 @@ export function parseReplication(files: HelperFiles): ReplicationLookup {
     ]),
   );
   return (vmid, node) => {
-    const configured = jobs
-      .filter((job) => job.id.startsWith(`${vmid}-`))
-      .map(({ target = '', disable }): Replica => {
+    const configured = (jobsByVmid.get(vmid) ?? []).map(
+      ({ target = '', disable }): Replica => {
         const { ageDays = Number.NaN, isWorking = false } =
           results.get(`${vmid} ${target}`) ?? {};
         const isCurrent = node !== localNode || (isWorking && !isFlagSet(disable));
         return { node: target, ageDays: isCurrent ? 0 : ageDays };
-      });
+      },
+    );
     const existing = configured.filter(({ ageDays }) => ageDays >= 0);
     return {
       targets: existing.map((replica) => replica.node),

@@ -1,3 +1,4 @@
+import { groupBy } from '../group-by.ts';
 import type { AffinityRule } from '../state.ts';
 import type { HelperFiles } from './helper-output.ts';
 import { isFlagSet, parseList, parseSections, type Section } from './section-config.ts';
@@ -19,10 +20,11 @@ export function parseAffinityRules(
   const rules = parseSections(files.get('ha/rules.cfg'))
     .filter(({ disable }) => disable === undefined)
     .map(parseRule);
+  const members = groupBy(resources, ({ group }) => group);
   const groups = parseSections(files.get('ha/groups.cfg')).map(
     ({ id, nodes, restricted }): AffinityRule => ({
       name: `group ${id}`,
-      guests: resources.filter(({ group }) => group === id).map(getResourceId),
+      guests: (members.get(id) ?? []).map(getResourceId),
       kind: 'node-affinity',
       nodes: parseNodePriorities(nodes),
       strict: isFlagSet(restricted),

@@ -1,0 +1,27 @@
+import type { HelperFiles } from './helper-output.ts';
+
+/** The kinds of resource mapping. Each has a file /etc/pve/mapping/KIND.cfg. */
+export type MappingKind = 'pci' | 'usb' | 'directory';
+
+/** The nodes on which each resource mapping is defined, by its kind and name. */
+export type ResourceMappings = Readonly<
+  Record<MappingKind, ReadonlyMap<string, readonly string[]>>
+>;
+
+/** Parses the resource mappings, which give one name to a device or directory of each node. */
+export const parseMappings = (files: HelperFiles): ResourceMappings => ({
+  pci: parseMappingFile(files.get('mapping/pci.cfg')),
+  usb: parseMappingFile(files.get('mapping/usb.cfg')),
+  directory: parseMappingFile(files.get('mapping/directory.cfg')),
+});
+
+/** A section starts with the bare name, and has a line `map node=NODE` for each node. */
+const parseMappingFile = (text = ''): ReadonlyMap<string, readonly string[]> =>
+  new Map(
+    text
+      .split(/\n(?=\S)/)
+      .map((section) => [
+        section.split('\n', 1)[0] ?? '',
+        Array.from(section.matchAll(/node=(.*)/g), ([, node = '']) => node),
+      ]),
+  );
