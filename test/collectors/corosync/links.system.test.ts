@@ -4,7 +4,7 @@ import { Lab } from '../../lab/lab.ts';
 
 let lab: Lab;
 beforeAll(async () => {
-  // As in clouds, Corosync waits for more than a minute before it gives up a node.
+  // With this timeout, common in clouds, Corosync takes over a minute to remove a node.
   const configure = (text: string) =>
     text.replace('version: 2', 'version: 2\n  token: 30000');
   lab = await Lab.up({ nodes: 3, configure });
@@ -12,14 +12,14 @@ beforeAll(async () => {
 });
 afterAll(() => lab?.down());
 
-test('a node that falls silent is named long before Corosync gives it up', async () => {
+test('an unresponsive node is reported long before Corosync removes it', async () => {
   const check = async () => (await lab.exec(1, program, ['check'])).stdout;
   await expect.poll(check).toMatch(/^OK /);
   const began = performance.now();
   lab.node(3).freeze();
-  await expect.poll(check).toMatch(/^CRITICAL - node3 does not answer/);
+  await expect.poll(check).toMatch(/^CRITICAL - .*node3 is not responding on any link/);
   expect(performance.now() - began).toBeLessThan(60_000);
-  expect(await check()).toMatch(/Corosync gives it up after about 6\d s/);
+  expect(await check()).toMatch(/removes an unresponsive node after about 6\d s/);
   lab.node(3).thaw();
   await expect.poll(check).toMatch(/^OK /);
 });

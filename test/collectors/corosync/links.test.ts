@@ -1,11 +1,14 @@
 import { expect, test } from 'vitest';
 import { setLink } from '../../../exporter/demo/scenario.ts';
-import { listProblems } from '../../../exporter/health/evaluate.ts';
+import { getLegacyLabels } from '../../../exporter/health/legacy-phrases.ts';
+import { selectAlertingProblems } from '../../../exporter/health/ownership.ts';
+import type { ClusterState } from '../../../exporter/health/state.ts';
 import { CsError } from '../../../src/index.ts';
 import { corosync, pass, read } from '../../support/simulation.ts';
 import { buildCluster } from '../../support/states.ts';
+import { findProblems, listCheckIds } from './find-problems.ts';
 
-test('links that cannot be read are not reported to the others', async () => {
+test('links that cannot be read are omitted from the peer report', async () => {
   setLink(corosync, 2, 0, false);
   await pass(3);
   expect((await read()).views[1]?.down).toEqual({ 2: [0] });
@@ -30,7 +33,7 @@ test('links that fail again between two reads are listed once', async () => {
   });
 });
 
-test('the newest change of a link that flaps is its state', async () => {
+test('the newest event of a flapping link shows its current state', async () => {
   for (const connected of [false, true, false]) {
     setLink(corosync, 2, 0, connected);
     await pass(2);
@@ -38,7 +41,7 @@ test('the newest change of a link that flaps is its state', async () => {
   expect((await read()).changes[0]).toMatchObject({ kind: 'links', connected: false });
 });
 
-test('links that go down together are one change, and do not push out the loss of quorum', async () => {
+test('links that go down together are one event, so that they do not displace more important ones', async () => {
   for (const id of [2, 3, 4, 5]) {
     for (const number of [0, 1]) setLink(corosync, id, number, false);
     await pass(1);
@@ -52,13 +55,94 @@ test('links that go down together are one change, and do not push out the loss o
   });
 });
 
-test('a link of one node, or of all, is one problem', () => {
-  const broken = (nodes: number, ...pairs: (readonly [number, number])[]) =>
-    listProblems(buildCluster({ nodes, broken: pairs }))
-      .filter(({ severity }) => severity === 'warning')
-      .map(({ about }) => about);
-  expect(broken(4, [1, 3], [2, 3], [3, 4])).toEqual(['Link 0 of node3']);
-  expect(broken(3, [1, 2], [1, 3], [2, 3])).toEqual(['Link 0']);
-  expect(broken(2, [1, 2])).toEqual(['Link 0 between node1 and node2']);
-  expect(broken(5, [1, 2], [1, 3], [1, 4], [1, 5], [2, 3])).toEqual(['Link 0']);
+const findDownLinks = (state: ClusterState) => findProblems(state, 'CorosyncLinkDown');
+
+test.each<[string, number, [number, number][], object]>([
+  ['Link 0 between node1 and node2', 2, [[1, 2]], { node: 'node2', peer: 'node1' }],
+  [
+    'Link 0 of node3',
+    4,
+    [
+      [1, 3],
+      [2, 3],
+      [3, 4],
+    ],
+    { node: 'node3', node_id: '3' },
+  ],
+  [
+    'Link 0 of node1',
+    3,
+    [
+      [1, 2],
+      [1, 3],
+    ],
+    { node: 'node1' },
+  ],
+  [
+    'Link 0',
+    3,
+    [
+      [1, 2],
+      [1, 3],
+      [2, 3],
+    ],
+    { node: 'node2' },
+  ],
+  [
+    'Link 0',
+    5,
+    [
+      [1, 2],
+      [1, 3],
+      [1, 4],
+      [1, 5],
+      [2, 3],
+    ],
+    { node: 'node2' },
+  ],
+])(
+  '"%s" in %i nodes is one problem, and one exporter that observes it raises the alert',
+  (about, nodes, broken, labels) => {
+    const state = buildCluster({ nodes, broken });
+    const problems = findDownLinks(state);
+    expect(problems).toMatchObject([{ labels: { link: '0', ...labels } }]);
+    expect(problems.map((problem) => getLegacyLabels(problem).about)).toEqual([about]);
+    const alertingIds = state.members?.filter((localId) => {
+      const seenThere = { ...state, localId };
+      return selectAlertingProblems(seenThere, findDownLinks(seenThere)).length > 0;
+    });
+    expect(alertingIds).toHaveLength(1);
+    const down = state.views[alertingIds?.[0] ?? 0]?.down;
+    expect(down?.[Number(problems[0]?.labels.node_id)]).toEqual([0]);
+  },
+);
+
+test('the observer of a link does not depend on the order of the nodelist', () => {
+  const state = buildCluster({ broken: [[2, 3]] });
+  const { configuration: config } = state;
+  const configuration = config && { ...config, nodes: [...config.nodes].reverse() };
+  const expected = [{ alertingNode: 'node2', labels: { node: 'node3' } }];
+  expect(findDownLinks(state)).toMatchObject(expected);
+  expect(findDownLinks({ ...state, configuration })).toMatchObject(expected);
+});
+
+test('links to a member that no link reaches are not reported as lost redundancy', () => {
+  const views = {
+    1: { quorate: true, down: {} },
+    2: { quorate: true, down: { 3: [0, 1] } },
+    3: { quorate: true, down: {} },
+  };
+  expect(findDownLinks(buildCluster({ views }))).toEqual([]);
+});
+
+test('a member that no local link reaches is unresponsive', () => {
+  const state = buildCluster();
+  const links = state.links?.map((link) => ({
+    ...link,
+    connected: link.node.id !== 3,
+  }));
+  const views = { 1: { quorate: true, down: { 3: [0, 1] } } };
+  expect(listCheckIds({ ...state, links, views })).toEqual([
+    'CorosyncNodeUnresponsive',
+  ]);
 });

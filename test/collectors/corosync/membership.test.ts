@@ -13,7 +13,7 @@ import {
   whileTimePasses,
 } from '../../support/simulation.ts';
 
-test('while the membership changes, votes are live and members are not known', async () => {
+test('while the membership changes, votes are current and the members are unknown', async () => {
   corosync.condition = 'syncing';
   corosync.announceMembers([1, 2, 3]);
   await pass(1);
@@ -29,7 +29,7 @@ test('while the membership changes, votes are live and members are not known', a
   expect(after(member(4))).toBe(0);
 });
 
-test('a long membership change is no outage, also before the new members are announced', async () => {
+test('a long membership change is not an outage, even before the new members are announced', async () => {
   corosync.condition = 'syncing';
   for (let i = 0; i < 4; i += 1) {
     expect(await read()).toMatchObject({
@@ -41,7 +41,7 @@ test('a long membership change is no outage, also before the new members are ann
   }
 });
 
-test('an exporter that starts during a membership change shows it', async () => {
+test('an exporter that starts during a membership change reports that change', async () => {
   corosync.condition = 'syncing';
   corosync.announceMembers([1, 2, 3]);
   const { up, syncing, votes, members } = await read(
@@ -58,7 +58,7 @@ test.each([
   ['connects', 1, 'cmap'],
   ['reads', 4, 'cmap_stats'],
 ] as const)(
-  'a request that a membership change catches while an exporter %s does not wait for its end',
+  'if a membership change begins while the exporter %s, the pending request is aborted',
   async (_, seconds, map) => {
     corosync.delay = 100;
     const caught = new ClusterMonitor({ corosync, join: true });
@@ -78,7 +78,7 @@ test.each([
   },
 );
 
-test('a long membership change after a restart of corosync does not end the exporter', async () => {
+test('a long membership change after a restart of corosync does not crash the exporter', async () => {
   corosync.delay = 100;
   await pass(3);
   void cluster.read();
@@ -91,16 +91,16 @@ test('a long membership change after a restart of corosync does not end the expo
   await pass(20);
 });
 
-test('without cpg.join, an exporter notices a membership change, too, and sends nothing', async () => {
+test('with --cpg.join=false, a membership change is detected without sending a message', async () => {
   const deliver = vi.spyOn(corosync, 'deliver');
-  const silent = new ClusterMonitor({ corosync, join: false });
-  expect(Object.keys((await read(silent)).views)).toEqual(['1']);
+  const passive = new ClusterMonitor({ corosync, join: false });
+  expect(Object.keys((await read(passive)).views)).toEqual(['1']);
   corosync.condition = 'syncing';
-  expect(await read(silent)).toMatchObject({ up: true, syncing: true });
+  expect(await read(passive)).toMatchObject({ up: true, syncing: true });
   expect(deliver).not.toHaveBeenCalled();
 });
 
-test('votes that a quorum device gives to the other nodes only are known', async () => {
+test('votes that a quorum device gives to the other nodes only are read separately', async () => {
   corosync.configure({ 'quorum.device.model': 'net' });
   const votequorum = await corosync.votequorum();
   const getinfo = async (nodeid: number) => ({
@@ -116,7 +116,7 @@ test('votes that a quorum device gives to the other nodes only are known', async
   });
 });
 
-test('a quorum device that does not vote any more is part of the story', async () => {
+test('an event is recorded when the quorum device stops voting', async () => {
   const votequorum = await corosync.votequorum();
   let flags =
     VotequorumFlag.VOTEQUORUM_INFO_QUORATE |
@@ -133,7 +133,7 @@ test('a quorum device that does not vote any more is part of the story', async (
   expect((await read(other)).changes).toMatchObject([{ kind: 'device', votes: false }]);
 });
 
-test('corosync that dies during a membership change is not asked forever', async () => {
+test('the exporter reconnects after Corosync dies during a membership change', async () => {
   corosync.condition = 'syncing';
   const dying = cluster.read();
   await pass(0.5);
@@ -145,14 +145,14 @@ test('corosync that dies during a membership change is not asked forever', async
   expect((await scrape())('corosync_up')).toBe(1);
 });
 
-test('a queue that is full for a moment is no membership change', async () => {
+test('a briefly full send queue is not taken for a membership change', async () => {
   await pass(2);
   corosync.condition = 'syncing';
   setTimeout(() => (corosync.condition = 'running'), 300);
   expect(await read()).toMatchObject({ syncing: false, members: [1, 2, 3, 4, 5] });
 });
 
-test('members and quorum belong together when the membership changes during a scrape', async () => {
+test('members and quorum are consistent when the membership changes during a scrape', async () => {
   corosync.delay = 100;
   await pass(3);
   for (let delay = 50; delay < 1_500; delay += 100) {
@@ -184,7 +184,7 @@ test('quorum that is lost and regained between two scrapes shows on both counter
   );
 });
 
-test('the time without quorum counts from its loss, and quorum that stays lost is no further loss', async () => {
+test('the time without quorum counts from its loss, and further departures add no transition', async () => {
   corosync.join([1, 2]);
   await pass(30);
   corosync.join([1]);
@@ -196,8 +196,8 @@ test('the time without quorum counts from its loss, and quorum that stays lost i
   expect((await scrape())('corosync_quorum_lost_seconds')).toBe(0);
 });
 
-/** An exporter on a corosync whose libquorum reports something else. */
-async function whereQuorumReports(
+/** Creates a monitor whose quorum events are rewritten, to imitate another libquorum. */
+async function createMonitorWithEvents(
   change: (event: QuorumEvent) => readonly QuorumEvent[],
   provider = true,
 ) {
@@ -211,24 +211,24 @@ async function whereQuorumReports(
   expect(await read(other)).toMatchObject({ syncing: false, members: [1, 2, 3, 4, 5] });
   return other;
 }
-/** How often each node joined and left. */
-const movesOf = async (other: ClusterMonitor) =>
+/** Returns "joins/leaves" for each node. */
+const formatJoinsAndLeaves = async (other: ClusterMonitor) =>
   (await read(other)).moves.map(({ joins, leaves }) => `${joins}/${leaves}`).join(' ');
 
-test('Corosync before 3.1.0, which sends no list of nodes, has members that come and go', async () => {
-  const other = await whereQuorumReports((event) =>
+test('joins and leaves are counted with Corosync before 3.1.0, which sends no nodelist events', async () => {
+  const other = await createMonitorWithEvents((event) =>
     event.kind === 'quorum'
       ? [{ ...event, ringId: { ...event.ringId, nodeid: undefined } }]
       : [],
   );
   corosync.join([1, 2, 3]);
   corosync.join([1, 2, 3, 4]);
-  expect(await movesOf(other)).toBe('0/0 0/0 0/0 1/1 0/1');
+  expect(await formatJoinsAndLeaves(other)).toBe('0/0 0/0 0/0 1/1 0/1');
 });
 
-test('without a quorum provider, the exporter knows itself and the members, and claims no quorum', async () => {
+test('without a quorum provider, the local node and the members are known, but quorum is not', async () => {
   const ringId = { nodeid: 0, seq: 0n };
-  const other = await whereQuorumReports(
+  const other = await createMonitorWithEvents(
     (event) => [event.kind === 'quorum' ? { ...event, ringId, members: [] } : event],
     false,
   );
@@ -236,15 +236,15 @@ test('without a quorum provider, the exporter knows itself and the members, and 
   expect({ localId, quorum, transitions, problem }).toEqual({ localId: 1 });
 });
 
-test('a node that restarts so fast that nobody misses it has left and joined', async () => {
+test('a node that restarts within one membership change counts as leaving and joining', async () => {
   let both: readonly number[] = [];
-  const other = await whereQuorumReports((event) => [
+  const other = await createMonitorWithEvents((event) => [
     event.kind === 'quorum' ? event : { ...event, joined: both, left: both },
   ]);
   both = [2];
   corosync.announceMembers([1, 2, 3, 4, 5]);
   corosync.announceQuorum();
-  expect(await movesOf(other)).toBe('0/0 1/1 0/0 0/0 0/0');
+  expect(await formatJoinsAndLeaves(other)).toBe('0/0 1/1 0/0 0/0 0/0');
 });
 
 test('a node that joins right after the reload that added it is counted and logged under its name', async () => {

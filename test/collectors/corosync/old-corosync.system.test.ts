@@ -10,9 +10,9 @@ let lab: Lab;
 beforeAll(async () => (lab = await Lab.up({ nodes: 3 })));
 afterAll(() => lab?.down());
 
-test('with the libraries of Corosync 2 there are quorum, membership and votes', async () => {
-  hide('libquorum.so.5', 'quorum_model_initialize');
-  hide('libcmap.so.4', 'cmap_initialize_map');
+test('quorum, membership and votes are exported with the libraries of Corosync 2', async () => {
+  copyWithoutSymbol('libquorum.so.5', 'quorum_model_initialize');
+  copyWithoutSymbol('libcmap.so.4', 'cmap_initialize_map');
   const exporter = new Exporter(lab, 1, {
     env: { ...process.env, LD_LIBRARY_PATH: tempDir },
   });
@@ -32,8 +32,8 @@ test('with the libraries of Corosync 2 there are quorum, membership and votes', 
   ).toBe(1);
 });
 
-/** Copies an installed library in which the loader does not find this function. */
-function hide(soname: string, name: string): void {
+/** Copies an installed library to the temporary directory, with one function hidden. */
+function copyWithoutSymbol(soname: string, name: string): void {
   const cache = execFileSync('ldconfig', ['-p'], { encoding: 'utf8' });
   const library = readFileSync(
     String(new RegExp(`${soname} .*=> (.*)`).exec(cache)?.[1]),

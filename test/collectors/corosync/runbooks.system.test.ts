@@ -3,7 +3,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { Exporter, program } from '../../lab/exporter.ts';
 import { Lab } from '../../lab/lab.ts';
 
-// What the runbooks and the program tell people to type at Corosync.
+// Runs the Corosync commands that the documentation and the exporter suggest.
 
 let lab: Lab;
 beforeAll(async () => {
@@ -14,8 +14,8 @@ beforeAll(async () => {
 });
 afterAll(() => lab?.down());
 
-const type = (command: string) => lab.exec(1, 'sh', ['-c', command]);
-const status = async () => (await type('corosync-quorumtool -s')).stdout;
+const run = (command: string) => lab.exec(1, 'sh', ['-c', command]);
+const status = async () => (await run('corosync-quorumtool -s')).stdout;
 const votes = async () => {
   const text = await status();
   const number = (name: string) =>
@@ -27,9 +27,9 @@ const votes = async () => {
   ];
 };
 
-test('commands that only look change nothing', async () => {
-  const text = ['docs/runbooks.md', 'docs/problems.md'].map((file) =>
-    readFileSync(file, 'utf8'),
+test('the read-only commands in the documentation succeed and change nothing', async () => {
+  const text = ['docs/runbooks.md', 'exporter/collectors/corosync/reference.md'].map(
+    (file) => readFileSync(file, 'utf8'),
   );
   const found = text
     .join()
@@ -39,22 +39,22 @@ test('commands that only look change nothing', async () => {
   const withoutDate = async () => (await status()).replace(/^Date:.*$/m, '');
   const before = await withoutDate();
   for (const command of commands)
-    expect(await type(command), command).toMatchObject({ code: 0 });
+    expect(await run(command), command).toMatchObject({ code: 0 });
   expect(await withoutDate()).toBe(before);
 });
 
-test('fewer expected votes bring quorum back, and the command of docs/problems.md restores them', async () => {
+test('lowering the expected votes restores quorum, and is reported until they are raised again', async () => {
   await Promise.all([2, 3, 4].map((id) => lab.node(id).kill()));
   await lab.waitFor(1, [1], false);
   expect(await votes()).toEqual([false, 4, 1]);
-  await type('corosync-quorumtool -e 1');
+  await run('corosync-quorumtool -e 1');
   await expect.poll(votes).toEqual([true, 1, 1]);
   // With three of four votes, two halves could have quorum.
   await Promise.all([2, 3].map((id) => lab.node(id).start()));
   await lab.waitFor(1, [1, 2, 3]);
   const check = async () => (await lab.exec(1, program, ['check'])).stdout;
-  await expect.poll(check).toContain('expects too few votes');
-  await type('corosync-quorumtool -e 4');
+  await expect.poll(check).toContain('expected votes are too low');
+  await run('corosync-quorumtool -e 4');
   await expect.poll(votes).toEqual([true, 4, 3]);
-  expect(await check()).not.toContain('expects too few votes');
+  expect(await check()).not.toContain('expected votes are too low');
 });

@@ -15,6 +15,11 @@ const intendedChanges: readonly IntendedChange[] = [
     path: /^(state\.alerts|problems)\[((vm|ct):\d+ cannot fail over\]\.command|.* (waits for the HA manager|is in maintenance)\]\.why)$/,
   },
   {
+    reason: 'Corosync problems that had no cause now have one',
+    scenario: /./,
+    path: /^state\.alerts\[(Link \d between .* is down|Ring \d is faulty|\S+ is missing|\S+ has no vote from the quorum device|Corosync has failed to reload corosync\.conf)\]\.why$/,
+  },
+  {
     reason: 'Nodes whose failure takes the quorum with it were not reported',
     scenario: /quorum lost$/,
     path: /^state\.(changes|moves|views\.1\.news)|^report\.news|^metrics\.corosync_membership_(last_)?loss/,

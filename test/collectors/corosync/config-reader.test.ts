@@ -1,19 +1,19 @@
 import { expect, test, vi } from 'vitest';
 import type { Configuration } from '../../../exporter/collectors/corosync/config.ts';
 import { nodeKeys, setLink } from '../../../exporter/demo/scenario.ts';
-import { listProblems } from '../../../exporter/health/evaluate.ts';
 import { ClusterMonitor } from '../../../exporter/monitor/cluster-monitor.ts';
 import { CsError } from '../../../src/index.ts';
 import { corosync, member, pass, read, scrape } from '../../support/simulation.ts';
 import { buildCluster } from '../../support/states.ts';
+import { findProblems, listCheckIds } from './find-problems.ts';
 
-/** Takes a node out of corosync.conf. */
-const unlisted = (id: number) =>
+/** Lists the cmap changes that remove a node from corosync.conf. */
+const removeFromNodelist = (id: number) =>
   Object.keys(nodeKeys(id)).flatMap((key) =>
     key.startsWith('nodelist.') ? [[key, undefined]] : [],
   );
 
-test('while a new configuration is read, the old one is not shown', async () => {
+test('the old configuration is not exported while a new one is being read', async () => {
   corosync.delay = 50;
   corosync.configure({ 'totem.config_version': 8 });
   const value = await scrape();
@@ -21,22 +21,22 @@ test('while a new configuration is read, the old one is not shown', async () => 
   expect(value('corosync_config_version')).toBeUndefined();
 });
 
-test('a change of any key that the configuration is read from is noticed', async () => {
+test('every cmap key that the configuration depends on is tracked', async () => {
   const cmap = await corosync.cmap(0);
   const [get, track] = [vi.spyOn(cmap, 'get'), vi.spyOn(cmap, 'track')];
   vi.spyOn(corosync, 'cmap').mockResolvedValueOnce(cmap);
   await read(new ClusterMonitor({ corosync, join: false }));
-  const isFollowed = (key: string) =>
+  const isTracked = (key: string) =>
     track.mock.calls.some(([prefix]) => key.startsWith(prefix));
-  // They say which release it is, or change with the membership.
+  // These keys identify the release, or change only with the membership.
   const others = /^runtime\.(config\.totem\.knet_pmtud_interval|services|members)/;
   const missed = get.mock.calls
     .map(([key]) => key)
-    .filter((key) => !isFollowed(key) && !others.test(key));
+    .filter((key) => !isTracked(key) && !others.test(key));
   expect(missed).toEqual([]);
 });
 
-test('a refused reload hides no node and no link', async () => {
+test('nodes and links remain after a rejected reload', async () => {
   corosync.configure({
     'nodelist.node.1.nodeid': undefined,
     'nodelist.node.2.ring1_addr': undefined,
@@ -52,7 +52,7 @@ test('a refused reload hides no node and no link', async () => {
   expect(links).toHaveLength(8);
 });
 
-test('a refused reload while the configuration is read hides nothing either', async () => {
+test('nodes remain after a reload that is rejected while the configuration is being read', async () => {
   corosync.delay = 5;
   for (let delay = 900; delay < 1_900; delay += 50) {
     corosync.join([1, 2, 3, 4]);
@@ -74,7 +74,7 @@ test('a refused reload while the configuration is read hides nothing either', as
   }
 });
 
-test('with UDP, nodes without an id are called by their addresses', async () => {
+test('with UDP, nodes without a nodeid are named after their addresses', async () => {
   corosync.configure({ 'nodelist.node.1.nodeid': undefined });
   const { configuration } = await read(new ClusterMonitor({ corosync, join: false }));
   expect(configuration?.nodes.map(({ id, name }) => [id, name])).toEqual(
@@ -82,7 +82,7 @@ test('with UDP, nodes without an id are called by their addresses', async () => 
   );
 });
 
-test('a node that comes back with another address is found there', async () => {
+test('a node that rejoins with a new address is listed with that address', async () => {
   corosync.join([1, 3, 4, 5]);
   corosync.configure({ 'nodelist.node.1.ring0_addr': '192.0.2.99' });
   corosync.join([1, 2, 3, 4, 5]);
@@ -91,19 +91,18 @@ test('a node that comes back with another address is found there', async () => {
 });
 
 test('a node that was removed from corosync.conf is shown as long as it is a member', async () => {
-  corosync.configure(Object.fromEntries(unlisted(5)));
+  corosync.configure(Object.fromEntries(removeFromNodelist(5)));
   for (const number of [0, 1]) setLink(corosync, 5, number, false);
   await pass(1);
   expect((await scrape())(member(5))).toBe(1);
-  // Its links are gone, and nobody has to ping it.
-  const silent = expect.objectContaining({ what: 'does not answer' });
-  expect(listProblems(await read())).not.toContainEqual(silent);
+  // Its links are down because it was removed, which is not a fault.
+  expect(listCheckIds(await read())).not.toContain('CorosyncNodeUnresponsive');
   corosync.join([1, 2, 3, 4]);
   await pass(1);
   expect((await scrape())(member(5))).toBeUndefined();
 });
 
-test('without settings for the encryption, only the release knows what is in effect', async () => {
+test('cipher and hash are "default" if they are not configured', async () => {
   corosync.configure({
     'totem.crypto_cipher': undefined,
     'totem.crypto_hash': undefined,
@@ -115,7 +114,7 @@ test('without settings for the encryption, only the release knows what is in eff
   });
 });
 
-test('the order of the nodes in corosync.conf does not matter', async () => {
+test('the order of the nodes in corosync.conf does not change the hash', async () => {
   const before = (await read()).configuration?.hash;
   const moved = (id: number, position: number) =>
     Object.entries(nodeKeys(id)).map(([key, value]) => [
@@ -129,13 +128,15 @@ test('the order of the nodes in corosync.conf does not matter', async () => {
   expect(configuration?.hash).toBe(before);
 });
 
-test('Corosync 2 with multicast has no list of nodes: every member is a target', async () => {
+test('without a nodelist, as in Corosync 2 with multicast, every member is listed', async () => {
   const members = [1, 2, 3, 4, 5];
   const addresses = members.map((id) => [
     `runtime.totem.pg.mrp.srp.members.${id}.ip`,
     `r(0) ip(192.0.2.${id}) `,
   ]);
-  corosync.configure(Object.fromEntries([...members.flatMap(unlisted), ...addresses]));
+  corosync.configure(
+    Object.fromEntries([...members.flatMap(removeFromNodelist), ...addresses]),
+  );
   corosync.configure({ 'runtime.config.totem.knet_pmtud_interval': undefined });
   const state = await read(new ClusterMonitor({ corosync, join: false }));
   expect(state.configuration?.nodes.map(({ name }) => name)).toEqual(
@@ -143,7 +144,7 @@ test('Corosync 2 with multicast has no list of nodes: every member is a target',
   );
 });
 
-test('the hash leaves out what is secret or differs between healthy nodes, and is missing after a refused reload', async () => {
+test('the hash omits secrets and per-node keys, and is undefined after a rejected reload', async () => {
   const hash = async () => {
     await pass(2);
     return (await read()).configuration?.hash;
@@ -158,7 +159,7 @@ test('the hash leaves out what is secret or differs between healthy nodes, and i
   ).toBeUndefined();
 });
 
-test('a quorum device, and quorum that waits for all nodes', async () => {
+test('the quorum device and the wait_for_all status are read', async () => {
   corosync.configure({
     'quorum.device.model': 'net',
     'runtime.votequorum.wait_for_all_status': 1,
@@ -167,28 +168,31 @@ test('a quorum device, and quorum that waits for all nodes', async () => {
   expect(configuration).toMatchObject({ qdevice: true, waitingForAll: true });
 });
 
-test('the page names a node whose corosync.conf differs', async () => {
-  const tell = (id: number, hash: number | undefined) =>
+test('a node whose configuration differs from the most common one is reported', async () => {
+  const reportHash = (id: number, hash: number | undefined) =>
     corosync.deliver(id, JSON.stringify({ quorate: true, hash }));
   const problems = async () =>
-    listProblems(await read()).map(
-      ({ about, what, why }) => `${about} ${what}: ${why}`,
-    );
-  const other = (name: string, usual: string) =>
-    `${name} has another corosync.conf: it differs from that of ${usual}`;
+    findProblems(await read(), 'CorosyncConfigDiffers').map(({ labels, cause }) => [
+      labels.node,
+      cause,
+    ]);
+  const differs = (name: string, reference: string) => [
+    name,
+    expect.stringContaining(reference),
+  ];
   await pass(30);
   const { configuration } = await read();
-  for (const id of [2, 3]) tell(id, configuration?.hash);
+  for (const id of [2, 3]) reportHash(id, configuration?.hash);
   expect(await problems()).toEqual([]);
-  tell(4, 7);
-  expect(await problems()).toEqual([other('node4', 'node1')]);
-  tell(4, configuration?.hash);
+  reportHash(4, 7);
+  expect(await problems()).toEqual([differs('node4', 'node1')]);
+  reportHash(4, configuration?.hash);
   corosync.configure({ 'totem.config_version': 8 });
   await pass(2);
-  expect(await problems()).toEqual([other('node1', 'node2')]);
+  expect(await problems()).toEqual([differs('node1', 'node2')]);
 });
 
-test('a node that was removed is told so before Corosync there misses the others', () => {
+test('a node that was removed from corosync.conf reports that, and not its dead links', () => {
   const state = buildCluster();
   const nodes = state.configuration?.nodes.map((node) => ({
     ...node,
@@ -196,7 +200,35 @@ test('a node that was removed is told so before Corosync there misses the others
   }));
   const configuration = { ...state.configuration, nodes } as Configuration;
   const links = state.links?.map((link) => ({ ...link, connected: false }));
-  expect(listProblems({ ...state, configuration, links })).toEqual([
-    expect.objectContaining({ about: 'node1', what: 'is not in corosync.conf' }),
+  const removed = { ...state, configuration, links };
+  expect(listCheckIds(removed)).toEqual(['CorosyncNodeNotConfigured']);
+  expect(findProblems(removed, 'CorosyncNodeNotConfigured')[0]?.labels).toEqual({
+    node: 'node1',
+  });
+});
+
+test('of two nodes with the same name, the second one is named after its address', async () => {
+  corosync.configure({ 'nodelist.node.1.name': 'node1' });
+  await pass(1);
+  const nodes = (await read()).configuration?.nodes ?? [];
+  expect(nodes.map(({ name }) => name).slice(0, 3)).toEqual([
+    'node1',
+    '192.0.2.2',
+    'node3',
   ]);
+});
+
+test('settings that change while the node is alone are listed until it reaches another node', async () => {
+  const readChangedKeys = async () => {
+    await pass(2);
+    return (await read()).configuration?.keysChangedSinceLastContact;
+  };
+  corosync.configure({ 'totem.config_version': 8 });
+  expect(await readChangedKeys()).toEqual([]);
+  corosync.join([1]);
+  expect(await readChangedKeys()).toEqual([]);
+  corosync.configure({ 'totem.interface.0.mcastport': 5500 });
+  expect(await readChangedKeys()).toEqual(['mcastport']);
+  corosync.join([1, 2]);
+  expect(await readChangedKeys()).toEqual([]);
 });

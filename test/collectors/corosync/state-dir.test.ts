@@ -2,13 +2,12 @@ import { stat } from 'node:fs/promises';
 import { expect, test, vi } from 'vitest';
 import {
   canWrite,
-  isReadOnly,
+  isOnReadOnlyFileSystem,
 } from '../../../exporter/collectors/corosync/state-dir.ts';
 
 vi.mock('node:fs/promises', { spy: true });
 
-// As the service of the exporter sees them: each mount is read-only, the file systems
-// are not.
+// In the exporter's systemd unit, every mount is read-only, even if its file system is not.
 const mounts = (options: string, more = '') =>
   `22 1 8:1 / / ro,relatime shared:1 - ext4 /dev/sda1 rw,errors=remount-ro
 30 22 8:2 / /var ro,nosuid shared:2 - ext4 /dev/sda2 ${options}
@@ -21,14 +20,19 @@ test.each([
   ['rw,emergency_ro', '', true],
   ['ro', '32 30 0:40 / /var/lib/corosync ro shared:4 - tmpfs tmpfs rw\n', false],
   ['rw', '32 30 0:40 / /var/lib/corosync ro shared:4 - tmpfs tmpfs ro\n', true],
-])('the file system of the folder decides: %s %s', (options, more, expected) => {
-  expect(isReadOnly('/var/lib/corosync', mounts(options, more))).toBe(expected);
-});
+])(
+  "the options of the directory's own file system decide whether it is read-only: %s %s",
+  (options, more, expected) => {
+    expect(isOnReadOnlyFileSystem('/var/lib/corosync', mounts(options, more))).toBe(
+      expected,
+    );
+  },
+);
 
-test('XFS that has shut down answers statfs, but not stat', async () => {
+test('a directory on an XFS that has shut down is unwritable, and a missing one is unknown', async () => {
   expect(await canWrite('/')).toBeTypeOf('boolean');
   vi.mocked(stat).mockRejectedValueOnce(Object.assign(new Error(), { code: 'EIO' }));
   expect(await canWrite('/')).toBe(false);
-  // In a container, there is no such folder.
+  // In a container, the directory does not exist.
   expect(await canWrite('/var/lib/no-corosync')).toBeUndefined();
 });

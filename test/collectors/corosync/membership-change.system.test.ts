@@ -9,7 +9,7 @@ let lab: Lab;
 beforeAll(async () => (lab = await Lab.up({ nodes: 2, configure: addQdevice })));
 afterAll(() => lab?.down());
 
-test('while a membership change is held, corosync is up and idle, its votes are live, and scrapes are quick', async () => {
+test('during a stalled membership change, Corosync is up and idle, votes are current, and scrapes are fast', async () => {
   const total = 'corosync_votequorum_total_votes';
   const exporter = new Exporter(lab, 1);
   const device = (name: string) => `corosync_qdevice_${name}`;
@@ -37,25 +37,27 @@ test('while a membership change is held, corosync is up and idle, its votes are 
     .poll(() => readFileSync(lab.node(1).logFile, 'utf8'))
     .toContain('waiting for quorum device');
 
-  const isHeld = (scrape: Scrape) =>
+  const isStalled = (scrape: Scrape) =>
     isUp(scrape) &&
     scrape.value('corosync_sync_in_progress') === 1 &&
     scrape.value(total) === 2 &&
     scrape.took < 500;
-  const { took, body } = await exporter.until(isHeld);
+  const { took, body } = await exporter.until(isStalled);
   expect(body).not.toMatch(
     /^corosync_(membership_members?|link_connected|cpg_group_members)[ {]/m,
   );
   const [began, before] = [performance.now(), lab.node(1).cpuTime];
-  while (performance.now() < began + 2_000) await exporter.until(isHeld);
+  while (performance.now() < began + 2_000) await exporter.until(isStalled);
   expect((lab.node(1).cpuTime - before) / (performance.now() - began)).toBeLessThan(
     0.3,
   );
-  // Somebody who looks only now does not take it for a frozen Corosync.
+  // An exporter that starts now must not take the change for a frozen Corosync.
   expect((await lab.exec(1, program, ['--once'])).stdout).toMatch(
     /^corosync_sync_in_progress 1$/m,
   );
-  expect((await lab.exec(1, program, ['doctor'])).stdout).toContain('Corosync answers');
+  expect((await lab.exec(1, program, ['doctor'])).stdout).toMatch(
+    /Corosync (answers|is responding|responds)/,
+  );
 
   qdevice.kill('SIGCONT');
   const released = performance.now();

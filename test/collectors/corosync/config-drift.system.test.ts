@@ -10,7 +10,7 @@ beforeAll(async () => {
 });
 afterAll(() => lab?.down());
 
-const pageOf = async (nodeid: number) =>
+const readPage = async (nodeid: number) =>
   (await (exporters[nodeid - 1] as Exporter).scrape('/')).body;
 const ports = `  interface {
     linknumber: 0
@@ -28,28 +28,32 @@ async function restart(nodeid: number): Promise<void> {
   await lab.node(nodeid).start();
 }
 
-test('a node that alone has read a new corosync.conf comes back with the advice of its page', async () => {
-  expect(await pageOf(1)).not.toContain('has not read');
+test('a node that is the only one to load a new corosync.conf is advised to undo the change', async () => {
+  expect(await readPage(1)).not.toContain('unapplied changes');
   for (const node of lab.nodes) node.configure(changePorts);
   await expect
-    .poll(() => pageOf(1))
-    .toContain('node1, node2 and node3 have not read corosync.conf');
+    .poll(() => readPage(1))
+    .toContain('corosync.conf on node1 has unapplied changes (also node2 and node3)');
   await restart(1);
   await lab.waitFor(2, [2, 3]);
   await lab.waitFor(1, [1], false);
-  await expect.poll(() => pageOf(2)).toContain('node2 and node3 have not read');
-  await expect.poll(() => pageOf(1)).toContain('undo its last change here');
+  await expect
+    .poll(() => readPage(2))
+    .toContain('corosync.conf on node2 has unapplied changes (also node3)');
+  await expect.poll(() => readPage(1)).toContain('undo the change here');
   lab.node(1).configure((text) => text.replace(ports, ''));
   await restart(1);
   await lab.waitFor(1, [1, 2, 3]);
 });
 
-test('a node that alone has not read it comes back with a restart', async () => {
+test('a node that is the only one not to load the new file is advised to restart Corosync', async () => {
   lab.node(1).configure(changePorts);
   await restart(2);
   await restart(3);
   await lab.waitFor(2, [2, 3]);
-  await expect.poll(() => pageOf(1)).toContain('systemctl restart corosync   # reads');
+  await expect
+    .poll(() => readPage(1))
+    .toContain('with the same file: systemctl restart corosync');
   await restart(1);
   await lab.waitFor(1, [1, 2, 3]);
 });

@@ -10,7 +10,7 @@ import { Prometheus } from '../../lab/prometheus.ts';
 
 let lab: Lab;
 let exporters: Exporter[];
-const at = (nodeid: number) => exporters[nodeid - 1] as Exporter;
+const getExporter = (nodeid: number) => exporters[nodeid - 1] as Exporter;
 beforeAll(async () => {
   lab = await Lab.up({ nodes: 3, links: 2 });
   exporters = await Exporter.onAll(lab);
@@ -24,7 +24,7 @@ function edit(change: (text: string) => string, nodes = lab.nodes): void {
 
 const reload = (nodeid: number) => lab.exec(nodeid, 'corosync-cfgtool', ['-R']);
 
-test('a configuration that differs has another hash, until it is the same again', async () => {
+test('the configuration hash differs between nodes until their files are equal again', async () => {
   const hashes = async () => {
     const scrapes = await Promise.all(exporters.map((exporter) => exporter.scrape()));
     return new Set(
@@ -36,7 +36,7 @@ test('a configuration that differs has another hash, until it is the same again'
   await expect.poll(hashes).toBe(1);
   edit(setVersion, [lab.node(2)]);
   await reload(2);
-  await at(2).until(({ value }) => value('corosync_config_version') === 5);
+  await getExporter(2).until(({ value }) => value('corosync_config_version') === 5);
   await expect.poll(hashes).toBe(2);
   edit(setVersion, [lab.node(1), lab.node(3)]);
   await reload(1);
@@ -47,14 +47,18 @@ test.each([
   ['cannot read', 'nodelist {', 'nodelist'],
   ['cannot apply', 'crypto_cipher: none', 'crypto_cipher: aes256'],
 ])(
-  'a file that corosync %s is reported, until a reload works',
+  'a file that Corosync %s is reported until a reload succeeds',
   async (_, right, wrong) => {
     edit((text) => text.replace(right, wrong), [lab.node(2)]);
     expect((await reload(2)).code).not.toBe(0);
-    await at(2).until(({ value }) => value('corosync_config_reload_failed') === 1);
+    await getExporter(2).until(
+      ({ value }) => value('corosync_config_reload_failed') === 1,
+    );
     edit((text) => text.replace(wrong, right), [lab.node(2)]);
     expect((await reload(2)).code).toBe(0);
-    await at(2).until(({ value }) => value('corosync_config_reload_failed') === 0);
+    await getExporter(2).until(
+      ({ value }) => value('corosync_config_reload_failed') === 0,
+    );
   },
 );
 
@@ -66,34 +70,36 @@ test.each([
     'ring1_address: $1.3\n',
   ],
   [
-    'a whole node is gone, and a value is nonsense',
+    'a node is missing and a value is invalid',
     /\n {2}node \{\n {4}nodeid: 3[^}]*\}/,
     '\n  node {\n    ring0_addr: x\n  }',
   ],
 ])(
-  'after a reload that corosync refuses because %s, nodes, links and targets stay',
+  'nodes, links and targets remain after a reload that is rejected because %s',
   async (_, right, wrong) => {
     const before = lab.nodes.map(({ configFile }) => readFileSync(configFile, 'utf8'));
     edit((text) => text.replace(right, wrong));
     expect((await reload(1)).code).not.toBe(0);
-    const isWhole = ({ value, body }: Scrape) =>
+    const isIntact = ({ value, body }: Scrape) =>
       value('corosync_config_reload_failed') === 1 &&
       value('corosync_membership_members') === 3 &&
       body.match(/^corosync_membership_member\{.*\} 1$/gm)?.length === 3 &&
       body.match(/^corosync_link_connected\{.*\} 1$/gm)?.length === 4;
-    await at(1).until(isWhole);
-    const targets = JSON.parse((await at(1).scrape('/http_sd?link=0')).body).flatMap(
-      (each: { targets: string[] }) => each.targets,
-    );
+    await getExporter(1).until(isIntact);
+    const targets = JSON.parse(
+      (await getExporter(1).scrape('/http_sd?link=0')).body,
+    ).flatMap((each: { targets: string[] }) => each.targets);
     expect(targets).toEqual([1, 2, 3].map((nodeid) => `${address(nodeid, 0)}:15405`));
     for (const [i, { configFile }] of lab.nodes.entries())
       writeFileSync(configFile, before[i] as string);
     expect((await reload(1)).code).toBe(0);
-    await at(1).until(({ value }) => value('corosync_config_reload_failed') === 0);
+    await getExporter(1).until(
+      ({ value }) => value('corosync_config_reload_failed') === 0,
+    );
   },
 );
 
-test('the labels say how corosync encrypts, as far as that is configured', async () => {
+test('the crypto_cipher label shows the configured cipher, or "default"', async () => {
   const key = randomBytes(1024);
   for (const { configFile } of lab.nodes)
     writeFileSync(join(dirname(configFile), 'authkey'), key, { mode: 0o400 });
@@ -101,7 +107,7 @@ test('the labels say how corosync encrypts, as far as that is configured', async
   const none = '  secauth: off\n  crypto_cipher: none\n  crypto_hash: none\n';
   const aes = '  crypto_cipher: aes256\n  crypto_hash: sha256\n';
   const shows = (cipher: string) =>
-    at(1).until(({ body }) => body.includes(`crypto_cipher="${cipher}"`));
+    getExporter(1).until(({ body }) => body.includes(`crypto_cipher="${cipher}"`));
   await shows('none');
   edit((text) => text.replace(plain, aes));
   await reload(1);
@@ -113,15 +119,15 @@ test('the labels say how corosync encrypts, as far as that is configured', async
   await reload(1);
 });
 
-/** The queries of the dashboards that have a result while all is well. */
+/** The dashboard queries that must have a result in a healthy cluster. */
 const panels: string[] = [];
 for (const name of ['cluster', 'clusters']) {
   JSON.parse(readFileSync(`dashboards/corosync-${name}.json`, 'utf8'), (key, value) => {
-    const isQuiet =
+    const mayBeEmpty =
       /min_over_time|_errors_total|qdevice|last_transition|last_loss|ALERTS|pacemaker|< 1$/.test(
         value,
       );
-    if (key === 'expr' && !isQuiet) {
+    if (key === 'expr' && !mayBeEmpty) {
       panels.push(
         value
           .replaceAll('$cluster', 'production')
@@ -132,7 +138,7 @@ for (const name of ['cluster', 'clusters']) {
   });
 }
 
-test('Prometheus finds the cluster, a new node, and even after a restart that all nodes are down', async () => {
+test('Prometheus discovers the cluster and a new node, and alerts after a restart with all nodes down', async () => {
   const options = { interval: '1s', refresh: '2s' };
   const prometheus = new Prometheus(lab, options);
   const targets = async () =>
@@ -151,11 +157,11 @@ test('Prometheus finds the cluster, a new node, and even after a restart that al
   await reload(1);
   await expect.poll(targets).toEqual(['node1 1', 'node2 1', 'node3 1', 'node4 0']);
 
-  // The nodes that list the cluster.
-  for (const nodeid of [1, 2]) await at(nodeid).end('SIGKILL');
+  // These two nodes serve the service discovery.
+  for (const nodeid of [1, 2]) await getExporter(nodeid).end('SIGKILL');
   await expect.poll(targets).toEqual(['node1 0', 'node2 0', 'node3 1', 'node4 0']);
 
-  await at(3).end('SIGKILL');
+  await getExporter(3).end('SIGKILL');
   prometheus.process.kill();
   await once(prometheus.process, 'exit');
   const restarted = new Prometheus(lab, options);

@@ -1,22 +1,20 @@
 import { expect, test, vi } from 'vitest';
-import {
-  losses,
-  type MembershipState,
-} from '../../../exporter/collectors/corosync/membership.ts';
 import { createDemo } from '../../../exporter/demo/scenario.ts';
 import type { SimulatedCorosync } from '../../../exporter/demo/simulated-corosync.ts';
 import { createDemoPacemaker } from '../../../exporter/demo/simulated-pacemaker.ts';
+import type { PeerReport } from '../../../exporter/model/peers.ts';
 import { ClusterMonitor } from '../../../exporter/monitor/cluster-monitor.ts';
 import { exposeText } from '../../support/expose-text.ts';
 import { buildCluster } from '../../support/states.ts';
+import { findProblems } from './find-problems.ts';
 
-/** What node1 of five nodes remembers of this. */
-async function after(...events: ((corosync: SimulatedCorosync) => void)[]) {
+/** Plays events in a cluster of five, and returns what the exporter on node1 records. */
+async function playEvents(...events: ((corosync: SimulatedCorosync) => void)[]) {
   const corosync = createDemo();
   const cluster = new ClusterMonitor({ corosync, join: true });
   await cluster.read();
-  for (const happen of events) {
-    happen(corosync);
+  for (const event of events) {
+    event(corosync);
     await cluster.read();
   }
   const { moves, changes } = await cluster.read();
@@ -28,13 +26,13 @@ async function after(...events: ((corosync: SimulatedCorosync) => void)[]) {
 
 const all = [1, 2, 3, 4, 5];
 
-test('a node that vanishes is one entry on the page', async () => {
-  const { lost, changes } = await after((corosync) => corosync.join([1, 2, 3, 4]));
+test('a node that leaves unexpectedly is one event', async () => {
+  const { lost, changes } = await playEvents((corosync) => corosync.join([1, 2, 3, 4]));
   expect(lost).toEqual([5]);
   expect(changes.map(({ kind }) => kind)).toEqual(['loss']);
 });
 
-test('what ran on the node is known, although Pacemaker noticed the loss first', async () => {
+test('a failure lists the resources of the node, even if Pacemaker detected it first', async () => {
   const corosync = createDemo();
   let online = all;
   const sources = [createDemoPacemaker(() => online)];
@@ -50,38 +48,40 @@ test('what ran on the node is known, although Pacemaker noticed the loss first',
   });
 });
 
-test('nodes that vanish one after the other are counted, although the exporter hears of both at once', async () => {
-  const { lost } = await after((corosync) => {
+test('two consecutive failures are both counted, even if the exporter reads them at once', async () => {
+  const { lost } = await playEvents((corosync) => {
     corosync.join([1, 2, 3, 4]);
     corosync.join([1, 2, 3]);
   });
   expect(lost).toEqual([4, 5]);
 });
 
-test('a node without an exporter vanishes, too, unless somebody stops it', async () => {
+test('a node without an exporter counts as failed, unless Corosync was shut down cleanly', async () => {
   const leave = (stops: bigint) => (corosync: SimulatedCorosync) => {
     corosync.groups.get('corosync-exporter')?.delete(5);
     corosync.configure({ 'runtime.services.cfg.2.rx': stops });
     corosync.join([1, 2, 3, 4]);
   };
-  expect((await after(leave(0n))).lost).toEqual([5]);
-  expect((await after(leave(1n))).lost).toEqual([]);
+  expect((await playEvents(leave(0n))).lost).toEqual([5]);
+  expect((await playEvents(leave(1n))).lost).toEqual([]);
 });
 
-test('a clean stop whose message came late is no loss, and the next crash is one', async () => {
+test('a clean shutdown that is announced late is not a failure, but the next crash is', async () => {
   const stop = (corosync: SimulatedCorosync) => {
     corosync.configure({ 'runtime.services.cfg.2.rx': 1n });
     corosync.join([1, 2, 3, 4]);
   };
-  expect((await after(stop)).lost).toEqual([]);
-  expect((await after(stop, (corosync) => corosync.join([1, 2, 3]))).lost).toEqual([4]);
+  expect((await playEvents(stop)).lost).toEqual([]);
+  expect((await playEvents(stop, (corosync) => corosync.join([1, 2, 3]))).lost).toEqual(
+    [4],
+  );
 });
 
-test('a loss has the time at which the node left, although the membership change took minutes', async () => {
-  // A clock that somebody corrects would move the story.
+test('a failure has the time at which the node left, although the membership change took minutes', async () => {
+  // Both clocks must advance, or the history would take this for a clock correction.
   vi.useFakeTimers({ toFake: ['Date', 'performance'] });
   const start = Date.now();
-  const { changes } = await after(
+  const { changes } = await playEvents(
     (corosync) => corosync.announceMembers([1, 2, 3, 4]),
     (corosync) => {
       vi.advanceTimersByTime(300_000);
@@ -93,9 +93,9 @@ test('a loss has the time at which the node left, although the membership change
   expect(Math.abs(Number(loss?.time) - start)).toBeLessThan(60_000);
 });
 
-test('a node that is back at once had left before that', async () => {
+test('the departure of a node that rejoins at once is ordered before its return', async () => {
   vi.setSystemTime(Date.now());
-  const { changes } = await after((corosync) => {
+  const { changes } = await playEvents((corosync) => {
     corosync.announceMembers([1, 2, 3, 4]);
     corosync.join(all);
   });
@@ -103,13 +103,13 @@ test('a node that is back at once had left before that', async () => {
   expect(changes.map(({ kind }) => kind)).toEqual(['membership', 'loss']);
 });
 
-test('this node accuses nobody after it was cut off, not even if it was back before it lost quorum', async () => {
-  const cut = await after(
+test('an isolated node does not count the others as failed, even if it rejoins before losing quorum', async () => {
+  const cut = await playEvents(
     (corosync) => corosync.join([1]),
     (corosync) => corosync.join(all),
   );
   expect(cut.lost).toEqual([]);
-  const brief = await after((corosync) => {
+  const brief = await playEvents((corosync) => {
     corosync.announceMembers([1]);
     corosync.announceMembers(all);
     corosync.announceQuorum();
@@ -117,7 +117,7 @@ test('this node accuses nobody after it was cut off, not even if it was back bef
   expect(brief.lost).toEqual([]);
 });
 
-test('outside of the group, an exporter does not know who vanished', async () => {
+test('with --cpg.join=false, failures are not counted', async () => {
   const exposition = await exposeText(
     new ClusterMonitor({ corosync: createDemo(), join: false }),
   )();
@@ -127,13 +127,28 @@ test('outside of the group, an exporter does not know who vanished', async () =>
   );
 });
 
-test('an exporter that has heard no other one yet waits longer before it calls a node vanished', () => {
+test('a failure alert has a longer delay until a peer has sent its history', () => {
   const node = { id: 2, name: 'node2' };
   const moves = [{ node, joins: 0, leaves: 0, lastLoss: 0, lossAge: 1 }];
-  const view = { quorate: true };
-  const patienceWith = (views: MembershipState['views']) =>
-    [...losses({ ...buildCluster(), members: [1, 3], moves, views })][0]?.patience;
+  const report = { quorate: true };
+  const getDelay = (views: Record<number, PeerReport>) =>
+    findProblems(buildCluster({ absent: [2], moves, views }), 'CorosyncNodeVanished')[0]
+      ?.forSeconds;
   // Each of two exporters can need 16 seconds for its next read.
-  expect(patienceWith({ 1: view })).toBeGreaterThan(32);
-  expect(patienceWith({ 1: view, 3: view })).toBe(10);
+  expect(getDelay({ 1: report })).toBeGreaterThan(32);
+  expect(getDelay({ 1: report, 3: report })).toBe(10);
+});
+
+test('the log of the previous boot is suggested only if the node may have rebooted', () => {
+  const node = { id: 2, name: 'node2' };
+  const moves = [{ node, joins: 1, leaves: 1, lastLoss: 0, lossAge: 1 }];
+  const getCommand = (boot: string | false) => {
+    const changes = [
+      { kind: 'loss', time: 0, node: { ...node, boot }, resources: [] } as const,
+    ];
+    return findProblems(buildCluster({ moves, changes }), 'CorosyncNodeVanished')[0]
+      ?.command;
+  };
+  expect(getCommand('earlier')).toContain('--boot=-1');
+  expect(getCommand(false)).toBe('ssh node2 journalctl -u corosync --since=-1h');
 });

@@ -1,0 +1,130 @@
+import { beforeEach, expect, test } from 'vitest';
+import { listProblems } from '../../../exporter/health/evaluate.ts';
+import { corosync, pass, read } from '../../support/simulation.ts';
+import { buildCluster } from '../../support/states.ts';
+import { findProblems } from './find-problems.ts';
+
+/** The corosync.conf that matches the running configuration of the simulation. */
+const conf = `totem {
+  # A comment with a brace {
+  version: 2
+  cluster_name: demo
+  config_version: 7
+  crypto_cipher: aes256
+  crypto_hash: sha256
+  interface {
+    linknumber: 1
+    knet_transport: sctp
+  }
+}
+nodelist {
+${[1, 2, 3, 4, 5]
+  .map(
+    (id) => `  node {
+    nodeid: ${id}
+    name: node${id}
+    ring0_addr: 192.0.2.${id}
+    ring1_addr: 192.0.2.${10 + id}
+  }
+`,
+  )
+  .join('')}}
+`;
+
+/** Waits until the file is checked again, which happens once a minute. */
+const readProblems = async () => {
+  await pass(62);
+  return listProblems(await read()).map(({ check, labels, cause }) => [
+    check.id,
+    labels.node,
+    cause,
+  ]);
+};
+const driftInKeys = (keys: string) => [
+  [
+    'CorosyncConfigNotLoaded',
+    'node1',
+    `the file differs from the running configuration in ${keys}`,
+  ],
+];
+
+beforeEach(() =>
+  corosync.configure({
+    'totem.version': 2,
+    'totem.interface.1.knet_transport': 'sctp',
+    // Corosync leaves this key in cmap after parsing the file.
+    'totem.interface.ringnumber': '1',
+  }),
+);
+
+test('a changed corosync.conf is reported until Corosync has loaded it', async () => {
+  corosync.file = conf;
+  expect(await readProblems()).toEqual([]);
+  corosync.file = conf.replace('config_version: 7', 'config_version: 8\n  token: 5000');
+  expect(await readProblems()).toEqual(driftInKeys('config_version and token'));
+  corosync.configure({ 'totem.config_version': 8, 'totem.token': 5000 });
+  await pass(1);
+  expect(listProblems(await read())).toEqual([]);
+});
+
+test.each([
+  ['a new node', '  node {\n    ring0_addr: 192.0.2.6\n  }\n}\n', 'ring0_addr'],
+  ['a new two_node option', '}\nquorum {\n  two_node: 1\n}\n', 'two_node'],
+])('%s in the file is reported as unapplied', async (_, end, name) => {
+  corosync.file = conf.replace(/\}\n$/, end);
+  expect(await readProblems()).toEqual(driftInKeys(name));
+});
+
+test('no reload is suggested for a key that needs a restart', async () => {
+  corosync.file = conf.replace('name: demo', 'name: new');
+  await pass(62);
+  const [problem] = listProblems(await read());
+  expect(problem?.command).toContain('stop Corosync on all nodes');
+  expect(problem?.blocksRebootOf).toEqual(['node1']);
+});
+
+test('a removed node is a change, but logging options and custom node keys are not', async () => {
+  const logging =
+    'logging {\n  # {\n  to_syslog: yes\n  logger_subsys {\n    subsys: QUORUM\n  }\n}\n';
+  corosync.file = conf.replace('nodeid: 1', 'nodeid: 1\n    rack: 7') + logging;
+  expect(await readProblems()).toEqual([]);
+  corosync.file = conf.replace(/ {2}node \{\n {4}nodeid: 5[^}]*\}\n/, '');
+  expect(await readProblems()).toEqual(driftInKeys('name, ring0_addr and ring1_addr'));
+});
+
+test("a peer's changed certificates are reported, and its DRBD marker is not a changed key", async () => {
+  corosync.deliver(
+    2,
+    JSON.stringify({ quorate: true, unread: ['certificates', 'drbd'] }),
+  );
+  const state = await read();
+  expect(findProblems(state, 'CorosyncQdeviceCertificatesNotLoaded')).toMatchObject([
+    {
+      labels: { node: 'node2' },
+      owners: ['node2'],
+      command: expect.stringMatching(/^ssh node2 systemctl restart /),
+    },
+  ]);
+  expect(findProblems(state, 'CorosyncConfigNotLoaded')).toEqual([]);
+});
+
+test('a restart of corosync-qdevice is not suggested while a node is offline', () => {
+  const views = { 1: { quorate: true, unread: ['certificates'] } };
+  const [problem] = findProblems(
+    buildCluster({ absent: [3], views }),
+    'CorosyncQdeviceCertificatesNotLoaded',
+  );
+  expect(problem?.command).toMatch(/^corosync-qdevice-tool -s /);
+});
+
+test('a reload is suggested only if all members have the same changes', () => {
+  const getCommand = (ids: readonly number[], key: string) => {
+    const views = Object.fromEntries(
+      ids.map((id) => [id, { quorate: true, unread: [key] }]),
+    );
+    return findProblems(buildCluster({ views }), 'CorosyncConfigNotLoaded')[0]?.command;
+  };
+  expect(getCommand([1, 2, 3], 'token')).toMatch(/^corosync-cfgtool -R /);
+  expect(getCommand([1, 2, 3], 'knet_link_priority')).toMatch(/^corosync-cfgtool -R /);
+  expect(getCommand([1, 2], 'token')).toMatch(/^diff .*ssh node3 /);
+});
