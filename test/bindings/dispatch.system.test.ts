@@ -12,12 +12,12 @@ afterAll(() => lab?.down());
 describe.each(['Quorum', 'Cpg'] as const)('%s', (service) => {
   const first = service === 'Quorum' ? ['nodelist', 'quorum'] : ['confchg', 'deliver'];
 
-  test('the modes that do not wait return what is due, and say when nothing is', async () => {
+  test('the non-blocking modes return the queued events, and report an empty queue', async () => {
     const seen = await runOnNode(
       lab,
       1,
       async ({ Quorum, Cpg, DispatchMode }, service) => {
-        /** A connection for which two events are due. */
+        /** Opens a connection with two queued events. */
         const open = async () => {
           if (service === 'Quorum') {
             const quorum = await Quorum.connect();
@@ -27,7 +27,7 @@ describe.each(['Quorum', 'Cpg'] as const)('%s', (service) => {
           const cpg = await Cpg.connect();
           await cpg.join(`modes-${Math.random()}`);
           await cpg.mcastJoined(Buffer.from('hello'));
-          // What comes later on the ring has arrived: so has this.
+          // Messages are ordered: once a later one has arrived, so has the earlier one.
           const later = await Cpg.connect();
           await later.join(`later-${Math.random()}`);
           await later.dispatchWaiting(1);
@@ -125,7 +125,7 @@ describe.each(['Quorum', 'Cpg'] as const)('%s', (service) => {
   });
 
   test.each([1, 3] as const)(
-    'an exception of the listener ends the dispatch with it, mode %i',
+    'an exception in the listener rejects the dispatch in mode %i',
     async (mode) => {
       const message = await runOnNode(
         lab,
@@ -151,7 +151,7 @@ describe.each(['Quorum', 'Cpg'] as const)('%s', (service) => {
   );
 });
 
-test('a process that exits does not wait for a waiting dispatch', async () => {
+test('a blocking dispatch does not keep the process from exiting', async () => {
   const task = runOnNode(lab, 1, async ({ Quorum }) => {
     void (await Quorum.connect()).dispatchWaiting(3);
     setTimeout(() => process.exit(3), 100);

@@ -3,13 +3,13 @@ import { resolve } from 'node:path';
 import { expect, test } from 'vitest';
 import { Lab } from '../lab/lab.ts';
 
-test('the example in src/README.md prints what it says', async () => {
+test('the example in src/README.md prints the documented output', async () => {
   const guide = readFileSync('src/README.md', 'utf8');
   const [code = '', output] = [
     /^```ts\n(.*?)^```$/ms,
     /prints:\n\n```\n(.*?)^```$/ms,
   ].map((pattern) => pattern.exec(guide)?.[1]);
-  // In the project, so that it finds the package by its name.
+  // The file is inside the project, so that it can import the package by name.
   const file = resolve('dist/example.mjs');
   writeFileSync(file, code);
   const lab = await Lab.up({ nodes: 3 });

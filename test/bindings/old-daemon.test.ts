@@ -1,7 +1,7 @@
 import { expect, test, vi } from 'vitest';
 import { Cmap, CmapMap, CsError, Quorum } from '../../src/index.ts';
 
-// The libraries of today, and a daemon of yesterday: a container on an old host.
+// Current libraries with an older daemon, as in a container on an old host.
 const daemon = vi.hoisted(() => ({ keys: [] as string[], alive: true }));
 
 vi.mock('koffi', () => {
@@ -12,8 +12,8 @@ vi.mock('koffi', () => {
   };
   const has = (key: string) => daemon.keys.includes(key);
   /**
-   * What the daemon does with the requests of a call. One that it does not know takes
-   * it down.
+   * Simulates how the daemon handles the requests of a call. An unknown request
+   * crashes it.
    */
   const calls: Record<string, (...args: never[]) => number> = {
     cmap_initialize_map: () =>

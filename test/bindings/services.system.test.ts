@@ -9,30 +9,30 @@ beforeAll(async () => {
 });
 afterAll(() => lab?.down());
 
-test('a process group hears messages of any size, and why its members come and go', async () => {
+test('a CPG group receives messages of any size, and the reason for each join and leave', async () => {
   const listener = runOnNode(lab, 1, async ({ Cpg, CpgReason }) => {
     const cpg = await Cpg.connect({ initialTotemConf: true });
     await cpg.join('talk');
     ready();
-    const heard: string[] = [];
+    const received: string[] = [];
     const nodes: number[][] = [];
-    while (!heard.includes('1 CPG_REASON_LEAVE')) {
+    while (!received.includes('1 CPG_REASON_LEAVE')) {
       for (const event of (await cpg.dispatchWaiting(1)).events) {
         if (event.kind === 'totem_confchg') nodes.push([...event.members]);
         if (event.kind === 'deliver') {
-          heard.push(`${event.nodeid} ${event.message.length} bytes`);
+          received.push(`${event.nodeid} ${event.message.length} bytes`);
           ready();
         }
         if (event.kind !== 'confchg') continue;
         for (const { nodeid, reason } of [...event.joined, ...event.left]) {
-          heard.push(
+          received.push(
             `${nodeid} ${Object.entries(CpgReason).find(([, value]) => value === reason)?.[0]}`,
           );
           if (reason === CpgReason.CPG_REASON_NODEDOWN) await cpg.leave('talk');
         }
       }
     }
-    return { heard, nodes: nodes[0] };
+    return { received, nodes: nodes[0] };
   });
   await untilReady(lab, 1);
   const speaker = runOnNode(lab, 2, async ({ Cpg, Quorum }) => {
@@ -51,7 +51,7 @@ test('a process group hears messages of any size, and why its members come and g
   const refused = 'quorum_model_initialize returned CS_ERR_LIBRARY (2)';
   expect(await speaker).toEqual([CS_ERR_LIBRARY, CS_ERR_LIBRARY, refused]);
   expect(await listener).toEqual({
-    heard: [
+    received: [
       '1 CPG_REASON_JOIN',
       '2 CPG_REASON_JOIN',
       '2 2500000 bytes',
@@ -109,7 +109,7 @@ test('values have the types that corosync gives them, and changes are announced 
   });
 });
 
-test('what would keep corosync busy forever, or crash it, is refused', async () => {
+test('calls that would hang or crash Corosync are refused', async () => {
   const seen = await runOnNode(lab, 1, async ({ Cmap, CmapMap, CmapTrack, Cpg }) => {
     const text = ({ message }: Error) => message;
     const [cpg, stats] = [
@@ -138,7 +138,7 @@ test('what would keep corosync busy forever, or crash it, is refused', async () 
   expect(seen).toEqual([[[1, 0]], ...refusals]);
 });
 
-test('votequorum knows the votes of each node, and does not know others', async () => {
+test('votequorum returns the votes of each node, and rejects an unknown node', async () => {
   const [own, unknown] = await runOnNode(lab, 1, async ({ Votequorum }) => {
     const votequorum = await Votequorum.connect();
     return [
@@ -178,7 +178,7 @@ test('connections leave no descriptor, callback, or shared memory behind', async
         const quorum = await Quorum.connect();
         await quorum.trackstart(3);
         const cpg = await Cpg.connect();
-        // Corosync lets a process join a group again only after it has told all members
+        // Corosync lets a process join a group again only after it has notified all members
         // that the process left.
         await cpg.join(`leak ${i}`);
         for (const connection of [

@@ -1,4 +1,6 @@
 import { expect, test, vi } from 'vitest';
+import type { CollectorReader } from '../../exporter/collectors/collector.ts';
+import type { PeerReport } from '../../exporter/model/peers.ts';
 import { ClusterMonitor } from '../../exporter/monitor/cluster-monitor.ts';
 import { CpgReason } from '../../src/index.ts';
 import { corosync, pass, read, scrape } from '../support/simulation.ts';
@@ -7,12 +9,15 @@ import { corosync, pass, read, scrape } from '../support/simulation.ts';
 const listReportingNodes = async () => Object.keys((await read()).views).join();
 
 test('a peer report arrives as it was sent', async () => {
-  const report = {
+  corosync.deliver(
+    2,
+    '{"quorate":false,"down":{"3":[1],"12":[0,1]},"notReady":["vip","прокси"]}',
+  );
+  const report: PeerReport = {
     quorate: false,
     down: { 3: [1], 12: [0, 1] },
     notReady: ['vip', 'прокси'],
   };
-  corosync.deliver(2, JSON.stringify(report));
   expect((await read()).views[2]).toEqual(report);
 });
 
@@ -110,12 +115,15 @@ test.each([
   ['are left out if they do not fit into one message', 900, undefined],
 ])('resources that cannot fail over %s', async (_, count, received) => {
   const notReady = Array.from({ length: count }, (_, i) => `прокси-${i}`);
-  const sources = [{ name: 'pacemaker', report: () => ({ notReady }) }];
+  const sources: CollectorReader[] = [
+    { name: 'pacemaker', report: () => ({ notReady }) },
+  ];
   const deliver = vi.spyOn(corosync, 'deliver');
   await read(new ClusterMonitor({ corosync, join: true, sources }));
   await pass(1);
   corosync.deliver(2, String(deliver.mock.lastCall?.[1]));
   const report = (await read()).views[2];
-  expect(report).toMatchObject({ quorate: true, down: {} });
+  expect(report?.quorate).toBe(true);
+  expect(report?.down).toEqual({});
   expect(report?.notReady).toEqual(received);
 });

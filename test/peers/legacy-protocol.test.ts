@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { PeerReport } from '../../exporter/model/peers.ts';
+import type { FailoverBlocker } from '../../exporter/model/service.ts';
 import {
   appendSendTime,
   decodeLockMessage,
@@ -40,14 +41,14 @@ const membershipRecord = fc.record({
   from: fc.nat(),
   lasted: fc.nat(),
 });
-const failoverBlocker = fc.record({
+const failoverBlocker = fc.record<FailoverBlocker>({
   resources: texts,
   why: text,
   command: text,
   device: optional(text),
   isMeant: optional(fc.boolean()),
 });
-const peerReport = fc.record({
+const peerReport = fc.record<PeerReport>({
   quorate: fc.boolean(),
   down: optional(fc.dictionary(nodeId.map(String), fc.array(fc.nat(7)))),
   notReady: optional(texts),

@@ -2,6 +2,7 @@ import { syncBuiltinESMExports } from 'node:module';
 import timers from 'node:timers/promises';
 import { array, assert, asyncProperty, constantFrom, nat, tuple } from 'fast-check';
 import { afterAll, beforeAll, beforeEach, expect, test, vi } from 'vitest';
+import { serializeHistorySync } from '../../exporter/history/legacy-sync-format.ts';
 import { REBOOT_LOCK_GROUP } from '../../exporter/model/peers.ts';
 import { RebootLock } from '../../exporter/peers/reboot-lock.ts';
 
@@ -30,7 +31,10 @@ class Exporter {
       send: async (text) => messages.push({ nodeid, text }) > 0,
       receive: () => this.receive(),
       resolveNode: (id) => ({ id, name: `node${id}` }),
-      getPeerReport: (id) => ({ quorate: true, boot: bootIds[id], stays: [] }),
+      getPeerReport: (id) => ({
+        quorate: true,
+        ...serializeHistorySync({ events: [], records: [], bootId: bootIds[id] }),
+      }),
       findRebootBlocker: async () => blockers[nodeid],
     });
   }
