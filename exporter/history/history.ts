@@ -63,7 +63,7 @@ export interface NodeFailureStats {
  */
 export class EventHistory {
   /** Looks up the name of a node. */
-  nodeOf: (id: number) => Node;
+  readonly nodeOf: (id: number) => Node;
   readonly #onEvent: (event: ClusterEvent) => void;
   readonly #store: HistoryStore;
   readonly #eventLog: EventLog;
@@ -121,40 +121,6 @@ export class EventHistory {
   get currentMembership(): RecordedMembership | undefined {
     const record = this.#store.currentRecord;
     return record && { members: record.members, shutdownCount: record.shutdownCount };
-  }
-
-  /** @deprecated Use `record`, `report` and `recordServiceEvents`. */
-  get events() {
-    return {
-      add: this.record.bind(this),
-      report: this.report.bind(this),
-      remember: this.recordServiceEvents.bind(this),
-    };
-  }
-
-  /** @deprecated Use `recordHeartbeat`, `notePeerJoined` and `setNodeServices`. */
-  get membershipLog() {
-    const log = this.#membershipLog;
-    return {
-      places: log.servicesByNode,
-      sign: () => log.recordHeartbeat(),
-      set greetedAt(_time: number) {
-        log.startSharing();
-      },
-    };
-  }
-
-  /** @deprecated Use `since`, `currentMembership` and `applyClockCorrection`. */
-  get store() {
-    const store = this.#store;
-    return {
-      since: store.since,
-      correct: () => store.applyClockCorrection(),
-      get current() {
-        const record = store.currentRecord;
-        return record && { members: record.members, stops: record.shutdownCount };
-      },
-    };
   }
 
   get #derived(): DerivedEvents {

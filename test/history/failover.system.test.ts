@@ -25,7 +25,7 @@ const runningSeries = (node: string) =>
   `pacemaker_resource_running{resource="nginx",node="${node}",role="started"}`;
 const readHistory = async (exporter: Exporter | undefined) =>
   ((await exporter?.scrape('/'))?.body ?? '')
-    .replace(/^.*<section id="changes">/s, '')
+    .replace(/^.*<section id="history">/s, '')
     .replace(/<[^>]+>/g, ' ')
     .replace(/\s+/g, ' ');
 

@@ -18,7 +18,7 @@ afterEach(() => lab?.down());
 
 const readHistory = async (nodeid: number) =>
   ((await site.exporters[nodeid - 1]?.scrape('/'))?.body ?? '')
-    .replace(/^.*<section id="changes">/s, '')
+    .replace(/^.*<section id="history">/s, '')
     .replace(/<[^>]+>/g, ' ')
     .replace(/\s+/g, ' ');
 const expectOnEveryPage = (text: RegExp) =>
@@ -30,7 +30,7 @@ test('a power failure of all nodes is reported on every node, also after an expo
   await cutPower(site, 1, 2, 3);
   await sleep(2_000);
   await boot(site, 1, 2, 3);
-  await expectOnEveryPage(/What happened \d\d:\d\d All 3 nodes crashed/);
+  await expectOnEveryPage(/History \d\d:\d\d All 3 nodes crashed/);
   for (const exporter of site.exporters) {
     const { value } = await exporter.scrape();
     for (const id of [1, 2, 3]) expect(value(failureAgeSeries(id))).toBeLessThan(120);
@@ -44,7 +44,7 @@ test('a power failure of all nodes is reported on every node, also after an expo
   await site.exporters[0]?.until(hasMetAll(lab));
   const after = await readHistory(1);
   for (const line of before.split(/(?= \d\d:\d\d:\d\d )/))
-    expect(after).toContain(line.replace(/ Watched.*/, ''));
+    expect(after).toContain(line.replace(/ Recorded since.*/, ''));
   expect(
     (await site.exporters[0]?.scrape())?.value(failureAgeSeries(2)),
   ).toBeGreaterThan(ageBefore);
@@ -97,7 +97,7 @@ test('stopping Corosync on one node after another is not reported as a failure',
     await sleep(3_000);
   }
   await expectOnEveryPage(
-    /What happened \d\d:\d\d node3 left, node1 and node2 were shut down/,
+    /History \d\d:\d\d node3 left, node1 and node2 were shut down/,
   );
   for (const id of [1, 2, 3])
     expect(await readHistory(id)).not.toMatch(/crashed|unexpectedly|isolated/);

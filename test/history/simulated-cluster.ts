@@ -535,7 +535,7 @@ export class SimulatedCluster {
    */
   async getIncidents(id: number): Promise<string[]> {
     const html = await this.renderPage(id);
-    const section = /<section id="changes">.*<\/section>/s.exec(html)?.[0] ?? '';
+    const section = /<section id="history">.*<\/section>/s.exec(html)?.[0] ?? '';
     return section
       .split(/(?=<details|<p>)/)
       .slice(1, -1)

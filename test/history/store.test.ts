@@ -154,7 +154,7 @@ test('the exporter starts and the status page renders, whatever the file contain
     fc.property(fc.array(line), (all) => {
       const { list } = new EventHistory({ store: new HistoryStore(all.join('\n')) });
       read += list.length;
-      expect(renderPage(buildCluster({ changes: list }))).toContain('What happened');
+      expect(renderPage(buildCluster({ changes: list }))).toContain('History');
     }),
     { seed: 37, numRuns: 600 },
   );
