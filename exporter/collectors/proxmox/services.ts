@@ -49,7 +49,7 @@ function toServiceStatus(guest: Guest, status: GuestStatus): ServiceStatus {
       return { level: 'off', text: guest.requestedState };
     case 'pinned': {
       const command = formatStopCommand(guest.id);
-      const text = 'pinned to one node';
+      const text = 'pinned to its node';
       return {
         level: 'off',
         text,
@@ -66,7 +66,7 @@ function toServiceStatus(guest: Guest, status: GuestStatus): ServiceStatus {
         ...details,
       };
     case 'unknown':
-      return { level: 'unknown', text: 'failover is uncertain', ...details };
+      return { level: 'unknown', text: 'might not fail over', ...details };
     case 'stopped':
       return { level: 'bad', text: 'down', ...details };
     case 'error':

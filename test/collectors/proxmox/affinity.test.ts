@@ -74,7 +74,7 @@ describe('node affinity', () => {
 
   test('a strict negative rule that leaves only the current node pins the guest', () => {
     const rules = [buildNodeRule(100, 'node2,node3', 'affinity negative', 'strict 1')];
-    expect(findStatus([1], rules)?.text).toBe('pinned to one node');
+    expect(findStatus([1], rules)?.text).toBe('pinned to its node');
   });
 
   test('a negative rule does not keep its guests apart from each other', () => {

@@ -167,7 +167,7 @@ test('a guest that is pinned to its node is no problem, and has a stop command',
   expect(pinned.problems).toEqual([]);
   expect(pinned.services[0]?.status).toMatchObject({
     level: 'off',
-    text: 'pinned to one node',
+    text: 'pinned to its node',
     reason: 'the HA rule pin allows the guest only on node1',
     // Released playbooks run this line as root.
     stopCommand: expect.stringMatching(
