@@ -3,6 +3,7 @@ import { createProblem, type Problem } from '../../model/problem.ts';
 import { memoizeLast } from '../../util/memoize.ts';
 import { getReadingValue } from '../corosync/daemon.ts';
 import { findAbsentNodes } from '../corosync/membership.ts';
+import { DRBD_MODULE } from '../corosync/pending-changes.ts';
 import { CorosyncExporterHelperMissing } from '../helper-checks.ts';
 import { explainMissingHelper, reportOutdatedHelper } from '../helper-problems.ts';
 import * as checks from './checks.ts';
@@ -90,7 +91,11 @@ function* findHelperProblems(state: DrbdCluster): Iterable<Problem> {
     yield createProblem(
       CorosyncExporterHelperMissing,
       { software: 'DRBD', node },
-      { ...explainMissingHelper(HELPER_UNIT), blocksRebootOf: 'all' },
+      {
+        ...explainMissingHelper(HELPER_UNIT),
+        blocksRebootOf: 'all',
+        legacyAbout: `DRBD on ${node}`,
+      },
     );
   } else if (getReadingValue(drbd)?.isHelperOutdated) {
     yield reportOutdatedHelper('drbd-status', HELPER_UNIT, node);
@@ -116,7 +121,7 @@ const reportModuleFault = (
 
 function* findNextKernelProblems(state: DrbdCluster): Iterable<Problem> {
   for (const { id, name } of state.configuration?.nodes ?? []) {
-    if (!state.views[id]?.unread?.includes('drbd')) continue;
+    if (!state.views[id]?.unread?.includes(DRBD_MODULE)) continue;
     yield createProblem(
       checks.DrbdKernelModuleMissing,
       { node: name },

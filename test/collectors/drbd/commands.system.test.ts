@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { tempDir } from '../../support/temp-dir.ts';
 
-// There is no DRBD here, but its drbdadm says what it would do.
+// With --dry-run, drbdadm prints what it would run, so the kernel module is not needed.
 
 const configuration = join(tempDir, 'drbd.conf');
 writeFileSync(
@@ -18,13 +18,13 @@ writeFileSync(
 }`,
 );
 
-const text = ['docs/runbooks.md', 'docs/problems.md'].map((file) =>
+const text = ['docs/runbooks.md', 'exporter/collectors/drbd/reference.md'].map((file) =>
   readFileSync(file, 'utf8'),
 );
 const found = text.join().matchAll(/drbdadm ([a-z][^`#\n]* RESOURCE)/g);
 const commands = new Set(Array.from(found, ([, command = '']) => command));
 
-test('drbdadm understands each command of the runbooks', () => {
+test('drbdadm accepts every command in the runbooks and the alert reference', () => {
   expect(commands.size).toBeGreaterThanOrEqual(11);
   for (const command of commands) {
     const args = command.replace('RESOURCE', 'db').split(' ');

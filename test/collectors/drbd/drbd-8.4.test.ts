@@ -1,11 +1,13 @@
 import { writeFileSync } from 'node:fs';
 import { beforeAll, expect, test } from 'vitest';
-import { decideReboot } from '../../../exporter/health/reboot-blockers.ts';
+import { drbdMetrics } from '../../../exporter/collectors/drbd/metrics.ts';
+import type { ClusterState } from '../../../exporter/health/state.ts';
+import { formatSummary, needsAction } from '../../../exporter/model/problem.ts';
 import { VotequorumFlag } from '../../../src/index.ts';
 import { answer, next, start } from '../../helpers/drbd-status.ts';
-import { check, proc, saidBy, textOf } from './states.ts';
+import { check, formatRebootableNodes, listDrbdProblems, proc } from './states.ts';
 
-// What a real DRBD 8.4.11 has written in /proc/drbd.
+// The lines of /proc/drbd in these tests come from a real DRBD 8.4.11.
 
 const head =
   'version: 8.4.11 (api:1/proto:86-101)\nsrcversion: 38031647EEF756E2E7AF5CF\n';
@@ -29,69 +31,69 @@ beforeAll(() => {
   start();
 });
 
-/** Of node1, which asks node2. */
 const flags = VotequorumFlag.VOTEQUORUM_INFO_TWONODE;
-const options = { nodes: 2, needed: 1, flags };
+const twoNodeCluster = { nodes: 2, needed: 1, flags };
 
-const play = (states: string, missing = 0, more = '') => {
+/** Writes /proc/drbd for one volume. A complete state line gets a line of counters. */
+const writeProcDrbd = (states: string, outOfSyncKiB = 0, progress = '') => {
   const text = / [rs]$/.test(states)
-    ? `${states}-----\n    ${counters} oos:${missing}\n${more}`
+    ? `${states}-----\n    ${counters} oos:${outOfSyncKiB}\n${progress}`
     : states;
   writeFileSync(proc, `${head} ${text}\n`);
 };
 
-/** The nodes that may reboot are those of which nobody needs the data. */
+// A node may reboot if the other node does not depend on its replica.
 test.each<
   [
     title: string,
     states: string,
-    missing: number,
+    outOfSyncKiB: number,
     status: number,
     mayReboot: string,
-    ...lines: string[],
+    ...summaries: string[],
   ]
 >([
   [
-    'connected',
+    'connected replicas are healthy',
     '0: cs:Connected ro:Primary/Secondary ds:UpToDate/UpToDate C r',
     0,
     0,
     'node1 node2',
   ],
   [
-    'the disk was missing when the node started',
+    'a disk that was missing at boot is reported',
     '0: cs:Unconfigured',
     0,
     1,
     'node1',
-    'db on node1 has no disk',
+    'db on node1 has lost its disk',
   ],
   [
-    'the primary has lost its disk',
+    'a Diskless primary needs its peer',
     '0: cs:Connected ro:Primary/Secondary ds:Diskless/UpToDate C r',
     0,
     1,
     'node1',
-    'db on node1 has no disk',
+    'db on node1 has lost its disk',
   ],
   [
-    'the secondary has lost its disk',
+    'a Diskless secondary is reported by the primary',
     '0: cs:Connected ro:Primary/Secondary ds:UpToDate/Diskless C r',
     256,
     1,
     'node2',
-    'db on node2 has no disk',
+    'db on node2 has lost its disk',
   ],
   [
-    'no connection, and nothing was written',
+    'a peer that has missed no writes is only disconnected',
     '0: cs:WFConnection ro:Primary/Unknown ds:UpToDate/DUnknown C r',
     0,
     1,
     'node2',
-    'db on node2 is not connected',
+    'db on node2 is disconnected',
   ],
   [
-    'no connection, and the primary writes',
+    'a disconnected peer is outdated once the primary has written',
     '0: cs:WFConnection ro:Primary/Unknown ds:UpToDate/DUnknown C r',
     2048,
     1,
@@ -99,15 +101,15 @@ test.each<
     'db on node2 is not up to date',
   ],
   [
-    'somebody has disconnected the secondary',
+    'a secondary that the operator has disconnected may be outdated',
     '0: cs:StandAlone ro:Secondary/Unknown ds:UpToDate/DUnknown   r',
     0,
     1,
     '',
-    'db on node1 might be old',
+    'db on node1 may be outdated',
   ],
   [
-    'the secondary knows that it is old',
+    'an Outdated secondary reports its own replica',
     '0: cs:StandAlone ro:Secondary/Unknown ds:Outdated/DUnknown   r',
     0,
     1,
@@ -115,96 +117,100 @@ test.each<
     'db on node1 is not up to date',
   ],
   [
-    'both have written, and refuse each other',
+    'StandAlone with out-of-sync blocks is a possible split brain',
     '0: cs:StandAlone ro:Primary/Unknown ds:UpToDate/DUnknown   r',
     256,
     2,
     '',
-    'db might have a split brain',
+    'Possible DRBD split brain on db',
   ],
   [
-    'the same during the repair, seen by the node that gives up its changes',
+    'the node that discards its changes after a split brain may be outdated',
     '0: cs:WFConnection ro:Secondary/Unknown ds:UpToDate/DUnknown C r',
     256,
     1,
     '',
-    'db on node1 might be old',
+    'db on node1 may be outdated',
   ],
   [
-    'suspended',
+    'suspended I/O is critical',
     '0: cs:Connected ro:Primary/Secondary ds:UpToDate/UpToDate C s',
     0,
     2,
     '',
-    'db cannot be used',
+    'DRBD blocks I/O on db',
   ],
   [
-    'a verification',
+    'a running verification is not reported',
     '0: cs:VerifyS ro:Primary/Secondary ds:UpToDate/UpToDate C r',
     16,
     0,
     'node1 node2',
   ],
   [
-    'it has found something',
+    'the primary reports blocks that a verification has found',
     '0: cs:Connected ro:Primary/Secondary ds:UpToDate/UpToDate C r',
     16,
     1,
     'node2',
-    'db on node2 differs',
+    'db on node2 has out-of-sync blocks',
   ],
   [
-    'the same, seen by the secondary',
+    'a secondary leaves the result of a verification to the primary',
     '0: cs:Connected ro:Secondary/Primary ds:UpToDate/UpToDate C r',
     16,
     0,
     'node1 node2',
   ],
   [
-    'the second volume of web has no disk',
+    'a minor number is mapped to its resource',
     '11: cs:Connected ro:Primary/Secondary ds:Diskless/UpToDate C r',
     0,
     1,
     'node1',
-    'web on node1 has no disk',
+    'web on node1 has lost its disk',
   ],
   [
-    'a volume without a known name',
+    'a volume without a known resource is named after its device',
     '3: cs:WFConnection ro:Primary/Unknown ds:UpToDate/DUnknown C r',
     8,
     1,
     'node2',
     'drbd3 on node2 is not up to date',
   ],
-])('%s', async (_, states, missing, status, mayRebootNow, ...lines) => {
-  play(states, missing);
-  const state = await next(options);
-  const found = ['node1', 'node2'].filter((node) => decideReboot(state, node).yes);
-  expect([
-    check(state).status,
-    found.join(' '),
-    ...saidBy(state).map((line) => line.replace(/:.*/, '')),
-  ]).toEqual([status, mayRebootNow, ...lines]);
+])('%s', async (_, states, outOfSyncKiB, status, mayReboot, ...summaries) => {
+  writeProcDrbd(states, outOfSyncKiB);
+  const state = await next(twoNodeCluster);
+  expect(listDrbdProblems(state).filter(needsAction).map(formatSummary)).toEqual(
+    summaries,
+  );
+  expect(check(state).status).toBe(status);
+  expect(formatRebootableNodes(state)).toBe(mayReboot);
 });
 
-test('how much is there, and not how much of the rest is copied', async () => {
+const readSyncedRatio = (state: ClusterState) =>
+  drbdMetrics.find(({ name }) => name === 'drbd_copy_synced_ratio')?.read(state);
+
+test('the progress refers to the whole volume, not to the current resync', async () => {
   const progress = "\t[===================>] sync'ed:100.0% (1832/2048)K\n";
-  play(
+  writeProcDrbd(
     '0: cs:SyncSource ro:Primary/Secondary ds:UpToDate/Inconsistent C r',
     1832,
     progress,
   );
-  const state = await next(options);
+  const state = await next(twoNodeCluster);
   expect(check(state).status).toBe(0);
-  expect(textOf(state)).toContain('db on node2 is not up to date: 92 % are there');
-  expect(decideReboot(state, 'node1').yes).toBe(false);
+  expect(readSyncedRatio(state)).toMatchObject([
+    [{ node: 'node2' }, expect.closeTo(0.925)],
+  ]);
+  expect(formatRebootableNodes(state)).toBe('node2');
 });
 
-test('ganeti/ganeti#1868: everything is copied, and DRBD does not notice', async () => {
-  play('0: cs:SyncSource ro:Primary/Secondary ds:UpToDate/Inconsistent C r');
-  expect(textOf(await next(options))).toContain(
-    'db on node2 is not up to date: 100 % are there',
-  );
+test('a resync that stays at 100 % is still reported (ganeti/ganeti#1868)', async () => {
+  writeProcDrbd('0: cs:SyncSource ro:Primary/Secondary ds:UpToDate/Inconsistent C r');
+  const state = await next(twoNodeCluster);
+  expect(listDrbdProblems(state)).toMatchObject([{ check: { id: 'DrbdCopyOld' } }]);
+  expect(readSyncedRatio(state)).toMatchObject([[{ node: 'node2' }, 1]]);
 });
 
 test.each([
@@ -220,16 +226,22 @@ test.each([
     'Secondary/Primary ds:Inconsistent/UpToDate C r-p---',
     'ssh node2 drbdadm resume-sync db',
   ],
-])('somebody has paused the copying on %s', async (node, state, states, command) => {
-  play(`0: cs:${state} ro:${states}\n    ${counters} oos:9048`);
-  expect(check(await next(options)).output).toContain(
-    `63 % are there, and somebody has paused the rest on ${node}. Next step: ${command}`,
-  );
-});
+])(
+  'a resync that is paused on %s is resumed there',
+  async (node, state, states, command) => {
+    writeProcDrbd(`0: cs:${state} ro:${states}\n    ${counters} oos:9048`);
+    expect(listDrbdProblems(await next(twoNodeCluster))).toMatchObject([
+      {
+        cause: `the resync is paused on ${node}`,
+        command: `${command}   # resumes the resync`,
+      },
+    ]);
+  },
+);
 
-test('a new connection repairs what a verification has found', async () => {
-  play('0: cs:Connected ro:Primary/Secondary ds:UpToDate/UpToDate C r', 16);
-  expect(check(await next(options)).output).toContain(
-    'Next step: drbdadm disconnect db; drbdadm connect db   # copies them. Meanwhile, node2 cannot take over',
+test('a reconnect repairs the blocks that a verification has found', async () => {
+  writeProcDrbd('0: cs:Connected ro:Primary/Secondary ds:UpToDate/UpToDate C r', 16);
+  expect(listDrbdProblems(await next(twoNodeCluster))[0]?.command).toBe(
+    'drbdadm disconnect db; drbdadm connect db   # overwrites those blocks on node2, which cannot take over meanwhile',
   );
 });

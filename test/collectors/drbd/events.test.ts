@@ -1,38 +1,51 @@
-import { writeFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { DrbdReader } from '../../../exporter/collectors/drbd/reader.ts';
 import { createDemo } from '../../../exporter/demo/scenario.ts';
-import { renderPage } from '../../../exporter/http/status-page/page.ts';
 import { ClusterMonitor } from '../../../exporter/monitor/cluster-monitor.ts';
-import { file, json, proc, resourceOf, since } from './states.ts';
+import { buildCluster } from '../../support/states.ts';
+import {
+  file,
+  type PeerOptions,
+  proc,
+  renderPageText,
+  resourceOf,
+  STALE_SINCE as since,
+  writeHelperOutput,
+} from './states.ts';
 
-test('the story says when the connection was lost, and when all data was there again', async () => {
-  const cluster = new ClusterMonitor({
+const disconnected = { connection: 'Connecting', outOfSync: 8, since };
+
+test('the history shows a disconnect, and the recovery of the last replica', async () => {
+  const monitor = new ClusterMonitor({
     corosync: createDemo(),
     sources: [new DrbdReader(file, proc)],
     join: false,
   });
-  const read = async (written: string) => {
-    writeFileSync(file, `1\n${written}\n==> 1\n`);
-    return renderPage(await cluster.read())
-      .replace(/<[^>]+>/g, ' ')
-      .replace(/\s+/g, ' ');
+  const renderWith = async (db: PeerOptions, web: PeerOptions) => {
+    writeHelperOutput([
+      resourceOf({ node2: db }),
+      resourceOf({ node2: web }, { name: 'web' }),
+    ]);
+    return renderPageText(await monitor.read());
   };
-  const db = (peer: object) => resourceOf({ node2: peer });
-  const web = (peer: object) => resourceOf({ node2: peer }, { name: 'web' });
-  const lost = { connection: 'Connecting', outOfSync: 8, since };
-  const copying = {
-    replication: 'SyncSource',
-    disk: 'Inconsistent',
-    synced: 33,
-    since,
-  };
+  const resyncing = { replication: 'SyncSource', disk: 'Inconsistent', since };
 
-  const story = '15 Dec, 03:12 DRBD lost the connection to node2 db and web';
-  expect(await read(json(db(lost), web(lost)))).toContain(story);
-  expect(await read(json(db({}), web(copying)))).not.toContain('all data');
-  // A week later, that still belongs to the loss.
-  const whole = await read(json(db({}), web({})));
-  expect(whole).toContain('DRBD lost the connection to node2');
-  expect(whole).toContain('node2 has all data of DRBD again');
+  expect(await renderWith(disconnected, disconnected)).toContain(
+    '15 Dec, 03:12 DRBD lost the connection to node2 db and web',
+  );
+  expect(await renderWith({}, resyncing)).not.toContain('all data');
+  // The recovery belongs to the same incident, even a week later.
+  const recovered = await renderWith({}, {});
+  expect(recovered).toContain('DRBD lost the connection to node2');
+  expect(recovered).toContain('node2 has all data of DRBD again');
+});
+
+test('a peer that gets its Corosync name is not reported as recovered', () => {
+  writeHelperOutput([resourceOf({ node2: disconnected })]);
+  const reader = new DrbdReader(file, proc);
+  reader.report(buildCluster({ configuration: undefined }));
+  const { events } = reader.report(
+    buildCluster({ name: (id) => `node${id}.example.org` }),
+  );
+  expect(events).toMatchObject([{ node: 'node2.example.org', time: 1000 * since }]);
 });

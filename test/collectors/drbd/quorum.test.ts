@@ -1,101 +1,125 @@
 import { expect, test } from 'vitest';
-import { decideReboot } from '../../../exporter/health/reboot-blockers.ts';
-import { check, json, read, resourceOf, saidBy } from './states.ts';
+import {
+  buildDrbdCluster,
+  formatRebootableNodes,
+  listDrbdProblems,
+  listFailingChecks,
+  resourceOf,
+} from './states.ts';
 
-const lost = { connection: 'Connecting' };
-const written = { ...lost, outOfSync: 256 };
+const disconnected = { connection: 'Connecting' };
+const behind = { ...disconnected, outOfSync: 256 };
+const standAlone = { ...behind, connection: 'StandAlone' };
 const client = { disk: 'Diskless', client: true };
 const votes = 'majority';
 const secondary = { role: 'Secondary', votes };
 
-/** Who may reboot, and what node1 says. The first ones are of a real DRBD 9.2.17. */
-test.each<[title: string, resource: object, mayReboot: string, ...lines: string[]]>([
+// The first scenarios were observed on a real DRBD 9.2.17.
+test.each<
+  [title: string, resource: object, mayReboot: string, ...failingChecks: string[]]
+>([
   [
-    'three copies',
+    'with three replicas, any node may reboot',
     resourceOf({ node2: {}, node3: {} }, { votes }),
     'node1 node2 node3',
   ],
   [
-    'one of three copies has no connection',
-    resourceOf({ node2: {}, node3: written }, { votes }),
+    'with one of three replicas disconnected, only that node may reboot',
+    resourceOf({ node2: {}, node3: behind }, { votes }),
     'node3',
-    'db on node3 is not up to date',
+    'DrbdCopyOld.outdated node3',
   ],
   [
-    'the same, seen by a secondary',
-    resourceOf({ node2: { role: 'Primary' }, node3: written }, secondary),
-    'node3',
-  ],
-  [
-    'nobody writes, and with a quorum nobody else can',
-    resourceOf({ node2: {}, node3: lost }, secondary),
+    'a secondary also requires both connected replicas',
+    resourceOf({ node2: { role: 'Primary' }, node3: behind }, secondary),
     'node3',
   ],
   [
-    'another node was promoted, and refuses the old primary, which has written nothing',
-    resourceOf(
-      { node2: { ...written, connection: 'StandAlone' }, node3: {} },
-      secondary,
-    ),
+    'quorate secondaries know that the disconnected node has not written',
+    resourceOf({ node2: {}, node3: disconnected }, secondary),
+    'node3',
+  ],
+  [
+    'rejecting a former primary that has written nothing is not a split brain',
+    resourceOf({ node2: standAlone, node3: {} }, secondary),
     'node2',
-    'db on node2 is not connected',
+    'DrbdCopyOld.disconnected node2',
   ],
   [
-    'a primary without quorum',
-    resourceOf({ node2: lost, node3: lost }, { votes, quorum: false }),
+    'a primary without quorum blocks all reboots',
+    resourceOf({ node2: disconnected, node3: disconnected }, { votes, quorum: false }),
     '',
-    'db cannot be used',
-    'db on node2 and db on node3 are not connected',
+    'DrbdBlocked',
+    'DrbdCopyOld.disconnected node2',
+    'DrbdCopyOld.disconnected node3',
   ],
   [
-    'two copies and a node that decides',
+    'with two replicas and a tiebreaker, any node may reboot',
     resourceOf({ node2: {}, node3: client }, { votes }),
     'node1 node2 node3',
   ],
   [
-    'the node that decides is gone',
-    resourceOf({ node2: {}, node3: { ...client, ...lost } }, { votes }),
+    'without the tiebreaker, both replicas are required',
+    resourceOf({ node2: {}, node3: { ...client, ...disconnected } }, { votes }),
     'node3',
   ],
   [
-    'one of two copies is gone, so both others are needed',
-    resourceOf({ node2: written, node3: client }, { votes }),
+    'without one of two replicas, the other one and the tiebreaker are required',
+    resourceOf({ node2: behind, node3: client }, { votes }),
     'node2',
-    'db on node2 is not up to date',
+    'DrbdCopyOld.outdated node2',
   ],
-  ['two copies, and nobody who decides', resourceOf({ node2: {} }, { votes }), 'node3'],
-  ['each copy is needed', resourceOf({ node2: {}, node3: {} }, { votes: 'all' }), ''],
   [
-    'one copy is enough',
+    'two replicas that never had a tiebreaker are both required',
+    resourceOf({ node2: {} }, { votes }),
+    'node3',
+  ],
+  [
+    'with "quorum all", no node may reboot',
+    resourceOf({ node2: {}, node3: {} }, { votes: 'all' }),
+    '',
+  ],
+  [
+    'with "quorum 1", any node may reboot',
     resourceOf({ node2: {}, node3: {} }, { votes: '1' }),
     'node1 node2 node3',
   ],
   [
-    'a node without a disk uses the data of two others',
+    'with a diskless primary and two replicas, any node may reboot',
     resourceOf({ node2: {}, node3: {} }, { ...client, votes }),
     'node1 node2 node3',
   ],
-])('%s', (_, resource, free, ...lines) => {
-  const state = read(json(resource));
-  const found = ['node1', 'node2', 'node3'].filter(
-    (node) => decideReboot(state, node).yes,
-  );
-  const said = saidBy(state).map((line) => line.replace(/:.*/, ''));
-  expect([found.join(' '), ...said]).toEqual([free, ...lines]);
+])('%s', (_, resource, mayReboot, ...failingChecks) => {
+  const state = buildDrbdCluster(resource);
+  expect(formatRebootableNodes(state)).toBe(mayReboot);
+  expect(listFailingChecks(state)).toEqual(failingChecks);
 });
 
-test('without a connection, the message names the node', () => {
-  const state = read(
-    json(resourceOf({ node2: {}, node3: { ...client, ...lost } }, { votes })),
+test('DrbdQuorumAtRisk names the disconnected voter, and fires after an hour', () => {
+  const peers = { node2: {}, node3: { ...client, ...disconnected } };
+  expect(
+    listDrbdProblems(buildDrbdCluster(resourceOf(peers, { votes }))),
+  ).toMatchObject([
+    {
+      check: { id: 'DrbdQuorumAtRisk' },
+      cause: 'node1 has no DRBD connection to node3',
+      forSeconds: 3600,
+    },
+  ]);
+});
+
+test('a rejected former primary must be demoted before it can reconnect', () => {
+  const state = buildDrbdCluster(
+    resourceOf({ node2: standAlone, node3: {} }, { votes }),
   );
-  expect(decideReboot(state, 'node2').reason).toBe(
-    'db cannot lose another node: DRBD has a quorum of its own, and node1 has no connection to node3.',
+  expect(listDrbdProblems(state)[0]?.command).toBe(
+    'ssh node2 drbdadm secondary db   # demotes the former primary. Then, on node1: drbdadm connect db',
   );
 });
 
-test('an old primary that is refused first has to give up its role', () => {
-  const peers = { node2: { ...written, connection: 'StandAlone' }, node3: {} };
-  expect(check(read(json(resourceOf(peers, { votes })))).output).toContain(
-    'Next step: ssh node2 drbdadm secondary db   # then, here: drbdadm connect db',
-  );
+test('a primary without quorum does not suggest demoting its peers', () => {
+  const peers = { node2: standAlone, node3: standAlone };
+  const state = buildDrbdCluster(resourceOf(peers, { votes, quorum: false }));
+  const commands = new Set(listDrbdProblems(state).map(({ command }) => command));
+  expect([...commands]).toEqual(['drbdadm status db']);
 });

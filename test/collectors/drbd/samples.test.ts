@@ -2,22 +2,29 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { beforeAll, expect, test } from 'vitest';
-import { decideReboot } from '../../../exporter/health/reboot-blockers.ts';
+import { groupIntoMessages } from '../../../exporter/health/messages.ts';
 import type { ClusterState } from '../../../exporter/health/state.ts';
+import { needsAction } from '../../../exporter/model/problem.ts';
 import { VotequorumFlag } from '../../../src/index.ts';
 import { answer, next, start } from '../../helpers/drbd-status.ts';
 import { tempDir } from '../../support/temp-dir.ts';
-import { check, proc, since } from './states.ts';
+import {
+  check,
+  formatRebootableNodes,
+  listDrbdProblems,
+  proc,
+  STALE_SINCE,
+} from './states.ts';
 
-// What real kernels with DRBD 8.4.11 and 9.2.17 have answered on each node. The files
-// samples-*.txt have what the exporter makes of it: read each change of them.
+// samples.json.gz holds the output of real kernels with DRBD 8.4.11 and 9.2.17, for each node.
+// samples-*.txt are snapshots of the exporter's results: review every change to them.
 
 interface Sample {
   readonly situation: string;
   readonly node: number;
-  /** /proc/drbd */
+  /** The content of /proc/drbd. */
   readonly module: string;
-  /** drbdsetup status --json, which only DRBD 9 has. */
+  /** The output of `drbdsetup status --json`, which only DRBD 9 supports. */
   readonly status: string;
 }
 
@@ -41,11 +48,11 @@ beforeAll(() =>
   esac`),
 );
 
-/** Problems with the same date share a line. */
-const withOneDate = (state: ClusterState): ClusterState => ({
+/** Replaces the times, which depend on when the test runs. */
+const withFixedTimes = (state: ClusterState): ClusterState => ({
   ...state,
   drbd: JSON.parse(JSON.stringify(state.drbd), (key, value) =>
-    key === 'since' ? 1000 * since : value,
+    key === 'staleSinceMs' ? 1000 * STALE_SINCE : value,
   ),
 });
 
@@ -53,23 +60,24 @@ test.each([
   ['8.4', { nodes: 2, needed: 1, flags }],
   ['9', { nodes: 3 }],
 ])(
-  'what a real DRBD %s has answered',
+  'the recorded output of DRBD %s gives the reviewed results',
   async (version, options) => {
-    const nodes = ['node1', 'node2', 'node3'].slice(0, options.nodes);
-    const said = [];
+    const lines = [];
     for (const { situation, node, module, status } of samples[version] ?? []) {
       writeFileSync(json, status);
       writeFileSync(proc, module);
-      if (said.length === 0) start();
-      const state = withOneDate(await next({ ...options, localId: node }));
-      const free = nodes.filter((name) => decideReboot(state, name).yes);
-      const [title, ...lines] = check(state).output.split('\n');
-      said.push(
-        `${situation} on node${node}: ${title?.split(' ')[0]}, may reboot: ${free.join(' ') || 'none'}`,
-        ...lines.map((line) => `  ${line}`),
+      if (lines.length === 0) start();
+      const state = withFixedTimes(await next({ ...options, localId: node }));
+      const [result] = check(state).output.split(' ');
+      const messages = groupIntoMessages(listDrbdProblems(state).filter(needsAction));
+      lines.push(
+        `${situation} on node${node}: ${result}, may reboot: ${formatRebootableNodes(state) || 'none'}`,
+        ...messages.map(
+          ({ checkId, text, command }) => `  ${checkId}: ${text} Next step: ${command}`,
+        ),
       );
     }
-    await expect(`${said.join('\n')}\n`).toMatchFileSnapshot(`samples-${version}.txt`);
+    await expect(`${lines.join('\n')}\n`).toMatchFileSnapshot(`samples-${version}.txt`);
   },
   300_000,
 );

@@ -1,68 +1,98 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach } from 'vitest';
-import { runCheck as checkLater } from '../../../exporter/cli/check.ts';
+import { runCheck } from '../../../exporter/cli/check.ts';
+import { drbdCollector } from '../../../exporter/collectors/drbd/collector.ts';
 import { DrbdReader } from '../../../exporter/collectors/drbd/reader.ts';
+import { listProblems } from '../../../exporter/health/evaluate.ts';
+import { decideReboot } from '../../../exporter/health/reboot-blockers.ts';
 import type { ClusterState } from '../../../exporter/health/state.ts';
 import { renderPage } from '../../../exporter/http/status-page/page.ts';
+import { needsAction, type Problem } from '../../../exporter/model/problem.ts';
 import { buildCluster } from '../../support/states.ts';
 import { tempDir } from '../../support/temp-dir.ts';
 
-export const [file, proc] = [join(tempDir, 'drbd'), join(tempDir, 'proc-drbd')];
-const now = '1797561160';
-/** When a copy was up to date for the last time. */
-export const since = Date.UTC(2026, 11, 15, 3, 12) / 1000;
+/** The path of the output file of drbd-status in these tests. */
+export const file = join(tempDir, 'drbd');
+/** The path that stands in for /proc/drbd. Each test starts with DRBD 9 loaded. */
+export const proc = join(tempDir, 'proc-drbd');
+/** A value for the helper's key `since`: 15 Dec, 03:12 UTC, as Unix time in seconds. */
+export const STALE_SINCE = Date.UTC(2026, 11, 15, 3, 12) / 1000;
 
 beforeEach(() => writeFileSync(proc, 'version: 9.2.14 (api:2/proto:86-122)\n'));
 
-type Options = Parameters<typeof buildCluster>[0];
+type ClusterOptions = Parameters<typeof buildCluster>[0];
 
-/** The cluster with what drbd-status has written. */
-export function stateIn(options: Options = {}): ClusterState {
+/** Builds a cluster snapshot, with DRBD as the current output file describes it. */
+export function stateIn(options: ClusterOptions = {}): ClusterState {
   const cluster = buildCluster(options);
   return { ...cluster, ...new DrbdReader(file, proc).report(cluster).state };
 }
 
-/** The cluster as node1 sees it after drbd-status has written this. */
-export function read(text: string, options: Options = {}): ClusterState {
-  writeFileSync(file, `${now}\n${text}\n==> ${now}\n`);
+/** Writes the output file of drbd-status, from a list of resources or from raw text. */
+export function writeHelperOutput(
+  content: string | readonly object[],
+  timestamp = 1_797_561_160,
+): void {
+  const text = typeof content === 'string' ? content : JSON.stringify(content);
+  writeFileSync(file, `${timestamp}\n${text}\n==> ${timestamp}\n`);
+}
+
+/** Builds a snapshot of a cluster, by default on node1, that has this one DRBD resource. */
+export function buildDrbdCluster(
+  resource: object,
+  options: ClusterOptions = {},
+): ClusterState {
+  writeHelperOutput([resource]);
   return stateIn(options);
 }
 
-/** What drbd-status makes of the answer of drbdsetup. */
-export const json = (...resources: readonly object[]) => JSON.stringify(resources);
+/** Runs `check --now`, which includes pending alerts. */
+export const check = (state: ClusterState) => runCheck(state, undefined, true);
 
-/** All that is wrong now, also if nobody has to hear of it yet. */
-export const check = (state: ClusterState) => checkLater(state, undefined, true);
+/** Lists the failing DRBD checks, including informational ones, the most severe first. */
+export const listDrbdProblems = (state: ClusterState): readonly Problem[] =>
+  listProblems(state).filter((problem) => drbdCollector.checks.includes(problem.check));
 
-/** What `check` says, without its first line and the commands. */
-export const saidBy = (state: ClusterState) =>
-  check(state)
-    .output.split('\n')
-    .slice(1)
-    .map((line) => line.replace(/ Next step: .*/, ''));
+/** Identifies a problem by its check, variant and node, as in "DrbdCopyOld.outdated node2". */
+export function identifyProblem({ check: { id, variant }, labels }: Problem): string {
+  const name = variant ? `${id}.${variant}` : id;
+  return labels.node ? `${name} ${labels.node}` : name;
+}
 
-/** The page without its tags. */
-export const textOf = (state: ClusterState) =>
+/** Identifies all problems that need action, as `identifyProblem()` does. */
+export const listFailingChecks = (state: ClusterState): readonly string[] =>
+  listProblems(state).filter(needsAction).map(identifyProblem);
+
+/** Returns the names of the nodes that may reboot, separated by spaces. */
+export const formatRebootableNodes = (state: ClusterState): string =>
+  (state.configuration?.nodes ?? [])
+    .map(({ name }) => name)
+    .filter((name) => decideReboot(state, name).yes)
+    .join(' ');
+
+/** Renders the status page, and strips its HTML tags. */
+export const renderPageText = (state: ClusterState): string =>
   renderPage(state)
     .replace(/<[^>]+>/g, ' ')
     .replace(/\s+/g, ' ');
 
-/** A node as DRBD on this one sees it. */
-interface Peer {
+/** Describes a DRBD peer in a test. The default is a connected, UpToDate secondary. */
+export interface PeerOptions {
   readonly connection?: string;
   readonly role?: string;
   readonly disk?: string;
   readonly client?: boolean;
   readonly replication?: string;
   readonly outOfSync?: number;
-  readonly synced?: number;
+  readonly percentInSync?: number;
   readonly suspended?: string;
   readonly since?: number;
   readonly still?: number;
 }
 
-interface Own {
+/** Describes the local side of a DRBD resource. The default is an UpToDate primary of "db". */
+interface LocalOptions {
   readonly name?: string;
   readonly role?: string;
   readonly disk?: string;
@@ -71,33 +101,33 @@ interface Own {
   readonly suspended?: boolean;
   readonly volumes?: number;
   readonly since?: number;
-  readonly failing?: boolean;
-  /** The settings for DRBD's own quorum. */
+  readonly forceIoFailures?: boolean;
+  /** The value of DRBD's option `quorum`. */
   readonly votes?: string;
 }
 
-/** A resource as `drbdsetup status --json` of DRBD 9 prints it. */
+/** Builds one resource of DRBD 9 in the format of drbd-status, with its peers by host name. */
 export function resourceOf(
-  peers: Readonly<Record<string, Peer>>,
-  own: Own = {},
+  peers: Readonly<Record<string, PeerOptions>>,
+  local: LocalOptions = {},
 ): object {
-  const { name = 'db', role = 'Primary', disk = 'UpToDate', volumes = 1 } = own;
+  const { name = 'db', role = 'Primary', disk = 'UpToDate', volumes = 1 } = local;
   const numbers = Array.from({ length: volumes }, (_, i) => i);
   return {
     name,
     'node-id': 0,
     role,
-    suspended: own.suspended ?? false,
-    'force-io-failures': own.failing ?? false,
-    votes: own.votes ? { needed: own.votes, complete: 'off', without: [] } : null,
+    suspended: local.suspended ?? false,
+    'force-io-failures': local.forceIoFailures ?? false,
+    votes: local.votes ? { needed: local.votes, complete: 'off', without: [] } : null,
     'write-ordering': 'flush',
     devices: numbers.map((volume) => ({
       volume,
       minor: volume,
       'disk-state': disk,
-      client: own.client ?? false,
-      quorum: own.quorum ?? true,
-      since: own.since,
+      client: local.client ?? false,
+      quorum: local.quorum ?? true,
+      since: local.since,
     })),
     connections: Object.entries(peers).map(([node, peer], i) => {
       const { connection = 'Connected', outOfSync = 0 } = peer;
@@ -116,7 +146,7 @@ export function resourceOf(
           'peer-client': peer.client ?? false,
           'resync-suspended': peer.suspended ?? 'no',
           'out-of-sync': outOfSync,
-          'percent-in-sync': peer.synced ?? 100,
+          'percent-in-sync': peer.percentInSync ?? 100,
           since: peer.since,
           still: peer.still,
         })),
@@ -126,11 +156,12 @@ export function resourceOf(
 }
 
 /**
- * What node1 says to Icinga after drbd-status has written this, and with which status.
+ * A row of a test table: a resource, the exit status of `check --now`, and the checks that
+ * fail, as `identifyProblem()` names them.
  */
-export type Situation = [
+export type DrbdScenario = [
   title: string,
-  written: string,
-  status: number,
-  ...lines: string[],
+  resource: object,
+  exitStatus: number,
+  ...failingChecks: string[],
 ];

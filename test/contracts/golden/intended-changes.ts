@@ -25,6 +25,11 @@ const intendedChanges: readonly IntendedChange[] = [
     path: /^state\.(changes|moves|views\.1\.news)|^report\.news|^metrics\.corosync_membership_(last_)?loss/,
   },
   {
+    reason: 'DrbdDown had no cause',
+    scenario: /^helpers\/stopped/,
+    path: /^(state\.alerts|problems)\[DRBD on node1 does not answer\]\.why$/,
+  },
+  {
     reason: 'A DRBD secondary that leaves cleanly does not count for quorum',
     scenario: /drbd/i,
     path: /^state\.drbd\.resources\[\d+\]\.quorum\.needed\[/,

@@ -4,9 +4,15 @@ import { parseStatus } from '../../../exporter/collectors/pacemaker/parse/crm-mo
 import { describeResourceManagers } from '../../../exporter/health/resource-managers.ts';
 import { read as readFrom, start } from '../../helpers/proxmox-status.ts';
 import { started, status } from '../proxmox/pve.ts';
-import { json, read, resourceOf, since, textOf } from './states.ts';
+import {
+  buildDrbdCluster,
+  type PeerOptions,
+  renderPageText,
+  resourceOf,
+  STALE_SINCE as since,
+} from './states.ts';
 
-/** vip needs db, which is a resource of DRBD. */
+/** vip is colocated with the promoted instance of db, which manages the DRBD resource r0. */
 const configuration = `<configuration><resources>
   <master id="db-clone"><primitive id="db"><instance_attributes id="a">
     <nvpair name="drbd_resource" value="r0"/></instance_attributes></primitive></master>
@@ -14,33 +20,33 @@ const configuration = `<configuration><resources>
   <rsc_colocation id="b" rsc="vip" with-rsc="db-clone" with-rsc-role="Master" score="INFINITY"/>
 </constraints></configuration>`;
 
-test('a service of Pacemaker names the data that it needs, and the page how old that is', () => {
+test('a Pacemaker service lists its DRBD resources, and the page shows the age of a stale replica', () => {
   const xml = readFileSync(
     'test/collectors/pacemaker/situations/healthy-status.xml',
     'utf8',
   );
   const pacemaker = parseStatus(xml, configuration);
-  if (pacemaker === undefined) throw new Error('Pacemaker does not answer');
+  if (pacemaker === undefined) throw new Error('The status could not be parsed');
   // db is promoted on node2.
-  const lost = { connection: 'Connecting', outOfSync: 8, since };
-  const stateWith = (peer: object) => {
-    const text = json(resourceOf({ node1: peer }, { name: 'r0' }));
-    return { ...read(text, { localId: 2 }), pacemaker };
+  const behind = { connection: 'Connecting', outOfSync: 8, since };
+  const stateWith = (peer: PeerOptions) => {
+    const resource = resourceOf({ node1: peer }, { name: 'r0' });
+    return { ...buildDrbdCluster(resource, { localId: 2 }), pacemaker };
   };
-  const state = stateWith(lost);
+  const state = stateWith(behind);
   const found = describeResourceManagers(state).services.map(
-    ({ names: [name], drbdResources: data }) => [name, data],
+    ({ names: [name], drbdResources }) => [name, drbdResources],
   );
   expect(Object.fromEntries(found)).toEqual({ web: ['r0'], ping: [], db: ['r0'] });
-  expect(textOf(state)).toContain(
-    'db promoted on node2, also on node1 and node3 is left with the data of 15 Dec, 03:12 UTC if node2 fails',
+  expect(renderPageText(state)).toContain(
+    'would use data from 15 Dec, 03:12 UTC if node2 failed',
   );
-  expect(textOf(stateWith({ outOfSync: 8 }))).toContain(
-    'is left with data that differs if node2 fails',
+  expect(renderPageText(stateWith({ outOfSync: 8 }))).toContain(
+    'would use a replica with out-of-sync blocks if node2 failed',
   );
 });
 
-test('a guest of Proxmox VE names the resources of DRBD that have its disks', async () => {
+test('a Proxmox VE guest lists the DRBD resources that hold its disks', async () => {
   const disks = [
     'linstor:pm-1a2b3c4d_100,size=8G',
     'linstor:vm-100-disk-1',
@@ -53,6 +59,6 @@ test('a guest of Proxmox VE names the resources of DRBD that have its disks', as
       .map((disk, i) => `scsi${i}: ${disk}\n`)
       .join(''),
   });
-  const data = ['pm-1a2b3c4d', 'vm-100-disk-1'];
-  await readFrom(proxmox).toMatchObject({ guests: [{ data }] });
+  const drbdResources = ['pm-1a2b3c4d', 'vm-100-disk-1'];
+  await readFrom(proxmox).toMatchObject({ guests: [{ drbdResources }] });
 });

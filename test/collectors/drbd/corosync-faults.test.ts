@@ -1,0 +1,124 @@
+import { hostname } from 'node:os';
+import { describe, expect, test } from 'vitest';
+import { DrbdReader } from '../../../exporter/collectors/drbd/reader.ts';
+import { createDemo } from '../../../exporter/demo/scenario.ts';
+import { selectAlertingProblems } from '../../../exporter/health/ownership.ts';
+import type { ClusterState } from '../../../exporter/health/state.ts';
+import { ClusterMonitor } from '../../../exporter/monitor/cluster-monitor.ts';
+import { CsError } from '../../../src/index.ts';
+import {
+  file,
+  identifyProblem,
+  listDrbdProblems,
+  proc,
+  resourceOf,
+  writeHelperOutput,
+} from './states.ts';
+
+type Corosync = ReturnType<typeof createDemo>;
+
+const standAlone = { connection: 'StandAlone', outOfSync: 64 };
+
+function stop(corosync: Corosync): void {
+  corosync.condition = 'stopped';
+}
+
+function denyAccess(corosync: Corosync): void {
+  for (const service of ['quorum', 'votequorum', 'cpg', 'cmap', 'stats'])
+    corosync.refusals.set(service, CsError.CS_ERR_ACCESS);
+}
+
+function createMonitor(corosync: Corosync): ClusterMonitor {
+  const overrides = [
+    'DrbdNoCompleteCopy',
+    'DrbdBlocked',
+    'DrbdCopyOld',
+    'DrbdDown',
+  ].map((checkId) => ({ key: checkId, selector: { checkId }, forSeconds: 0 }));
+  return new ClusterMonitor({
+    corosync,
+    sources: [new DrbdReader(file, proc)],
+    settings: { overrides },
+    join: false,
+  });
+}
+
+/** Lists the DRBD alerts that this node exports as firing. */
+const listFiringAlerts = (state: ClusterState): readonly string[] =>
+  selectAlertingProblems(state, state.alerts)
+    .filter((alert) => alert.state === 'firing' && alert.check.id.startsWith('Drbd'))
+    .map(identifyProblem);
+
+describe.each([
+  { fault: 'has stopped', apply: stop, hasResponded: true, up: false },
+  {
+    fault: 'has lost quorum',
+    apply: (corosync: Corosync) => corosync.join([1]),
+    hasResponded: true,
+    up: true,
+  },
+  { fault: 'has never run', apply: stop, hasResponded: false, up: false },
+  {
+    fault: 'has always denied access',
+    apply: denyAccess,
+    hasResponded: false,
+    up: false,
+  },
+])('when Corosync $fault', ({ apply, hasResponded, up }) => {
+  const localNode = hasResponded ? 'node1' : hostname();
+
+  async function readWithFault(
+    output: string | readonly object[],
+  ): Promise<ClusterState> {
+    const corosync = createDemo();
+    const monitor = createMonitor(corosync);
+    writeHelperOutput([]);
+    if (hasResponded) await monitor.read();
+    apply(corosync);
+    writeHelperOutput(output);
+    const state = await monitor.read();
+    expect(state.up).toBe(up);
+    expect(state.quorum?.quorate).not.toBe(true);
+    return state;
+  }
+
+  test('a split brain, a blocked primary and a failed disk fire', async () => {
+    const state = await readWithFault([
+      resourceOf({ node2: standAlone }),
+      resourceOf({ node2: {} }, { name: 'web', suspended: true }),
+      resourceOf({ node2: {} }, { name: 'mail', disk: 'Diskless' }),
+    ]);
+    expect(listFiringAlerts(state)).toEqual([
+      'DrbdNoCompleteCopy.splitBrain',
+      'DrbdBlocked',
+      `DrbdCopyOld.diskless ${localNode}`,
+    ]);
+  });
+
+  test('DrbdDown fires', async () => {
+    expect(listFiringAlerts(await readWithFault('[broken'))).toEqual([
+      `DrbdDown ${localNode}`,
+    ]);
+  });
+});
+
+test('without node names, no command uses ssh to reach the unnamed peer of DRBD 8.4', async () => {
+  const corosync = createDemo();
+  stop(corosync);
+  writeHelperOutput([resourceOf({ peer: { disk: 'Diskless' } })]);
+  expect(listDrbdProblems(await createMonitor(corosync).read())).toMatchObject([
+    { command: expect.stringMatching(/^journalctl .* # on the other node: /) },
+  ]);
+});
+
+test('a split brain keeps firing while the output of drbd-status is unreadable', async () => {
+  const monitor = createMonitor(createDemo());
+  writeHelperOutput([resourceOf({ node2: standAlone })]);
+  await monitor.read();
+  writeHelperOutput('[broken');
+  expect(listFiringAlerts(await monitor.read())).toContain(
+    'DrbdNoCompleteCopy.splitBrain',
+  );
+  writeHelperOutput([resourceOf({ node2: {} })]);
+  expect(listFiringAlerts(await monitor.read())).toEqual([]);
+});

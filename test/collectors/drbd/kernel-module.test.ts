@@ -1,0 +1,164 @@
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { hostname, release } from 'node:os';
+import { dirname, join } from 'node:path';
+import { afterEach, expect, test, vi } from 'vitest';
+import { KernelModuleProbe } from '../../../exporter/collectors/drbd/kernel-module.ts';
+import { DrbdReader } from '../../../exporter/collectors/drbd/reader.ts';
+import { selectOwnedProblems } from '../../../exporter/health/ownership.ts';
+import { buildCluster } from '../../support/states.ts';
+import { tempDir } from '../../support/temp-dir.ts';
+import {
+  file,
+  formatRebootableNodes,
+  listDrbdProblems,
+  proc,
+  writeHelperOutput,
+} from './states.ts';
+
+vi.mock('node:fs', { spy: true });
+
+type Files = Readonly<Record<string, string>>;
+
+const root = join(tempDir, 'root');
+const moduleIndex = `lib/modules/${release()}/modules.dep`;
+const withoutModule = { [moduleIndex]: 'kernel/fs/xfs/xfs.ko.xz:\n' };
+const withModule = {
+  [moduleIndex]: 'updates/dkms/drbd.ko.xz: kernel/lib/libcrc32c.ko.xz\n',
+};
+const drbd84Config = `resource db {\n  on ${hostname()} {\n    address 192.0.2.1:7789;\n  }\n}\n`;
+const drbd9Config = `resource "db"\n{\n  on "${hostname()}"\n  {\n    node-id 0;\n  }\n}\n`;
+const configured = { 'etc/drbd.d/db.res': drbd84Config };
+
+afterEach(() => {
+  rmSync(root, { recursive: true, force: true });
+  vi.mocked(readFileSync).mockReset();
+  vi.useRealTimers();
+});
+
+function writeFiles(files: Files): void {
+  for (const [path, content] of Object.entries(files)) {
+    mkdirSync(dirname(join(root, path)), { recursive: true });
+    writeFileSync(join(root, path), content);
+  }
+}
+
+/** Sets up a host, and returns a function that lists its DRBD problems. */
+function createHost(files: Files, loadedVersion?: string) {
+  writeFiles(files);
+  writeHelperOutput([]);
+  if (loadedVersion) writeFileSync(proc, `version: ${loadedVersion}\n`);
+  else rmSync(proc);
+  const reader = new DrbdReader(
+    file,
+    proc,
+    new KernelModuleProbe({ procFile: proc, root }),
+  );
+  return () => {
+    const cluster = buildCluster();
+    return listDrbdProblems({ ...cluster, ...reader.report(cluster).state });
+  };
+}
+
+test('DrbdCannotStart fails on a node that has a resource but no module, and allows a reboot', () => {
+  expect(createHost({ ...configured, ...withoutModule })()).toMatchObject([
+    {
+      check: { id: 'DrbdCannotStart' },
+      labels: { node: 'node1' },
+      cause: `${root}/etc/drbd.d/db.res configures a resource, but kernel ${release()} has no DRBD module`,
+      blocksRebootOf: [],
+    },
+  ]);
+});
+
+test('DrbdCannotStart fails if DRBD 8.4 is loaded, but a resource of LINSTOR needs DRBD 9', () => {
+  expect(
+    createHost({ 'var/lib/linstor.d/db.res': drbd9Config }, '8.4.11')(),
+  ).toMatchObject([
+    {
+      check: { id: 'DrbdCannotStart' },
+      cause: expect.stringContaining('needs DRBD 9'),
+    },
+  ]);
+});
+
+test('a resource file that only root may read counts as configured', async () => {
+  const fs = await vi.importActual<typeof import('node:fs')>('node:fs');
+  const listProblems = createHost({ 'etc/drbd.d/db.res': '', ...withoutModule });
+  vi.mocked(readFileSync).mockImplementation((path, options) => {
+    if (`${path}`.endsWith('.res'))
+      throw Object.assign(new Error(), { code: 'EACCES' });
+    return fs.readFileSync(path, options);
+  });
+  expect(listProblems()).toMatchObject([{ check: { id: 'DrbdCannotStart' } }]);
+});
+
+test.each<[title: string, files: Files, loadedVersion?: string]>([
+  ['DRBD is not installed', withoutModule],
+  [
+    'only drbd-utils is installed',
+    {
+      ...withoutModule,
+      'etc/drbd.d/global_common.conf': 'global {}',
+      'etc/drbd.d/db.res.example': drbd84Config,
+    },
+  ],
+  [
+    'LINSTOR has no resources',
+    {
+      ...withoutModule,
+      'etc/drbd.d/linstor-resources.res': 'include "/var/lib/linstor.d/*.res";',
+    },
+  ],
+  [
+    'the resource is commented out',
+    { ...withoutModule, 'etc/drbd.d/db.res': drbd84Config.replace(/^/gm, '# ') },
+  ],
+  [
+    'the resource is for other hosts',
+    { ...withoutModule, 'etc/drbd.d/db.res': 'resource db { on alice {} on bob {} }' },
+  ],
+  ['the module is installed but not loaded yet', { ...configured, ...withModule }],
+  ['the module index is not visible, as in a container', configured],
+  ['DRBD 8.4 runs a configuration for DRBD 8.4', configured, '8.4.11'],
+  [
+    'DRBD 9 was loaded from outside of /lib/modules',
+    { ...withoutModule, 'etc/drbd.d/db.res': drbd9Config },
+    '9.2.17',
+  ],
+])('DrbdCannotStart passes if %s', (_, files, loadedVersion) => {
+  expect(createHost(files, loadedVersion)()).toEqual([]);
+});
+
+test('DrbdCannotStart resolves as soon as the module is loaded', () => {
+  const listProblems = createHost({ ...configured, ...withoutModule });
+  expect(listProblems()).toHaveLength(1);
+  writeFileSync(proc, 'version: 9.2.17\n');
+  expect(listProblems()).toEqual([]);
+});
+
+test('the module index is read again after a minute, and not in every scrape', () => {
+  vi.useFakeTimers({ toFake: ['performance'] });
+  const listProblems = createHost({ ...configured, ...withoutModule });
+  expect(listProblems()).toHaveLength(1);
+  writeFiles(withModule);
+  expect(listProblems()).toHaveLength(1);
+  vi.advanceTimersByTime(61_000);
+  expect(listProblems()).toEqual([]);
+});
+
+test('DrbdKernelModuleMissing blocks the reboot of that node only, and that node reports it', () => {
+  const cluster = buildCluster();
+  const view = { quorate: true, down: {}, ...cluster.views[2], unread: ['drbd'] };
+  const state = { ...cluster, views: { ...cluster.views, 2: view } };
+  const problems = listDrbdProblems(state);
+  expect(problems).toMatchObject([
+    {
+      check: { id: 'DrbdKernelModuleMissing' },
+      labels: { node: 'node2' },
+      command: expect.stringMatching(/^ssh node2 dkms status/),
+    },
+  ]);
+  expect(formatRebootableNodes(state)).toBe('node1 node3');
+  expect(selectOwnedProblems(state, problems)).toEqual([]);
+  expect(selectOwnedProblems({ ...state, localId: 2 }, problems)).toEqual(problems);
+});

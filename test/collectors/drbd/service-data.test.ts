@@ -1,0 +1,54 @@
+import { expect, test } from 'vitest';
+import { applyReplicaState } from '../../../exporter/collectors/drbd/service-data.ts';
+import type { Service, ServiceStatus } from '../../../exporter/model/service.ts';
+import { buildDrbdCluster, resourceOf, STALE_SINCE as since } from './states.ts';
+
+const behind = { connection: 'Connecting', outOfSync: 8 };
+const web: Service = {
+  names: ['web'],
+  parts: [],
+  nodes: ['node1'],
+  promoted: [],
+  drbdResources: ['db'],
+  status: { level: 'good', text: 'can fail over' },
+};
+
+function predictStatus(resource: object, service = web, localId = 1): ServiceStatus {
+  const { drbd } = buildDrbdCluster(resource, { localId });
+  if (typeof drbd === 'string') throw new Error(`DRBD is ${drbd}`);
+  return applyReplicaState(service, drbd).status;
+}
+
+test('a service can fail over while one other replica is up to date', () => {
+  expect(predictStatus(resourceOf({ node2: {} }))).toBe(web.status);
+  expect(predictStatus(resourceOf({ node2: {}, node3: behind }))).toBe(web.status);
+});
+
+test.each([
+  ['use data from 15 Dec, 03:12 UTC', resourceOf({ node2: { ...behind, since } })],
+  ['use outdated data', resourceOf({ node2: behind })],
+  ['have no usable replica', resourceOf({ node2: { ...behind, disk: 'Outdated' } })],
+  ['have no usable replica', resourceOf({})],
+  ['lose DRBD quorum', resourceOf({ node2: {}, node3: behind }, { votes: 'majority' })],
+])('a service gets a warning if it would %s', (outcome, resource) => {
+  expect(predictStatus(resource)).toEqual({
+    level: 'warning',
+    text: `would ${outcome} if node1 failed`,
+  });
+});
+
+test('a disconnected secondary does not know whether its data is outdated', () => {
+  const resource = resourceOf(
+    { node1: { connection: 'Connecting' } },
+    { role: 'Secondary' },
+  );
+  expect(predictStatus(resource, web, 2).text).toBe(
+    'would use data that may be outdated if node1 failed',
+  );
+});
+
+test('a service that does not use the degraded resource keeps its status', () => {
+  const degraded = resourceOf({ node2: behind });
+  for (const drbdResources of [undefined, ['other']])
+    expect(predictStatus(degraded, { ...web, drbdResources })).toBe(web.status);
+});
