@@ -1,108 +1,156 @@
-import { at, bad, badBelow, dashboard, grey, panel, yesNo } from './dashboard.ts';
-import { problems } from './problems.ts';
+import { createDashboard } from './dashboard.ts';
+import {
+  colorBelow,
+  colorFrom,
+  createPanel,
+  NEUTRAL_COLOR,
+  selectInCluster,
+  yesNoMappings,
+} from './panel.ts';
+import { createProblemTable } from './problems.ts';
 
 const nodes = {
   queries: {
     '{{instance}}': `max by (instance) (${[
-      at('corosync_quorum_quorate'),
-      `2 + (${at('corosync_up')} == 0)`,
-      `3 + (${at('up', ',job="corosync"')} == 0)`,
-      `4 * ${at('corosync_up')}`,
+      selectInCluster('corosync_quorum_quorate'),
+      `2 + (${selectInCluster('corosync_up')} == 0)`,
+      `3 + (${selectInCluster('up', ',job="corosync"')} == 0)`,
+      `4 * ${selectInCluster('corosync_up')}`,
     ].join(' or on (instance) ')})`,
   },
   mappings: {
     0: ['no quorum', 'red'],
-    1: ['has quorum', grey],
+    1: ['has quorum', NEUTRAL_COLOR],
     2: ['Corosync is down', 'red'],
-    3: ['does not answer', 'red'],
-    4: ['quorum not known', grey],
+    3: ['unreachable', 'red'],
+    4: ['quorum unknown', NEUTRAL_COLOR],
   },
   height: 8,
 } as const;
 
-export const cluster = dashboard(
+const largestPartition = `max(${selectInCluster('corosync_membership_members')})`;
+
+/** 1 for each peer that Prometheus also scrapes, and which therefore reports the same links. */
+const isReportedTwice = `max by (instance, node_id) (${selectInCluster('corosync_node_info')} and on (node_id) ${selectInCluster('corosync_node_info', ',local="true"')} or 0 * ${selectInCluster('corosync_node_info')})`;
+
+/** The dashboard of one cluster: quorum, problems, nodes and links. */
+export const clusterDashboard = createDashboard(
   'corosync-cluster',
   'Corosync cluster',
-  'One cluster: its problems, nodes and links. Details are in the rows below.',
+  'One cluster: its quorum, problems, nodes and links.',
   [
-    problems('cluster="$cluster",'),
-    panel({
+    createPanel({
+      type: 'stat',
+      title: 'Quorum',
+      description: 'Whether any reachable node has quorum.',
+      queries: { quorate: `max(${selectInCluster('corosync_quorum_quorate')})` },
+      width: 4,
+      height: 4,
+      mappings: { 1: ['quorate', NEUTRAL_COLOR], 0: ['LOST', 'red'] },
+    }),
+    createPanel({
+      type: 'stat',
+      title: 'Members',
+      description: 'Nodes in the largest partition.',
+      queries: { members: largestPartition },
+      width: 4,
+      height: 4,
+    }),
+    createPanel({
+      type: 'stat',
+      title: 'Nodes offline',
+      description: 'Configured nodes that are not in the largest partition.',
+      queries: {
+        offline: `max(count by (instance) (${selectInCluster('corosync_node_info')})) - ${largestPartition}`,
+      },
+      width: 4,
+      height: 4,
+      thresholds: colorFrom(1),
+    }),
+    createPanel({
+      type: 'stat',
+      title: 'Votes to spare',
+      description:
+        'Votes that the cluster can lose and keep quorum. A negative value is the number of votes that are missing.',
+      queries: {
+        spare: `max(${selectInCluster('corosync_votequorum_total_votes')} - ${selectInCluster('corosync_votequorum_quorum_votes')})`,
+      },
+      width: 4,
+      height: 4,
+      thresholds: colorBelow(1, 'orange'),
+    }),
+    createPanel({
+      type: 'stat',
+      title: 'Partitions',
+      description:
+        'Groups of reachable nodes that see each other. More than one is a network split.',
+      queries: {
+        partitions: `count(count_values("side", ${selectInCluster('corosync_membership_representative_node_id')}))`,
+      },
+      width: 4,
+      height: 4,
+      thresholds: colorFrom(2),
+    }),
+    createPanel({
+      type: 'stat',
+      title: 'Links down',
+      description:
+        'Links that are down, including those to offline nodes. Each pair of nodes counts once.',
+      queries: {
+        links: `ceil(sum((${selectInCluster('corosync_link_connected')} == bool 0) / on (instance, node_id) group_left () (1 + ${isReportedTwice})))`,
+      },
+      width: 4,
+      height: 4,
+      thresholds: colorFrom(1, 'orange'),
+    }),
+    createProblemTable('cluster="$cluster",'),
+    createPanel({
       ...nodes,
       type: 'stat',
       title: 'Nodes',
-      description: 'Whether each node has quorum, and if not, how far it answers.',
+      description:
+        'Whether each node has quorum, and otherwise whether Corosync and the exporter respond.',
       width: 8,
       text: 'value_and_name',
     }),
-    panel({
+    createPanel({
       ...nodes,
       type: 'state-timeline',
-      title: 'Nodes, over time',
-      description: 'The same as on the left.',
+      title: 'Node history',
+      description: 'The state of each node over time.',
       width: 16,
-    }),
-    panel({
-      type: 'stat',
-      title: 'Partitions',
-      description: 'Groups of nodes that reach each other. More than one is a split.',
-      queries: {
-        partitions: `count(count_values("side", ${at('corosync_membership_representative_node_id')}))`,
-      },
-      width: 8,
-      height: 4,
-      thresholds: bad(2),
-    }),
-    panel({
-      type: 'stat',
-      title: 'Votes to spare',
-      description: 'Votes that the cluster can lose and keep quorum.',
-      queries: {
-        spare: `clamp_min(max(${at('corosync_votequorum_total_votes')} - ${at('corosync_votequorum_quorum_votes')}), 0)`,
-      },
-      width: 8,
-      height: 4,
-      thresholds: badBelow(1, 'orange'),
-    }),
-    panel({
-      type: 'stat',
-      title: 'Links down',
-      description: 'Links between nodes of the same partition, counted once.',
-      queries: {
-        links: `ceil(sum((${at('corosync_link_connected')} == bool 0) * on (instance, node_id) group_left () ${at('corosync_membership_member')}) / 2)`,
-      },
-      width: 8,
-      height: 4,
-      thresholds: bad(1, 'orange'),
     }),
   ],
   {
     Network: [
-      panel({
+      createPanel({
         type: 'state-timeline',
-        title: 'Which partition is it in?',
+        title: 'Partition of each node',
         description:
-          'Nodes with the same number see each other. It is the id of the node that names the partition.',
-        queries: { '{{instance}}': at('corosync_membership_representative_node_id') },
+          'The node ID of the ring representative. Nodes with the same value are in the same partition.',
+        queries: {
+          '{{instance}}': selectInCluster('corosync_membership_representative_node_id'),
+        },
         width: 24,
         height: 7,
       }),
-      panel({
+      createPanel({
         type: 'state-timeline',
         title: 'Links that were down',
-        description: 'As both ends see them. Empty if all links worked.',
+        description: 'As seen from both ends. Empty if all links worked.',
         queries: {
-          '{{instance}} to {{node}}, link {{link}}': `${at('corosync_link_connected')} and min_over_time(${at('corosync_link_connected')}[$__range] @ end()) == 0`,
+          '{{instance}} to {{node}}, link {{link}}': `${selectInCluster('corosync_link_connected')} and min_over_time(${selectInCluster('corosync_link_connected')}[$__range] @ end()) == 0`,
         },
         width: 12,
         height: 10,
-        mappings: { 1: ['up', grey], 0: ['down', 'red'] },
+        mappings: { 1: ['up', NEUTRAL_COLOR], 0: ['down', 'red'] },
       }),
-      panel({
+      createPanel({
         type: 'timeseries',
         title: 'Link latency',
         description: 'Average round trip.',
         queries: {
-          '{{instance}} to {{node}}, link {{link}}': at(
+          '{{instance}} to {{node}}, link {{link}}': selectInCluster(
             'corosync_link_latency_seconds',
           ),
         },
@@ -110,61 +158,60 @@ export const cluster = dashboard(
         height: 10,
         unit: 's',
       }),
-      panel({
+      createPanel({
         type: 'timeseries',
         title: 'Token interval and timeout',
         description:
           'Corosync declares a node lost when the interval reaches the timeout.',
         queries: {
-          '{{instance}}': at('corosync_totem_token_interval_seconds'),
-          timeout: `max(${at('corosync_config_token_timeout_seconds')})`,
+          '{{instance}}': selectInCluster('corosync_totem_token_interval_seconds'),
+          timeout: `max(${selectInCluster('corosync_config_token_timeout_seconds')})`,
         },
         width: 12,
         height: 8,
         unit: 's',
       }),
-      panel({
+      createPanel({
         type: 'timeseries',
         title: 'Network trouble',
-        description:
-          'Tokens lost, messages sent again, and membership changes that took too long.',
+        description: 'Token losses, retransmitted messages and consensus timeouts.',
         queries: {
-          '{{instance}}: token lost': `increase(${at('corosync_totem_token_losses_total')}[$__rate_interval])`,
-          '{{instance}}: sent again': `increase(${at('corosync_totem_retransmits_total')}[$__rate_interval])`,
-          '{{instance}}: no consensus': `increase(${at('corosync_totem_consensus_timeouts_total')}[$__rate_interval])`,
+          '{{instance}}: token losses': `increase(${selectInCluster('corosync_totem_token_losses_total')}[$__rate_interval])`,
+          '{{instance}}: retransmits': `increase(${selectInCluster('corosync_totem_retransmits_total')}[$__rate_interval])`,
+          '{{instance}}: consensus timeouts': `increase(${selectInCluster('corosync_totem_consensus_timeouts_total')}[$__rate_interval])`,
         },
         width: 12,
         height: 8,
       }),
     ],
     'Votes and daemons': [
-      panel({
+      createPanel({
         type: 'timeseries',
         title: 'Votes',
         description: 'Votes in the partition of each node, and how many quorum needs.',
         queries: {
-          '{{instance}}': at('corosync_votequorum_total_votes'),
-          needed: `max(${at('corosync_votequorum_quorum_votes')})`,
+          '{{instance}}': selectInCluster('corosync_votequorum_total_votes'),
+          needed: `max(${selectInCluster('corosync_votequorum_quorum_votes')})`,
         },
         width: 12,
         height: 8,
       }),
-      panel({
+      createPanel({
         type: 'state-timeline',
-        title: 'Does the quorum device vote?',
+        title: 'Vote of the quorum device',
         description: 'Empty if no quorum device is configured.',
-        queries: { '{{instance}}': at('corosync_qdevice_cast_vote') },
+        queries: { '{{instance}}': selectInCluster('corosync_qdevice_cast_vote') },
         width: 12,
         height: 8,
-        mappings: yesNo,
+        mappings: yesNoMappings,
       }),
-      panel({
+      createPanel({
         type: 'state-timeline',
         title: 'Daemons that use Corosync',
         description:
           'Processes in each process group, such as those of Pacemaker and Proxmox.',
         queries: {
-          '{{group}} on {{node}}': `max by (group, node) (${at('corosync_cpg_group_members')})`,
+          '{{group}} on {{node}}': `max by (group, node) (${selectInCluster('corosync_cpg_group_members')})`,
         },
         width: 24,
         height: 10,
@@ -172,42 +219,46 @@ export const cluster = dashboard(
       }),
     ],
     'Corosync and the exporter': [
-      panel({
+      createPanel({
         type: 'state-timeline',
-        title: 'Does Corosync answer?',
+        title: 'Corosync is responding',
         description: 'As the exporter on the same node sees it.',
-        queries: { '{{instance}}': at('corosync_up') },
+        queries: { '{{instance}}': selectInCluster('corosync_up') },
         width: 12,
         height: 8,
-        mappings: yesNo,
+        mappings: yesNoMappings,
       }),
-      panel({
+      createPanel({
         type: 'timeseries',
-        title: 'Waits for the CPU',
-        description: 'Times that Corosync had to wait too long for the CPU.',
+        title: 'Scheduling pauses',
+        description:
+          'Times that Corosync was not scheduled for most of the token timeout.',
         queries: {
-          '{{instance}}': `increase(${at('corosync_scheduling_pauses_total')}[$__rate_interval])`,
+          '{{instance}}': `increase(${selectInCluster('corosync_scheduling_pauses_total')}[$__rate_interval])`,
         },
         width: 12,
         height: 8,
       }),
-      panel({
+      createPanel({
         type: 'timeseries',
-        title: 'Errors of the client libraries',
+        title: 'Dispatch and call errors',
         description: 'Calls and dispatches that did not return CS_OK.',
         queries: {
-          '{{instance}} {{call}} {{code}}': `increase(${at('corosync_call_errors_total')}[$__rate_interval]) > 0`,
-          '{{instance}} {{library}}_dispatch {{code}}': `increase(${at('corosync_dispatch_errors_total')}[$__rate_interval]) > 0`,
+          '{{instance}} {{call}} {{code}}': `increase(${selectInCluster('corosync_call_errors_total')}[$__rate_interval]) > 0`,
+          '{{instance}} {{library}}_dispatch {{code}}': `increase(${selectInCluster('corosync_dispatch_errors_total')}[$__rate_interval]) > 0`,
         },
         width: 12,
         height: 8,
       }),
-      panel({
+      createPanel({
         type: 'timeseries',
         title: 'Memory of the exporter',
         description: 'Resident memory.',
         queries: {
-          '{{instance}}': at('process_resident_memory_bytes', ',job="corosync"'),
+          '{{instance}}': selectInCluster(
+            'process_resident_memory_bytes',
+            ',job="corosync"',
+          ),
         },
         width: 12,
         height: 8,

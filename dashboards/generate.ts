@@ -1,13 +1,10 @@
-// Writes the dashboards beside this file: npm run dashboards. Import the JSON files
-// into Grafana; edit the others.
+// npm run dashboards: writes the JSON files that operators import into Grafana.
 import { writeFileSync } from 'node:fs';
-import { cluster } from './cluster.ts';
-import { clusters } from './clusters.ts';
-import { services } from './services.ts';
+import { clusterDashboard } from './cluster.ts';
+import { overviewDashboard } from './clusters.ts';
+import { servicesDashboard } from './services.ts';
 
-for (const each of [clusters, cluster, services]) {
-  writeFileSync(
-    new URL(`${each.uid}.json`, import.meta.url),
-    `${JSON.stringify(each, undefined, 2)}\n`,
-  );
+for (const dashboard of [overviewDashboard, clusterDashboard, servicesDashboard]) {
+  const file = new URL(`${dashboard.uid}.json`, import.meta.url);
+  writeFileSync(file, `${JSON.stringify(dashboard, undefined, 2)}\n`);
 }

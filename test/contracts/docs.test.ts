@@ -2,9 +2,9 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
-import { cluster } from '../../dashboards/cluster.ts';
-import { clusters } from '../../dashboards/clusters.ts';
-import { services } from '../../dashboards/services.ts';
+import { clusterDashboard } from '../../dashboards/cluster.ts';
+import { overviewDashboard } from '../../dashboards/clusters.ts';
+import { servicesDashboard } from '../../dashboards/services.ts';
 import { settings } from '../../exporter/config/config.ts';
 import { allChecks } from '../../exporter/health/catalog.ts';
 import { generatedFiles } from '../../scripts/generate/files.ts';
@@ -24,7 +24,7 @@ const documents = [
   'helpers/README.md',
   ...guides,
 ];
-const dashboards = [cluster, clusters, services];
+const dashboards = [clusterDashboard, overviewDashboard, servicesDashboard];
 const allRuleFiles = Object.values(alertingFiles).flatMap(({ rules }) => rules);
 const metricUsers = [
   ...allRuleFiles,

@@ -1,35 +1,44 @@
 import { readFileSync } from 'node:fs';
-import { test } from 'vitest';
+import { expect, test } from 'vitest';
 import { PacemakerReader } from '../../exporter/collectors/pacemaker/reader.ts';
 import { createDemo } from '../../exporter/demo/scenario.ts';
 import { ClusterMonitor } from '../../exporter/monitor/cluster-monitor.ts';
 import { answer, source } from '../collectors/pacemaker/situation.ts';
 import { exposeText } from '../support/expose-text.ts';
-import { testRules } from './alerts/promtool.ts';
+import { parseExposition, testRules } from './alerts/promtool.ts';
 
-const { panels }: { panels: { title: string; targets: { expr: string }[] }[] } =
-  JSON.parse(readFileSync('dashboards/corosync-services.json', 'utf8'));
+const panels: { title: string; targets: { expr: string }[] }[] = [
+  'services',
+  'cluster',
+].flatMap(
+  (name) => JSON.parse(readFileSync(`dashboards/corosync-${name}.json`, 'utf8')).panels,
+);
+
+const formatLabels = (labels: object) =>
+  `{${Object.entries(labels).map(([name, value]) => `${name}="${value}"`)}}`;
+
+const toInputSeries = (text: string, instance: string) =>
+  Object.entries(parseExposition(text, instance)).map(([series, value]) => ({
+    series,
+    values: `${value}`,
+  }));
 
 /**
- * What the exporter on node1 exposes, as series for promtool. `losses` is what the
- * scheduler says about a failure of that node.
+ * Returns the metrics for a recorded Pacemaker status, as input for promtool. `losses` is the
+ * helper's failover prediction for the node.
  */
-async function seriesIn(situation: string, instance = 'node1', losses = '') {
+async function exposeSituation(situation: string, instance = 'node1', losses = '') {
   const pacemaker = new PacemakerReader(
     source((name) => (name === 'losses' ? losses : answer(`${situation}-${name}`))),
   );
   const text = await exposeText(
     new ClusterMonitor({ corosync: createDemo(), join: false, sources: [pacemaker] }),
   )();
-  return [...text.matchAll(/^(\w+)(?:\{(.*)\})? (\S+)$/gm)].map(
-    ([, name, labels, value = '']) => ({
-      series: `${name}{${[`cluster="lab",instance="${instance}"`, labels].filter(Boolean).join()}}`,
-      values: value,
-    }),
-  );
+  return toInputSeries(text, instance);
 }
-/** Checks what a panel shows: the labels of its rows, and a value. */
-function check(
+
+/** Asserts the labels and values of the series that a panel shows. */
+function expectPanel(
   title: string,
   series: readonly { readonly series: string; readonly values: string }[],
   rows: readonly Readonly<Record<string, string | number>>[],
@@ -39,7 +48,7 @@ function check(
     .find((panel) => panel.title === title)
     ?.targets[0]?.expr.replaceAll('$cluster', 'lab');
   const exp_samples = rows.map(({ value = 1, ...labels }) => ({
-    labels: `{${Object.entries(labels).map(([label, text]) => `${label}="${text}"`)}}`,
+    labels: formatLabels(labels),
     value,
   }));
   testRules([], 15, [
@@ -51,79 +60,114 @@ function check(
 const places = (states: Readonly<Record<string, string>>) =>
   Object.entries(states).map(([resource, state]) => ({ resource, state }));
 
-test('where services run, and which could run on one node only', async () => {
+test('the placement panel shows where resources run, and which cannot fail over', async () => {
   const rows = { vip: 'node1 only', nginx: 'node1 only', ping: '3 nodes', db: 'node2' };
   const losses = ['vip', 'nginx'].map(
     (id) => `<reason resource="${id}" kind="ban" name="vip" nodes="node2 node3"/>`,
   );
-  const series = await seriesIn('banned', 'node1', losses.join(''));
-  check('Where does it run?', series, places(rows));
+  const series = await exposeSituation('banned', 'node1', losses.join(''));
+  expectPanel('Placement', series, places(rows));
 });
 
-test('a problem is one line that says since when, however many nodes report it', () => {
-  const problem = (instance: string, about: string, severity: string) =>
-    `corosync_exporter_problem{cluster="lab",instance="${instance}",about="${about}",problem="is missing",severity="${severity}"}`;
-  const row = {
+test('a problem is one row with its start and cause, however many nodes report it', () => {
+  const missing = (node: string) => ({
     cluster: 'lab',
-    instance: 'node1',
+    about: node,
     problem: 'is missing',
     severity: 'warning',
-  };
-  const series = [
-    { series: problem('node1', 'node3', 'warning'), values: '_x20 1x30' },
-    { series: problem('node2', 'node3', 'warning'), values: '_x24 1x30' },
-    { series: problem('node1', 'node4', 'warning'), values: '1x10 stale' },
-    // The exporter knows it for 11 minutes.
-    { series: problem('node1', 'node5', 'warning'), values: '_x40 1x10' },
-    {
-      series:
-        'corosync_exporter_alert{cluster="lab",instance="node1",about="node5",problem="is missing",severity="warning"}',
-      values: '_x40 660x10',
-    },
-    {
-      series:
-        'ALERTS_FOR_STATE{cluster="lab",alertname="CorosyncSplitBrain",severity="critical"}',
-      values: '540x80',
-    },
-    {
-      series:
-        'ALERTS_FOR_STATE{cluster="lab",alertname="CorosyncProblem",severity="critical"}',
-      values: '540x80',
-    },
-  ];
+  });
+  const identity = (node: string) => ({
+    cluster: 'lab',
+    check: 'CorosyncNodeMissing',
+    node,
+  });
+  const health = (node: string, state: string) => ({
+    ...missing(node),
+    ...identity(node),
+    state,
+  });
+  const advice = { cause: 'it crashed', command: 'ping node3' };
   const split = {
+    cluster: 'lab',
     alertname: 'CorosyncSplitBrain',
-    text: 'CorosyncSplitBrain',
-    instance: 'all nodes',
+    severity: 'critical',
   };
-  check(
-    'Problems',
-    series,
-    [
-      { ...row, about: 'node3', text: 'node3 is missing', value: 0 },
-      { ...row, about: 'node5', text: 'node5 is missing', value: 60_000 },
-      { ...split, cluster: 'lab', severity: 'critical', value: 540_000 },
-    ],
-    '12m',
+  const series = (name: string, labels: object, value = 1) => ({
+    series: name + formatLabels(labels),
+    values: `${value}x50`,
+  });
+  const instance = 'node1';
+  const input = [
+    ...['node1', 'node2'].flatMap((reporter) => [
+      series('corosync_health_check', {
+        ...health('node3', 'firing'),
+        instance: reporter,
+      }),
+      series('corosync_health_check_info', {
+        ...identity('node3'),
+        ...advice,
+        instance: reporter,
+      }),
+      series('corosync_exporter_problem', { ...missing('node3'), instance: reporter }),
+      series(
+        'corosync_exporter_alert',
+        { ...missing('node3'), instance: reporter },
+        660,
+      ),
+    ]),
+    series('corosync_health_check', { ...health('node4', 'pending'), instance }),
+    // Only an exporter of 0.6.0 reports this one.
+    series('corosync_exporter_problem', { ...missing('node5'), instance }),
+    series('ALERTS_FOR_STATE', split, 540),
+    series('ALERTS_FOR_STATE', { ...split, alertname: 'CorosyncProblem' }, 540),
+  ];
+  const rows = [
+    { ...health('node3', 'firing'), ...advice, instance, value: 60_000 },
+    { ...health('node4', 'pending'), instance, value: 0 },
+    { ...missing('node5'), check: 'is missing', instance, value: 0 },
+    { ...split, check: 'CorosyncSplitBrain', value: 540_000 },
+  ];
+  expectPanel('Problems', input, rows, '12m');
+});
+
+test('the first row of the cluster dashboard shows a lost quorum, the offline nodes and their links', async () => {
+  const corosync = createDemo();
+  const expose = exposeText(new ClusterMonitor({ corosync, join: false }));
+  await expose();
+  corosync.join([1, 2]);
+  const text = await expose();
+  const series = toInputSeries(text, 'node1');
+  const linksDown = text.match(/^corosync_link_connected.* 0$/gm)?.length ?? 0;
+  expect(linksDown).toBeGreaterThan(0);
+  const expected = {
+    Quorum: 0,
+    Members: 2,
+    'Nodes offline': 3,
+    'Votes to spare': -1,
+    'Links down': linksDown,
+  };
+  for (const [title, value] of Object.entries(expected))
+    expectPanel(title, series, [{ value }]);
+});
+
+test('a remote node is not listed as a problem', async () => {
+  expectPanel('Problems', await exposeSituation('remote-node'), []);
+});
+
+test('the placement panel ignores a node without quorum', async () => {
+  const cutOff = (await exposeSituation('standby', 'node1')).map(
+    ({ series, values }) => ({
+      series,
+      values: series.startsWith('corosync_quorum_quorate') ? '0' : values,
+    }),
   );
-});
-
-test('a remote node is no problem', async () => {
-  check('Problems', await seriesIn('remote-node'), []);
-});
-
-test('a node without quorum is not believed', async () => {
-  const cutOff = (await seriesIn('standby', 'node1')).map(({ series, values }) => ({
-    series,
-    values: series.startsWith('corosync_quorum_quorate') ? '0' : values,
-  }));
   const rows = { vip: 'node1', nginx: 'node1', ping: '3 nodes', db: 'node2' };
-  const series = [...cutOff, ...(await seriesIn('healthy', 'node2'))];
-  check('Where does it run?', series, places(rows));
+  const series = [...cutOff, ...(await exposeSituation('healthy', 'node2'))];
+  expectPanel('Placement', series, places(rows));
 });
 
-/** What a query of the overview shows for each cluster. */
-function checkOverview(
+/** Asserts the value that a query of the overview has for each cluster. */
+function expectOverview(
   panel: number,
   query: number,
   series: Readonly<Record<string, number>>,
@@ -166,8 +210,8 @@ test('the overview shows clusters that are down, and a timeline only of clusters
     [node('corosync_quorum_quorate', 'half', 1)]: 0,
     ...healthy('whole'),
   };
-  checkOverview(1, 2, series, { dead: 0, stopped: 0, half: 1, whole: 2 });
-  checkOverview(2, 0, series, { dead: 0, stopped: 0, half: 0.5 });
+  expectOverview(1, 2, series, { dead: 0, stopped: 0, half: 1, whole: 2 });
+  expectOverview(2, 0, series, { dead: 0, stopped: 0, half: 0.5 });
 });
 
 test('the overview shows the worst alert of each cluster', () => {
@@ -181,5 +225,5 @@ test('the overview shows the worst alert of each cluster', () => {
     [alert('ProxmoxGuestDown', 'guests', 'warning')]: 1,
     [alert('DiskFull', 'other', 'critical')]: 1,
   };
-  checkOverview(1, 0, series, { lost: 2, late: 1, guests: 1 });
+  expectOverview(1, 0, series, { lost: 2, late: 1, guests: 1 });
 });

@@ -1,0 +1,210 @@
+/** Returns a selector for a metric of the selected cluster. `labels` starts with a comma. */
+export const selectInCluster = (name: string, labels = ''): string =>
+  `${name}{cluster="$cluster"${labels}}`;
+
+/** The data source of all panels, which a dashboard variable selects. */
+export const datasource = { type: 'prometheus', uid: '${datasource}' };
+
+/** The neutral color of Grafana's theme. Only faults get another color. */
+export const NEUTRAL_COLOR = 'text';
+
+interface Threshold {
+  readonly color: string;
+  readonly value: number | null;
+}
+
+/** The text and color to show for a value, or for a /regular expression/. */
+export type ValueMappings = Readonly<
+  Record<string, readonly [text: string | undefined, color: string]>
+>;
+
+/** The description of a panel, from which `createPanel()` builds Grafana's JSON. */
+export interface PanelOptions {
+  readonly type: 'stat' | 'timeseries' | 'state-timeline' | 'table';
+  readonly title: string;
+  readonly description: string;
+  /** PromQL expressions by their legend, in which {{label}} stands for a label value. */
+  readonly queries: Readonly<Record<string, string>>;
+  readonly width: number;
+  readonly height: number;
+  readonly unit?: string;
+  /** What a stat shows: its value, the name of the series, or both. */
+  readonly text?: 'value' | 'name' | 'value_and_name';
+  /** The text to show if there is no series. */
+  readonly empty?: string;
+  readonly thresholds?: readonly Threshold[];
+  readonly mappings?: ValueMappings;
+  /**
+   * A state-timeline has a row for each value of the first label, and shows the second
+   * label in it.
+   */
+  readonly states?: readonly [row: string, state: string];
+  readonly transformations?: readonly object[];
+  readonly columns?: readonly object[];
+  /** The initial sort order of a table. */
+  readonly sortBy?: readonly { readonly displayName: string; readonly desc: boolean }[];
+}
+
+/** Returns thresholds that color the values from this one upwards. */
+export const colorFrom = (from: number, color = 'red'): Threshold[] => [
+  { color: NEUTRAL_COLOR, value: null },
+  { color, value: from },
+];
+
+/** Returns thresholds that color the values below this one. */
+export const colorBelow = (value: number, color = 'red'): Threshold[] => [
+  { color, value: null },
+  { color: NEUTRAL_COLOR, value },
+];
+
+const panelOptions = {
+  stat: {
+    colorMode: 'value',
+    graphMode: 'none',
+    orientation: 'horizontal',
+    reduceOptions: { calcs: ['lastNotNull'], values: false },
+  },
+  timeseries: {
+    legend: { showLegend: true, displayMode: 'list', placement: 'bottom', calcs: [] },
+    tooltip: { mode: 'multi', sort: 'desc' },
+  },
+  'state-timeline': {
+    showValue: 'auto',
+    rowHeight: 0.8,
+    legend: { showLegend: false, displayMode: 'list', placement: 'bottom' },
+    tooltip: { mode: 'single' },
+  },
+  table: { showHeader: true, cellHeight: 'sm' },
+};
+const fieldOptions = {
+  stat: {},
+  timeseries: { lineWidth: 1, fillOpacity: 10, showPoints: 'never', spanNulls: false },
+  'state-timeline': { lineWidth: 0, fillOpacity: 70 },
+  table: { align: 'auto' },
+};
+
+/** The JSON of a Grafana panel. The dashboard assigns its ID and position. */
+export interface Panel {
+  readonly gridPos: {
+    readonly x: number;
+    readonly y: number;
+    readonly w: number;
+    readonly h: number;
+  };
+  readonly [key: string]: unknown;
+}
+
+/** Builds the JSON of a Grafana panel. */
+export function createPanel({
+  type,
+  title,
+  description,
+  queries,
+  width,
+  height,
+  unit,
+  text = 'value',
+  empty = type === 'stat' ? 'unknown' : undefined,
+  thresholds = [{ color: NEUTRAL_COLOR, value: null }],
+  mappings = {},
+  states,
+  transformations = states && pivotStates(...states),
+  columns,
+  sortBy,
+}: PanelOptions): Panel {
+  const table = type === 'table';
+  const targets = Object.entries(queries).map(([legendFormat, expr], i) => ({
+    refId: String.fromCharCode(65 + i),
+    datasource,
+    expr,
+    legendFormat,
+    // The default of 15 seconds is too short if Prometheus scrapes once a minute.
+    ...(expr.includes('$__rate_interval') && { interval: '1m' }),
+    ...((table || states) && { format: 'table' }),
+    instant: table || type === 'stat',
+    range: !(table || type === 'stat'),
+  }));
+  return {
+    type,
+    title,
+    description,
+    datasource,
+    targets,
+    gridPos: { x: 0, y: 0, w: width, h: height },
+    options: {
+      ...panelOptions[type],
+      ...(type === 'stat' && { textMode: text }),
+      ...(sortBy && { sortBy }),
+    },
+    fieldConfig: {
+      defaults: {
+        ...(unit && { unit }),
+        ...((type === 'stat' || type === 'table') && {
+          color: { mode: 'thresholds' },
+          thresholds: { mode: 'absolute', steps: thresholds },
+        }),
+        // With thresholds, Grafana ignores the mappings of a state-timeline.
+        ...(type === 'state-timeline' && {
+          color: { mode: 'fixed', fixedColor: NEUTRAL_COLOR },
+        }),
+        ...(empty && { noValue: empty }),
+        mappings: toValueMappings(mappings),
+        custom: fieldOptions[type],
+      },
+      overrides: columns ?? [],
+    },
+    ...(transformations && { transformations }),
+  };
+}
+
+/** Converts mappings into Grafana's value mappings. */
+export const toValueMappings = (mappings: ValueMappings): object[] =>
+  Object.entries(mappings).map(([value, [text, color]], index) => {
+    const result = { text, color, index };
+    return value.startsWith('/')
+      ? { type: 'regex', options: { pattern: value, result } }
+      : { type: 'value', options: { [value]: result } };
+  });
+
+/** Returns the transformations that turn two labels into the rows and states of a timeline. */
+function pivotStates(row: string, state: string): object[] {
+  return [
+    {
+      id: 'groupingToMatrix',
+      options: {
+        columnField: row,
+        rowField: 'Time',
+        valueField: state,
+        emptyValue: 'null',
+      },
+    },
+    // Grafana 10 treats the times as text.
+    {
+      id: 'convertFieldType',
+      options: {
+        fields: {},
+        conversions: [{ targetField: `Time\\${row}`, destinationType: 'time' }],
+      },
+    },
+  ];
+}
+
+/** Returns the field override that names and styles one column of a table. */
+export function createColumn(
+  name: string,
+  displayName: string,
+  properties: Readonly<Record<string, unknown>> = {},
+): object {
+  const colored = properties.thresholds !== undefined && {
+    'custom.cellOptions': { type: 'color-text' },
+  };
+  return {
+    matcher: { id: 'byName', options: name },
+    properties: Object.entries({ displayName, ...properties, ...colored }).map(
+      ([id, value]) => ({ id, value }),
+    ),
+  };
+}
+
+/** Shows 1 as "yes", and 0 as a red "no". */
+export const yesNoMappings = { 1: ['yes', NEUTRAL_COLOR], 0: ['no', 'red'] } as const;
