@@ -25,7 +25,7 @@ export type CmapConnection = Pick<Cmap, CommonMethods | 'get' | 'keys' | 'track'
  * The exporter's access to the local Corosync: its IPC services and its files. `--demo`
  * and the unit tests use a simulated implementation.
  */
-export interface CorosyncClient {
+export interface CorosyncClient extends CorosyncFiles {
   quorum(): Promise<QuorumConnection>;
   votequorum(): Promise<VotequorumConnection>;
   cpg(): Promise<CpgConnection>;
@@ -35,6 +35,10 @@ export interface CorosyncClient {
    * after the timeout.
    */
   readable(descriptors: readonly number[], timeoutMs: number): Promise<boolean>;
+}
+
+/** Access to the files that the local Corosync depends on. */
+export interface CorosyncFiles {
   /** Whether Corosync can write to its state directory. Undefined if that is unknown. */
   canWrite(stateDir: string): Promise<boolean | undefined>;
   /** Reads corosync.conf. Resolves to undefined if the exporter cannot read the file. */

@@ -15,10 +15,7 @@ import type { CorosyncState } from '../collectors/corosync/state.ts';
 import { readSelectedStats, StatsMap } from '../collectors/corosync/stats.ts';
 import { readCorosync2Totem, TotemReader } from '../collectors/corosync/totem.ts';
 import { hasFlag } from '../collectors/corosync/votequorum.ts';
-import type {
-  CorosyncClient,
-  VotequorumConnection,
-} from '../corosync-client/client.ts';
+import type { CorosyncFiles, VotequorumConnection } from '../corosync-client/client.ts';
 import type { ClusterEvent, CorosyncOutage } from '../model/event.ts';
 import type { Node } from '../model/node.ts';
 import type { DuplicateNodeState, PeersState } from '../model/peers.ts';
@@ -71,7 +68,7 @@ export interface SnapshotListener {
 /** What a `SnapshotReader` reads, and where its events go. */
 export interface SnapshotReaderOptions {
   readonly session: CorosyncSession;
-  readonly files: Pick<CorosyncClient, 'canWrite' | 'readFile' | 'unreadFiles'>;
+  readonly files: CorosyncFiles;
   readonly listener: SnapshotListener;
   /**
    * Sends a CPG message, and resolves when Corosync has accepted it. It is called only if
