@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { PacemakerReader } from '../../exporter/collectors/pacemaker/reader.ts';
-import { createDemo } from '../../exporter/demo/scenario.ts';
+import { createDemo, setLink } from '../../exporter/demo/scenario.ts';
 import { ClusterMonitor } from '../../exporter/monitor/cluster-monitor.ts';
 import { answer, source } from '../collectors/pacemaker/situation.ts';
 import { exposeText } from '../support/expose-text.ts';
@@ -116,6 +116,7 @@ test('a problem is one row with its start and cause, however many nodes report i
       ),
     ]),
     series('corosync_health_check', { ...health('node4', 'pending'), instance }),
+    series('corosync_exporter_problem', { ...missing('node4'), instance }),
     // Only an exporter of 0.6.0 reports this one.
     series('corosync_exporter_problem', { ...missing('node5'), instance }),
     series('ALERTS_FOR_STATE', split, 540),
@@ -135,6 +136,7 @@ test('the first row of the cluster dashboard shows a lost quorum, the offline no
   const expose = exposeText(new ClusterMonitor({ corosync, join: false }));
   await expose();
   corosync.join([1, 2]);
+  for (const id of [3, 4, 5]) setLink(corosync, id, 0, false);
   const text = await expose();
   const series = toInputSeries(text, 'node1');
   const linksDown = text.match(/^corosync_link_connected.* 0$/gm)?.length ?? 0;

@@ -21,11 +21,15 @@ test('publishes changes to the disks and replication jobs of a guest', async () 
     ...settings,
     [name]: 'scsi0: ceph:vm-1-disk-0',
   });
-  await read(proxmox).toMatchObject({ guests: [{ ties: [] }] });
+  await read(proxmox).toMatchObject({ guests: [{ restrictions: [] }] });
   writePveFiles({ [name]: 'scsi0: tank:vm-1-disk-0' });
-  await read(proxmox).toMatchObject({ guests: [{ ties: [{ nodes: [] }] }] });
+  await read(proxmox).toMatchObject({
+    guests: [{ restrictions: [{ allowedNodes: [] }] }],
+  });
   writePveFiles({ 'replication.cfg': 'local: 100-0\n\ttarget node1\n' });
-  await read(proxmox).toMatchObject({ guests: [{ ties: [{ nodes: ['node1'] }] }] });
+  await read(proxmox).toMatchObject({
+    guests: [{ restrictions: [{ allowedNodes: ['node1'] }] }],
+  });
 });
 
 test('accepts Windows line endings', async () => {
@@ -38,15 +42,15 @@ test('accepts Windows line endings', async () => {
     ...status({ 'vm:100': started('node3') }),
     ...Object.fromEntries(files),
   });
-  await read(proxmox).toMatchObject({ guests: [{ ties: [] }] });
+  await read(proxmox).toMatchObject({ guests: [{ restrictions: [] }] });
 });
 
 test('treats the HA manager as alive while its timestamp changes, even if its clock is wrong', async () => {
   const guests = { 'vm:100': started('node3') };
   const proxmox = start(status(guests, { timestamp: seconds() - 100 }));
-  await read(proxmox).toMatchObject({ alive: false });
+  await read(proxmox).toMatchObject({ isManagerActive: false });
   writePveFiles(status(guests, { timestamp: seconds() - 90 }));
-  await read(proxmox).toMatchObject({ alive: true });
+  await read(proxmox).toMatchObject({ isManagerActive: true });
 });
 
 test('has no open file in /etc/pve and no child process between iterations', async () => {
@@ -111,14 +115,16 @@ test('publishes guest states and storages only from recent pvestatd reports', as
   const proxmox = start(files);
   await read(proxmox).toMatchObject({
     guests: [{ id: 'vm:100', running: false, condition: 'io-error' }],
-    outside: { node1: 1, node2: 1, node3: 2 },
+    unmanagedGuestCounts: { node1: 1, node2: 1, node3: 2 },
   });
   const text = readFileSync(file, 'utf8');
   expect(text).toContain('\n==> reached\nnode1 ceph\nnode2 local\n');
   expect(text).toContain('\nvm:102 node1 template\n');
   expect(text).not.toContain('secret');
   const state = proxmox.read([1, 2, 3]) as ProxmoxState;
-  expect(failoverOf('node1', state).get('vm:100')?.[0]).toMatch(/^scsi0 .*ceph.*node2/);
+  expect(failoverOf('node1', state).get('vm:100')?.cause).toMatch(
+    /^scsi0 .*ceph.*node2/,
+  );
 });
 
 test('parses the .rrd format of Proxmox VE 8', async () => {
@@ -143,9 +149,13 @@ test('finds the guest that runs the quorum device server, by address or name', a
     'nodes/node3/qemu-server/102.conf': 'name: qnetd\n',
   };
   const proxmox = start({ ...files, 'corosync.conf': device('192.0.2.5') });
-  await read(proxmox).toMatchObject({ device: { guest: 'vm:101', node: 'node2' } });
+  await read(proxmox).toMatchObject({
+    qdeviceServer: { guest: 'vm:101', node: 'node2' },
+  });
   writePveFiles({ 'corosync.conf': device('qnetd') });
-  await read(proxmox).toMatchObject({ device: { guest: 'vm:102', node: 'node3' } });
+  await read(proxmox).toMatchObject({
+    qdeviceServer: { guest: 'vm:102', node: 'node3' },
+  });
   writePveFiles({ 'corosync.conf': 'totem {\n}\n' });
-  await read(proxmox).toMatchObject({ device: undefined });
+  await read(proxmox).toMatchObject({ qdeviceServer: undefined });
 });
