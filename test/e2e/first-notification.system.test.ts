@@ -1,62 +1,71 @@
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { findTextDefects } from '../fault-injection/alert-text.ts';
+import { Alertmanager, type DeliveredAlert } from '../lab/alertmanager.ts';
 import { Exporter } from '../lab/exporter.ts';
 import { Lab } from '../lab/lab.ts';
 import { Prometheus } from '../lab/prometheus.ts';
 
 let lab: Lab;
 let prometheus: Prometheus;
-/** What somebody's telephone has received. */
-let messages = '';
-const phone = `require('http').createServer((request, response) => {
-  request.pipe(process.stdout, { end: false });
-  request.on('end', () => response.end());
-}).listen(9099, '127.0.0.1')`;
+let alertmanager: Alertmanager;
 
 beforeAll(async () => {
   lab = await Lab.up({ nodes: 3 });
   await Exporter.onAll(lab);
-  const config = join(lab.folder, 'alertmanager.yml');
-  const example = /# (webhook_configs: .* url: )'.*'/;
-  writeFileSync(
-    config,
-    readFileSync('config/alertmanager.yml', 'utf8').replace(
-      example,
-      "$1'http://127.0.0.1:9099'",
-    ),
-  );
-  lab.spawnOutside('node', ['-e', phone]).stdout?.on('data', (data) => {
-    messages += data;
-  });
-  const flags = [
-    `--config.file=${config}`,
-    `--storage.path=${lab.folder}/alertmanager`,
-    '--web.listen-address=127.0.0.1:9093',
-    '--cluster.listen-address=',
-  ];
-  lab.spawnOutside('prometheus-alertmanager', flags, { stdio: 'ignore' });
+  alertmanager = new Alertmanager(lab);
   prometheus = new Prometheus(lab, { interval: '5s' });
+  await expect.poll(() => prometheus.query('corosync_up == 1')).toHaveLength(3);
 });
 afterAll(() => lab?.down());
 
-const received = () => messages;
-
-test('the test in the manual goes all the way, from the nodes to somebody', async () => {
-  await expect.poll(() => prometheus.query('corosync_up')).toHaveLength(3);
-  const manual = readFileSync('docs/install.md', 'utf8');
-  const [, rule = ''] = /alerts-test.yml <<'END'\n(.*?) {4}END/s.exec(manual) ?? [];
-  const folder = readdirSync(lab.folder).find((name) => name.startsWith('prometheus-'));
-  writeFileSync(join(lab.folder, `${folder}`, 'alerts-test.yml'), rule);
-  prometheus.process.kill('SIGHUP');
+async function waitForDelivery(alert: string): Promise<DeliveredAlert> {
   await expect
-    .poll(received, { timeout: 120_000 })
-    .toContain('"summary":"test: 3 nodes answer"');
+    .poll(() => alertmanager.findDelivery(alert), { timeout: 180_000 })
+    .toBeDefined();
+  return alertmanager.findDelivery(alert) as DeliveredAlert;
+}
+
+test('the test alert of the installation guide reaches the receiver', async () => {
+  const guide = readFileSync('docs/install.md', 'utf8');
+  const [, rules = ''] = /alerts-test.yml <<'END'\n(.*?) {4}END/s.exec(guide) ?? [];
+  writeFileSync(join(prometheus.configDirectory, 'alerts-test.yml'), rules);
+  prometheus.process.kill('SIGHUP');
+
+  const { annotations } = await waitForDelivery('Test');
+  expect(annotations.summary).toBe('test: 3 nodes are up');
 });
 
-test('a loss of quorum reaches somebody', async () => {
+test('an isolated node is notified as CorosyncNodeWithoutQuorum, not as a loss of quorum', async () => {
+  lab.partition([1, 2], [3]);
+
+  const alert = await waitForDelivery('CorosyncNodeWithoutQuorum');
+  expect(alert.labels).toMatchObject({
+    cluster: 'production',
+    severity: 'critical',
+    node: 'node3',
+    instance: 'node3',
+  });
+  expect(findTextDefects(alert)).toEqual([]);
+  expect(
+    await prometheus.query(
+      'last_over_time(ALERTS{alertname="CorosyncQuorumLost"}[1h])',
+    ),
+  ).toEqual([]);
+});
+
+test('a loss of quorum is notified with its cause and a next step, and then resolves', async () => {
   lab.partition([1], [2], [3]);
-  await expect
-    .poll(received, { timeout: 180_000 })
-    .toMatch(/"summary":"production: node\d has no quorum"/);
+
+  const alert = await waitForDelivery('CorosyncQuorumLost');
+  expect(alert.labels).toMatchObject({ cluster: 'production', severity: 'critical' });
+  expect(alert.annotations.summary).toBe('production: quorum lost');
+  expect(alert.annotations.description).toMatch(
+    / Cause: .+\. Next step, on node\d: \S/,
+  );
+  expect(findTextDefects(alert)).toEqual([]);
+
+  lab.heal();
+  await expect.poll(() => prometheus.firing()).not.toContain('CorosyncQuorumLost');
 });

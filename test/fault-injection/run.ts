@@ -1,222 +1,242 @@
-// Real faults, a real Prometheus, the shipped alerts: npm run drill [PATTERN]. Writes
-// docs/reports/alerts.md.
-import { copyFileSync, mkdtempSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+// npm run test:faults -- [PATTERN] [--parallel N]
+// Injects faults into real clusters, and verifies the alerts of a real Prometheus with the
+// shipped rules. A run of all faults writes docs/reports/alerts.md.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { stringify } from 'yaml';
 import { table, writeReport } from '../../bench/report.ts';
-import { configFilePath, program } from '../lab/exporter.ts';
-import { Lab } from '../lab/lab.ts';
 import { until } from '../lab/processes.ts';
-import { Prometheus } from '../lab/prometheus.ts';
-import { addQdevice } from '../lab/qdevice.ts';
-import { type Site, siteOf } from '../lab/site.ts';
-import { type Fault, faults as known } from './faults.ts';
+import { matchesAlertName } from '../lab/prometheus.ts';
+import { findCheckId, findTextDefects, formatAlertText } from './alert-text.ts';
+import { corosyncFaults } from './corosync-faults.ts';
+import type { Fault } from './fault.ts';
+import {
+  type MonitoredCluster,
+  parseFiringCheckIds,
+  runCheckCommand,
+  saveLogs,
+  withMonitoredCluster,
+} from './monitored-cluster.ts';
+import { pacemakerFaults } from './pacemaker-faults.ts';
+import { proxmoxFaults } from './proxmox-faults.ts';
+import { exitWithSummary, parseRunOptions, runScenarios } from './scheduler.ts';
 
-/** So many clusters at once. */
-const WORKERS = 7;
-/** Seconds. A pause or a lost packet counts for three minutes, and any problem for 90 s more. */
-const LIMIT_GONE = 300;
-
-const slow = known.filter(({ slowly }) => slowly);
-const faults = [
-  ...known.map((fault) => ({ ...fault, interval: 15 })),
-  ...slow.map((fault) => ({
-    ...fault,
-    name: `${fault.name}, scraped once a minute`,
-    interval: 60,
-    within: (fault.within ?? 60) + 120,
-  })),
-];
-
-/** Says for an hour what happened. */
-const isLasting = (alert: string) => alert.endsWith(' vanished');
+/** A fault with a scrape interval, and the time limits for that interval. */
+interface FaultCase extends Fault {
+  readonly intervalSeconds: number;
+  readonly firesWithinSeconds: number;
+  readonly resolvesWithinSeconds: number;
+}
 
 interface Outcome {
-  readonly fault: string;
-  /** What fired, and after how many seconds. */
-  readonly fired: ReadonlyMap<string, number>;
-  readonly problems: readonly string[];
-  /** Seconds from the repair until no alert was left. */
-  readonly gone: number;
+  /** The seconds from the injection until each alert fired. */
+  readonly firedAfterSeconds: ReadonlyMap<string, number>;
+  /** The seconds from the repair until the alerts had resolved. */
+  readonly resolvedAfterSeconds: number;
+  readonly failures: readonly string[];
 }
 
-/**
- * Copies the logs of Corosync and the exporters, which go with the lab, and returns
- * where they are.
- */
-function keepLogs({ lab, exporters }: Site): string {
-  const folder = mkdtempSync(join(tmpdir(), 'drill-'));
-  for (const { name, logFile } of lab.nodes)
-    copyFileSync(logFile, join(folder, `${name}-corosync.log`));
-  for (const { nodeid, lines } of exporters)
-    writeFileSync(join(folder, `node${nodeid}-exporter.log`), lines.join('\n'));
-  return folder;
+/** CorosyncNodeVanished reports a past event, so it fires for an hour despite the repair. */
+const outlastsRepair = (alert: string): boolean =>
+  matchesAlertName(alert, 'CorosyncNodeVanished');
+
+function createCase(fault: Fault, hasSlowScrapes: boolean): FaultCase {
+  // A scrape and an evaluation can each be a minute away.
+  const extraSeconds = hasSlowScrapes ? 120 : 0;
+  return {
+    ...fault,
+    name: hasSlowScrapes ? `${fault.name}, scraped once a minute` : fault.name,
+    intervalSeconds: hasSlowScrapes ? 60 : 15,
+    firesWithinSeconds: (fault.firesWithinSeconds ?? 60) + extraSeconds,
+    resolvesWithinSeconds: (fault.resolvesWithinSeconds ?? 90) + extraSeconds,
+  };
 }
 
-/** What Prometheus knows, and `check` does not say on any node. */
-async function unheardIn({ lab }: Site, firing: readonly string[]): Promise<string[]> {
-  const answers = await Promise.all(
-    lab.nodes.map(async ({ nodeid, stateDir }) => {
-      const args = [`STATE_DIRECTORY=${stateDir}`, program, 'check'];
-      return (await lab.exec(nodeid, 'env', args)).stdout;
-    }),
+/** Lists the required alerts that have not fired by `deadlineMs`. */
+function findMissingAlerts(
+  { requiredAlerts, requiresOnlyOne }: Fault,
+  { recorder }: MonitoredCluster,
+  deadlineMs: number,
+): readonly string[] {
+  const missing = requiredAlerts.filter(
+    (alert) => (recorder.findFirstFiredAtMs(alert) ?? Infinity) > deadlineMs,
   );
-  const text = answers.join();
-  // "node1 and node2 have no quorum"
-  const wordsOf = (alert: string) => alert.replace(/ (is|has|does) /, ' ').split(' ');
-  return firing
-    .filter((alert) => !/^Corosync[A-Z]/.test(alert))
-    .filter((alert) => !wordsOf(alert).every((word) => text.includes(word)));
+  return requiresOnlyOne && missing.length < requiredAlerts.length ? [] : missing;
 }
 
-async function drill(fault: (typeof faults)[number]): Promise<Outcome> {
-  const {
-    name,
-    interval,
-    qdevice,
-    services,
-    sbd,
-    guests,
-    hurried,
-    meant,
-    alerts,
-    within = 60,
-    follow = [],
-  } = fault;
-  const lab = await Lab.up({
-    nodes: qdevice ? 2 : 3,
-    links: 2,
-    ...(qdevice && { configure: addQdevice }),
-  });
-  try {
-    const problems = meant
-      ? { [meant]: 'never' }
-      : Object.fromEntries(alerts.map((alert) => [alert, '2m']));
-    for (const { nodeid } of hurried || meant ? lab.nodes : [])
-      writeFileSync(configFilePath(lab, nodeid), stringify({ problems }));
-    const site = await siteOf(lab, fault);
-    const prometheus = new Prometheus(lab, { interval: `${interval}s` });
-    const started = Date.now();
-    await fault.prepare?.(site);
-    // The first failure and the first daemon that is missing need something to compare
-    // with.
-    const healthy = [
-      'corosync_votequorum_total_votes == corosync_votequorum_expected_votes',
-      services && 'pacemaker_failover_ready{resource="ping"} == 1',
-      sbd && 'corosync_cpg_group_members{group="sbd:cluster",node="node1"} == 1',
-      sbd && 'min by (instance) (sbd_device_up) == 1',
-      guests && 'proxmox_ha_failover_ready == 1',
-    ];
-    const onAll = healthy
-      .filter(Boolean)
-      .map((each) => `count(${each}) == ${lab.nodes.length}`);
-    const isHealthy = async () =>
-      (await prometheus.query(onAll.join(' and '))).length > 0;
-    if (!(await until(isHealthy, 180_000, 1_000)))
-      throw new Error('the cluster did not become healthy');
-    // A new Prometheus shows no alert before the second evaluation.
-    await sleep(started + 2 * 60_000 - Date.now());
+/** Lists the alerts that have fired without reason. CorosyncProblem is always one of them. */
+function findUnexpectedAlerts(
+  { requiredAlerts, allowedAlerts = [] }: Fault,
+  { recorder }: MonitoredCluster,
+): readonly string[] {
+  const expected = [...requiredAlerts, ...allowedAlerts];
+  return [...recorder.firstFiredAtMs.keys()].filter(
+    (alert) =>
+      !expected.some((each) => matchesAlertName(alert, each)) &&
+      !(requiredAlerts.length > 0 && outlastsRepair(alert)),
+  );
+}
 
-    const begin = Date.now();
-    const seconds = () => Math.round((Date.now() - begin) / 1000);
-    const fired = new Map<string, number>();
-    let firing: readonly string[] = [];
-    const watch = setInterval(async () => {
-      firing = await prometheus.firing();
-      for (const alert of firing) if (!fired.has(alert)) fired.set(alert, seconds());
-    }, 1_000);
-    await fault.inject(site);
-    if (alerts.length > 0)
-      await until(
-        () => alerts.every((alert) => fired.has(alert)),
-        1000 * (within + 30),
-      );
-    // What else would fire?
-    await sleep(alerts.length > 0 ? 20_000 : 60_000);
-    const unheard = await unheardIn(site, firing);
-    await fault.repair?.(site);
-    const repaired = seconds();
-    await until(() => firing.every(isLasting), 1000 * (LIMIT_GONE + 30));
-    const gone = seconds() - repaired;
-    const ended = () =>
-      [...fired.keys()].filter((alert) => isLasting(alert) && !firing.includes(alert));
-    await until(() => ended().length === 0, 90_000);
-    clearInterval(watch);
-    if ((await prometheus.query('up')).length === 0)
-      throw new Error('Prometheus has ended');
-    const mistakes = [
-      ...unheard.map((alert) => `check does not say ${alert}`),
-      ...alerts
-        .filter((alert) => !((fired.get(alert) ?? Infinity) <= within))
-        .map((alert) => `${alert} came too late`),
-      ...[...fired.keys()]
-        .filter(
-          (alert) =>
-            ![...alerts, ...follow].includes(alert) &&
-            !(alerts.length > 0 && isLasting(alert)),
-        )
-        .map((alert) => `${alert} was not expected`),
-      ...ended().map((alert) => `${alert} ended early`),
-      ...(gone > LIMIT_GONE ? ['alerts stayed too long'] : []),
-    ];
-    if (mistakes.length > 0) console.log(`${name}: logs in ${keepLogs(site)}`);
-    return { fault: name, fired, problems: mistakes, gone };
-  } finally {
-    await lab.down();
+/** Verifies that `check`, over all nodes, names the same checks as the firing alerts. */
+async function compareWithCheckCommand(
+  { intervalSeconds }: FaultCase,
+  { site, recorder }: MonitoredCluster,
+): Promise<readonly string[]> {
+  const formatIds = (ids: readonly string[]): string =>
+    [...new Set(ids)].sort().join(', ') || 'nothing';
+  let inCheck = '';
+  let inPrometheus = '';
+  const agree = async (): Promise<boolean> => {
+    const running = site.exporters.filter(
+      ({ process }) => process.exitCode === null && process.signalCode === null,
+    );
+    const results = await Promise.all(
+      running.map(({ nodeid }) => runCheckCommand(site, nodeid)),
+    );
+    inCheck = formatIds(results.flatMap(({ stdout }) => parseFiringCheckIds(stdout)));
+    inPrometheus = formatIds(
+      recorder.firing.flatMap((alert) => findCheckId(alert.split(' ')[0] ?? '') ?? []),
+    );
+    return inCheck === inPrometheus;
+  };
+  // Prometheus lags by a scrape and up to two evaluations.
+  return (await until(agree, 3_000 * intervalSeconds, 5_000))
+    ? []
+    : [`check names ${inCheck}, but Prometheus has ${inPrometheus}`];
+}
+
+async function testFault(
+  fault: FaultCase,
+  cluster: MonitoredCluster,
+): Promise<Outcome> {
+  const { site, recorder } = cluster;
+  const injectedAtMs = Date.now();
+  const deadlineMs = injectedAtMs + 1000 * fault.firesWithinSeconds;
+  await fault.inject(site);
+  // Waiting beyond the deadline shows whether an alert is late or absent.
+  const haveAllFired = (): boolean =>
+    findMissingAlerts(fault, cluster, Date.now()).length === 0;
+  await until(haveAllFired, deadlineMs + 30_000 - Date.now(), 250);
+  // Gives unexpected alerts the time to fire.
+  await sleep(fault.requiredAlerts.length > 0 ? 20_000 : 60_000);
+  const disagreements = await compareWithCheckCommand(fault, cluster);
+
+  await fault.repair?.(site);
+  const repairedAtMs = Date.now();
+  const haveResolved = (): boolean => recorder.firing.every(outlastsRepair);
+  const resolveDeadlineMs = repairedAtMs + 1000 * fault.resolvesWithinSeconds;
+  await until(haveResolved, resolveDeadlineMs - Date.now(), 250);
+  let resolvedAtMs = Date.now();
+  // The repair itself can raise an alert, after a scrape and an evaluation.
+  if (fault.repair && (await until(() => !haveResolved(), 30_000, 250))) {
+    await until(haveResolved, resolveDeadlineMs - Date.now(), 250);
+    resolvedAtMs = Date.now();
   }
-}
+  const unresolved = recorder.firing.filter((alert) => !outlastsRepair(alert));
+  const findResolvedEarly = (): readonly string[] =>
+    [...recorder.firstFiredAtMs.keys()].filter(
+      (alert) => outlastsRepair(alert) && !recorder.isFiring(alert),
+    );
+  await until(() => findResolvedEarly().length === 0, 90_000, 250);
 
-const selected = faults.filter(({ name }) =>
-  new RegExp(process.argv[2] ?? '').test(name),
-);
-const queue = [...selected];
-const outcomes = new Map<string, Outcome>();
-await Promise.all(
-  Array.from({ length: WORKERS }, async (_, worker) => {
-    await sleep(5_000 * worker);
-    for (let fault = queue.shift(); fault !== undefined; fault = queue.shift()) {
-      const outcome = await drill(fault).catch((error: Error): Outcome => {
-        return {
-          fault: (fault as Fault).name,
-          fired: new Map(),
-          problems: [error.message],
-          gone: 0,
-        };
-      });
-      outcomes.set(fault.name, outcome);
-      console.log(
-        fault.name,
-        [...outcome.fired],
-        `gone after ${outcome.gone} s`,
-        outcome.problems,
-      );
-    }
-  }),
-);
-
-const results = selected.map(({ name }) => outcomes.get(name) as Outcome);
-if (selected.length === faults.length) {
-  const describe = (fired: Outcome['fired']) =>
-    [...fired].map(([alert, after]) => `${alert}: ${after} s`).join('<br>');
-  writeReport('alerts', 'Alerts under real faults', [
-    'Each fault was injected into a real cluster of its own, watched by a real Prometheus with the shipped alerts, which scraped every 15 seconds if nothing else is said. Times count from the fault until the alert was firing, and from the end of the repair until no alert was left but that of a node that vanished, which stays for an hour.',
-    'What waits for 15 minutes to four hours otherwise waited for two minutes, as exporter.yml said: services that start or cannot fail over, maintenance, and fencing that is off.',
-    'sbd, the HA manager of Proxmox VE and its file system were played: small programs did what the exporter sees of them.',
-    table(
-      ['fault', 'alerts', 'gone after'],
-      results.map(({ fault, fired, gone, problems }) => [
-        fault,
-        [describe(fired), ...problems].filter(Boolean).join('<br>') || 'none',
-        fired.size > 0 ? `${gone} s` : '',
+  const failures = [
+    ...findMissingAlerts(fault, cluster, deadlineMs).map(
+      (alert) => `${alert} did not fire within ${fault.firesWithinSeconds} s`,
+    ),
+    ...findUnexpectedAlerts(fault, cluster).map((alert) => `${alert} was not expected`),
+    ...disagreements,
+    ...new Set(recorder.alerts.flatMap(findTextDefects)),
+    ...unresolved.map(
+      (alert) => `${alert} did not resolve within ${fault.resolvesWithinSeconds} s`,
+    ),
+    ...findResolvedEarly().map((alert) => `${alert} resolved too early`),
+  ];
+  const outcome: Outcome = {
+    firedAfterSeconds: new Map(
+      Array.from(recorder.firstFiredAtMs, ([alert, atMs]) => [
+        alert,
+        Math.round((atMs - injectedAtMs) / 1000),
       ]),
     ),
+    resolvedAfterSeconds: Math.round((resolvedAtMs - repairedAtMs) / 1000),
+    failures,
+  };
+  printOutcome(fault, outcome, cluster);
+  return outcome;
+}
+
+const formatFiringTimes = ({ firedAfterSeconds }: Outcome): string[] =>
+  Array.from(firedAfterSeconds, ([alert, seconds]) => `${alert}: ${seconds} s`);
+
+function printOutcome(
+  { name }: Fault,
+  outcome: Outcome,
+  { site, recorder }: MonitoredCluster,
+): void {
+  const lines = [
+    ...formatFiringTimes(outcome),
+    `resolved after ${outcome.resolvedAfterSeconds} s`,
+    ...new Set(recorder.alerts.map(formatAlertText)),
+    ...outcome.failures.map((failure) => `FAILED ${failure}`),
+    ...(outcome.failures.length > 0 ? [`logs: ${saveLogs(site)}`] : []),
+  ];
+  console.log(`${[name, ...lines].join('\n').replaceAll('\n', '\n  ')}\n`);
+}
+
+function writeAlertsReport(
+  cases: readonly FaultCase[],
+  outcomes: ReadonlyMap<string, Outcome | Error>,
+): void {
+  const rows = cases.map(({ name, overrides = {} }) => {
+    const outcome = outcomes.get(name) as Outcome | Error;
+    const settings = Object.entries(overrides).map(
+      ([key, value]) => `<br>\`${key}: ${value}\``,
+    );
+    const fault = name + settings.join('');
+    if (outcome instanceof Error)
+      return [fault, `**failed:** ${outcome.message.split('\n')[0]}`, ''];
+    const lines = [
+      ...formatFiringTimes(outcome),
+      ...outcome.failures.map((failure) => `**failed:** ${failure}`),
+    ];
+    const hasFired = outcome.firedAfterSeconds.size > 0;
+    return [
+      fault,
+      lines.join('<br>') || 'none',
+      hasFired ? `${outcome.resolvedAfterSeconds} s` : '',
+    ];
+  });
+  writeReport('alerts', 'Alerts under real faults', [
+    '`npm run test:faults` injects each fault into a real cluster of its own. A real Prometheus evaluates the shipped rules, with intervals of 15 seconds unless the table says otherwise. [Notifications](notifications.md) covers the delivery through Alertmanager.',
+    'The test fails if a required alert is late or does not resolve, or if any other alert fires, including the fallback `CorosyncProblem`. `corosync-exporter check` must name the same checks as Prometheus. Each alert from a health check must have a summary, an impact, a cause, a next step and a runbook link.',
+    'Firing times count from the injection. Resolution times count from the end of the repair, and exclude `CorosyncNodeVanished`, which fires for an hour. Where a fault lists settings, they are the [overrides](../alerting.md#overrides) in its exporter.yml. All other checks have their default delays.',
+    'sbd, the HA manager of Proxmox VE and /etc/pve are simulated: small programs produce what the exporter reads from them.',
+    table(['fault', 'alerts, and when they fired', 'resolved after'], rows),
   ]);
 }
-const problems = results.flatMap(({ fault, problems }) =>
-  problems.map((problem) => `${fault}: ${problem}`),
+
+const faults: readonly Fault[] = [
+  corosyncFaults,
+  pacemakerFaults,
+  proxmoxFaults,
+].flatMap((group) => Object.values(group));
+const cases = [
+  ...faults.map((fault) => createCase(fault, false)),
+  ...faults
+    .filter(({ repeatWithSlowScrapes }) => repeatWithSlowScrapes)
+    .map((fault) => createCase(fault, true)),
+];
+const outcomes = await runScenarios(
+  cases.map((fault) => ({
+    name: fault.name,
+    estimatedSeconds: fault.firesWithinSeconds + fault.resolvesWithinSeconds,
+    run: () => withMonitoredCluster(fault, (cluster) => testFault(fault, cluster)),
+  })),
+  parseRunOptions(),
 );
-console.log(problems.length === 0 ? 'As expected.' : problems.join('\n'));
-// A fault that could not be injected can have left a timer.
-process.exit(problems.length === 0 ? 0 : 1);
+if (outcomes.size === cases.length) writeAlertsReport(cases, outcomes);
+exitWithSummary(
+  [...outcomes].flatMap(([name, outcome]) =>
+    (outcome instanceof Error ? [outcome.message] : outcome.failures).map(
+      (failure) => `${name}: ${failure}`,
+    ),
+  ),
+);

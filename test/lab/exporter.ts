@@ -2,145 +2,148 @@ import type { ChildProcess, SpawnOptions } from 'node:child_process';
 import { existsSync, readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { fileURLToPath } from 'node:url';
 import type { Lab } from './lab.ts';
+import { buildRelease, currentBuild, type Release } from './releases.ts';
 
-/** The built program. */
-export const program = fileURLToPath(
-  new URL('../../dist/exporter/main.js', import.meta.url),
-);
+/** The path of the exporter's executable, as `npm run build` creates it. */
+export const program: string = currentBuild.exporter;
 
+/** An exporter's response to one HTTP request. */
 export interface Scrape {
-  /** Milliseconds. */
+  /** The duration of the request, in milliseconds. */
   readonly took: number;
   readonly body: string;
-  /**
-   * The value of a series, written as in the exposition; undefined if it is not there.
-   */
+  /** Returns the value of a series, which must be written as in /metrics, if it exists. */
   value(series: string): number | undefined;
 }
 
-/** How its service starts it: with a folder that outlives restarts. */
-export const withStateDir = (lab: Lab, nodeid: number): SpawnOptions => ({
+/** Creates the spawn options for the exporter on a node. */
+export type SpawnOptionsFactory = (lab: Lab, nodeid: number) => SpawnOptions;
+
+/** Spawn options that give an exporter a persistent state directory, as its systemd unit does. */
+export const withStateDir: SpawnOptionsFactory = (lab, nodeid) => ({
   env: { ...process.env, STATE_DIRECTORY: lab.node(nodeid).stateDir },
 });
 
-/** The settings of the exporter on a node, if it has any. */
+/** Returns the path of exporter.yml on a node. An exporter reads it if it exists. */
 export const configFilePath = (lab: Lab, nodeid: number): string =>
   join(dirname(lab.node(nodeid).configFile), 'exporter.yml');
 
-const clock = new URL('clock.mjs', import.meta.url).href;
+const CLOCK_MODULE = new URL('clock.mjs', import.meta.url).href;
 
-/** Also with the clock of its node, which can be wrong. */
-export function withClock(lab: Lab, nodeid: number): SpawnOptions {
-  const { env } = withStateDir(lab, nodeid);
-  return { env: { ...env, NODE_OPTIONS: `--import ${clock}` } };
-}
+/** Spawn options with a state directory, and with the node's simulated clock. */
+export const withClock: SpawnOptionsFactory = (lab, nodeid) => ({
+  env: { ...withStateDir(lab, nodeid).env, NODE_OPTIONS: `--import ${CLOCK_MODULE}` },
+});
 
-/** An exporter that runs on a node of a lab. */
+/** An exporter process on a node of a lab. */
 export class Exporter {
   readonly nodeid: number;
   readonly process: ChildProcess;
-  /** Its log. */
+  /** The lines that the exporter has logged so far. */
   readonly lines: string[] = [];
   readonly #lab: Lab;
 
-  /** `prefix` is a command that starts it. */
+  /** Starts the exporter of a release. `prefix` is a wrapper command, such as setpriv. */
   constructor(
     lab: Lab,
     nodeid: number,
     options: SpawnOptions = {},
     prefix: readonly string[] = [],
+    release: Release = 'current',
   ) {
     this.#lab = lab;
     this.nodeid = nodeid;
     const file = configFilePath(lab, nodeid);
     const flags = existsSync(file) ? [`--config.file=${file}`] : [];
-    const [command = program, ...args] = [...prefix, program, ...flags];
+    const { exporter } = buildRelease(release);
+    const [command = exporter, ...args] = [...prefix, exporter, ...flags];
     this.process = lab.spawn(nodeid, command, args, {
       stdio: ['ignore', 'ignore', 'pipe'],
       ...options,
     });
-    let rest = '';
+    let incompleteLine = '';
     this.process.stderr?.setEncoding('utf8').on('data', (text: string) => {
-      const lines = (rest + text).split('\n');
-      rest = lines.pop() ?? '';
+      const lines = (incompleteLine + text).split('\n');
+      incompleteLine = lines.pop() ?? '';
       this.lines.push(...lines);
     });
   }
 
-  /** Starts one on each node and waits until all of them have met. */
+  /**
+   * Starts an exporter on every node, and waits until each one sees all of its peers.
+   * `releases` is in the order of the nodes.
+   */
   static async onAll(
     lab: Lab,
-    options: typeof withStateDir = () => ({}),
+    createOptions: SpawnOptionsFactory = () => ({}),
+    releases: readonly Release[] = [],
   ): Promise<Exporter[]> {
     const exporters = lab.nodes.map(
-      ({ nodeid }) => new Exporter(lab, nodeid, options(lab, nodeid)),
+      ({ nodeid }) =>
+        new Exporter(lab, nodeid, createOptions(lab, nodeid), [], releases[nodeid - 1]),
     );
     for (const exporter of exporters) await exporter.until(hasMetAll(lab));
     return exporters;
   }
 
+  /** Requests a path with curl, on the exporter's own node. */
   async scrape(path = '/metrics'): Promise<Scrape> {
-    const curl = [
-      '-s',
-      '--max-time',
-      '30',
-      '-w',
-      '\n%{time_total}',
-      `localhost:15405${path}`,
-    ];
-    const { stdout, code } = await this.#lab.exec(this.nodeid, 'curl', curl);
+    const args = ['-s', '--max-time', '30', '-w', '\n%{time_total}'];
+    const url = `localhost:15405${path}`;
+    const { stdout, code } = await this.#lab.exec(this.nodeid, 'curl', [...args, url]);
     if (code !== 0)
-      throw new Error(`node ${this.nodeid} does not answer\n${this.lines.join('\n')}`);
-    const end = stdout.lastIndexOf('\n');
-    const body = stdout.slice(0, end);
-    const value = (series: string) => {
+      throw new Error(
+        `The exporter on node${this.nodeid} is not responding:\n${this.lines.join('\n')}`,
+      );
+    const bodyEnd = stdout.lastIndexOf('\n');
+    const body = stdout.slice(0, bodyEnd);
+    const value = (series: string): number | undefined => {
       const line = body.split('\n').find((each) => each.startsWith(`${series} `));
       return line === undefined ? undefined : Number(line.slice(series.length + 1));
     };
-    return { took: 1000 * Number(stdout.slice(end)), body, value };
+    return { took: 1000 * Number(stdout.slice(bodyEnd)), body, value };
   }
 
-  /** Scrapes until the condition holds. */
+  /** Scrapes until the condition holds, and returns that scrape. Throws on timeout. */
   async until(
     condition: (scrape: Scrape) => boolean,
-    timeout = 120_000,
+    timeoutMs = 120_000,
   ): Promise<Scrape> {
+    const deadline = Date.now() + timeoutMs;
     let last: Scrape | undefined;
-    for (
-      const deadline = Date.now() + timeout;
-      Date.now() < deadline;
-      await sleep(50)
-    ) {
+    while (Date.now() < deadline) {
       last = await this.scrape().catch(() => undefined);
       if (last && condition(last)) return last;
+      await sleep(50);
     }
-    const state = last?.body
+    const mainSeries = last?.body
       .split('\n')
       .filter((line) => /^corosync_(up|down|library_c|quorum|sync|member)/.test(line));
     throw new Error(
-      `node ${this.nodeid}: not within ${timeout} ms\n${this.lines.join('\n')}\n${state?.join('\n')}`,
+      `The condition was not met on node${this.nodeid} within ${timeoutMs} ms:\n${this.lines.join('\n')}\n${mainSeries?.join('\n')}`,
     );
   }
 
+  /** The number of file descriptors that the process has open. */
   get descriptors(): number {
     return readdirSync(`/proc/${this.process.pid}/fd`).length;
   }
 
-  /** Returns the exit status. */
+  /** Sends a signal, waits for the process to exit, and returns its exit status. */
   async end(signal: NodeJS.Signals): Promise<number | null> {
-    const ended = new Promise<number | null>((resolve) =>
+    const exited = new Promise<number | null>((resolve) =>
       this.process.once('exit', resolve),
     );
     this.process.kill(signal);
-    return ended;
+    return exited;
   }
 }
 
+/** Whether a scrape reports that Corosync is responding. */
 export const isUp = ({ value }: Scrape): boolean => value('corosync_up') === 1;
 
-/** Whether the exporters of all nodes are in one group. */
+/** Creates a condition that holds when the exporters of all nodes are in their CPG group. */
 export const hasMetAll =
   ({ nodes }: Lab) =>
   ({ value }: Scrape): boolean =>

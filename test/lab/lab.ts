@@ -17,6 +17,7 @@ import {
   MANAGEMENT,
   regroup,
   setCable,
+  setManagementBlackhole,
   switchNamespace,
 } from './network.ts';
 import { collected, type Result, run, until } from './processes.ts';
@@ -127,6 +128,11 @@ export class Lab {
     setCable(this.#state, nodeid, link, state);
   }
 
+  /** Makes scrapes of a node from outside the cluster time out, or allows them again. */
+  setScrapesBlocked(nodeid: number, isBlocked: boolean): void {
+    setManagementBlackhole(this.#state, nodeid, isBlocked);
+  }
+
   /** Runs a command on a node to its end. */
   exec(nodeid: number, command: string, args: readonly string[] = []): Promise<Result> {
     return run(this.spawn(nodeid, command, args, collected));
@@ -195,6 +201,14 @@ export class Lab {
     };
     if (!(await until(isSeen, 120_000)))
       throw new Error(`node${nodeid} is not at ${wanted}, but at ${seen}`);
+  }
+
+  /** Waits until a node is quorate, with any members. */
+  async waitForQuorum(nodeid: number): Promise<void> {
+    const isQuorate = async (): Promise<boolean> =>
+      (await this.membership(nodeid))?.quorate === true;
+    if (!(await until(isQuorate, 120_000)))
+      throw new Error(`node${nodeid} did not become quorate`);
   }
 
   /** Makes the lab outlive this process, until somebody takes it down. */

@@ -107,6 +107,22 @@ export function setCable(
   batch([`link set ${port(nodeid, link)} ${state}`], switchNamespace(id));
 }
 
+/**
+ * Makes a node discard its packets to Prometheus, or undoes that. Prometheus then gets
+ * neither a response nor a TCP reset, so its scrapes time out.
+ */
+export function setManagementBlackhole(
+  { id }: NetworkPlan,
+  nodeid: number,
+  isEnabled: boolean,
+): void {
+  const prometheus = `${address(254, MANAGEMENT)}/32`;
+  const command = isEnabled
+    ? `route replace blackhole ${prometheus}`
+    : `route flush exact ${prometheus}`;
+  batch([command], nodeNamespace(id, nodeid));
+}
+
 /** Deletes the lab's namespaces, and with them everything in them. */
 export function removeNetwork(id: string): void {
   batch(namespaces(id).map((name) => `netns del ${name}`));

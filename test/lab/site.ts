@@ -1,56 +1,67 @@
 import type { ChildProcess } from 'node:child_process';
-import { Exporter, withClock, withStateDir } from './exporter.ts';
+import {
+  Exporter,
+  type SpawnOptionsFactory,
+  withClock,
+  withStateDir,
+} from './exporter.ts';
 import type { Lab } from './lab.ts';
 import { Pacemaker } from './pacemaker.ts';
 import { signal } from './processes.ts';
 import { HaManager } from './proxmox.ts';
 import { startQdevice, startQnetd } from './qdevice.ts';
+import { buildRelease, type Release } from './releases.ts';
 import { Sbd, withSbd } from './sbd.ts';
 import { startServices, startStatus, statusProcesses } from './services.ts';
 
-/** What runs besides Corosync and the exporters. */
+/** Selects the software that runs on a lab's nodes, in addition to Corosync. */
 export interface Equipment {
-  /** A quorum device, for a lab that is configured with it. */
+  /** A quorum device. The lab's corosync.conf must declare it. */
   readonly qdevice?: boolean;
-  /** Pacemaker with a few services. */
+  /** Pacemaker, with a few resources. */
   readonly services?: boolean;
-  /** sbd, beside Pacemaker. */
+  /** A simulated sbd. It requires Pacemaker. */
   readonly sbd?: boolean;
-  /** Proxmox's HA manager, with a guest on each node. */
+  /** A simulated HA manager of Proxmox VE, with a guest on each node. */
   readonly guests?: boolean;
-  /** Clocks that can be wrong. */
+  /** The exporters use their node's simulated clock, which a test can set. */
   readonly clocks?: boolean;
+  /** The release of each node's exporter and Pacemaker helper. The default is `current`. */
+  readonly releases?: readonly Release[];
 }
 
-/** A cluster with all that runs on its nodes, to break it and to repair it. */
+/** A lab and the processes on its nodes. Each array is in the order of the nodes. */
 export interface Site {
   readonly lab: Lab;
-  /** How exporters start. */
-  readonly options: typeof withStateDir;
+  /** Creates the spawn options of the exporters. */
+  readonly options: SpawnOptionsFactory;
+  readonly releases: readonly Release[];
   readonly exporters: Exporter[];
   readonly pacemakers: Pacemaker[];
   readonly qdevices: readonly ChildProcess[];
   readonly sbds: Sbd[];
-  /** Only with guests. */
+  /** The simulated HA manager. It exists only if guests were requested. */
   readonly ha: HaManager;
-  /** Runs commands on a node, one after the other. */
+  /** Runs shell commands on a node in sequence, and logs those that fail. */
   run(nodeid: number, ...commands: readonly string[]): Promise<void>;
 }
 
+/** Starts the exporters and the selected software on all nodes of a lab. */
 export async function siteOf(
   lab: Lab,
-  { qdevice, services, sbd, guests, clocks }: Equipment = {},
+  { qdevice, services, sbd, guests, clocks, releases = [] }: Equipment = {},
 ): Promise<Site> {
-  const ids = lab.nodes.map(({ nodeid }) => nodeid);
+  const nodeids = lab.nodes.map(({ nodeid }) => nodeid);
   if (qdevice) await startQnetd(lab, 1);
   const options = clocks ? withClock : withStateDir;
   const site: Site = {
     lab,
     options,
-    exporters: await Exporter.onAll(lab, options),
+    releases,
+    exporters: await Exporter.onAll(lab, options, releases),
     pacemakers: services ? await startServices(lab) : [],
-    qdevices: qdevice ? ids.map((nodeid) => startQdevice(lab, nodeid)) : [],
-    sbds: sbd ? ids.map((nodeid) => new Sbd(lab, nodeid)) : [],
+    qdevices: qdevice ? nodeids.map((nodeid) => startQdevice(lab, nodeid)) : [],
+    sbds: sbd ? nodeids.map((nodeid) => new Sbd(lab, nodeid)) : [],
     ha: (guests && new HaManager(lab)) as HaManager,
     run: async (nodeid, ...commands) => {
       for (const command of commands) {
@@ -59,37 +70,59 @@ export async function siteOf(
       }
     },
   };
-  for (const nodeid of services ? ids : [])
-    await startStatus(lab, nodeid, sbd ? withSbd : []);
+  if (services) for (const nodeid of nodeids) await startNodeHelper(site, nodeid);
   return site;
 }
 
+/**
+ * Simulates a power loss: the nodes' processes die without notifying their peers, and
+ * scrapes of these nodes time out.
+ */
 export async function cutPower(
   { lab, exporters, pacemakers }: Site,
   ...nodeids: readonly number[]
 ): Promise<void> {
-  const each = nodeids.map((nodeid) => exporters[nodeid - 1]?.process);
-  // Corosync would tell the other nodes that they have ended.
-  for (const exporter of each) exporter?.kill('SIGSTOP');
+  for (const nodeid of nodeids) lab.setScrapesBlocked(nodeid, true);
+  const processes = nodeids.map((nodeid) => exporters[nodeid - 1]?.process);
+  // If an exporter died first, Corosync would report that to the other nodes.
+  for (const exporter of processes) exporter?.kill('SIGSTOP');
   await Promise.all(
     nodeids.map(
       (nodeid) => pacemakers[nodeid - 1]?.killNode() ?? lab.node(nodeid).kill(),
     ),
   );
-  for (const exporter of each) exporter?.kill('SIGKILL');
+  for (const exporter of processes) exporter?.kill('SIGKILL');
 }
 
-/** Boots nodes on which everything has ended. */
+/** Boots nodes with a new boot ID. Their previous processes must have exited. */
 export async function boot(site: Site, ...nodeids: readonly number[]): Promise<void> {
-  const { lab, options, exporters, pacemakers, sbds } = site;
-  for (const nodeid of nodeids) lab.node(nodeid).reboot();
+  const { lab, options, releases, exporters, pacemakers, sbds } = site;
+  for (const nodeid of nodeids) {
+    lab.node(nodeid).reboot();
+    lab.setScrapesBlocked(nodeid, false);
+  }
   await Promise.all(nodeids.map((nodeid) => lab.node(nodeid).start()));
   for (const nodeid of nodeids) {
-    exporters[nodeid - 1] = new Exporter(lab, nodeid, options(lab, nodeid));
+    const index = nodeid - 1;
+    exporters[index] = new Exporter(
+      lab,
+      nodeid,
+      options(lab, nodeid),
+      [],
+      releases[index],
+    );
     if (pacemakers.length === 0) continue;
     for (const pid of statusProcesses(lab, nodeid)) signal(pid, 'SIGKILL');
-    pacemakers[nodeid - 1] = new Pacemaker(lab, nodeid);
-    if (sbds.length > 0) sbds[nodeid - 1] = new Sbd(lab, nodeid);
-    await startStatus(lab, nodeid, sbds.length > 0 ? withSbd : []);
+    pacemakers[index] = new Pacemaker(lab, nodeid);
+    if (sbds.length > 0) sbds[index] = new Sbd(lab, nodeid);
+    await startNodeHelper(site, nodeid);
   }
+}
+
+async function startNodeHelper(
+  { lab, releases, sbds }: Site,
+  nodeid: number,
+): Promise<void> {
+  const { pacemakerHelper } = buildRelease(releases[nodeid - 1] ?? 'current');
+  await startStatus(lab, nodeid, sbds.length > 0 ? withSbd : [], pacemakerHelper);
 }

@@ -1,0 +1,321 @@
+import { execFileSync } from 'node:child_process';
+import { rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Lab } from '../lab/lab.ts';
+import { startQdevice } from '../lab/qdevice.ts';
+import { boot, cutPower, type Site } from '../lab/site.ts';
+import { rebootCleanly, restartExporters, startExporters } from './actions.ts';
+import type { Fault } from './fault.ts';
+
+const HOUR_MS = 3_600_000;
+/** The delay of the check CorosyncNodeWithoutQuorum. */
+const QUORUM_DELAY_MS = 20_000;
+
+const NODE3_VANISHED = 'CorosyncNodeVanished node3';
+const ALL_VANISHED = [1, 2, 3].map((nodeid) => `CorosyncNodeVanished node${nodeid}`);
+
+/** Replaces a text in corosync.conf on these nodes, and reloads the configuration. */
+async function editAndReload(
+  { lab, run }: Site,
+  nodeids: readonly number[],
+  from: string,
+  to: string,
+): Promise<void> {
+  for (const nodeid of nodeids)
+    lab.node(nodeid).configure((text) => text.replace(from, to));
+  await run(nodeids[0] as number, 'corosync-cfgtool -R');
+}
+
+/** Partitions and heals the network repeatedly. node3 is without quorum for under 20 s each time. */
+async function flapQuorum(lab: Lab, ...groups: readonly number[][]): Promise<void> {
+  // The durations vary, so that the cycle does not stay in phase with the scrapes.
+  for (const partitionSeconds of [10, 7, 11, 8, 10, 9, 11, 8]) {
+    lab.partition(...groups);
+    await lab.waitFor(3, [3], false);
+    const lostAtMs = Date.now();
+    await sleep(1000 * partitionSeconds);
+    lab.heal();
+    await lab.waitFor(3, [1, 2, 3]);
+    if (Date.now() - lostAtMs >= QUORUM_DELAY_MS)
+      throw new Error('An outage lasted longer than the delay of the quorum check');
+    await sleep(5_000);
+  }
+}
+
+const getCorosyncStateDirectory = (lab: Lab, nodeid: number): string =>
+  join(lab.folder, `node${nodeid}`, 'state');
+
+/** Returns a command that makes a node drop the packets that match an nftables expression. */
+const dropPackets = (hook: 'input' | 'output', match: string): string =>
+  `nft 'add table ip lab; add chain ip lab faulty { type filter hook ${hook} priority 0; }; add rule ip lab faulty ${match} drop'`;
+const STOP_DROPPING_PACKETS = 'nft delete table ip lab';
+
+/** Faults of nodes, the network, Corosync and the exporters, and planned restarts. */
+export const corosyncFaults = {
+  nodeCrash: {
+    name: 'a node crashes, and returns after 100 s',
+    services: true,
+    repeatWithSlowScrapes: true,
+    requiredAlerts: [NODE3_VANISHED],
+    firesWithinSeconds: 120,
+    async inject(site) {
+      await cutPower(site, 3);
+      await sleep(100_000);
+      await boot(site, 3);
+    },
+  },
+  totalPowerLoss: {
+    name: 'all nodes lose power for three minutes',
+    repeatWithSlowScrapes: true,
+    requiredAlerts: ['CorosyncSilent', ...ALL_VANISHED],
+    firesWithinSeconds: 300,
+    async inject(site) {
+      await cutPower(site, 1, 2, 3);
+      await sleep(180_000);
+      await boot(site, 1, 2, 3);
+    },
+  },
+  wrongClocks: {
+    name: 'all nodes lose power, and their clocks are wrong for a minute afterwards',
+    clocks: true,
+    requiredAlerts: ALL_VANISHED,
+    allowedAlerts: ['CorosyncSilent'],
+    firesWithinSeconds: 240,
+    async inject(site) {
+      const { lab } = site;
+      await cutPower(site, 1, 2, 3);
+      await sleep(60_000);
+      lab.node(1).setClock(-HOUR_MS);
+      lab.node(2).setClock(-Date.now());
+      lab.node(3).setClock(2 * HOUR_MS);
+      await boot(site, 1, 2, 3);
+      await sleep(60_000);
+      for (const node of lab.nodes) node.setClock(0);
+    },
+  },
+  switchFailure: {
+    name: 'the switch fails for 90 s, and every node resets itself',
+    requiredAlerts: ['CorosyncQuorumLost', ...ALL_VANISHED],
+    allowedAlerts: ['CorosyncSilent'],
+    firesWithinSeconds: 240,
+    async inject(site) {
+      site.lab.partition([1], [2], [3]);
+      await sleep(60_000);
+      await cutPower(site, 1, 2, 3);
+      await sleep(30_000);
+      site.lab.heal();
+      await boot(site, 1, 2, 3);
+    },
+  },
+  majorityPowerLoss: {
+    name: 'two of three nodes lose power, and return after 100 s',
+    requiredAlerts: ['CorosyncQuorumLost', ...ALL_VANISHED.slice(1)],
+    firesWithinSeconds: 240,
+    async inject(site) {
+      await cutPower(site, 2, 3);
+      await sleep(100_000);
+      await boot(site, 2, 3);
+    },
+  },
+  crashAndExporterRestart: {
+    name: 'a node crashes, and all exporters are restarted afterwards',
+    requiredAlerts: [NODE3_VANISHED],
+    firesWithinSeconds: 240,
+    async inject(site) {
+      await cutPower(site, 3);
+      await sleep(60_000);
+      await boot(site, 3);
+      await sleep(60_000);
+      await restartExporters(site);
+    },
+  },
+  allNodesIsolated: {
+    name: 'every node is isolated',
+    repeatWithSlowScrapes: true,
+    requiredAlerts: ['CorosyncQuorumLost'],
+    inject: ({ lab }) => lab.partition([1], [2], [3]),
+    repair: ({ lab }) => lab.heal(),
+  },
+  oneNodeIsolated: {
+    name: 'one node is isolated',
+    repeatWithSlowScrapes: true,
+    requiredAlerts: ['CorosyncNodeWithoutQuorum node3', NODE3_VANISHED],
+    firesWithinSeconds: 120,
+    inject: ({ lab }) => lab.partition([1, 2], [3]),
+    repair: ({ lab }) => lab.heal(),
+  },
+  clusterQuorumFlaps: {
+    name: 'quorum flaps on all nodes, with eight outages of less than 20 s',
+    // Prometheus scrapes the nodes at different times, so it can see one of them quorate.
+    requiredAlerts: ['CorosyncQuorumLost', 'CorosyncNodeWithoutQuorum'],
+    requiresOnlyOne: true,
+    allowedAlerts: ['CorosyncNetworkTrouble'],
+    firesWithinSeconds: 240,
+    resolvesWithinSeconds: 300,
+    inject: ({ lab }) => flapQuorum(lab, [1], [2], [3]),
+  },
+  nodeQuorumFlaps: {
+    name: 'quorum flaps on one node, with eight outages of less than 20 s',
+    requiredAlerts: ['CorosyncNodeWithoutQuorum node3'],
+    allowedAlerts: ['CorosyncNetworkTrouble'],
+    firesWithinSeconds: 240,
+    resolvesWithinSeconds: 300,
+    inject: ({ lab }) => flapQuorum(lab, [1, 2], [3]),
+  },
+  corosyncFrozen: {
+    name: 'Corosync is frozen on one node',
+    requiredAlerts: ['CorosyncDown node3', NODE3_VANISHED],
+    allowedAlerts: ['CorosyncStarved node3'],
+    firesWithinSeconds: 120,
+    // A scheduling delay counts for three minutes.
+    resolvesWithinSeconds: 240,
+    inject: ({ lab }) => lab.node(3).freeze(),
+    repair: ({ lab }) => lab.node(3).thaw(),
+  },
+  corosyncKilled: {
+    name: 'Corosync is killed on one node',
+    requiredAlerts: ['CorosyncDown node3', NODE3_VANISHED],
+    firesWithinSeconds: 120,
+    inject: ({ lab }) => lab.node(3).kill(),
+    repair: ({ lab }) => lab.node(3).start(),
+  },
+  exportersKilled: {
+    name: 'all exporters are killed',
+    requiredAlerts: ['CorosyncSilent'],
+    inject: ({ exporters }) =>
+      Promise.all(exporters.map((exporter) => exporter.end('SIGKILL'))),
+    repair: startExporters,
+  },
+  splitBrain: {
+    name: 'an isolated node is forced to be quorate (split brain)',
+    requiredAlerts: ['CorosyncSplitBrain', NODE3_VANISHED],
+    firesWithinSeconds: 120,
+    async inject({ lab, run }) {
+      lab.partition([1, 2], [3]);
+      await lab.waitFor(3, [3], false);
+      await run(3, 'corosync-quorumtool -e 1');
+    },
+    repair: ({ lab }) => lab.heal(),
+  },
+  qdeviceHangs: {
+    name: 'a hanging quorum device blocks a membership change',
+    qdevice: true,
+    requiredAlerts: ['CorosyncSyncStuck node1'],
+    firesWithinSeconds: 120,
+    async inject({ lab, exporters, qdevices }) {
+      await exporters[1]?.end('SIGKILL');
+      await lab.node(2).kill();
+      // Corosync does not wait for a device that has been silent for ten seconds when the
+      // membership change begins.
+      await sleep(3_000);
+      qdevices[0]?.kill('SIGSTOP');
+    },
+    async repair(site) {
+      site.qdevices[0]?.kill('SIGKILL');
+      startQdevice(site.lab, 1);
+      await boot(site, 2);
+    },
+  },
+  linkDown: {
+    name: 'one of two links of a node is down',
+    requiredAlerts: ['CorosyncLinkDown node2'],
+    firesWithinSeconds: 360,
+    inject: ({ lab }) => lab.setLink(2, 1, 'down'),
+    repair: ({ lab }) => lab.setLink(2, 1, 'up'),
+  },
+  qnetdUnreachable: {
+    name: 'one node cannot reach the quorum server',
+    qdevice: true,
+    requiredAlerts: ['CorosyncQdeviceNotVoting node2'],
+    // The lab's quorum server runs on node1.
+    overrides: { 'CorosyncOneVoteFromQuorumLoss node1': 'never' },
+    firesWithinSeconds: 360,
+    inject: ({ run }) => run(2, dropPackets('output', 'tcp dport 5403')),
+    repair: ({ run }) => run(2, STOP_DROPPING_PACKETS),
+  },
+  nodeStaysDown: {
+    name: 'a node loses power and stays down',
+    requiredAlerts: [
+      'CorosyncNodeMissing node3',
+      'CorosyncOneVoteFromQuorumLoss node1',
+      'CorosyncOneVoteFromQuorumLoss node2',
+      'CorosyncExporterDown node3',
+      NODE3_VANISHED,
+    ],
+    firesWithinSeconds: 440,
+    inject: (site) => cutPower(site, 3),
+    repair: (site) => boot(site, 3),
+  },
+  reloadRejected: {
+    name: 'Corosync rejects a reload of corosync.conf',
+    requiredAlerts: ['CorosyncConfigReloadFailed'],
+    firesWithinSeconds: 360,
+    inject: (site) => editAndReload(site, [1, 2, 3], 'nodeid: 2', 'node_id: 2'),
+    repair: (site) => editAndReload(site, [1, 2, 3], 'node_id: 2', 'nodeid: 2'),
+  },
+  configDiffers: {
+    name: 'corosync.conf differs on one node',
+    requiredAlerts: ['CorosyncConfigDiffers node2'],
+    firesWithinSeconds: 400,
+    inject: (site) =>
+      editAndReload(site, [2], 'version: 2', 'version: 2\n  max_messages: 18'),
+    repair: (site) => editAndReload(site, [2], '\n  max_messages: 18', ''),
+  },
+  diskFull: {
+    name: "the disk with Corosync's state directory is full",
+    requiredAlerts: ['CorosyncCannotWrite node3'],
+    firesWithinSeconds: 360,
+    async inject(site) {
+      const directory = getCorosyncStateDirectory(site.lab, 3);
+      execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=4k', 'tmpfs', directory]);
+      writeFileSync(join(directory, 'full'), Buffer.alloc(4096));
+      // A running process has its own mount namespace, which lacks the new mount.
+      await restartExporters(site);
+    },
+    repair({ lab }) {
+      const directory = getCorosyncStateDirectory(lab, 3);
+      rmSync(join(directory, 'full'));
+      execFileSync('umount', ['--lazy', directory]);
+    },
+  },
+  packetLoss: {
+    name: 'one node loses a tenth of its incoming packets',
+    requiredAlerts: ['CorosyncNetworkTrouble'],
+    firesWithinSeconds: 240,
+    // A lost packet counts for three minutes.
+    resolvesWithinSeconds: 240,
+    inject: ({ run }) =>
+      run(3, dropPackets('input', 'udp dport 5405-5412 numgen random mod 100 < 10')),
+    repair: ({ run }) => run(3, STOP_DROPPING_PACKETS),
+  },
+  plannedCorosyncRestart: {
+    name: 'planned: Corosync is restarted on one node',
+    requiredAlerts: [],
+    async inject({ lab }) {
+      await lab.node(3).stop();
+      await sleep(5_000);
+      await lab.node(3).start();
+    },
+  },
+  plannedExporterRestart: {
+    name: 'planned: all exporters are restarted',
+    requiredAlerts: [],
+    inject: restartExporters,
+  },
+  plannedReboot: {
+    name: 'planned: a node reboots in 90 s',
+    requiredAlerts: [],
+    inject: (site) => rebootCleanly(site, 3, 90),
+  },
+  plannedRollingReboot: {
+    name: 'planned: all nodes reboot in turn',
+    requiredAlerts: [],
+    async inject(site) {
+      for (const nodeid of [1, 2, 3]) {
+        await rebootCleanly(site, nodeid, 15);
+        await site.lab.waitFor(nodeid, [1, 2, 3]);
+      }
+    },
+  },
+} satisfies Record<string, Fault>;

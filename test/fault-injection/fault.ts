@@ -1,0 +1,31 @@
+import type { Equipment, Site } from '../lab/site.ts';
+
+/** The section `checks` of exporter.yml: a delay or "never", by check ID and optional name. */
+export type CheckOverrides = Readonly<Record<string, string>>;
+
+/**
+ * A fault or a planned operation on a real cluster, and the alerts that it must raise. An
+ * alert is written as its name and subject, or as its name alone for any subject.
+ */
+export interface Fault extends Equipment {
+  readonly name: string;
+  /** The alerts that must fire. If none is required, none may fire. */
+  readonly requiredAlerts: readonly string[];
+  /** One of the required alerts is enough, because timing decides which one fires. */
+  readonly requiresOnlyOne?: boolean;
+  /** Further alerts that may fire, usually after the repair. */
+  readonly allowedAlerts?: readonly string[];
+  /** The limit from the injection until the required alerts fire. The default is 60. */
+  readonly firesWithinSeconds?: number;
+  /** The limit from the repair until the alerts have resolved. The default is 90. */
+  readonly resolvesWithinSeconds?: number;
+  /** Shortens long delays, or mutes a check that always fails on this cluster. */
+  readonly overrides?: CheckOverrides;
+  /** The fault is also tested with a scrape interval of one minute. */
+  readonly repeatWithSlowScrapes?: boolean;
+  /** Runs before the cluster is checked for health. */
+  prepare?(site: Site): unknown;
+  /** Breaks a healthy cluster of three nodes, or of two nodes with a quorum device. */
+  inject(site: Site): unknown;
+  repair?(site: Site): unknown;
+}

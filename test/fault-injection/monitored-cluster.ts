@@ -1,0 +1,107 @@
+import { copyFileSync, mkdtempSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { stringify } from 'yaml';
+import { configFilePath, program } from '../lab/exporter.ts';
+import { Lab } from '../lab/lab.ts';
+import { type Result, until } from '../lab/processes.ts';
+import { Prometheus } from '../lab/prometheus.ts';
+import { addQdevice } from '../lab/qdevice.ts';
+import type { Release } from '../lab/releases.ts';
+import { type Equipment, type Site, siteOf } from '../lab/site.ts';
+import { AlertRecorder } from './alert-recorder.ts';
+import type { Fault } from './fault.ts';
+
+/** Describes a cluster and its Prometheus. */
+export interface ClusterSetup extends Equipment, Pick<Fault, 'overrides' | 'prepare'> {
+  /** The scrape and evaluation interval. The default is 15. */
+  readonly intervalSeconds?: number;
+  /** The release whose alert rules Prometheus loads. The default is `current`. */
+  readonly rules?: Release;
+}
+
+/** A real cluster with exporters, the Prometheus that scrapes it, and a record of its alerts. */
+export interface MonitoredCluster {
+  readonly site: Site;
+  readonly prometheus: Prometheus;
+  readonly recorder: AlertRecorder;
+}
+
+/** Starts a cluster, runs a test once Prometheus sees it healthy, and removes the cluster. */
+export async function withMonitoredCluster<T>(
+  setup: ClusterSetup,
+  test: (cluster: MonitoredCluster) => Promise<T>,
+): Promise<T> {
+  const { qdevice, overrides, intervalSeconds = 15, rules = 'current' } = setup;
+  const lab = await Lab.up({
+    nodes: qdevice ? 2 : 3,
+    links: 2,
+    ...(qdevice && { configure: addQdevice }),
+  });
+  let recorder: AlertRecorder | undefined;
+  try {
+    if (overrides)
+      for (const { nodeid } of lab.nodes)
+        writeFileSync(configFilePath(lab, nodeid), stringify({ checks: overrides }));
+    const site = await siteOf(lab, setup);
+    const prometheus = new Prometheus(lab, {
+      interval: `${intervalSeconds}s`,
+      release: rules,
+    });
+    await setup.prepare?.(site);
+    await waitUntilHealthy(prometheus, setup, lab.nodes.length);
+    recorder = new AlertRecorder(prometheus);
+    const result = await test({ site, prometheus, recorder });
+    if ((await prometheus.listFiringAlerts()) === undefined)
+      throw new Error('Prometheus is no longer responding');
+    return result;
+  } finally {
+    recorder?.stop();
+    await lab.down();
+  }
+}
+
+/** Some checks detect a change, so each exporter must first have seen the healthy state. */
+async function waitUntilHealthy(
+  prometheus: Prometheus,
+  { services, sbd, guests }: Equipment,
+  nodeCount: number,
+): Promise<void> {
+  const onEveryNode = [
+    'corosync_votequorum_total_votes == corosync_votequorum_expected_votes',
+    services && 'pacemaker_failover_ready{resource="ping"} == 1',
+    sbd && 'corosync_cpg_group_members{group="sbd:cluster",node="node1"} == 1',
+    sbd && 'min by (instance) (sbd_device_up) == 1',
+    guests && 'proxmox_ha_failover_ready == 1',
+  ];
+  const query = onEveryNode
+    .filter(Boolean)
+    .map((condition) => `count(${condition}) == ${nodeCount}`)
+    .join(' and ');
+  const isHealthy = async (): Promise<boolean> =>
+    (await prometheus.query(query)).length > 0;
+  if (!(await until(isHealthy, 240_000, 1_000)))
+    throw new Error('The cluster did not become healthy');
+}
+
+/** Runs `corosync-exporter check` on a node. */
+export function runCheckCommand({ lab }: Site, nodeid: number): Promise<Result> {
+  const stateDirectory = `STATE_DIRECTORY=${lab.node(nodeid).stateDir}`;
+  return lab.exec(nodeid, 'env', [stateDirectory, program, 'check']);
+}
+
+/** Extracts the IDs of the firing checks from the output of `corosync-exporter check`. */
+export function parseFiringCheckIds(output: string): string[] {
+  const details = output.matchAll(/(\w+) \((?:critical|warning|unknown)[,)]/g);
+  return Array.from(details, ([, id = '']) => id);
+}
+
+/** Copies the logs of Corosync and the exporters out of the lab, and returns their directory. */
+export function saveLogs({ lab, exporters }: Site): string {
+  const directory = mkdtempSync(join(tmpdir(), 'fault-injection-'));
+  for (const { name, logFile } of lab.nodes)
+    copyFileSync(logFile, join(directory, `${name}-corosync.log`));
+  for (const { nodeid, lines } of exporters)
+    writeFileSync(join(directory, `node${nodeid}-exporter.log`), lines.join('\n'));
+  return directory;
+}

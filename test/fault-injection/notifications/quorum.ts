@@ -1,0 +1,165 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { boot, cutPower } from '../../lab/site.ts';
+import { findTextDefects } from '../alert-text.ts';
+import { parseFiringCheckIds, runCheckCommand } from '../monitored-cluster.ts';
+import type { Scenario } from '../scheduler.ts';
+import {
+  createScenario,
+  formatSeconds,
+  listFailures,
+  type Measurement,
+  measureSeconds,
+  type NotifyingCluster,
+  waitForDelivery,
+  waitForResolution,
+} from './scenario.ts';
+
+const QUORUM_LOST = 'CorosyncQuorumLost';
+const NODE_WITHOUT_QUORUM = 'CorosyncNodeWithoutQuorum';
+const INTERVAL_MS = 15_000;
+
+/** The required times for CorosyncQuorumLost, in seconds. */
+export const QUORUM_LIMIT_SECONDS = {
+  firing: 60,
+  delivery: 75,
+  resolution: 35,
+} as const;
+
+/** The headings for the rows of the quorum scenarios. */
+export const QUORUM_COLUMNS = [
+  'fault, after a scrape of node1',
+  'alert',
+  'firing after',
+  'delivered after',
+  'resolved after',
+  '`check` when quorum returned',
+];
+
+/** Sleeps until `phaseSeconds` after a scrape of node1. */
+async function waitForScrapePhase(
+  { prometheus }: NotifyingCluster,
+  phaseSeconds: number,
+): Promise<void> {
+  const [scrape] = await prometheus.query('timestamp(up{instance="node1"})');
+  if (scrape === undefined) throw new Error('Prometheus has not scraped node1');
+  const offsetMs = (1000 * (scrape.value + phaseSeconds) - Date.now()) % INTERVAL_MS;
+  await sleep((offsetMs + INTERVAL_MS) % INTERVAL_MS);
+}
+
+/** A fault that costs one node its quorum. */
+interface QuorumFault {
+  readonly description: string;
+  readonly phaseSeconds: number;
+  /** The node that stays up without quorum. */
+  readonly nodeid: number;
+  readonly alert: string;
+  readonly forbiddenAlert: string;
+  readonly isQuoted: boolean;
+  inject(): unknown;
+  repair(): unknown;
+}
+
+async function measureQuorumFault(
+  cluster: NotifyingCluster,
+  fault: QuorumFault,
+): Promise<Measurement> {
+  const { site, recorder } = cluster;
+  const { description, phaseSeconds, nodeid, alert, forbiddenAlert } = fault;
+  const namesQuorum = (output: string): boolean =>
+    parseFiringCheckIds(output).includes(NODE_WITHOUT_QUORUM);
+
+  await waitForScrapePhase(cluster, phaseSeconds);
+  const injectedAtMs = Date.now();
+  await fault.inject();
+  const delivery = await waitForDelivery(cluster, alert, 150);
+  const duringFault = await runCheckCommand(site, nodeid);
+
+  // Quorum returns with the second vote, while the repair may still be running.
+  const [, { returnedAtMs, afterReturn }] = await Promise.all([
+    fault.repair(),
+    (async () => {
+      await site.lab.waitForQuorum(nodeid);
+      return {
+        returnedAtMs: Date.now(),
+        afterReturn: await runCheckCommand(site, nodeid),
+      };
+    })(),
+  ]);
+  const resolvedAtMs = await waitForResolution(cluster, alert, 150);
+  // The other quorum alert could fire while Prometheus has scraped only some of the nodes.
+  await sleep(Math.max(0, returnedAtMs + 3 * INTERVAL_MS - Date.now()));
+
+  const firing = measureSeconds(injectedAtMs, recorder.findFirstFiredAtMs(alert));
+  const delivered = measureSeconds(injectedAtMs, delivery?.receivedAtMs);
+  const resolved = measureSeconds(returnedAtMs, resolvedAtMs);
+  const hasFired = (name: string): boolean =>
+    recorder.findFirstFiredAtMs(name) !== undefined;
+  const isCheckRight =
+    /^(OK|WARNING|CRITICAL) - /.test(afterReturn.stdout) &&
+    !namesQuorum(afterReturn.stdout);
+  const limits = QUORUM_LIMIT_SECONDS;
+  return {
+    row: [
+      `${description}, ${phaseSeconds} s`,
+      alert,
+      ...[firing, delivered, resolved].map(formatSeconds),
+      isCheckRight ? 'no quorum alert' : 'wrong',
+    ],
+    ...(fault.isQuoted &&
+      delivery && { quote: { fault: description, alert: delivery } }),
+    failures: [
+      ...listFailures({
+        [`${alert} was not delivered`]: delivery !== undefined,
+        ...(alert === QUORUM_LOST && {
+          [`${alert} did not fire within ${limits.firing} s`]: firing <= limits.firing,
+          [`${alert} was not delivered within ${limits.delivery} s`]:
+            delivered <= limits.delivery,
+        }),
+        [`${alert} did not resolve within ${limits.resolution} s`]:
+          resolved <= limits.resolution,
+        [`${forbiddenAlert} fired`]: !hasFired(forbiddenAlert),
+        'CorosyncProblem fired': !hasFired('CorosyncProblem'),
+        'check did not report the loss of quorum':
+          duringFault.code === 2 && namesQuorum(duringFault.stdout),
+        [`check was wrong after quorum had returned: ${afterReturn.stdout.split('\n')[0]}`]:
+          isCheckRight,
+      }),
+      ...(delivery ? findTextDefects(delivery) : []),
+    ],
+  };
+}
+
+const createPowerLossScenario = (phaseSeconds: number): Scenario<Measurement> =>
+  createScenario(
+    `quorum: two of three nodes lose power, ${phaseSeconds} s after a scrape`,
+    170,
+    { services: true },
+    (cluster) =>
+      measureQuorumFault(cluster, {
+        description: 'two of three nodes lose power',
+        phaseSeconds,
+        nodeid: 1,
+        alert: QUORUM_LOST,
+        forbiddenAlert: NODE_WITHOUT_QUORUM,
+        isQuoted: phaseSeconds === 0,
+        inject: () => cutPower(cluster.site, 2, 3),
+        repair: () => boot(cluster.site, 2, 3),
+      }),
+  );
+
+/** Five power losses at different phases of the scrape interval, and one isolated node. */
+export const quorumScenarios: readonly Scenario<Measurement>[] = [
+  ...[0, 3, 6, 9, 12].map(createPowerLossScenario),
+  createScenario('quorum: one node is isolated', 180, { services: true }, (cluster) =>
+    measureQuorumFault(cluster, {
+      description: 'one node is isolated',
+      phaseSeconds: 0,
+      nodeid: 3,
+      alert: `${NODE_WITHOUT_QUORUM} node3`,
+      forbiddenAlert: QUORUM_LOST,
+      isQuoted: true,
+      inject: () => cluster.site.lab.partition([1, 2], [3]),
+      repair: () => cluster.site.lab.heal(),
+    }),
+  ),
+];

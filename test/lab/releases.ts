@@ -1,0 +1,57 @@
+import { execFileSync } from 'node:child_process';
+import { chmodSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+
+/** The working tree, or a published version of this project. */
+export type Release = 'current' | '0.6.0' | '0.5.0';
+
+/** The paths of the executables of one release. */
+export interface ReleaseBuild {
+  readonly exporter: string;
+  readonly pacemakerHelper: string;
+}
+
+const ROOT = fileURLToPath(new URL('../..', import.meta.url));
+const COMMITS = { '0.6.0': '7b4678c', '0.5.0': '8864284' } as const;
+
+/** The executables that `npm run build` creates from the working tree. */
+export const currentBuild: ReleaseBuild = {
+  exporter: join(ROOT, 'dist/exporter/main.js'),
+  pacemakerHelper: join(ROOT, 'dist/helpers/pacemaker-status'),
+};
+
+const builds = new Map<Release, ReleaseBuild>();
+
+/**
+ * Returns the executables of a release. The first call for an earlier release blocks while
+ * it builds that release from the Git history, in a directory that lasts until this
+ * process exits.
+ */
+export function buildRelease(release: Release): ReleaseBuild {
+  if (release === 'current') return currentBuild;
+  const build = builds.get(release) ?? buildCommit(COMMITS[release]);
+  builds.set(release, build);
+  return build;
+}
+
+function buildCommit(commit: string): ReleaseBuild {
+  const directory = mkdtempSync(join(tmpdir(), `corosync-exporter-${commit}-`));
+  process.once('exit', () => rmSync(directory, { recursive: true, force: true }));
+  // The Pacemaker helper runs as the user hacluster.
+  chmodSync(directory, 0o755);
+  const archive = join(directory, 'source.tar');
+  execFileSync('git', ['archive', `--output=${archive}`, commit], { cwd: ROOT });
+  execFileSync('tar', ['-xf', archive], { cwd: directory });
+  // These releases have the same dependencies as the working tree.
+  symlinkSync(join(ROOT, 'node_modules'), join(directory, 'node_modules'));
+  execFileSync('npm', ['run', '--silent', 'build'], {
+    cwd: directory,
+    stdio: 'inherit',
+  });
+  return {
+    exporter: join(directory, 'dist/exporter/main.js'),
+    pacemakerHelper: join(directory, 'packaging/pacemaker-status'),
+  };
+}
