@@ -16,22 +16,27 @@ import type { FailoverBlocker } from '../../exporter/model/service.ts';
 import { ClusterMonitor } from '../../exporter/monitor/cluster-monitor.ts';
 import { VotequorumFlag } from '../../src/index.ts';
 
-interface Options extends Partial<ClusterState> {
-  /** How many nodes there are, or the votes of each. */
+/** How a test cluster differs from three healthy nodes with two links each. */
+interface ClusterOptions extends Partial<ClusterState> {
+  /** The number of nodes, or the votes of each node. */
   readonly nodes?: number | readonly number[];
+  /** Returns the name of a node. The default is node1, node2 and so on. */
   readonly name?: (id: number) => string;
+  /** The IDs of the nodes that are not members. */
   readonly absent?: readonly number[];
-  /** Nodes whose first link to each other is down. */
+  /** The pairs of node IDs between which link 0 is down. */
   readonly broken?: readonly (readonly [number, number])[];
-  /** Bits of VotequorumFlag besides VOTEQUORUM_INFO_QUORATE. */
+  /** The bits of VotequorumFlag other than VOTEQUORUM_INFO_QUORATE. */
   readonly flags?: number;
-  /** Votes of the quorum device. */
+  /** The votes of the quorum device. */
   readonly device?: number;
+  /** The votes needed for quorum. The default is a majority. */
   readonly needed?: number;
+  /** The votes present. The default is the sum over the members and the quorum device. */
   readonly total?: number;
-  /** What would not run again, by node id. */
+  /** The resources that could not fail over, by the ID of their node. */
   readonly notReady?: Readonly<Record<number, readonly string[]>>;
-  /** Why not. Without one, it is the bans of Pacemaker. */
+  /** Why they could not fail over. By default, the cause is derived from Pacemaker's bans. */
   readonly cause?: Cause;
 }
 
@@ -40,8 +45,8 @@ beforeEach(async () => {
   demo = await new ClusterMonitor({ corosync: createDemo(), join: false }).read();
 });
 
-/** The state of a cluster as node 1 sees it. */
-export function buildCluster(options: Options = {}): ClusterState {
+/** Builds a cluster snapshot as node 1 sees it. */
+export function buildCluster(options: ClusterOptions = {}): ClusterState {
   const {
     nodes = 3,
     name = (id) => `node${id}`,
@@ -62,22 +67,22 @@ export function buildCluster(options: Options = {}): ClusterState {
     links,
   }));
   const members = configured.filter(({ id }) => !absent.includes(id));
-  const sum = (some: typeof members) =>
-    some.reduce((before, node) => before + node.votes, 0);
-  const expected = sum(configured) + device;
+  const sumVotes = (voters: typeof members) =>
+    voters.reduce((sum, node) => sum + node.votes, 0);
+  const expected = sumVotes(configured) + device;
   const quorum = needed ?? Math.floor(expected / 2) + 1;
-  const cast =
+  const castDeviceVotes =
     (flags & VotequorumFlag.VOTEQUORUM_INFO_QDEVICE_CAST_VOTE) === 0 ? 0 : device;
-  const totalVotes = total ?? sum(members) + cast;
+  const totalVotes = total ?? sumVotes(members) + castDeviceVotes;
   const quorate = totalVotes >= quorum;
-  const downAt = (id: number) => {
+  const listDownLinks = (id: number) => {
     const peers = broken.flatMap(([a, b]) => (a === id ? [b] : b === id ? [a] : []));
     return Object.fromEntries([
       ...peers.map((peer) => [peer, [0]]),
       ...absent.map((peer) => [peer, [0, 1]]),
     ]);
   };
-  const down = downAt(1);
+  const down = listDownLinks(1);
   return {
     ...demo,
     time: Date.UTC(2026, 11, 18, 3, 12, 40),
@@ -121,9 +126,12 @@ export function buildCluster(options: Options = {}): ClusterState {
         id,
         {
           quorate,
-          down: downAt(id),
+          down: listDownLinks(id),
           notReady: notReady[id] ?? [],
-          losses: lossesOf(notReady[id], cause ?? causeIn(rest.pacemaker)),
+          losses: buildBlockers(
+            notReady[id],
+            cause ?? deriveCauseFromBans(rest.pacemaker),
+          ),
         },
       ]),
     ),
@@ -133,13 +141,16 @@ export function buildCluster(options: Options = {}): ClusterState {
   };
 }
 
-function lossesOf(resources: readonly string[] = [], cause: Cause): FailoverBlocker[] {
+function buildBlockers(
+  resources: readonly string[] = [],
+  cause: Cause,
+): FailoverBlocker[] {
   const { text: why, command } = explainCause(cause);
   return [{ resources, why, command, device: cause.device, isMeant: isPinned(cause) }];
 }
 
-/** All of them are about one resource. */
-function causeIn(pacemaker?: unknown): Cause {
+/** Assumes that all bans concern the same resource. */
+function deriveCauseFromBans(pacemaker?: unknown): Cause {
   const { bans = [] } = (pacemaker ?? {}) as Partial<PacemakerState>;
   const [ban] = bans;
   if (ban === undefined) return { kind: 'noNode' };
@@ -148,7 +159,7 @@ function causeIn(pacemaker?: unknown): Cause {
   return { kind, name: ban.resource, detail: ban.id, nodes };
 }
 
-/** Pacemaker on node1 to node3, or on as many nodes as given. */
+/** Builds the status of a healthy Pacemaker with these resources, a fence device and `nodes` nodes. */
 export function buildPacemaker(
   resources: readonly Resource[],
   options: Partial<PacemakerState> = {},
@@ -172,6 +183,7 @@ export function buildPacemaker(
   };
 }
 
+/** Builds an online Pacemaker node. Node 1 is the DC. */
 export function pacemakerNode(
   id: number,
   options: Partial<PacemakerNode> = {},
@@ -194,7 +206,7 @@ export function pacemakerNode(
   };
 }
 
-/** A resource that runs on these nodes. An asterisk marks where it is promoted. */
+/** Builds a resource that is active on these nodes. `node1*` means promoted on node1. */
 export function resource(
   id: string,
   nodes: readonly string[],

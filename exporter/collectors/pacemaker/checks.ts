@@ -25,7 +25,8 @@ export const PacemakerNoDc = defineCheck({
   summary: 'Pacemaker has no Designated Controller',
   impact: 'Running resources continue, but none is started or recovered.',
   inhibitedBy: WITHOUT_QUORUM,
-  blocksRebootOf: 'all',
+  // Without a `node` label this covers every node. /api/v1/state shows the value.
+  blocksRebootOf: 'others',
   legacy: ['Pacemaker', 'recovers nothing'],
 });
 
@@ -132,7 +133,8 @@ export const PacemakerResourceDuplicate = defineCheckVariants(
     labels: ['resource'],
     impact: 'The instances can write to the same data and corrupt it.',
     inhibitedBy: WITHOUT_QUORUM,
-    blocksRebootOf: 'all',
+    // Without a `node` label this covers every node. /api/v1/state shows the value.
+    blocksRebootOf: 'others',
   },
   {
     active: {

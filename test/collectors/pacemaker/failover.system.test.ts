@@ -8,9 +8,10 @@ import { Lab } from '../../lab/lab.ts';
 import { Pacemaker } from '../../lab/pacemaker.ts';
 import { translated } from '../../lab/pacemaker-release.ts';
 import { endStatus, startStatus } from '../../lab/services.ts';
+import { extractFix } from './assess.ts';
 
-// Predicts what happens if node1 fails, lets it fail, and compares. Everything runs
-// there if it can.
+// Predicts the failure of node1 on a real cluster, kills node1, and compares the outcome with
+// the prediction. All resources prefer node1.
 const option = (name: string, value: string) =>
   `<nvpair id="${name}" name="${name}" value="${value}"/>`;
 const primitive = (id: string, type = 'Dummy', meta = '') =>
@@ -39,7 +40,7 @@ const cib = `<cib crm_feature_set="3.0.0" validate-with="pacemaker-3.7" epoch="1
     </rsc_location>
   </constraints>
 </configuration><status/></cib>`;
-/** The files in /run that a service has where it runs. */
+/** The state file that each resource creates in /run on its node. */
 const services = {
   vip: 'Dummy-vip.state',
   nginx: 'Dummy-nginx.state',
@@ -52,7 +53,7 @@ const everything = Object.keys(services);
 let lab: Lab;
 let pacemakers: Pacemaker[];
 let exporter: Exporter;
-let script: ChildProcess | undefined;
+let helper: ChildProcess | undefined;
 beforeAll(async () => {
   lab = await Lab.up({ nodes: 3 });
   pacemakers = lab.nodes.map(
@@ -62,33 +63,33 @@ beforeAll(async () => {
 });
 afterAll(() => lab?.down());
 
-test('in a healthy cluster, everything runs again', async () => {
-  await expect.poll(() => missingOn(1)).toEqual([]);
+test('all resources of a healthy cluster fail over', async () => {
+  await expect.poll(() => listMissing(1)).toEqual([]);
   await predict([]);
   await fail([]);
   await repair([]);
 });
 
-test('an attribute that changes all the time, as with SAP HANA, needs no new prediction', async () => {
+test('an attribute that changes constantly, as with SAP HANA, starts no new simulation', async () => {
   const set = (time: number) =>
     run(2, `crm_attribute --node node1 --name lpa_hdb_lpt --update ${time}`);
   await set(1766293140);
   await run(2, 'crm_resource --wait --timeout 60');
   await predict([]);
-  const { mtimeMs } = statSync(join(answers(), 'losses.xml'));
+  const { mtimeMs } = statSync(join(getHelperDirectory(), 'losses.xml'));
   await set(1766293200);
-  await expect.poll(() => readAnswer('status')).toContain('1766293200');
+  await expect.poll(() => readHelperFile('status')).toContain('1766293200');
   await expect
-    .poll(() => readAnswer('losses').split('\n').at(-2))
-    .toBe(readAnswer('status').split('\n').at(-2));
-  expect(statSync(join(answers(), 'losses.xml')).mtimeMs).toBe(mtimeMs);
+    .poll(() => readHelperFile('losses').split('\n').at(-2))
+    .toBe(readHelperFile('status').split('\n').at(-2));
+  expect(statSync(join(getHelperDirectory(), 'losses.xml')).mtimeMs).toBe(mtimeMs);
 });
 
-test('an attribute that crm_mon hides, such as the health of a node, needs a new prediction', async () => {
+test('an attribute that crm_mon hides, such as node health, starts a new simulation', async () => {
   const rule = `<rsc_location id="health" rsc="mail"><rule id="health-rule" score-attribute="#health-disk">
     <expression id="health-known" attribute="#health-disk" operation="defined"/></rule></rsc_location>`;
   await run(2, `cibadmin --create --scope constraints --xml-text '${rule}'`);
-  await expect.poll(() => readAnswer('configuration')).toContain('health-rule');
+  await expect.poll(() => readHelperFile('configuration')).toContain('health-rule');
   await predict([]);
   for (const [score, ready] of [
     ['-INFINITY', 0],
@@ -104,7 +105,7 @@ test('an attribute that crm_mon hides, such as the health of a node, needs a new
   await run(2, `cibadmin --delete --xml-text '<rsc_location id="health"/>'`);
 });
 
-test('a forgotten ban, too many failures, and replicas that may not be promoted', async () => {
+test('a leftover ban, an exceeded fail count and a promotion ban each prevent a failover', async () => {
   for (const node of ['node2', 'node3']) {
     await run(2, `crm_resource --ban --resource vip --node ${node}`);
     await run(2, `crm_resource --fail --resource mail --node ${node}`);
@@ -113,7 +114,7 @@ test('a forgotten ban, too many failures, and replicas that may not be promoted'
       translated(`crm_resource --ban --resource db-clone --node ${node} --promoted`),
     );
   }
-  const commands = await predict(['vip', 'nginx', 'mail', 'db']);
+  const commands = (await predict(['vip', 'nginx', 'mail', 'db'])).map(extractFix);
   expect(commands).toEqual([
     'crm_resource --clear --resource vip',
     'crm_resource --cleanup --resource mail',
@@ -123,7 +124,7 @@ test('a forgotten ban, too many failures, and replicas that may not be promoted'
   await repair(commands);
 });
 
-test('the other nodes in standby', async () => {
+test('nothing fails over while the other nodes are in standby', async () => {
   for (const node of ['node2', 'node3'])
     await run(2, `crm_standby --node ${node} --update on`);
   await run(2, 'crm_resource --wait --timeout 60');
@@ -135,33 +136,33 @@ test('the other nodes in standby', async () => {
   await repair([...commands, 'crm_standby --node node3 --delete']);
 });
 
-test('maintenance mode', async () => {
+test('nothing fails over in maintenance mode', async () => {
   await run(2, 'crm_attribute --name maintenance-mode --update true');
   const commands = await predict(['vip', 'nginx', 'mail', 'db']);
-  expect(commands).toEqual(['crm_resource --refresh   # before the maintenance ends']);
+  expect(commands).toEqual([expect.stringMatching(/^crm_resource --refresh {3}# /)]);
   await fail(['vip', 'nginx', 'mail', 'db']);
-  await repair([...commands, 'crm_attribute --name maintenance-mode --delete']);
+  await repair([...commands, ...commands.map(extractFix)]);
 });
 
-test('somebody stops the first service of a group: the second one counts as disabled, too', async () => {
+test('disabling the first member of a group makes the second one count as disabled too', async () => {
   const set =
     'crm_resource --resource vip --meta --set-parameter target-role --parameter-value';
   const condition = (service: string, name: string) =>
     `pacemaker_resource_condition{resource="${service}",condition="${name}"}`;
-  await expect.poll(() => missingOn(1)).toEqual([]);
-  await startScript();
+  await expect.poll(() => listMissing(1)).toEqual([]);
+  await restartHelper();
   await run(2, `${set} Stopped`);
-  await expect.poll(() => missingOn(1, 2, 3)).toEqual(['vip', 'nginx']);
+  await expect.poll(() => listMissing(1, 2, 3)).toEqual(['vip', 'nginx']);
   await exporter.until(({ value }) =>
     ['vip', 'nginx'].every((service) => value(condition(service, 'disabled')) === 1),
   );
   await run(2, `${set} Started`);
-  await expect.poll(() => missingOn(1)).toEqual([]);
+  await expect.poll(() => listMissing(1)).toEqual([]);
 });
 
-test('fencing without a device, and with one for each node, of which one is disabled', async () => {
+test('nothing fails over while the node has no usable fence device', async () => {
   await run(2, 'crm_attribute --name stonith-enabled --update true');
-  // As if SBD ran, and nobody had told Pacemaker to rely on it.
+  // Imitates SBD without a stonith-watchdog-timeout.
   await run(2, 'crm_attribute --name have-watchdog --update true');
   await expect
     .poll(() => predict(['vip', 'nginx', 'mail', 'db']))
@@ -182,7 +183,7 @@ test('fencing without a device, and with one for each node, of which one is disa
   const role = 'crm_resource --resource ipmi1 --meta';
   await run(2, `${role} --set-parameter target-role --parameter-value Stopped`);
   const enable = `${role} --delete-parameter target-role`;
-  // Both of the others have the same number of services.
+  // The other two nodes run equally many resources, so either one can get the device.
   await expect
     .poll(() => predict(['vip', 'nginx', 'mail', 'db']))
     .toEqual([expect.stringMatching(`^${enable} {3}# starts ipmi1 on node[23]$`)]);
@@ -199,7 +200,7 @@ test('fencing without a device, and with one for each node, of which one is disa
   ]);
 });
 
-test('the other nodes would lose quorum', async () => {
+test('nothing fails over if the other nodes would lose quorum', async () => {
   await pacemakers[2]?.killNode();
   await lab.waitFor(1, [1, 2]);
   await predict(everything);
@@ -209,11 +210,11 @@ test('the other nodes would lose quorum', async () => {
 });
 
 /**
- * Checks what the exporter on node1 predicts, and returns the commands that it
- * recommends.
+ * Waits until the exporter on node1 predicts that exactly these resources cannot fail over,
+ * and returns the commands that it suggests.
  */
 async function predict(lost: readonly string[]): Promise<string[]> {
-  await startScript();
+  await restartHelper();
   const ready = (service: string) =>
     `pacemaker_failover_ready{resource="${service}",node="node1"}`;
   await exporter.until(({ value }) =>
@@ -226,25 +227,24 @@ async function predict(lost: readonly string[]): Promise<string[]> {
   return [...new Set<string>(losses.map(({ command }: FailoverBlocker) => command))];
 }
 
-/** Kills node1, and checks what really does not run again. */
+/** Kills node1, and checks that exactly these resources do not fail over. */
 async function fail(lost: readonly string[]): Promise<void> {
   await pacemakers[0]?.killNode();
   await expect
     .poll(() => run(2, 'crm_mon --one-shot'))
     .not.toMatch(/Online: .* node1 /);
-  await expect.poll(() => missingOn(2, 3)).toEqual(lost);
-  // Does anything else still start? This does not end if node1 has to be fenced and
-  // cannot be.
+  await expect.poll(() => listMissing(2, 3)).toEqual(lost);
+  // Waits for any remaining starts. The wait times out if node1 cannot be fenced.
   await run(2, 'crm_resource --wait --timeout 10 || true');
-  expect(missingOn(2, 3)).toEqual(lost);
+  expect(listMissing(2, 3)).toEqual(lost);
 }
 
-/** Checks that everything runs again after these commands, and starts node1. */
+/** Checks that all resources start after these commands, and then starts node1. */
 async function repair(commands: readonly string[]): Promise<void> {
   for (const command of commands) await run(2, command);
-  await expect.poll(() => missingOn(2, 3)).toEqual([]);
+  await expect.poll(() => listMissing(2, 3)).toEqual([]);
   await start(1);
-  await expect.poll(() => missingOn(1)).toEqual([]);
+  await expect.poll(() => listMissing(1)).toEqual([]);
 }
 
 async function start(nodeid: number): Promise<void> {
@@ -252,18 +252,18 @@ async function start(nodeid: number): Promise<void> {
   pacemakers[nodeid - 1] = new Pacemaker(lab, nodeid);
 }
 
-const answers = () => join(lab.node(1).runDir, 'corosync-exporter');
+const getHelperDirectory = () => join(lab.node(1).runDir, 'corosync-exporter');
 
-const readAnswer = (name: string) =>
-  readFileSync(join(answers(), `${name}.xml`), 'utf8');
+const readHelperFile = (name: string) =>
+  readFileSync(join(getHelperDirectory(), `${name}.xml`), 'utf8');
 
-async function startScript(): Promise<void> {
-  if (script) await endStatus(script);
-  script = await startStatus(lab, 1);
+async function restartHelper(): Promise<void> {
+  if (helper) await endStatus(helper);
+  helper = await startStatus(lab, 1);
 }
 
-/** What really runs on none of these nodes. A database has to be promoted. */
-function missingOn(...nodeids: number[]): string[] {
+/** Lists the resources that run on none of these nodes. A database must be promoted. */
+function listMissing(...nodeids: number[]): string[] {
   const runs = (file: string) =>
     nodeids.some((nodeid) => {
       const path = join(lab.node(nodeid).runDir, file);

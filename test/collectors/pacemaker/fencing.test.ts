@@ -1,16 +1,19 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
-import { explainCause } from '../../../exporter/collectors/pacemaker/causes.ts';
-import { lossesIn } from '../../../exporter/collectors/pacemaker/failover.ts';
-import { whyUnfenceable } from '../../../exporter/collectors/pacemaker/fencing.ts';
+import {
+  type CauseKind,
+  explainCause,
+} from '../../../exporter/collectors/pacemaker/causes.ts';
+import { findFailoverBlockers } from '../../../exporter/collectors/pacemaker/failover.ts';
+import { findFencingObstacle } from '../../../exporter/collectors/pacemaker/fencing.ts';
 import { parseStatus } from '../../../exporter/collectors/pacemaker/parse/crm-mon.ts';
 import { isDown } from '../../../exporter/collectors/pacemaker/resource-status.ts';
-import { managerOf } from '../../../exporter/collectors/pacemaker/services.ts';
 import type {
   PacemakerState,
   Resource,
 } from '../../../exporter/collectors/pacemaker/state.ts';
 import { buildPacemaker, pacemakerNode, resource } from '../../support/states.ts';
+import { assess, formatIdentity } from './assess.ts';
 
 const status = readFileSync(
   new URL('situations/cloned-group-status.xml', import.meta.url),
@@ -21,8 +24,8 @@ const nvpairs = (values: Readonly<Record<string, string>>) =>
     .map(([name, value]) => `<nvpair name="${name}" value="${value}"/>`)
     .join('');
 
-/** Which devices can fence node1, if the only one is called `fence`. */
-function fencingOf(
+/** Parses a cluster whose only device is called `fence`, and returns how node1 can be fenced. */
+function parseFencing(
   parameters: Readonly<Record<string, string>>,
   { topology = '', options = {}, agent = 'fence_azure_arm' } = {},
 ) {
@@ -33,61 +36,90 @@ function fencingOf(
     `<configuration><crm_config><set>${nvpairs(options)}</set></crm_config><nodes>${nodes}</nodes>
     <resources>${device}</resources><fencing-topology>${topology}</fencing-topology></configuration>`,
   ) as PacemakerState;
-  const cause = whyUnfenceable('node1', { ...state, fencing: true });
-  const doubt = cause?.kind === 'unknownTargets' ? cause : undefined;
-  return { watchdog: state.watchdog, devices: state.nodes[0]?.fencedBy, doubt };
+  const cause = findFencingObstacle('node1', { ...state, fencing: true });
+  const uncertainty = cause?.kind === 'unknownTargets' ? cause : undefined;
+  return {
+    watchdog: state.watchdogFencing,
+    hasDelay: state.hasFencingDelay,
+    devices: state.nodes[0]?.fencedBy,
+    uncertainty,
+  };
 }
 
 const level = (target: string, devices = 'fence') =>
   `<fencing-level index="1" ${target} devices="${devices}"/>`;
-const devicesWith = (topology: string) => fencingOf({}, { topology }).devices;
+const devicesWith = (topology: string) => parseFencing({}, { topology }).devices;
 
-describe('a fence device is for a node', () => {
+describe('the targets of a fence device', () => {
   test.each([
-    ['that is in its list', { pcmk_host_list: 'node2,Node1' }, [['fence']]],
-    ['that is not', { pcmk_host_list: 'node2,node3' }, []],
-    ['that has a port', { pcmk_host_map: 'node1:1,2;node2:3' }, [['fence']]],
-    ['unless it is only the port of another one', { pcmk_host_map: 'node2:node1' }, []],
-    ['if it has no list', {}, [['fence']]],
-    ['that one of its own parameters names', { hostname: 'node1' }, [['fence']]],
-    ['unless that names another one', { hostname: 'node2' }, []],
     [
-      'if it asks the hardware',
+      'include a node in pcmk_host_list, in any case',
+      { pcmk_host_list: 'node2,Node1' },
+      [['fence']],
+    ],
+    ['exclude a node that pcmk_host_list omits', { pcmk_host_list: 'node2,node3' }, []],
+    [
+      'include a node in pcmk_host_map',
+      { pcmk_host_map: 'node1:1,2;node2:3' },
+      [['fence']],
+    ],
+    [
+      'exclude a node whose name is only a port in pcmk_host_map',
+      { pcmk_host_map: 'node2:node1' },
+      [],
+    ],
+    ['may include any node if there is no list', {}, [['fence']]],
+    [
+      'include the node that an agent parameter names',
+      { hostname: 'node1' },
+      [['fence']],
+    ],
+    [
+      'exclude a node if an agent parameter names another one',
+      { hostname: 'node2' },
+      [],
+    ],
+    [
+      'may include any node with pcmk_host_check=dynamic-list',
       { pcmk_host_list: 'node2', pcmk_host_check: 'dynamic-list' },
       [['fence']],
     ],
   ])('%s', (_, parameters, devices) => {
-    expect(fencingOf(parameters as Record<string, string>).devices).toEqual(devices);
+    expect(parseFencing(parameters as Record<string, string>).devices).toEqual(devices);
   });
 
   test.each([
-    ['one that lists virtual machines', {}, 'fence_azure_arm'],
-    ['one with a list of its own', { hostlist: 'node1:vm-0' }, 'external/libvirt'],
+    ['lists virtual machines', {}, 'fence_azure_arm'],
+    ['has its own list parameter', { hostlist: 'node1:vm-0' }, 'external/libvirt'],
     [
-      'one that asks the hardware',
+      'queries the hardware',
       { pcmk_host_list: 'node1', pcmk_host_check: 'dynamic-list' },
       'fence_ipmilan',
     ],
-  ])('and only the device knows which: %s', (_, parameters, agent) => {
-    const { doubt } = fencingOf(parameters as Record<string, string>, { agent });
-    expect(doubt && explainCause(doubt)).toEqual({
-      text: 'only fence itself knows whether it can switch off node1',
+  ])('are unknown if the agent %s', (_, parameters, agent) => {
+    const { uncertainty } = parseFencing(parameters as Record<string, string>, {
+      agent,
+    });
+    expect(uncertainty && explainCause(uncertainty)).toEqual({
+      text: 'fence device fence has no static host list, so it is unknown whether it can fence node1',
       command: 'stonith_admin --list node1',
     });
   });
 
   test.each([
-    ['its list says it', { pcmk_host_list: 'node1' }, 'fence_azure_arm'],
-    ['it is for every node', { pcmk_host_check: 'none' }, 'fence_azure_arm'],
-    ['it is not for this one', { pcmk_host_list: 'node2' }, 'fence_azure_arm'],
-    ['each node tells SBD its name', {}, 'fence_sbd'],
-    ['and also on SUSE', {}, 'external/sbd'],
-  ])('which is known if %s', (_, parameters, agent) => {
-    const { doubt } = fencingOf(parameters as Record<string, string>, { agent });
-    expect(doubt).toBeUndefined();
+    ['pcmk_host_list has the node', { pcmk_host_list: 'node1' }, 'fence_azure_arm'],
+    ['pcmk_host_check is none', { pcmk_host_check: 'none' }, 'fence_azure_arm'],
+    ['pcmk_host_list omits the node', { pcmk_host_list: 'node2' }, 'fence_azure_arm'],
+    ['the agent is fence_sbd', {}, 'fence_sbd'],
+    ['the agent is external/sbd, as on SUSE', {}, 'external/sbd'],
+  ])('are known if %s', (_, parameters, agent) => {
+    const { uncertainty } = parseFencing(parameters as Record<string, string>, {
+      agent,
+    });
+    expect(uncertainty).toBeUndefined();
   });
 
-  test('as the topology says, by name first', () => {
+  test("follow the topology, where a level for the node's name takes precedence", () => {
     expect(devicesWith(level('target="node1"'))).toEqual([['fence']]);
     expect(devicesWith(level('target="node1"', 'gone'))).toEqual([]);
     expect(devicesWith(level('target="node1"', 'fence,gone'))).toEqual([]);
@@ -96,7 +128,7 @@ describe('a fence device is for a node', () => {
     ).toEqual([]);
   });
 
-  test('and all devices have to work if a pattern or an attribute chooses them', () => {
+  test('need all devices to work if a topology level uses a pattern or an attribute', () => {
     for (const target of [
       'target-pattern="node[12]"',
       'target-attribute="rack" target-value="1"',
@@ -106,27 +138,27 @@ describe('a fence device is for a node', () => {
     }
     const other = { pcmk_host_list: 'node2' };
     const topology = level('target-pattern="node2"');
-    expect(fencingOf(other, { topology }).devices).toEqual([]);
+    expect(parseFencing(other, { topology }).devices).toEqual([]);
   });
 
-  test('and a watchdog is enough if Pacemaker relies on it', () => {
+  test('do not matter if Pacemaker relies on the watchdog', () => {
     expect(
-      fencingOf({}, { options: { 'stonith-watchdog-timeout': '10s' } }).watchdog,
+      parseFencing({}, { options: { 'stonith-watchdog-timeout': '10s' } }).watchdog,
     ).toBe(true);
     expect(
-      fencingOf({}, { options: { 'stonith-watchdog-timeout': '0' } }).watchdog,
+      parseFencing({}, { options: { 'stonith-watchdog-timeout': '0' } }).watchdog,
     ).toBe(false);
     // Pacemaker 3.0.2 prefers the new name.
     const both = { 'stonith-watchdog-timeout': '10s', 'fencing-watchdog-timeout': '0' };
-    expect(fencingOf({}, { options: both }).watchdog).toBe(false);
+    expect(parseFencing({}, { options: both }).watchdog).toBe(false);
   });
 });
 
-describe('nothing runs again if the node cannot be fenced', () => {
+describe('a failover needs working fencing', () => {
   const vip = resource('vip', ['node1']);
   const device = (id: string, options: Partial<Resource> = {}) =>
     resource(id, ['node2'], { agent: 'stonith:fence_ipmilan', ...options });
-  const because = (kind: string, ...nodes: string[]) => ({
+  const withStoppedDevice = (kind: CauseKind, ...nodes: string[]) => ({
     resources: [
       device('a'),
       device('b', { active: [], cause: { kind, name: 'b', nodes } }),
@@ -142,94 +174,113 @@ describe('nothing runs again if the node cannot be fenced', () => {
 
   test.each([
     [
-      'a device of two has failed',
+      'one of two alternative devices is enough',
       [['a'], ['b']],
-      because('failed', 'node2', 'node3'),
+      withStoppedDevice('failed', 'node2', 'node3'),
       undefined,
     ],
     [
-      'two power supplies, and one switch has failed',
+      'both devices for two power supplies are needed',
       [['a', 'b']],
-      because('failed', 'node2', 'node3'),
-      /as b has failed on node2/,
+      withStoppedDevice('failed', 'node2', 'node3'),
+      /because b failed on node2/,
     ],
     [
-      'its own device has failed',
+      'a failed device prevents it',
       [['b']],
-      because('failed', 'node2', 'node3'),
-      /^its fence device would not work/,
+      withStoppedDevice('failed', 'node2', 'node3'),
+      /^its fence device is unusable/,
     ],
-    ['its own device is being started', [['b']], because('soon'), undefined],
     [
-      'its own device is disabled',
+      'a device that is starting is enough',
+      [['b']],
+      withStoppedDevice('soon'),
+      undefined,
+    ],
+    [
+      'a disabled device prevents it',
       [['b']],
       { resources: [device('a'), disabled, vip] },
-      /as b is disabled$/,
+      /because b is disabled$/,
     ],
     [
-      'its own device may run nowhere else',
+      'a device that is banned from the other nodes prevents it',
       [['b']],
-      because('ban', 'node2', 'node3'),
-      /as a ban keeps b/,
+      withStoppedDevice('ban', 'node2', 'node3'),
+      /because b is banned/,
     ],
     [
-      'it has no device',
+      'a missing device prevents it',
       [],
       { resources: both },
-      /^there is no fence device for node1$/,
+      /^no fence device can fence node1$/,
     ],
   ])('%s', (_, fencedBy, options, reason) => {
     const nodes = [pacemakerNode(1, { fencedBy }), pacemakerNode(2), pacemakerNode(3)];
     const now = buildPacemaker([], { nodes, ...options });
-    const prediction = { node: 'node1', reasons: new Map(), quorate: true };
-    const losses = lossesIn(now, prediction);
+    const simulation = { node: 'node1', causes: new Map(), quorate: true };
+    const losses = findFailoverBlockers(now, simulation);
     expect(losses.map(({ resources }) => resources)).toEqual(reason ? [['vip']] : []);
     if (reason) expect(losses[0]?.why).toMatch(reason);
   });
 
-  test('and nobody knows that of a device that alone knows its nodes', () => {
+  test('it is uncertain if only the device knows its targets', () => {
     const unknown = device('b', { targets: 'unknown' });
-    const fateWith = (fencedBy: string[][], ...services: Resource[]) => {
+    const getStatus = (fencedBy: string[][], ...services: Resource[]) => {
       const nodes = [pacemakerNode(1, { fencedBy }), pacemakerNode(2)];
       const state = buildPacemaker([], {
         nodes,
         resources: [device('a'), unknown, ...services],
       });
-      const { services: found } = managerOf(state, () => ({ notReady: [] }));
+      const { services: found } = assess(state);
       return [found[0]?.status.text, found[0]?.status.command];
     };
     const command = 'stonith_admin --list node1';
-    expect(fateWith([['b']], vip)).toEqual(['might not run again', command]);
-    expect(fateWith([['a', 'b']], vip)).toEqual(['might not run again', command]);
-    expect(fateWith([['a'], ['b']], vip)).toEqual(['would run again', undefined]);
-    // It goes on elsewhere, whatever happens to node1.
+    expect(getStatus([['b']], vip)).toEqual(['might not fail over', command]);
+    expect(getStatus([['a', 'b']], vip)).toEqual(['might not fail over', command]);
+    expect(getStatus([['a'], ['b']], vip)).toEqual(['can fail over', undefined]);
+    // A clone continues on node2, whatever happens to node1.
     const everywhere = resource('ping', ['node1', 'node2']);
-    expect(fateWith([['b']], everywhere)).toEqual(['would run again', undefined]);
+    expect(getStatus([['b']], everywhere)).toEqual(['can fail over', undefined]);
   });
 
-  test('a device is down only if it cannot run: Pacemaker uses one that does not', () => {
-    const cause = { kind: 'failed', name: 'b' };
+  test('a stopped device is down only if it cannot run, because Pacemaker still uses it', () => {
+    const cause = { kind: 'failed', name: 'b' } as const;
     const state = buildPacemaker([]);
     expect(isDown(device('b', { active: [], cause }), state)).toBe(true);
     expect(isDown(device('b', { active: [] }), state)).toBe(false);
   });
 
-  test('a device that has failed is named, also while a node is not fenced', () => {
+  test('a failed device is reported even while a node is unclean', () => {
     const nodes = [
       pacemakerNode(1, { unclean: true }),
       pacemakerNode(2),
       pacemakerNode(3),
     ];
-    const state = buildPacemaker([], { nodes, ...because('failed', 'node2') });
-    const { problems } = managerOf(state, () => ({ notReady: [] }));
-    expect(problems[1]).toMatchObject({
-      about: 'b',
-      why: expect.stringMatching(/^b has failed on node2/),
+    const state = buildPacemaker([], {
+      nodes,
+      ...withStoppedDevice('failed', 'node2'),
     });
+    const { problems } = assess(state);
+    expect(problems.map(formatIdentity)).toEqual([
+      'PacemakerNodeUnclean/unfenced node1',
+      'PacemakerFenceDeviceUnavailable b',
+    ]);
+    expect(problems[1]?.cause).toMatch(/^b failed on node2/);
   });
 
-  test('fence_kdump only helps others', () => {
+  test('fence_kdump alone cannot fence a node', () => {
     const xml = status.replace(/stonith:\w+/, 'stonith:fence_kdump');
     expect(parseStatus(xml, '')?.nodes[0]?.fencedBy).toEqual([]);
   });
+});
+
+test.each([
+  [{ delay: '15' }, true],
+  [{ pcmk_delay_max: '10s' }, true],
+  [{ pcmk_delay_base: '5s' }, true],
+  [{ delay: '0' }, false],
+  [{}, false],
+])('the device parameters %o count as a fencing delay: %s', (parameters, expected) => {
+  expect(parseFencing(parameters).hasDelay).toBe(expected);
 });

@@ -1,10 +1,11 @@
 import { expect, test } from 'vitest';
-import { metrics } from '../../../exporter/collectors/pacemaker/metrics.ts';
+import { pacemakerCollector } from '../../../exporter/collectors/pacemaker/collector.ts';
+import { pacemakerMetrics } from '../../../exporter/collectors/pacemaker/metrics.ts';
 import { createDemo } from '../../../exporter/demo/scenario.ts';
 import { ClusterMonitor } from '../../../exporter/monitor/cluster-monitor.ts';
 import { exposeText } from '../../support/expose-text.ts';
 import { buildCluster, buildPacemaker, resource } from '../../support/states.ts';
-import { pacemakerIn } from './situation.ts';
+import { createRecordedReader } from './situation.ts';
 
 test('no series appears twice', async () => {
   for (const situation of [
@@ -18,7 +19,7 @@ test('no series appears twice', async () => {
     const cluster = new ClusterMonitor({
       corosync: createDemo(),
       join: false,
-      sources: [pacemakerIn(situation)],
+      sources: [createRecordedReader(situation)],
     });
     const series = (await exposeText(cluster)())
       .split('\n')
@@ -29,7 +30,7 @@ test('no series appears twice', async () => {
   }
 });
 
-test('whether a resource would run again is missing where only a fence device knows', () => {
+test('failover readiness is omitted if only the fence device knows its targets', () => {
   const device = { agent: 'stonith:fence_azure_arm', targets: 'unknown' } as const;
   const resources = [
     resource('fence', ['node2'], device),
@@ -41,9 +42,36 @@ test('whether a resource would run again is missing where only a fence device kn
     pacemaker: buildPacemaker([], { resources }),
     notReady: { 1: ['banned'] },
   });
-  expect(metrics(cluster).pacemaker_failover_ready?.[1]).toEqual([
+  const metric = pacemakerMetrics.find(
+    ({ name }) => name === 'pacemaker_failover_ready',
+  );
+  expect(metric?.read(cluster)).toEqual([
     [{ resource: 'vip', node: 'node1' }, undefined],
     [{ resource: 'banned', node: 'node1' }, false],
     [{ resource: 'ping', node: 'node1' }, true],
   ]);
+});
+
+test('an unchanged status with 1,000 resources is neither sampled nor assessed again', () => {
+  const resources = Array.from({ length: 1_000 }, (_, i) =>
+    resource(`app-${i}`, ['node1']),
+  );
+  const cluster = buildCluster({
+    pacemaker: buildPacemaker(resources),
+    notReady: { 1: ['app-1'] },
+  });
+  const large = pacemakerMetrics.filter(({ name }) =>
+    /^pacemaker_(resource|failover)_/.test(name),
+  );
+  for (const metric of large)
+    expect(metric.read({ ...cluster })).toBe(metric.read(cluster));
+
+  const manager = pacemakerCollector.describeServices?.(cluster);
+  expect(manager?.services).toHaveLength(1_000);
+  // Each peer report is parsed into new objects.
+  const views = structuredClone(cluster.views);
+  expect(pacemakerCollector.describeServices?.({ ...cluster, views })).toBe(manager);
+  expect(pacemakerCollector.describeServices?.({ ...cluster, views: {} })).not.toBe(
+    manager,
+  );
 });

@@ -1,176 +1,434 @@
-import { describe, expect, test } from 'vitest';
+import { afterEach, describe, expect, test, vi } from 'vitest';
+import { pacemakerCollector } from '../../../exporter/collectors/pacemaker/collector.ts';
 import { parseStatus } from '../../../exporter/collectors/pacemaker/parse/crm-mon.ts';
-import { readFindings } from '../../../exporter/collectors/pacemaker/parse/simulation.ts';
-import { managerOf } from '../../../exporter/collectors/pacemaker/services.ts';
+import { parseFindings } from '../../../exporter/collectors/pacemaker/parse/simulation.ts';
 import type {
   PacemakerState,
   Resource,
 } from '../../../exporter/collectors/pacemaker/state.ts';
-import { listProblems } from '../../../exporter/health/evaluate.ts';
-import { groupIntoMessages } from '../../../exporter/health/messages.ts';
-import { buildCluster, buildPacemaker, resource } from '../../support/states.ts';
+import { AlertTracker } from '../../../exporter/health/alert-tracker.ts';
+import { evaluateChecks, listProblems } from '../../../exporter/health/evaluate.ts';
+import { selectOwnedProblems } from '../../../exporter/health/ownership.ts';
+import type { ClusterState } from '../../../exporter/health/state.ts';
+import type { Problem } from '../../../exporter/model/problem.ts';
+import { HOUR_SECONDS } from '../../../exporter/util/time.ts';
+import { VotequorumFlag } from '../../../src/index.ts';
+import {
+  buildCluster,
+  buildPacemaker,
+  pacemakerNode,
+  resource,
+} from '../../support/states.ts';
+import { assess, extractFix, formatIdentity } from './assess.ts';
 import { answer } from './situation.ts';
 
-describe('what runs twice', () => {
-  const both = '<node name="node1" cached="true"/><node name="node3" cached="true"/>';
-  const takeover = `</resources><node_history><node name="node1"><resource_history id="vip">
-    <operation_history task="start" rc="0" last-rc-change="2026-12-21 18:35:39Z"/>
-    <operation_history task="monitor" interval="10000ms"/></resource_history></node></node_history>`;
-  const vip = (xml: string) =>
-    xml
-      .replace(/<node name="node1" id="1" cached="true".>/, both)
-      .replace('</resources>', takeover);
-  const db = (xml: string) => xml.replace('"Unpromoted"', '"Promoted"');
-  const stop =
-    'crm_resource --resource vip --force-stop && crm_resource --resource web --refresh --node node3';
-  const demote =
-    'crm_resource --resource db --force-demote && crm_resource --resource db --refresh --node node1';
-  const several = `<configuration><resources><clone id="db-clone"><meta_attributes><nvpair name="promoted-max" value="2"/>
-    </meta_attributes><primitive id="db"><operations><op name="monitor" interval="10s"/></operations></primitive></clone></resources></configuration>`;
+const listPacemakerProblems = (cluster: ClusterState): Problem[] =>
+  listProblems(cluster).filter(({ check }) => check.id.startsWith('Pacemaker'));
+const findProblems = (pacemaker: PacemakerState): Problem[] =>
+  listPacemakerProblems(buildCluster({ pacemaker }));
+const listIdentities = (pacemaker: PacemakerState): string[] =>
+  findProblems(pacemaker).map(formatIdentity);
 
-  test.each([
-    [
-      'a service',
-      vip,
-      '',
-      'web runs twice: on node1 and node3 at the same time, so stop it on one.',
-      `ssh node3 '${stop}'   # Pacemaker can then move it`,
-    ],
-    [
-      'a primary',
-      db,
-      '',
-      'db is promoted twice: on node1 and node2 at the same time, so demote it on one.',
-      `ssh node1 '${demote}'   # Pacemaker can then move it`,
-    ],
-    ['primaries of which there may be two', db, several, undefined, undefined],
-    [
-      'a live migration',
-      (xml: string) => vip(xml).replace('"Started"', '"Migrating"'),
-      '',
-      undefined,
-      undefined,
-    ],
-  ])('%s', (_, change, configuration, text, command) => {
-    const status = answer('healthy-status').replace(
-      /(stonith-enabled)="false"/,
-      '$1="true"',
+const healthyXml = answer('healthy-status').replace(
+  'stonith-enabled="false"',
+  'stonith-enabled="true"',
+);
+const addHistory = (xml: string, history: string): string =>
+  xml.replace('</resources>', `$&<node_history>${history}</node_history>`);
+const assessXml = (xml: string, configuration = ''): readonly Problem[] =>
+  assess(parseStatus(xml, configuration) as PacemakerState).problems;
+const failure = (id: string, node: string, reason: string, time = 1) =>
+  ({ kind: 'failed', resource: id, node, time, reason }) as const;
+
+describe('PacemakerResourceDuplicate', () => {
+  const activeTwice = addHistory(
+    healthyXml.replace(
+      /<node name="node1" id="1" cached="true".>/,
+      '<node name="node1" cached="true"/><node name="node3" cached="true"/>',
+    ),
+    `<node name="node1"><resource_history id="vip">
+      <operation_history task="start" rc="0" last-rc-change="2026-12-21 18:35:39Z"/>
+      <operation_history task="monitor" interval="10000ms"/></resource_history></node>`,
+  );
+  const promotedTwice = healthyXml.replace('"Unpromoted"', '"Promoted"');
+
+  test('suggests stopping a resource on the node that did not start it last', () => {
+    const problems = assessXml(activeTwice);
+    expect(problems.map(formatIdentity)).toEqual([
+      'PacemakerResourceDuplicate/active web',
+    ]);
+    expect(problems[0]).toMatchObject({
+      cause: expect.stringContaining('node1 and node3'),
+      command:
+        "ssh node3 'crm_resource --resource vip --force-stop && crm_resource --resource web --refresh --node node3'   # stops it on node3, and Pacemaker can then move it",
+    });
+  });
+
+  test('suggests demoting one of two primaries', () => {
+    const problems = assessXml(promotedTwice);
+    expect(problems.map(formatIdentity)).toEqual([
+      'PacemakerResourceDuplicate/promoted db',
+    ]);
+    expect(problems[0]?.command).toBe(
+      "ssh node1 'crm_resource --resource db --force-demote && crm_resource --resource db --refresh --node node1'   # demotes it on node1, and Pacemaker can then move it",
     );
-    const state = parseStatus(change(status), configuration);
-    const { problems } = managerOf(state as PacemakerState, () => ({ notReady: [] }));
-    const [problem] = groupIntoMessages(problems);
-    expect([problem?.text, problem?.command]).toEqual([text, command]);
+  });
+
+  test('passes with promoted-max=2, and during a live migration', () => {
+    const configuration = `<configuration><resources><clone id="db-clone"><meta_attributes>
+      <nvpair name="promoted-max" value="2"/></meta_attributes><primitive id="db"/></clone></resources></configuration>`;
+    expect(assessXml(promotedTwice, configuration)).toEqual([]);
+    expect(assessXml(activeTwice.replace('"Started"', '"Migrating"'))).toEqual([]);
   });
 });
 
-test('a fence device that Pacemaker tries to start again is not ready', () => {
-  const failure = {
-    kind: 'failed',
-    resource: 'ipmi',
-    node: 'node2',
-    time: 1,
-    reason: 'start: error',
-  } as const;
+test('a fence device whose failed start is being retried is unavailable', () => {
   const device = { agent: 'stonith:fence_ipmilan', starting: ['node2'] };
-  const state = buildPacemaker([resource('ipmi', [], device)], { events: [failure] });
-  const { problems } = managerOf(state, () => ({ notReady: [] }));
-  expect(groupIntoMessages(problems).map(({ text }) => text)).toEqual([
-    'ipmi is not ready to fence: ipmi has failed on node2 (start: error), and Pacemaker tries again. Perhaps a node cannot be fenced.',
-  ]);
-});
-
-test('what the scheduler has found, unless it is over', () => {
-  const failed = 'failed resource="fs" node="node3"';
-  const unfit = 'unfit resource="galera" node="node2"';
-  const problemsWith = (found: string, ...resources: Resource[]) => {
-    const state = buildPacemaker(resources, { findings: readFindings(`<${found}/>`) });
-    const { problems } = managerOf(state, () => ({ notReady: [] }));
-    return groupIntoMessages(problems).map(({ text }) => text);
-  };
-  expect(problemsWith(failed, resource('fs', ['node1', 'node2']))).toEqual([
-    'fs is missing on a node: fs has failed on node3.',
-  ]);
-  expect(problemsWith(failed, resource('fs', ['node1', 'node3']))).toEqual([]);
-  // Its own problem has the same cause.
-  expect(problemsWith(failed, resource('fs', ['node1'], { blocked: true }))).toEqual(
-    [],
+  const events = [failure('ipmi', 'node2', 'start: error')];
+  const problems = findProblems(
+    buildPacemaker([resource('ipmi', [], device)], { events }),
   );
-  expect(problemsWith(unfit, resource('galera', ['node1*', 'node2']))).toEqual([
-    'galera is not promoted on a node: the agent of galera does not allow its promotion on node2.',
+  expect(problems.map(formatIdentity)).toEqual([
+    'PacemakerFenceDeviceUnavailable ipmi',
   ]);
-  expect(problemsWith(unfit, resource('galera', ['node1*', 'node2*']))).toEqual([]);
+  expect(problems[0]?.cause).toContain('start: error');
 });
 
-test('running resources without a recurring monitor are named', () => {
-  const problemsWith = (...operations: string[]) => {
-    const history = `<resource_history id="vip">${operations.join('')}</resource_history>`;
-    const xml = answer('healthy-status')
-      .replace('stonith-enabled="false"', 'stonith-enabled="true"')
-      .replace(
-        '</resources>',
-        `$&<node_history><node name="node1">${history}</node></node_history>`,
-      );
-    const state = parseStatus(xml) as PacemakerState;
-    const { problems } = managerOf(state, () => ({ notReady: [] }));
-    return groupIntoMessages(problems).map(({ text }) => text);
-  };
+describe('findings of the simulation', () => {
+  const list = (finding: string, ...resources: Resource[]) =>
+    listIdentities(
+      buildPacemaker(resources, { findings: parseFindings(`<${finding}/>`) }),
+    );
+
+  test('a degraded clone is reported until the status shows that it has recovered', () => {
+    const failed = 'failed resource="fs" node="node3"';
+    const unfit = 'unfit resource="galera" node="node2"';
+    expect(list(failed, resource('fs', ['node1', 'node2']))).toEqual([
+      'PacemakerCloneDegraded/stopped fs node3',
+    ]);
+    expect(list(failed, resource('fs', ['node1', 'node3']))).toEqual([]);
+    // The problem of the service itself has the same cause.
+    expect(list(failed, resource('fs', ['node1'], { blocked: true }))).toEqual([
+      'PacemakerResourceDown/blocked fs',
+    ]);
+    expect(list(unfit, resource('galera', ['node1*', 'node2']))).toEqual([
+      'PacemakerCloneDegraded/unpromoted galera node2',
+    ]);
+    expect(list(unfit, resource('galera', ['node1*', 'node2*']))).toEqual([]);
+  });
+
+  test.each([
+    ['stops', 'PacemakerRebootWouldStopResource'],
+    ['twin', 'PacemakerRebootWouldDuplicateResource'],
+  ])('the finding %s blocks the reboot of its node', (kind, id) => {
+    const findings = parseFindings(
+      `<${kind} resource="reader" node="node1" other="node2"/>`,
+    );
+    expect(findProblems(buildPacemaker([], { findings }))).toMatchObject([
+      { check: { id }, labels: { resource: 'reader' }, blocksRebootOf: ['node1'] },
+    ]);
+  });
+
+  test('a finding from a newer helper is ignored', () => {
+    expect(
+      list('novel resource="vip" node="node1"', resource('vip', ['node1'])),
+    ).toEqual([]);
+  });
+});
+
+describe('PacemakerMonitorMissing', () => {
   const start = '<operation_history task="start" rc="0"/>';
-  expect(problemsWith(start)).toEqual([
-    'vip has no recurring monitor: Pacemaker does not notice a crash.',
-  ]);
-  expect(
-    problemsWith(start, '<operation_history task="monitor" interval="10000ms"/>'),
-  ).toEqual([]);
-  // Without operations, nobody knows.
-  expect(problemsWith()).toEqual([]);
-});
-
-test('after one failed start, a service does not keep failing', () => {
-  const problemsWith = (count: number) => {
-    const failure = { resource: 'vip', node: 'node2', count, threshold: 1_000_000 };
-    const event = { kind: 'failed', resource: 'vip', node: 'node2' } as const;
-    const state = buildPacemaker([resource('vip', ['node1'])], {
-      failures: [failure],
-      events: [{ ...event, time: Date.now(), reason: 'start: error' }],
-    });
-    return managerOf(state, () => ({ notReady: [] })).problems;
-  };
-  expect(problemsWith(2).map(({ what }) => what)).toEqual(['keeps failing']);
-  expect(problemsWith(1_000_000)).toEqual([]);
-});
-
-test('each role of a database needs a monitor of its own', () => {
-  const history = (node: string, more = '') =>
-    `<node name="${node}"><resource_history id="db"><operation_history task="start" rc="0"/>${more}</resource_history></node>`;
   const monitor = '<operation_history task="monitor" interval="10000ms"/>';
-  const xml = answer('healthy-status').replace(
-    '</resources>',
-    `$&<node_history>${history('node1', monitor)}${history('node2')}</node_history>`,
-  );
-  const { problems } = managerOf(parseStatus(xml) as PacemakerState, () => ({}));
-  expect(problems).toContainEqual(
-    expect.objectContaining({
-      about: 'db',
-      what: 'has no recurring monitor',
-      command: expect.stringContaining('for each role'),
-    }),
-  );
+  const history = (id: string, node: string, operations: string) =>
+    `<node name="${node}"><resource_history id="${id}">${operations}</resource_history></node>`;
+
+  test('fails for a started resource without a recurring monitor', () => {
+    const list = (operations: string) =>
+      assessXml(addHistory(healthyXml, history('vip', 'node1', operations))).map(
+        formatIdentity,
+      );
+    expect(list(start)).toEqual(['PacemakerMonitorMissing vip']);
+    expect(list(start + monitor)).toEqual([]);
+    // Without an operation history, there is no evidence.
+    expect(list('')).toEqual([]);
+  });
+
+  test('fails if only one role of a database has a monitor', () => {
+    const histories =
+      history('db', 'node1', start + monitor) + history('db', 'node2', start);
+    expect(assessXml(addHistory(healthyXml, histories))).toMatchObject([
+      { labels: { resource: 'db' }, command: expect.stringContaining('for each role') },
+    ]);
+  });
 });
 
-test('what only a clean stop of a node takes away needs that node', () => {
-  const findings = readFindings('<stops resource="reader" node="node1"/>');
-  const { problems } = managerOf(buildPacemaker([], { findings }), () => ({}));
-  expect(problems).toContainEqual(
-    expect.objectContaining({ about: 'reader', what: 'would stop', needed: ['node1'] }),
-  );
+describe('repeated failures', () => {
+  afterEach(() => vi.useRealTimers());
+
+  const buildFailing = (count: number, time: number) =>
+    buildPacemaker([resource('vip', ['node1'])], {
+      failures: [{ resource: 'vip', node: 'node2', count, threshold: 1_000_000 }],
+      events: [failure('vip', 'node2', 'start: error', time)],
+    });
+
+  test('two failures are reported, but a single failed start with the count INFINITY is not', () => {
+    const { time } = buildCluster();
+    expect(listIdentities(buildFailing(2, time))).toEqual([
+      'PacemakerResourceFailing vip node2',
+    ]);
+    expect(listIdentities(buildFailing(1_000_000, time))).toEqual([]);
+  });
+
+  test('the problem ends an hour after the last failure, even if the status is unchanged', () => {
+    const { time } = buildCluster();
+    const pacemaker = buildFailing(2, time);
+    const listAfter = (seconds: number) =>
+      listPacemakerProblems(buildCluster({ pacemaker, time: time + 1000 * seconds }));
+    expect(listAfter(HOUR_SECONDS - 1)).toHaveLength(1);
+    expect(listAfter(HOUR_SECONDS + 1)).toEqual([]);
+  });
+
+  test('a crash loop fires PacemakerResourceDown, even if each failure expires at once', () => {
+    const crashed = resource('vip', ['node1'], {
+      failed: true,
+      active: [{ node: 'node1', promoted: false, failed: true }],
+    });
+    const loop = [
+      buildPacemaker([crashed], {
+        settling: true,
+        events: [failure('vip', 'node1', 'monitor: not running')],
+      }),
+      buildPacemaker([resource('vip', [])], { settling: true }),
+      buildPacemaker([resource('vip', [], { starting: ['node1'] })], {
+        settling: true,
+      }),
+      buildPacemaker([resource('vip', ['node1'])]),
+    ];
+    vi.useFakeTimers({ toFake: ['performance'] });
+    const tracker = new AlertTracker();
+    const fired = new Set<string>();
+    for (const pacemaker of [...loop, ...loop, ...loop]) {
+      for (const { state, check } of tracker.update(
+        evaluateChecks(buildCluster({ pacemaker })),
+      ))
+        if (state === 'firing') fired.add(check.id);
+      vi.advanceTimersByTime(15_000);
+    }
+    expect([...fired]).toEqual(['PacemakerResourceDown']);
+  });
 });
 
-test('a node that only Pacemaker still lists has the command that removes it', () => {
-  const pacemaker = buildPacemaker([resource('vip', ['node1'])], {}, 3);
-  expect(listProblems(buildCluster({ nodes: 2, pacemaker }))).toContainEqual(
-    expect.objectContaining({
-      what: 'is still listed by Pacemaker',
-      command: 'crm_node --force --remove node3',
-    }),
+describe('a group with an unmanaged member', () => {
+  const member = (id: string, nodes: string[], options: Partial<Resource> = {}) =>
+    resource(id, nodes, { group: 'web', ...options });
+  const findDown = (...members: Resource[]) =>
+    findProblems(buildPacemaker(members)).find(
+      ({ check }) => check.id === 'PacemakerResourceDown',
+    );
+  const failed = {
+    cause: { kind: 'failed', name: 'nginx', nodes: ['node1'] },
+  } as const;
+
+  test('alerts after the normal delay if a managed member has failed', () => {
+    for (const nodes of [['node1'], []]) {
+      expect(
+        findDown(member('vip', nodes, { managed: false }), member('nginx', [], failed)),
+      ).toMatchObject({
+        forSeconds: 120,
+        cause: expect.stringContaining('nginx'),
+      });
+    }
+  });
+
+  test('waits 4 hours if only the unmanaged member, and what depends on it, is stopped', () => {
+    const cause = { kind: 'unmanaged', name: 'vip' } as const;
+    const vip = member('vip', [], { managed: false, cause });
+    expect(findDown(vip, member('nginx', [], { cause }))?.forSeconds).toBe(
+      4 * HOUR_SECONDS,
+    );
+    expect(
+      findDown(
+        member('vip', ['node1']),
+        member('nginx', [], { ...failed, managed: false }),
+      )?.forSeconds,
+    ).toBe(4 * HOUR_SECONDS);
+  });
+
+  test('is named when that member blocks a shutdown', () => {
+    const nodes = [
+      pacemakerNode(1, { shutdown: true }),
+      pacemakerNode(2),
+      pacemakerNode(3),
+    ];
+    const resources = [
+      member('vip', ['node1']),
+      member('fs', ['node1'], { dependencies: [{ resource: 'vip' }] }),
+      member('nginx', ['node1'], {
+        managed: false,
+        dependencies: [{ resource: 'fs' }],
+      }),
+    ];
+    const problem = findProblems(buildPacemaker(resources, { nodes })).find(
+      ({ check }) => check.id === 'PacemakerNodeShuttingDown',
+    );
+    expect(problem?.cause).toBe('vip cannot stop before nginx, which is unmanaged');
+    expect(extractFix(problem?.command ?? '')).toMatch(
+      /--resource nginx .* is-managed/,
+    );
+  });
+});
+
+test('an unmanaged resource is reported, unless the cluster or its node is in maintenance', () => {
+  const resources = [resource('vip', ['node1'], { managed: false })];
+  const nodes = [
+    pacemakerNode(1, { maintenance: true }),
+    pacemakerNode(2),
+    pacemakerNode(3),
+  ];
+  expect(listIdentities(buildPacemaker(resources))).toEqual([
+    'PacemakerUnattended/unmanaged vip',
+  ]);
+  expect(listIdentities(buildPacemaker(resources, { maintenance: true }))).toEqual([
+    'PacemakerUnattended/cluster',
+  ]);
+  expect(listIdentities(buildPacemaker(resources, { nodes }))).toEqual([
+    'PacemakerUnattended/maintenance node1',
+  ]);
+});
+
+describe('a node that was removed from corosync.conf', () => {
+  test('is reported with the command that removes it from Pacemaker', () => {
+    const pacemaker = buildPacemaker([resource('vip', ['node1'])], {
+      hasFencingDelay: true,
+    });
+    expect(listPacemakerProblems(buildCluster({ nodes: 2, pacemaker }))).toMatchObject([
+      {
+        check: { id: 'PacemakerStaleNode' },
+        command: expect.stringMatching(/^crm_node --force --remove node3 /),
+      },
+    ]);
+  });
+
+  test('is listed before the resources that wait for its fencing, and is their cause', () => {
+    const nodes = [1, 2, 3].map((id) => pacemakerNode(id));
+    nodes.push(pacemakerNode(4, { online: false, unclean: true }));
+    const problems = findProblems(
+      buildPacemaker([resource('web', [], { cause: { kind: 'soon' } })], { nodes }),
+    );
+    expect(problems.map(formatIdentity)).toEqual([
+      'PacemakerNodeUnclean/unfenced node4',
+      'PacemakerStaleNode node4',
+      'PacemakerResourceStarting/starting web',
+    ]);
+    for (const { command } of problems)
+      expect(command).toMatch(
+        /^crm_node --force --remove node4 {3}# only if node4 is powered off/,
+      );
+  });
+});
+
+test('two nodes without a fencing delay are a fence race, unless auto_tie_breaker decides', () => {
+  const list = (flags: number, options: Partial<PacemakerState> = {}) =>
+    listPacemakerProblems(
+      buildCluster({ nodes: 2, flags, pacemaker: buildPacemaker([], options, 2) }),
+    ).map(formatIdentity);
+  const tieBreaker = VotequorumFlag.VOTEQUORUM_INFO_AUTO_TIE_BREAKER;
+  expect(list(0)).toEqual(['PacemakerFenceRace']);
+  expect(list(0, { hasFencingDelay: true })).toEqual([]);
+  expect(list(tieBreaker)).toEqual([]);
+  expect(list(tieBreaker, { withoutQuorum: 'ignore' })).toEqual(['PacemakerFenceRace']);
+});
+
+test('uncertain failover on a remote node, or on a node without an exporter, is reported by the other nodes', () => {
+  const nodes = [1, 2, 3].map((id) => pacemakerNode(id));
+  nodes.push(pacemakerNode(4, { name: 'remote1', id: undefined }));
+  const resources = [
+    resource('app', ['remote1']),
+    resource('db', ['node3']),
+    resource('mail', ['node2']),
+  ];
+  const { views, ...rest } = buildCluster({
+    pacemaker: buildPacemaker(resources, { nodes }),
+  });
+  const { 3: _withoutExporter, 2: peer, ...local } = views;
+  const { notReady: _pending, ...pendingPeer } = peer as NonNullable<typeof peer>;
+  const cluster = { ...rest, views: { ...local, 2: pendingPeer } };
+  const problems = listPacemakerProblems(cluster);
+  expect(problems).toHaveLength(3);
+  // The exporter on node2 reports mail itself.
+  expect(selectOwnedProblems(cluster, problems).map(formatIdentity)).toEqual([
+    'PacemakerFailoverUnknown app',
+    'PacemakerFailoverUnknown db',
+  ]);
+});
+
+describe('SBD', () => {
+  test('a node on which sbd has stopped is critical, and one that never ran it is a warning', () => {
+    const groups = [
+      { name: 'crmd', members: { 1: 1, 2: 1, 3: 1 } },
+      { name: 'sbd:cluster', members: { 1: 1, 2: 0 } },
+    ];
+    const cluster = buildCluster({ groups, pacemaker: buildPacemaker([]) });
+    expect(listPacemakerProblems(cluster).map(formatIdentity)).toEqual([
+      'PacemakerSbdDown node2 2 sbd:cluster',
+      'PacemakerSbdMissing node3 3 sbd:cluster',
+    ]);
+  });
+
+  test('a node cannot fence once half of its devices are lost', () => {
+    const list = (...states: boolean[]) => {
+      const sbd = states.map((up, index) => ({ device: `/dev/disk${index}`, up }));
+      return listPacemakerProblems(buildCluster({ sbd })).map(formatIdentity);
+    };
+    expect(list(false, true, true)).toEqual([
+      'PacemakerSbdDeviceDown /dev/disk0 node1',
+    ]);
+    expect(list(false, true)).toEqual(['PacemakerSbdCannotFence /dev/disk0 node1']);
+  });
+});
+
+describe('unknown checks', () => {
+  const listUnknown = (pacemaker: ClusterState['pacemaker']) =>
+    pacemakerCollector
+      .findUnknownChecks?.(buildCluster({ pacemaker, groups: [], sbd: [] }))
+      .map(({ id }) => id);
+
+  test('no check is unknown with a current status, or without Pacemaker', () => {
+    expect(listUnknown(buildPacemaker([]))).toEqual([]);
+    expect(listUnknown('absent')).toEqual([]);
+  });
+
+  test.each(['outdated', 'silent', 'unwatched'] as const)(
+    'the resource checks are unknown while the status is %s',
+    (reading) => {
+      expect(listUnknown(reading)).toEqual(
+        expect.arrayContaining([
+          'PacemakerResourceDown',
+          'PacemakerNodeUnclean',
+          'PacemakerUnattended',
+        ]),
+      );
+      expect(listUnknown(reading)?.includes('PacemakerDown')).toBe(
+        reading !== 'silent',
+      );
+    },
   );
+
+  test('only the checks that need the simulation are unknown until it catches up', () => {
+    const unknown = listUnknown(buildPacemaker([], { settling: true }));
+    expect(unknown).toEqual(
+      expect.arrayContaining(['PacemakerFailoverNotReady', 'PacemakerCloneDegraded']),
+    );
+    expect(unknown).not.toContain('PacemakerNodeUnclean');
+  });
+
+  test('a resource that was down is unknown while it is stopped and the simulation is behind', () => {
+    const [down] = findProblems(buildPacemaker([resource('vip', [])]));
+    const isUnknownOn = (nodes: string[]) => {
+      const pacemaker = buildPacemaker([resource('vip', nodes)], { settling: true });
+      return evaluateChecks(buildCluster({ pacemaker })).isUnknown(down as Problem);
+    };
+    expect(down?.check.id).toBe('PacemakerResourceDown');
+    expect([isUnknownOn([]), isUnknownOn(['node1'])]).toEqual([true, false]);
+  });
 });

@@ -2,21 +2,21 @@ import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { group, primitive, Scheduler } from './scheduler.ts';
 
-// What the runbooks tell people to type, on a copy of a configuration. The text beside
-// each command says what Pacemaker does at once.
+// Runs the commands of the runbooks on a simulated cluster. The text beside each command
+// must match what Pacemaker's scheduler then does.
 
 const web = group('web', primitive('vip'), primitive('nginx'));
 const prefer = '<rsc_location id="prefer" rsc="web" node="node1" score="100"/>';
-const goesBack = ['Move vip ( node2 -> node1 )', 'Move nginx ( node2 -> node1 )'];
+const movesBack = ['Move vip ( node2 -> node1 )', 'Move nginx ( node2 -> node1 )'];
 
 function prepare(...commands: readonly string[]): Scheduler {
   const cluster = new Scheduler({ resources: web, constraints: prefer });
-  for (const command of commands) cluster.type(command);
+  for (const command of commands) cluster.runCommand(command);
   cluster.settle();
   return cluster;
 }
 
-/** Somebody moves the service to node2 by hand, and Pacemaker looks again. */
+/** The operator moves the service to node2 by hand, and Pacemaker probes it again. */
 function moveInMaintenance(command: string): Scheduler {
   const cluster = prepare(command);
   const results = ['vip', 'nginx'].flatMap((id) => [
@@ -39,21 +39,21 @@ const cases: readonly [
     'crm_resource --cleanup --resource NAME',
     () => {
       const cluster = prepare();
-      cluster.fail('vip', 'node1');
+      cluster.exceedFailCount('vip', 'node1');
       cluster.settle();
       return cluster;
     },
-    goesBack,
+    movesBack,
   ],
   [
     'crm_resource --clear --resource NAME',
     () => prepare('crm_resource --ban --resource web --node node1'),
-    goesBack,
+    movesBack,
   ],
   [
     'crm_standby --node NODE --delete',
     () => prepare('crm_standby --node node1 --update on'),
-    goesBack,
+    movesBack,
   ],
   [
     'crm_resource --resource NAME --meta --delete-parameter target-role',
@@ -66,75 +66,76 @@ const cases: readonly [
   [
     'crm_attribute --name maintenance-mode --delete',
     () => moveInMaintenance('crm_attribute --name maintenance-mode --update true'),
-    goesBack,
+    movesBack,
   ],
   [
     'crm_attribute --node NODE --name maintenance --delete',
     () =>
       moveInMaintenance('crm_attribute --node node1 --name maintenance --update true'),
-    goesBack,
+    movesBack,
   ],
   [
     'crm_resource --resource NAME --meta --delete-parameter is-managed',
     () => moveInMaintenance(unmanage),
-    goesBack,
+    movesBack,
   ],
 ];
 
-test.each(cases)('%s', (command, create, next) => {
+test.each(cases)('%s has the documented effect', (command, create, next) => {
   const cluster = create();
-  expect(cluster.next()).toEqual([]);
-  cluster.type(command.replace('NAME', 'web').replace('NODE', 'node1'));
-  expect(cluster.next()).toEqual(next);
+  expect(cluster.listNextActions()).toEqual([]);
+  cluster.runCommand(command.replace('NAME', 'web').replace('NODE', 'node1'));
+  expect(cluster.listNextActions()).toEqual(next);
 });
 
-test('a node on which Pacemaker stops or starts', () => {
+test('resources move when Pacemaker stops or starts on their preferred node', () => {
   const cluster = prepare();
-  expect(cluster.next('--node-down=node1')).toEqual([
+  expect(cluster.listNextActions('--node-down=node1')).toEqual([
     'Start vip ( node2 )',
     'Start nginx ( node2 )',
   ]);
   cluster.settle('--node-down=node1');
-  expect(cluster.next('--node-up=node1')).toEqual(goesBack);
+  expect(cluster.listNextActions('--node-up=node1')).toEqual(movesBack);
 });
 
-test('fencing that is enabled after a node was lost', () => {
+test('enabling fencing fences a node that was lost earlier', () => {
   const fence = primitive('fence', { type: 'fence_ipmilan' });
   const cluster = new Scheduler({ resources: web + fence });
   cluster.settle('--node-fail=node2');
-  cluster.type('crm_attribute --name stonith-enabled --update true');
-  expect(cluster.next()).toEqual([
+  cluster.runCommand('crm_attribute --name stonith-enabled --update true');
+  expect(cluster.listNextActions()).toEqual([
     "Fence (reboot) node2 'peer is no longer part of the cluster'",
   ]);
 });
 
-/** These say beside them what they stop, or come with a warning. */
+/** The documentation states what these commands stop, or warns about them. */
 const explained = [
   /^crm_resource --force-(stop|demote)/,
   /^crm_resource --refresh/,
+  /^crm_resource .* --set-parameter (interleave|pcmk_delay_max) /,
   /^stonith_admin --(reboot|confirm)/,
   /^crm_attribute --name (stonith|fencing)-enabled --update true$/,
   /^systemctl ((start|stop|restart) pacemaker|restart$)/,
   /^pkill/,
-  // Of a node that was removed.
+  // Only for a node that corosync.conf no longer lists.
   /^crm_node --force --remove NODE$/,
   /^systemctl (enable sbd|restart corosync-exporter-pacemaker)$/,
   /^sbd -d NAME (list|create)$/,
 ];
-const harmless =
-  /^(crm_mon|crm_simulate|crm_resource --(why|locate)|crm_attribute .*--query|stonith_admin --(history|list)|cibadmin --query|systemctl (status|is-enabled))/;
+const readOnly =
+  /^(crm_mon|crm_simulate|crm_resource --(why|locate|constraints|query-xml)|crm_attribute .*--query|stonith_admin --(history|list)|cibadmin --query|systemctl (status|is-enabled))/;
 
-test('no other command of the runbooks for Pacemaker changes anything', () => {
-  const chapters = ['docs/runbooks.md', 'docs/problems.md']
+test('every other Pacemaker command in the documentation is read-only or has a warning', () => {
+  const chapters = ['docs/runbooks.md', 'exporter/collectors/pacemaker/reference.md']
     .flatMap((file) => readFileSync(file, 'utf8').split(/^## /m))
-    .filter((chapter) => /^(Services|Pacemaker|End a maintenance)/.test(chapter));
+    .filter((chapter) => /^(Pacemaker|End maintenance)/.test(chapter));
   const commands = chapters
     .join('')
     .matchAll(/(?:`|^ {4})((?:crm_|stonith_|cibadmin|systemctl|pkill|sbd )[^`#\n]*)/gm);
   const changing = Array.from(commands, ([, command = '']) =>
     command.trim().replace('DEVICE', 'NAME'),
   )
-    .filter((command) => !harmless.test(command))
+    .filter((command) => !readOnly.test(command))
     .filter((command) => !explained.some((pattern) => pattern.test(command)));
   expect([...new Set(changing)].sort()).toEqual(
     cases.map(([command]) => command).sort(),

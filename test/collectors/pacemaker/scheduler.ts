@@ -1,36 +1,38 @@
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import {
-  lossesIn,
-  type Prediction,
-} from '../../../exporter/collectors/pacemaker/failover.ts';
+import { findFailoverBlockers } from '../../../exporter/collectors/pacemaker/failover.ts';
 import { parseStatus } from '../../../exporter/collectors/pacemaker/parse/crm-mon.ts';
 import {
-  readFindings,
-  readReasons,
+  parseCauses,
+  parseFindings,
 } from '../../../exporter/collectors/pacemaker/parse/simulation.ts';
-import { managerOf } from '../../../exporter/collectors/pacemaker/services.ts';
 import type { PacemakerState } from '../../../exporter/collectors/pacemaker/state.ts';
-import type { ResourceManager } from '../../../exporter/model/service.ts';
+import type { ServiceStatus } from '../../../exporter/model/service.ts';
 import { translated } from '../../lab/pacemaker-release.ts';
 import { tempDir } from '../../support/temp-dir.ts';
+import { type Assessment, assess, findStatus } from './assess.ts';
 
-export type Values = Readonly<Record<string, string | number>>;
+/** The name-value pairs of an attribute set in the CIB. */
+export type Attributes = Readonly<Record<string, string | number>>;
 
-interface Configuration {
-  readonly options?: Values;
+interface ClusterDefinition {
+  readonly options?: Attributes;
   readonly resources: string;
   readonly constraints?: string;
-  /** Attributes of each node, by its id. */
-  readonly attributes?: Readonly<Record<number, Values>>;
-  readonly capacity?: Values;
-  readonly defaults?: Values | undefined;
+  /** The node attributes by node ID. */
+  readonly attributes?: Readonly<Record<number, Attributes>>;
+  readonly capacity?: Attributes;
+  readonly defaults?: Attributes | undefined;
   readonly tickets?: string;
   readonly nodes?: number;
 }
 
-const block = (tag: string, owner: string, values: Values = {}): string => {
+const buildAttributeSet = (
+  tag: string,
+  owner: string,
+  values: Attributes = {},
+): string => {
   const id = `${owner}-${tag}`;
   const pairs = Object.entries(values).map(
     ([name, value], i) => `<nvpair id="${id}-${i}" name="${name}" value="${value}"/>`,
@@ -38,47 +40,49 @@ const block = (tag: string, owner: string, values: Values = {}): string => {
   return pairs.length > 0 ? `<${tag} id="${id}">${pairs.join('')}</${tag}>` : '';
 };
 
-interface Parts {
+interface PrimitiveOptions {
   readonly type?: string;
-  readonly meta?: Values;
-  readonly parameters?: Values;
-  readonly needs?: Values;
+  readonly meta?: Attributes;
+  readonly parameters?: Attributes;
+  readonly utilization?: Attributes;
   readonly operations?: string;
 }
 
 const monitor = '<op id="ID-monitor" name="monitor" interval="10s"/>';
 
-/** A resource with a monitor. */
-export function primitive(id: string, parts: Parts = {}): string {
-  const { type = 'Dummy', meta, parameters, needs, operations = monitor } = parts;
+/** Builds the XML of a primitive resource, by default a Dummy with a recurring monitor. */
+export function primitive(id: string, parts: PrimitiveOptions = {}): string {
+  const { type = 'Dummy', meta, parameters, utilization, operations = monitor } = parts;
   const agent = type.startsWith('fence_')
     ? `class="stonith" type="${type}"`
     : `class="ocf" provider="pacemaker" type="${type}"`;
-  return `<primitive id="${id}" ${agent}>${block('instance_attributes', id, parameters)}
-    ${block('meta_attributes', id, meta)}${block('utilization', id, needs)}
+  return `<primitive id="${id}" ${agent}>${buildAttributeSet('instance_attributes', id, parameters)}
+    ${buildAttributeSet('meta_attributes', id, meta)}${buildAttributeSet('utilization', id, utilization)}
     <operations>${operations.replaceAll('ID', id)}</operations></primitive>`;
 }
 
+/** Builds the XML of a resource group. */
 export const group = (id: string, ...members: readonly string[]): string =>
   `<group id="${id}">${members.join('')}</group>`;
 
-export const clone = (id: string, member: string, meta: Values = {}): string =>
-  `<clone id="${id}">${block('meta_attributes', id, meta)}${member}</clone>`;
+/** Builds the XML of a clone of a primitive or a group. */
+export const clone = (id: string, member: string, meta: Attributes = {}): string =>
+  `<clone id="${id}">${buildAttributeSet('meta_attributes', id, meta)}${member}</clone>`;
 
-const cibOf = ({ nodes = 2, ...parts }: Configuration): string => {
+const buildCib = ({ nodes = 2, ...parts }: ClusterDefinition): string => {
   const ids = Array.from({ length: nodes }, (_, i) => i + 1);
-  const nodeOf = (id: number) => `<node id="${id}" uname="node${id}">
-    ${block('instance_attributes', `node${id}`, parts.attributes?.[id])}
-    ${block('utilization', `node${id}`, parts.capacity)}</node>`;
-  const stateOf = (id: number) =>
+  const buildNode = (id: number) => `<node id="${id}" uname="node${id}">
+    ${buildAttributeSet('instance_attributes', `node${id}`, parts.attributes?.[id])}
+    ${buildAttributeSet('utilization', `node${id}`, parts.capacity)}</node>`;
+  const buildNodeState = (id: number) =>
     `<node_state id="${id}" uname="node${id}" in_ccm="true" crmd="online" join="member" expected="member"/>`;
   const options = { 'stonith-enabled': 'false', ...parts.options };
   return `<cib crm_feature_set="3.16.0" validate-with="pacemaker-3.7" admin_epoch="0" epoch="1" num_updates="0" have-quorum="1" dc-uuid="1">
-<configuration><crm_config>${block('cluster_property_set', 'options', options)}</crm_config>
-<nodes>${ids.map(nodeOf).join('')}</nodes><resources>${parts.resources}</resources>
+<configuration><crm_config>${buildAttributeSet('cluster_property_set', 'options', options)}</crm_config>
+<nodes>${ids.map(buildNode).join('')}</nodes><resources>${parts.resources}</resources>
 <constraints>${parts.constraints ?? ''}</constraints>
-<rsc_defaults>${block('meta_attributes', 'defaults', parts.defaults)}</rsc_defaults></configuration>
-<status>${ids.map(stateOf).join('')}<tickets>${parts.tickets ?? ''}</tickets></status></cib>`;
+<rsc_defaults>${buildAttributeSet('meta_attributes', 'defaults', parts.defaults)}</rsc_defaults></configuration>
+<status>${ids.map(buildNodeState).join('')}<tickets>${parts.tickets ?? ''}</tickets></status></cib>`;
 };
 
 const sections =
@@ -88,30 +92,30 @@ const sections =
 const HELPER_STEP = resolve('test/helpers/run_pacemaker_step.py');
 
 /**
- * A cluster in a file, on which Pacemaker's scheduler does what it would do on a real
- * one. No service runs.
+ * A simulated cluster: a CIB file on which Pacemaker's real scheduler and tools operate. No
+ * resource agent runs.
  */
 export class Scheduler {
-  readonly #folder = mkdtempSync(join(tempDir, 'cluster-'));
-  readonly #file = join(this.#folder, 'cib.xml');
+  readonly #directory = mkdtempSync(join(tempDir, 'cluster-'));
+  readonly #file = join(this.#directory, 'cib.xml');
 
-  /** `faults` are results of operations, as crm_simulate(8) takes them. */
-  constructor(configuration: Configuration, ...faults: readonly string[]) {
-    writeFileSync(this.#file, translated(cibOf(configuration)));
+  /** `faults` are operation results in the syntax of `crm_simulate --op-fail`. */
+  constructor(configuration: ClusterDefinition, ...faults: readonly string[]) {
+    writeFileSync(this.#file, translated(buildCib(configuration)));
     this.settle(...faults.map((fault) => `--op-fail=${fault}`));
   }
 
-  /** Does what Pacemaker wants to, until nothing is left. */
+  /** Executes the pending transitions. `options` are passed to crm_simulate for the first one. */
   settle(...options: readonly string[]): void {
-    const next = join(this.#folder, 'next.xml');
+    const next = join(this.#directory, 'next.xml');
     for (const more of [options, [], []]) {
       this.#simulate(this.#file, ...more, `--save-output=${next}`);
       renameSync(next, this.#file);
     }
   }
 
-  /** What Pacemaker would do next, such as "Move vip ( node1 -> node2 )". */
-  next(...options: readonly string[]): string[] {
+  /** Lists the actions of the next transition, such as "Move vip ( node1 -> node2 )". */
+  listNextActions(...options: readonly string[]): string[] {
     const actions =
       /^ +\* (Start|Stop|Move|Restart|Recover|Promote|Demote|Fence) .*(?<!blocked\)?)$/gm;
     return Array.from(
@@ -120,76 +124,72 @@ export class Scheduler {
     );
   }
 
-  /** Runs a command of Pacemaker on the file. */
-  type(command: string): void {
-    // A file has no agents that could be asked again.
-    if (/--(cleanup|refresh)/.test(command)) return this.#forgetFailures();
+  /** Runs a shell command whose Pacemaker tools operate on the file. */
+  runCommand(command: string): void {
+    // There are no agents to probe, so a cleanup or refresh is imitated.
+    if (/--(cleanup|refresh)/.test(command)) return this.#clearFailures();
     const { status, stderr } = this.#run('sh', ['-c', command]);
     if (status !== 0) throw new Error(`${command}\n${stderr}`);
   }
 
-  /** The resource has failed too often on the node. */
-  fail(resource: string, node: string): void {
+  /** Sets the fail count of a resource on a node to INFINITY. */
+  exceedFailCount(resource: string, node: string): void {
     const name = `fail-count-${resource}#start_0`;
-    this.type(
+    this.runCommand(
       `crm_attribute --lifetime reboot --node ${node} --name '${name}' --update INFINITY`,
     );
   }
 
-  #forgetFailures(): void {
+  #clearFailures(): void {
     const failures =
       /<nvpair [^>]* name="(fail-count|last-failure)-[^>]*>|<lrm_rsc_op id="[^"]*_last_failure_0"[^>]*>/g;
     const text = readFileSync(this.#file, 'utf8').replace(failures, '');
-    // What was not installed is now, and does not run.
+    // The result "not installed" becomes "not running".
     writeFileSync(this.#file, text.replaceAll('rc-code="5"', 'rc-code="7"'));
   }
 
-  /** What the exporter says: each node has one. */
-  manager(): ResourceManager {
-    const state = this.state();
-    const predictions = new Map(
-      state.nodes
-        .filter(({ online }) => online)
-        .map(({ id, name }) => [id, this.#without(name)]),
-    );
-    const manager = managerOf(state, (id) => {
-      const prediction = predictions.get(id);
-      const losses = prediction && lossesIn(state, prediction);
-      return {
-        notReady: losses?.flatMap(({ resources }) => resources),
-        losses,
-      };
+  /** Returns the services and problems as a cluster with an exporter on each node reports them. */
+  assess(): Assessment {
+    const state = this.readState();
+    const { services, problems } = assess(state, (node) => {
+      if (!state.nodes.some(({ name, online }) => name === node && online)) return {};
+      const causes = parseCauses(this.#search('explain', node));
+      const losses = findFailoverBlockers(state, { node, causes, quorate: true });
+      return { notReady: losses.flatMap(({ resources }) => resources), losses };
     });
-    // These clusters have no fence device.
-    const problems = manager.problems.filter(({ what }) => what !== 'does not fence');
-    return { ...manager, problems };
+    // Most of these clusters have no fence device.
+    return {
+      services,
+      problems: problems.filter(({ check }) => check.id !== 'PacemakerFencingDisabled'),
+    };
   }
 
-  /** What the exporter knows. */
-  state(): PacemakerState {
+  /** Returns the status of one service. */
+  getStatus(service: string): ServiceStatus | undefined {
+    return findStatus(this.assess(), service);
+  }
+
+  /** Returns the snapshot that the exporter would read. */
+  readState(): PacemakerState {
     const reasons = this.#search('explain');
-    const status = readFileSync(join(this.#folder, 'status.xml'), 'utf8');
-    const filtered = this.#call('configuration');
+    const status = readFileSync(join(this.#directory, 'status.xml'), 'utf8');
+    const filtered = this.#runHelper('configuration');
     return parseStatus(status, filtered, undefined, reasons) as PacemakerState;
   }
 
-  /** What only a shutdown of the node takes away. */
-  stoppedWith(node: string): string[] {
-    return readFindings(this.#search('stops', node)).map(({ resource }) => resource);
+  /** Lists the resources that a clean shutdown of the node would stop, unlike its failure. */
+  listStoppedByShutdown(node: string): string[] {
+    return parseFindings(this.#search('stops', node)).map(({ resource }) => resource);
   }
 
-  #without(node: string): Prediction {
-    return { node, reasons: readReasons(this.#search('explain', node)), quorate: true };
-  }
-
-  /** As pacemaker-status does it. */
-  #search(question: 'explain' | 'stops', without = ''): string {
+  /** Runs the helper's search, optionally for the failure of a node. */
+  #search(step: 'explain' | 'stops', failedNode = ''): string {
     const show = `crm_mon --output-as=xml --inactive --exclude=all --include=${sections}`;
     this.#run('sh', ['-c', `${show} >status.xml`]);
-    return this.#call(question, without);
+    return this.#runHelper(step, failedNode);
   }
 
-  #call(...args: readonly string[]): string {
+  #runHelper(...args: readonly string[]): string {
     const { status, stdout, stderr } = this.#run('python3', [HELPER_STEP, ...args]);
     if (status !== 0) throw new Error(stderr);
     return stdout;
@@ -201,7 +201,7 @@ export class Scheduler {
   }
 
   #run(command: string, args: readonly string[], file = this.#file) {
-    const env = { ...process.env, CIB_file: file, CIB_shadow_dir: this.#folder };
-    return spawnSync(command, args, { cwd: this.#folder, env, encoding: 'utf8' });
+    const env = { ...process.env, CIB_file: file, CIB_shadow_dir: this.#directory };
+    return spawnSync(command, args, { cwd: this.#directory, env, encoding: 'utf8' });
   }
 }

@@ -1,28 +1,29 @@
 import { expect, test } from 'vitest';
+import { expectedStatus, extractFix } from './assess.ts';
 import { clone, group, primitive, Scheduler } from './scheduler.ts';
 
-const on = (id: string, node: string, score: string) =>
+const locate = (id: string, node: string, score: string) =>
   `<rsc_location id="${id}-${node}" rsc="${id}" node="${node}" score="${score}"/>`;
 const db = clone('db-clone', primitive('db', { type: 'Stateful' }), {
   promotable: 'true',
 });
 const attributes = { 1: { 'master-db': 100 }, 2: { 'master-db': 50 } };
 
-test('with shutdown-lock, a service waits for its node', () => {
+test('with shutdown-lock, a shutdown stops the resources of the node', () => {
   const web = {
     resources: primitive('web') + primitive('fence', { type: 'fence_xvm' }),
-    constraints: on('web', 'node1', '100'),
+    constraints: locate('web', 'node1', '100'),
   };
   const locked = new Scheduler({
     ...web,
     options: { 'shutdown-lock': 'true', 'stonith-enabled': 'true' },
   });
-  expect(locked.stoppedWith('node1')).toEqual(['web']);
-  expect(locked.stoppedWith('node2')).toEqual([]);
-  expect(new Scheduler(web).stoppedWith('node1')).toEqual([]);
+  expect(locked.listStoppedByShutdown('node1')).toEqual(['web']);
+  expect(locked.listStoppedByShutdown('node2')).toEqual([]);
+  expect(new Scheduler(web).listStoppedByShutdown('node1')).toEqual([]);
 });
 
-test('the address of the only replica stops when that is promoted', () => {
+test('a shutdown of the primary stops the IP address of the only replica', () => {
   const constraints =
     '<rsc_colocation id="with" rsc="reader" with-rsc="db-clone" with-rsc-role="Unpromoted" score="INFINITY"/>';
   const cluster = new Scheduler({
@@ -30,49 +31,47 @@ test('the address of the only replica stops when that is promoted', () => {
     resources: db + primitive('reader'),
     constraints,
   });
-  expect(cluster.stoppedWith('node1')).toEqual(['reader']);
+  expect(cluster.listStoppedByShutdown('node1')).toEqual(['reader']);
 });
 
-test('a service on another node gives way to production. One that may run on that node only is meant to stop', () => {
-  const constraints = `${on('local', 'node2', '-INFINITY')}${on('test', 'node1', '-INFINITY')}
+test('a shutdown stops a resource that must yield to production, and pinned resources are not listed', () => {
+  const constraints = `${locate('local', 'node2', '-INFINITY')}${locate('test', 'node1', '-INFINITY')}
     <rsc_colocation id="apart" rsc="test" with-rsc="db-clone" with-rsc-role="Promoted" score="-INFINITY"/>`;
   const resources = db + primitive('test') + primitive('local');
   const cluster = new Scheduler({ attributes, resources, constraints });
-  expect(cluster.stoppedWith('node1')).toEqual(['test']);
+  expect(cluster.listStoppedByShutdown('node1')).toEqual(['test']);
 });
 
-test('a service on another node stops with one that it needs', () => {
-  const constraints = `${on('nfs', 'node2', '-INFINITY')}${on('app', 'node2', '100')}
+test('a shutdown stops a resource on another node that depends on a pinned one', () => {
+  const constraints = `${locate('nfs', 'node2', '-INFINITY')}${locate('app', 'node2', '100')}
     <rsc_order id="first" first="nfs" then="app"/>`;
   const resources = primitive('nfs') + primitive('app');
-  expect(new Scheduler({ resources, constraints }).stoppedWith('node1')).toEqual([
-    'app',
-  ]);
+  expect(
+    new Scheduler({ resources, constraints }).listStoppedByShutdown('node1'),
+  ).toEqual(['app']);
 });
 
-test('a start that waits for the stop of a service which nobody manages does not count', () => {
+test('a resource cannot fail over if an unmanaged resource would have to stop first', () => {
   const cluster = new Scheduler({
     // Pacemaker writes this name into its graph, although XML does not allow it there.
     resources:
       primitive('prod', { parameters: { 'a:b c': '1' } }) +
       group('tests', primitive('disk'), primitive('test')),
-    constraints: `${on('prod', 'node1', '1000')}
+    constraints: `${locate('prod', 'node1', '1000')}
       <rsc_colocation id="apart" rsc="tests" with-rsc="prod" score="-INFINITY"/>`,
   });
-  const failover = () =>
-    cluster.manager().services.find(({ names }) => names.includes('prod'))?.status;
-  expect(failover()?.level).toBe('good');
-  cluster.type(
+
+  expect(cluster.getStatus('prod')?.level).toBe('good');
+  cluster.runCommand(
     'crm_resource --resource test --meta --set-parameter is-managed -v false',
   );
-  expect(failover()).toMatchObject({
-    level: 'warning',
-    why: 'tests may not run beside prod',
-  });
+  expect(cluster.getStatus('prod')).toMatchObject(
+    expectedStatus('notReady', { kind: 'rival', name: 'tests', detail: 'prod' }),
+  );
 });
 
-test('a service on another node gives way, and then waits for such a stop', () => {
-  const apart = (id: string, other: string) =>
+test('a shutdown stops a displaced resource whose new node is held by an unmanaged one', () => {
+  const antiColocate = (id: string, other: string) =>
     `<rsc_colocation id="${id}-apart" rsc="${id}" with-rsc="${other}" score="-INFINITY"/>`;
   const cluster = new Scheduler({
     nodes: 3,
@@ -80,13 +79,36 @@ test('a service on another node gives way, and then waits for such a stop', () =
       primitive('prod') +
       primitive('shop') +
       group('tests', primitive('disk'), primitive('test')),
-    constraints: `${on('prod', 'node1', '1000')}${on('prod', 'node3', '-INFINITY')}
-      ${on('shop', 'node2', '100')}${on('tests', 'node3', '10')}
-      ${apart('shop', 'prod')}${apart('tests', 'shop')}`,
+    constraints: `${locate('prod', 'node1', '1000')}${locate('prod', 'node3', '-INFINITY')}
+      ${locate('shop', 'node2', '100')}${locate('tests', 'node3', '10')}
+      ${antiColocate('shop', 'prod')}${antiColocate('tests', 'shop')}`,
   });
-  expect(cluster.stoppedWith('node1')).toEqual([]);
-  cluster.type(
+  expect(cluster.listStoppedByShutdown('node1')).toEqual([]);
+  cluster.runCommand(
     'crm_resource --resource test --meta --set-parameter is-managed -v false',
   );
-  expect(cluster.stoppedWith('node1')).toEqual(['shop']);
+  expect(cluster.listStoppedByShutdown('node1')).toEqual(['shop']);
+});
+
+test('a hanging shutdown names the unmanaged resource that blocks it', () => {
+  const cluster = new Scheduler({
+    resources: group('web', primitive('vip'), primitive('nginx')),
+    constraints: locate('web', 'node1', '100'),
+  });
+  cluster.runCommand(
+    'crm_resource --resource nginx --meta --set-parameter is-managed -v false',
+  );
+  cluster.runCommand(
+    'crm_attribute --lifetime reboot --node node1 --name shutdown --update 1',
+  );
+  expect(cluster.listNextActions()).toEqual([]);
+  const problem = cluster
+    .assess()
+    .problems.find(({ check }) => check.id === 'PacemakerNodeShuttingDown');
+  expect(problem?.cause).toBe('vip cannot stop before nginx, which is unmanaged');
+  cluster.runCommand(extractFix(problem?.command ?? ''));
+  expect(cluster.listNextActions()).toEqual([
+    'Move vip ( node1 -> node2 )',
+    'Move nginx ( node1 -> node2 )',
+  ]);
 });

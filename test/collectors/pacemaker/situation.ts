@@ -1,34 +1,44 @@
 import { readFileSync } from 'node:fs';
+import type { HelperFile } from '../../../exporter/collectors/pacemaker/helper-client.ts';
 import { parseStatus } from '../../../exporter/collectors/pacemaker/parse/crm-mon.ts';
 import { PacemakerReader } from '../../../exporter/collectors/pacemaker/reader.ts';
 import type {
   PacemakerState,
   Resource,
 } from '../../../exporter/collectors/pacemaker/state.ts';
-import { resource } from '../../support/states.ts';
 
-/**
- * An answer of Pacemaker that was recorded on a real cluster, such as `healthy-status`.
- */
+/** Reads XML that was recorded on a real cluster, such as `healthy-status`. */
 export const answer = (name: string): string =>
   readFileSync(new URL(`situations/${name}.xml`, import.meta.url), 'utf8');
 
-export const stateIn = (situation: string, configuration = ''): PacemakerState =>
-  parseStatus(answer(`${situation}-status`), configuration) as PacemakerState;
+/** Parses the recorded status of a situation, such as `healthy`. */
+export const loadState = (situation: string, configurationXml = ''): PacemakerState =>
+  parseStatus(answer(`${situation}-status`), configurationXml) as PacemakerState;
 
-/** With the configuration that was saved together with the status. */
-export const completeStateIn = (situation: string): PacemakerState =>
-  stateIn(situation, answer(`${situation}-configuration`));
+/** Parses the recorded status of a situation, with the configuration recorded for it. */
+export const loadStateWithConfiguration = (situation: string): PacemakerState =>
+  loadState(situation, answer(`${situation}-configuration`));
 
-export const find = (state: PacemakerState, id: string): Resource =>
-  state.resources.find((each) => each.id === id) ?? resource(id, []);
+/** Returns the resource with this ID, and throws if there is none. */
+export function getResource({ resources }: PacemakerState, id: string): Resource {
+  const resource = resources.find((each) => each.id === id);
+  if (resource === undefined) throw new Error(`Unknown resource ${id}`);
+  return resource;
+}
 
-/** Answers that belong to an empty configuration. */
-export const source = (read: (name: string) => string) => (name: string) => ({
-  text: /configuration|reasons/.test(name) ? '' : read(name),
-  age: 0,
-});
-export const pacemakerIn = (situation: string) =>
+/**
+ * Creates fresh helper output with an empty configuration and no simulated causes. `read`
+ * provides the text of the other files.
+ */
+export const source =
+  (read: (name: string) => string) =>
+  (name: string): HelperFile => ({
+    text: name === 'configuration' || name === 'reasons' ? '' : read(name),
+    age: 0,
+  });
+
+/** Creates a reader that always reports the recorded status of a situation. */
+export const createRecordedReader = (situation: string): PacemakerReader =>
   new PacemakerReader(
     source((name) => (name === 'losses' ? '' : answer(`${situation}-${name}`))),
   );

@@ -1,19 +1,23 @@
 import { expect, test } from 'vitest';
+import { expectedStatus } from './assess.ts';
 import { primitive, Scheduler } from './scheduler.ts';
 
 test.each([
   [
-    'another site has',
+    'is stopped intentionally if another site holds its ticket',
     '12345',
-    'stopped on purpose: this site does not have the ticket T',
+    expectedStatus('stoppedIntentionally', { kind: 'ticket', name: 'T' }),
   ],
-  ['has expired on all sites', '-1', 'down: no site has the ticket T'],
-])('a service of a geo cluster with a ticket that %s', (_, owner, fate) => {
+  [
+    'is down if its ticket has expired on all sites',
+    '-1',
+    expectedStatus('stopped', { kind: 'ticketLost', name: 'T' }),
+  ],
+])('a resource in a geo cluster %s', (_, owner, status) => {
   const cluster = new Scheduler({
     resources: primitive('web'),
     constraints: '<rsc_ticket id="geo" rsc="web" ticket="T" loss-policy="stop"/>',
     tickets: `<ticket_state id="T" granted="false" owner="${owner}"/>`,
   });
-  const [web] = cluster.manager().services;
-  expect(`${web?.status.text}: ${web?.status.reason}`).toBe(fate);
+  expect(cluster.getStatus('web')).toMatchObject(status);
 });

@@ -4,34 +4,34 @@ import { Lab } from '../../lab/lab.ts';
 import { Pacemaker } from '../../lab/pacemaker.ts';
 import { startServices } from '../../lab/services.ts';
 
-// Each row of the tables in the runbooks, typed on a real cluster: what pcs and crmsh
-// do is what Pacemaker's own command does.
+// Runs each row of the command tables in the runbooks on a real cluster. The commands of pcs
+// and crmsh must have the same effect as Pacemaker's own.
 
 let lab: Lab;
 let pacemakers: Pacemaker[];
 beforeAll(async () => {
   lab = await Lab.up({ nodes: 3 });
   pacemakers = await startServices(lab);
-  await type(
+  await run(
     'cibadmin --create --scope resources --xml-text \'<primitive id="fence" class="stonith" type="fence_legacy"/>\'',
   );
   await vi.waitUntil(async () => /nginx.*Started node1/.test(await show()), 60_000);
 });
 afterAll(() => lab?.down());
 
-const type = (command: string) => lab.exec(1, 'sh', ['-c', `(${command}) 2>&1`]);
-const show = async () => (await type('cibadmin --query; crm_mon -1r')).stdout;
-const shows = async (sign: RegExp) => sign.test(await show());
+const run = (command: string) => lab.exec(1, 'sh', ['-c', `(${command}) 2>&1`]);
+const show = async () => (await run('cibadmin --query; crm_mon -1r')).stdout;
+const shows = async (pattern: RegExp) => pattern.test(await show());
 
 const stop = (name: string) =>
   `crm_resource --resource ${name} --meta --set-parameter target-role --parameter-value Stopped`;
 const isStopped = /name="target-role" value="Stopped"/;
 
-/** The command has something to do while the cluster shows this. */
+/** For each row: the resource, a pattern that its command makes disappear, and the setup. */
 const cases: Readonly<
-  Record<string, readonly [name: string, sign: RegExp, cause: string]>
+  Record<string, readonly [name: string, pattern: RegExp, setup: string]>
 > = {
-  'Forget the failures': ['vip', /fail-count-vip/, 'crm_resource -F -r vip -N node1'],
+  'Clear the failures': ['vip', /fail-count-vip/, 'crm_resource -F -r vip -N node1'],
   'Enable a resource': ['web', isStopped, stop('web')],
   'Enable a fence device': ['fence', isStopped, stop('fence')],
   'Remove the bans': ['web', /cli-ban/, 'crm_resource --ban -r web -N node2'],
@@ -60,68 +60,73 @@ const rows = Array.from(
   readFileSync('docs/runbooks.md', 'utf8').matchAll(
     /^\| ([A-Z][^|]*) \|([^|]*)\| (`pcs [^|]*) \| ([^|]*) \|/gm,
   ),
-  ([, what = '', own = '', pcs = '', crmsh = '']) => ({
-    what,
-    commands: [own, pcs, crmsh].map(commandIn),
+  ([, task = '', own = '', pcs = '', crmsh = '']) => ({
+    task,
+    commands: [own, pcs, crmsh].map(extractCommand),
   }),
 );
 
-/** The first one in a cell. */
-function commandIn(cell: string): string {
+/** Returns the first command in a table cell. */
+function extractCommand(cell: string): string {
   return /`([^`]+)`/.exec(cell)?.[1] ?? '';
 }
 
-test.each(rows.filter(({ what }) => what in cases))(
-  '$what',
-  async ({ what, commands }) => {
-    const [name, sign, cause] = cases[what] as (typeof cases)[string];
-    for (const command of commands) {
-      await type(cause);
-      await expect.poll(() => shows(sign)).toBe(true);
-      const answer = await type(command.replace('NAME', name).replace('NODE', 'node3'));
-      expect(answer, answer.stdout).toMatchObject({ code: 0 });
-      await expect.poll(() => shows(sign), { message: command }).toBe(false);
+/** Returns the commands in the row for a task, and throws if the runbooks lack that row. */
+function getCommands(task: string): string[] {
+  const row = rows.find((each) => each.task === task);
+  if (row === undefined) throw new Error(`The runbooks have no row "${task}"`);
+  return row.commands;
+}
+
+test.each(Object.entries(cases))(
+  'all commands for "%s" have that effect',
+  async (task, [name, pattern, setup]) => {
+    for (const command of getCommands(task)) {
+      await run(setup);
+      await expect.poll(() => shows(pattern)).toBe(true);
+      const result = await run(command.replace('NAME', name).replace('NODE', 'node3'));
+      expect(result, result.stdout).toMatchObject({ code: 0 });
+      await expect.poll(() => shows(pattern), { message: command }).toBe(false);
     }
   },
 );
 
-test('Show everything, Look again what runs', async () => {
-  for (const { commands } of rows.filter(({ what }) => /^(Show|Look)/.test(what))) {
-    for (const command of commands) {
-      const answer = await type(command.replace('NAME', 'web'));
-      expect(answer, answer.stdout).toMatchObject({ code: 0 });
+test('the commands that show the status or probe a resource succeed', async () => {
+  for (const task of ['Show everything', 'Probe a resource again']) {
+    for (const command of getCommands(task)) {
+      const result = await run(command.replace('NAME', 'web'));
+      expect(result, result.stdout).toMatchObject({ code: 0 });
     }
   }
 });
 
-test('Watch a resource', async () => {
-  // Pacemaker 3.0.2 warns about this name, and after a warning crmsh wants to ask.
-  await type('crm_attribute --name stonith-enabled --delete');
+test('the commands that add a monitor do so', async () => {
+  // Pacemaker 3.0.2 warns about this name, and crmsh prompts after any warning.
+  await run('crm_attribute --name stonith-enabled --delete');
   const monitor = /<op [^>]*name="monitor"[^>]*>/;
-  for (const command of rows.find(({ what }) => /^Watch/.test(what))?.commands ?? []) {
+  for (const command of getCommands('Add a monitor')) {
     if (command === '') continue;
-    await type('cibadmin --delete --xpath \'//primitive[@id="nginx"]/operations\'');
+    await run('cibadmin --delete --xpath \'//primitive[@id="nginx"]/operations\'');
     expect(await shows(monitor)).toBe(false);
-    const answer = await type(command.replace('NAME', 'nginx'));
-    expect(answer, answer.stdout).toMatchObject({ code: 0 });
+    const result = await run(command.replace('NAME', 'nginx'));
+    expect(result, result.stdout).toMatchObject({ code: 0 });
     expect(await shows(monitor), command).toBe(true);
   }
 });
 
-test('Confirm that a node is off', async () => {
-  await type('crm_resource --resource fence --ban --node node1');
-  await type(stop('fence'));
-  await type('crm_attribute --name stonith-enabled --update true');
-  for (const command of rows.find(({ what }) => /^Confirm/.test(what))?.commands ??
-    []) {
+test('the commands that confirm a powered-off node clear its unclean state', async () => {
+  await run('crm_resource --resource fence --ban --node node1');
+  await run(stop('fence'));
+  await run('crm_attribute --name stonith-enabled --update true');
+  for (const command of getCommands('Confirm that a node is off')) {
     await pacemakers[2]?.killNode();
     await expect.poll(() => shows(/node3.*UNCLEAN/i)).toBe(true);
-    // Without a terminal, they cannot ask.
+    // Without a terminal, pcs and crmsh cannot prompt for confirmation.
     const forced = command
       .replace(/^pcs .*/, '$& --force')
       .replace(/^crm /, 'crm --force ');
-    const answer = await type(forced.replace('NODE', 'node3'));
-    expect(answer, answer.stdout).toMatchObject({ code: 0 });
+    const result = await run(forced.replace('NODE', 'node3'));
+    expect(result, result.stdout).toMatchObject({ code: 0 });
     await expect.poll(() => shows(/UNCLEAN/), { message: command }).toBe(false);
     await lab.node(3).start();
     pacemakers[2] = new Pacemaker(lab, 3);
@@ -129,12 +134,13 @@ test('Confirm that a node is off', async () => {
   }
 });
 
-test('each row was tried', () => {
-  const tried = [...Object.keys(cases), 'Show', 'Look', 'Watch', 'Confirm'];
-  expect(rows.length).toBeGreaterThanOrEqual(12);
-  for (const { what } of rows)
-    expect(
-      tried.some((each) => what.startsWith(each)),
-      what,
-    ).toBe(true);
+test('the tests cover every row of the tables', () => {
+  const tried = [
+    ...Object.keys(cases),
+    'Show everything',
+    'Probe a resource again',
+    'Add a monitor',
+    'Confirm that a node is off',
+  ];
+  expect(rows.map(({ task }) => task).sort()).toEqual(tried.sort());
 });

@@ -10,6 +10,11 @@ interface IntendedChange {
 /** Each entry needs a line in the changelog, and a test of the new behavior. */
 const intendedChanges: readonly IntendedChange[] = [
   {
+    reason: 'Pacemaker problems that lacked a cause or a next step now have both',
+    scenario: /pacemaker/,
+    path: /^(state\.alerts|problems)\[\S+ (might not fail over\]\.command|is in (standby|maintenance|maintenance mode)\]\.why)$/,
+  },
+  {
     reason: 'Proxmox VE problems that lacked a cause or a next step now have both',
     scenario: /proxmox/,
     path: /^(state\.alerts|problems)\[((vm|ct):\d+ cannot fail over\]\.command|.* (waits for the HA manager|is in maintenance)\]\.why)$/,

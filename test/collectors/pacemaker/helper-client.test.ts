@@ -8,7 +8,7 @@ import { buildCluster } from '../../support/states.ts';
 import { tempDir } from '../../support/temp-dir.ts';
 import { answer } from './situation.ts';
 
-test('answers that are old, cut off or too large are not believed, whatever the clock does', async () => {
+test('a status that is stale, truncated or oversized is rejected, even if the clock jumps', async () => {
   const pacemaker = new PacemakerReader(openHelperOutput(tempDir));
   const up = async () => {
     const { state } = await pacemaker.report(buildCluster());
@@ -39,7 +39,7 @@ test('answers that are old, cut off or too large are not believed, whatever the 
   expect(await up()).toBe(false);
 });
 
-test('each new status is announced once, so that nobody misses one', async () => {
+test('each new status triggers exactly one change notification', async () => {
   const changed = vi.fn();
   const read = openHelperOutput(tempDir, changed);
   for (const number of [1, 2, 3]) {

@@ -1,31 +1,33 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { parseStatus } from '../../../exporter/collectors/pacemaker/parse/crm-mon.ts';
-import { answer, stateIn } from './situation.ts';
+import { answer, loadState } from './situation.ts';
 
-test('failures and bans', () => {
-  expect(stateIn('failures').failures).toEqual([
+test('fail counts and bans are parsed', () => {
+  expect(loadState('failures').failures).toEqual([
     { resource: 'vip', node: 'node2', count: 2, threshold: 3 },
     { resource: 'vip', node: 'node1', count: 3, threshold: 3 },
   ]);
-  expect(stateIn('banned').bans).toEqual([
-    { id: 'cli-ban-vip-on-node3', resource: 'vip', node: 'node3', promotion: false },
-    { id: 'cli-ban-vip-on-node2', resource: 'vip', node: 'node2', promotion: false },
+  expect(loadState('banned').bans).toEqual([
+    { id: 'cli-ban-vip-on-node3', resource: 'vip', node: 'node3', promotedOnly: false },
+    { id: 'cli-ban-vip-on-node2', resource: 'vip', node: 'node2', promotedOnly: false },
   ]);
 });
 
-test('failures of a resource that was removed are not those of another one', () => {
-  const failuresOf = (id: string) => {
+test('the failures of a removed resource are not attributed to another one', () => {
+  const countFailures = (id: string) => {
     const history = `<node_history><node name="node1"><resource_history id="${id}" fail-count="1"/></node></node_history>`;
     return parseStatus(
       answer('bundle-status').replace('</resources>', `$&${history}`),
       '',
     )?.failures.length;
   };
-  expect(['web-podman-0', 'web-old', 'httpd-old'].map(failuresOf)).toEqual([1, 0, 0]);
+  expect(['web-podman-0', 'web-old', 'httpd-old'].map(countFailures)).toEqual([
+    1, 0, 0,
+  ]);
 });
 
-test('Pacemaker 2.0 and 3.0 use other names', () => {
+test('the names of Pacemaker 2.0 and 3.0 give the same result', () => {
   for (const situation of ['healthy', 'banned', 'fence-device-disabled', 'bundle']) {
     const failure =
       '<failure op_key="vip_monitor_0" task="monitor" node="node1" status="complete" exitstatus="not running"';
@@ -46,7 +48,7 @@ test('Pacemaker 2.0 and 3.0 use other names', () => {
   }
 });
 
-test('SAPHanaSR-angi keeps the state of the replication in the cluster options', () => {
+test('cluster options can be selected, because SAPHanaSR-angi keeps its state there', () => {
   const option = (name: string) => `<nvpair name="${name}" value="SOK"/>`;
   const xml = `<configuration><crm_config><cluster_property_set id="SAPHanaSR">${option('hana_ha1_site_srHook_S2')}
     ${option('hana_ha1_glob_sec')}</cluster_property_set></crm_config></configuration>`;
@@ -56,7 +58,7 @@ test('SAPHanaSR-angi keeps the state of the replication in the cluster options',
   ]);
 });
 
-test('only selected node attributes are read', () => {
+test('only the selected node attributes are kept', () => {
   const attribute = (name: string) => `<attribute name="${name}" value="SOK"/>`;
   const node = `<node name="node1">${attribute('hana_sync_state')}${attribute('a')}</node>`;
   const xml = answer('healthy-status').replace(
@@ -69,7 +71,7 @@ test('only selected node attributes are read', () => {
   ]);
 });
 
-test('any text gives a state or none', () => {
+test('damaged XML yields a state with nodes, or no state, but never an exception', () => {
   const text = answer('bundle-status');
   const damaged = fc
     .tuple(fc.nat(text.length), fc.nat(60), fc.string({ unit: 'binary' }))
@@ -99,15 +101,15 @@ test('any text gives a state or none', () => {
   fc.assert(property, { seed: 20, numRuns: 500 });
 });
 
-test('a rival says in which role it is one', () => {
+test('an anti-colocation records the roles that it applies to, in both directions', () => {
   const apart =
     '<rsc_colocation id="apart" rsc="vip" with-rsc="db-clone" with-rsc-role="Promoted" score="-INFINITY"/>';
   const clone =
     '<resources><clone id="db-clone"><primitive id="db"/></clone></resources>';
   const configuration = `<configuration>${clone}<constraints>${apart}</constraints></configuration>`;
   const { resources = [] } = parseStatus(answer('healthy-status'), configuration) ?? {};
-  expect(resources.flatMap(({ rivals }) => rivals)).toEqual([
-    { resource: 'db', promoted: true, toPromote: false },
-    { resource: 'vip', promoted: false, toPromote: true },
+  expect(resources.flatMap(({ antiColocations }) => antiColocations)).toEqual([
+    { resource: 'db', promoted: true, forPromotion: false },
+    { resource: 'vip', promoted: false, forPromotion: true },
   ]);
 });

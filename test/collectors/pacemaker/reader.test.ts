@@ -6,7 +6,7 @@ import { ClusterMonitor } from '../../../exporter/monitor/cluster-monitor.ts';
 import { buildCluster } from '../../support/states.ts';
 import { answer, source } from './situation.ts';
 
-test('a prediction counts only together with the status that it was made from', async () => {
+test('a failover prediction is used only with the status that it was made for', async () => {
   const reasons = ['vip', 'nginx'].map((id) => `<reason resource="${id}" kind="ban"/>`);
   const read = (status: string, failover: string) => {
     const texts = {
@@ -22,7 +22,7 @@ test('a prediction counts only together with the status that it was made from', 
   expect((await read('2', '1')).notReady).toBeUndefined();
 });
 
-test('a service that ran twice for a moment stays in the story, once', async () => {
+test('a brief duplicate is recorded in the history exactly once', async () => {
   const healthy = answer('healthy-status');
   const both = '<node name="node1" cached="true"/><node name="node3" cached="true"/>';
   const twice = healthy.replace(/<node name="node1" id="1" cached="true".>/, both);
@@ -34,15 +34,15 @@ test('a service that ran twice for a moment stays in the story, once', async () 
     sources: [pacemaker],
   });
   for (; texts.length > 0; texts.shift()) await cluster.read();
-  const stories = (await cluster.read()).changes.map(
+  const titles = (await cluster.read()).changes.map(
     (change) => describeEvent(change)[0],
   );
-  expect(stories.filter((text) => text.startsWith('vip '))).toEqual([
+  expect(titles.filter((text) => text.startsWith('vip '))).toEqual([
     'vip ran on node1 and node3 at the same time',
   ]);
 });
 
-test('a Pacemaker that runs, and that nobody asks, is not absent', async () => {
+test('a running Pacemaker without a helper is unmonitored, not absent', async () => {
   const pacemaker = new PacemakerReader(() => undefined);
   const groups = [{ name: 'crmd', members: { 2: 1 } }];
   expect((await pacemaker.report(buildCluster({ groups }))).state?.pacemaker).toBe(
@@ -51,7 +51,7 @@ test('a Pacemaker that runs, and that nobody asks, is not absent', async () => {
   expect((await pacemaker.report(buildCluster())).state?.pacemaker).toBe('absent');
 });
 
-test('until Pacemaker has joined the others, it does not count as up', async () => {
+test('Pacemaker does not count as up until it has joined the cluster', async () => {
   const text = answer('healthy-status').replaceAll('online="true"', 'online="false"');
   const { state } = await new PacemakerReader(source(() => text)).report(
     buildCluster(),
@@ -62,17 +62,33 @@ test('until Pacemaker has joined the others, it does not count as up', async () 
 const crmd = (pid: number) => [{ name: 'crmd', members: { 2: 1 }, pid }];
 
 test.each([
-  ['runs', crmd(7), 'object'],
-  ['Corosync says nothing about', undefined, 'outdated'],
-  ['has ended', crmd(0), 'silent'],
-  ['has a successor', crmd(8), 'silent'],
-  ['has ended, and was the last one', [], 'silent'],
-])('an answer of a controller that %s', async (_, groups, expected) => {
-  const answers = source(() => answer('healthy-status'));
+  ['is current if that process still runs', crmd(7), 'object'],
+  ['is stale if Corosync cannot confirm the process', undefined, 'outdated'],
+  ['is rejected if the process has exited', crmd(0), 'silent'],
+  ['is rejected if the process was restarted', crmd(8), 'silent'],
+  ['is rejected if no controller is left in the cluster', [], 'silent'],
+])('the status of a controller %s', async (_, groups, expected) => {
+  const readFile = source(() => answer('healthy-status'));
   const pacemaker = new PacemakerReader((name) => ({
-    ...answers(name),
+    ...readFile(name),
     controller: 7,
   }));
-  const known = (await pacemaker.report(buildCluster({ groups }))).state?.pacemaker;
-  expect(typeof known === 'string' ? known : typeof known).toBe(expected);
+  const reading = (await pacemaker.report(buildCluster({ groups }))).state?.pacemaker;
+  expect(typeof reading === 'string' ? reading : typeof reading).toBe(expected);
 });
+
+test.each([
+  ['is current', ''],
+  ['is still running', '<!-- 2 -->'],
+])(
+  'unchanged files yield the same snapshot while the simulation %s',
+  async (_, comment) => {
+    const reader = new PacemakerReader(
+      source(() => answer('healthy-status') + comment),
+    );
+    const read = async () => (await reader.report(buildCluster())).state?.pacemaker;
+    const first = await read();
+    expect(first).toBeTypeOf('object');
+    expect(await read()).toBe(first);
+  },
+);

@@ -2,10 +2,13 @@ import { expect, test } from 'vitest';
 import { readEvents } from '../../../exporter/collectors/pacemaker/parse/operations.ts';
 import { parseXml } from '../../../exporter/collectors/pacemaker/parse/xml.ts';
 
-const eventsIn = (xml: string) =>
-  readEvents(parseXml(`<r>${xml}</r>`)[0], { resourceOf: String, nodeOf: String });
+const parseEvents = (xml: string) =>
+  readEvents(parseXml(`<r>${xml}</r>`)[0], {
+    resolveResource: String,
+    resolveNode: String,
+  });
 
-test('the dates of each Pacemaker are UTC, wherever the exporter runs', () => {
+test('the date formats of all Pacemaker versions are read independently of the local time zone', () => {
   const time = Date.UTC(2026, 11, 21, 18, 36, 7);
   for (const date of [
     'Mon Dec 21 18:36:07 2026',
@@ -14,13 +17,13 @@ test('the dates of each Pacemaker are UTC, wherever the exporter runs', () => {
   ]) {
     const history = `<operation_history task="start" rc="0" last-rc-change="${date}" exec-time="40ms"/>`;
     const node = `<node name="node1"><resource_history id="web">${history}</resource_history></node>`;
-    expect(eventsIn(`<node_history>${node}</node_history>`)).toEqual([
+    expect(parseEvents(`<node_history>${node}</node_history>`)).toEqual([
       { time: time + 40, kind: 'started', resource: 'web', node: 'node1' },
     ]);
   }
 });
 
-test('a fencing counts when it is over, and one that switches a node on is none', () => {
+test('only completed fencing actions are events, and unfencing is not', () => {
   const events = [
     ['reboot', 'success'],
     ['off', 'failed'],
@@ -31,7 +34,7 @@ test('a fencing counts when it is over, and one that switches a node on is none'
       `<fence_event action="${action}" status="${status}" target="node2" delegate="node1" completed="2026-12-21 18:36:07Z"/>`,
   );
   expect(
-    eventsIn(`<fence_history>${events.join('')}</fence_history>`).map(
+    parseEvents(`<fence_history>${events.join('')}</fence_history>`).map(
       ({ kind }) => kind,
     ),
   ).toEqual(['fenced', 'fencingFailed']);

@@ -1,9 +1,10 @@
 import { expect, test } from 'vitest';
+import { serializePacemakerStateV1 } from '../../../exporter/collectors/pacemaker/legacy-state-v1.ts';
 import { parseStatus } from '../../../exporter/collectors/pacemaker/parse/crm-mon.ts';
 import type { PacemakerState } from '../../../exporter/collectors/pacemaker/state.ts';
-import { find, stateIn } from './situation.ts';
+import { loadState } from './situation.ts';
 
-// What version 0.5.0 had in /api/v1/state.
+// Checks the fields that /api/v1/state has had since release 0.5.0, under their released keys.
 
 const values = (block: string, name: string, value: string) =>
   `<${block}><nvpair name="${name}" value="${value}"/></${block}>`;
@@ -42,29 +43,36 @@ const status = `<pacemaker-result>
 <bans><ban id="online" resource="vip" node="node2" weight="-1000000"/></bans>
 </pacemaker-result>`;
 
-const state = parseStatus(status, configuration) as PacemakerState;
+function serialize(pacemaker: PacemakerState | undefined) {
+  const keys = serializePacemakerStateV1({ pacemaker: pacemaker ?? 'absent' });
+  if (keys.pacemaker === undefined) throw new Error('The status has no nodes');
+  return keys.pacemaker;
+}
+const state = serialize(parseStatus(status, configuration));
+const getResource = ({ resources }: typeof state, id: string) =>
+  resources.find((each) => each.id === id);
 
-test('nodes have their capacity, and say who could not unfence them', () => {
+test('a node has its capacity, and the device that failed to unfence it', () => {
   expect(state.nodes).toMatchObject([
     { capacity: { memory: 64 }, fencedOffBy: undefined },
     { fencedOffBy: 'Pacemaker' },
   ]);
 });
 
-test('resources have the settings of their template, group and clone', () => {
-  expect(find(state, 'nginx').load).toEqual({ memory: 48 });
-  expect(find(state, 'vip').unmanagedBy).toMatchObject({
+test('a resource inherits the settings of its template, group and clone', () => {
+  expect(getResource(state, 'nginx')?.load).toEqual({ memory: 48 });
+  expect(getResource(state, 'vip')?.unmanagedBy).toMatchObject({
     name: 'web',
     detail: 'is-managed',
   });
-  expect(find(state, 'db')).toMatchObject({
+  expect(getResource(state, 'db')).toMatchObject({
     primaries: 2,
     interleaved: true,
     unfit: ['node2'],
   });
 });
 
-test('a resource says in which way it needs another one, or a ticket', () => {
+test('a resource lists how it depends on other resources and on tickets', () => {
   const db = { resource: 'db', promoted: true, toPromote: false };
   expect(state.resources.map(({ needs }) => needs)).toEqual([
     [
@@ -76,18 +84,28 @@ test('a resource says in which way it needs another one, or a ticket', () => {
   ]);
 });
 
-test('a ban names its attribute, and a failure why Pacemaker does not try again', () => {
+test('a ban names its node attribute, and a fail count its hard error', () => {
   expect(state.bans).toMatchObject([{ attribute: 'pingd' }]);
   expect(state.failures).toMatchObject([{ count: 0, refusal: 'not installed' }]);
 });
 
-test('tags and templates that contain each other are read to an end', () => {
+test('tags and templates that refer to each other do not cause an endless loop', () => {
   const circle = `<configuration>
     <resources><primitive id="vip" template="db"/><primitive id="db" template="vip"/></resources>
     <tags><tag id="all"><obj_ref id="all"/><obj_ref id="nginx"/></tag></tags>
     <constraints><rsc_order first="vip" then="all"/><rsc_ticket rsc="all" ticket="site"/></constraints>
     </configuration>`;
-  expect(find(stateIn('healthy', circle), 'nginx').needs).toEqual([
+  expect(getResource(serialize(loadState('healthy', circle)), 'nginx')?.needs).toEqual([
     { ticket: 'site', toPromote: false },
+  ]);
+});
+
+test('causes and findings from a newer helper keep their kind', () => {
+  const reasons =
+    '<reason resource="db" kind="future" name="db"/><novel resource="vip"/>';
+  const released = serialize(parseStatus(status, configuration, undefined, reasons));
+  expect(getResource(released, 'db')?.cause?.kind).toBe('future');
+  expect(released.findings).toEqual([
+    { kind: 'novel', resource: 'vip', node: 'undefined', other: 'undefined' },
   ]);
 });

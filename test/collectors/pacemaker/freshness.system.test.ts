@@ -13,21 +13,22 @@ import {
   statusProcesses,
 } from '../../lab/services.ts';
 
-// Whether the exporter follows Pacemaker: it shows nothing old, and nothing late.
+// Checks on a real cluster that the exporter reports Pacemaker's changes promptly, and
+// never reports stale data.
 let lab: Lab;
 let pacemakers: Pacemaker[];
 let exporters: Exporter[];
-let scripts: ChildProcess[];
+let helpers: ChildProcess[];
 beforeAll(async () => {
   lab = await Lab.up({ nodes: 3 });
   pacemakers = await startServices(lab);
-  scripts = await Promise.all(lab.nodes.map(({ nodeid }) => startStatus(lab, nodeid)));
+  helpers = await Promise.all(lab.nodes.map(({ nodeid }) => startStatus(lab, nodeid)));
   exporters = lab.nodes.map(({ nodeid }) => new Exporter(lab, nodeid));
 });
 afterAll(() => lab?.down());
 
-/** The crm_mon of Pacemaker 2.0 cannot follow, so pacemaker-status asks this often. */
-const pause = isPacemaker20 ? 30_000 : 0;
+/** The crm_mon of Pacemaker 2.0 cannot stream changes, so the helper polls at this interval. */
+const pollIntervalMs = isPacemaker20 ? 30_000 : 0;
 
 const isUp = ({ value }: Scrape) => value('pacemaker_up') === 1;
 const isDown = ({ value, took }: Scrape) => value('pacemaker_up') === 0 && took < 500;
@@ -41,23 +42,23 @@ const read = (name: string) => {
 };
 
 /**
- * Pacemaker has predicted what would happen now, which it does only if nothing has
- * changed for a while.
+ * Whether the simulation has caught up with the status. It starts only after a few seconds
+ * without changes.
  */
-const isQuiet = () => {
+const isSimulationCurrent = () => {
   const [status, failover] = ['status', 'losses'].map(
     (name) => read(name).match(/<!-- .* -->/)?.[0],
   );
   return status !== undefined && status === failover;
 };
 
-test('each change of the configuration is known within seconds', async () => {
+test('each configuration change is published within seconds', async () => {
   for (const tag of ['one', 'two', 'three', 'four']) {
-    await expect.poll(isQuiet).toBe(true);
+    await expect.poll(isSimulationCurrent).toBe(true);
     const xml = `<tags><tag id="${tag}"><obj_ref id="vip"/></tag></tags>`;
     await run(2, `cibadmin --modify --allow-create --scope tags --xml-text '${xml}'`);
     await expect
-      .poll(() => read('configuration'), { timeout: pause + 5_000 })
+      .poll(() => read('configuration'), { timeout: pollIntervalMs + 5_000 })
       .toContain(`<tag id="${tag}">`);
   }
 });
@@ -73,18 +74,18 @@ test('the prediction follows health attributes, which the crm_mon of Pacemaker 2
     await setHealth('green');
     await run(2, `${role} --delete-parameter target-role`);
   });
-  // The end of this clone on the other nodes would be a change, too.
+  // Otherwise, the stop of this clone on the other nodes would also start a simulation.
   await run(2, `${role} --set-parameter target-role --parameter-value Stopped`);
   await run(2, 'crm_resource --wait --timeout 60');
   await run(2, 'crm_attribute --name node-health-strategy --update migrate-on-red');
   await expect.poll(() => read('configuration')).toContain('migrate-on-red');
-  await expect.poll(isQuiet).toBe(true);
+  await expect.poll(isSimulationCurrent).toBe(true);
   await exporters[0]?.until(({ value }) => value(ready) === 1);
   await setHealth('red');
   await exporters[0]?.until(({ value }) => value(ready) === 0);
 });
 
-test('after a node has died, the others show the new place of its services as soon as crm_mon does', async () => {
+test('after a node crashes, the other exporters show its resources on their new node as soon as crm_mon does', async () => {
   const [first, ...others] = exporters as [Exporter, Exporter, Exporter];
   await Promise.all(
     exporters.map((each) => each.until(({ value }) => value(runsOn('node1')) === 1)),
@@ -103,18 +104,18 @@ test('after a node has died, the others show the new place of its services as so
       timed(each.until(({ value }) => value(runsOn('node2')) === 1)),
     ),
   ]);
-  expect(Math.max(...shown) - known).toBeLessThan(pause + 3_000);
+  expect(Math.max(...shown) - known).toBeLessThan(pollIntervalMs + 3_000);
   await lab.node(1).start();
   pacemakers[0] = new Pacemaker(lab, 1);
   exporters[0] = new Exporter(lab, 1);
   await exporters[0].until(isUp);
 });
 
-test('a node that comes back alone does not repeat what its Pacemaker said before', async () => {
+test('a node that returns in isolation does not report its earlier Pacemaker status', async () => {
   const exporter = exporters[2] as Exporter;
   await exporter.until(isUp);
-  // It can take ten seconds to notice that Pacemaker has ended.
-  scripts[2]?.kill('SIGSTOP');
+  // The helper can take ten seconds to notice that Pacemaker has exited.
+  helpers[2]?.kill('SIGSTOP');
   await pacemakers[2]?.killNode();
   lab.partition([1, 2], [3]);
   await lab.node(3).start();
@@ -122,14 +123,14 @@ test('a node that comes back alone does not repeat what its Pacemaker said befor
     ({ value }) =>
       value('corosync_membership_members') === 1 && value('pacemaker_up') !== undefined,
   );
-  scripts[2]?.kill('SIGCONT');
+  helpers[2]?.kill('SIGCONT');
   lab.heal();
   pacemakers[2] = new Pacemaker(lab, 3);
   await exporter.until(isUp);
   expect(body.match(/^pacemaker_.*/gm)).toEqual(['pacemaker_up 0']);
 });
 
-test('while Pacemaker is stopped or starts, and while Corosync is frozen, there is no old data', async () => {
+test('no stale data is reported while Pacemaker is stopped or starting, or Corosync is frozen', async () => {
   const exporter = exporters[0] as Exporter;
   const maintenance = async (on: boolean) => {
     await run(2, `crm_attribute --name maintenance-mode --update ${on}`);
@@ -153,7 +154,7 @@ test('while Pacemaker is stopped or starts, and while Corosync is frozen, there 
   await exporter.until(isUp);
 });
 
-test('a frozen Pacemaker is noticed within a minute, also if only its first daemon is frozen', async () => {
+test('a frozen Pacemaker is detected within a minute, even if only its main daemon is frozen', async () => {
   const [, second, third] = pacemakers as [Pacemaker, Pacemaker, Pacemaker];
   second.freeze();
   third.freeze(false);
@@ -162,7 +163,7 @@ test('a frozen Pacemaker is noticed within a minute, also if only its first daem
   await Promise.all(exporters.map((each) => each.until(isUp)));
 });
 
-test('what crashes crm_mon 2.1 does not stop the exporter from following', async () => {
+test('the exporter keeps up with a status that crashes crm_mon 2.1', async () => {
   const history =
     '<lrm_resource id="gone" class="ocf" provider="pacemaker" type="Dummy"/>';
   const state = `<node_state id="1"><lrm id="1"><lrm_resources>${history}</lrm_resources></lrm></node_state>`;
@@ -180,7 +181,7 @@ test('what crashes crm_mon 2.1 does not stop the exporter from following', async
   );
 });
 
-test('no password is in a file that the exporter can read', async () => {
+test('no file that the exporter can read contains a password', async () => {
   const parameters = ['passwd', 'hostname'].map(
     (name) => `<nvpair id="${name}" name="${name}" value="secret&#10;&gt;"/>`,
   );
@@ -189,14 +190,14 @@ test('no password is in a file that the exporter can read', async () => {
   await run(1, `cibadmin --create --scope resources --xml-text '${device}'`);
   expect(await run(1, 'cibadmin --query')).toMatch(/hostname.*secret/);
   await expect.poll(() => read('configuration')).toMatch(/id="ipmi"/);
-  await expect.poll(isQuiet).toBe(true);
-  const answers = ['status', 'configuration', 'reasons', 'losses'].map(read);
-  expect(answers.join()).not.toContain('secret');
+  await expect.poll(isSimulationCurrent).toBe(true);
+  const files = ['status', 'configuration', 'reasons', 'losses'].map(read);
+  expect(files.join()).not.toContain('secret');
 });
 
-test('nothing is left of pacemaker-status after its end', async () => {
-  // Its crm_mon goes on running, except with Pacemaker 2.0.
+test('the helper leaves no process behind when it exits', async () => {
+  // The helper keeps a crm_mon running, except with Pacemaker 2.0.
   expect(statusProcesses(lab, 1).length).toBeGreaterThan(isPacemaker20 ? 0 : 1);
-  await endStatus(scripts[0] as ChildProcess);
+  await endStatus(helpers[0] as ChildProcess);
   await expect.poll(() => statusProcesses(lab, 1), { timeout: 2_000 }).toEqual([]);
 });

@@ -1,0 +1,64 @@
+import { assessPacemaker } from '../../../exporter/collectors/pacemaker/assessment.ts';
+import {
+  type Cause,
+  explainCause,
+} from '../../../exporter/collectors/pacemaker/causes.ts';
+import type { FailoverPrediction } from '../../../exporter/collectors/pacemaker/failover-status.ts';
+import type { ServiceStatusKind } from '../../../exporter/collectors/pacemaker/service-status.ts';
+import { STATUS_DISPLAY } from '../../../exporter/collectors/pacemaker/services.ts';
+import type { PacemakerState } from '../../../exporter/collectors/pacemaker/state.ts';
+import type { Problem } from '../../../exporter/model/problem.ts';
+import type { Service, ServiceStatus } from '../../../exporter/model/service.ts';
+
+/** The services and problems that the exporter derives from one Pacemaker status. */
+export interface Assessment {
+  readonly services: readonly Service[];
+  readonly problems: readonly Problem[];
+}
+
+/**
+ * Assesses a Pacemaker status. `predict` returns the failover prediction of the exporter
+ * on a node. By default, each node has an exporter that finds no blockers.
+ */
+export function assess(
+  state: PacemakerState,
+  predict: (node: string) => FailoverPrediction | undefined = () => ({ notReady: [] }),
+): Assessment {
+  const predictions = new Map<number, FailoverPrediction>();
+  for (const { id, name } of state.nodes) {
+    const prediction = id === undefined ? undefined : predict(name);
+    if (id !== undefined && prediction) predictions.set(id, prediction);
+  }
+  const { manager, problems } = assessPacemaker(state, {
+    predictions,
+    removedNodes: [],
+  });
+  return { services: manager.services, problems };
+}
+
+/** Finds the status of the service with this name. */
+export const findStatus = (
+  { services }: Assessment,
+  name: string,
+): ServiceStatus | undefined =>
+  services.find(({ names }) => names.includes(name))?.status;
+
+/**
+ * Returns the fields that a service status has for this kind and cause, so that a test can
+ * compare them without repeating their wording.
+ */
+export const expectedStatus = (kind: ServiceStatusKind, cause?: Cause): object => ({
+  ...STATUS_DISPLAY[kind],
+  reason: cause && explainCause(cause).text,
+});
+
+/** Formats the identity of a problem, such as `PacemakerResourceDown/blocked web`. */
+export const formatIdentity = ({ check, labels }: Problem): string =>
+  [
+    check.variant ? `${check.id}/${check.variant}` : check.id,
+    ...Object.values(labels),
+  ].join(' ');
+
+/** Returns the fix that a suggested command quotes in its comment, or else the command. */
+export const extractFix = (command: string): string =>
+  / {3}# .*?"(.+)"/.exec(command)?.[1] ?? command;

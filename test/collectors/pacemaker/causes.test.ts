@@ -1,0 +1,77 @@
+import { expect, test } from 'vitest';
+import {
+  type Cause,
+  DERIVED_CAUSE_KINDS,
+  describeCause,
+  explainCause,
+  HELPER_CAUSE_KINDS,
+} from '../../../exporter/collectors/pacemaker/causes.ts';
+import { extractFix } from './assess.ts';
+
+const causes = [...HELPER_CAUSE_KINDS, ...DERIVED_CAUSE_KINDS].map(
+  (kind): Cause => ({ kind, name: 'vip', detail: 'other', nodes: ['node1'] }),
+);
+
+const READ_ONLY =
+  /^(ssh \S+ )?(crm_mon|crm_simulate --live-check|crm_ticket --info|crm_resource --constraints|crm_attribute --name \S+ --query|cibadmin --query|stonith_admin --(history|list)|corosync-quorumtool -s|drbdadm status|journalctl|ping|systemctl (cat|status))/;
+/** During maintenance, a refresh only probes. */
+const PROBE = /^crm_resource --refresh.* {3}# only probes/;
+
+test.each(causes)(
+  'the command for $kind is read-only, or states its effects',
+  (cause) => {
+    const { command } = explainCause(cause);
+    const { firstStep, fix } = describeCause(cause);
+    expect(command).not.toMatch(/[|\n]/);
+    if (firstStep)
+      expect(READ_ONLY.test(command) || PROBE.test(command), command).toBe(true);
+    if (fix) expect(command).toMatch(/ {3}# .*can stop, move or restart resources$/);
+    if (fix) expect(command).toContain(fix);
+  },
+);
+
+test('the advice for a failure quotes the agent, starts with its log, and says that a cleanup only retries', () => {
+  const detail = 'start: error. My data may be inconsistent';
+  const effects = 'starts db on node2';
+  expect(
+    explainCause({ kind: 'failed', name: 'db', nodes: ['node2'], detail, effects }),
+  ).toEqual({
+    text: `db failed on node2 (${detail})`,
+    command:
+      'ssh node2 journalctl -u pacemaker --since -1h   # fix the error first: "crm_resource --cleanup --resource db" only retries, and starts db on node2',
+  });
+});
+
+test.each<[Cause, string]>([
+  [{ kind: 'maintenanceMode' }, 'crm_attribute --name maintenance-mode --delete'],
+  [
+    { kind: 'maintenance', nodes: ['node2'] },
+    'crm_attribute --node node2 --name maintenance --delete',
+  ],
+  [
+    { kind: 'hostMaintenance', name: 'node1' },
+    'crm_attribute --node node1 --name maintenance --delete',
+  ],
+  [
+    { kind: 'unmanaged', name: 'web' },
+    'crm_resource --resource web --meta --set-parameter is-managed --parameter-value true',
+  ],
+  [
+    { kind: 'unmanaged' },
+    'crm_attribute --type rsc_defaults --name is-managed --delete',
+  ],
+])(
+  'the advice for %o gives both the probe and the command that ends the maintenance',
+  (cause, fix) => {
+    const { command } = explainCause(cause);
+    expect(command).toMatch(PROBE);
+    expect(extractFix(command)).toBe(fix);
+  },
+);
+
+test('no fix is suggested if a further cause has none', () => {
+  const others = [{ kind: 'offline', nodes: ['node2'] }] as const;
+  expect(explainCause({ kind: 'ban', name: 'vip', others }).command).toBe(
+    'crm_mon --one-shot',
+  );
+});

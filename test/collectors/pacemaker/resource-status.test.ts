@@ -1,0 +1,111 @@
+import { expect, test } from 'vitest';
+import { explainCause } from '../../../exporter/collectors/pacemaker/causes.ts';
+import {
+  applyCauses,
+  parseCauses,
+} from '../../../exporter/collectors/pacemaker/parse/simulation.ts';
+import {
+  findDownCause,
+  isDown,
+  isStarting,
+} from '../../../exporter/collectors/pacemaker/resource-status.ts';
+import type { PacemakerState } from '../../../exporter/collectors/pacemaker/state.ts';
+import { buildPacemaker, resource } from '../../support/states.ts';
+import { getResource } from './situation.ts';
+
+const listDown = (state: PacemakerState) =>
+  state.resources.filter((each) => isDown(each, state)).map(({ id }) => id);
+const simulate = (state: PacemakerState, ...reasons: string[]) =>
+  applyCauses(state, parseCauses(reasons.map((each) => `<reason ${each}/>`).join('')));
+
+test('a simulated cause is explained with its fix and the effects of that fix', () => {
+  const state = simulate(
+    buildPacemaker([resource('db', []), resource('app', [])]),
+    'resource="db" kind="ban" name="db" nodes="node2 node1" effects="starts db and app on node1, stops test"',
+    'resource="app" kind="ban" name="db" nodes="node1 node2"',
+  );
+  expect(explainCause(findDownCause(getResource(state, 'db'), state))).toEqual({
+    text: 'db is banned from node1 and node2',
+    command:
+      'crm_resource --clear --resource db   # starts db and app on node1, stops test',
+  });
+  expect(explainCause(findDownCause(getResource(state, 'app'), state)).text).toMatch(
+    /^waiting for db \(db is banned/,
+  );
+});
+
+test('a resource that is stopped intentionally, or is starting, is not down', () => {
+  const ids = ['base', 'app', 'vip', 'hana', 'mail'];
+  const state = simulate(
+    buildPacemaker(ids.map((id) => resource(id, id === 'mail' ? ['node1'] : []))),
+    'resource="base" kind="disabled" name="base"',
+    'resource="app" kind="disabled" name="base"',
+    'resource="hana" kind="soon"',
+    // The resource has started since the simulation.
+    'resource="mail" kind="disabled" name="mail"',
+  );
+  expect(listDown(state)).toEqual(['vip']);
+  expect(
+    state.resources.filter(({ disabled }) => disabled).map(({ id }) => id),
+  ).toEqual(['base', 'app']);
+  expect(isStarting(getResource(state, 'hana'))).toBe(true);
+  expect(listDown({ ...state, settling: true })).toEqual([]);
+});
+
+test('an unmanaged resource is not down for being unpromoted, because its role is unknown', () => {
+  const db = (managed: boolean) =>
+    resource('db', ['node1', 'node2'], { promotable: true, managed });
+  expect(listDown(buildPacemaker([db(true)]))).toEqual(['db']);
+  expect(listDown(buildPacemaker([db(false)], { maintenance: true }))).toEqual([]);
+});
+
+test('without a simulated cause, the last failure is the cause, unless a start has followed', () => {
+  const db = resource('db', ['node1', 'node2'], { promotable: true });
+  const event = { resource: 'db', node: 'node1' };
+  const events = [
+    { ...event, kind: 'failed', time: 2, reason: 'promote: error' },
+    { ...event, kind: 'started', time: 1 },
+  ] as const;
+  expect(explainCause(findDownCause(db, buildPacemaker([db], { events }))).text).toBe(
+    'db failed on node1 (promote: error)',
+  );
+  const later = [{ ...event, kind: 'started', time: 3 } as const, ...events];
+  expect(findDownCause(db, buildPacemaker([db], { events: later })).kind).toBe(
+    'noNode',
+  );
+});
+
+test('a resource with a kind of cause from a newer helper is down, with a read-only command', () => {
+  const state = simulate(
+    buildPacemaker([resource('db', [])]),
+    'resource="db" kind="future"',
+  );
+  expect(listDown(state)).toEqual(['db']);
+  expect(explainCause(findDownCause(getResource(state, 'db'), state))).toEqual(
+    explainCause({ kind: 'noNode' }),
+  );
+});
+
+test('a failed remote connection is named as such, and the next step is on the remote node', () => {
+  const connection = resource('compute1', [], { agent: 'ocf:pacemaker:remote' });
+  const failure = {
+    kind: 'failed',
+    resource: 'compute1',
+    node: 'node1',
+    time: 1,
+    reason: 'start: Timed Out',
+  } as const;
+  const unsimulated = buildPacemaker([connection], { events: [failure] });
+  const simulated = simulate(
+    unsimulated,
+    'resource="compute1" kind="failed" name="compute1" nodes="node1"',
+  );
+  for (const state of [unsimulated, simulated]) {
+    expect(explainCause(findDownCause(getResource(state, 'compute1'), state))).toEqual({
+      text: 'the connection to remote node compute1 failed on node1 (start: Timed Out)',
+      command: expect.stringMatching(
+        /^ssh compute1 systemctl status pacemaker_remote {3}#/,
+      ),
+    });
+  }
+});

@@ -1,0 +1,38 @@
+import { expect, test } from 'vitest';
+import { addRetainedEvents } from '../../../exporter/collectors/pacemaker/retained-events.ts';
+import type { PacemakerState } from '../../../exporter/collectors/pacemaker/state.ts';
+import { buildPacemaker, resource } from '../../support/states.ts';
+import { assess } from './assess.ts';
+
+test('a service whose failed start Pacemaker retries is down until it runs', () => {
+  const failure = {
+    kind: 'failed',
+    resource: 'sap',
+    node: 'node1',
+    time: 1,
+    reason: 'start: error',
+  } as const;
+  const snapshots = [
+    buildPacemaker([resource('sap', [], { starting: ['node1'] })]),
+    buildPacemaker([resource('sap', [])], { events: [failure] }),
+    // With a failure-timeout, Pacemaker discards the failure and retries.
+    buildPacemaker([resource('sap', [])]),
+    buildPacemaker([resource('sap', [], { starting: ['node1'] })]),
+    buildPacemaker([resource('sap', ['node1'])]),
+    buildPacemaker([resource('sap', [], { starting: ['node2'] })]),
+  ];
+  let previous: PacemakerState | undefined;
+  const texts = snapshots.map((state) => {
+    previous = addRetainedEvents(state, previous);
+    const status = assess(previous).services[0]?.status;
+    return `${status?.text}: ${status?.reason}`;
+  });
+  expect(texts).toEqual([
+    'starting: sap is starting on node1',
+    'down: sap failed on node1 (start: error)',
+    'down: sap failed on node1 (start: error)',
+    'down: sap failed on node1 (start: error), and Pacemaker is retrying',
+    'can fail over: undefined',
+    'starting: sap is starting on node2',
+  ]);
+});
