@@ -28,7 +28,7 @@ interface ReplicaFault {
   readonly check: CheckDefinition<'resource' | 'volume' | 'node'>;
   readonly cause: string;
   readonly command: string;
-  /** No action is needed, or the exporter on another node can judge that better. */
+  /** No action is needed, or the exporter on another node has better evidence. */
   readonly isInformational?: boolean;
 }
 
