@@ -20,7 +20,7 @@ spec:
               (
                 corosync_health_check{check="CorosyncNodeWithoutQuorum", state="firing"}
                 or corosync_quorum_lost_seconds > 20
-                  unless on (cluster, instance) corosync_exporter_collector_success{collector="corosync"}
+                  unless on (cluster, instance) corosync_exporter_collector_success{collector="corosync"} == 1
               ) unless on (cluster, instance) up{job="corosync"} == 0
             )
             unless on (cluster) (corosync_quorum_quorate == 1 unless on (cluster, instance) up{job="corosync"} == 0)
@@ -47,7 +47,7 @@ spec:
               (
                 corosync_health_check{check="CorosyncNodeWithoutQuorum", state="firing"}
                 or corosync_quorum_lost_seconds > 20
-                  unless on (cluster, instance) corosync_exporter_collector_success{collector="corosync"}
+                  unless on (cluster, instance) corosync_exporter_collector_success{collector="corosync"} == 1
               ) unless on (cluster, instance) up{job="corosync"} == 0
             )
             and on (cluster) (corosync_quorum_quorate == 1 unless on (cluster, instance) up{job="corosync"} == 0)

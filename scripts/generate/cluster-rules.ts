@@ -8,10 +8,10 @@ import { dedent, getRunbookUrl, type Rule } from './rule.ts';
 const NO_QUORUM = CorosyncNodeWithoutQuorum;
 const UNREACHABLE = 'up{job="corosync"} == 0';
 
-/** Nodes without quorum. Exporters before 0.7.0 have no health checks, only the duration. */
+/** Nodes without quorum. The duration serves exporters before 0.7.0, and a failed collector. */
 const NODES_WITHOUT_QUORUM = `corosync_health_check{check="${NO_QUORUM.id}", state="firing"}
     or corosync_quorum_lost_seconds > ${NO_QUORUM.forSeconds}
-      unless on (cluster, instance) corosync_exporter_collector_success{collector="corosync"}`;
+      unless on (cluster, instance) corosync_exporter_collector_success{collector="corosync"} == 1`;
 
 const QUORATE_NODES = `corosync_quorum_quorate == 1 unless on (cluster, instance) ${UNREACHABLE}`;
 

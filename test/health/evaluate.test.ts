@@ -1,5 +1,10 @@
 import { describe, expect, test } from 'vitest';
+import {
+  PacemakerResourceDown,
+  PacemakerResourceStarting,
+} from '../../exporter/collectors/pacemaker/checks.ts';
 import { evaluateChecks } from '../../exporter/health/evaluate.ts';
+import { createInhibitionTest } from '../../exporter/health/inhibition.ts';
 import { parseLegacyKey } from '../../exporter/health/legacy-phrases.ts';
 import { groupIntoMessages } from '../../exporter/health/messages.ts';
 import type { CheckOverride } from '../../exporter/health/overrides.ts';
@@ -9,7 +14,7 @@ import {
 } from '../../exporter/health/ownership.ts';
 import { decideReboot } from '../../exporter/health/reboot-blockers.ts';
 import type { ClusterState } from '../../exporter/health/state.ts';
-import type { Problem } from '../../exporter/model/problem.ts';
+import { createProblem, type Problem } from '../../exporter/model/problem.ts';
 import { buildCluster, buildPacemaker, resource } from '../support/states.ts';
 
 const listIds = (state: ClusterState) =>
@@ -46,15 +51,17 @@ describe('inhibition', () => {
     expect(evaluateChecks(buildCluster()).isUnknown(missing)).toBe(false);
   });
 
-  test('a failover check is unknown only while the prediction for its own resource is', () => {
-    const notReady = findProblem(buildBannedVip(), 'PacemakerFailoverNotReady');
-    const other = { ...notReady, labels: { ...notReady.labels, resource: 'db' } };
-    const state = buildBannedVip();
-    const evaluation = evaluateChecks({
-      ...state,
-      views: { ...state.views, 1: { quorate: true } },
-    });
-    expect([notReady, other].map(evaluation.isUnknown)).toEqual([true, false]);
+  test('an inhibitor with a label hides only the problem of the same subject', () => {
+    const details = { command: 'true' };
+    const starting = createProblem(
+      PacemakerResourceStarting.starting,
+      { resource: 'web' },
+      details,
+    );
+    const down = ['web', 'db'].map((name) =>
+      createProblem(PacemakerResourceDown.stopped, { resource: name }, details),
+    );
+    expect(down.map(createInhibitionTest([starting]))).toEqual([true, false]);
   });
 
   test('an offline node defers failover alerts, unless it is muted', () => {

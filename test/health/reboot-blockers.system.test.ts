@@ -14,45 +14,45 @@ afterAll(() => lab?.down());
 
 const run = async (nodeid: number, command: string) =>
   (await lab.exec(nodeid, 'bash', ['-c', command])).stdout;
-/** What the page on node1 says about a node. */
-const page = (node: string) =>
+/** Returns the response of node1's exporter to a reboot request for a node. */
+const askReboot = (node: string) =>
   run(1, `curl -s 'localhost:15405/api/v1/may-reboot?node=${node}'`);
-const yes = (node: string) =>
-  JSON.stringify({ yes: true, reason: `The other nodes can do without ${node}.` });
+const approval = (node: string) =>
+  JSON.stringify({ yes: true, reason: `${node} may reboot.` });
 
-test('the answer follows a ban, a standby and a node that is gone', async () => {
-  // From now on, node2 is the one that may reboot.
-  await expect.poll(() => page('node2')).toBe(yes('node2'));
+test('the decision follows a ban, a standby, a maintenance and a failed node', async () => {
+  // From now on, node2 holds the reboot lock.
+  await expect.poll(() => askReboot('node2')).toBe(approval('node2'));
   await run(
     1,
     'for node in node2 node3; do crm_resource --ban --resource vip --node $node; done',
   );
   await expect
-    .poll(() => page('node1'))
-    .toMatch(/cannot fail over: a ban keeps vip away from node2 and node3/);
-  await expect.poll(() => page('node2')).toBe(yes('node2'));
+    .poll(() => askReboot('node1'))
+    .toMatch(/web cannot fail over: .*banned from node2 and node3/);
+  await expect.poll(() => askReboot('node2')).toBe(approval('node2'));
   const plugin = await lab.exec(1, program, ['check']);
   expect(plugin).toMatchObject({
     code: 1,
-    stdout: expect.stringMatching(/^WARNING - .* cannot fail over/),
+    stdout: expect.stringMatching(/^WARNING - .*PacemakerFailoverNotReady/),
   });
   await run(1, 'crm_resource --clear --resource vip');
-  await expect.poll(() => page('node2')).toBe(yes('node2'));
+  await expect.poll(() => askReboot('node2')).toBe(approval('node2'));
 
   await run(1, 'crm_standby --node node3 --update on');
-  await expect.poll(() => page('node2')).toContain('"node3 is in standby."');
+  await expect.poll(() => askReboot('node2')).toContain('node3 is in standby');
   await run(1, 'crm_standby --node node3 --delete');
-  await expect.poll(() => page('node2')).toBe(yes('node2'));
+  await expect.poll(() => askReboot('node2')).toBe(approval('node2'));
 
   // Pacemaker would leave web alone there, and start it elsewhere.
   await run(1, 'crm_attribute --node node1 --name maintenance --update true');
-  await expect.poll(() => page('node1')).toMatch(/would run twice/);
+  await expect
+    .poll(() => askReboot('node1'))
+    .toMatch(/Rebooting node1 would run \w+ twice/);
   await run(1, 'crm_attribute --node node1 --name maintenance --delete');
-  await expect.poll(() => page('node2')).toBe(yes('node2'));
+  await expect.poll(() => askReboot('node2')).toBe(approval('node2'));
 
   await lab.node(3).kill();
-  await expect.poll(() => page('node2')).toContain('node3 is missing. ');
-  expect(await page('node2')).toMatch(
-    /node2.* must not fail: the cluster would lose quorum/,
-  );
+  await expect.poll(() => askReboot('node2')).toContain('node3 is offline');
+  expect(await askReboot('node2')).toMatch(/Losing node2 would lose quorum/);
 });

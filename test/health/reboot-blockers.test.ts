@@ -1,7 +1,11 @@
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import type { Guest, ProxmoxState } from '../../exporter/collectors/proxmox/state.ts';
 import { createDemo } from '../../exporter/demo/scenario.ts';
-import { decideReboot } from '../../exporter/health/reboot-blockers.ts';
+import {
+  decideReboot,
+  findRebootBlockers,
+} from '../../exporter/health/reboot-blockers.ts';
+import type { ClusterState } from '../../exporter/health/state.ts';
 import { ClusterMonitor } from '../../exporter/monitor/cluster-monitor.ts';
 import { VotequorumFlag } from '../../src/index.ts';
 import {
@@ -20,59 +24,66 @@ const bans = ['node2', 'node3'].map((node) => ({
   resource: 'vip',
   node,
 }));
-const yes = (node: string) => ({
-  yes: true,
-  reason: `The other nodes can do without ${node}.`,
-});
-const no = (reason: string) => ({ yes: false, reason });
 
-test('a node may reboot if the others keep quorum and run its services', () => {
+const approval = (node: string) => ({ yes: true, reason: `${node} may reboot.` });
+const refusal = (pattern: RegExp) => ({
+  yes: false,
+  reason: expect.stringMatching(pattern),
+});
+
+/** Returns the checks that block a node's reboot, and verifies that the decision agrees. */
+function listBlockers(state: ClusterState, node: string): string[] {
+  const ids = [
+    ...new Set(findRebootBlockers([node], state).map(({ check }) => check.id)),
+  ];
+  expect(decideReboot(state, node).yes).toBe(ids.length === 0);
+  return ids;
+}
+
+test('a node may reboot if the others keep quorum and can run its services', () => {
   const state = buildCluster({ pacemaker: buildPacemaker(web) });
-  expect(decideReboot(state)).toEqual(yes('node1'));
-  expect(decideReboot(state, 'node2')).toEqual(yes('node2'));
+  expect(decideReboot(state)).toEqual(approval('node1'));
+  expect(decideReboot(state, 'node2')).toEqual(approval('node2'));
 });
 
-test('quorum comes first, and is the reason for everything else', () => {
-  const lost = no('node2 must not fail: the cluster would lose quorum.');
-  expect(decideReboot(buildCluster({ nodes: 2 }), 'node2')).toEqual(lost);
-  expect(
-    decideReboot(
-      buildCluster({
-        nodes: 2,
-        pacemaker: buildPacemaker(web),
-        notReady: { 1: ['vip'] },
-      }),
-    ).reason,
-  ).toContain('node1 must not fail: the cluster would lose quorum.');
+test('a reboot that would lose quorum is refused, with the votes', () => {
+  expect(listBlockers(buildCluster({ nodes: 2 }), 'node2')).toEqual([
+    'CorosyncOneVoteFromQuorumLoss',
+  ]);
+  expect(decideReboot(buildCluster({ nodes: 2 }), 'node2')).toEqual(
+    refusal(/^Do not reboot node2\. Losing node2 would lose quorum: .*2 votes/),
+  );
   const flags = VotequorumFlag.VOTEQUORUM_INFO_TWONODE;
-  expect(decideReboot(buildCluster({ nodes: 2, flags, needed: 1 }), 'node2')).toEqual(
-    yes('node2'),
+  expect(listBlockers(buildCluster({ nodes: 2, flags, needed: 1 }), 'node2')).toEqual(
+    [],
   );
 });
 
 test('without quorum, no node may reboot', () => {
-  const state = buildCluster({ absent: [2, 3] });
   for (const node of ['node1', 'node2'])
-    expect(decideReboot(state, node)).toMatchObject({ yes: false });
+    expect(listBlockers(buildCluster({ absent: [2, 3] }), node)).toEqual([
+      'CorosyncNodeWithoutQuorum',
+    ]);
 });
 
-test('with a full disk elsewhere, the reboot would take that node along', () => {
-  const state = buildCluster({ nodes: 5 });
-  const views = { ...state.views, 2: { quorate: true, down: {}, canWrite: false } };
-  expect(decideReboot({ ...state, views }, 'node1').reason).toMatch(
-    /^node2 cannot write to disk/,
-  );
-  expect(decideReboot({ ...state, views }, 'node2')).toEqual(yes('node2'));
+test('a node with a full disk blocks the others, because their reboot would end its Corosync', () => {
+  const healthy = buildCluster({ nodes: 5 });
+  const state = {
+    ...healthy,
+    views: { ...healthy.views, 2: { quorate: true, down: {}, canWrite: false } },
+  };
+  expect(listBlockers(state, 'node1')).toEqual(['CorosyncCannotWrite']);
+  expect(listBlockers(state, 'node2')).toEqual([]);
 });
 
-test('another node is away, but not the one that shall reboot', () => {
+test('an offline node blocks the others, but not itself', () => {
   const state = buildCluster({ nodes: 5, absent: [5] });
-  expect(decideReboot(state, 'node2')).toEqual(no('node5 is missing.'));
-  expect(decideReboot(state, 'node5')).toEqual(yes('node5'));
+  expect(listBlockers(state, 'node2')).toEqual(['CorosyncNodeMissing']);
+  expect(listBlockers(state, 'node5')).toEqual([]);
 });
 
 test.each(['standby', 'maintenance'])(
-  'somebody works on another node: %s',
+  'a node in %s blocks the others, but not itself',
   (condition) => {
     const nodes = [
       pacemakerNode(1),
@@ -80,232 +91,254 @@ test.each(['standby', 'maintenance'])(
       pacemakerNode(3),
     ];
     const state = buildCluster({ pacemaker: buildPacemaker([], { nodes }) });
-    expect(decideReboot(state, 'node1')).toEqual(no(`node2 is in ${condition}.`));
-    expect(decideReboot(state, 'node2')).toEqual(yes('node2'));
+    expect(listBlockers(state, 'node1')).toEqual(['PacemakerUnattended']);
+    expect(listBlockers(state, 'node2')).toEqual([]);
   },
 );
 
-test('a service cannot fail over, or what is left of it runs there', () => {
-  const reason = 'web cannot fail over: a ban keeps vip away from node2 and node3.';
+test('a node that has lost a cluster daemon blocks the others, but not itself', () => {
+  const state = buildCluster({
+    groups: [{ name: 'cib', members: { 1: 1, 2: 1, 3: 0 } }],
+  });
+  expect(listBlockers(state, 'node2')).toEqual(['CorosyncCpgGroupIncomplete']);
+  expect(listBlockers(state, 'node3')).toEqual([]);
+});
+
+test('a service that cannot fail over, or is partly failed, blocks only its own node', () => {
   const broken = [
     ...web.slice(0, 1),
     resource('nginx', [], { group: 'web', failed: true }),
   ];
-  const reasonFor = (node: string, resources: typeof web) =>
-    decideReboot(
-      buildCluster({
-        pacemaker: buildPacemaker(resources, { bans }),
-        notReady: { 1: ['vip'] },
-      }),
-      node,
-    ).reason;
-  expect(reasonFor('node1', web)).toBe(reason);
-  expect(reasonFor('node1', broken)).toMatch(/^web is failing/);
-  for (const resources of [web, broken])
-    expect(reasonFor('node2', resources)).toBe(yes('node2').reason);
+  const [healthy, failed] = [web, broken].map((resources) =>
+    buildCluster({
+      pacemaker: buildPacemaker(resources, { bans }),
+      notReady: { 1: ['vip'] },
+    }),
+  ) as [ClusterState, ClusterState];
+  expect(listBlockers(healthy, 'node1')).toEqual(['PacemakerFailoverNotReady']);
+  expect(listBlockers(failed, 'node1')).toEqual(['PacemakerResourceDown']);
+  for (const state of [healthy, failed])
+    expect(listBlockers(state, 'node2')).toEqual([]);
 });
 
-test('what is not known counts as no', () => {
-  const { views, ...state } = buildCluster({ pacemaker: buildPacemaker(web) });
-  expect(decideReboot({ ...state, views: {} }, 'node1').reason).toBe(
-    'web might not fail over: no exporter reports from node1.',
-  );
-  expect(decideReboot({ ...state, views: { 1: { quorate: true } } }).reason).toMatch(
-    /the prediction is being made/,
-  );
-  const azure = resource('fence', ['node2'], {
-    agent: 'stonith:fence_azure_arm',
-    targets: 'unknown',
+test('a starting service blocks all nodes, because its start can still fail', () => {
+  const state = buildCluster({
+    pacemaker: buildPacemaker([resource('db', [], { starting: ['node2'] })]),
   });
-  const pacemaker = buildPacemaker([], { resources: [azure, ...web] });
-  expect(decideReboot(buildCluster({ pacemaker }), 'node1').reason).toBe(
-    'web might not fail over: only fence itself knows whether it can switch off node1.',
-  );
-  // Nothing runs there.
-  expect(decideReboot({ ...state, views: {} }, 'node2')).toEqual(yes('node2'));
-  expect(decideReboot({ ...state, views, members: undefined }).yes).toBe(false);
-  // Corosync refuses the connection that tells them.
-  expect(decideReboot({ ...state, views, votes: undefined }, 'node2').reason).toBe(
-    'node2 might be needed: the cluster would lose quorum.',
-  );
-  expect(decideReboot({ ...state, views, drbd: 'unwatched' }, 'node2').reason).toMatch(
-    /^DRBD on node1 is not watched/,
-  );
-  expect(decideReboot({ ...state, views, up: false })).toMatchObject({ yes: false });
-  expect(decideReboot({ ...state, views }, '')).toEqual(
-    no('No node is called "". There are node1, node2 and node3.'),
-  );
-  expect(decideReboot(buildCluster({ pacemaker: 'silent' })).reason).toMatch(
-    /^Pacemaker on node1 does not answer/,
-  );
-});
-
-test.each([
-  ['pacemaker', 'crmd'],
-  ['proxmox', 'pve_dcdb_v1'],
-])(
-  'a service that does not report is not one that does not exist: %s',
-  (source, name) => {
-    const groups = [{ name, members: { 1: 1, 2: 0 } }];
-    const state = buildCluster({ groups, [source]: 'unwatched' });
-    expect(decideReboot(state, 'node1').reason).toMatch(
-      / is not watched: nobody tells the exporter which services it runs/,
-    );
-    expect(decideReboot(state, 'node2')).toEqual(yes('node2'));
-  },
-);
-
-test('Pacemaker can call a node something else', () => {
-  const nodes = [pacemakerNode(1, { name: 'db1' }), pacemakerNode(2), pacemakerNode(3)];
-  const pacemaker = buildPacemaker([resource('vip', ['db1'])], { nodes });
-  expect(
-    decideReboot(buildCluster({ pacemaker, notReady: { 1: ['vip'] } }), 'db1').reason,
-  ).toMatch(/^vip cannot/);
-});
-
-test('guests of Proxmox VE', () => {
-  const guest = {
-    node: 'node1',
-    state: 'started',
-    wanted: 'started',
-    running: true,
-    failed: [],
-    relocations: 1,
-  };
-  const disk: Guest['ties'] = [
-    { reason: ['scsi0 is on tank, a local storage'], nodes: [] },
-  ];
-  const nodes = [1, 2, 3].map((id) => ({
-    id,
-    name: `node${id}`,
-    online: true,
-    state: 'online',
-    lrm: true,
-  }));
-  const proxmox: ProxmoxState = {
-    ...{
-      time: 0,
-      master: 'node1',
-      alive: true,
-      disarmed: false,
-      rules: [],
-      events: [],
-      nodes,
-    },
-    guests: ['vm:100', 'vm:101', 'vm:102'].map((id) => ({
-      ...guest,
-      id,
-      ties: id === 'vm:102' ? [] : disk,
-    })),
-  };
-  const state = buildCluster({ proxmox });
-  const reason =
-    'vm:100 and vm:101 cannot fail over: scsi0 is on tank, a local storage.';
-  expect(decideReboot(state)).toEqual(no(reason));
-  expect(decideReboot(state, 'node2')).toEqual(yes('node2'));
-  const rule = { name: 'rule r1', nodes: { node1: 0 }, strict: true };
-  const pinned = {
-    ...proxmox,
-    guests: [{ ...guest, id: 'vm:101', ties: [] }],
-    rules: [{ ...rule, kind: 'nodes', guests: ['vm:101'] }],
-  } as const;
-  // Its maintenance would wait for the guest.
-  expect(decideReboot({ ...state, proxmox: pinned })).toEqual({
-    yes: true,
-    reason: expect.stringMatching(
-      /^The other nodes can do without node1\. vm:101 stops meanwhile\.\nha-manager set vm:101 --state stopped /,
-    ),
-  });
-  const resting = {
-    ...proxmox,
-    guests: [],
-    nodes: nodes.map((node) => ({ ...node, state: 'maintenance' })),
-  };
-  expect(decideReboot({ ...state, proxmox: resting }, 'node2').reason).toBe(
-    'node1 and node3 are in maintenance.',
-  );
-});
-
-test('a node that only votes does not object to all others for ever', () => {
-  const groups = [{ name: 'crmd', members: { 2: 1, 3: 1 } }];
-  const state = buildCluster({ groups, pacemaker: 'unwatched' });
-  expect(decideReboot(state, 'node2')).toEqual(yes('node2'));
-});
-
-test('a node without Pacemaker is perhaps about to leave', () => {
-  const groups = [{ name: 'cib', members: { 1: 1, 2: 1, 3: 0 } }];
-  expect(decideReboot(buildCluster({ groups }), 'node2')).toEqual(
-    no('node3 lacks a daemon: cib is missing there.'),
-  );
-  expect(decideReboot(buildCluster({ groups }), 'node3')).toEqual(yes('node3'));
-});
-
-test('a yes waits until nothing is old, and there is none if that does not work', async () => {
-  const doubt = 'Pacemaker does not answer in time. Ask again.';
-  let hasChanged = false;
-  let answer = '';
-  const source = {
-    report: () => ({ state: { drbd: hasChanged ? 'silent' : 'absent' } as const }),
-    renew: async () => answer,
-  };
-  const cluster = new ClusterMonitor({
-    corosync: createDemo(),
-    join: true,
-    sources: [source],
-  });
-  expect(await cluster.acquireRebootLock('node2')).toEqual(yes('node2'));
-  answer = doubt;
-  expect(await cluster.acquireRebootLock('node2')).toEqual(no(doubt));
-  source.renew = async () => {
-    hasChanged = true;
-    return '';
-  };
-  expect((await cluster.acquireRebootLock('node2')).reason).toMatch(
-    /^DRBD on node1 does/,
-  );
-});
-
-test('while Pacemaker works on a change, nobody knows what comes of it', () => {
-  const state = (options: object) =>
-    buildCluster({ pacemaker: buildPacemaker(web, options) });
-  expect(decideReboot(state({ settling: true }), 'node2').reason).toMatch(
-    /^Something has just changed in Pacemaker/,
-  );
-  expect(
-    decideReboot(state({ settling: true, unasked: true }), 'node2').reason,
-  ).toMatch(/^pacemaker-status is older than this exporter/);
-});
-
-test('while a service starts, nobody knows whether it can run there', () => {
-  const db = resource('db', [], { starting: ['node2'] });
-  const state = buildCluster({ pacemaker: buildPacemaker([db]) });
   for (const node of ['node1', 'node2', 'node3'])
-    expect(decideReboot(state, node).reason).toContain('db is starting');
+    expect(listBlockers(state, node)).toEqual(['PacemakerResourceStarting']);
 });
 
-test('a service that may run on one node only is meant to stop with it', () => {
-  const state = (prefix: string) =>
+test('a pinned service is named in the approval, but a forgotten ban is a refusal', () => {
+  const withBans = (prefix: string) =>
     buildCluster({
       pacemaker: buildPacemaker(web, {
         bans: bans.map((ban) => ({ ...ban, id: `${prefix}-${ban.node}` })),
       }),
       notReady: { 1: ['vip', 'nginx'] },
     });
-  expect(decideReboot(state('vip-not-on'))).toEqual({
+  expect(decideReboot(withBans('vip-not-on'))).toEqual({
     yes: true,
-    reason: 'The other nodes can do without node1. web stops meanwhile.',
+    reason: 'node1 may reboot. web will be down until it returns.',
   });
-  // Left behind by crm_resource --ban or --move.
-  expect(decideReboot(state('cli-ban-vip-on')).yes).toBe(false);
+  expect(listBlockers(withBans('cli-ban-vip-on'), 'node1')).toEqual([
+    'PacemakerFailoverNotReady',
+  ]);
 });
 
-test('a node that was removed cannot come back, although Pacemaker still lists it', () => {
-  const nodes = [1, 2, 3, 4].map((id) => pacemakerNode(id));
-  const state = buildCluster({ pacemaker: buildPacemaker([], { nodes }) });
-  expect(decideReboot(state, 'node4').reason).toMatch(/^No node is called "node4"\./);
+describe('anything unknown is a refusal', () => {
+  const azure = resource('fence', ['node2'], {
+    agent: 'stonith:fence_azure_arm',
+    targets: 'unknown',
+  });
+  test.each([
+    ['no exporter on the node', { views: {} }, 'PacemakerFailoverUnknown'],
+    [
+      'no prediction yet',
+      { views: { 1: { quorate: true } } },
+      'PacemakerFailoverUnknown',
+    ],
+    [
+      'unknown fence targets',
+      { pacemaker: buildPacemaker([], { resources: [azure, ...web] }) },
+      'PacemakerFailoverUnknown',
+    ],
+    ['no member list', { members: undefined }, 'CorosyncMembershipUnknown'],
+    ['no votes', { votes: undefined }, 'CorosyncQuorumMarginUnknown'],
+    ['no DRBD helper', { drbd: 'unwatched' }, 'CorosyncExporterHelperMissing'],
+    ['no Corosync', { up: false }, 'CorosyncDown'],
+    ['no response from Pacemaker', { pacemaker: 'silent' }, 'PacemakerDown'],
+    [
+      'a failed collector',
+      { collectorErrors: { drbd: 'Error' } },
+      'CorosyncExporterCollectorFailed',
+    ],
+  ] as const)('%s', (_, fields, id) => {
+    const state = { ...buildCluster({ pacemaker: buildPacemaker(web) }), ...fields };
+    expect(listBlockers(state, 'node1')).toEqual([id]);
+  });
+
+  test('but a node without services needs no prediction', () => {
+    const state = buildCluster({ pacemaker: buildPacemaker(web), views: {} });
+    expect(listBlockers(state, 'node2')).toEqual([]);
+  });
+
+  test.each([
+    ['pacemaker', 'crmd'],
+    ['proxmox', 'pve_dcdb_v1'],
+  ])('%s without its helper is not mistaken for absent', (collector, name) => {
+    const state = buildCluster({
+      groups: [{ name, members: { 1: 1, 2: 0 } }],
+      [collector]: 'unwatched',
+    });
+    expect(listBlockers(state, 'node1')).toEqual(['CorosyncExporterHelperMissing']);
+    expect(listBlockers(state, 'node2')).toEqual([]);
+  });
+
+  test('but a node that only votes, and has no helper, does not block the others', () => {
+    const groups = [{ name: 'crmd', members: { 2: 1, 3: 1 } }];
+    expect(
+      listBlockers(buildCluster({ groups, pacemaker: 'unwatched' }), 'node2'),
+    ).toEqual([]);
+  });
+
+  test('a Pacemaker change that has not been simulated yet', () => {
+    const withPacemaker = (options: object) =>
+      buildCluster({ pacemaker: buildPacemaker(web, options) });
+    expect(decideReboot(withPacemaker({ settling: true }), 'node2')).toEqual(
+      refusal(/simulation is still running/),
+    );
+    expect(
+      listBlockers(withPacemaker({ settling: true, unasked: true }), 'node2'),
+    ).toEqual(['CorosyncExporterHelperOutdated']);
+  });
+
+  test('a refresh that fails, or reveals a problem', async () => {
+    let drbd: 'absent' | 'silent' = 'absent';
+    const reader = {
+      name: 'drbd',
+      report: () => ({ state: { drbd } as never }),
+      refresh: async () => '',
+    };
+    const monitor = new ClusterMonitor({
+      corosync: createDemo(),
+      join: true,
+      sources: [reader],
+    });
+    expect(await monitor.acquireRebootLock('node2')).toEqual(approval('node2'));
+    reader.refresh = async () => 'No response.';
+    expect(await monitor.acquireRebootLock('node2')).toEqual(refusal(/No response/));
+    reader.refresh = async () => {
+      drbd = 'silent';
+      return '';
+    };
+    expect(await monitor.acquireRebootLock('node2')).toEqual(
+      refusal(/DRBD on node1 is not responding/),
+    );
+  });
 });
 
-test('an unknown name is the first reason', () => {
-  const state = buildCluster({ nodes: 5, absent: [5] });
-  expect(decideReboot(state, 'node9').reason).toMatch(/^No node is called "node9"\./);
+describe('node names', () => {
+  test("a node can be named as in Pacemaker, where that differs from Corosync's name", () => {
+    const nodes = [
+      pacemakerNode(1, { name: 'db1' }),
+      pacemakerNode(2),
+      pacemakerNode(3),
+    ];
+    const pacemaker = buildPacemaker([resource('vip', ['db1'])], { nodes });
+    const state = buildCluster({ pacemaker, notReady: { 1: ['vip'] } });
+    for (const name of ['db1', 'node1'])
+      expect(decideReboot(state, name)).toEqual(refusal(/vip cannot fail over/));
+  });
+
+  test.each(['node9', ''])('the unknown name "%s" is the only reason given', (name) => {
+    expect(decideReboot(buildCluster({ absent: [3] }), name)).toEqual({
+      yes: false,
+      reason: `Unknown node "${name}". The cluster nodes are node1, node2 and node3.`,
+    });
+  });
+
+  test('a removed node is unknown, although Pacemaker still lists it', () => {
+    const nodes = [1, 2, 3, 4].map((id) => pacemakerNode(id));
+    const state = buildCluster({ pacemaker: buildPacemaker([], { nodes }) });
+    expect(decideReboot(state, 'node4')).toEqual(refusal(/^Unknown node "node4"/));
+  });
+
+  test('a remote node is refused as such, not as unknown', () => {
+    const nodes = [
+      ...[1, 2, 3].map((id) => pacemakerNode(id)),
+      pacemakerNode(4, { id: undefined, name: 'compute1' }),
+    ];
+    const state = buildCluster({ pacemaker: buildPacemaker([], { nodes }) });
+    expect(decideReboot(state, 'compute1')).toEqual(
+      refusal(/^compute1 is a Pacemaker remote node/),
+    );
+  });
+});
+
+describe('on Proxmox VE', () => {
+  const guest: Guest = {
+    id: 'vm:101',
+    node: 'node1',
+    state: 'started',
+    requestedState: 'started',
+    running: true,
+    failedNodes: [],
+    maxRelocate: 1,
+    restrictions: [],
+  };
+  const nodes = [1, 2, 3].map((id) => ({
+    id,
+    name: `node${id}`,
+    online: true,
+    state: 'online',
+    isLrmActive: true,
+  }));
+  const buildProxmox = (fields: Partial<ProxmoxState>) =>
+    buildCluster({
+      proxmox: {
+        timestampMs: 0,
+        master: 'node1',
+        isManagerActive: true,
+        disarmed: false,
+        rules: [],
+        events: [],
+        nodes,
+        guests: [guest],
+        ...fields,
+      },
+    });
+
+  test('a guest with a local disk blocks its own node', () => {
+    const restrictions = [
+      { cause: 'scsi0 is on a local storage', command: 'true', allowedNodes: [] },
+    ];
+    const state = buildProxmox({ guests: [{ ...guest, restrictions }] });
+    expect(listBlockers(state, 'node1')).toEqual(['ProxmoxFailoverNotReady']);
+    expect(listBlockers(state, 'node2')).toEqual([]);
+  });
+
+  test('the approval has one line with the stop command for each pinned guest', () => {
+    const rule = {
+      name: 'r1',
+      kind: 'node-affinity',
+      guests: [guest.id],
+      nodes: { node1: 0 },
+      strict: true,
+    } as const;
+    const { yes, reason } = decideReboot(buildProxmox({ rules: [rule] }));
+    expect(yes).toBe(true);
+    expect(reason.split('\n')).toEqual([
+      'node1 may reboot. vm:101 will be down until it returns.',
+      expect.stringMatching(/^ha-manager set vm:101 --state stopped {3}# /),
+    ]);
+  });
+
+  test('other nodes in maintenance block a reboot', () => {
+    const state = buildProxmox({
+      guests: [],
+      nodes: nodes.map((node) => ({ ...node, state: 'maintenance' })),
+    });
+    expect(listBlockers(state, 'node2')).toEqual(['ProxmoxMaintenance']);
+  });
 });

@@ -1,21 +1,21 @@
 import { readFileSync } from 'node:fs';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { PacemakerReader } from '../../../exporter/collectors/pacemaker/reader.ts';
-import { createDemo } from '../../../exporter/demo/scenario.ts';
-import { AlertTracker } from '../../../exporter/health/alert-tracker.ts';
-import { listProblems } from '../../../exporter/health/evaluate.ts';
-import { selectOwnedProblems } from '../../../exporter/health/ownership.ts';
-import { ClusterMonitor } from '../../../exporter/monitor/cluster-monitor.ts';
+import { PacemakerReader } from '../../exporter/collectors/pacemaker/reader.ts';
+import { createDemo } from '../../exporter/demo/scenario.ts';
+import { AlertTracker } from '../../exporter/health/alert-tracker.ts';
+import { evaluateChecks } from '../../exporter/health/evaluate.ts';
+import { selectOwnedProblems } from '../../exporter/health/ownership.ts';
+import { ClusterMonitor } from '../../exporter/monitor/cluster-monitor.ts';
 
-// Somebody is called when that is right, and hears nothing of planned work. `check` and
-// the alerts say the same: what the judge says.
+// Plays hours of Pacemaker's life against the checks and their timers. Faults must raise an
+// alert, and planned work must not.
 
 /**
- * An answer of Pacemaker that was recorded on a real cluster, what to replace in it, and
+ * A crm_mon status that was recorded on a real cluster, a replacement to apply to it, and
  * the nodes on which vip has just failed.
  */
 type Situation = readonly [
-  answer: string,
+  recording: string,
   from?: RegExp | string,
   to?: string,
   ...failed: string[],
@@ -75,37 +75,36 @@ const withoutFencing: Situation = [
 ];
 const silent: Situation = ['healthy', /.*/s, ''];
 
-/** Minutes, and what happens meanwhile. */
-type Event = readonly [number, Situation];
-/** A status without a prediction that belongs to it. */
-const restless: Event[] = Array.from({ length: 20 }, (_, i) => [
+type Phase = readonly [minutes: number, situation: Situation];
+/** Every other status has no matching prediction. */
+const withoutSteadyPrediction: Phase[] = Array.from({ length: 20 }, (_, i) => [
   1,
   i % 2 ? ['banned'] : ['banned', /(<pacemakerd .*)$/s, '$1<!-- new -->'],
 ]);
-const upgradeOf = (id: number): Event[] => [
+const upgradeNode = (id: number): Phase[] => [
   [40, nodeIs(id, 'standby')],
   [2, nodeIs(id, 'online', false)],
   [2, healthy],
 ];
-/** Each start ends after so many minutes, and Pacemaker soon tries again. */
-const retriesOf = (minutes: number, pause: number): Event[] =>
-  Array.from({ length: 60 / (minutes + pause) }, (_, i): Event[] => [
+/** For an hour, each start fails after this many minutes, and Pacemaker retries. */
+const retryStarts = (minutes: number, pause: number): Phase[] =>
+  Array.from({ length: 60 / (minutes + pause) }, (_, i): Phase[] => [
     [minutes, [...starting, ...(i > 0 ? ['node1'] : [])] as never],
     [pause, [...stopped, 'node1'] as never],
   ]).flat();
 const DAY = 1440;
 
-/** What happens, and what somebody hears of it. */
-const cases: readonly [title: string, events: readonly Event[], ...string[]][] = [
-  ['a resource does not run', [[5, stopped]], 'web is down'],
-  ['a resource is blocked', [[5, blocked]], 'web is blocked'],
+/** The scenarios, each with the alerts that must fire. */
+const cases: readonly [title: string, events: readonly Phase[], ...string[]][] = [
+  ['a resource does not run', [[5, stopped]], 'PacemakerResourceDown web'],
+  ['a resource is blocked', [[5, blocked]], 'PacemakerResourceDown web'],
   ['a resource moves', [[1, stopped]]],
-  ['a resource runs on two nodes', [[3, runsTwice]], 'web runs twice'],
-  ['a resource hangs in its start', [[20, starting]], 'web is starting'],
+  ['a resource runs on two nodes', [[3, runsTwice]], 'PacemakerResourceDuplicate web'],
+  ['a resource hangs in its start', [[20, starting]], 'PacemakerResourceStarting web'],
   ['a database starts', [[10, starting]]],
-  ['each start fails at once', retriesOf(1, 1), 'web is down'],
-  ['each start fails after a while', retriesOf(3, 1), 'web is down'],
-  ['each start fails late', retriesOf(7, 1), 'web is down'],
+  ['each start fails at once', retryStarts(1, 1), 'PacemakerResourceDown web'],
+  ['each start fails after a while', retryStarts(3, 1), 'PacemakerResourceDown web'],
+  ['each start fails late', retryStarts(7, 1), 'PacemakerResourceDown web'],
   [
     'a database moves there and back',
     [
@@ -114,33 +113,37 @@ const cases: readonly [title: string, events: readonly Event[], ...string[]][] =
       [2, starting],
     ],
   ],
-  ['a crashed resource hangs in its stop', [[5, hangsInStop]], 'web is failing'],
-  ['somebody works on an unmanaged resource', [[60, stoppedByHand]]],
-  ['fencing fails', [[5, nodeIs(2, 'unclean')]], 'node2 is not fenced'],
+  [
+    'a crashed resource hangs in its stop',
+    [[5, hangsInStop]],
+    'PacemakerResourceDown web',
+  ],
+  ['an operator works on an unmanaged resource', [[60, stoppedByHand]]],
+  ['fencing fails', [[5, nodeIs(2, 'unclean')]], 'PacemakerNodeUnclean node2'],
   [
     'a node does not finish joining',
     [[5, nodeIs(2, 'pending')]],
-    'node2 has not finished joining',
+    'PacemakerNodeUnclean node2',
   ],
   [
     'a node whose name is not in corosync.conf does not finish joining',
     [[5, namelessPending]],
-    'db2 has not finished joining',
+    'PacemakerNodeUnclean db2',
   ],
   ['a node joins', [[1, nodeIs(2, 'pending')]]],
-  ['a forgotten ban', [[30, ['banned']]], 'web cannot fail over'],
+  ['a forgotten ban', [[30, ['banned']]], 'PacemakerFailoverNotReady web node1'],
   [
     'a forgotten ban, while a guest is off',
     [
       [60, guest('healthy', true)],
       [30, guest('banned', false)],
     ],
-    'web cannot fail over',
+    'PacemakerFailoverNotReady web node1',
   ],
   [
     'a forgotten ban, while Pacemaker often has no prediction',
-    restless,
-    'web cannot fail over',
+    withoutSteadyPrediction,
+    'PacemakerFailoverNotReady web node1',
   ],
   [
     'a resource is moved by hand',
@@ -152,8 +155,8 @@ const cases: readonly [title: string, events: readonly Event[], ...string[]][] =
   [
     'a resource fails on two nodes',
     [[10, ['failures', '', '', 'node1', 'node2']]],
-    'vip on node1 keeps failing',
-    'vip on node2 keeps failing',
+    'PacemakerResourceFailing vip node1',
+    'PacemakerResourceFailing vip node2',
   ],
   [
     'a resource fails twice within an hour',
@@ -161,7 +164,7 @@ const cases: readonly [title: string, events: readonly Event[], ...string[]][] =
       [58, failed(1, 'node1')],
       [5, failed(2, 'node1')],
     ],
-    'vip on node1 keeps failing',
+    'PacemakerResourceFailing vip node1',
   ],
   [
     'a resource fails once an hour',
@@ -169,48 +172,40 @@ const cases: readonly [title: string, events: readonly Event[], ...string[]][] =
       [61, failed(1, 'node1')],
       [5, failed(2, 'node1')],
     ],
-    'vip on node1 keeps failing',
+    'PacemakerResourceFailing vip node1',
   ],
   ['a resource has failed twice, hours ago', [[60, failed(2)]]],
   ['a node is in standby for an update', [[60, ['standby']]]],
-  ['a node stays in standby', [[300, ['standby']]], 'node2 is in standby'],
+  ['a node stays in standby', [[300, ['standby']]], 'PacemakerUnattended node2'],
   ['the cluster is in maintenance', [[60, ['maintenance']]]],
-  [
-    'the cluster stays in maintenance',
-    [[300, ['maintenance']]],
-    'Pacemaker is in maintenance mode',
-  ],
-  ['fencing is disabled', [[90, withoutFencing]], 'Pacemaker does not fence'],
+  ['the cluster stays in maintenance', [[300, ['maintenance']]], 'PacemakerUnattended'],
+  ['fencing is disabled', [[90, withoutFencing]], 'PacemakerFencingDisabled'],
   ['fencing is disabled for some work', [[30, withoutFencing]]],
-  [
-    'Pacemaker is stopped or frozen',
-    [[7, silent]],
-    'Pacemaker on node1 does not answer',
-  ],
+  ['Pacemaker is stopped or frozen', [[7, silent]], 'PacemakerDown node1'],
   ['Pacemaker restarts', [[1, silent]]],
-  ['a rolling upgrade', [1, 2].flatMap(upgradeOf)],
+  ['a rolling upgrade', [1, 2].flatMap(upgradeNode)],
   [
     'Pacemaker has been stopped for six days',
     [[6 * DAY, silent]],
-    'Pacemaker on node1 does not answer',
+    'PacemakerDown node1',
   ],
   [
     'a node has been in standby for two days',
     [[2 * DAY, ['standby']]],
-    'node2 is in standby',
+    'PacemakerUnattended node2',
   ],
   [
     'a node stays in standby for good',
     [[4 * DAY, ['standby']]],
-    'db cannot fail over',
-    'node2 is in standby',
-    'ping cannot fail over',
-    'web cannot fail over',
+    'PacemakerFailoverNotReady db node1',
+    'PacemakerUnattended node2',
+    'PacemakerFailoverNotReady ping node1',
+    'PacemakerFailoverNotReady web node1',
   ],
 ];
 
-/** What the scheduler says about a failure of node1. */
-const losses: Readonly<Record<string, string>> = {
+/** The helper's prediction for a failure of node1. */
+const failoverPredictions: Readonly<Record<string, string>> = {
   banned: ['vip', 'nginx']
     .map((id) => `<reason resource="${id}" kind="ban" name="vip" nodes="node2 node3"/>`)
     .join(''),
@@ -230,24 +225,31 @@ afterEach(() => {
 });
 
 test.each(cases)('%s', async (_, events, ...alerts) => {
-  const judge = new AlertTracker();
-  const heard = new Set<string>();
+  const tracker = new AlertTracker();
+  const fired = new Set<string>();
   for (const [minutes, situation] of [
     [70, healthy],
     ...events,
     [5, healthy],
   ] as const) {
-    const found = await problemsOf(situation);
+    const evaluation = await evaluateSituation(situation);
     for (let second = 0; second < 60 * minutes; second += 15) {
       vi.advanceTimersByTime(15_000);
-      for (const { about, what } of judge.judge(found)) heard.add(`${about} ${what}`);
+      for (const { state, check, labels } of tracker.update(evaluation))
+        if (state === 'firing')
+          fired.add([check.id, ...Object.values(labels)].join(' '));
     }
   }
-  expect([...heard].sort()).toEqual(alerts);
+  expect([...fired].sort()).toEqual(alerts.sort());
 });
 
-/** Node1 reports them. Pacemaker never runs on node3, which only votes. */
-async function problemsOf([answer, from = '', to = '', ...failed]: Situation) {
+/** Evaluates the checks that node1 reports. Pacemaker never runs on node3, which only votes. */
+async function evaluateSituation([
+  recording,
+  from = '',
+  to = '',
+  ...failed
+]: Situation) {
   const time = new Date().toISOString();
   const failures = failed.map(
     (node) =>
@@ -255,9 +257,10 @@ async function problemsOf([answer, from = '', to = '', ...failed]: Situation) {
   );
   const pacemaker = new PacemakerReader((name) => {
     if (/configuration|reasons/.test(name)) return { text: '', age: 0 };
-    if (name === 'losses') return { text: losses[answer] ?? '', age: 0 };
+    if (name === 'losses')
+      return { text: failoverPredictions[recording] ?? '', age: 0 };
     const xml = readFileSync(
-      `test/collectors/pacemaker/situations/${answer}-${name}.xml`,
+      `test/collectors/pacemaker/situations/${recording}-${name}.xml`,
       'utf8',
     )
       .replace('stonith-enabled="false"', 'stonith-enabled="true"')
@@ -272,10 +275,15 @@ async function problemsOf([answer, from = '', to = '', ...failed]: Situation) {
   });
   const corosync = createDemo();
   corosync.groups.set('crmd\0', new Map([1, 2].map((id) => [id, 1])));
-  const state = await new ClusterMonitor({
+  const local = await new ClusterMonitor({
     corosync,
     sources: [pacemaker],
     join: true,
   }).read();
-  return selectOwnedProblems(state, listProblems(state));
+  const state = {
+    ...local,
+    views: { ...local.views, 2: { quorate: true, notReady: [] } },
+  };
+  const evaluation = evaluateChecks(state);
+  return { ...evaluation, problems: selectOwnedProblems(state, evaluation.problems) };
 }
