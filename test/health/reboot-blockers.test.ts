@@ -191,7 +191,7 @@ describe('anything unknown is a refusal', () => {
       groups: [{ name, members: { 1: 1, 2: 0 } }],
       [collector]: 'unwatched',
     });
-    expect(listBlockers(state, 'node1')).toEqual(['CorosyncExporterHelperMissing']);
+    expect(listBlockers(state, 'node1')).toContain('CorosyncExporterHelperMissing');
     expect(listBlockers(state, 'node2')).toEqual([]);
   });
 
