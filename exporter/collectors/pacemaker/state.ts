@@ -153,12 +153,12 @@ export interface Resource {
 /**
  * The kinds of simulation findings, spelled as the helper writes them:
  *
- * - `twin`: a clean stop of the node would leave the unmanaged resource running there,
+ * - 'twin': a clean stop of the node would leave the unmanaged resource running there,
  *   while Pacemaker starts it on another node.
- * - `stops`: a clean shutdown of the node would stop the resource everywhere.
- * - `restart`: the clone restarts on all nodes when one node rejoins.
- * - `failed`: only an earlier failure keeps a clone instance off the node.
- * - `unfit`: only its agent prevents the promotion of the instance on the node.
+ * - 'stops': a clean shutdown of the node would stop the resource everywhere.
+ * - 'restart': the clone restarts on all nodes when one node rejoins.
+ * - 'failed': only an earlier failure keeps a clone instance off the node.
+ * - 'unfit': only its agent prevents the promotion of the instance on the node.
  */
 export const FINDING_KINDS = ['twin', 'stops', 'restart', 'failed', 'unfit'] as const;
 

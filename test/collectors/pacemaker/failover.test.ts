@@ -93,6 +93,6 @@ test.each([
       quorate: true,
     });
     expect(blocker?.why).toMatch(why);
-    expect(blocker).toHaveProperty('isMeant', undefined);
+    expect(blocker?.isMeant).toBeUndefined();
   },
 );
