@@ -53,7 +53,3 @@ export const reportOutdatedHelper = (
       command: sh`systemctl cat ${unit}`,
     },
   );
-
-/** @deprecated Use `reportOutdatedHelper()`. */
-export const oldHelper = (program: string, unit: string): Problem =>
-  reportOutdatedHelper(program, unit, 'this node');

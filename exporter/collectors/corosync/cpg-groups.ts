@@ -4,8 +4,6 @@ import type { Node } from '../../model/node.ts';
 import { REBOOT_LOCK_GROUP } from '../../model/peers.ts';
 import type { ConfigurationState } from './config.ts';
 
-export { REBOOT_LOCK_GROUP };
-
 /** The part of a snapshot that says on which nodes each cluster daemon runs. */
 export interface CpgGroupsState extends ConfigurationState {
   /** The CPG groups of the cluster's daemons, with their members. */

@@ -1,5 +1,4 @@
 import { createProblem, type Problem } from '../../model/problem.ts';
-import { type Problems, warning } from '../../model/transitional.ts';
 import { CorosyncExporterHelperMissing } from '../helper-checks.ts';
 import { explainMissingHelper } from '../helper-problems.ts';
 import { getLocalNodeName } from './config.ts';
@@ -66,20 +65,4 @@ export function reportMissingHelper(daemon: Daemon, state: CpgGroupsState): Prob
       blocksRebootOf: runsLocally ? nodes.map(({ name }) => name) : [],
     },
   );
-}
-
-/** @deprecated Use `reportMissingHelper()`, and the collector's own check. */
-export function* silence(
-  daemon: Daemon,
-  known: Reading<never>,
-  cluster: CpgGroupsState,
-): Problems {
-  if (known === 'silent') {
-    yield warning(`${daemon.name} on ${getLocalNodeName(cluster)}`, 'does not answer', {
-      why: `${daemon.service} is stopped, starting or frozen`,
-      command: `systemctl status ${daemon.service}`,
-      needed: 'all',
-    });
-  }
-  if (known === 'unwatched') yield reportMissingHelper(daemon, cluster);
 }

@@ -5,9 +5,6 @@ import type { RingEntry, RingListener } from '../../model/ring.ts';
 import type { ConfiguredNode } from './config.ts';
 import type { CorosyncState } from './state.ts';
 
-/** @deprecated Use `CorosyncState`. */
-export type MembershipState = CorosyncState;
-
 /** Whether the local partition has quorum, and since when. */
 export interface QuorumStatus {
   readonly quorate: boolean;
@@ -34,12 +31,10 @@ export interface NodeMembershipStats {
 }
 
 /** The part of a snapshot that comes from the events of Corosync's quorum service. */
-export interface MembershipSnapshot {
-  readonly quorum?: QuorumStatus | undefined;
-  readonly transitions?: { readonly gained: number; readonly lost: number } | undefined;
-  readonly members?: readonly number[] | undefined;
-  readonly representative?: number | undefined;
-}
+export type MembershipSnapshot = Pick<
+  CorosyncState,
+  'quorum' | 'transitions' | 'members' | 'representative'
+>;
 
 /** Follows the events of Corosync's quorum service: members, quorum and their changes. */
 export class MembershipTracker {

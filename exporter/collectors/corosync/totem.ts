@@ -1,5 +1,6 @@
 import type { CmapValue } from '../../../src/index.ts';
 import type { CmapConnection } from '../../corosync-client/client.ts';
+import type { CorosyncState } from './state.ts';
 import type { StatsMap } from './stats.ts';
 
 /** The keys below `stats.srp.` that every release of Corosync has. See cmap_keys(7). */
@@ -36,13 +37,11 @@ export interface SchedulingDelay {
   readonly seconds: number;
 }
 
-/** The part of a snapshot that describes the totem protocol. See `CorosyncState`. */
-export interface TotemSnapshot {
-  readonly totem?: TotemStats | undefined;
-  readonly trouble?: RecentTotemErrors | undefined;
-  readonly lastPause?: number | undefined;
-  readonly faultyRings?: readonly boolean[] | undefined;
-}
+/** The part of a snapshot that describes the totem protocol. */
+export type TotemSnapshot = Pick<
+  CorosyncState,
+  'totem' | 'trouble' | 'lastPause' | 'faultyRings'
+>;
 
 /** Limits the number of stored samples, however often the exporter is scraped. */
 const MIN_SAMPLE_INTERVAL_MS = 5_000;
