@@ -163,7 +163,7 @@ export class SnapshotReader {
     const { cmap, stats } = this.#session;
     return (
       (cmap.connected && !this.#config.isCurrent) ||
-      (stats.connected && this.#links.changed)
+      (stats.connected && this.#links.isStale)
     );
   }
 
@@ -174,7 +174,7 @@ export class SnapshotReader {
 
   /** Returns the node with this ID, named as in the configuration. */
   resolveNode(id: number): Node {
-    return this.#config.nodeOf(id);
+    return this.#config.resolveNode(id);
   }
 
   /** Reads how many shutdown announcements Corosync has received since it started. */
@@ -194,7 +194,7 @@ export class SnapshotReader {
       (this.#membership.syncing || (await this.#probeSync(until)) === TIMED_OUT);
     const results = probed && !wasSyncing ? await this.#readDetails(until) : [];
     // Corosync can have stopped meanwhile, or have begun a membership change.
-    const response = this.#liveness.problem ? undefined : probed;
+    const response = this.#liveness.outage ? undefined : probed;
     const syncing = response !== undefined && (wasSyncing || this.#membership.syncing);
     if (syncing) this.#session.abortStalledRequests();
     const details: Details = {};
@@ -209,25 +209,25 @@ export class SnapshotReader {
   #createSessionListener(): SessionListener {
     return {
       onQuorumConnected: (hasProvider) =>
-        this.#membership.restart(this.#localId, hasProvider),
+        this.#membership.handleReconnect(this.#localId, hasProvider),
       onQuorumEvent: (event) => {
         this.#membership.handle(event);
         // The members' addresses are in cmap, and a reload may have just added them.
-        this.#config.change();
+        this.#config.invalidate();
       },
       // Corosync might be running again before the next probe.
-      onQuorumDisconnected: () => this.#liveness.notice('stopped'),
-      onCpgConnected: () => this.#groups.refresh(),
+      onQuorumDisconnected: () => this.#liveness.recordProbe('stopped'),
+      onCpgConnected: () => this.#groups.invalidateGroupList(),
       onPeerGroupEvent: ({ kind }) => {
         // The exporters' own group is listed only after this event.
-        if (kind === 'confchg') this.#groups.refresh();
+        if (kind === 'confchg') this.#groups.invalidateGroupList();
       },
-      onCmapConnected: () => this.#config.restart(),
-      onConfigChange: () => this.#config.change(),
+      onCmapConnected: () => this.#config.reset(),
+      onConfigChange: () => this.#config.invalidate(),
       onStatsConnected: () => this.#trackedStats.clear(),
       onStatsChange: ({ key, value }) => {
         this.#trackedStats.set(key, value);
-        if (key.startsWith('stats.knet.')) this.#links.changed = true;
+        if (key.startsWith('stats.knet.')) this.#links.isStale = true;
       },
     };
   }
@@ -238,7 +238,7 @@ export class SnapshotReader {
    */
   async #probeAndDrain(): Promise<ProbeResponse | undefined> {
     const response = await this.#probeLiveness();
-    this.#liveness.notice(this.#classifyOutage(response));
+    this.#liveness.recordProbe(this.#classifyOutage(response));
     this.#session.drain();
     return response === TIMED_OUT ? undefined : response;
   }
@@ -321,7 +321,7 @@ export class SnapshotReader {
     await cmap.connect();
     await this.#config.read(cmap, () => ({
       members: this.#membership.members ?? [],
-      seen: [...this.#membership.moves.keys()],
+      seen: [...this.#membership.countsByNode.keys()],
     }));
   }
 
@@ -381,8 +381,8 @@ export class SnapshotReader {
       simulated: this.#options.simulated,
       up,
       syncing,
-      downFor: this.#liveness.downFor,
-      problem: this.#liveness.problem ?? refusal,
+      downFor: this.#liveness.downSeconds,
+      problem: this.#liveness.outage ?? refusal,
       ...this.#session.state,
       localId: this.#localId,
       configuration: this.#config.value,
@@ -390,16 +390,16 @@ export class SnapshotReader {
         isStable && this.#session.cmap.connected && this.#config.isCurrent,
       votes: response?.votes,
       votesOfOthers: response?.votesOfOthers,
-      ...this.#membership.stateWith(response?.quorate, isStable),
+      ...this.#membership.getSnapshot(response?.quorate, isStable),
       moves: this.#countJoinsAndLeaves(),
       ...(isStable && details),
-      pauses: this.#totem.pauses,
+      schedulingDelayCount: this.#totem.schedulingDelayCount,
     };
   }
 
   /** Covers every node that is configured, or has ever been a member. */
   #countJoinsAndLeaves(): CorosyncSnapshot['moves'] {
-    const { moves } = this.#membership;
+    const { countsByNode: moves } = this.#membership;
     const configuredIds = this.#config.value?.nodes.map(({ id }) => id) ?? [];
     return [...new Set([...moves.keys(), ...configuredIds])].map((id) => ({
       node: this.resolveNode(id),

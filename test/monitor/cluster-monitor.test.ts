@@ -213,7 +213,8 @@ test('each scheduling delay is counted once, even across a reconnect', async () 
   });
   const readPauses = async () => {
     await pass(2);
-    const { pauses, lastPause } = await read();
+    const { schedulingDelayCount: pauses, lastSchedulingDelaySeconds: lastPause } =
+      await read();
     return [pauses, lastPause];
   };
   expect(await readPauses()).toEqual([0, undefined]);

@@ -48,13 +48,13 @@ export class ConfigurationReader {
   }
 
   /** Marks the cached configuration as stale. */
-  change(): void {
+  invalidate(): void {
     this.#revision += 1;
   }
 
   /** Discards the settings, because a restarted Corosync can have different ones. */
-  restart(): void {
-    this.change();
+  reset(): void {
+    this.invalidate();
     this.#loaded = undefined;
   }
 
@@ -96,7 +96,7 @@ export class ConfigurationReader {
    * Returns the node with an ID. Its name is looked up on each access, because a reload
    * that adds the node may not have been read yet.
    */
-  readonly nodeOf = (id: number): Node => {
+  readonly resolveNode = (id: number): Node => {
     const names = this.#names;
     return {
       id,

@@ -36,7 +36,7 @@ export class CpgGroupReader {
   #listedAt = Number.NEGATIVE_INFINITY;
 
   /** Makes the next read list the groups again, because one may have appeared or gone. */
-  refresh(): void {
+  invalidateGroupList(): void {
     this.#listedAt = Number.NEGATIVE_INFINITY;
   }
 
@@ -74,7 +74,7 @@ export class CpgGroupReader {
         .map(({ group }) => group)
         .filter((name) => name !== REBOOT_LOCK_GROUP);
     } catch (error) {
-      this.refresh();
+      this.invalidateGroupList();
       throw error;
     }
   }

@@ -117,7 +117,7 @@ export interface CorosyncStateV1 {
 
 /** Maps a snapshot to the Corosync keys of /api/v1/state, apart from `views` and `changes`. */
 export function serializeCorosyncStateV1(state: CorosyncState): CorosyncStateV1 {
-  const { quorum, transitions, trouble, peers } = state;
+  const { quorum, quorumTransitions, recentTotemErrors, peers } = state;
   return {
     time: state.time,
     simulated: state.simulated,
@@ -142,7 +142,10 @@ export function serializeCorosyncStateV1(state: CorosyncState): CorosyncStateV1 
       lostFor: quorum.lostFor,
       changedAt: quorum.changedAt,
     },
-    transitions: transitions && { gained: transitions.gained, lost: transitions.lost },
+    transitions: quorumTransitions && {
+      gained: quorumTransitions.gained,
+      lost: quorumTransitions.lost,
+    },
     members: state.members,
     representative: state.representative,
     moves: state.moves.map((stats) => ({
@@ -161,11 +164,11 @@ export function serializeCorosyncStateV1(state: CorosyncState): CorosyncStateV1 
       downs: link.downs,
     })),
     totem: state.totem && serializeTotem(state.totem),
-    trouble: trouble && {
-      tokenLosses: trouble.tokenLosses,
-      retransmits: trouble.retransmits,
+    trouble: recentTotemErrors && {
+      tokenLosses: recentTotemErrors.tokenLosses,
+      retransmits: recentTotemErrors.retransmits,
     },
-    lastPause: state.lastPause,
+    lastPause: state.lastSchedulingDelaySeconds,
     faultyRings: state.faultyRings,
     groups: state.groups?.map((group) => ({
       name: group.name,
@@ -175,7 +178,7 @@ export function serializeCorosyncStateV1(state: CorosyncState): CorosyncStateV1 
     canWrite: state.canWrite,
     unread: state.unread,
     stats: state.stats,
-    pauses: state.pauses,
+    pauses: state.schedulingDelayCount,
     peers: peers && { confchg: peers.confchg, deliveries: peers.deliveries },
     twins: state.twins,
     rebooting: state.rebooting && serializeNode(state.rebooting),

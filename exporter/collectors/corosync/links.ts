@@ -19,7 +19,7 @@ export interface Link {
 /** Reads the local node's links, and reports their changes. Only knet has links. */
 export class LinkReader {
   /** Corosync has announced a change of a link that has not been read yet. */
-  changed = true;
+  isStale = true;
   #previousLinks: readonly Link[] | undefined;
   readonly #onChange: (event: ClusterEvent) => void;
 
@@ -32,7 +32,7 @@ export class LinkReader {
     stats: StatsMap,
     otherNodes: readonly ConfiguredNode[],
   ): Promise<readonly Link[]> {
-    this.changed = false;
+    this.isStale = false;
     const links: Link[] = [];
     for (const { id, name, links: addresses } of otherNodes) {
       const node = { id, name };

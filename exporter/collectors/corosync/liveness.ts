@@ -18,17 +18,17 @@ export class LivenessTracker {
   }
 
   /** Why Corosync does not respond. Undefined while it does. */
-  get problem(): CorosyncOutage | undefined {
+  get outage(): CorosyncOutage | undefined {
     return this.#outage;
   }
 
   /** Seconds since Corosync stopped responding. 0 while it responds. */
-  get downFor(): number {
+  get downSeconds(): number {
     return this.#outage ? (performance.now() - this.#lastAliveAt) / 1000 : 0;
   }
 
   /** Records the result of a probe: the kind of outage, or undefined for a response. */
-  notice(outage: CorosyncOutage | undefined): void {
+  recordProbe(outage: CorosyncOutage | undefined): void {
     // An exit is detected at once, so Corosync was alive until now. A freeze is detected
     // late, so it counts from the last response.
     if (!outage || (!this.#outage && outage !== 'frozen'))

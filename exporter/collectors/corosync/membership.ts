@@ -33,7 +33,7 @@ export interface NodeMembershipStats {
 /** The part of a snapshot that comes from the events of Corosync's quorum service. */
 export type MembershipSnapshot = Pick<
   CorosyncState,
-  'quorum' | 'transitions' | 'members' | 'representative'
+  'quorum' | 'quorumTransitions' | 'members' | 'representative'
 >;
 
 /** Follows the events of Corosync's quorum service: members, quorum and their changes. */
@@ -45,7 +45,7 @@ export class MembershipTracker {
   /** The last reported members. Undefined before the first event. */
   members: readonly number[] | undefined;
   /** How often each node has joined and left, by node ID. */
-  readonly moves = new Map<number, { joins: number; leaves: number }>();
+  readonly countsByNode = new Map<number, { joins: number; leaves: number }>();
   #representative: number | undefined;
   readonly #transitions = { gained: 0, lost: 0 };
   /** When quorum was last gained or lost, in milliseconds since the epoch. */
@@ -86,7 +86,7 @@ export class MembershipTracker {
    * Returns the membership part of a snapshot. `probedQuorate` is Corosync's answer to a
    * direct query, and `isSettled` says that it responds and has no change in progress.
    */
-  stateWith(
+  getSnapshot(
     probedQuorate: boolean | undefined,
     isSettled: boolean,
   ): MembershipSnapshot {
@@ -98,7 +98,7 @@ export class MembershipTracker {
       quorum: isConfirmed
         ? { quorate, lostFor, changedAt: this.#changedAt }
         : undefined,
-      transitions: quorate === undefined ? undefined : this.#transitions,
+      quorumTransitions: quorate === undefined ? undefined : this.#transitions,
       // During a change, the last reported members may already be wrong.
       ...(isSettled && { members: this.members, representative: this.#representative }),
     };
@@ -131,7 +131,7 @@ export class MembershipTracker {
   }
 
   /** Handles a new connection. A restarted Corosync begins alone and without quorum. */
-  restart(localId: number | undefined, hasProvider: boolean): void {
+  handleReconnect(localId: number | undefined, hasProvider: boolean): void {
     this.hasProvider = hasProvider;
     this.#hasSeenRing = false;
     this.#hasRestarted = this.members !== undefined;
@@ -185,8 +185,8 @@ export class MembershipTracker {
     const before = this.members ?? members;
     this.members = members;
     for (const id of new Set([...before, ...members])) {
-      const { joins, leaves } = this.moves.get(id) ?? { joins: 0, leaves: 0 };
-      this.moves.set(id, {
+      const { joins, leaves } = this.countsByNode.get(id) ?? { joins: 0, leaves: 0 };
+      this.countsByNode.set(id, {
         joins: joins + Number(!before.includes(id)),
         leaves: leaves + Number(!members.includes(id)),
       });

@@ -43,7 +43,9 @@ export interface CorosyncState
    */
   readonly quorum?: QuorumStatus | undefined;
   /** How often quorum was gained and lost. Undefined without a quorum provider. */
-  readonly transitions?: { readonly gained: number; readonly lost: number } | undefined;
+  readonly quorumTransitions?:
+    | { readonly gained: number; readonly lost: number }
+    | undefined;
   /** The votes and options that votequorum reports for the local node. */
   readonly votes?: VotequorumInfo | undefined;
   /**
@@ -68,11 +70,11 @@ export interface CorosyncState
   /** Statistics of the totem protocol. */
   readonly totem?: TotemStats | undefined;
   /** Token losses and retransmits in the last three minutes. */
-  readonly trouble?: RecentTotemErrors | undefined;
+  readonly recentTotemErrors?: RecentTotemErrors | undefined;
   /** How often Corosync was not scheduled in time, since the exporter started. */
-  readonly pauses: number;
+  readonly schedulingDelayCount: number;
   /** The length of the last scheduling delay, in seconds. Undefined if there was none. */
-  readonly lastPause?: number | undefined;
+  readonly lastSchedulingDelaySeconds?: number | undefined;
   /** The numeric keys of the stats map that `--collector.stats` selects. */
   readonly stats?: Readonly<Record<string, number>> | undefined;
 

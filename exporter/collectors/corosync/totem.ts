@@ -40,7 +40,7 @@ export interface SchedulingDelay {
 /** The part of a snapshot that describes the totem protocol. */
 export type TotemSnapshot = Pick<
   CorosyncState,
-  'totem' | 'trouble' | 'lastPause' | 'faultyRings'
+  'totem' | 'recentTotemErrors' | 'lastSchedulingDelaySeconds' | 'faultyRings'
 >;
 
 /** Limits the number of stored samples, however often the exporter is scraped. */
@@ -49,7 +49,7 @@ const MIN_SAMPLE_INTERVAL_MS = 5_000;
 /** Reads the totem statistics of Corosync 3, and reports new scheduling delays. */
 export class TotemReader {
   /** The number of scheduling delays since the exporter started. */
-  pauses = 0;
+  schedulingDelayCount = 0;
   #lastDelay: SchedulingDelay | undefined;
   #isFirstRead = true;
   /** The counters within the recent window, oldest first. */
@@ -64,7 +64,7 @@ export class TotemReader {
   async read(stats: StatsMap): Promise<TotemSnapshot> {
     const delay = await readLastSchedulingDelay(stats, this.#lastDelay);
     if (delay && delay !== this.#lastDelay && !this.#isFirstRead) {
-      this.pauses += 1;
+      this.schedulingDelayCount += 1;
       this.#onDelay(delay);
     }
     this.#lastDelay = delay;
@@ -76,8 +76,8 @@ export class TotemReader {
     });
     return {
       totem,
-      trouble: totem && this.#countRecentErrors(totem),
-      lastPause: this.#lastDelay?.seconds,
+      recentTotemErrors: totem && this.#countRecentErrors(totem),
+      lastSchedulingDelaySeconds: this.#lastDelay?.seconds,
     };
   }
 

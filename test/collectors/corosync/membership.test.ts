@@ -232,8 +232,8 @@ test('without a quorum provider, the local node and the members are known, but q
     (event) => [event.kind === 'quorum' ? { ...event, ringId, members: [] } : event],
     false,
   );
-  const { localId, quorum, transitions, problem } = await read(other);
-  expect({ localId, quorum, transitions, problem }).toEqual({ localId: 1 });
+  const { localId, quorum, quorumTransitions, problem } = await read(other);
+  expect({ localId, quorum, quorumTransitions, problem }).toEqual({ localId: 1 });
 });
 
 test('a node that restarts within one membership change counts as leaving and joining', async () => {

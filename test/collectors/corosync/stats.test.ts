@@ -42,7 +42,9 @@ test('a link that was removed has no latency, and is not shown', async () => {
 
 test('scheduling delays from before the exporter started are not counted', async () => {
   corosync.count({ 'stats.schedmiss.0.timestamp': 5n, 'stats.schedmiss.0.delay': 900 });
-  expect((await read(new ClusterMonitor({ corosync, join: false }))).pauses).toBe(0);
+  expect(
+    (await read(new ClusterMonitor({ corosync, join: false }))).schedulingDelayCount,
+  ).toBe(0);
 });
 
 test('CS_ERR_BAD_HANDLE closes the connection', async () => {

@@ -81,7 +81,10 @@ test('links to a node that was shut down, and links of peers, do not count as pa
 });
 
 test('a lost token is not packet loss if quorum has just changed', () => {
-  const state = { ...buildCluster(), trouble: { tokenLosses: 1, retransmits: 0 } };
+  const state = {
+    ...buildCluster(),
+    recentTotemErrors: { tokenLosses: 1, retransmits: 0 },
+  };
   const back = { time: state.time, kind: 'quorum', quorate: true } as const;
   expect(listCheckIds(state)).toEqual(['CorosyncNetworkTrouble']);
   expect(listCheckIds({ ...state, changes: [back] })).toEqual([]);

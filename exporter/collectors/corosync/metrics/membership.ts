@@ -21,9 +21,9 @@ export const membershipMetrics: readonly MetricDefinition<CorosyncState>[] = [
     type: 'counter',
     help: 'Number of times that this node gained or lost quorum.',
     labelNames: ['to'],
-    read: ({ transitions }) => [
-      [{ to: 'quorate' }, transitions?.gained],
-      [{ to: 'inquorate' }, transitions?.lost],
+    read: ({ quorumTransitions }) => [
+      [{ to: 'quorate' }, quorumTransitions?.gained],
+      [{ to: 'inquorate' }, quorumTransitions?.lost],
     ],
   },
   {

@@ -73,12 +73,12 @@ export const networkMetrics: readonly MetricDefinition<CorosyncState>[] = [
     name: 'corosync_scheduling_pauses_total',
     type: 'counter',
     help: 'Number of times that Corosync was not scheduled in time since the exporter started.',
-    read: ({ pauses }) => pauses,
+    read: (state) => state.schedulingDelayCount,
   },
   {
     name: 'corosync_scheduling_last_pause_seconds',
     type: 'gauge',
     help: 'Length of the last period in which Corosync was not scheduled, in seconds.',
-    read: ({ lastPause }) => lastPause,
+    read: (state) => state.lastSchedulingDelaySeconds,
   },
 ];

@@ -72,8 +72,11 @@ export function* findPacketLoss(state: CorosyncState): Iterable<Problem> {
   );
 }
 
-function* listTotemSymptoms({ trouble, totem }: CorosyncState): Iterable<string> {
-  const { tokenLosses = 0, retransmits = 0 } = trouble ?? {};
+function* listTotemSymptoms({
+  recentTotemErrors,
+  totem,
+}: CorosyncState): Iterable<string> {
+  const { tokenLosses = 0, retransmits = 0 } = recentTotemErrors ?? {};
   if (tokenLosses > 0) yield 'the token was lost';
   if (retransmits > MAX_RETRANSMITS)
     yield `more than ${MAX_RETRANSMITS} messages were retransmitted`;
