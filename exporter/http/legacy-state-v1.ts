@@ -14,22 +14,11 @@ import { serializePeerReportsV1 } from '../peers/legacy-protocol.ts';
  * What /api/v1/state shows: everything that is known, with two keys for each of these.
  */
 export function serializeStateV1(state: ClusterState): object {
-  const {
-    pacemaker,
-    proxmox,
-    lastProxmox,
-    views,
-    alerts,
-    settings,
-    collectorErrors,
-    collectorSeconds,
-    drbdModuleFault,
-    ...rest
-  } = state;
+  const { proxmox, lastProxmox, views, alerts, settings } = state;
   const proxmoxState = getReadingValue(proxmox) ?? lastProxmox;
   return {
-    ...rest,
     ...serializeCorosyncStateV1(state),
+    changes: state.changes,
     ...serializeDrbdStateV1(state),
     alerts: dedupeByLegacyLabels(
       alerts.filter((alert) => alert.state === 'firing'),
