@@ -189,8 +189,8 @@ export const pacemakerFaults = {
     sbd: true,
     requiredAlerts: ['PacemakerSbdDeviceDown /dev/disk1'],
     firesWithinSeconds: 420,
-    inject: ({ sbds }) => sbds[1]?.hang(1),
-    repair: ({ sbds }) => sbds[1]?.answer(),
+    inject: ({ sbds }) => sbds[1]?.hangDevices(1),
+    repair: ({ sbds }) => sbds[1]?.resumeDevices(),
   },
   twoSbdDevicesHang: {
     name: 'two of three SBD devices hang',
@@ -201,8 +201,8 @@ export const pacemakerFaults = {
       'PacemakerSbdCannotFence /dev/disk2',
     ],
     firesWithinSeconds: 200,
-    inject: ({ sbds }) => sbds[1]?.hang(2),
-    repair: ({ sbds }) => sbds[1]?.answer(),
+    inject: ({ sbds }) => sbds[1]?.hangDevices(2),
+    repair: ({ sbds }) => sbds[1]?.resumeDevices(),
   },
   plannedStandby: {
     name: 'planned: a node is put in standby and rebooted',

@@ -1,13 +1,14 @@
-// Real clusters to play with: npm run lab -- up 3 2
+// Creates and manipulates real clusters from the command line: npm run lab -- up 3 2
 import { once } from 'node:events';
 import { parseArgs } from 'node:util';
 import { Lab } from './lab.ts';
 
-const usage = `lab up NODES [LINKS] | status | partition 1,2 3 | heal | link-down NODE LINK | link-up NODE LINK |
+const USAGE = `lab up NODES [LINKS] | status | partition 1,2 3 | heal | link-down NODE LINK | link-up NODE LINK |
     kill|stop|start|freeze|thaw NODE | exec NODE -- COMMAND… | down   [--name NAME]`;
 
-const commands: Readonly<Record<string, (lab: Lab, ...args: string[]) => unknown>> = {
-  status,
+/** The subcommands that work on an existing lab. */
+const COMMANDS: Readonly<Record<string, (lab: Lab, ...args: string[]) => unknown>> = {
+  status: printStatus,
   partition: (lab, ...groups) =>
     lab.partition(...groups.map((group) => group.split(',').map(Number))),
   heal: (lab) => lab.heal(),
@@ -18,7 +19,7 @@ const commands: Readonly<Record<string, (lab: Lab, ...args: string[]) => unknown
   start: (lab, node) => lab.node(Number(node)).start(),
   freeze: (lab, node) => lab.node(Number(node)).freeze(),
   thaw: (lab, node) => lab.node(Number(node)).thaw(),
-  exec,
+  exec: runInteractively,
   down: (lab) => lab.down(),
 };
 
@@ -27,50 +28,50 @@ async function main(): Promise<void> {
     allowPositionals: true,
     options: { name: { type: 'string' } },
   });
-  const [verb = '', ...args] = positionals;
+  const [subcommand = '', ...args] = positionals;
   const labs = Lab.list().filter(({ name }) => name === (values.name ?? name));
-  if (verb === 'up') {
+  if (subcommand === 'up') {
     if (values.name && labs.length > 0)
-      throw new Error(`there is a lab ${values.name} already`);
+      throw new Error(`a lab named ${values.name} already exists`);
     const [nodes = 3, links = 1] = args.map(Number);
-    if (!(nodes > 0 && links > 0)) throw new Error(usage);
+    if (!(nodes > 0 && links > 0)) throw new Error(USAGE);
     const lab = await Lab.up({ nodes, links, ...values });
-    lab.disown();
+    lab.detach();
     return console.log(
       `lab ${lab.name} is up: ${nodes} node(s), ${links} link(s), ${lab.folder}`,
     );
   }
-  const command = commands[verb];
-  if (command === undefined) throw new Error(usage);
-  const [lab, second] = labs;
-  if (lab === undefined)
-    throw new Error('there is no such lab; start one with: lab up 3');
-  if (second)
+  const command = COMMANDS[subcommand];
+  if (command === undefined) throw new Error(USAGE);
+  const [lab] = labs;
+  if (lab === undefined) throw new Error('no such lab. Start one with: lab up 3');
+  if (labs.length > 1)
     throw new Error(
-      `there are several labs, choose by --name: ${labs.map(({ name }) => name).join(', ')}`,
+      `several labs exist. Choose one with --name: ${labs.map(({ name }) => name).join(', ')}`,
     );
   await command(lab, ...args);
 }
 
-async function status(lab: Lab): Promise<void> {
+async function printStatus(lab: Lab): Promise<void> {
   console.log(`lab ${lab.name} in ${lab.folder}`);
   for (const { nodeid, name } of lab.nodes) {
-    const seen = await lab.membership(nodeid);
-    const state =
-      seen &&
-      `${seen.quorate ? 'quorate' : 'not quorate'}, members ${seen.members.join()}`;
-    console.log(name, state ?? 'does not answer');
+    const membership = await lab.membership(nodeid);
+    const status =
+      membership &&
+      `${membership.quorate ? 'quorate' : 'not quorate'}, members ${membership.members.join()}`;
+    console.log(name, status ?? 'is not responding');
   }
 }
 
-async function exec(
+async function runInteractively(
   lab: Lab,
   node?: string,
   program?: string,
   ...args: string[]
 ): Promise<void> {
-  if (program === undefined) throw new Error(usage);
-  process.on('SIGINT', () => {}); // Ctrl-C is for the command
+  if (program === undefined) throw new Error(USAGE);
+  // Ctrl-C must interrupt only the command.
+  process.on('SIGINT', () => {});
   const [code] = await once(
     lab.spawn(Number(node), program, args, { stdio: 'inherit' }),
     'exit',

@@ -1,20 +1,20 @@
-// The clock of a node, which can be wrong. Exporters that start `withClock` load this
-// first. The file `ahead` of the node says by how many milliseconds.
+// Gives an exporter the simulated clock and uptime of its node. It is preloaded with
+// --import, and polls the node's file `clock-offset`, which is in milliseconds.
 import { readFileSync, statSync } from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import os from 'node:os';
 import { dirname, join } from 'node:path';
 
-const folder = dirname(process.env.STATE_DIRECTORY);
-const { now } = Date;
-let ahead = 0;
+const nodeDirectory = dirname(process.env.STATE_DIRECTORY);
+const realNow = Date.now;
+let offsetMs = 0;
 
-function look() {
-  ahead = Number(readFileSync(join(folder, 'ahead'), 'utf8'));
+function readOffset() {
+  offsetMs = Number(readFileSync(join(nodeDirectory, 'clock-offset'), 'utf8'));
 }
 
-look();
-setInterval(look, 500).unref();
-Date.now = () => now() + ahead;
-os.uptime = () => (now() - statSync(join(folder, 'boot')).mtimeMs) / 1000;
+readOffset();
+setInterval(readOffset, 500).unref();
+Date.now = () => realNow() + offsetMs;
+os.uptime = () => (realNow() - statSync(join(nodeDirectory, 'boot')).mtimeMs) / 1000;
 syncBuiltinESMExports();

@@ -1,8 +1,12 @@
 import { address } from './network.ts';
 
-/** The corosync.conf(5) of a node. */
-export function corosyncConf(nodes: number, links: number, folder: string): string {
-  const node = (_: unknown, index: number) => `  node {
+/** Generates the corosync.conf of a node whose state and log are in `directory`. */
+export function generateCorosyncConf(
+  nodes: number,
+  links: number,
+  directory: string,
+): string {
+  const formatNode = (_: unknown, index: number) => `  node {
     nodeid: ${index + 1}
     name: node${index + 1}
 ${Array.from({ length: links }, (_, link) => `    ring${link}_addr: ${address(index + 1, link)}`).join('\n')}
@@ -16,20 +20,20 @@ ${Array.from({ length: links }, (_, link) => `    ring${link}_addr: ${address(in
   crypto_hash: none
 }
 system {
-  state_dir: ${folder}/state
+  state_dir: ${directory}/state
 }
 logging {
   to_stderr: no
   to_syslog: no
   to_logfile: yes
-  logfile: ${folder}/corosync.log
+  logfile: ${directory}/corosync.log
   timestamp: hires
 }
 quorum {
   provider: corosync_votequorum
 }
 nodelist {
-${Array.from({ length: nodes }, node).join('\n')}
+${Array.from({ length: nodes }, formatNode).join('\n')}
 }
 `;
 }

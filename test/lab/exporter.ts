@@ -32,7 +32,7 @@ export const configFilePath = (lab: Lab, nodeid: number): string =>
 const CLOCK_MODULE = new URL('clock.mjs', import.meta.url).href;
 
 /** Spawn options with a state directory, and with the node's simulated clock. */
-export const withClock: SpawnOptionsFactory = (lab, nodeid) => ({
+export const createOptionsWithClock: SpawnOptionsFactory = (lab, nodeid) => ({
   env: { ...withStateDir(lab, nodeid).env, NODE_OPTIONS: `--import ${CLOCK_MODULE}` },
 });
 

@@ -10,39 +10,42 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { processesIn, removeNetwork } from './network.ts';
-import { signal, statOf } from './processes.ts';
+import { listLabProcesses, removeNetwork } from './network.ts';
+import { readProcessStat, signal } from './processes.ts';
 
-/** What any process must know to work on a lab; kept beside the lab's folder. */
+/** Describes a lab, so that any process can control it. It is stored beside the lab's directory. */
 export interface LabState {
   readonly id: string;
   readonly name: string;
+  /** The temporary directory with the files of all nodes. */
   readonly folder: string;
+  /** The number of nodes. */
   readonly nodes: number;
+  /** The number of knet links. */
   readonly links: number;
-  /** The process whose end is also the lab's; a lab of the command line has none. */
+  /** The process with whose exit the lab is removed. A lab from the command line has none. */
   readonly owner?: { readonly pid: number; readonly started?: string };
 }
 
-const prefix = 'corosync-lab-';
+const PREFIX = 'corosync-lab-';
 
-/** What the processes of a lab have as /dev/shm. */
-export const sharedMemory = (id: string): string => `/dev/shm/${prefix}${id}`;
+/** Returns the directory that a lab's processes see as /dev/shm. */
+export const getSharedMemoryPath = (id: string): string => `/dev/shm/${PREFIX}${id}`;
 
-/** The labs that this process owns. They end with it, unless it is killed. */
-const own = new Map<string, LabState>();
-const removeOwn = () => own.forEach(removeLab);
-process.on('exit', removeOwn);
+/** The labs that are removed when this process exits, unless it is killed with SIGKILL. */
+const ownedLabs = new Map<string, LabState>();
+const removeOwnedLabs = (): void => ownedLabs.forEach(removeLab);
+process.on('exit', removeOwnedLabs);
 for (const name of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
-  process.on(name, function end() {
-    removeOwn();
-    // The handler took the signal's effect away.
-    process.off(name, end).kill(process.pid, name);
+  process.on(name, function onSignal() {
+    removeOwnedLabs();
+    // A handler disables the signal's default action, so raise the signal again without it.
+    process.off(name, onSignal).kill(process.pid, name);
   });
 }
 
-/** Makes the folders of a new lab, owned by this process. */
-export function createState({
+/** Creates the directories and the state file of a new lab, which this process owns. */
+export function createLabState({
   nodes,
   links,
   name,
@@ -52,48 +55,46 @@ export function createState({
   name?: string;
 }): LabState {
   const id = randomBytes(4).toString('hex');
-  const folder = mkdtempSync(join(tmpdir(), prefix));
-  const state = {
+  const state: LabState = {
     id,
     name: name ?? id,
-    folder,
+    folder: mkdtempSync(join(tmpdir(), PREFIX)),
     nodes,
     links,
-    owner: { pid: process.pid, ...statOf(process.pid) },
+    owner: { pid: process.pid, ...readProcessStat(process.pid) },
   };
-  own.set(id, state);
-  writeState(state);
-  mkdirSync(sharedMemory(id));
-  chmodSync(sharedMemory(id), 0o1777);
+  ownedLabs.set(id, state);
+  writeLabState(state);
+  mkdirSync(getSharedMemoryPath(id));
+  chmodSync(getSharedMemoryPath(id), 0o1777);
   return state;
 }
 
-/** Lets the lab outlive this process. */
-export function disown({ owner: _, ...state }: LabState): void {
-  own.delete(state.id);
-  writeState(state);
+/** Removes a lab's owner, so that the lab keeps running after this process exits. */
+export function detachLab({ owner: _, ...state }: LabState): void {
+  ownedLabs.delete(state.id);
+  writeLabState(state);
 }
 
-/** All labs of this machine. */
-export function listStates(): LabState[] {
+/** Reads the state files of all labs on this machine. */
+export function listLabStates(): LabState[] {
   return readdirSync(tmpdir())
-    .filter((entry) => entry.startsWith(prefix) && entry.endsWith('.json'))
+    .filter((entry) => entry.startsWith(PREFIX) && entry.endsWith('.json'))
     .flatMap((entry) => {
       try {
         return JSON.parse(readFileSync(join(tmpdir(), entry), 'utf8'));
       } catch {
-        return []; // being made or removed right now
+        // Another process is creating or removing this lab.
+        return [];
       }
     });
 }
 
-/** Removes the labs whose owner was killed before it could do so. */
-export function sweepOrphans(): void {
-  for (const state of listStates()) {
-    if (
-      state.owner === undefined ||
-      statOf(state.owner.pid)?.started === state.owner.started
-    )
+/** Removes the labs whose owner was killed before it could clean up. */
+export function removeOrphanedLabs(): void {
+  for (const state of listLabStates()) {
+    const { owner } = state;
+    if (owner === undefined || readProcessStat(owner.pid)?.started === owner.started)
       continue;
     try {
       removeLab(state);
@@ -104,23 +105,24 @@ export function sweepOrphans(): void {
 }
 
 /**
- * Ends and removes everything of a lab, however much of it there is; blocking, so that
- * exit handlers can do it.
+ * Kills a lab's processes, and removes its network and files, even if it is incomplete. It
+ * is synchronous, so that an exit handler can call it.
  */
-export function removeLab({ id, folder }: LabState): void {
+export function removeLab(state: LabState): void {
+  const { id } = state;
   const deadline = Date.now() + 10_000;
-  for (let pids = processesIn(id); pids.length > 0; pids = processesIn(id)) {
+  for (let pids = listLabProcesses(id); pids.length > 0; pids = listLabProcesses(id)) {
     if (Date.now() > deadline)
-      throw new Error(`processes of lab ${id} outlive SIGKILL`);
+      throw new Error(`Processes of lab ${id} did not exit after SIGKILL`);
     for (const pid of pids) signal(pid, 'SIGKILL');
   }
   removeNetwork(id);
-  // The state last: somebody else can finish what is cut short.
-  for (const path of [sharedMemory(id), folder, `${folder}.json`])
+  // The state file goes last, so that another process can finish an interrupted removal.
+  for (const path of [getSharedMemoryPath(id), state.folder, `${state.folder}.json`])
     rmSync(path, { recursive: true, force: true });
-  own.delete(id);
+  ownedLabs.delete(id);
 }
 
-function writeState(state: LabState): void {
+function writeLabState(state: LabState): void {
   writeFileSync(`${state.folder}.json`, JSON.stringify(state));
 }

@@ -3,47 +3,50 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { CorosyncNode } from './corosync-node.ts';
 import {
-  createState,
-  disown,
+  createLabState,
+  detachLab,
+  getSharedMemoryPath,
   type LabState,
-  listStates,
+  listLabStates,
   removeLab,
-  sharedMemory,
-  sweepOrphans,
+  removeOrphanedLabs,
 } from './lab-state.ts';
 import {
   address,
   createNetwork,
-  MANAGEMENT,
-  regroup,
-  setCable,
+  getSwitchNamespace,
+  MANAGEMENT_LINK,
+  partitionNetwork,
+  setLinkState,
   setManagementBlackhole,
-  switchNamespace,
 } from './network.ts';
 import { collected, type Result, run, until } from './processes.ts';
 
 interface LabOptions {
+  /** The number of nodes. */
   readonly nodes: number;
+  /** The number of knet links. The default is 1. */
   readonly links?: number;
   readonly name?: string;
-  /** Changes corosync.conf before the start. */
+  /** Edits corosync.conf before the first start. */
   readonly configure?: (text: string) => string;
 }
 
-/** What a node says about its cluster. */
+/** A node's view of its partition, as corosync-quorumtool reports it. */
 interface Membership {
   readonly quorate: boolean;
   readonly members: readonly number[];
 }
 
 /**
- * A corosync cluster on this machine: a network namespace per node, bridges between
- * them.
+ * A real Corosync cluster on this machine. Each node is a network namespace, and bridges
+ * connect them.
  */
 export class Lab {
   readonly name: string;
+  /** The temporary directory with the files of all nodes. */
   readonly folder: string;
-  /** What its processes have as /dev/shm. */
+  /** The directory that the lab's processes see as /dev/shm. */
   readonly sharedMemory: string;
   readonly nodes: readonly CorosyncNode[];
   readonly #state: LabState;
@@ -51,8 +54,9 @@ export class Lab {
 
   private constructor(state: LabState) {
     this.#state = state;
-    ({ name: this.name, folder: this.folder } = state);
-    this.sharedMemory = sharedMemory(state.id);
+    this.name = state.name;
+    this.folder = state.folder;
+    this.sharedMemory = getSharedMemoryPath(state.id);
     this.nodes = Array.from(
       { length: state.nodes },
       (_, index) => new CorosyncNode(state, index + 1),
@@ -60,32 +64,32 @@ export class Lab {
   }
 
   /**
-   * Starts a cluster and waits until all nodes are quorate. It ends with this process
-   * at the latest.
+   * Starts a cluster, and waits until all nodes are quorate. It is removed when this
+   * process exits, at the latest.
    */
   static async up({
     links = 1,
     configure = (text) => text,
     ...options
   }: LabOptions): Promise<Lab> {
-    sweepOrphans();
-    const lab = new Lab(createState({ ...options, links }));
+    removeOrphanedLabs();
+    const lab = new Lab(createLabState({ ...options, links }));
     try {
       createNetwork(lab.#state);
       const hosts = lab.nodes.map(
-        ({ nodeid, name }) => `${address(nodeid, MANAGEMENT)} ${name}`,
+        ({ nodeid, name }) => `${address(nodeid, MANAGEMENT_LINK)} ${name}`,
       );
       writeFileSync(
         join(lab.folder, 'hosts'),
         ['127.0.0.1 localhost', ...hosts, ''].join('\n'),
       );
       for (const node of lab.nodes) {
-        node.prepare();
+        node.createFiles();
         node.configure(configure);
       }
       await Promise.all(lab.nodes.map((node) => node.start()));
-      // one after the other: sixteen nodes asked at a time keep two cores from forming
-      // the cluster
+      // Poll one node at a time. On two cores, polling sixteen nodes at once prevents the
+      // cluster from forming.
       const all = lab.nodes.map(({ nodeid }) => nodeid);
       for (const nodeid of all) await lab.waitFor(nodeid, all);
       return lab;
@@ -95,12 +99,12 @@ export class Lab {
     }
   }
 
-  /** The labs there are now, of whichever process. */
+  /** Lists all labs on this machine, including those of other processes. */
   static list(): Lab[] {
-    return listStates().map((state) => new Lab(state));
+    return listLabStates().map((state) => new Lab(state));
   }
 
-  /** The node with this nodeid. */
+  /** Returns the node with this ID, or throws. */
   node(nodeid: number): CorosyncNode {
     const node = this.nodes[nodeid - 1];
     if (node === undefined)
@@ -111,11 +115,11 @@ export class Lab {
   }
 
   /**
-   * Splits the network; nodes in different groups hear nothing of each other on any
-   * link.
+   * Splits the network into groups of node IDs. Nodes in different groups cannot reach
+   * each other on any knet link.
    */
   partition(...groups: readonly (readonly number[])[]): void {
-    regroup(this.#state, groups);
+    partitionNetwork(this.#state, groups);
   }
 
   /** Undoes a partition. */
@@ -123,9 +127,9 @@ export class Lab {
     this.partition(this.nodes.map(({ nodeid }) => nodeid));
   }
 
-  /** Pulls the node's cable on this link, or plugs it in again. */
+  /** Disconnects or reconnects the cable of one of a node's links. */
   setLink(nodeid: number, link: number, state: 'up' | 'down'): void {
-    setCable(this.#state, nodeid, link, state);
+    setLinkState(this.#state, nodeid, link, state);
   }
 
   /** Makes scrapes of a node from outside the cluster time out, or allows them again. */
@@ -133,15 +137,12 @@ export class Lab {
     setManagementBlackhole(this.#state, nodeid, isBlocked);
   }
 
-  /** Runs a command on a node to its end. */
+  /** Runs a command on a node, and returns its output and exit status. */
   exec(nodeid: number, command: string, args: readonly string[] = []): Promise<Result> {
     return run(this.spawn(nodeid, command, args, collected));
   }
 
-  /**
-   * Starts a command on a node that runs until it ends, is killed, or the lab goes
-   * down.
-   */
+  /** Starts a command on a node. It is killed when the lab is removed. */
   spawn(
     nodeid: number,
     command: string,
@@ -152,8 +153,8 @@ export class Lab {
   }
 
   /**
-   * Starts a command outside the cluster that reaches all nodes by name, such as
-   * Prometheus.
+   * Starts a command, such as Prometheus, on the management network. It can reach all
+   * nodes by name.
    */
   spawnOutside(
     command: string,
@@ -167,11 +168,11 @@ export class Lab {
       'lab',
       join(this.folder, 'hosts'),
     ];
-    const chain = ['netns', 'exec', switchNamespace(this.#state.id), ...shell];
-    return this.#track(spawn('ip', [...chain, command, ...args], options));
+    const wrapper = ['netns', 'exec', getSwitchNamespace(this.#state.id), ...shell];
+    return this.#track(spawn('ip', [...wrapper, command, ...args], options));
   }
 
-  /** Undefined while the node does not answer. */
+  /** Reads a node's view of its partition. Returns undefined if Corosync does not respond. */
   async membership(nodeid: number): Promise<Membership | undefined> {
     const { stdout } = await this.exec(nodeid, 'timeout', [
       '2',
@@ -187,20 +188,20 @@ export class Lab {
     return quorate === undefined ? undefined : { quorate: quorate === 'Yes', members };
   }
 
-  /** Waits until a node sees exactly these members and is quorate or not. */
+  /** Waits until a node has exactly these members and this quorum state. Throws on timeout. */
   async waitFor(
     nodeid: number,
     members: readonly number[],
     quorate = true,
   ): Promise<void> {
-    const wanted = JSON.stringify({ quorate, members });
-    let seen: string | undefined;
-    const isSeen = async () => {
-      seen = JSON.stringify(await this.membership(nodeid));
-      return seen === wanted;
+    const expected = JSON.stringify({ quorate, members });
+    let actual: string | undefined;
+    const isReached = async () => {
+      actual = JSON.stringify(await this.membership(nodeid));
+      return actual === expected;
     };
-    if (!(await until(isSeen, 120_000)))
-      throw new Error(`node${nodeid} is not at ${wanted}, but at ${seen}`);
+    if (!(await until(isReached, 120_000)))
+      throw new Error(`node${nodeid}: expected ${expected}, but found ${actual}`);
   }
 
   /** Waits until a node is quorate, with any members. */
@@ -211,15 +212,16 @@ export class Lab {
       throw new Error(`node${nodeid} did not become quorate`);
   }
 
-  /** Makes the lab outlive this process, until somebody takes it down. */
-  disown(): void {
-    disown(this.#state);
+  /** Keeps the lab running after this process exits, until `down` is called for it. */
+  detach(): void {
+    detachLab(this.#state);
   }
 
-  /** Ends everything the lab started and removes what it made; may be called twice. */
+  /** Kills the lab's processes, and removes its network and files. It can be called twice. */
   async down(): Promise<void> {
     removeLab(this.#state);
-    await until(() => this.#children.size === 0, 2000); // the killed children are reaped
+    // Waits for Node.js to reap the killed children.
+    await until(() => this.#children.size === 0, 2000);
   }
 
   #track(child: ChildProcess): ChildProcess {

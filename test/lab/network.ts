@@ -1,80 +1,84 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync, readdirSync } from 'node:fs';
 
-/** What a lab's network is derived from; the id keeps two labs apart. */
-export interface NetworkPlan {
+/** The size of a lab's network, and the ID that makes its namespace names unique. */
+export interface NetworkLayout {
   readonly id: string;
   readonly nodes: number;
   readonly links: number;
 }
 
-/** The link that Prometheus uses. No fault touches it. */
-export const MANAGEMENT = 9;
+/** The number of the management link, which Prometheus uses. Partitions do not affect it. */
+export const MANAGEMENT_LINK = 9;
 
 /**
- * The address of a node on a link; labs do not see each other, so addresses repeat
- * between them.
+ * Returns the IP address of a node on a link. Labs are isolated from each other, so they
+ * all use the same addresses.
  */
 export const address = (nodeid: number, link: number): string =>
   `10.${10 + link}.0.${nodeid}`;
 
-/** The network namespace of a node. */
-export const nodeNamespace = (id: string, nodeid: number): string =>
+/** Returns the name of a node's network namespace. */
+export const getNodeNamespace = (id: string, nodeid: number): string =>
   `lab-${id}-${nodeid}`;
 
-/** The namespace of the bridges, from which all nodes can be reached. */
-export const switchNamespace = (id: string): string => `lab-${id}-switch`;
+/** Returns the name of the namespace with the bridges, from which all nodes are reachable. */
+export const getSwitchNamespace = (id: string): string => `lab-${id}-switch`;
 
-const bridge = (link: number, group: number): string => `link${link}-${group}`;
-const port = (nodeid: number, link: number): string => `node${nodeid}-${link}`;
+/** The address of Prometheus and other programs outside the cluster. */
+const MONITORING_ADDRESS = address(254, MANAGEMENT_LINK);
+
+const getBridgeName = (link: number, group: number): string => `link${link}-${group}`;
+const getPortName = (nodeid: number, link: number): string => `node${nodeid}-${link}`;
 
 /**
- * Makes a namespace per node, one for the bridges, and a cable per node and link; the
- * machine's own namespace gets nothing.
+ * Creates a namespace for each node, one for the bridges, and a veth pair for each node and
+ * link. The host's own namespace is not changed.
  */
-export function createNetwork({ id, ...plan }: NetworkPlan): void {
+export function createNetwork({ id, ...plan }: NetworkLayout): void {
   const nodes = range(1, plan.nodes);
-  const links = [...range(0, plan.links - 1), MANAGEMENT];
-  batch(
-    [switchNamespace(id), ...nodes.map((nodeid) => nodeNamespace(id, nodeid))].map(
-      (name) => `netns add ${name}`,
-    ),
+  const links = [...range(0, plan.links - 1), MANAGEMENT_LINK];
+  runIpBatch(
+    [
+      getSwitchNamespace(id),
+      ...nodes.map((nodeid) => getNodeNamespace(id, nodeid)),
+    ].map((name) => `netns add ${name}`),
   );
   const cables = nodes.flatMap((nodeid) =>
     links.flatMap((link) => [
-      `link add ${port(nodeid, link)} type veth peer name link${link} netns ${nodeNamespace(id, nodeid)}`,
-      `link set ${port(nodeid, link)} master ${bridge(link, 0)} up`,
+      `link add ${getPortName(nodeid, link)} type veth peer name link${link} netns ${getNodeNamespace(id, nodeid)}`,
+      `link set ${getPortName(nodeid, link)} master ${getBridgeName(link, 0)} up`,
     ]),
   );
-  const own = `addr add ${address(254, MANAGEMENT)}/24 dev ${bridge(MANAGEMENT, 0)}`;
-  batch(
+  const addMonitoringAddress = `addr add ${MONITORING_ADDRESS}/24 dev ${getBridgeName(MANAGEMENT_LINK, 0)}`;
+  runIpBatch(
     [
-      ...links.flatMap((link) => addBridge(bridge(link, 0))),
+      ...links.flatMap((link) => formatAddBridge(getBridgeName(link, 0))),
       ...cables,
-      own,
+      addMonitoringAddress,
       'link set lo up',
     ],
-    switchNamespace(id),
+    getSwitchNamespace(id),
   );
   for (const nodeid of nodes) {
     const up = links.flatMap((link) => [
       `addr add ${address(nodeid, link)}/24 dev link${link}`,
       `link set link${link} up`,
     ]);
-    batch([...up, 'link set lo up'], nodeNamespace(id, nodeid));
+    runIpBatch([...up, 'link set lo up'], getNodeNamespace(id, nodeid));
   }
 }
 
-/** Gives each group bridges of its own; a single group is the healed network. */
-export function regroup(
-  { id, nodes, links }: NetworkPlan,
+/** Connects each group of nodes to separate bridges. A single group heals the network. */
+export function partitionNetwork(
+  { id, nodes, links }: NetworkLayout,
   groups: readonly (readonly number[])[],
 ): void {
   if (groups.flat().length !== nodes)
-    throw new RangeError(`A partition names each of the ${nodes} nodes`);
-  const present = ip([
+    throw new RangeError(`A partition must list all ${nodes} nodes`);
+  const existingBridges = runIp([
     '-n',
-    switchNamespace(id),
+    getSwitchNamespace(id),
     '-o',
     'link',
     'show',
@@ -83,28 +87,32 @@ export function regroup(
   ]);
   const lines = groups.flatMap((nodeids, group) =>
     range(0, links - 1).flatMap((link) => [
-      ...(present.includes(` ${bridge(link, group)}:`)
+      ...(existingBridges.includes(` ${getBridgeName(link, group)}:`)
         ? []
-        : addBridge(bridge(link, group))),
+        : formatAddBridge(getBridgeName(link, group))),
       ...nodeids.map(
-        (nodeid) => `link set ${port(nodeid, link)} master ${bridge(link, group)}`,
+        (nodeid) =>
+          `link set ${getPortName(nodeid, link)} master ${getBridgeName(link, group)}`,
       ),
     ]),
   );
-  batch(lines, switchNamespace(id));
+  runIpBatch(lines, getSwitchNamespace(id));
 }
 
 /**
- * Pulls or plugs the cable at the switch: the node keeps its address and loses the
- * carrier.
+ * Disconnects or reconnects a node's link at the switch. The node loses the carrier, but
+ * keeps its address.
  */
-export function setCable(
-  { id }: NetworkPlan,
+export function setLinkState(
+  { id }: NetworkLayout,
   nodeid: number,
   link: number,
   state: 'up' | 'down',
 ): void {
-  batch([`link set ${port(nodeid, link)} ${state}`], switchNamespace(id));
+  runIpBatch(
+    [`link set ${getPortName(nodeid, link)} ${state}`],
+    getSwitchNamespace(id),
+  );
 }
 
 /**
@@ -112,63 +120,58 @@ export function setCable(
  * neither a response nor a TCP reset, so its scrapes time out.
  */
 export function setManagementBlackhole(
-  { id }: NetworkPlan,
+  { id }: NetworkLayout,
   nodeid: number,
   isEnabled: boolean,
 ): void {
-  const prometheus = `${address(254, MANAGEMENT)}/32`;
   const command = isEnabled
-    ? `route replace blackhole ${prometheus}`
-    : `route flush exact ${prometheus}`;
-  batch([command], nodeNamespace(id, nodeid));
+    ? `route replace blackhole ${MONITORING_ADDRESS}/32`
+    : `route flush exact ${MONITORING_ADDRESS}/32`;
+  runIpBatch([command], getNodeNamespace(id, nodeid));
 }
 
-/** Deletes the lab's namespaces, and with them everything in them. */
+/** Deletes a lab's namespaces, including their interfaces and bridges. */
 export function removeNetwork(id: string): void {
-  batch(namespaces(id).map((name) => `netns del ${name}`));
+  runIpBatch(listNamespaces(id).map((name) => `netns del ${name}`));
 }
 
-/**
- * All processes that run in the lab's namespaces: the lab started them, or one of them
- * did.
- */
-export function processesIn(id: string): number[] {
-  return namespaces(id).flatMap(processesOf);
+/** Lists the PIDs in all of a lab's namespaces: the processes it started, and their descendants. */
+export function listLabProcesses(id: string): number[] {
+  return listNamespaces(id).flatMap(processesOf);
 }
 
-/** All processes that run in a namespace. */
+/** Lists the PIDs of all processes in a network namespace. */
 export function processesOf(namespace: string): number[] {
-  return ip(['netns', 'pids', namespace]).split('\n').filter(Boolean).map(Number);
+  return runIp(['netns', 'pids', namespace]).split('\n').filter(Boolean).map(Number);
 }
 
-function namespaces(id: string): string[] {
+function listNamespaces(id: string): string[] {
   return existsSync('/run/netns')
     ? readdirSync('/run/netns').filter((name) => name.startsWith(`lab-${id}-`))
     : [];
 }
 
-function addBridge(name: string): string[] {
+function formatAddBridge(name: string): string[] {
   return [
     `link add ${name} type bridge stp_state 0 forward_delay 0 mcast_snooping 0`,
     `link set ${name} up`,
   ];
 }
 
-function batch(lines: string[], namespace?: string): void {
-  ip(
+function runIpBatch(lines: string[], namespace?: string): void {
+  runIp(
     [...(namespace === undefined ? [] : ['-n', namespace]), '-batch', '-'],
     lines.join('\n'),
   );
 }
 
-// blocking, because the handlers of exit and of signals need it so; a batch takes
-// milliseconds
-function ip(args: string[], input = ''): string {
-  // Ctrl-C is not for it.
+/** Runs ip(8) synchronously, as exit and signal handlers require. A batch takes milliseconds. */
+function runIp(args: string[], input = ''): string {
+  // Detached, so that Ctrl-C does not interrupt it.
   const options = { input, encoding: 'utf8', detached: true } as const;
   const { status, stdout, stderr, error } = spawnSync('ip', args, options);
   if (error !== undefined)
-    throw new Error('ip(8) of iproute2 cannot be run', { cause: error });
+    throw new Error('Cannot run ip(8). Install iproute2.', { cause: error });
   if (status !== 0) throw new Error(`ip ${args.join(' ')}: ${stderr.trim()}`);
   return stdout;
 }

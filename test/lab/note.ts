@@ -1,15 +1,15 @@
 import { appendFileSync } from 'node:fs';
 
 /**
- * For docs/reports/faults.md: what was injected, what the exporter showed, and how it
- * recovered. Only `npm run faults` collects it.
+ * Records a row for docs/reports/faults.md: the injected fault, what the exporter showed,
+ * and how it recovered. It does nothing unless the test runs under `npm run faults`.
  */
-export function note(fault: string, seen: string, recovered: string): void {
+export function note(fault: string, observed: string, recovery: string): void {
   const { FAULTS } = process.env;
   if (FAULTS !== undefined)
-    appendFileSync(FAULTS, `${JSON.stringify([fault, seen, recovered])}\n`);
+    appendFileSync(FAULTS, `${JSON.stringify([fault, observed, recovery])}\n`);
 }
 
-/** `1.2 s` since a moment of performance.now(). */
-export const since = (start: number): string =>
-  `${((performance.now() - start) / 1000).toFixed(1)} s`;
+/** Formats the time since a value of performance.now(), such as "1.2 s". */
+export const since = (startMs: number): string =>
+  `${((performance.now() - startMs) / 1000).toFixed(1)} s`;

@@ -2,9 +2,10 @@ import { execFileSync } from 'node:child_process';
 
 const version = execFileSync('pacemakerd', ['--version'], { encoding: 'utf8' });
 
-export const isPacemaker20 = version.startsWith('Pacemaker 2.0.');
+/** Whether the installed Pacemaker is version 2.0, which lacks the newer role names. */
+export const isPacemaker20: boolean = version.startsWith('Pacemaker 2.0.');
 
-/** A configuration or a command, in the words that the installed Pacemaker knows. */
+/** Rewrites a CIB or a command to the schema and role names of the installed Pacemaker. */
 export function translated(text: string): string {
   if (!isPacemaker20) return text;
   return text

@@ -10,13 +10,13 @@ import {
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { Lab } from './lab.ts';
-import { read, signal, statOf, until } from './processes.ts';
+import { read, readProcessStat, signal, until } from './processes.ts';
 
-const fenceDevice = fileURLToPath(new URL('fence-device', import.meta.url));
+const FENCE_AGENT = fileURLToPath(new URL('fence-device', import.meta.url));
 
-// Its folders are the node's own, and fence_legacy is a fence agent for tests. It may
-// not reset the machine, which is how Pacemaker ends a node that failed.
-const start = `
+// Each node gets its own directories, and a test agent replaces fence_legacy. Pacemaker
+// reboots a node after a fatal error, so it must be unable to reset the host.
+const START_SCRIPT = `
   mkdir -p "$1/lib/cib" "$1/lib/pengine" "$1/lib/cores" "$1/lib/blackbox" "$1/log" /run/crm
   chown -R hacluster:haclient "$1" /run/crm
   mount --bind "$1/lib" /var/lib/pacemaker
@@ -25,99 +25,96 @@ const start = `
   if [ -e /proc/sysrq-trigger ]; then mount --bind /dev/null /proc/sysrq-trigger; fi
   exec setpriv --bounding-set -sys_boot -- pacemakerd -f`;
 
-/** Pacemaker on one node of a lab. */
+/** A real Pacemaker on one node of a lab. */
 export class Pacemaker {
   readonly #lab: Lab;
   readonly #nodeid: number;
   readonly #process: ChildProcess;
 
-  /** `cib` is the configuration with which it starts for the first time. */
+  /** Starts pacemakerd. `cib` is the initial configuration, and is ignored on later starts. */
   constructor(lab: Lab, nodeid: number, cib?: string) {
     this.#lab = lab;
     this.#nodeid = nodeid;
-    const folder = join(lab.folder, lab.node(nodeid).name, 'pacemaker');
-    const cibFile = join(folder, 'lib', 'cib', 'cib.xml');
+    const directory = join(lab.folder, lab.node(nodeid).name, 'pacemaker');
+    const cibFile = join(directory, 'lib', 'cib', 'cib.xml');
     mkdirSync(dirname(cibFile), { recursive: true });
     if (cib !== undefined && !existsSync(cibFile)) writeFileSync(cibFile, cib);
-    const output = openSync(join(folder, 'output'), 'a');
+    const output = openSync(join(directory, 'output'), 'a');
     this.#process = lab.spawn(
       nodeid,
       'bash',
-      ['-ec', start, 'pacemaker', folder, fenceDevice],
+      ['-ec', START_SCRIPT, 'pacemaker', directory, FENCE_AGENT],
       {
         stdio: ['ignore', output, output],
       },
     );
   }
 
-  /**
-   * The pid of one of its daemons, by its command name; undefined while it does not
-   * run.
-   */
+  /** Returns the PID of the subdaemon with this command name, if it is running. */
   daemon(name: string): number | undefined {
-    return this.#daemons().find((pid) => statOf(pid)?.command === name);
+    return this.#listSubdaemons().find((pid) => readProcessStat(pid)?.command === name);
   }
 
-  /** Kills a daemon; it is started again, but not before `resume`. */
+  /** Kills a subdaemon, and suspends pacemakerd so that it does not respawn it before `resume`. */
   killDaemon(name: string): void {
     const pid = this.daemon(name);
-    if (pid === undefined) throw new Error(`${name} does not run`);
+    if (pid === undefined) throw new Error(`${name} is not running`);
     signal(this.#pid, 'SIGSTOP');
     signal(pid, 'SIGKILL');
   }
 
+  /** Resumes pacemakerd, which then respawns a killed subdaemon. */
   resume(): void {
     signal(this.#pid, 'SIGCONT');
   }
 
-  /**
-   * Stops its daemons where they stand: all of them, or only the first one, which
-   * starts the others.
-   */
-  freeze(all = true): void {
-    for (const pid of [this.#pid, ...(all ? this.#daemons() : [])])
+  /** Suspends pacemakerd with SIGSTOP, and by default also its subdaemons. */
+  freeze(includeSubdaemons = true): void {
+    for (const pid of [this.#pid, ...(includeSubdaemons ? this.#listSubdaemons() : [])])
       signal(pid, 'SIGSTOP');
   }
 
+  /** Resumes pacemakerd and its subdaemons. */
   thaw(): void {
-    for (const pid of [this.#pid, ...this.#daemons()]) signal(pid, 'SIGCONT');
+    for (const pid of [this.#pid, ...this.#listSubdaemons()]) signal(pid, 'SIGCONT');
   }
 
-  /** The whole node dies: Corosync, Pacemaker, and what Pacemaker runs. */
+  /** Simulates a crash of the node: Corosync, Pacemaker and its resources all die. */
   async killNode(): Promise<void> {
-    // Corosync would tell the other nodes that the daemons have ended.
+    // If the daemons died first, Corosync would report that to the other nodes.
     this.freeze();
-    const pids = [this.#pid, ...this.#daemons()];
+    const pids = [this.#pid, ...this.#listSubdaemons()];
     const node = this.#lab.node(this.#nodeid);
     await node.kill();
     for (const pid of pids) signal(pid, 'SIGKILL');
-    // ocf:pacemaker:Dummy and ocf:pacemaker:Stateful are running where they have a
-    // file.
+    // ocf:pacemaker:Dummy and ocf:pacemaker:Stateful count as running while their state
+    // file exists.
     for (const name of readdirSync(node.runDir))
       if (name.endsWith('.state')) rmSync(join(node.runDir, name));
   }
 
-  /** Ends it and its daemons. */
+  /** Shuts Pacemaker down, and kills its daemons if that takes more than ten seconds. */
   async end(): Promise<void> {
-    const daemons = this.#daemons(); // read now: afterwards nobody knows whose they were
-    if (!this.#ended) {
+    // After pacemakerd has exited, its children can no longer be identified.
+    const daemons = this.#listSubdaemons();
+    if (!this.#hasExited) {
       this.resume();
       signal(this.#pid, 'SIGTERM');
     }
-    if (await until(() => this.#ended, 10_000)) return;
+    if (await until(() => this.#hasExited, 10_000)) return;
     for (const pid of [this.#pid, ...daemons]) signal(pid, 'SIGKILL');
-    await until(() => this.#ended, 5_000);
+    await until(() => this.#hasExited, 5_000);
   }
 
   get #pid(): number {
     return this.#process.pid as number;
   }
 
-  get #ended(): boolean {
+  get #hasExited(): boolean {
     return this.#process.exitCode !== null || this.#process.signalCode !== null;
   }
 
-  #daemons(): number[] {
+  #listSubdaemons(): number[] {
     return read(`/proc/${this.#pid}/task/${this.#pid}/children`)
       .split(' ')
       .filter(Boolean)

@@ -5,27 +5,26 @@ import type { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-/**
- * How a command ended; the code is null when a signal ended it, the timeout's included.
- */
+/** The output and exit status of a command. */
 export interface Result {
+  /** The exit status, or null if a signal or the timeout killed the command. */
   readonly code: number | null;
   readonly stdout: string;
   readonly stderr: string;
 }
 
-/** How to start a child for run(). */
+/** Spawn options for a child whose output is collected: pipes, and its own process group. */
 export const collected: SpawnOptions = {
   stdio: ['ignore', 'pipe', 'pipe'],
   detached: true,
 };
 
 /**
- * Collects the output of a child to its end. After `limit` milliseconds it is killed, with
- * all that it started.
+ * Waits for a child to exit, and returns its output. On timeout, its whole process group is
+ * killed.
  */
-export async function run(child: ChildProcess, limit = 300_000): Promise<Result> {
-  const timer = setTimeout(() => signal(-Number(child.pid), 'SIGKILL'), limit);
+export async function run(child: ChildProcess, timeoutMs = 300_000): Promise<Result> {
+  const timer = setTimeout(() => signal(-Number(child.pid), 'SIGKILL'), timeoutMs);
   try {
     const output = [child.stdout, child.stderr].map((stream) =>
       text(stream as Readable),
@@ -40,16 +39,16 @@ export async function run(child: ChildProcess, limit = 300_000): Promise<Result>
   }
 }
 
-/** Polls until the condition holds; false when it did not in time. */
+/** Polls until the condition holds. Returns false on timeout. */
 export async function until(
   condition: () => boolean | Promise<boolean>,
   timeoutMs: number,
-  interval = 20,
+  intervalMs = 20,
 ): Promise<boolean> {
   for (
     const deadline = Date.now() + timeoutMs;
     !(await condition());
-    await sleep(interval)
+    await sleep(intervalMs)
   ) {
     if (Date.now() > deadline) return false;
   }
@@ -57,14 +56,14 @@ export async function until(
 }
 
 /**
- * The command name of a process, and its start, which tells it from a later one with
- * its pid. Undefined if it has ended.
+ * Reads the command name and start time of a process, or returns undefined if it has
+ * exited. The start time distinguishes it from a later process with the same PID.
  */
-export function statOf(
+export function readProcessStat(
   pid: number | undefined,
 ): { command: string; started: string } | undefined {
-  // proc(5): the name may itself hold spaces and parentheses, and the start is the 22nd
-  // field.
+  // See proc(5): the name can contain spaces and parentheses, and the start time is the
+  // 22nd field.
   const [, command, started] =
     /\((.*)\) [^ZX] (?:\S+ ){18}(\S+)/s.exec(read(`/proc/${pid}/stat`)) ?? [];
   return command === undefined || started === undefined
@@ -72,11 +71,11 @@ export function statOf(
     : { command, started };
 }
 
-/** Resident memory of a process in KiB. */
-export const memoryOf = (pid: number | undefined) =>
+/** Reads the resident memory of a process, in KiB. */
+export const memoryOf = (pid: number | undefined): number =>
   Number(/VmRSS:\s+(\d+)/.exec(read(`/proc/${pid}/status`))?.[1]);
 
-/** Sends the signal, to a process that may be gone already. */
+/** Sends a signal to a process, and ignores the error if it has already exited. */
 export function signal(pid: number, name: NodeJS.Signals): void {
   try {
     process.kill(pid, name);
@@ -85,7 +84,7 @@ export function signal(pid: number, name: NodeJS.Signals): void {
   }
 }
 
-/** A file of /proc; empty when the process ended meanwhile. */
+/** Reads a file under /proc. Returns an empty string if its process has exited. */
 export function read(path: string): string {
   try {
     return readFileSync(path, 'utf8');

@@ -3,13 +3,8 @@ import type { Lab } from './lab.ts';
 import { address } from './network.ts';
 import { until } from './processes.ts';
 
-/**
- * Adds the vote of a qnetd on node1 to a corosync.conf. While a quorum device hangs, it
- * holds membership changes.
- */
-export const addQdevice = (text: string): string =>
-  text.replace('corosync_votequorum', `$&${device}`);
-const device = `
+// With this sync_timeout, a hanging quorum device blocks a membership change for minutes.
+const DEVICE_SECTION = `
   device {
     model: net
     votes: 1
@@ -21,17 +16,22 @@ const device = `
     }
   }`;
 
-/** Starts the server that gives the vote, and waits until it listens. */
+/** Adds a quorum device to the text of a corosync.conf. Its server must run on node1. */
+export const addQdevice = (text: string): string =>
+  text.replace('corosync_votequorum', `$&${DEVICE_SECTION}`);
+
+/** Starts the quorum server corosync-qnetd on a node, and waits until it is listening. */
 export async function startQnetd(lab: Lab, nodeid: number): Promise<void> {
-  // It keeps its certificates there even if it uses none.
+  // qnetd needs its certificate directory even without TLS.
   const command = 'mkdir -p /etc/corosync/qnetd && exec corosync-qnetd -f -s off';
   lab.spawn(nodeid, 'sh', ['-c', command], { stdio: 'ignore' });
-  const listens = async () =>
+  const isListening = async (): Promise<boolean> =>
     (await lab.exec(nodeid, 'ss', ['-ltn'])).stdout.includes(':5403');
-  if (!(await until(listens, 60_000)))
-    throw new Error('corosync-qnetd does not listen');
+  if (!(await until(isListening, 60_000)))
+    throw new Error('corosync-qnetd is not listening');
 }
 
+/** Starts corosync-qdevice, the client of the quorum server, on a node. */
 export function startQdevice(lab: Lab, nodeid: number): ChildProcess {
   return lab.spawn(nodeid, 'corosync-qdevice', ['-f'], { stdio: 'ignore' });
 }

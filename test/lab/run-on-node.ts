@@ -6,9 +6,9 @@ import type * as Library from '../../src/index.ts';
 import type { Lab } from './lab.ts';
 import { until } from './processes.ts';
 
-const library = fileURLToPath(new URL('../../dist/src/index.js', import.meta.url));
+const LIBRARY_PATH = fileURLToPath(new URL('../../dist/src/index.js', import.meta.url));
 
-const program = `
+const RUNNER_SCRIPT = `
 import { writeFileSync } from 'node:fs';
 import { deserialize, serialize } from 'node:v8';
 const library = await import(process.argv[1]);
@@ -19,11 +19,11 @@ process.stdout.write(serialize(result).toString('base64'));
 `;
 
 declare global {
-  /** Ends untilReady(), for a function that runs on a node. */
+  /** Signals the test that a function on a node is ready. It exists only in such a function. */
   var ready: () => void;
 }
 
-/** Waits until a function on a node calls ready(). */
+/** Waits until a function that `runOnNode` has started calls `ready()`. */
 export async function untilReady(lab: Lab, nodeid: number): Promise<void> {
   const file = join(lab.node(nodeid).runDir, 'ready');
   if (!(await until(() => existsSync(file), 60_000)))
@@ -32,9 +32,9 @@ export async function untilReady(lab: Lab, nodeid: number): Promise<void> {
 }
 
 /**
- * Runs a function in a new process on a node, with the client library as its first
- * argument. The function is sent as text: it sees its arguments and Node's globals, and
- * nothing else.
+ * Runs a function in a new process on a node, with the Corosync bindings as its first
+ * argument. The function is passed as source text, so it can use only its arguments and the
+ * globals of Node.js.
  */
 export async function runOnNode<Args extends unknown[], Result>(
   lab: Lab,
@@ -42,11 +42,11 @@ export async function runOnNode<Args extends unknown[], Result>(
   task: (library: typeof Library, ...args: Args) => Promise<Result>,
   ...args: Args
 ): Promise<Result> {
-  const input = [library, String(task), serialize(args).toString('base64')];
+  const input = [LIBRARY_PATH, String(task), serialize(args).toString('base64')];
   const { code, stdout, stderr } = await lab.exec(nodeid, process.execPath, [
     '--input-type=module',
     '-e',
-    program,
+    RUNNER_SCRIPT,
     ...input,
   ]);
   if (code !== 0) throw new Error(`exit status ${code}: ${stderr}`);

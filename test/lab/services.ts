@@ -1,17 +1,12 @@
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { setTimeout as sleep } from 'node:timers/promises';
-import { fileURLToPath } from 'node:url';
 import type { Lab } from './lab.ts';
 import { processesOf } from './network.ts';
 import { Pacemaker } from './pacemaker.ts';
-import { read } from './processes.ts';
+import { read, until } from './processes.ts';
+import { currentBuild } from './releases.ts';
 
-const BUILT_HELPER = fileURLToPath(
-  new URL('../../dist/helpers/pacemaker-status', import.meta.url),
-);
-
-/** Starts Pacemaker on all nodes, with a group that prefers node1 and a clone. */
+/** Starts Pacemaker on all nodes, with the group `web`, which prefers node1, and a clone. */
 export async function startServices(lab: Lab): Promise<Pacemaker[]> {
   const pacemakers = lab.nodes.map(({ nodeid }) => new Pacemaker(lab, nodeid));
   const primitive = (id: string) =>
@@ -30,8 +25,12 @@ export async function startServices(lab: Lab): Promise<Pacemaker[]> {
       '<rsc_location id="prefer" rsc="web" node="node1" score="100"/>',
     ),
   ];
+  // The commands fail until Pacemaker has started.
   for (const command of commands) {
-    while ((await lab.exec(1, 'sh', ['-c', command])).code !== 0) await sleep(1_000);
+    const succeeds = async (): Promise<boolean> =>
+      (await lab.exec(1, 'sh', ['-c', command])).code === 0;
+    if (!(await until(succeeds, 300_000, 1_000)))
+      throw new Error(`Pacemaker did not accept: ${command}`);
   }
   return pacemakers;
 }
@@ -44,7 +43,7 @@ export async function startStatus(
   lab: Lab,
   nodeid: number,
   prefix: readonly string[] = [],
-  script = BUILT_HELPER,
+  script = currentBuild.pacemakerHelper,
 ): Promise<ChildProcess> {
   const installArguments = [
     '--directory',

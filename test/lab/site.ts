@@ -1,8 +1,8 @@
 import type { ChildProcess } from 'node:child_process';
 import {
+  createOptionsWithClock,
   Exporter,
   type SpawnOptionsFactory,
-  withClock,
   withStateDir,
 } from './exporter.ts';
 import type { Lab } from './lab.ts';
@@ -11,7 +11,7 @@ import { signal } from './processes.ts';
 import { HaManager } from './proxmox.ts';
 import { startQdevice, startQnetd } from './qdevice.ts';
 import { buildRelease, type Release } from './releases.ts';
-import { Sbd, withSbd } from './sbd.ts';
+import { SBD_CONFIG_WRAPPER, Sbd } from './sbd.ts';
 import { startServices, startStatus, statusProcesses } from './services.ts';
 
 /** Selects the software that runs on a lab's nodes, in addition to Corosync. */
@@ -53,7 +53,7 @@ export async function siteOf(
 ): Promise<Site> {
   const nodeids = lab.nodes.map(({ nodeid }) => nodeid);
   if (qdevice) await startQnetd(lab, 1);
-  const options = clocks ? withClock : withStateDir;
+  const options = clocks ? createOptionsWithClock : withStateDir;
   const site: Site = {
     lab,
     options,
@@ -124,5 +124,10 @@ async function startNodeHelper(
   nodeid: number,
 ): Promise<void> {
   const { pacemakerHelper } = buildRelease(releases[nodeid - 1] ?? 'current');
-  await startStatus(lab, nodeid, sbds.length > 0 ? withSbd : [], pacemakerHelper);
+  await startStatus(
+    lab,
+    nodeid,
+    sbds.length > 0 ? SBD_CONFIG_WRAPPER : [],
+    pacemakerHelper,
+  );
 }
