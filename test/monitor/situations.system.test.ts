@@ -60,9 +60,7 @@ test('a failed link is reported at both ends, and on the status page of the thir
   );
   await at(2).until(({ value }) => value(link('connected', 1)) === 0);
   const page = async () => (await at(3).scrape('/')).body;
-  await expect
-    .poll(page)
-    .toContain('Quorate, but link 1 between node1 and node2 is down');
+  await expect.poll(page).toContain('Link 1 between node1 and node2 is down');
   const seen = since(cut);
   await lab.exec(2, 'nft', ['delete table inet lab']);
   const repaired = performance.now();
@@ -131,7 +129,9 @@ test('a frozen Corosync is reported as down without stale state, and the exporte
   expect(body).not.toMatch(
     /^corosync_(quorum_quorate|membership_member|votequorum_total|link_c)/m,
   );
-  expect((await at(2).scrape('/')).body).toContain('Corosync is not responding');
+  expect((await at(2).scrape('/')).body).toContain(
+    'Corosync on node2 is not responding',
+  );
   expect(await at(2).end('SIGTERM')).toBe(0);
   exporters[1] = new Exporter(lab, 2);
   await waitForLog(2, 'Corosync is not responding');
