@@ -1,8 +1,8 @@
 import { checkLibraries } from '../../src/index.ts';
 import { createReaders } from '../collectors/index.ts';
 import type { Config } from '../config/config.ts';
-import { nativeClient } from '../corosync-client/native-client.ts';
 import { ClusterMonitor, type MonitorOptions } from '../monitor/cluster-monitor.ts';
+import { nativeClient } from '../monitor/native-client.ts';
 
 /** Creates the monitor for the local cluster, or for the simulated cluster of `--demo`. */
 export async function createMonitor(

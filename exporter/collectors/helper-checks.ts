@@ -10,7 +10,6 @@ export const CorosyncExporterHelperMissing = defineCheck({
   summary: '{software} is not monitored on {node}',
   impact:
     'Its metrics are missing and its checks do not run, so a fault can go unnoticed.',
-  inhibitedBy: ['CorosyncDown', 'CorosyncSyncStuck'],
   legacy: ['{software}', 'is not watched'],
 });
 

@@ -103,7 +103,6 @@ export interface LegacyProblem {
 export function serializeLegacyProblem(problem: Problem): LegacyProblem {
   const { about, problem: what } = getLegacyLabels(problem);
   const { check, severity, forSeconds } = problem;
-  const isEscalated = check.pendingSeverity !== undefined || check.severity === 'info';
   return {
     severity,
     about,
@@ -112,7 +111,7 @@ export function serializeLegacyProblem(problem: Problem): LegacyProblem {
     command: problem.command,
     needed: problem.blocksRebootOf,
     patience: forSeconds,
-    later: isEscalated ? getFiringSeverity(check) : undefined,
+    later: check.pendingSeverity && getFiringSeverity(check),
   };
 }
 

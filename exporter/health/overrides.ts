@@ -32,7 +32,13 @@ export function applyOverrides(
   const [override] = matching.sort((a, b) => getSpecificity(b) - getSpecificity(a));
   if (override === undefined) return problem;
   const { forSeconds } = override;
-  if (forSeconds !== Infinity) return { ...problem, forSeconds };
+  if (forSeconds !== Infinity) {
+    // An informational problem remains so until its new delay has elapsed.
+    const { check, severity } = problem;
+    const pending =
+      severity === 'info' ? { ...check, pendingSeverity: severity } : check;
+    return { ...problem, check: pending, forSeconds };
+  }
   const cause = problem.cause ? `${problem.cause} (${MUTED})` : MUTED;
   return { ...problem, forSeconds, severity: 'info', cause };
 }

@@ -1,4 +1,10 @@
-import { existsSync, mkdtempSync, utimesSync, writeFileSync } from 'node:fs';
+import {
+  existsSync,
+  mkdtempSync,
+  readFileSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { anything, assert, property } from 'fast-check';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
@@ -128,12 +134,13 @@ describe('after a restart of the exporter', () => {
   test('the tracker has saved its timers, and continues them', async () => {
     const directory = mkdtempSync(join(tempDir, 'timers-'));
     const tracker = restart(directory);
-    await expect
-      .poll(() => {
-        run(tracker, down, 40);
-        return run(restart(directory), down, 10);
-      })
-      .toEqual(['firing']);
+    const readSavedSeconds = () => {
+      run(tracker, down, 40);
+      const text = readFileSync(join(directory, 'problems'), 'utf8');
+      return parseTimerFile(text)[0]?.activeSeconds;
+    };
+    await expect.poll(readSavedSeconds).toBeGreaterThan(120);
+    expect(run(restart(directory), down, 10)).toEqual(['firing']);
   });
 
   test('a problem that is gone raises no alert', async () => {

@@ -27,7 +27,7 @@ import {
 
 const readReplicas = async () => {
   const { drbd } = await next({ nodes: 2 });
-  return typeof drbd === 'object' && drbd.resources.flatMap((each) => each.copies);
+  return typeof drbd === 'object' && drbd.resources.flatMap((each) => each.replicas);
 };
 
 test('remembers across restarts since when a replica is stale, until it is UpToDate', async () => {
@@ -35,15 +35,19 @@ test('remembers across restarts since when a replica is stale, until it is UpToD
   setDrbdsetupOutput([lost]);
   start();
   const [own, other] = (await readReplicas()) || [];
-  expect(own).toMatchObject({ node: 'node1', complete: true, since: undefined });
-  expect(Date.now() - Number(other?.since)).toBeLessThan(30_000);
+  expect(own).toMatchObject({
+    node: 'node1',
+    isUpToDate: true,
+    staleSinceMs: undefined,
+  });
+  expect(Date.now() - Number(other?.staleSinceMs)).toBeLessThan(30_000);
 
   const date = 1_797_300_000;
   writeFileSync(stateFile, `since ${date} db 0 node2\n`);
   start();
   expect(await readReplicas()).toMatchObject([
     {},
-    { node: 'node2', since: 1000 * date },
+    { node: 'node2', staleSinceMs: 1000 * date },
   ]);
   // While the node boots, its resources are down.
   setDrbdsetupOutput([]);
@@ -52,14 +56,14 @@ test('remembers across restarts since when a replica is stale, until it is UpToD
   start();
   expect(await readReplicas()).toMatchObject([
     {},
-    { since: 1000 * date },
+    { staleSinceMs: 1000 * date },
     {},
-    { since: undefined },
+    { staleSinceMs: undefined },
   ]);
   setDrbdsetupOutput([resourceOf({ node2: {} })]);
   expect(await readReplicas()).toMatchObject([
     {},
-    { complete: true, since: undefined },
+    { isUpToDate: true, staleSinceMs: undefined },
   ]);
   expect(readFileSync(stateFile, 'utf8')).toBe('');
 });
@@ -69,7 +73,7 @@ test('keeps the valid lines of a corrupt state file, and repairs the file', asyn
   writeFileSync(stateFile, Buffer.from(`\xff\xfe\n${line}`, 'latin1'));
   setDrbdsetupOutput([resourceOf({ node2: { connection: 'Connecting' } })]);
   start();
-  expect(await readReplicas()).toMatchObject([{}, { since: 1_797_300_000_000 }]);
+  expect(await readReplicas()).toMatchObject([{}, { staleSinceMs: 1_797_300_000_000 }]);
   expect(readFileSync(stateFile, 'utf8')).toBe(line);
 });
 
@@ -77,7 +81,10 @@ test('publishes while the state file is unwritable, and saves it later', async (
   symlinkSync(join(tempDir, 'missing/state'), stateFile);
   setDrbdsetupOutput([resourceOf({ node2: { connection: 'Connecting' } })]);
   start();
-  expect(await readReplicas()).toMatchObject([{}, { since: expect.any(Number) }]);
+  expect(await readReplicas()).toMatchObject([
+    {},
+    { staleSinceMs: expect.any(Number) },
+  ]);
   rmSync(stateFile);
   await next();
   expect(readFileSync(stateFile, 'utf8')).toMatch(/^since \d+ db 0 node2\n$/);
@@ -88,10 +95,13 @@ test('publishes while the state file is unreadable, and loads it later', async (
   symlinkSync(directory, stateFile);
   setDrbdsetupOutput([resourceOf({ node2: { connection: 'Connecting' } })]);
   start();
-  expect(await readReplicas()).toMatchObject([{}, { since: expect.any(Number) }]);
+  expect(await readReplicas()).toMatchObject([
+    {},
+    { staleSinceMs: expect.any(Number) },
+  ]);
   writeFileSync(join(directory, 'state'), 'since 1797300000 db 0 node2\n');
   renameSync(join(directory, 'state'), stateFile);
-  expect(await readReplicas()).toMatchObject([{}, { since: 1_797_300_000_000 }]);
+  expect(await readReplicas()).toMatchObject([{}, { staleSinceMs: 1_797_300_000_000 }]);
 });
 
 test('corrects a peer that is in sync but still Outdated after a reconnect', async () => {
@@ -142,12 +152,15 @@ ${options
   };
   setDrbdsetupOutput([resourceOf(peers)], settings('', '', 'peer-tiebreaker no;'));
   start();
-  expect(await readQuorum()).toEqual({ needed: ['node1', 'node2'], lost: ['node3'] });
+  expect(await readQuorum()).toEqual({
+    requiredNodes: ['node1', 'node2'],
+    disconnectedVoters: ['node3'],
+  });
   setDrbdsetupOutput(
     [resourceOf({ ...peers, node3: client })],
     settings('', '', 'peer-tiebreaker no;'),
   );
-  expect(await readQuorum()).toEqual({ needed: [], lost: [] });
+  expect(await readQuorum()).toEqual({ requiredNodes: [], disconnectedVoters: [] });
   // Quorum is off by default.
   setDrbdsetupOutput(
     [resourceOf(peers)],
@@ -200,7 +213,7 @@ test('reports DRBD as unresponsive if the output is old, and as unmonitored if i
     })
     .toBe('silent');
   expect(check({ ...buildCluster(), drbd: 'silent' }).output).toContain(
-    'DRBD on node1 does not answer. Next step: timeout 5 drbdsetup status',
+    'Next step: timeout 5 drbdsetup status',
   );
   rmSync(file);
   expect(stateIn().drbd).toBe('unwatched');

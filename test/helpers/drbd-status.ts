@@ -1,5 +1,12 @@
 import { type ChildProcess, spawn } from 'node:child_process';
-import { chmodSync, existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  existsSync,
+  mkdirSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, expect } from 'vitest';
 import type { ClusterState } from '../../exporter/health/state.ts';
@@ -17,8 +24,10 @@ mkdirSync(bin);
 /** Replaces the fake drbdsetup with a shell script. */
 export function answer(script: string): void {
   const path = join(bin, 'drbdsetup');
-  writeFileSync(path, `#!/bin/sh\necho "$*" >>${callLog}\n${script}`);
-  chmodSync(path, 0o755);
+  // The helper may be executing the old script, which cannot be overwritten then.
+  writeFileSync(`${path}.new`, `#!/bin/sh\necho "$*" >>${callLog}\n${script}`);
+  chmodSync(`${path}.new`, 0o755);
+  renameSync(`${path}.new`, path);
 }
 
 /**

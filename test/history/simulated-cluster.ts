@@ -512,7 +512,6 @@ export class SimulatedCluster {
   #formRings(): void {
     this.#ring += 4n;
     for (const machine of this.machines) {
-      if (machine.corosync?.condition === 'stopped') continue;
       const members = this.#getPartition(machine).map(({ id }) => id);
       if (!machine.corosync || machine.corosync.members.join() === members.join())
         continue;

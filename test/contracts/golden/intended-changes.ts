@@ -25,19 +25,9 @@ const intendedChanges: readonly IntendedChange[] = [
     path: /^state\.alerts\[(Link \d between .* is down|Ring \d is faulty|\S+ is missing|\S+ has no vote from the quorum device|Corosync has failed to reload corosync\.conf)\]\.why$/,
   },
   {
-    reason: 'Nodes whose failure takes the quorum with it were not reported',
-    scenario: /quorum lost$/,
-    path: /^state\.(changes|moves|views\.1\.news)|^report\.news|^metrics\.corosync_membership_(last_)?loss/,
-  },
-  {
     reason: 'DrbdDown had no cause',
     scenario: /^helpers\/stopped/,
     path: /^(state\.alerts|problems)\[DRBD on node1 does not answer\]\.why$/,
-  },
-  {
-    reason: 'A DRBD secondary that leaves cleanly does not count for quorum',
-    scenario: /drbd/i,
-    path: /^state\.drbd\.resources\[\d+\]\.quorum\.needed\[/,
   },
 ];
 

@@ -3,7 +3,7 @@ import { Cmap, Cpg, Quorum, Votequorum } from '../../src/index.ts';
 import { pollReadable } from '../../src/libc.ts';
 import { findChangedFiles } from '../collectors/corosync/config-drift.ts';
 import { canWrite } from '../collectors/corosync/state-dir.ts';
-import type { CorosyncClient } from './client.ts';
+import type { CorosyncClient } from '../corosync-client/client.ts';
 
 /** The client for the real Corosync on this node, through the bindings in src/. */
 export const nativeClient: CorosyncClient = {
