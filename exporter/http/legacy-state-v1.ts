@@ -11,26 +11,27 @@ import type { ClusterState, HealthSettings } from '../health/state.ts';
 import { serializePeerReportsV1 } from '../peers/legacy-protocol.ts';
 
 /**
- * What /api/v1/state shows: everything that is known, with two keys for each of these.
+ * Maps a snapshot to the frozen JSON format of /api/v1/state. Each serializer lists its keys
+ * explicitly, so a new or renamed field of the snapshot does not change the format.
  */
 export function serializeStateV1(state: ClusterState): object {
-  const { proxmox, lastProxmox, views, alerts, settings } = state;
-  const proxmoxState = getReadingValue(proxmox) ?? lastProxmox;
+  const proxmox = getReadingValue(state.proxmox) ?? state.lastProxmox;
+  const firing = state.alerts.filter((alert) => alert.state === 'firing');
   return {
     ...serializeCorosyncStateV1(state),
-    changes: state.changes,
-    ...serializeDrbdStateV1(state),
-    alerts: dedupeByLegacyLabels(
-      alerts.filter((alert) => alert.state === 'firing'),
-    ).map(serializeLegacyAlert),
-    settings: serializeLegacySettings(settings),
-    views: serializePeerReportsV1(views),
     ...serializePacemakerStateV1(state),
-    proxmoxUp: isResponding(proxmox),
-    proxmox: proxmoxState && serializeProxmoxStateV1(proxmoxState),
+    ...serializeDrbdStateV1(state),
+    proxmoxUp: isResponding(state.proxmox),
+    proxmox: proxmox && serializeProxmoxStateV1(proxmox),
+    // The fields of an event are a released format themselves, in the history file too.
+    changes: state.changes,
+    views: serializePeerReportsV1(state.views),
+    alerts: dedupeByLegacyLabels(firing).map(serializeLegacyAlert),
+    settings: serializeLegacySettings(state.settings),
   };
 }
 
+/** Release 0.6.0 listed each override as it was written, and once more for each subject. */
 function serializeLegacySettings({
   overrides,
   selectsAttributes,
