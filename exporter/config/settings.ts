@@ -1,12 +1,10 @@
 import { lstatSync } from 'node:fs';
 import { resolve } from 'node:path';
+import { LOG_FORMATS, LOG_LEVELS, type LogFormat, type LogLevel } from '../util/log.ts';
 import { parseDurationMs } from './duration.ts';
 
 /** The path under which the metrics are served, unless `web.telemetry-path` is set. */
 export const DEFAULT_METRICS_PATH = '/metrics';
-
-const LOG_LEVELS = ['debug', 'info', 'warn', 'error'] as const;
-const LOG_FORMATS = ['logfmt', 'json'] as const;
 
 /** A TCP address for the web server. Without a host, it listens on all interfaces. */
 export interface ListenAddress {
@@ -25,8 +23,8 @@ export interface SettingValues {
   readonly 'cpg.join': boolean;
   readonly 'collector.stats': RegExp | undefined;
   readonly 'pacemaker.attributes': RegExp | undefined;
-  readonly 'log.level': (typeof LOG_LEVELS)[number];
-  readonly 'log.format': (typeof LOG_FORMATS)[number];
+  readonly 'log.level': LogLevel;
+  readonly 'log.format': LogFormat;
 }
 
 /** The name of a setting, which is both its flag and its key in exporter.yml. */

@@ -1,37 +1,67 @@
 /** The key-value pairs that follow a log message. Undefined values are omitted. */
 type LogFields = Readonly<Record<string, string | number | boolean | undefined>>;
 
+/** The log levels, the least severe first. `debug` exists for parity with other exporters. */
+export const LOG_LEVELS = ['debug', 'info', 'warn', 'error'] as const;
+
+/** The formats of a log line, as in Prometheus. */
+export const LOG_FORMATS = ['logfmt', 'json'] as const;
+
+/** The severity of a log line. */
+export type LogLevel = (typeof LOG_LEVELS)[number];
+
+/** The syntax of a log line. */
+export type LogFormat = (typeof LOG_FORMATS)[number];
+
 /** The prefix that gives a line the priority LOG_CRIT in the journal; see sd-daemon(3). */
 const JOURNAL_CRITICAL_PREFIX = '<2>';
 const UNQUOTED_VALUE = /^[\w.:/+[\]-]+$/;
 
-/** Writes log lines to stderr in logfmt, as Prometheus does. */
-export const log = {
-  info: (message: string, fields?: LogFields): void => write('info', message, fields),
-  warn: (message: string, fields?: LogFields): void => write('warn', message, fields),
-  error: (message: string, fields?: LogFields): void => write('error', message, fields),
+/** Writes log lines to stderr: a constant message, and the data in fields. */
+class Logger {
+  #minLevel: LogLevel = 'info';
+  #format: LogFormat = 'logfmt';
+
+  /** Applies the settings `log.level` and `log.format`. */
+  configure(minLevel: LogLevel, format: LogFormat): void {
+    this.#minLevel = minLevel;
+    this.#format = format;
+  }
+
+  readonly info = (message: string, fields?: LogFields): void =>
+    this.#write('info', message, fields);
+
+  readonly warn = (message: string, fields?: LogFields): void =>
+    this.#write('warn', message, fields);
+
+  readonly error = (message: string, fields?: LogFields): void =>
+    this.#write('error', message, fields);
+
   /**
    * Logs an error that makes journald sync to disk at once. It otherwise waits for
    * minutes, and the last lines are lost if the node is reset.
    */
-  critical(message: string, fields?: LogFields): void {
+  readonly critical = (message: string, fields?: LogFields): void => {
     const prefix = process.env.JOURNAL_STREAM ? JOURNAL_CRITICAL_PREFIX : '';
-    write('error', message, fields, prefix);
-  },
-};
+    this.#write('error', message, fields, prefix);
+  };
 
-function write(
-  level: 'info' | 'warn' | 'error',
-  message: string,
-  fields: LogFields = {},
-  prefix = '',
-): void {
-  const all = { time: new Date().toISOString(), level, msg: message, ...fields };
-  const pairs = Object.entries(all)
-    .filter(([, value]) => value !== undefined)
-    .map(([key, value]) => `${key}=${formatValue(String(value))}`);
-  process.stderr.write(`${prefix}${pairs.join(' ')}\n`);
+  #write(level: LogLevel, message: string, fields: LogFields = {}, prefix = ''): void {
+    if (LOG_LEVELS.indexOf(level) < LOG_LEVELS.indexOf(this.#minLevel)) return;
+    const entry = { time: new Date().toISOString(), level, msg: message, ...fields };
+    const line = this.#format === 'json' ? JSON.stringify(entry) : formatLogfmt(entry);
+    process.stderr.write(`${prefix}${line}\n`);
+  }
 }
+
+/** The logger of the process. */
+export const log = new Logger();
+
+const formatLogfmt = (fields: LogFields): string =>
+  Object.entries(fields)
+    .filter(([, value]) => value !== undefined)
+    .map(([key, value]) => `${key}=${formatValue(String(value))}`)
+    .join(' ');
 
 const formatValue = (value: string): string =>
   UNQUOTED_VALUE.test(value) ? value : JSON.stringify(value);
