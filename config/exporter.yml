@@ -1,31 +1,39 @@
-# Settings of corosync-exporter. The lines show the defaults; config.file, stats and attributes have none and show an example.
-# To change one, remove the # in front of it and of its group, such as "dispatch:". Then restart the exporter:
-# systemctl restart corosync-exporter
+# Settings of corosync-exporter. The values are the defaults, except where a comment says "Example".
+# To change a setting, remove the # from its line and from its section, such as "dispatch:". Then run:
+# corosync-exporter --config.check && systemctl restart corosync-exporter
 
 #web:
 #  listen-address: :15405
-# TLS and passwords: see "Security" in the documentation.
+#  telemetry-path: /metrics
+# Example: a file with TLS settings and passwords. See "Security" in the documentation.
 #  config.file: /etc/corosync-exporter/web.yml
 
 #dispatch:
-# Wait after each change of the cluster, to save CPU time.
+# Pause after each batch of Corosync events, to limit CPU usage.
 #  interval: 1s
 
 #cpg:
-# Share what this node sees with the other exporters, so that each page shows the whole cluster.
+# Exchange reports with the other exporters, so that each status page shows the whole cluster.
 #  join: true
 
 #collector:
-# Also expose Corosync's own statistics whose key matches. corosync-cmapctl -m stats lists the keys.
+# Example: also expose the matching keys of Corosync's stats map. "corosync-cmapctl -m stats" lists the keys.
 #  stats: ^stats.srp
 
 #pacemaker:
-# Also expose Pacemaker's node attributes whose name matches. crm_mon --one-shot --show-node-attributes lists them.
+# Example: also expose the matching node attributes. "crm_mon --one-shot --show-node-attributes" lists them.
 #  attributes: ^hana_.*_sync_state
 
-#problems:
-# How long a problem may last before somebody is called. "never": it is meant. Copy the words from the page or from
-# "corosync-exporter check". Without a name, a line is about all that have the problem. Write the same on all nodes.
-#  db is starting: 20m
-#  node3 is in standby: never
-#  cannot fail over: 1h
+#log:
+# debug, info, warn or error
+#  level: info
+# logfmt or json
+#  format: logfmt
+
+#checks:
+# Examples: how long a check must fail before its alert fires. "never" mutes the alert.
+# A key is a check ID, as printed by "corosync-exporter check", optionally followed by one node or resource.
+# Use the same lines on all nodes. "corosync-exporter doctor" reports names that match nothing.
+#  PacemakerFailoverNotReady: 1h
+#  PacemakerResourceStarting db: 20m
+#  PacemakerUnattended node3: never
