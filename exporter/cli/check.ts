@@ -1,5 +1,4 @@
 import { getLocalNodeName } from '../collectors/corosync/config.ts';
-import { listProblems } from '../health/evaluate.ts';
 import { groupIntoMessages, type ProblemMessage } from '../health/messages.ts';
 import { selectOwnedProblems } from '../health/ownership.ts';
 import { describeUnknownNode } from '../health/reboot-blockers.ts';
@@ -13,6 +12,7 @@ import { getProblemKey, needsAction, type Problem } from '../model/problem.ts';
 import { formatList } from '../util/text.ts';
 import { HOUR_SECONDS, MINUTE_SECONDS } from '../util/time.ts';
 import type { ControlFailure } from './control-socket.ts';
+import { listCurrentProblems } from './current-problems.ts';
 import { createNodeFilter } from './node-problems.ts';
 import {
   formatPluginOutput,
@@ -116,7 +116,7 @@ function selectProblems(
     concernsNode ? problems.filter(concernsNode) : selectOwnedProblems(state, problems);
 
   const firing = state.alerts.filter((alert) => alert.state === 'firing');
-  const failing = listProblems(state).filter(
+  const failing = listCurrentProblems(state).filter(
     ({ forSeconds }) => forSeconds !== Infinity,
   );
   const ownFailing = selectOwn(failing);

@@ -2,10 +2,10 @@ import { spawnSync } from 'node:child_process';
 import { BlockList, isIP, isIPv6 } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { CorosyncExporterUnusedOverride } from '../health/checks.ts';
-import { listProblems } from '../health/evaluate.ts';
 import { groupIntoMessages } from '../health/messages.ts';
 import type { ClusterState } from '../health/state.ts';
 import { type CorosyncOutage, outages } from '../model/event.ts';
+import { listCurrentProblems } from './current-problems.ts';
 
 /** The name of the exporter's systemd unit, user and group. */
 export const SERVICE_NAME = 'corosync-exporter';
@@ -66,7 +66,7 @@ function listFailedCalls({
 
 /** Describes the problems that would raise an alert, and the overrides that match nothing. */
 function describeProblems(state: ClusterState): readonly Finding[] {
-  const problems = listProblems(state).filter(
+  const problems = listCurrentProblems(state).filter(
     ({ check, forSeconds }) =>
       forSeconds !== Infinity || check === CorosyncExporterUnusedOverride,
   );
@@ -88,8 +88,7 @@ function describeProblems(state: ClusterState): readonly Finding[] {
  * link. If that is the only link, the node merely appears to have no quorum.
  */
 function findMissingAddresses(state: ClusterState): readonly Finding[] {
-  const { configuration, localId, links = [], simulated } = state;
-  if (simulated) return [];
+  const { configuration, localId, links = [] } = state;
   const getFamily = (address: string) => (isIPv6(address) ? 'ipv6' : 'ipv4');
   // A BlockList compares addresses regardless of their notation.
   const ownAddresses = new BlockList();

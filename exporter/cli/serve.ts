@@ -54,7 +54,7 @@ export async function serve(config: Config, demo: boolean): Promise<void> {
     });
   // Corosync is contacted last, because systemd repeats a failed start every second.
   void monitor.watch();
-  if (hasOverrideSubjects(config)) void logUnusedOverrides(monitor);
+  if (hasOverrideSubjects(config)) logUnusedOverrides(monitor);
 }
 
 async function openHistory(directory: string): Promise<HistoryStore | undefined> {

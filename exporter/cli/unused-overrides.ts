@@ -1,4 +1,3 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { CorosyncExporterUnusedOverride } from '../health/checks.ts';
 import { evaluateChecks } from '../health/evaluate.ts';
 import type { ClusterMonitor } from '../monitor/cluster-monitor.ts';
@@ -11,10 +10,9 @@ const MAX_DELAY_MS = 600_000;
  * Logs each override in exporter.yml that matches no node or resource, once per process.
  * It looks again at growing intervals, because the names are unknown while the cluster starts.
  */
-export async function logUnusedOverrides(monitor: ClusterMonitor): Promise<never> {
+export function logUnusedOverrides(monitor: Pick<ClusterMonitor, 'read'>): void {
   const loggedKeys = new Set<string | undefined>();
-  for (let delayMs = FIRST_DELAY_MS; ; delayMs = Math.min(2 * delayMs, MAX_DELAY_MS)) {
-    await sleep(delayMs);
+  const logNewKeys = async (): Promise<void> => {
     const { problems } = evaluateChecks(await monitor.read());
     for (const { check, labels, cause } of problems) {
       if (check !== CorosyncExporterUnusedOverride || loggedKeys.has(labels.setting))
@@ -26,5 +24,12 @@ export async function logUnusedOverrides(monitor: ClusterMonitor): Promise<never
         reason: cause,
       });
     }
-  }
+  };
+  const schedule = (delayMs: number): void => {
+    setTimeout(async () => {
+      await logNewKeys();
+      schedule(Math.min(2 * delayMs, MAX_DELAY_MS));
+    }, delayMs);
+  };
+  schedule(FIRST_DELAY_MS);
 }

@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import { Exporter, isUp, program } from '../lab/exporter.ts';
+import { Exporter, isUp, program, withStateDir } from '../lab/exporter.ts';
 import { Lab } from '../lab/lab.ts';
 import { note } from '../lab/note.ts';
 
@@ -8,29 +8,29 @@ let lab: Lab;
 beforeAll(async () => (lab = await Lab.up({ nodes: 1 })));
 afterAll(() => lab?.down());
 
-test('the doctor says what to type if corosync refuses the user', async () => {
-  const nobody = ['--reuid=65534', '--regid=65534', '--clear-groups'];
-  const doctor = () => lab.exec(1, 'setpriv', [...nobody, program, 'doctor']);
+test('doctor prints the commands that grant access if Corosync refuses the user', async () => {
+  const unprivileged = ['--reuid=65534', '--regid=65534', '--clear-groups'];
+  const doctor = () => lab.exec(1, 'setpriv', [...unprivileged, program, 'doctor']);
   const refused = await doctor();
   expect(refused.code).toBe(1);
   const remedy = /(corosync-cmapctl -s .*?) +#/.exec(refused.stdout)?.[1];
   expect(remedy).toBe('corosync-cmapctl -s uidgid.gid.65534 u8 1');
-  // The step for the next start of Corosync is only there while its file is missing.
+  // The command that writes the access file is printed only while that file is missing.
   const [file] =
     /\/etc\/corosync\/uidgid.d\/corosync-exporter/.exec(refused.stdout) ?? [];
   await lab.exec(1, 'sh', ['-c', `echo 'gid: 65534' >${file}`]);
   expect((await doctor()).stdout).not.toContain(file);
   await lab.exec(1, 'rm', [String(file)]);
   await lab.exec(1, 'sh', ['-c', String(remedy)]);
-  // What other services write is closed to this user.
+  // This user cannot read the output of the helpers.
   await lab.exec(1, 'install', ['--directory', '--mode=700', '/run/corosync-exporter']);
   const { code, stdout } = await doctor();
   expect(code).toBe(0);
-  expect(stdout).toContain('Corosync answers');
+  expect(stdout).toContain('Corosync is responding');
   expect(stdout).not.toContain('Proxmox');
 });
 
-test('settings that nobody may read are not ignored, and the doctor advises only the user of the service', async () => {
+test('an unreadable exporter.yml is an error, and doctor refuses to test as the wrong user', async () => {
   const prepare = [
     'mount -t tmpfs none /mnt && cp -a /etc/. /mnt && mount --move /mnt /etc',
     "sed -i '/^corosync-exporter:/d' /etc/passwd && echo 'corosync-exporter:x:990:990::/:/bin/sh' >> /etc/passwd",
@@ -53,7 +53,7 @@ test('settings that nobody may read are not ignored, and the doctor advises only
     code: 2,
     stderr: expect.stringContaining(unreadable),
   });
-  const advice = expect.stringContaining('run the doctor as root');
+  const advice = expect.stringContaining('run doctor as root');
   expect(await run('doctor', '--config.file=/dev/null')).toMatchObject({
     code: 2,
     stdout: '',
@@ -61,7 +61,36 @@ test('settings that nobody may read are not ignored, and the doctor advises only
   });
 });
 
-test('the doctor looks for files where the service starts', async () => {
+test('doctor fails while the installed service is not running', async () => {
+  const units = '/run/systemd/system';
+  const install = `mkdir -p ${units} && mount -t tmpfs none ${units} && touch ${units}/corosync-exporter.service && exec "$@"`;
+  const stateDirectory = `STATE_DIRECTORY=${lab.node(1).stateDir}`;
+  const doctor = () =>
+    lab.exec(1, 'unshare', [
+      '--mount',
+      'sh',
+      '-c',
+      install,
+      'sh',
+      'env',
+      stateDirectory,
+      program,
+      'doctor',
+    ]);
+  expect(await doctor()).toMatchObject({
+    code: 1,
+    stdout: expect.stringMatching(/^FAIL +Cannot reach the corosync-exporter service/m),
+  });
+  const exporter = new Exporter(lab, 1, withStateDir(lab, 1));
+  onTestFinished(async () => {
+    exporter.process.kill();
+    await once(exporter.process, 'exit');
+  });
+  await exporter.until(isUp);
+  expect(await doctor()).toMatchObject({ code: 0 });
+});
+
+test('doctor resolves relative paths from the working directory of the service', async () => {
   const { code, stdout } = await lab.exec(1, program, [
     'doctor',
     '--web.config.file=README.md',
@@ -70,7 +99,7 @@ test('the doctor looks for files where the service starts', async () => {
   expect({ code, stdout }).toEqual({ code: 1, stdout: missing });
 });
 
-test("without the host's shared memory, as in a container, the metrics, the page, the log and the doctor name the cause", async () => {
+test("without the host's shared memory, as in a container, the metrics, the page, the log and doctor name the cause", async () => {
   const isolated = [
     '--mount',
     'sh',
@@ -116,7 +145,7 @@ test('without the libraries the exporter exits with status 2 and says what to in
   );
 });
 
-test('--once prints the metrics without joining the group, and its status says whether corosync answers', async () => {
+test('--once prints the metrics without joining the group, and its status says whether Corosync responds', async () => {
   const resident = new Exporter(lab, 1);
   const joins = 'corosync_cpg_confchg_total{reason="join"}';
   await resident.until(({ value }) => value(joins) === 1);
@@ -135,7 +164,7 @@ test('--once prints the metrics without joining the group, and its status says w
   });
 });
 
-test('without a quorum provider and with udpu there is membership, and nothing about quorum and links', async () => {
+test('with udpu and no quorum provider, there are membership metrics, but none for quorum or links', async () => {
   const plain = await Lab.up({ nodes: 2 });
   onTestFinished(() => plain.down());
   for (const node of plain.nodes) {
@@ -146,17 +175,17 @@ test('without a quorum provider and with udpu there is membership, and nothing a
     await node.start();
   }
   const exporter = new Exporter(plain, 1);
-  const isWhole =
+  const completePattern =
     /^corosync_membership_members 2$.*^corosync_totem_token_interval_seconds .*transport="udpu"/ms;
   const { body } = await exporter.until(
-    (scrape) => isUp(scrape) && isWhole.test(scrape.body),
+    (scrape) => isUp(scrape) && completePattern.test(scrape.body),
   );
   expect(body).toContain('corosync_node_info{node_id="1",node="node1",local="true"} 1');
   expect(body).not.toMatch(
     /^corosync_(quorum_quorate|quorum_lost|votequorum_total|link_connected)/m,
   );
   expect((await exporter.scrape('/')).body).toMatch(
-    /Corosync is running.*class="node good self"/s,
+    /Corosync is running.*class="node good local"/s,
   );
   plain.node(1).freeze();
   await exporter.until(({ value }) => value('corosync_up') === 0);

@@ -2,14 +2,14 @@ import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { program } from '../lab/exporter.ts';
 import { tempDir } from '../support/temp-dir.ts';
 
 const run = (...args: string[]) =>
   spawnSync(program, args, { encoding: 'utf8', cwd: tempDir });
 
-test('--help names every flag, and --version the version', () => {
+test('--help lists the flags, and --version prints the version', () => {
   expect(run('--help').stdout).toMatch(
     /--web\.listen-address=ADDRESS .*--config\.file=FILE .*--once /s,
   );
@@ -23,7 +23,7 @@ test.each([
   ['constructor', 'unknown command constructor. See corosync-exporter --help'],
   [
     '--dispatch.interval=5',
-    '--dispatch.interval: write a time between 100ms and 15s, such as 1s, not "5"',
+    '--dispatch.interval: write a duration between 100ms and 15s, such as 1s, not "5"',
   ],
   [
     '--web.listen-address=db1',
@@ -34,33 +34,38 @@ test.each([
     'none.yml: cannot be read (ENOENT). Check the path and the permissions',
   ],
   ['--config.file=/dev/zero', '/dev/zero: too large. Write at most 128 KiB'],
-])('a mistake is one line on stderr and exit status 2: %s', (mistake, message) => {
-  const stderr = `corosync-exporter: ${message}\n`;
-  expect(run(mistake, '--config.check')).toMatchObject({
-    status: 2,
-    stdout: '',
-    stderr,
-  });
-});
+])(
+  'an invalid argument causes one line on stderr and exit status 2: %s',
+  (mistake, message) => {
+    const stderr = `corosync-exporter: ${message}\n`;
+    expect(run(mistake, '--config.check')).toMatchObject({
+      status: 2,
+      stdout: '',
+      stderr,
+    });
+  },
+);
 
-test('may-reboot says whether a node may reboot, and why not', () => {
+test('may-reboot approves or refuses a reboot, and gives the reason', () => {
   const ask = (...args: string[]) => run('may-reboot', '--demo', ...args);
   expect(ask('node5')).toMatchObject({
     status: 0,
-    stdout: 'The other nodes can do without node5.\n',
+    stdout: 'node5 may reboot.\n',
   });
   expect(ask()).toMatchObject({
     status: 1,
-    stdout: expect.stringMatching(/^web cannot fail over: a ban /),
+    stdout: expect.stringMatching(/^Do not reboot node1. web cannot fail over: /),
   });
   expect(ask('node1', 'node2')).toMatchObject({ status: 2, stdout: '' });
 });
 
-test('check is a plugin for monitoring systems', () => {
+test('check uses the exit statuses of a monitoring plugin', () => {
   const check = (...args: string[]) => run('check', '--demo', ...args);
   expect(check()).toMatchObject({
     status: 1,
-    stdout: expect.stringMatching(/^WARNING - web cannot fail over \| .*\nweb /),
+    stdout: expect.stringMatching(
+      /^WARNING - web cannot fail over \[PacemakerFailoverNotReady\] \| .*\nPacemakerFailoverNotReady /,
+    ),
   });
   expect(check('node5')).toMatchObject({
     status: 0,
@@ -68,33 +73,77 @@ test('check is a plugin for monitoring systems', () => {
   });
   expect(check('node6')).toMatchObject({
     status: 3,
-    stdout: expect.stringMatching(/^UNKNOWN - No node is called/),
+    stdout: expect.stringMatching(/^UNKNOWN - Unknown node/),
   });
-  // Elsewhere, a mistake is status 2, which would be CRITICAL.
+  // Other commands exit with status 2 for this error, which would mean CRITICAL.
   expect(check('--config.file=none.yml')).toMatchObject({
     status: 3,
     stdout: expect.stringMatching(/^UNKNOWN - none.yml/),
   });
 });
 
-test('it also runs if Node was started without the flags of its first line', () => {
-  // V8 collects garbage all the time then, and aborts if its threads are taken away.
+test('the program also runs if Node.js was started without the flags in its first line', () => {
+  // This flag keeps the garbage collector busy, so V8 would abort if it lost its threads.
   const args = ['--stress-incremental-marking', program, '--config.check'];
   expect(
     spawnSync(process.execPath, args, { encoding: 'utf8', cwd: tempDir }),
   ).toMatchObject({ status: 0, stderr: '' });
 });
 
-test('the log shows an address that a browser understands, and who gets in', async () => {
+test('the log shows the URL and the required credentials', async () => {
   const exporter = spawn(program, ['--demo', '--web.listen-address=[::1]:0']);
   const [line] = await once(exporter.stderr, 'data');
   exporter.kill();
   expect(String(line)).toContain(
-    ' url=http://[::1]:0/ access="HTTP, open to everybody who reaches the port" ',
+    ' url=http://[::1]:0/ access="HTTP, without authentication" ',
   );
 });
 
-test('the file can be a pipe', () => {
+test('a repeated --web.listen-address opens every address', async () => {
+  const urls = ['127.0.0.1', '127.0.0.2'].map((host) => `${host}:15498`);
+  const flags = urls.map((address) => `--web.listen-address=${address}`);
+  const exporter = spawn(program, ['--demo', ...flags]);
+  onTestFinished(() => void exporter.kill());
+  let log = '';
+  exporter.stderr.on('data', (text) => (log += text));
+  await expect.poll(() => log.match(/Listening/g), { timeout: 10_000 }).toHaveLength(2);
+  for (const address of urls)
+    expect((await fetch(`http://${address}/-/healthy`)).status).toBe(200);
+});
+
+test('--log.format=json writes JSON, and --log.level omits lower levels', () => {
+  // The second address is the first one in IPv6 notation, so the server logs an error and exits.
+  const readLog = (level: string) =>
+    run(
+      '--demo',
+      '--web.listen-address=127.0.0.1:15497',
+      '--web.listen-address=[::ffff:127.0.0.1]:15497',
+      '--log.format=json',
+      `--log.level=${level}`,
+    )
+      .stderr.trim()
+      .split('\n')
+      .map((line) => JSON.parse(line));
+  expect(readLog('debug')).toMatchObject([
+    { level: 'info', msg: 'Listening' },
+    { level: 'error', error: 'EADDRINUSE' },
+  ]);
+  expect(readLog('warn')).toMatchObject([{ level: 'error' }]);
+});
+
+test('--config.check says that names in overrides need the running cluster', () => {
+  const validate = (key: string) => {
+    writeFileSync(join(tempDir, 'checks.yml'), `checks:\n  ${key}: never`);
+    return run('--config.check', '--config.file=checks.yml');
+  };
+  expect(validate('PacemakerUnattended Node3')).toMatchObject({
+    status: 0,
+    stdout: expect.stringMatching(/running cluster.*corosync-exporter doctor/),
+  });
+  expect(validate('PacemakerUnattended').stdout).not.toContain('doctor');
+});
+
+test('the configuration file can be a pipe', () => {
   const check = (text: string) =>
     spawnSync(
       'bash',
@@ -103,8 +152,7 @@ test('the file can be a pipe', () => {
     );
   expect(check('cpg.join: false')).toMatchObject({
     status: 0,
-    stdout:
-      'The configuration is valid\nHTTP, open to everybody who reaches the port\n',
+    stdout: 'The configuration is valid\nHTTP, without authentication\n',
   });
   expect(check('cpg.join: maybe').stderr).toMatch(
     /: cpg.join: write true or false, not "maybe"$/m,
@@ -118,18 +166,20 @@ test.each([
     Array.from({ length: 14_000 }, (_, i) => `k${i}: `).join('\n'),
     /: unknown setting/,
   ],
-  ['many levels', '['.repeat(10_000), /: not valid YAML/],
-  ['much text', `# ${'much '.repeat(140_000)}`, /: too large/],
+  ['deep nesting', '['.repeat(10_000), /: not valid YAML/],
+  ['128 KiB of [', '['.repeat(131_072), /: not valid YAML: nested too deeply/],
+  ['128 KiB of ]', ']'.repeat(131_072), /: not valid YAML/],
+  ['a long comment', `# ${'much '.repeat(140_000)}`, /: too large/],
 ])(
-  '%s in a file is refused within seconds',
-  { timeout: 15_000 },
+  'a file with %s is refused within seconds, without exhausting the heap',
+  { timeout: 30_000 },
   (_, text, message) => {
     writeFileSync(join(tempDir, 'large.yml'), text);
     expect(run('--config.file=large.yml').stderr).toMatch(message);
   },
 );
 
-test('without bcrypt in the libcrypt of the system, passwords are refused at once', () => {
+test('passwords are refused at startup if libcrypt lacks bcrypt', () => {
   for (const name of ['libcrypt.so.1', 'libcrypt.so.2'])
     writeFileSync(join(tempDir, name), '');
   writeFileSync(

@@ -6,7 +6,7 @@ import { Lab } from '../lab/lab.ts';
 import { signal } from '../lab/processes.ts';
 import { startServices, startStatus, statusProcesses } from '../lab/services.ts';
 
-// Without an exporter that runs, as a monitoring system or a playbook asks.
+// No exporter runs in these tests, so the commands evaluate the cluster themselves.
 
 let lab: Lab;
 const disk = () => join(lab.folder, 'node3', 'state');
@@ -26,49 +26,58 @@ afterAll(async () => {
 const run = async (nodeid: number, command: string) =>
   (await lab.exec(nodeid, 'bash', ['-c', command])).stdout;
 
-/** What a node answers in the end, and each time within five seconds. */
+const runCommand = (nodeid: number, ...args: string[]) =>
+  lab.exec(nodeid, 'env', [
+    `STATE_DIRECTORY=${lab.node(nodeid).stateDir}`,
+    program,
+    ...args,
+  ]);
+
+/** Waits until `check` on a node has this status and first line. Each run must take under 5 s. */
 async function expectOn(nodeid: number, status: number, title: RegExp) {
   const ask = async (command: string) => {
     const start = performance.now();
-    const answer = await lab.exec(nodeid, program, [command]);
+    const answer = await runCommand(nodeid, command);
     expect(performance.now() - start).toBeLessThan(5_000);
     return `${answer.code} ${answer.stdout}`;
   };
   await expect
     .poll(() => ask('check'))
-    .toMatch(new RegExp(`^${status} \\w+ - ${title.source}`));
+    .toMatch(
+      new RegExp(
+        `^${status} \\w+ - .*${title.source}.* \\(evaluated without the service\\) \\|`,
+      ),
+    );
 }
 
-test('check says what is wrong, within five seconds', async () => {
-  await expectOn(1, 0, /node\d sees no problems/);
-  expect((await lab.exec(1, program, ['doctor'])).stdout).toContain(
-    'Pacemaker answers',
-  );
+test('check reports each fault within five seconds', async () => {
+  await expectOn(1, 0, /no firing alerts/);
+  expect((await runCommand(1, 'doctor')).stdout).toContain('Pacemaker is responding');
 
   await run(1, 'for node in node2 node3; do crm_resource --ban -r vip -N $node; done');
-  await expectOn(1, 1, /web cannot fail over/);
-  await expectOn(2, 0, /node\d sees no problems/);
+  await expectOn(1, 1, /PacemakerFailoverNotReady/);
+  await expectOn(2, 0, /no firing alerts/);
   await run(1, 'crm_resource --clear -r vip');
 
   for (const pid of statusProcesses(lab, 2)) signal(pid, 'SIGKILL');
   await run(2, 'rm -r /run/corosync-exporter');
-  await expectOn(2, 3, /Pacemaker is not watched/);
+  await expectOn(2, 3, /CorosyncExporterHelperMissing/);
   await startStatus(lab, 2);
-  await expectOn(2, 0, /node\d sees no problems/);
+  await expectOn(2, 0, /no firing alerts/);
 
   await run(3, `head -c 70000 /dev/zero >${disk()}/full`);
-  await expectOn(3, 1, /node3 cannot write to disk/);
+  await expectOn(3, 1, /CorosyncCannotWrite/);
   await run(3, `rm ${disk()}/full`);
-  await expectOn(3, 0, /node\d sees no problems/);
+  await expectOn(3, 0, /no firing alerts/);
 
   lab.node(3).freeze();
-  await expectOn(3, 2, /Corosync on .* does not answer/);
-  await expectOn(1, 1, /node3 is missing/);
+  await expectOn(3, 2, /CorosyncDown/);
+  await expectOn(1, 1, /node3 .*CorosyncNodeMissing/);
   lab.node(3).thaw();
-  await expectOn(1, 0, /node\d sees no problems/);
+  await expectOn(1, 0, /no firing alerts/);
 
   await lab.node(3).kill();
-  await expectOn(3, 2, /Corosync on .* does not answer/);
+  await expectOn(3, 2, /CorosyncDown/);
   await lab.node(2).kill();
-  await expectOn(1, 2, /node1 has no quorum/);
+  await expectOn(1, 2, /CorosyncNodeWithoutQuorum/);
 });

@@ -1,159 +1,258 @@
-import { execFile } from 'node:child_process';
-import { mkdtempSync } from 'node:fs';
-import { join } from 'node:path';
-import { promisify } from 'node:util';
-import { expect, test, vi } from 'vitest';
-import * as plugin from '../../exporter/cli/check.ts';
-import { serveControlSocket } from '../../exporter/cli/control-socket.ts';
+import { describe, expect, test } from 'vitest';
+import { runCheck } from '../../exporter/cli/check.ts';
+import { formatPluginOutput } from '../../exporter/cli/plugin-output.ts';
+import { listProblems } from '../../exporter/health/evaluate.ts';
 import type { ClusterState } from '../../exporter/health/state.ts';
-import { everyProblem, everyText } from '../every-problem.ts';
-import { program } from '../lab/exporter.ts';
+import type { Alert } from '../../exporter/model/problem.ts';
 import {
   buildCluster,
   buildPacemaker,
   pacemakerNode,
   resource,
 } from '../support/states.ts';
-import { tempDir } from '../support/temp-dir.ts';
 
-const check = (state: ClusterState, node?: string) =>
-  plugin.runCheck(state, node, true);
+const checkNow = (state: ClusterState, node?: string) => runCheck(state, node, true);
+const getFirstLine = ({ output }: { output: string }) => output.split(' | ')[0];
+/** Lists the check IDs that determine the status of `check --now`. */
+const listIds = (state: ClusterState, node?: string) =>
+  getFirstLine(checkNow(state, node))?.match(/(?<=\[)\w+/g) ?? [];
+
+/** Returns one alert for each current problem of a cluster. */
+const toAlerts = (state: ClusterState, fields: Partial<Alert> = {}): Alert[] =>
+  listProblems(state)
+    .filter(({ forSeconds }) => forSeconds !== Infinity)
+    .map((problem) => ({
+      ...problem,
+      state: 'firing',
+      activeSeconds: 40,
+      isHeld: false,
+      ...fields,
+    }));
+
 const vip = resource('vip', ['node1']);
 const bans = ['node2', 'node3'].map((node) => ({
   id: `cli-ban-vip-on-${node}`,
   resource: 'vip',
   node,
 }));
+const buildBannedVip = () =>
+  buildCluster({
+    pacemaker: buildPacemaker([vip], { bans }),
+    notReady: { 1: ['vip'] },
+  });
+const buildStoppedWeb = () =>
+  buildCluster({ pacemaker: buildPacemaker([resource('web', [])]) });
 
-test('a plugin says OK in one line, with performance data', () => {
-  const output = 'OK - node1 sees no problems | critical=0;;0 warning=0;0';
-  expect(check(buildCluster({ pacemaker: buildPacemaker([vip]) }))).toEqual({
+test('a healthy cluster is OK in one line, with performance data', () => {
+  expect(checkNow(buildCluster({ pacemaker: buildPacemaker([vip]) }))).toEqual({
     status: 0,
-    output,
+    output: 'OK - no firing alerts | critical=0;;0 warning=0;0',
   });
 });
 
-test('the worst problem decides, and each one has a line with the next step', () => {
+test('the worst problem sets the status, and each has a line with ID, impact, cause and next step', () => {
   const pacemaker = buildPacemaker([vip, resource('mail', [])], { bans });
-  const { status, output } = check(
-    buildCluster({ pacemaker, notReady: { 1: ['vip'] } }),
-  );
+  const state = buildCluster({ pacemaker, notReady: { 1: ['vip'] } });
+  const [down, banned] = listProblems(state);
+  const { status, output } = checkNow(state);
   expect(status).toBe(2);
   expect(output.split('\n')).toEqual([
-    'CRITICAL - mail is down, vip cannot fail over | critical=1;;0 warning=1;0',
-    'mail is down: Pacemaker finds no suitable node. Next step: crm_simulate --live-check --show-scores',
-    'vip cannot fail over: a ban keeps vip away from node2 and node3. Next step: crm_resource --clear --resource vip   # can stop, move or restart services',
+    'CRITICAL - mail is down [PacemakerResourceDown], vip cannot fail over [PacemakerFailoverNotReady] | critical=1;;0 warning=1;0',
+    `PacemakerResourceDown (critical): mail is down. Clients cannot use mail. Cause: ${down?.cause}. Next step: ${down?.command}`,
+    `PacemakerFailoverNotReady (warning): vip cannot fail over. The resource would stay down if node1 failed. Cause: ${banned?.cause}. Next step: ${banned?.command}`,
   ]);
 });
 
-test('what the exporter cannot see is UNKNOWN, and not OK', () => {
+test('a component that the exporter cannot see is UNKNOWN, and a frozen Corosync is CRITICAL', () => {
   const groups = [{ name: 'crmd', members: { 1: 1, 2: 1, 3: 1 } }];
-  expect(check(buildCluster({ groups, pacemaker: 'unwatched' }))).toMatchObject({
-    status: 3,
-    output: expect.stringMatching(/^UNKNOWN - Pacemaker is not watched \|/),
-  });
+  const unmonitored = buildCluster({ groups, pacemaker: 'unwatched' });
+  expect(checkNow(unmonitored).status).toBe(3);
+  expect(listIds(unmonitored)).toEqual(['CorosyncExporterHelperMissing']);
   const refused = { ...buildCluster(), up: false, problem: 'refused' as const };
-  expect(check(refused)).toMatchObject({
+  expect(checkNow(refused)).toMatchObject({
     status: 3,
     output: expect.stringContaining('corosync-exporter doctor'),
   });
-  expect(check({ ...refused, problem: 'frozen' }).status).toBe(2);
-  expect(
-    check({ ...refused, problem: 'stopped', configuration: undefined }, 'node1').status,
-  ).toBe(2);
+  expect(checkNow({ ...refused, problem: 'frozen' }).status).toBe(2);
+  const stopped = { ...refused, problem: 'stopped' as const, configuration: undefined };
+  expect(checkNow(stopped, 'node1').status).toBe(2);
 });
 
-test('about one node, it reports what concerns that node', () => {
-  const state = buildCluster({
-    pacemaker: buildPacemaker([vip], { bans }),
-    notReady: { 1: ['vip'] },
-    broken: [[2, 3]],
-  });
-  const titles = (node: string) => /- (.*) \|/.exec(check(state, node).output)?.[1];
-  expect(titles('node1')).toBe('vip cannot fail over');
-  expect(titles('node2')).toBe('Link 0 between node2 and node3 is down');
-  expect(titles('node3')).toBe('Link 0 between node2 and node3 is down');
-  expect(check(buildCluster(), 'node3').output).toMatch(
-    /^OK - node3 has no problems \|/,
-  );
-  // Nobody knows more.
-  expect(check(buildCluster({ absent: [2, 3] }), 'node2').status).toBe(2);
-  expect(check(state, 'node4')).toMatchObject({
-    status: 3,
-    output: expect.stringContaining('No node is called'),
-  });
-});
-
-test('a name cannot begin the performance data, or another line', () => {
-  const nodes = [
-    pacemakerNode(1, { name: 'a|b\nc' }),
-    pacemakerNode(2, { name: 'a|b\nd', unclean: true }),
-  ];
-  const { output } = check(buildCluster({ pacemaker: buildPacemaker([], { nodes }) }));
-  expect(output.split('\n')).toHaveLength(2);
-  expect(output.match(/\|/g)).toHaveLength(1);
-});
-
-/** These change nothing that runs. */
-const harmless = [
-  /^(timeout 5 |ssh … )*(journalctl|less|grep|ping|ls|ip|vmstat|uptime|findmnt|df|diff) /,
-  /^(ssh … )*(uptime|crm_mon .*|(systemctl|drbdadm|drbdsetup|ha-manager|pvecm) (status|cat).*)$/,
-  /^timeout 5 drbdsetup status$/,
-  /^corosync-(cfgtool -[ns]|cmapctl -m stats|qdevice-tool -s|quorumtool( -s)?)$/,
-  /^stonith_admin --list-registered$/,
-  // Only if all votes that are here are enough then.
-  /^corosync-quorumtool -e /,
-  // Pacemaker knows it from corosync.conf no more.
-  /^crm_node --force --remove /,
-  / --set-parameter interleave --parameter-value true$/,
-  /^…$/,
-];
-
-test('a command that changes something says so beside it', () => {
-  const commands = new Set(everyProblem().map(({ command }) => command));
-  const silent = [...commands].filter((each) => each && !each.includes('   # '));
-  expect(silent.length).toBeGreaterThan(20);
-  expect(silent.filter((each) => !harmless.some((one) => one.test(each)))).toEqual([]);
-});
-
-test('no command has a bar, which check would have to replace', () => {
-  expect(everyText().filter((text) => / \| /.test(text))).toEqual([]);
-});
-
-test('the command repeats what the exporter on this node says', async () => {
-  const place = mkdtempSync(join(tempDir, 'check-'));
-  const answer = async (node = 'all') => ({ status: 1, output: `WARNING - ${node}` });
-  serveControlSocket(place, {
-    check: answer,
-    'check-now': async () => ({ status: 2, output: 'CRITICAL - now' }),
-    'may-reboot': vi.fn(),
-  });
-  const env = { ...process.env, STATE_DIRECTORY: place };
-  const ask = (...args: string[]) =>
-    promisify(execFile)(program, ['check', ...args], { env }).catch((error) => error);
-  expect(await ask()).toMatchObject({ code: 1, stdout: 'WARNING - all\n' });
-  expect(await ask('node 2')).toMatchObject({ code: 1, stdout: 'WARNING - node 2\n' });
-  expect(await ask('--now')).toMatchObject({ code: 2, stdout: 'CRITICAL - now\n' });
-
-  // It hangs, so the command looks itself. Here is no Corosync.
-  serveControlSocket(place, {
-    check: () => new Promise(() => {}),
-    'check-now': vi.fn(),
-    'may-reboot': vi.fn(),
-  });
-  expect(await ask()).toMatchObject({
-    stdout: expect.stringMatching(/^(CRITICAL|UNKNOWN) - .*(Corosync|librar)/),
-  });
-});
-
-test('an OK does not deny what is too new, or what another node reports', () => {
-  const pacemaker = buildPacemaker([vip], { bans });
-  const state = buildCluster({ pacemaker, notReady: { 1: ['vip'] } });
-  for (const result of [plugin.runCheck(state), check({ ...state, localId: 2 })])
-    expect(result).toEqual({
-      status: 0,
-      output: expect.stringMatching(
-        /^OK - node\d has nothing to report.*: vip cannot fail over \|/,
-      ),
+describe('alert states', () => {
+  test('a pending alert is named with its age, and counts only once it fires', () => {
+    const state = buildStoppedWeb();
+    const pending = runCheck({
+      ...state,
+      alerts: toAlerts(state, { state: 'pending' }),
     });
+    expect(pending.status).toBe(0);
+    expect(getFirstLine(pending)).toBe(
+      'OK - no firing alerts (pending for 40 s: PacemakerResourceDown web)',
+    );
+    expect(pending.output).toContain('\nPacemakerResourceDown (pending): web is down.');
+    const firing = runCheck({ ...state, alerts: toAlerts(state) });
+    expect(firing.status).toBe(2);
+    expect(firing.output).not.toContain('pending');
+  });
+
+  test('--now stays OK with fencing disabled or a node in standby, but names both', () => {
+    const nodes = [
+      pacemakerNode(1),
+      pacemakerNode(2),
+      pacemakerNode(3, { standby: true }),
+    ];
+    const pacemaker = buildPacemaker([vip], { fencing: false, nodes });
+    const result = checkNow(buildCluster({ pacemaker }));
+    expect(result.status).toBe(0);
+    expect(getFirstLine(result)).toContain('pending: PacemakerFencingDisabled');
+    expect(getFirstLine(result)).toContain('pending: PacemakerUnattended node3');
+  });
+
+  test('a held alert counts, comes after the current ones, and is marked', () => {
+    const state = buildCluster({ broken: [[1, 2]] });
+    const alerts = [
+      ...toAlerts(buildStoppedWeb(), { isHeld: true }),
+      ...toAlerts(state),
+    ];
+    for (const now of [false, true]) {
+      const { status, output } = runCheck({ ...state, alerts }, undefined, now);
+      expect(status).toBe(2);
+      expect(output).toMatch(
+        /^CRITICAL - .* \[CorosyncLinkDown\], web is down \[PacemakerResourceDown, not confirmed now\] \|.*\nCorosyncLinkDown .*\nPacemakerResourceDown \(critical, not confirmed now\)/,
+      );
+    }
+  });
+
+  test('missing reports of other nodes are pending only if the process could receive them', () => {
+    const pacemaker = buildPacemaker([vip, resource('db', ['node2'])]);
+    const { views, ...cluster } = buildCluster({ pacemaker });
+    const alone = { ...cluster, views: { 1: views[1] } } as ClusterState;
+    expect(getFirstLine(checkNow(alone))).toBe('OK - no firing alerts');
+    const joined = { ...alone, peers: {} } as ClusterState;
+    expect(checkNow(joined).output).toContain('pending: PacemakerFailoverUnknown db');
+  });
+
+  test('an OK names a problem that another node reports', () => {
+    const result = checkNow({ ...buildBannedVip(), localId: 2 });
+    expect(result.status).toBe(0);
+    expect(getFirstLine(result)).toBe(
+      'OK - no firing alerts for node2 (reported by another node: PacemakerFailoverNotReady vip)',
+    );
+  });
+});
+
+describe('check NODE', () => {
+  test('reports only what concerns that node', () => {
+    const state = buildCluster({
+      pacemaker: buildPacemaker([vip], { bans }),
+      notReady: { 1: ['vip'] },
+      broken: [[2, 3]],
+    });
+    expect(listIds(state, 'node1')).toEqual(['PacemakerFailoverNotReady']);
+    expect(listIds(state, 'node2')).toEqual(['CorosyncLinkDown']);
+    expect(listIds(state, 'node3')).toEqual(['CorosyncLinkDown']);
+    expect(getFirstLine(checkNow(buildCluster(), 'node3'))).toBe(
+      'OK - no firing alerts for node3',
+    );
+    // Without quorum, the state of the other nodes is unknown.
+    expect(checkNow(buildCluster({ absent: [2, 3] }), 'node2').status).toBe(2);
+    expect(checkNow(state, 'node4')).toMatchObject({
+      status: 3,
+      output: expect.stringMatching(/^UNKNOWN - Unknown node "node4"/),
+    });
+  });
+
+  test.each<[string, string, string]>([
+    ['pair', '1-2', 'node1 node2'],
+    ['node', '2-1 2-3 2-4 2-5', 'node2'],
+    ['network', '1-2 3-4', 'node1 node2 node3 node4'],
+  ])(
+    'reports a link fault of the variant %s for the affected nodes',
+    (variant, pairs, affected) => {
+      const broken = pairs
+        .split(' ')
+        .map((pair) => pair.split('-').map(Number) as [number, number]);
+      const state = buildCluster({ nodes: 5, broken });
+      expect(listProblems(state)[0]?.check.variant).toBe(variant);
+      const names = [1, 2, 3, 4, 5].map((id) => `node${id}`);
+      const reported = names.filter((name) => listIds(state, name).length > 0);
+      expect(reported.join(' ')).toBe(affected);
+    },
+  );
+
+  test('names a link fault whose alert is still pending', () => {
+    expect(getFirstLine(runCheck(buildCluster({ broken: [[1, 2]] }), 'node2'))).toBe(
+      'OK - no firing alerts for node2 (pending: CorosyncLinkDown link 0)',
+    );
+  });
+
+  test('reports a failed resource for the node that runs it', () => {
+    const pacemaker = buildPacemaker([resource('mail', ['node2'], { failed: true })]);
+    const state = buildCluster({ pacemaker });
+    expect(listIds(state, 'node2')).toEqual(['PacemakerResourceDown']);
+    expect(listIds(state, 'node3')).toEqual([]);
+  });
+});
+
+describe('plugin output', () => {
+  const formatCommand = (command: string) =>
+    formatPluginOutput({
+      headline: 'WARNING - a',
+      perfdata: 'b=1',
+      details: [{ text: 'Text.', command }],
+    });
+
+  test('a name cannot start the performance data or another line', () => {
+    const nodes = [
+      pacemakerNode(1, { name: 'a|b\nc' }),
+      pacemakerNode(2, { name: 'a|b\nd', unclean: true }),
+    ];
+    const { output } = checkNow(
+      buildCluster({ pacemaker: buildPacemaker([], { nodes }) }),
+    );
+    expect(output.split('\n')).toHaveLength(2);
+    expect(output.match(/\|/g)).toHaveLength(1);
+  });
+
+  test('a command is printed unchanged', () => {
+    const command = `ssh 'ö b' "x" && y   # stops it`;
+    expect(formatCommand(command)).toBe(
+      `WARNING - a | b=1\nText. Next step: ${command}`,
+    );
+  });
+
+  test.each([
+    ['a pipe', 'rm a | b'],
+    ['a line break', 'rm a\nb'],
+    ['5,000 characters', `rm ${'a'.repeat(5_000)}`],
+  ])('a command with %s is replaced by a pointer, and not altered', (_, command) => {
+    expect(formatCommand(command)).toMatch(/\nText. Next step: see the status page/);
+    expect(formatCommand(command)).not.toContain('rm ');
+  });
+
+  test('1,000 failures with different causes are summarized within the limits of NRPE', () => {
+    const resources = Array.from({ length: 1_000 }, (_, i) =>
+      resource(`größe-${i}`, [], {
+        cause: { kind: 'failed', name: `größe-${i}`, nodes: ['node1'] },
+      }),
+    );
+    const { status, output } = checkNow(
+      buildCluster({ pacemaker: buildPacemaker(resources) }),
+    );
+    const [first = '', ...details] = output.split('\n');
+    expect(status).toBe(2);
+    expect(Buffer.byteLength(output)).toBeLessThanOrEqual(4_000);
+    expect(Buffer.byteLength(first)).toBeLessThan(1_024);
+    expect(first).toMatch(/, and \d+ more \| critical=1000;;0 warning=0;0$/);
+    const omitted = 1_000 - (details.length - 1);
+    expect(details.at(-1)).toContain(`Not shown: ${omitted} PacemakerResourceDown.`);
+  });
+
+  test('a very long name does not push out the performance data', () => {
+    const pacemaker = buildPacemaker([resource('ö'.repeat(5_000), [])]);
+    const { output } = checkNow(buildCluster({ pacemaker }));
+    expect(Buffer.from(output).subarray(0, 1_023).toString()).toContain('| critical=1');
+    expect(Buffer.byteLength(output)).toBeLessThanOrEqual(4_000);
+    expect(output).not.toContain('\uFFFD');
+  });
 });

@@ -14,27 +14,27 @@ function read(text: string | Uint8Array) {
 }
 const defaults = await readConfig({});
 
-describe('in a settings file', () => {
+describe('exporter.yml', () => {
   test.each([
     '',
     '# nothing\n',
     'web:\n# listen-address: :1\ndispatch: {}\n',
     'collector:\n  stats:\ncpg:\n  join: ~\n',
     "collector:\n  stats: ''\n",
-  ])('what is empty has its default: %j', async (text) => {
+  ])('an empty setting has its default: %j', async (text) => {
     expect(await read(text)).toEqual(defaults);
   });
 
-  test('a file with the marker of a document and only comments has the defaults', async () => {
+  test('a document marker followed by only comments yields the defaults', async () => {
     expect(await read('---\n#cpg:\n#  join: false\n')).toEqual(await readConfig({}));
   });
 
-  test('an empty flag selects nothing, whatever the file says', async () => {
+  test('an empty flag disables a pattern from the file', async () => {
     writeFileSync(file, 'collector.stats: knet');
     expect(await readConfig({ 'collector.stats': '' }, file)).toEqual(defaults);
   });
 
-  test('an alias stands for its value, and a number for its text', async () => {
+  test('an alias is resolved, and a number keeps its spelling', async () => {
     expect(await read('dispatch.interval: &a 2s\ncollector.stats: *a')).toEqual({
       ...defaults,
       'dispatch.interval': 2000,
@@ -46,29 +46,17 @@ describe('in a settings file', () => {
     });
   });
 
-  test('problems have the words of the page, also when it puts names together', async () => {
-    const text = `problems:
-  db is starting: 20m
-  node1, node2 and node3 are in standby: never
-  'Link 0 between node1 and node2 is down': 1.5h
-  cannot fail over: 2d
-  vm:102 is down: 90s
-  web and db would run twice: never
-  differs:`;
-    expect((await read(text)).problems).toMatchObject({
-      'db is starting': 1200,
-      'node1 is in standby': 'never',
-      'node2 is in standby': 'never',
-      'node3 is in standby': 'never',
-      'Link 0 between node1 and node2 is down': 5400,
-      'cannot fail over': 172800,
-      'vm:102 is down': 90,
-      'web would run twice': 'never',
-      'db would run twice': 'never',
+  test('web.listen-address can be a list, and the flags replace all of it', async () => {
+    const addresses = [{ host: '192.0.2.1', port: 1 }, { port: 2 }];
+    expect(await read('web.listen-address:\n  - 192.0.2.1:1\n  - :2')).toMatchObject({
+      'web.listen-address': addresses[0],
+      listenAddresses: addresses,
     });
+    const config = await readConfig({ 'web.listen-address': [':3'] }, file);
+    expect(config.listenAddresses).toEqual([{ port: 3 }]);
   });
 
-  test('a path begins at the folder of the file, or where it began in older versions', async () => {
+  test('a relative path starts at the directory of the file, or where older releases looked', async () => {
     const web = join(tempDir, 'web', 'web.yml');
     mkdirSync(join(tempDir, 'web'), { recursive: true });
     writeFileSync(web, '');
@@ -77,7 +65,7 @@ describe('in a settings file', () => {
       expect((await read(`web.config.file: ${path}`))['web.config.file']).toBe(web);
   });
 
-  test('a pattern can come from grep', async () => {
+  test('a pattern can use the alternation syntax of grep', async () => {
     const text = 'pacemaker.attributes: ^hana_.*_(sync_state\\|roles)$';
     expect((await read(text))['pacemaker.attributes']).toEqual(
       /^hana_.*_(sync_state|roles)$/,
@@ -90,10 +78,10 @@ describe('in a settings file', () => {
     ['UTF-8 with a byte-order mark', `\uFEFF${text}`],
     ['UTF-16, little endian', utf16],
     ['UTF-16, big endian', Buffer.from(utf16).swap16()],
-    ['line ends of Windows', text.replaceAll('\n', '\r\n')],
-    ['spaces of web pages', text.replace(': ', ':\xA0')],
-    ['line ends of old Macs', text.replaceAll('\n', '\r')],
-  ])('%s', async (_, bytes) => {
+    ['Windows line endings', text.replaceAll('\n', '\r\n')],
+    ['no-break spaces', text.replace(': ', ':\xA0')],
+    ['classic Mac OS line endings', text.replaceAll('\n', '\r')],
+  ])('can be saved with %s', async (_, bytes) => {
     expect(await read(bytes)).toEqual({
       ...defaults,
       'cpg.join': false,
@@ -107,7 +95,7 @@ test.each([
   ['speed: 5', /^bad.yml:1: speed: unknown setting. Use one of web.listen-address, /],
   [
     'dispatch:\ninterval: 5s',
-    'bad.yml:2: interval: indent it below its group, or write dispatch.interval',
+    'bad.yml:2: interval: indent it below its section, or write dispatch.interval',
   ],
   ['dispatch: 5s', 'bad.yml:1: dispatch: indent the settings below it'],
   [
@@ -142,11 +130,11 @@ test.each([
   ],
   [
     'problems:\n  db is startng: 20m',
-    /^bad.yml:2: problems.db is startng: no problem has these words. Copy them from /,
+    /^bad.yml:2: problems.db is startng: unknown check. Use the ID /,
   ],
   [
     'problems:\n  db is starting: 20 minutes',
-    'bad.yml:2: problems.db is starting: write a time such as 20m, or never, not "20 minutes"',
+    'bad.yml:2: problems.db is starting: write a duration such as 20m, or never, not "20 minutes"',
   ],
   [
     'problems:\n  - node3 is in standby: never',
@@ -160,9 +148,20 @@ test.each([
     '```yaml\ncpg:\n  join: true\n```',
     /^bad.yml:1: not valid YAML: .* Remove the lines with ```$/,
   ],
+  [
+    'web.listen-address: []',
+    'bad.yml:1: web.listen-address: write at least one address',
+  ],
+  ['web.telemetry-path: metrics', /^bad.yml:1: web.telemetry-path: write a path /],
+  ['web.telemetry-path: /http_sd', /^bad.yml:1: web.telemetry-path: write a path /],
+  ['web.telemetry-path: /:any', /^bad.yml:1: web.telemetry-path: write a path /],
+  [
+    'log.level: all',
+    'bad.yml:1: log.level: write debug, info, warn or error, not "all"',
+  ],
   ['just text', 'bad.yml:1: write "key: value" lines'],
 ])(
-  'a mistake in the file is one line that names the line, the key and the remedy: %j',
+  'an error is one line with the file, line, key and remedy: %j',
   async (text, message) => {
     const error = await read(text).catch((error) => error);
     expect(error).toBeInstanceOf(ConfigError);
@@ -172,10 +171,11 @@ test.each([
   },
 );
 
-test('whatever a file contains, it is read, or refused in one line that names it', async () => {
+test('any file is either read, or refused with one line that names it', async () => {
   const part = oneof(
     constantFrom(
       'problems:',
+      'checks:',
       'web:',
       'cpg.join:',
       '"a\\nb":',

@@ -17,7 +17,7 @@ const addUsers =
   'write "basic_auth_users:", and below it, indented, NAME: HASH, with a space after the colon';
 const tls = 'tls_server_config:\n  cert_file: server.pem\n  key_file: server.key\n';
 
-test('what is empty is as if it were not there', async () => {
+test('empty sections and values are ignored', async () => {
   const file = join(tempDir, 'web.yml');
   const empty =
     'tls_server_config:\nbasic_auth_users: {}\nhttp_server_config:\n  http2: false\n  headers:\nrate_limit:\n';
@@ -32,20 +32,20 @@ test('what is empty is as if it were not there', async () => {
 });
 
 test.each([
-  ['', 'HTTP, open to everybody who reaches the port'],
+  ['', 'HTTP, without authentication'],
   [`basic_auth_users:\n  me: ${hash}\n`, 'HTTP, with a password'],
-  [
-    `${tls}  client_auth_type: NoClientCert`,
-    'HTTPS, open to everybody who reaches the port',
-  ],
+  [`${tls}  client_auth_type: NoClientCert`, 'HTTPS, without authentication'],
   [
     `${tls}  client_ca_file: ca.pem\n  client_auth_type: RequireAndVerifyClientCert`,
     'HTTPS, with a client certificate',
   ],
-])('the doctor says who gets in: %j', async (text, access) => {
-  writeFileSync(join(tempDir, 'web.yml'), text);
-  expect(describeAccess(await readWebConfig(join(tempDir, 'web.yml')))).toBe(access);
-});
+])(
+  'describeAccess names the protocol and the credentials: %j',
+  async (text, access) => {
+    writeFileSync(join(tempDir, 'web.yml'), text);
+    expect(describeAccess(await readWebConfig(join(tempDir, 'web.yml')))).toBe(access);
+  },
+);
 
 test.each([
   [
@@ -116,7 +116,7 @@ test.each([
     `:3: tls_server_config.key_file: ${tempDir}/no.key cannot be read (ENOENT). Check the path and the permissions`,
   ],
 ])(
-  'a mistake in the web configuration names the line and the remedy: %j',
+  'an error in the web configuration names the line and the remedy: %j',
   async (text, message) => {
     const file = join(tempDir, 'web.yml');
     writeFileSync(file, text);
@@ -130,7 +130,7 @@ test.each([
   },
 );
 
-test('whoever has written a password needs it, however the lines around it are wrong', async () => {
+test('a malformed user entry never results in a server without authentication', async () => {
   const file = join(tempDir, 'web.yml');
   const text = record({
     group: constantFrom('basic_auth_users', 'basic_auth', 'rate_limit', 'users').chain(

@@ -28,8 +28,15 @@ const file = join(tempDir, 'exporter.yml');
 const runs = { seed: 1, numRuns: 200 };
 const names = Object.keys(settings);
 const keys = [...names, 'basic_auth_users'];
-const groups = ['web', 'tls_server_config', 'basic_auth_users', 'http2'];
-const signs = [
+const sections = [
+  'web',
+  'checks',
+  'problems',
+  'tls_server_config',
+  'basic_auth_users',
+  'http2',
+];
+const YAML_SYNTAX = [
   ...':?-&*!|>#%@`{}[]"\'<~,\n\r\t\0',
   ': ',
   '\n  ',
@@ -38,7 +45,7 @@ const signs = [
   '<<',
   '---\n',
 ];
-/** Text of these parts and a few others. */
+/** Generates text that consists mostly of these parts, mixed with random characters. */
 const mixed = (...parts: readonly string[]) =>
   array(
     oneof(
@@ -50,7 +57,7 @@ const mixed = (...parts: readonly string[]) =>
     },
   ).map((chosen) => chosen.join(''));
 
-async function isReadOrRefusedInOneLine(read: Promise<object>): Promise<void> {
+async function expectReadOrOneLineError(read: Promise<object>): Promise<void> {
   const result = await read.catch((error: unknown) => error);
   expect(inspect(result)).not.toContain('[object');
   if (!(result instanceof Error)) return;
@@ -58,7 +65,7 @@ async function isReadOrRefusedInOneLine(read: Promise<object>): Promise<void> {
   expect(result.message).toMatch(/^.+$/);
 }
 
-test('any text of a flag', async () => {
+test('any flag value is either accepted, or refused in one line', async () => {
   const text = mixed(
     '[',
     ']',
@@ -77,12 +84,12 @@ test('any text of a flag', async () => {
     '*',
   );
   const property = asyncProperty(constantFrom(...names), text, (name, value) =>
-    isReadOrRefusedInOneLine(readConfig({ [name]: value })),
+    expectReadOrOneLineError(readConfig({ [name]: value })),
   );
   await assert(property, runs);
 });
 
-test('every address and duration', async () => {
+test('every valid listen address and dispatch interval is parsed', async () => {
   const [ports, times] = [
     integer({ min: 0, max: 65_535 }),
     integer({ min: 100, max: 15_000 }),
@@ -113,7 +120,7 @@ test('every address and duration', async () => {
 });
 
 test.each([
-  ['text', mixed(...names, ...groups, ...signs)],
+  ['text', mixed(...names, ...sections, ...YAML_SYNTAX)],
   ['bytes', uint8Array({ maxLength: 50 })],
   [
     'values',
@@ -121,16 +128,19 @@ test.each([
       stringify(Object.fromEntries(keys.map((name) => [name, value]))),
     ),
   ],
-])('any %s in a file', async (_, content) => {
-  const property = asyncProperty<[string | Uint8Array]>(content, async (written) => {
-    writeFileSync(file, written);
-    await isReadOrRefusedInOneLine(readConfig({}, file));
-    await isReadOrRefusedInOneLine(readWebConfig(file));
-  });
-  await assert(property, runs);
-});
+])(
+  'a file with random %s is either read, or refused in one line',
+  async (_, content) => {
+    const property = asyncProperty<[string | Uint8Array]>(content, async (written) => {
+      writeFileSync(file, written);
+      await expectReadOrOneLineError(readConfig({}, file));
+      await expectReadOrOneLineError(readWebConfig(file));
+    });
+    await assert(property, runs);
+  },
+);
 
-test('any name of a node stays one word of a command', () => {
+test('any node name remains a single argument in a suggested command', () => {
   const name = mixed(...'\'"\\$`;&|#~*! \n-', 'n1', '$(date)');
   const names = fc.sample(
     name.map((text) => text.replaceAll('\0', '')),

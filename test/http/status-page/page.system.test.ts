@@ -27,7 +27,7 @@ beforeAll(async () => {
     stdio: ['ignore', 'ignore', 'pipe'],
   });
   exporter = demo;
-  // Not the exporter of another test run.
+  // Ensures that the port does not belong to the exporter of another test run.
   expect(String((await once(demo.stderr, 'data'))[0])).toContain('Listening');
   demo.stderr.resume();
   await page.goto(url);
@@ -37,9 +37,9 @@ afterAll(async () => {
   await browser?.close();
 });
 
-const text = () => page.$eval('#verdict', (element) => element.textContent);
+const text = () => page.$eval('#summary', (element) => element.textContent);
 
-test('the page draws the cluster, and shows a fault without being loaded again', async () => {
+test('the page draws the cluster, and shows a fault without a reload', async () => {
   expect(await text()).toContain('web cannot fail over');
   expect(await page.$$eval('line', (lines) => lines.length)).toBe(10);
   await expect
@@ -48,7 +48,7 @@ test('the page draws the cluster, and shows a fault without being loaded again',
   expect(await page.$$eval('line.degraded', (lines) => lines.length)).toBe(1);
 });
 
-/** Serves the page of a cluster that does not exist. */
+/** Serves the page for the constructed snapshot in `state`. */
 const cluster = createServer((_, response) => {
   response
     .setHeader('Content-Security-Policy', contentSecurityPolicy)
@@ -72,7 +72,7 @@ test.each([
   [32, 390],
   [32, 1100],
 ])(
-  'the names of %i nodes do not cover each other on a screen of %i pixels',
+  'the names of %i nodes do not overlap on a screen of %i pixels',
   async (nodes, width) => {
     const visitor = await show(
       buildCluster({ nodes, name: (id) => `db-${id}.dc1.example.com` }),
@@ -94,9 +94,9 @@ test.each([
   },
 );
 
-test('an unfolded list stays unfolded while the page changes', async () => {
+test('an expanded list remains expanded and focused when the page refreshes', async () => {
   const visitor = await show(buildCluster({ pacemaker: buildPacemaker(services) }));
-  await visitor.focus('summary');
+  await visitor.focus('#services summary');
   await visitor.keyboard.press('Enter');
   state = buildCluster({
     pacemaker: buildPacemaker(services),
@@ -104,13 +104,13 @@ test('an unfolded list stays unfolded while the page changes', async () => {
   });
   const title = () => visitor.$eval('h1', (element) => element.textContent);
   await expect.poll(title, { timeout: 10_000 }).toContain('app-7 cannot fail over');
-  expect(await visitor.$eval('details', ({ open }) => open)).toBe(true);
-  expect(await visitor.$eval('summary', (summary) => summary.matches(':focus'))).toBe(
-    true,
-  );
+  expect(await visitor.$eval('#services details', ({ open }) => open)).toBe(true);
+  expect(
+    await visitor.$eval('#services summary', (summary) => summary.matches(':focus')),
+  ).toBe(true);
 });
 
-test('axe finds nothing, in light and in dark', async () => {
+test('axe finds no accessibility violations in the light or dark color scheme', async () => {
   const visitor = await show(
     buildCluster({ nodes: 32, absent: [7], pacemaker: buildPacemaker(services) }),
   );
@@ -132,13 +132,13 @@ test('the page works without JavaScript', async () => {
   const visitor = await browser.newPage();
   await visitor.setJavaScriptEnabled(false);
   await visitor.goto(url);
-  expect(await visitor.content()).toContain('<h1>Quorate');
+  expect(await visitor.content()).toContain('The cluster is quorate');
 });
 
-test('the page says so when the exporter is gone', async () => {
+test('the page reports when the exporter stops responding', async () => {
   await page.bringToFront(); // a hidden page does not fetch
   exporter.kill();
   await expect
     .poll(text, { timeout: 10_000 })
-    .toContain('The exporter does not answer');
+    .toContain('The exporter is not responding');
 });

@@ -1,0 +1,121 @@
+import { execFile } from 'node:child_process';
+import { chownSync, mkdtempSync } from 'node:fs';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { afterEach, describe, expect, test, vi } from 'vitest';
+import {
+  type ControlHandlers,
+  serveControlSocket,
+} from '../../exporter/cli/control-socket.ts';
+import { selectStateDirectory } from '../../exporter/cli/state-directory.ts';
+import { log } from '../../exporter/util/log.ts';
+import { program } from '../lab/exporter.ts';
+import { tempDir } from '../support/temp-dir.ts';
+
+const createDirectory = () => mkdtempSync(join(tempDir, 'state-'));
+
+/** Opens a control socket in a new state directory, and returns that directory. */
+function serve(handlers: Partial<ControlHandlers>): string {
+  const directory = createDirectory();
+  serveControlSocket(directory, handlers as ControlHandlers);
+  return directory;
+}
+
+function run(directory: string, ...args: string[]) {
+  const env = { ...process.env, STATE_DIRECTORY: directory };
+  return promisify(execFile)(program, args, { env }).catch((error) => error);
+}
+
+afterEach(() => {
+  vi.unstubAllEnvs();
+  vi.restoreAllMocks();
+});
+
+test('check prints the reply of the running exporter', async () => {
+  const directory = serve({
+    check: async (node = 'all') => ({ status: 1, output: `WARNING - ${node}` }),
+    'check-now': async () => ({ status: 2, output: 'CRITICAL - now' }),
+  });
+  const check = (...args: string[]) => run(directory, 'check', ...args);
+  expect(await check()).toMatchObject({ code: 1, stdout: 'WARNING - all\n' });
+  expect(await check('node 2')).toMatchObject({
+    code: 1,
+    stdout: 'WARNING - node 2\n',
+  });
+  expect(await check('--now')).toMatchObject({ code: 2, stdout: 'CRITICAL - now\n' });
+});
+
+test('if the exporter hangs, check evaluates alone and says so', {
+  timeout: 20_000,
+}, async () => {
+  const directory = serve({ check: () => new Promise(() => {}) });
+  // No Corosync runs here, and its libraries may not even be installed.
+  expect((await run(directory, 'check')).stdout).toMatch(
+    /^CRITICAL - .*\[CorosyncDown\] \(evaluated without the service\) \|.* is not responding on |^UNKNOWN - .*\.so/s,
+  );
+});
+
+describe('may-reboot', () => {
+  const getOutput = async (yes: boolean, reason: string) =>
+    (await run(serve({ 'may-reboot': async () => ({ yes, reason }) }), 'may-reboot'))
+      .stdout;
+
+  test('escapes control characters, and prints a refusal in one line', async () => {
+    expect(await getOutput(false, 'a\u001b[2J\r\nha-manager b')).toBe(
+      'a\\u001b[2J\\u000d\\u000aha-manager b\n',
+    );
+  });
+
+  test('keeps each stop command of an approval on its own line', async () => {
+    expect(await getOutput(true, 'a\u0007\nha-manager b')).toBe(
+      'a\\u0007\nha-manager b\n',
+    );
+  });
+
+  test('without a socket, refuses and names both possible causes', async () => {
+    const directory = createDirectory();
+    const { code, stdout } = await run(directory, 'may-reboot');
+    expect(code).toBe(1);
+    expect(stdout).toContain(`${directory}/socket does not exist`);
+    expect(stdout).toMatch(/either not running, or .*STATE_DIRECTORY/);
+  });
+});
+
+describe('the state directory of the server', () => {
+  async function selectWithoutVariable(defaultDirectory: string) {
+    vi.stubEnv('STATE_DIRECTORY', undefined);
+    const warn = vi.spyOn(log, 'warn').mockReturnValue();
+    const directory = await selectStateDirectory(defaultDirectory);
+    return { directory, reason: warn.mock.calls[0]?.[1]?.reason };
+  }
+
+  test('is STATE_DIRECTORY if that is set', async () => {
+    vi.stubEnv('STATE_DIRECTORY', tempDir);
+    expect(await selectStateDirectory(createDirectory())).toBe(tempDir);
+  });
+
+  test('is otherwise the default directory', async () => {
+    const directory = createDirectory();
+    expect(await selectWithoutVariable(directory)).toEqual({ directory });
+  });
+
+  test('is logged as missing if the default directory does not exist', async () => {
+    expect(await selectWithoutVariable(join(tempDir, 'missing'))).toEqual({
+      reason: 'it does not exist',
+    });
+  });
+
+  test('is not taken from a running exporter', async () => {
+    expect(await selectWithoutVariable(serve({}))).toEqual({
+      reason: 'another exporter is using it',
+    });
+  });
+
+  test.runIf(process.getuid?.() === 0)('is not taken from another user', async () => {
+    const directory = createDirectory();
+    chownSync(directory, 65534, 65534);
+    expect(await selectWithoutVariable(directory)).toEqual({
+      reason: 'it belongs to another user',
+    });
+  });
+});

@@ -1,0 +1,51 @@
+import { expect, test } from 'vitest';
+import { diagnoseCluster } from '../../exporter/cli/doctor-findings.ts';
+import { listProblems } from '../../exporter/health/evaluate.ts';
+import type { ClusterState } from '../../exporter/health/state.ts';
+import { formatImpact, type Problem } from '../../exporter/model/problem.ts';
+import { buildCluster } from '../support/states.ts';
+
+const listFailures = (state: ClusterState) =>
+  diagnoseCluster(state).filter(({ level }) => level === 'FAIL');
+
+test('a link that is down fails, with its check ID, cause, impact and next step', () => {
+  const state = buildCluster({ broken: [[1, 2]] });
+  const problem = listProblems(state)[0] as Problem;
+  expect(listFailures(state)).toEqual([
+    {
+      level: 'FAIL',
+      text: 'CorosyncLinkDown: Link 0 between node1 and node2 is down',
+      details: [
+        `Cause: ${problem.cause}.`,
+        `Impact: ${formatImpact(problem)}`,
+        `Next step: ${problem.command}`,
+      ],
+    },
+  ]);
+});
+
+test('an offline node is only a note', () => {
+  const state = buildCluster({ absent: [3] });
+  expect(listFailures(state)).toEqual([]);
+  expect(diagnoseCluster(state).map(({ text }) => text)).toContain(
+    'CorosyncNodeMissing: node3 is offline',
+  );
+});
+
+test('an isolated node fails if it lacks the address of a link', () => {
+  const state = buildCluster({ absent: [2, 3] });
+  const withAddress = (address: string): ClusterState => ({
+    ...state,
+    configuration: state.configuration && {
+      ...state.configuration,
+      nodes: state.configuration.nodes.map((node) => ({
+        ...node,
+        links: [{ number: 0, address }],
+      })),
+    },
+  });
+  expect(listFailures(withAddress('127.0.0.1'))).toEqual([]);
+  expect(listFailures(withAddress('203.0.113.77'))).toMatchObject([
+    { text: expect.stringContaining('203.0.113.77') },
+  ]);
+});

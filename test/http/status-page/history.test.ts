@@ -1,0 +1,189 @@
+import { describe, expect, test } from 'vitest';
+import { renderPage } from '../../../exporter/http/status-page/page.ts';
+import type { ClusterEvent } from '../../../exporter/model/event.ts';
+import { buildCluster, buildPacemaker, resource } from '../../support/states.ts';
+import { readPage } from './read-page.ts';
+
+describe('the history section', () => {
+  const at = (clock: string) => Date.parse(`2026-12-18T${clock}Z`);
+  const node = (id: number) => ({ id, name: `node${id}` });
+  const services = [
+    resource('vip', ['node2'], { group: 'web' }),
+    resource('nginx', ['node2'], { group: 'web' }),
+  ];
+  const pacemaker = buildPacemaker([...services, resource('mail', ['node3'])]);
+  const failed = (time: number): ClusterEvent => {
+    return {
+      time,
+      kind: 'failed',
+      resource: 'mail',
+      node: 'node3',
+      reason: 'monitor: not running. No such file',
+    };
+  };
+  const started = (time: number, id: string, on = 'node2'): ClusterEvent => ({
+    time,
+    kind: 'started',
+    resource: id,
+    node: on,
+  });
+  const readHistory = (changes: readonly ClusterEvent[]) => {
+    const { configuration, ...state } = buildCluster({ pacemaker, changes });
+    return readPage({
+      ...state,
+      configuration: configuration && { ...configuration, tokenTimeout: 1 },
+    }).history;
+  };
+
+  test('lists the events of an incident in order, with the downtime of each service', () => {
+    const events: ClusterEvent[] = [
+      { time: at('03:10:50'), kind: 'membership', joined: [node(1)], left: [] },
+      started(at('03:08:34'), 'nginx'),
+      started(at('03:08:33'), 'vip'),
+      { time: at('03:08:31'), kind: 'fenced', node: 'node1', by: 'node3' },
+      {
+        time: at('03:08:10'),
+        kind: 'loss',
+        node: node(1),
+        resources: ['vip', 'nginx'],
+      },
+      {
+        time: at('03:08:07'),
+        kind: 'links',
+        node: node(1),
+        others: [],
+        numbers: [0, 1],
+        connected: false,
+      },
+    ];
+    expect(readHistory(events)).toMatch(
+      /03:08 node1 left unexpectedly web down for 26 s 03:08:07 Links 0 and 1 to node1 down 03:08:10 node1 left unexpectedly Corosync was not shut down cleanly on that node 03:08:31 node3 fenced node1 03:08:33 vip started .* node1 joined/,
+    );
+  });
+
+  test('merges repeated failures into one line, with the exit reason of the agent', () => {
+    const repeated = Array.from(
+      { length: 30 },
+      (_, i) => at('03:00:00') - i * 60_000,
+    ).flatMap((time) => [started(time + 5_000, 'mail', 'node3'), failed(time)]);
+    expect(readHistory(repeated)).toMatch(
+      /02:31 mail failed on node3, 30 times until 03:00 mail down for 3 min .* No such file/,
+    );
+  });
+
+  test('groups the return of a node with its crash, however late, but not later faults', () => {
+    const events: ClusterEvent[] = [
+      { time: at('03:08:00'), kind: 'pause', seconds: 2 },
+      { time: at('02:50:05'), kind: 'membership', joined: [node(2)], left: [] },
+      { time: at('01:00:00'), kind: 'loss', node: node(2), resources: [], died: true },
+    ];
+    expect(readHistory(events)).toMatch(
+      /03:08 Corosync was not scheduled for 2.0 s 01:00 node2 crashed 01:00:00 node2 crashed .* 02:50:05 node2 joined/,
+    );
+  });
+
+  test('does not list a joining node as an incident', () => {
+    const joined = { kind: 'membership', joined: [node(2)], left: [] } as const;
+    expect(readHistory([{ time: at('02:50:05'), ...joined }])).toMatch(
+      /^History Recorded/,
+    );
+  });
+
+  test('counts downtime without quorum, and names a node that is still offline', () => {
+    const events: ClusterEvent[] = [
+      started(at('03:00:40'), 'vip'),
+      { time: at('03:00:38'), kind: 'quorum', quorate: true },
+      { time: at('03:00:00'), kind: 'quorum', quorate: false, resources: ['vip'] },
+      { time: at('03:00:00'), kind: 'membership', joined: [], left: [node(2)] },
+    ];
+    expect(readHistory(events)).toMatch(/03:00 Quorum lost web down for 40 s/);
+    expect(readPage(buildCluster({ absent: [2], changes: events })).history).toMatch(
+      /03:00 Quorum lost node2 is still offline/,
+    );
+  });
+
+  test('expands a severe incident, even if a minor one came later', () => {
+    const links = { kind: 'links', node: node(2), others: [], numbers: [0] } as const;
+    const changes: ClusterEvent[] = [
+      { time: at('03:01:00'), ...links, connected: true },
+      { time: at('03:00:00'), ...links, connected: false },
+      { time: at('01:00:09'), kind: 'membership', joined: [node(3)], left: [] },
+      { time: at('01:00:00'), kind: 'loss', node: node(3), resources: [] },
+    ];
+    expect(
+      renderPage(buildCluster({ changes })).match(
+        /<details[^>]* open>.*?<.summary>/,
+      )?.[0],
+    ).toContain('node3 left unexpectedly');
+  });
+
+  test('expands the worst incident of the last day, instead of a newer or an older one', () => {
+    const crash = { kind: 'loss', resources: [], died: true } as const;
+    const changes: ClusterEvent[] = [
+      { time: at('03:00:00'), kind: 'down', problem: 'frozen' },
+      { time: at('02:59:00'), kind: 'quorum', quorate: false },
+      { time: at('01:05:00'), kind: 'membership', joined: [node(3)], left: [] },
+      { time: at('01:00:00'), kind: 'loss', node: node(3), resources: [] },
+      { time: at('00:05:00') - 30 * 3_600_000, kind: 'quorum', quorate: true },
+      { time: at('00:00:00') - 30 * 3_600_000, ...crash, node: node(2) },
+    ];
+    const findExpanded = (list: readonly ClusterEvent[]) =>
+      renderPage(buildCluster({ changes: list })).match(
+        /<details[^>]* open>.*?<.summary>/,
+      )?.[0];
+    expect(findExpanded(changes)).toContain('Quorum lost');
+    expect(findExpanded(changes.slice(2))).toContain('node3 left unexpectedly');
+    expect(findExpanded(changes.slice(4))).toContain('node2 crashed');
+  });
+
+  test('merges nodes that crash within two minutes into one line', () => {
+    const crash = (clock: string, id: number): ClusterEvent => {
+      return {
+        time: at(clock),
+        kind: 'loss',
+        node: node(id),
+        resources: [],
+        died: true,
+      };
+    };
+    expect(readHistory([crash('01:00:44', 3), crash('01:00:00', 1)])).toMatch(
+      /^History 01:00 node1 and node3 crashed/,
+    );
+    expect(readHistory([crash('01:00:44', 10), crash('01:00:00', 2)])).toContain(
+      'node2 and node10 crashed',
+    );
+    // Crashes further apart have their own lines, and the title names both.
+    expect(readHistory([crash('01:05:00', 3), crash('01:00:00', 1)])).toMatch(
+      /01:00 node1 and node3 crashed 01:00:00 node1 crashed .* 01:05:00 node3 crashed/,
+    );
+  });
+
+  test('mentions the older events of Pacemaker only if Pacemaker runs', () => {
+    const more = 'Older events come from Pacemaker';
+    expect(readPage(buildCluster({ pacemaker: buildPacemaker([]) })).history).toContain(
+      more,
+    );
+    expect(readPage(buildCluster()).history).not.toContain(more);
+  });
+
+  test('omits a plain resource start, and shows an event dated in the future', () => {
+    expect(readHistory([started(at('01:00:00'), 'vip')])).toMatch(
+      /^History Recorded since 17 Dec, 00:00/,
+    );
+    const jumped: ClusterEvent = {
+      time: buildCluster().time + 3_600_000,
+      kind: 'pause',
+      seconds: 2,
+    };
+    expect(
+      readHistory([{ time: at('03:00:00'), kind: 'quorum', quorate: false }, jumped]),
+    ).toMatch(/Quorum lost .* not scheduled for 2.0 s/);
+  });
+});
+
+test('a lack of shared memory is not described as an outage of Corosync', () => {
+  const { history } = readPage(
+    buildCluster({ changes: [{ time: 0, kind: 'down', problem: 'full' }] }),
+  );
+  expect(history).toContain('No shared memory is left to connect to Corosync');
+});
