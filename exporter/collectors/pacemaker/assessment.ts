@@ -1,6 +1,6 @@
-import { isDeepStrictEqual } from 'node:util';
 import type { Problem } from '../../model/problem.ts';
 import type { ResourceManager } from '../../model/service.ts';
+import { cachePerSnapshotAndContext } from './cache.ts';
 import { findUnavailableFenceDevices } from './problems/fencing.ts';
 import { findMaintenanceProblems } from './problems/maintenance.ts';
 import { findRecoveryProblems, findShutdownProblems } from './problems/nodes.ts';
@@ -21,29 +21,14 @@ export interface PacemakerAssessment {
   readonly problems: readonly Problem[];
 }
 
-/** The latest assessment of each snapshot, with the context that it was made for. */
-const assessments = new WeakMap<
-  PacemakerState,
-  { readonly context: ClusterContext; readonly assessment: PacemakerAssessment }
->();
-
 /**
  * Determines the status of each Pacemaker service, and the resulting problems. That is slow
  * with many resources, so the result is reused until the status or its context changes.
  */
-export function assessPacemaker(
+export const assessPacemaker: (
   state: PacemakerState,
   context: ClusterContext,
-): PacemakerAssessment {
-  const cached = assessments.get(state);
-  const assessment =
-    cached && isDeepStrictEqual(cached.context, context)
-      ? cached.assessment
-      : createAssessment(state, context);
-  // Keeping the newest context lets the next comparison find identical arrays.
-  assessments.set(state, { context, assessment });
-  return assessment;
-}
+) => PacemakerAssessment = cachePerSnapshotAndContext(createAssessment);
 
 function createAssessment(
   state: PacemakerState,
@@ -68,7 +53,7 @@ function createAssessment(
   };
 }
 
-/** Collects the peers' failover predictions, and the nodes that corosync.conf has lost. */
+/** Collects the peers' failover predictions, and the nodes removed from corosync.conf. */
 export function createClusterContext(
   state: PacemakerState,
   { views, configuration }: PacemakerCluster,

@@ -1,5 +1,6 @@
+import { cachePerSnapshot } from './cache.ts';
 import type { Cause } from './causes.ts';
-import { cachePerSnapshot, findNode, findResource } from './lookup.ts';
+import { findNode, findResource } from './lookup.ts';
 import type { CausesByResource } from './parse/simulation.ts';
 import { isFenceDevice } from './resource-status.ts';
 import type { PacemakerState, Resource } from './state.ts';

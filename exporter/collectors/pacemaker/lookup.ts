@@ -1,19 +1,9 @@
 import type { ServiceEvent } from '../../model/service.ts';
+import { cachePerSnapshot } from './cache.ts';
 import type { PacemakerNode, PacemakerState, Resource } from './state.ts';
 
 // Indexed lookups in a snapshot. A cluster can have thousands of resources and events, so
 // a linear search inside a loop over the resources would be too slow.
-
-/** Wraps a function of a snapshot, or of a part of one, so that it runs once per object. */
-export function cachePerSnapshot<Snapshot extends object, Result>(
-  compute: (snapshot: Snapshot) => Result,
-): (snapshot: Snapshot) => Result {
-  const results = new WeakMap<Snapshot, Result>();
-  return (snapshot) => {
-    if (!results.has(snapshot)) results.set(snapshot, compute(snapshot));
-    return results.get(snapshot) as Result;
-  };
-}
 
 /** Groups items under each of their keys, in their order. Undefined keys are skipped. */
 export function groupByKeys<Item>(

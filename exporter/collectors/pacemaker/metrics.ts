@@ -1,10 +1,9 @@
 import type { MetricDefinition, Sample } from '../../model/metric.ts';
 import type { ServiceEvent } from '../../model/service.ts';
-import { memoizeLast } from '../../util/memoize.ts';
 import { getReadingValue, isResponding } from '../corosync/daemon.ts';
+import { cachePerSnapshot, cachePerSnapshotAndContext } from './cache.ts';
 import { listResourcesOnNode } from './failover.ts';
 import { type FailoverPrediction, findFailoverRisk } from './failover-status.ts';
-import { cachePerSnapshot } from './lookup.ts';
 import { isJoining } from './problems/nodes.ts';
 import { isDown, isStarting } from './resource-status.ts';
 import type {
@@ -212,25 +211,19 @@ function readFailoverReadiness(
   const { pacemaker, views, localId = 0 } = cluster;
   const state = getReadingValue(pacemaker);
   const { notReady, losses } = views[localId] ?? {};
-  return state && notReady && getReadinessSampler(state)(localId, notReady, losses);
+  return (
+    state &&
+    notReady &&
+    getReadinessSamples(state, { localId, prediction: { notReady, losses } })
+  );
 }
 
-/** The reader returns the same arrays for as long as its prediction is unchanged. */
-const getReadinessSampler = cachePerSnapshot((state: PacemakerState) =>
-  memoizeLast(
-    (
-      localId: number,
-      notReady: FailoverPrediction['notReady'],
-      losses: FailoverPrediction['losses'],
-    ) => sampleReadiness(state, localId, { notReady, losses }),
-  ),
-);
+const getReadinessSamples = cachePerSnapshotAndContext(sampleReadiness);
 
 /** The value is omitted for a pinned resource, and where the outcome is unknown. */
 function sampleReadiness(
   state: PacemakerState,
-  localId: number,
-  prediction: FailoverPrediction,
+  { localId, prediction }: { localId: number; prediction: FailoverPrediction },
 ): Sample[] | undefined {
   const node = state.nodes.find(({ id }) => id === localId)?.name;
   if (node === undefined) return undefined;

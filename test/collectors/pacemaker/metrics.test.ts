@@ -60,16 +60,16 @@ test('an unchanged status with 1,000 resources is neither sampled nor assessed a
     pacemaker: buildPacemaker(resources),
     notReady: { 1: ['app-1'] },
   });
+  // Each scrape builds new report objects.
+  const views = structuredClone(cluster.views);
   const large = pacemakerMetrics.filter(({ name }) =>
     /^pacemaker_(resource|failover)_/.test(name),
   );
   for (const metric of large)
-    expect(metric.read({ ...cluster })).toBe(metric.read(cluster));
+    expect(metric.read({ ...cluster, views })).toBe(metric.read(cluster));
 
   const manager = pacemakerCollector.describeServices?.(cluster);
   expect(manager?.services).toHaveLength(1_000);
-  // Each peer report is parsed into new objects.
-  const views = structuredClone(cluster.views);
   expect(pacemakerCollector.describeServices?.({ ...cluster, views })).toBe(manager);
   expect(pacemakerCollector.describeServices?.({ ...cluster, views: {} })).not.toBe(
     manager,
