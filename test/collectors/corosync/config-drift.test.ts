@@ -1,5 +1,6 @@
 import { beforeEach, expect, test } from 'vitest';
 import { listProblems } from '../../../exporter/health/evaluate.ts';
+import type { PeerReport } from '../../../exporter/model/peers.ts';
 import { corosync, pass, read } from '../../support/simulation.ts';
 import { buildCluster } from '../../support/states.ts';
 import { findProblems } from './find-problems.ts';
@@ -109,7 +110,9 @@ test("a peer's changed certificates are reported, and its DRBD marker is not a c
 });
 
 test('a restart of corosync-qdevice is not suggested while a node is offline', () => {
-  const views = { 1: { quorate: true, unread: ['certificates'] } };
+  const views: Record<number, PeerReport> = {
+    1: { quorate: true, unread: ['certificates'] },
+  };
   const [problem] = findProblems(
     buildCluster({ absent: [3], views }),
     'CorosyncQdeviceCertificatesNotLoaded',
@@ -120,7 +123,7 @@ test('a restart of corosync-qdevice is not suggested while a node is offline', (
 test('a reload is suggested only if all members have the same changes', () => {
   const getCommand = (ids: readonly number[], key: string) => {
     const views = Object.fromEntries(
-      ids.map((id) => [id, { quorate: true, unread: [key] }]),
+      ids.map((id): [number, PeerReport] => [id, { quorate: true, unread: [key] }]),
     );
     return findProblems(buildCluster({ views }), 'CorosyncConfigNotLoaded')[0]?.command;
   };

@@ -3,6 +3,7 @@ import { setLink } from '../../../exporter/demo/scenario.ts';
 import { getLegacyLabels } from '../../../exporter/health/legacy-phrases.ts';
 import { selectAlertingProblems } from '../../../exporter/health/ownership.ts';
 import type { ClusterState } from '../../../exporter/health/state.ts';
+import type { PeerReport } from '../../../exporter/model/peers.ts';
 import { CsError } from '../../../src/index.ts';
 import { corosync, pass, read } from '../../support/simulation.ts';
 import { buildCluster } from '../../support/states.ts';
@@ -127,7 +128,7 @@ test('the observer of a link does not depend on the order of the nodelist', () =
 });
 
 test('links to a member that no link reaches are not reported as lost redundancy', () => {
-  const views = {
+  const views: Record<number, PeerReport> = {
     1: { quorate: true, down: {} },
     2: { quorate: true, down: { 3: [0, 1] } },
     3: { quorate: true, down: {} },
@@ -141,7 +142,9 @@ test('a member that no local link reaches is unresponsive', () => {
     ...link,
     connected: link.node.id !== 3,
   }));
-  const views = { 1: { quorate: true, down: { 3: [0, 1] } } };
+  const views: Record<number, PeerReport> = {
+    1: { quorate: true, down: { 3: [0, 1] } },
+  };
   expect(listCheckIds({ ...state, links, views })).toEqual([
     'CorosyncNodeUnresponsive',
   ]);

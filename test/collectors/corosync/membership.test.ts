@@ -110,10 +110,8 @@ test('votes that a quorum device gives to the other nodes only are read separate
   vi.spyOn(corosync, 'votequorum').mockResolvedValueOnce({ ...votequorum, getinfo });
   const other = new ClusterMonitor({ corosync, join: false });
   await read(other);
-  expect(await read(other)).toMatchObject({
-    votes: { totalVotes: 5 },
-    votesOfOthers: 6,
-  });
+  const state = await read(other);
+  expect([state.votes?.totalVotes, state.votesOfOthers]).toEqual([5, 6]);
 });
 
 test('an event is recorded when the quorum device stops voting', async () => {

@@ -1,4 +1,5 @@
 import { expect, test, vi } from 'vitest';
+import type { NodeMembershipStats } from '../../../exporter/collectors/corosync/membership.ts';
 import { createDemo } from '../../../exporter/demo/scenario.ts';
 import type { SimulatedCorosync } from '../../../exporter/demo/simulated-corosync.ts';
 import { createDemoPacemaker } from '../../../exporter/demo/simulated-pacemaker.ts';
@@ -129,7 +130,9 @@ test('with --cpg.join=false, failures are not counted', async () => {
 
 test('a failure alert has a longer delay until a peer has sent its history', () => {
   const node = { id: 2, name: 'node2' };
-  const moves = [{ node, joins: 0, leaves: 0, lastLoss: 0, lossAge: 1 }];
+  const moves: NodeMembershipStats[] = [
+    { node, joins: 0, leaves: 0, lastLoss: 0, lossAge: 1 },
+  ];
   const report = { quorate: true };
   const getDelay = (views: Record<number, PeerReport>) =>
     findProblems(buildCluster({ absent: [2], moves, views }), 'CorosyncNodeVanished')[0]
@@ -141,7 +144,9 @@ test('a failure alert has a longer delay until a peer has sent its history', () 
 
 test('the log of the previous boot is suggested only if the node may have rebooted', () => {
   const node = { id: 2, name: 'node2' };
-  const moves = [{ node, joins: 1, leaves: 1, lastLoss: 0, lossAge: 1 }];
+  const moves: NodeMembershipStats[] = [
+    { node, joins: 1, leaves: 1, lastLoss: 0, lossAge: 1 },
+  ];
   const getCommand = (boot: string | false) => {
     const changes = [
       { kind: 'loss', time: 0, node: { ...node, boot }, resources: [] } as const,

@@ -94,7 +94,10 @@ test('with auto_tie_breaker, half of the votes is enough for the side that has t
   const flags = Flag.VOTEQUORUM_INFO_AUTO_TIE_BREAKER;
   const without = (nodes: number[], tieBreaker: string, absent: number[] = []) => {
     const state = buildCluster({ nodes, flags, absent });
-    const configuration = { ...(state.configuration as Configuration), tieBreaker };
+    const configuration: Configuration = {
+      ...(state.configuration as Configuration),
+      tieBreaker,
+    };
     return nodes.map((_, i) => hasQuorumWithout({ ...state, configuration }, i + 1));
   };
   expect(predictQuorum({ nodes: [1, 1], flags })).toEqual([false, true]);
