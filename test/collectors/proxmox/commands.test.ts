@@ -50,7 +50,7 @@ function findHaCommands(text: string): { command: string; around: string }[] {
   return Array.from(found, ({ 1: command = '', index }) => ({
     command: command
       .replace(/vm:100|\$\{id\}/, 'ID')
-      .replace(/\$\{node\}|\$\(hostname\)/, 'NODE')
+      .replace(/\$\{node\}|\$\(hostname(?: -s)?\)/, 'NODE')
       .trim(),
     around: `${text.slice(0, index).split(/^## /m).at(-1)}${text.slice(index, index + 300)}`,
   }));

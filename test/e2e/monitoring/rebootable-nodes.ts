@@ -7,10 +7,11 @@ import { Pacemaker } from '../../lab/pacemaker.ts';
 import { signal, until } from '../../lab/processes.ts';
 import { startServices, startStatus } from '../../lab/services.ts';
 
-// The package's user is in the group that can read what startStatus() writes.
-// `shutdown` asks the test for a reboot, and nothing here may reset the machine. Root
-// has another home: a shell that is killed could leave locks in the real one.
-const install = `
+// Imitates the installed package in a private mount namespace. The package's user is in the
+// group that can read the helper's files. `shutdown` only asks the test for a reboot, and
+// the capability to reset the machine is dropped. Root gets another home directory, because
+// a killed shell could leave lock files in the real one.
+const INSTALL_SCRIPT = `
   mount -t tmpfs none /mnt && cp -a /etc/. /mnt && mount --move /mnt /etc
   sed -i 's/^root:.*/root:x:0:0::\\/run:\\/bin\\/sh/' /etc/passwd
   echo 'corosync-exporter:x:15405:65534::/:/usr/sbin/nologin' >>/etc/passwd
@@ -22,15 +23,15 @@ const install = `
   mount -t overlay -o lowerdir=/run/sbin:/usr/sbin overlay /usr/sbin
   shift && exec setpriv --bounding-set -sys_boot -- "$@"`;
 
-/** Starts a command where the package is installed. */
-export const installed = ['-ec', install, 'installed', program] as const;
+/** Arguments for bash that run the following command as if the package were installed. */
+export const WITH_PACKAGE = ['-ec', INSTALL_SCRIPT, 'installed', program] as const;
 
-/** Nodes with Pacemaker and sshd, which reboot when somebody tells them to. */
-export class Nodes {
-  /** Names of those that were shut down, in order. */
+/** Lab nodes with Pacemaker, the exporter and sshd, on which `shutdown -r` simulates a reboot. */
+export class RebootableNodes {
+  /** The names of the nodes that were shut down, in order. */
   readonly reboots: string[] = [];
-  /** This one does not come back. */
-  broken?: string;
+  /** The name of a node that does not boot again after its shutdown. */
+  unbootableNode?: string;
   readonly #lab: Lab;
   readonly #pacemakers: Pacemaker[];
 
@@ -39,19 +40,19 @@ export class Nodes {
     this.#pacemakers = pacemakers;
   }
 
-  static async start(lab: Lab): Promise<Nodes> {
+  static async start(lab: Lab): Promise<RebootableNodes> {
     const key = join(lab.folder, 'key');
     await lab.exec(1, 'ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-f', key]);
-    const nodes = new Nodes(lab, await startServices(lab));
+    const nodes = new RebootableNodes(lab, await startServices(lab));
     for (const { nodeid } of lab.nodes) {
-      await nodes.#startServer(nodeid);
-      void nodes.#work(nodeid);
+      await nodes.#startDaemons(nodeid);
+      void nodes.#handleRebootRequests(nodeid);
     }
     return nodes;
   }
 
-  /** Environment of Ansible, outside of the cluster. */
-  get ansible(): Record<string, string> {
+  /** The environment variables with which Ansible reaches the nodes from outside. */
+  get ansibleEnvironment(): Record<string, string> {
     const { folder } = this.#lab;
     return {
       HOME: folder,
@@ -64,7 +65,7 @@ export class Nodes {
     };
   }
 
-  async #startServer(nodeid: number): Promise<void> {
+  async #startDaemons(nodeid: number): Promise<void> {
     await startStatus(this.#lab, nodeid);
     new Exporter(this.#lab, nodeid, withStateDir(this.#lab, nodeid));
     const key = join(this.#lab.folder, 'key');
@@ -79,13 +80,13 @@ export class Nodes {
     this.#lab.spawn(
       nodeid,
       'bash',
-      [...installed, ...sshd, ...options.flatMap((option) => ['-o', option])],
+      [...WITH_PACKAGE, ...sshd, ...options.flatMap((option) => ['-o', option])],
       { stdio: 'ignore' },
     );
   }
 
-  /** Does what `shutdown -r` does, each time that somebody types it. */
-  async #work(nodeid: number): Promise<void> {
+  /** Simulates a reboot each time `shutdown` is run on the node. */
+  async #handleRebootRequests(nodeid: number): Promise<void> {
     const node = this.#lab.node(nodeid);
     const request = join(node.runDir, 'reboot');
     while (await until(() => existsSync(request), 3_600_000)) {
@@ -94,11 +95,11 @@ export class Nodes {
       await this.#pacemakers[nodeid - 1]?.end();
       await node.stop();
       for (const pid of processesOf(node.namespace)) signal(pid, 'SIGKILL');
-      if (node.name === this.broken) return;
+      if (node.name === this.unbootableNode) return;
       node.reboot();
       await node.start();
       this.#pacemakers[nodeid - 1] = new Pacemaker(this.#lab, nodeid);
-      await this.#startServer(nodeid);
+      await this.#startDaemons(nodeid);
     }
   }
 }
