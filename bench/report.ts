@@ -5,17 +5,18 @@ import { fileURLToPath } from 'node:url';
 
 const run = (command: string, ...args: string[]) =>
   execFileSync(command, args, { encoding: 'utf8' }).trim();
-/** Read at the start: commits can follow while something is measured. */
+/** Read at startup, because the checkout can change during a long measurement. */
 const changes = run(
   'git',
   'status',
   '--porcelain',
   'src',
   'exporter',
+  'helpers',
   'packaging',
   'config',
 );
-const commit = `${run('git', 'rev-parse', '--short', 'HEAD')}${changes && ', with changes'}`;
+const commit = `${run('git', 'rev-parse', '--short', 'HEAD')}${changes && ', with uncommitted changes'}`;
 
 /** Writes docs/reports/NAME.md, with the commit, the machine and the date. */
 export function writeReport(
@@ -39,12 +40,12 @@ export function writeReport(
   console.log(file);
 }
 
-/** A Markdown table. */
+/** Formats a header and rows as a Markdown table. */
 export function table(
-  head: readonly string[],
+  header: readonly string[],
   rows: readonly (readonly (string | number)[])[],
 ): string {
-  return [head, head.map(() => '---'), ...rows]
+  return [header, header.map(() => '---'), ...rows]
     .map((row) => `| ${row.join(' | ')} |`)
     .join('\n');
 }

@@ -1,12 +1,12 @@
-// Runs on a node of a lab: scraper.mjs COUNT INTERVAL PORT. Scrapes COUNT times, INTERVAL milliseconds apart (0: without a
-// pause). Prints as JSON the times in milliseconds, and the last answer. A time is null if there was no answer within five
-// seconds.
+// Scrapes an exporter on the local node: scraper.mjs COUNT INTERVAL_MS PORT
+// An intervalMs of 0 means back to back. Prints the duration of each scrape and the last
+// response as JSON. A duration is null if the scrape failed or took more than five seconds.
 import { Agent, request } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-const [count, interval, port] = process.argv.slice(2).map(Number);
-let answer = '';
-// As Prometheus does.
+const [count, intervalMs, port] = process.argv.slice(2).map(Number);
+let lastBody = '';
+// Prometheus also keeps its connections open.
 const agent = new Agent({ keepAlive: true });
 
 function scrape() {
@@ -19,9 +19,9 @@ function scrape() {
       signal: AbortSignal.timeout(5_000),
     };
     const sent = request(options, (response) => {
-      answer = '';
+      lastBody = '';
       response.setEncoding('utf8').on('data', (text) => {
-        answer += text;
+        lastBody += text;
       });
       response.on('end', () => resolve(response.statusCode === 200));
     });
@@ -29,13 +29,13 @@ function scrape() {
   });
 }
 
-const times = [];
-const begin = performance.now();
+const durationsMs = [];
+const firstStart = performance.now();
 for (let i = 0; i < count; i += 1) {
   const start = performance.now();
-  times.push((await scrape()) ? performance.now() - start : null);
-  const early = begin + (i + 1) * interval - performance.now();
-  if (early > 0) await sleep(early);
+  durationsMs.push((await scrape()) ? performance.now() - start : null);
+  const remainingMs = firstStart + (i + 1) * intervalMs - performance.now();
+  if (remainingMs > 0) await sleep(remainingMs);
 }
-console.log(JSON.stringify({ times, answer }));
+console.log(JSON.stringify({ durationsMs, lastBody }));
 agent.destroy();
