@@ -4,14 +4,14 @@ import { builtinModules } from 'node:module';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
 
-const files = ['src', 'exporter'].flatMap((folder) =>
-  readdirSync(folder, { recursive: true, encoding: 'utf8' })
+const files = ['src', 'exporter'].flatMap((directory) =>
+  readdirSync(directory, { recursive: true, encoding: 'utf8' })
     .filter((name) => name.endsWith('.ts'))
-    .map((name) => join(folder, name)),
+    .map((name) => join(directory, name)),
 );
 
-/** The files and packages that a file imports, and those whose values it needs. */
-function importsOf(file: string): { all: string[]; values: string[] } {
+/** Lists the files and packages that a file imports. `values` omits type-only imports. */
+function listImports(file: string): { all: string[]; values: string[] } {
   const text = readFileSync(file, 'utf8');
   const found = text.matchAll(/^(import type|import|export)\b[^;]*?from '([^']+)'/gm);
   const loaded = text.matchAll(/(import)\('([^']+)'/g);
@@ -63,27 +63,27 @@ test('imports point to lower layers, and collectors share only the Corosync coll
   const directories = new Set(files.flatMap((file) => getDirectory(file) ?? []));
   expect([...directories].sort()).toEqual(layers.flat().sort());
   const violations = files.flatMap((file) =>
-    importsOf(file)
+    listImports(file)
       .all.filter((target) => target.endsWith('.ts') && !mayImport(file, target))
       .map((target) => `${file} imports ${target}`),
   );
   expect(violations).toEqual([]);
 });
 
-test('imports make no circle, but for types', () => {
-  const uses = new Map(files.map((file) => [file, importsOf(file).values]));
-  const reachable = (file: string, seen = new Set<string>()): Set<string> => {
-    for (const next of uses.get(file) ?? []) {
-      if (!seen.has(next)) reachable(next, seen.add(next));
+test('there are no import cycles, except through type-only imports', () => {
+  const valueImports = new Map(files.map((file) => [file, listImports(file).values]));
+  const findReachable = (file: string, seen = new Set<string>()): Set<string> => {
+    for (const next of valueImports.get(file) ?? []) {
+      if (!seen.has(next)) findReachable(next, seen.add(next));
     }
     return seen;
   };
-  expect(files.filter((file) => reachable(file).has(file))).toEqual([]);
+  expect(files.filter((file) => findReachable(file).has(file))).toEqual([]);
 });
 
 test('only the client library loads native code, and it needs nothing but koffi and Node.js', () => {
   for (const file of files) {
-    const packages = importsOf(file).all.filter(
+    const packages = listImports(file).all.filter(
       (target) =>
         !/^(src|exporter|node:)/.test(target) && !builtinModules.includes(target),
     );
@@ -93,8 +93,8 @@ test('only the client library loads native code, and it needs nothing but koffi 
   }
 });
 
-test('no function that changes the cluster is bound', () => {
-  const harmless = [
+test('no Corosync function that modifies the cluster is bound', () => {
+  const allowed = [
     /^\$\{service\}_(finalize|dispatch|fd_get|context_[gs]et)$/,
     /^quorum_(initialize|model_initialize|getquorate|trackst(art|op))$/,
     /^votequorum_(initialize|getinfo)$/,
@@ -111,18 +111,18 @@ test('no function that changes the cluster is bound', () => {
   ].map(([, name]) => String(name));
   expect(bound.length).toBeGreaterThan(25);
   expect(
-    bound.filter((name) => !harmless.some((pattern) => pattern.test(name))),
+    bound.filter((name) => !allowed.some((pattern) => pattern.test(name))),
   ).toEqual([]);
 });
 
-test('old kernels read the whole first line of the program, as the packages have it', () => {
+test('the shebang line of the packaged program fits the 127-character limit of old kernels', () => {
   const [line = ''] = readFileSync('exporter/main.ts', 'utf8')
     .replace(' node ', ' /usr/bin/node ')
     .split('\n');
   expect(line.length).toBeLessThanOrEqual(127);
 });
 
-test('random numbers, and with them the seed of hash tables, differ after each start', () => {
+test('the V8 flags do not fix the random seed, which also seeds hash tables', () => {
   const [, flags = ''] =
     /node (.*)/.exec(readFileSync('exporter/main.ts', 'utf8')) ?? [];
   const random = () =>

@@ -5,12 +5,12 @@ import { Exporter, isUp } from '../lab/exporter.ts';
 import { Lab } from '../lab/lab.ts';
 import { tempDir } from '../support/temp-dir.ts';
 
-/** The oldest that is promised, and a recent one of each later line. */
+/** The oldest supported Node.js release, and a recent release of each later LTS line. */
 const versions = ['18.19.1', '22.23.3', '24.21.0', '26.10.0'];
 
 let lab: Lab;
 beforeAll(async () => {
-  // npm has the releases of Node.js as packages.
+  // The Node.js binaries are available as npm packages.
   const packages = versions.map(
     (version) => `node-${version}@npm:node-linux-${process.arch}@${version}`,
   );

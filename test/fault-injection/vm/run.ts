@@ -1,5 +1,5 @@
 // Runs the package on real kernels, with DRBD, a watchdog and a power cut, and writes
-// docs/reports/kernels.md: npm run drill:kernels
+// docs/reports/kernels.md: npm run test:kernels
 import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -8,11 +8,11 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { table, writeReport } from '../../../bench/report.ts';
 import { version } from '../../../exporter/util/version.ts';
 
-/** Milliseconds. An emulated node needs minutes until its services run. */
-const PATIENCE = 15 * 60_000;
-/** With VM_DIR, the image stays for the next time. */
-const folder = process.env.VM_DIR ?? mkdtempSync(join(tmpdir(), 'corosync-vm-'));
-const env = { ...process.env, VM_DIR: folder };
+/** An emulated node needs minutes to start its services. */
+const TIMEOUT_MS = 15 * 60_000;
+/** With VM_DIR, the image is kept for the next run. */
+const directory = process.env.VM_DIR ?? mkdtempSync(join(tmpdir(), 'corosync-vm-'));
+const env = { ...process.env, VM_DIR: directory };
 const rows: string[][] = [];
 
 function vm(...args: (string | number)[]): string {
@@ -22,32 +22,34 @@ function vm(...args: (string | number)[]): string {
   });
 }
 
-/** What a command prints, whatever its status. Empty while the node is off. */
-function ask(verb: 'exec' | 'get', node: number, what: string): string {
-  const args = [verb, `${node}`, what];
+/** Returns the output of a command or an HTTP request, even if it fails. Empty while the node is off. */
+function queryNode(verb: 'exec' | 'get', node: number, argument: string): string {
+  const args = [verb, `${node}`, argument];
   return spawnSync('test/fault-injection/vm/vm', args, {
     env,
     encoding: 'utf8',
   }).stdout.trim();
 }
 
-const on = (node: number, line: string) => (): string => ask('exec', node, line);
+/** The following functions create readers, which `waitForText()` polls. */
+const shellOutput = (node: number, line: string) => (): string =>
+  queryNode('exec', node, line);
 
-/** The first line of a command of the exporter, and its status. */
-const command = (node: number, args: string) => (): string =>
-  ask('exec', node, `corosync-exporter ${args}; echo "(status $?)"`)
+/** Reads the first output line and the exit status of a corosync-exporter command. */
+const cliOutput = (node: number, args: string) => (): string =>
+  queryNode('exec', node, `corosync-exporter ${args}; echo "(status $?)"`)
     .replace(/( \| .*)?(\n.*)*\n/, ' ')
     .trim();
 
-/** The command would cost a minute to start, and asks the same. */
-const mayReboot = (node: number) => (): string =>
-  JSON.parse(ask('get', node, `/api/v1/may-reboot?node=node${node}`) || '{}').reason ??
-  '';
+/** Reads the reboot decision over HTTP, because the command would take a minute to start. */
+const rebootDecision = (node: number) => (): string =>
+  JSON.parse(queryNode('get', node, `/api/v1/may-reboot?node=node${node}`) || '{}')
+    .reason ?? '';
 
-/** A section of the page, as text. */
-const page = (node: number, id: 'services' | 'changes') => (): string => {
+/** Reads a section of the status page as plain text. */
+const pageSection = (node: number, id: 'services' | 'history') => (): string => {
   const section = new RegExp(`<section id="${id}">.*?</h2>(.*?)</section>`, 's');
-  const [, html = ''] = section.exec(ask('get', node, '/')) ?? [];
+  const [, html = ''] = section.exec(queryNode('get', node, '/')) ?? [];
   return html
     .replace(/<\/(li|summary|p)>/g, '; ')
     .replace(/<[^>]*>/g, ' ')
@@ -56,9 +58,9 @@ const page = (node: number, id: 'services' | 'changes') => (): string => {
     .trim();
 };
 
-/** Waits for a text, and returns the part that matches. */
-async function until(read: () => string, expected: RegExp): Promise<string> {
-  const deadline = performance.now() + PATIENCE;
+/** Polls until the text matches, and returns the matching part. */
+async function waitForText(read: () => string, expected: RegExp): Promise<string> {
+  const deadline = performance.now() + TIMEOUT_MS;
   for (let before = ''; ; await sleep(10_000)) {
     const text = read();
     if (text !== before)
@@ -66,32 +68,41 @@ async function until(read: () => string, expected: RegExp): Promise<string> {
     before = text;
     const [found] = expected.exec(text) ?? [];
     if (found !== undefined) return found;
-    if (performance.now() > deadline) throw new Error(`Not ${expected}: ${text}`);
+    if (performance.now() > deadline)
+      throw new Error(`Expected ${expected}, but got: ${text}`);
   }
 }
 
-/** The same, as a row of the report. */
-async function says(who: string, read: () => string, expected: RegExp): Promise<void> {
-  rows.push(['', who, await until(read, expected)]);
+/** Waits for a text, and adds the matching part to the report. */
+async function recordText(
+  source: string,
+  read: () => string,
+  expected: RegExp,
+): Promise<void> {
+  rows.push(['', source, await waitForText(read, expected)]);
 }
 
-function begin(situation: string): void {
-  console.log(situation);
-  rows.push([`**${situation}**`, '', '']);
+function beginScenario(title: string): void {
+  console.log(title);
+  rows.push([`**${title}**`, '', '']);
 }
 
-async function install(): Promise<void> {
-  for (const node of [1, 2, 3]) await until(on(node, 'hostname'), /node/);
+async function setUpCluster(): Promise<void> {
+  for (const node of [1, 2, 3])
+    await waitForText(shellOutput(node, 'hostname'), /node/);
   for (const node of [1, 2])
     vm('exec', node, 'drbdadm create-md --force data 2>&1 && drbdadm up data');
-  await until(on(1, 'drbdadm cstate data'), /^Connected/);
+  await waitForText(shellOutput(1, 'drbdadm cstate data'), /^Connected/);
   vm(
     'exec',
     1,
     'drbdadm -- --clear-bitmap new-current-uuid data/0 && drbdadm primary data',
   );
   const cib = readFileSync('test/fault-injection/vm/cib.xml', 'utf8');
-  await until(on(1, 'crm_mon --one-shot | grep Online'), /node1 node2 node3/);
+  await waitForText(
+    shellOutput(1, 'crm_mon --one-shot | grep Online'),
+    /node1 node2 node3/,
+  );
   vm(
     'exec',
     1,
@@ -99,110 +110,130 @@ async function install(): Promise<void> {
   );
 }
 
-const write =
+const WRITE_DATA =
   'dd if=/dev/urandom of=/dev/drbd0 bs=4k count=16 oflag=direct status=none';
-const disk = (target: string): string =>
+const remapDisk = (target: string): string =>
   `dmsetup load data --table '0 49152 ${target}' && dmsetup resume data --noudevrules --noudevsync`;
-const isReady = /db node1 would run again/;
+const CAN_FAIL_OVER = /db running on node1 ?, can fail over/;
 
-async function drbd(): Promise<void> {
-  begin('DRBD is connected');
-  await says('page of node1', page(1, 'services'), isReady);
-  await says('`check --now` on node1', command(1, 'check --now'), /^OK.*status 0\)/);
-
-  begin('The cable of DRBD is unplugged');
-  vm('cable', 2, 2, 'down');
-  vm('exec', 1, write);
-  await says(
-    'page of node1',
-    page(1, 'services'),
-    /db node1 [^;]*left with the data of[^;]*/,
-  );
-  await says(
+async function testDrbd(): Promise<void> {
+  beginScenario('DRBD is connected');
+  await recordText('status page of node1', pageSection(1, 'services'), CAN_FAIL_OVER);
+  await recordText(
     '`check --now` on node1',
-    command(1, 'check --now'),
-    /^WARNING.*data on the other node is not up to date.*status 1\)/,
+    cliOutput(1, 'check --now'),
+    /^OK.*status 0\)/,
   );
-  await says(
-    'may node1 reboot?',
-    mayReboot(1),
-    /^data on the other node is not up to date[^.]*/,
+
+  beginScenario('The DRBD cable is unplugged');
+  vm('cable', 2, 2, 'down');
+  vm('exec', 1, WRITE_DATA);
+  await recordText(
+    'status page of node1',
+    pageSection(1, 'services'),
+    /db running on node1[^;]*would use (data from|outdated data)[^;]*/,
+  );
+  await recordText(
+    '`check --now` on node1',
+    cliOutput(1, 'check --now'),
+    /^WARNING.*not up to date \[DrbdCopyOld\].*status 1\)/,
+  );
+  await recordText(
+    'reboot decision for node1',
+    rebootDecision(1),
+    /^Do not reboot node1\..*is not up to date[^.]*/,
   );
   vm('cable', 2, 2, 'up');
-  await until(page(1, 'services'), isReady);
+  await waitForText(pageSection(1, 'services'), CAN_FAIL_OVER);
 
-  begin('The disk of node2 fails');
-  vm('exec', 2, disk('error'));
-  vm('exec', 1, write);
-  await says(
-    'page of node1',
-    page(1, 'services'),
-    /db node1 [^;]*(without data|not run again)[^;]*/,
+  beginScenario('The disk of node2 fails');
+  vm('exec', 2, remapDisk('error'));
+  vm('exec', 1, WRITE_DATA);
+  await recordText(
+    'status page of node1',
+    pageSection(1, 'services'),
+    /db running on node1[^;]*(no usable replica|cannot fail over)[^;]*/,
   );
-  await says(
+  await recordText(
     '`check --now` on node1',
-    command(1, 'check --now'),
-    /^WARNING.*data on the other node has no disk.*status 1\)/,
+    cliOutput(1, 'check --now'),
+    /^WARNING.*has lost its disk \[DrbdCopyOld\].*status 1\)/,
   );
-  await says(
-    'may node1 reboot?',
-    mayReboot(1),
-    /data on the other node has no disk[^.]*/,
+  await recordText(
+    'reboot decision for node1',
+    rebootDecision(1),
+    /^Do not reboot node1\..*has lost its disk[^.]*/,
   );
 
-  begin('The disk is back');
-  vm('exec', 2, `${disk('linear /dev/vdb 0')} && drbdadm attach data`);
-  await says('page of node1', page(1, 'services'), isReady);
-  await says('may node1 reboot?', mayReboot(1), /.*can do without node1.*/);
+  beginScenario('The disk is restored');
+  vm('exec', 2, `${remapDisk('linear /dev/vdb 0')} && drbdadm attach data`);
+  await recordText('status page of node1', pageSection(1, 'services'), CAN_FAIL_OVER);
+  await recordText(
+    'reboot decision for node1',
+    rebootDecision(1),
+    /^node1 may reboot\..*/,
+  );
 }
 
-async function watchdog(): Promise<void> {
-  begin('node1 loses the cable of Corosync, and its watchdog resets it');
-  const bootId = on(1, 'cat /proc/sys/kernel/random/boot_id');
-  const before = await until(bootId, /.+/);
+async function testWatchdog(): Promise<void> {
+  beginScenario('node1 loses its Corosync cable, and its watchdog resets it');
+  const bootId = shellOutput(1, 'cat /proc/sys/kernel/random/boot_id');
+  const before = await waitForText(bootId, /.+/);
   vm('cable', 1, 1, 'down');
-  await until(page(2, 'services'), /db node2/);
-  await until(bootId, new RegExp(`^(?!${before}).+`));
+  await waitForText(pageSection(2, 'services'), /db running on node2/);
+  await waitForText(bootId, new RegExp(`^(?!${before}).+`));
   for (const node of [2, 3])
-    await says(
-      `page of node${node}`,
-      page(node, 'changes'),
-      /node1 vanished.*fenced node1.*db started on node2/,
+    await recordText(
+      `status page of node${node}`,
+      pageSection(node, 'history'),
+      /node1 left unexpectedly.*fenced node1.*db started on node2/,
     );
 
-  begin('node1 is back');
+  beginScenario('node1 rejoins');
   vm('cable', 1, 1, 'up');
   for (const node of [1, 2, 3])
-    await says(`page of node${node}`, page(node, 'changes'), /node1 died[^;]*/);
-  await until(page(2, 'services'), /db node2 would run again/);
+    await recordText(
+      `status page of node${node}`,
+      pageSection(node, 'history'),
+      /node1 crashed[^;]*/,
+    );
+  await waitForText(pageSection(2, 'services'), /db running on node2 ?, can fail over/);
 }
 
-async function powerCut(): Promise<void> {
-  begin('All nodes lose power, and start again');
+async function testPowerCut(): Promise<void> {
+  beginScenario('All nodes lose power, and start again');
   vm('cut');
   vm('start');
   for (const node of [1, 2, 3])
-    await says(`page of node${node}`, page(node, 'changes'), /All 3 nodes died[^;]*/);
-  await says('and from before', page(3, 'changes'), /node\d fenced node1/);
+    await recordText(
+      `status page of node${node}`,
+      pageSection(node, 'history'),
+      /All 3 nodes crashed[^;]*/,
+    );
+  await recordText(
+    'earlier history on node3',
+    pageSection(3, 'history'),
+    /node\d fenced node1/,
+  );
 }
 
-// Also after an error or Ctrl-C: the machines would go on without this process.
+// The machines would outlive this process, so they are also stopped after an error or Ctrl-C.
 process.on('SIGINT', () => process.exit(1));
 process.on('exit', () => {
   spawnSync('test/fault-injection/vm/vm', ['down'], { env });
-  if (process.env.VM_DIR === undefined) rmSync(folder, { recursive: true });
+  if (process.env.VM_DIR === undefined) rmSync(directory, { recursive: true });
 });
 
 vm('image', `corosync-exporter_${version}_amd64.deb`);
 vm('up');
-await install();
-await drbd();
-await watchdog();
-await powerCut();
-const kernel = ask('exec', 1, 'uname -r');
-const module = ask('exec', 1, 'cat /sys/module/drbd/version');
+await setUpCluster();
+await testDrbd();
+await testWatchdog();
+await testPowerCut();
+const kernel = queryNode('exec', 1, 'uname -r');
+const module = queryNode('exec', 1, 'cat /sys/module/drbd/version');
 writeReport('kernels', 'Real kernels', [
-  `\`npm run drill:kernels\` installs the package in three virtual machines with Debian 12, Linux ${kernel}, Pacemaker, and sbd with the watchdog \`softdog\`. The service db needs the resource data of DRBD ${module}, which is on node1 and node2.`,
-  table(['what happens', 'who is asked', 'answer'], rows),
-  'The CPUs are emulated, so the times say nothing about real nodes. Not tried here: DRBD 9, a watchdog in hardware, sbd with a shared disk, and a disk that loses its own cache.',
+  `\`npm run test:kernels\` installs the package in three virtual machines with Debian 12, Linux ${kernel}, Pacemaker, and sbd with the watchdog \`softdog\`. The service \`db\` depends on the DRBD resource \`data\`, which DRBD ${module} replicates between node1 and node2.`,
+  table(['scenario', 'source', 'output'], rows),
+  'The CPUs are emulated, so the times say nothing about real nodes. Not tested here: DRBD 9, a hardware watchdog, sbd with a shared disk, and a disk that loses its write cache.',
 ]);

@@ -1,0 +1,128 @@
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
+import { Lab } from '../../lab/lab.ts';
+import { run, step } from './steps.ts';
+
+const CA_CERTIFICATES = '/etc/ssl/certs/ca-certificates.crt';
+
+/**
+ * Builds the unchanged Dockerfile, and runs the image against a real Corosync. The two base
+ * images are built locally, so that no container registry is needed.
+ */
+export async function testImage(): Promise<void> {
+  console.log('Container image');
+  const directory = mkdtempSync(join(tmpdir(), 'corosync-exporter-image-'));
+  const storage = [
+    '--root',
+    `${directory}/storage`,
+    '--runroot',
+    `${directory}/run`,
+    '--storage-driver',
+    'overlay',
+  ];
+  const build = (...args: string[]) =>
+    run('buildah', ...storage, 'bud', '--isolation', 'chroot', '--pull=never', ...args);
+  const podman = [
+    'podman',
+    ...storage,
+    '--cgroup-manager',
+    'cgroupfs',
+    '--events-backend',
+    'file',
+  ];
+  const lab = await Lab.up({
+    nodes: 1,
+    configure: (text) => `${text}uidgid {\n  gid: 15405\n}\n`,
+  });
+  try {
+    run(
+      'mmdebstrap',
+      '--quiet',
+      '--variant=minbase',
+      '--include=ca-certificates',
+      'bookworm',
+      `${directory}/rootfs.tar`,
+    );
+    const copyNode = `
+      mkdir -p ${directory}/node/usr/local/bin ${directory}/node/usr/local/lib/node_modules ${directory}/node/etc/ssl/certs
+      cp ${CA_CERTIFICATES} ${directory}/node/etc/ssl/certs
+      cd ${directory}/node/usr/local
+      cp ${process.execPath} bin/node
+      cp -rL "$(npm root -g)/npm" lib/node_modules
+      ln -s ../lib/node_modules/npm/bin/npm-cli.js bin/npm`;
+    run('sh', '-ec', copyNode);
+    const debian = 'docker.io/library/debian:bookworm-slim';
+    writeFileSync(`${directory}/Debian`, 'FROM scratch\nADD rootfs.tar /\n');
+    writeFileSync(
+      `${directory}/Node`,
+      `FROM ${debian}\nADD node /\nENV NODE_EXTRA_CA_CERTS=${CA_CERTIFICATES}\n`,
+    );
+    build('-t', debian, '-f', `${directory}/Debian`, directory);
+    build(
+      '-t',
+      'docker.io/library/node:24-bookworm-slim',
+      '-f',
+      `${directory}/Node`,
+      directory,
+    );
+    build(
+      '--network',
+      'host',
+      '--format',
+      'docker',
+      '-t',
+      'corosync-exporter',
+      resolve('.'),
+    );
+
+    const hardeningFlags = [
+      '--read-only',
+      '--cap-drop=ALL',
+      '--security-opt=no-new-privileges',
+    ];
+    const hostFlags = [
+      '--pull=never',
+      '--runtime=runc',
+      '--ulimit=nofile=20000:20000',
+      '--ulimit=nproc=1000:1000',
+    ];
+    // The helper writes an empty status when Pacemaker is not responding.
+    mkdirSync(`${directory}/pacemaker`);
+    writeFileSync(`${directory}/pacemaker/status.xml`, '');
+    const volume = `--volume=${directory}/pacemaker:/run/corosync-exporter:ro`;
+    const flags = [
+      '--network=host',
+      '--ipc=host',
+      volume,
+      ...hardeningFlags,
+      ...hostFlags,
+      'corosync-exporter',
+    ];
+    // Runs the container in the network namespace of a node, with the shared memory of its Corosync.
+    const share = [
+      'unshare',
+      '--mount',
+      'sh',
+      '-c',
+      'mount --bind "$0" /dev/shm && exec "$@"',
+      lab.sharedMemory,
+    ];
+    const node = [`--net=/run/netns/${lab.node(1).namespace}`, ...share];
+    await step("the container reads the host's Corosync and the helper's files", () => {
+      const metrics = run(
+        'nsenter',
+        ...node,
+        ...podman,
+        'run',
+        '--rm',
+        ...flags,
+        '--once',
+      );
+      return /^corosync_up 1$/m.test(metrics) && /^pacemaker_up 0$/m.test(metrics);
+    });
+  } finally {
+    await lab.down();
+    rmSync(directory, { recursive: true, force: true });
+  }
+}

@@ -1,0 +1,123 @@
+import { type ChildProcess, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { basename, join } from 'node:path';
+import { run, step } from './steps.ts';
+
+/** A Debian system in a directory, booted by systemd-nspawn as an unprivileged container. */
+export class Machine {
+  readonly root = mkdtempSync(join(tmpdir(), 'corosync-exporter-debian-'));
+  #nspawn: ChildProcess | undefined;
+  #initPid = '';
+  readonly #cgroups = ['', 'systemd/', 'unified/']
+    .map((hierarchy) => `/sys/fs/cgroup/${hierarchy}`)
+    .filter((directory) => existsSync(`${directory}cgroup.procs`))
+    .map((directory) => directory + basename(this.root));
+
+  /** Installs a Debian release with extra packages, or copies a machine that is shut down. */
+  constructor(suite: string | Machine, extraPackages = '') {
+    if (suite instanceof Machine) {
+      run('cp', '--archive', `${suite.root}/.`, this.root);
+      return;
+    }
+    const packages = `ca-certificates,systemd,systemd-sysv,dbus,procps,curl,adduser,corosync,nodejs,libstdc++6,${extraPackages}`;
+    // Uses only the main archive, because the update archives of old releases are incomplete.
+    const [mirror] = run(
+      'apt-get',
+      'indextargets',
+      '--format',
+      '$(REPO_URI)',
+      'Origin: Debian',
+    ).split('\n');
+    const flags = [
+      '--quiet',
+      '--variant=minbase',
+      '--mode=root',
+      `--include=${packages}`,
+    ];
+    try {
+      run('mmdebstrap', ...flags, suite, this.root, `deb ${mirror} ${suite} main`);
+    } catch (error) {
+      rmSync(this.root, { recursive: true });
+      throw error;
+    }
+  }
+
+  async boot(): Promise<void> {
+    const flags = ['--register=no', '--keep-unit', '--private-network', '--boot'];
+    const users = ['--private-users=pick', '--private-users-ownership=map'];
+    // Each machine needs new cgroups, because those of an earlier one belong to other user IDs.
+    const enter =
+      'for group; do mkdir "$group" && echo $$ >"$group/cgroup.procs"; done';
+    const nspawn = `exec systemd-nspawn -D ${this.root} ${[...flags, ...users].join(' ')}`;
+    this.#nspawn = spawn('sh', ['-c', `${enter}; ${nspawn}`, 'sh', ...this.#cgroups], {
+      stdio: 'ignore',
+    });
+    await step('the machine boots', () => {
+      const { pid } = this.#nspawn as ChildProcess;
+      this.#initPid = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').trim();
+      return (
+        this.sh('systemctl is-system-running || true').match(/running|degraded/) !==
+        null
+      );
+    });
+  }
+
+  /** Runs a shell command in the booted machine, and returns its output. Throws if it fails. */
+  sh(command: string): string {
+    const environment = [
+      'env',
+      '-i',
+      'PATH=/usr/sbin:/usr/bin:/sbin:/bin',
+      'DEBIAN_FRONTEND=noninteractive',
+    ];
+    return this.#enter(
+      '-m',
+      '-u',
+      '-i',
+      '-n',
+      '-p',
+      '-C',
+      '--',
+      ...environment,
+      'sh',
+      '-c',
+      command,
+    );
+  }
+
+  /**
+   * Disables user namespaces, as Debian's hardening-runtime and Red Hat's STIG profile do.
+   * The limit applies only inside the machine.
+   */
+  forbidUserNamespaces(): void {
+    this.#enter('--', 'sh', '-c', 'echo 0 > /proc/sys/user/max_user_namespaces');
+  }
+
+  /** Connects two running machines with a veth pair. They get 10.0.0.1 and 10.0.0.2. */
+  connect(other: Machine): void {
+    const peer = ['peer', 'name', 'eth0', 'netns', other.#initPid];
+    run('ip', 'link', 'add', 'eth0', 'netns', this.#initPid, 'type', 'veth', ...peer);
+    this.sh('ip address add 10.0.0.1/24 dev eth0; ip link set eth0 up');
+    other.sh('ip address add 10.0.0.2/24 dev eth0; ip link set eth0 up');
+  }
+
+  #enter(...args: string[]): string {
+    return run('nsenter', '-t', this.#initPid, '-U', '-S', '0', '-G', '0', ...args);
+  }
+
+  async shutDown(): Promise<void> {
+    if (this.#nspawn?.exitCode === null) {
+      const exited = once(this.#nspawn, 'exit');
+      this.#nspawn.kill('SIGTERM');
+      await exited;
+      run('find', ...this.#cgroups, '-depth', '-type', 'd', '-delete');
+    }
+  }
+
+  async destroy(): Promise<void> {
+    await this.shutDown();
+    rmSync(this.root, { recursive: true });
+  }
+}

@@ -1,0 +1,34 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
+import { run, step } from './steps.ts';
+
+/** Installs the npm package outside the checkout, from the npm tarball and from git. */
+export async function testNpmPackage(): Promise<void> {
+  const directory = mkdtempSync(join(tmpdir(), 'corosync-exporter-npm-'));
+  try {
+    const file = run('npm', 'pack', '--silent', '--pack-destination', directory)
+      .trim()
+      .split('\n')
+      .at(-1);
+    for (const source of [`${directory}/${file}`, `git+file://${resolve('.')}`]) {
+      console.log(`npm install ${source}`);
+      run('npm', 'install', '--silent', '--prefix', directory, source);
+      const program = `${directory}/node_modules/.bin/corosync-exporter`;
+      await step('the demo runs', () =>
+        run(program, '--demo', '--once').includes('\ncorosync_up 1\n'),
+      );
+      writeFileSync(
+        `${directory}/use.mjs`,
+        "import { Quorum } from 'corosync-exporter'; console.log(typeof Quorum.connect);",
+      );
+      await step(
+        'the library can be imported',
+        () => run('node', `${directory}/use.mjs`) === 'function\n',
+      );
+      run('npm', 'uninstall', '--silent', '--prefix', directory, 'corosync-exporter');
+    }
+  } finally {
+    rmSync(directory, { recursive: true });
+  }
+}
