@@ -129,6 +129,13 @@ async function measureQuorumFault(
   };
 }
 
+/** A refused connection would let Prometheus notice a power loss sooner than in reality. */
+async function assertScrapesTimeOut({ prometheus }: NotifyingCluster): Promise<void> {
+  const timeouts = await prometheus.query('up == 0 and scrape_duration_seconds > 9');
+  if (timeouts.length !== 2)
+    throw new Error('The scrapes of the nodes without power did not time out');
+}
+
 const createPowerLossScenario = (phaseSeconds: number): Scenario<Measurement> =>
   createScenario(
     `quorum: two of three nodes lose power, ${phaseSeconds} s after a scrape`,
@@ -143,7 +150,10 @@ const createPowerLossScenario = (phaseSeconds: number): Scenario<Measurement> =>
         forbiddenAlert: NODE_WITHOUT_QUORUM,
         isQuoted: phaseSeconds === 0,
         inject: () => cutPower(cluster.site, 2, 3),
-        repair: () => boot(cluster.site, 2, 3),
+        async repair() {
+          await assertScrapesTimeOut(cluster);
+          await boot(cluster.site, 2, 3);
+        },
       }),
   );
 
