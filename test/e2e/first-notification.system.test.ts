@@ -16,7 +16,6 @@ beforeAll(async () => {
   await Exporter.onAll(lab);
   alertmanager = new Alertmanager(lab);
   prometheus = new Prometheus(lab, { interval: '5s' });
-  await expect.poll(() => prometheus.query('corosync_up == 1')).toHaveLength(3);
 });
 afterAll(() => lab?.down());
 
@@ -28,6 +27,7 @@ async function waitForDelivery(alert: string): Promise<DeliveredAlert> {
 }
 
 test('the test alert of the installation guide reaches the receiver', async () => {
+  await expect.poll(() => prometheus.query('corosync_up == 1')).toHaveLength(3);
   const guide = readFileSync('docs/install.md', 'utf8');
   const [, rules = ''] = /alerts-test.yml <<'END'\n(.*?) {4}END/s.exec(guide) ?? [];
   writeFileSync(join(prometheus.configDirectory, 'alerts-test.yml'), rules);
@@ -38,6 +38,7 @@ test('the test alert of the installation guide reaches the receiver', async () =
 });
 
 test('an isolated node is notified as CorosyncNodeWithoutQuorum, not as a loss of quorum', async () => {
+  await expect.poll(() => prometheus.query('corosync_up == 1')).toHaveLength(3);
   lab.partition([1, 2], [3]);
 
   const alert = await waitForDelivery('CorosyncNodeWithoutQuorum');
