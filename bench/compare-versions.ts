@@ -15,8 +15,7 @@ import { table, writeReport } from './report.ts';
 import { getCurrentVersion, type Version } from './versions.ts';
 
 const WARM_UP_SCRAPES = 50;
-/** A run lasts a minute, which is the period of the helper's most expensive check. */
-const SCRAPES = 120;
+const SCRAPES = 80;
 /** The pause after each scrape. Two exporters take turns, so each waits twice as long. */
 const PAUSE_MS = 250;
 const SETTLE_TIMEOUT_MS = 300_000;
@@ -51,7 +50,9 @@ export async function compareVersions(baseline: Version): Promise<void> {
   try {
     await startServices(lab);
     // The third node is not measured, but the others need its reports.
-    await startInstance(lab, 1, getCurrentVersion());
+    const observer = await startInstance(lab, 1, getCurrentVersion());
+    // The predictions change while the resources start.
+    await waitUntilIdle(lab, observer, 'nginx', 45_000);
     results.set('3 nodes', await measureOnBothNodes(lab, versions, 'nginx'));
     await addRunningResources(lab, 1_000);
     results.set(
@@ -122,10 +123,11 @@ async function waitUntilIdle(
   lab: Lab,
   { nodeid }: Instance,
   resource: string,
+  quietMs = 5_000,
 ): Promise<void> {
   const isIdle = async (): Promise<boolean> => {
     const file = statSync(getPredictionFile(lab, nodeid), { throwIfNoEntry: false });
-    if (!file?.size || Date.now() - file.mtimeMs < 5_000) return false;
+    if (!file?.size || Date.now() - file.mtimeMs < quietMs) return false;
     const metrics = await fetchMetrics(lab, nodeid);
     return /^pacemaker_up 1$/m.test(metrics) && metrics.includes(`"${resource}"`);
   };
@@ -212,7 +214,7 @@ function writeComparison(
     'All threads, including garbage collection and the work between scrapes. A scrape after a pause of 15 seconds costs more, because the CPU caches are cold.',
     tabulate('exporterMsPerScrape', 2),
     '## Helper: CPU time per 15 seconds (ms)',
-    'pacemaker-status, its crm_mon and the commands that it runs. Their cost does not depend on scrapes. A run covers only one period of their checks, and commands are counted in steps of 10 ms, so these numbers are rough. The prediction that is repeated every ten minutes is not included.',
+    'pacemaker-status, its crm_mon and the commands that it runs. Their cost does not depend on scrapes. A run covers only a few of their liveness checks, and commands are counted in steps of 10 ms, so these numbers are rough. The prediction that is repeated every ten minutes is not included.',
     tabulate('helperMsPer15Seconds', 1),
     '## Series per scrape',
     tabulate('series', 0),

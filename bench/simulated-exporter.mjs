@@ -19,7 +19,7 @@ const load = (path) => import(new URL(path, pathToFileURL(main)));
 const isLegacy = !existsSync(join(main, '../monitor'));
 const modules = await (isLegacy ? loadLegacyModules(load) : loadModules());
 modules
-  .createWebServer(nodeCount > 0 ? createExporterApp() : createConstantApp())
+  .createWebServer(nodeCount > 0 ? await createExporterApp() : createConstantApp())
   .listen(port);
 
 async function loadModules() {
