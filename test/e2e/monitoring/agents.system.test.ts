@@ -54,7 +54,11 @@ const reporting = (code: number, checkId: string) => ({
 
 test('an NRPE agent runs the check as docs/monitoring.md configures it', async () => {
   for (const { nodeid } of lab.nodes) {
-    const ok = { code: 0, title: 'OK - no firing alerts', isLate: false };
+    const ok = {
+      code: 0,
+      title: 'OK - no firing alerts (evaluated without the service)',
+      isLate: false,
+    };
     await expect.poll(() => queryAgent(nodeid)).toEqual(ok);
   }
 
