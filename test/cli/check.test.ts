@@ -186,6 +186,13 @@ describe('check NODE', () => {
     );
   });
 
+  test('names a problem of a service on that node, even without a node label', () => {
+    const pacemaker = buildPacemaker([resource('mail', ['node2'], { managed: false })]);
+    const state = buildCluster({ pacemaker });
+    expect(checkNow(state, 'node2').output).toContain('PacemakerUnattended mail');
+    expect(checkNow(state, 'node3').output).not.toContain('mail');
+  });
+
   test('reports a failed resource for the node that runs it', () => {
     const pacemaker = buildPacemaker([resource('mail', ['node2'], { failed: true })]);
     const state = buildCluster({ pacemaker });

@@ -66,10 +66,10 @@ section li:first-child { border: 0 }
 #history small { display: inline; margin-left: 6px }
 #history ol { margin: 0 0 8px 14px }
 #history li { border: 0; padding: 1px 0 }
-#services details ul { display: grid; gap: 4px 16px; grid-template-columns: repeat(auto-fill, minmax(14em, 1fr)) }
+#services details ul { display: grid; gap: 4px 16px; grid-template-columns: repeat(auto-fill, minmax(20em, 1fr)) }
 #services details li { border: 0; display: block; padding: 0 }
 #services details :is(div, small) { display: inline }
-#services details :is(.good, .status small, code) { display: none }
+#services details :is(.status small, code) { display: none }
 summary { color: var(--muted); cursor: pointer; padding: 5px 0 }
 li time { color: var(--muted) }
 footer { margin: 16px 2px }

@@ -31,7 +31,7 @@ function renderRow(service: Service): Html {
     reason &&
     html`<small>${reason}</small>${level !== 'off' && command && html`<code>${command}</code>`}`;
   return html`<li><div><b>${formatList(names)}</b>${isGroup && html` <small>${formatList(members)}</small>`}</div>
-<div class="status">${location}<span class="${level}">${location && text && ', '}${text}</span>${explanation}</div></li>`;
+<div class="status">${location}${location && text && ', '}<span class="${level}">${text}</span>${explanation}</div></li>`;
 }
 
 /** Returns a phrase such as "running on node1". It is empty for a stopped service. */

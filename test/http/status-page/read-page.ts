@@ -17,7 +17,6 @@ export interface PageText {
 
 const toText = (markup = ''): string =>
   markup
-    .replace(/<span class="\w+">(?=, )/g, '')
     .replace(/<[^>]+>/g, ' ')
     .replace(/&#(\d+);/g, (_, code) => String.fromCharCode(code))
     .replace(/\s+/g, ' ')
