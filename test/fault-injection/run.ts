@@ -4,7 +4,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { table, writeReport } from '../../bench/report.ts';
 import { until } from '../lab/processes.ts';
-import { matchesAlertName } from '../lab/prometheus.ts';
+import { formatAlertName, matchesAlertName } from '../lab/prometheus.ts';
 import { findCheckId, findTextDefects, formatAlertText } from './alert-text.ts';
 import { corosyncFaults } from './corosync-faults.ts';
 import type { Fault } from './fault.ts';
@@ -174,7 +174,10 @@ function printOutcome(
   const lines = [
     ...formatFiringTimes(outcome),
     `resolved after ${outcome.resolvedAfterSeconds} s`,
-    ...new Set(recorder.alerts.map(formatAlertText)),
+    // The last text of each alert.
+    ...new Map(
+      recorder.alerts.map((alert) => [formatAlertName(alert), formatAlertText(alert)]),
+    ).values(),
     ...outcome.failures.map((failure) => `FAILED ${failure}`),
     ...(outcome.failures.length > 0 ? [`logs: ${saveLogs(site)}`] : []),
   ];
