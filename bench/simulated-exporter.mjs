@@ -33,7 +33,7 @@ async function loadModules() {
     createPacemakerReader: (directory) =>
       new PacemakerReader(openHelperOutput(directory)),
     createMonitor: (corosync, readers) =>
-      new ClusterMonitor({ corosync, sources: readers, join: true }),
+      new ClusterMonitor({ corosync, readers, joinsGroups: true }),
   };
 }
 

@@ -19,7 +19,7 @@ const CHECK_REQUEST_TIMEOUT_MS = 4_000;
  * One-shot commands do not join the exporters' CPG group, because each join would increase
  * the counters of the running exporters.
  */
-const ONE_SHOT = { join: false } as const;
+const ONE_SHOT = { joinsGroups: false } as const;
 
 type Action = (config: Config, commandLine: CommandLine) => Promise<void>;
 

@@ -11,9 +11,9 @@ export async function createMonitor(
   extraOptions: Partial<MonitorOptions> = {},
 ): Promise<ClusterMonitor> {
   const options = {
-    interval: config['dispatch.interval'],
-    join: config['cpg.join'],
-    stats: config['collector.stats'],
+    dispatchIntervalMs: config['dispatch.interval'],
+    joinsGroups: config['cpg.join'],
+    statsPattern: config['collector.stats'],
     settings: {
       overrides: config.overrides,
       selectsAttributes: config['pacemaker.attributes'] !== undefined,
@@ -24,7 +24,7 @@ export async function createMonitor(
   checkLibraries();
   const monitor: ClusterMonitor = new ClusterMonitor({
     corosync: nativeClient,
-    sources: createReaders({
+    readers: createReaders({
       attributes: config['pacemaker.attributes'],
       // Pacemaker deletes a failure as soon as it has fenced the node for it, so every
       // status update is read, even between scrapes.
@@ -39,10 +39,10 @@ export async function createMonitor(
 async function createDemoMonitor(
   options: Omit<MonitorOptions, 'corosync'>,
 ): Promise<ClusterMonitor> {
-  const { createDemo, playScenario } = await import('../demo/scenario.ts');
+  const { createDemoCorosync, playScenario } = await import('../demo/scenario.ts');
   const { createDemoPacemaker } = await import('../demo/simulated-pacemaker.ts');
-  const corosync = createDemo();
+  const corosync = createDemoCorosync();
   void playScenario(corosync);
-  const sources = [createDemoPacemaker(() => corosync.members)];
-  return new ClusterMonitor({ corosync, sources, simulated: true, ...options });
+  const readers = [createDemoPacemaker(() => corosync.members)];
+  return new ClusterMonitor({ corosync, readers, simulated: true, ...options });
 }

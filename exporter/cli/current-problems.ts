@@ -12,7 +12,7 @@ import { needsAction, type Problem } from '../model/problem.ts';
  */
 export function listCurrentProblems(state: ClusterState): readonly Problem[] {
   const problems = listProblems(state);
-  if (state.peers !== undefined) return problems;
+  if (state.peerGroupStats !== undefined) return problems;
   const localNames = findNodeAliases(state, describeResourceManagers(state));
   return problems.filter(
     (problem) =>

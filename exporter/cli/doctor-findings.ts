@@ -4,7 +4,7 @@ import { networkInterfaces } from 'node:os';
 import { CorosyncExporterUnusedOverride } from '../health/checks.ts';
 import { groupIntoMessages } from '../health/messages.ts';
 import type { ClusterState } from '../health/state.ts';
-import { type CorosyncOutage, outages } from '../model/event.ts';
+import { COROSYNC_OUTAGES, type CorosyncOutage } from '../model/event.ts';
 import { listCurrentProblems } from './current-problems.ts';
 
 /** The name of the exporter's systemd unit, user and group. */
@@ -27,12 +27,12 @@ const FAILING_CHECK_IDS: ReadonlySet<string> = new Set([
 /** Lists what `doctor` reports about a snapshot: access to each component, and its problems. */
 export function diagnoseCluster(state: ClusterState): readonly Finding[] {
   const failedCalls = listFailedCalls(state);
-  if (state.problem !== undefined) {
+  if (state.outage !== undefined) {
     const details = [
-      ...suggestCommands(state.problem),
+      ...suggestCommands(state.outage),
       ...failedCalls.map(({ text }) => `# ${text}`),
     ];
-    const text = `CorosyncDown: ${outages[state.problem].title}`;
+    const text = `CorosyncDown: ${COROSYNC_OUTAGES[state.outage].title}`;
     return [{ level: 'FAIL', text, details }];
   }
   const readings = {
@@ -55,9 +55,9 @@ export function diagnoseCluster(state: ClusterState): readonly Finding[] {
 }
 
 function listFailedCalls({
-  services,
+  connectionStats,
 }: ClusterState): readonly { code: string; text: string }[] {
-  return Object.values(services).flatMap(({ callErrors }) =>
+  return Object.values(connectionStats).flatMap(({ callErrors }) =>
     Object.entries(callErrors).flatMap(([call, codes]) =>
       Object.keys(codes).map((code) => ({ code, text: `${call} returned ${code}` })),
     ),

@@ -29,7 +29,7 @@ const RETRY_INTERVAL_MS = 250;
  */
 export async function runDoctor(config: Config): Promise<void> {
   const user = checkUser();
-  const monitor = await createMonitor(config, false, { join: false });
+  const monitor = await createMonitor(config, false, { joinsGroups: false });
   const findings = [
     user,
     ...diagnoseCluster(await monitor.read()),

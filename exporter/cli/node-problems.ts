@@ -20,9 +20,10 @@ export function createNodeFilter(
   );
   const downLinks = listNodePairLinks(state)
     .filter(
-      ({ from, to, isInside }) => isInside && (isNode(from.name) || isNode(to.name)),
+      ({ from, to, isInLocalPartition }) =>
+        isInLocalPartition && (isNode(from.name) || isNode(to.name)),
     )
-    .flatMap(({ down = [] }) => down.map(String));
+    .flatMap(({ downLinks = [] }) => downLinks.map(String));
 
   return (problem) => {
     const { check, labels, owners = [] } = problem;

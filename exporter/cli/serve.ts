@@ -35,9 +35,9 @@ export async function serve(config: Config, demo: boolean): Promise<void> {
   const alertStore =
     history && stateDirectory ? new AlertStore(stateDirectory) : undefined;
   const monitor = await createMonitor(config, demo, {
-    onChange: logEvent,
-    memory: history,
-    judge: new AlertTracker(alertStore),
+    onEvent: logEvent,
+    historyStore: history,
+    alertTracker: new AlertTracker(alertStore),
   });
   const app = createApp(monitor, {
     ...web,
@@ -73,7 +73,7 @@ async function openHistory(directory: string): Promise<HistoryStore | undefined>
 function exitOnSignal(history: HistoryStore | undefined): void {
   for (const signal of ['SIGTERM', 'SIGINT'] as const) {
     process.once(signal, async () => {
-      await Promise.race([history?.end(), sleep(HISTORY_CLOSE_TIMEOUT_MS)]);
+      await Promise.race([history?.recordExit(), sleep(HISTORY_CLOSE_TIMEOUT_MS)]);
       // process.exit() would wait for a call that a frozen Corosync never answers.
       exitImmediately(0);
     });

@@ -65,12 +65,12 @@ export interface CollectorReport<State> {
   /** Events for the history, in any order. */
   readonly events?: readonly ServiceEvent[] | undefined;
   /** For each online node, by its Corosync ID: the services that run only there. */
-  readonly places?: readonly {
+  readonly servicesByNode?: readonly {
     readonly id?: number | undefined;
     readonly services: readonly string[];
   }[];
   /** The local resources that could not fail over now. Undefined if that is unknown. */
-  readonly notReady?: readonly string[] | undefined;
+  readonly blockedResources?: readonly string[] | undefined;
   /** Why the resources in `notReady` could not fail over. */
-  readonly losses?: readonly FailoverBlocker[] | undefined;
+  readonly failoverBlockers?: readonly FailoverBlocker[] | undefined;
 }

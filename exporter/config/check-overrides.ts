@@ -27,10 +27,19 @@ export function parseOverrides({
     ? [{ checkId, subject } satisfies CheckSelector]
     : parseLegacyKey(key);
   if (selectors.length === 0) throw error(explainUnknownCheck(checkId));
+  if (subject !== undefined && isClusterWide(checkId))
+    throw error(
+      `this check concerns the whole cluster. Write ${checkId} without a name`,
+    );
   const forSeconds = value === 'never' ? Infinity : parseDurationMs(`${value}`) / 1000;
   if (Number.isNaN(forSeconds))
     throw error(`write a duration such as 20m, or never, not ${JSON.stringify(value)}`);
   return selectors.map((selector) => ({ key, selector, forSeconds }));
+}
+
+function isClusterWide(checkId: string): boolean {
+  const variants = allChecks.filter(({ id }) => id === checkId);
+  return variants.length > 0 && variants.every(({ labels }) => labels.length === 0);
 }
 
 function explainUnknownCheck(name: string): string {

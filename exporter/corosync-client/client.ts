@@ -34,18 +34,21 @@ export interface CorosyncClient extends CorosyncFiles {
    * Waits for events. Resolves to true when one of the descriptors is readable, or to false
    * after the timeout.
    */
-  readable(descriptors: readonly number[], timeoutMs: number): Promise<boolean>;
+  waitUntilReadable(
+    descriptors: readonly number[],
+    timeoutMs: number,
+  ): Promise<boolean>;
 }
 
 /** Access to the files that the local Corosync depends on. */
 export interface CorosyncFiles {
   /** Whether Corosync can write to its state directory. Undefined if that is unknown. */
-  canWrite(stateDir: string): Promise<boolean | undefined>;
+  isStateDirWritable(stateDir: string): Promise<boolean | undefined>;
   /** Reads corosync.conf. Resolves to undefined if the exporter cannot read the file. */
-  readFile(): Promise<string | undefined>;
+  readConfigFile(): Promise<string | undefined>;
   /**
    * Lists what else would change at the next restart: `certificates` of the quorum device,
    * or the `drbd` kernel module.
    */
-  unreadFiles(): Promise<readonly string[]>;
+  findChangedFiles(): Promise<readonly string[]>;
 }

@@ -18,7 +18,7 @@ export type ConnectionName = (typeof connectionNames)[number];
 export interface ConnectionsState {
   /** The connections that are open now. */
   readonly connected: readonly ConnectionName[];
-  readonly services: Readonly<Record<ConnectionName, ConnectionStats>>;
+  readonly connectionStats: Readonly<Record<ConnectionName, ConnectionStats>>;
 }
 
 /** Counters for the connection to one Corosync service, since the exporter started. */

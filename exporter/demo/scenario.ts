@@ -30,7 +30,7 @@ const PHASES: readonly Phase[] = [
 ];
 
 /** Creates the simulated Corosync of `--demo`: node1 in a healthy cluster of five nodes. */
-export function createDemo(): SimulatedCorosync {
+export function createDemoCorosync(): SimulatedCorosync {
   const corosync = new SimulatedCorosync(LOCAL_NODE_ID);
   corosync.configure({
     'totem.cluster_name': 'demo',
@@ -40,9 +40,9 @@ export function createDemo(): SimulatedCorosync {
     'runtime.config.totem.token': 3000,
     'runtime.config.totem.knet_pmtud_interval': 30,
     'runtime.services.cfg.4.tx': 0,
-    ...Object.assign({}, ...NODE_IDS.map(nodeKeys)),
+    ...Object.assign({}, ...NODE_IDS.map(buildNodeKeys)),
   });
-  corosync.count({
+  corosync.setStats({
     'stats.srp.operational_token_lost': 0,
     'stats.srp.mcast_retx': 0,
     'stats.srp.consensus_timeouts': 0,
@@ -68,7 +68,7 @@ export async function playScenario(corosync: SimulatedCorosync): Promise<never> 
 }
 
 /** Returns the cmap keys that describe a node of the demo cluster. */
-export function nodeKeys(id: number): Record<string, string | number> {
+export function buildNodeKeys(id: number): Record<string, string | number> {
   const prefix = `nodelist.node.${id - 1}`;
   const addresses = LINK_NUMBERS.map((number) => `192.0.2.${10 * number + id}`);
   return {
@@ -125,7 +125,7 @@ export function setLink(
   const before = corosync.statistics.get(`${prefix}.connected`);
   if (before === Number(connected)) return;
   const downCount = Number(corosync.statistics.get(`${prefix}.down_count`) ?? 0);
-  corosync.count({
+  corosync.setStats({
     [`${prefix}.connected`]: Number(connected),
     [`${prefix}.down_count`]: connected ? downCount : downCount + 1,
     [`${prefix}.latency_ave`]: 200,

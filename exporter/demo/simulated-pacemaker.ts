@@ -24,7 +24,7 @@ export function simulateHelperOutput(members: () => readonly number[]): HelperOu
       reasons: '',
       losses: FAILOVER_BLOCKERS_XML,
     };
-    return { text: `${texts[name]}<!-- ${online.join()} -->`, age: 0 };
+    return { text: `${texts[name]}<!-- ${online.join()} -->`, ageMs: 0 };
   };
 }
 

@@ -4,7 +4,7 @@ import { type LegacySelector, matchesLegacySelector } from './legacy-phrases.ts'
 /** Selects the results of one check, optionally only those for one node or resource. */
 export interface CheckSelector {
   readonly checkId: string;
-  /** The value of one of the check's labels. */
+  /** The value of one of the check's labels, other than `node_id`. */
   readonly subject?: string | undefined;
 }
 
@@ -46,10 +46,10 @@ export function applyOverrides(
 function matches(selector: CheckOverride['selector'], problem: Problem): boolean {
   if (!('checkId' in selector)) return matchesLegacySelector(selector, problem);
   const { checkId, subject } = selector;
-  return (
-    checkId === problem.check.id &&
-    (subject === undefined || Object.values(problem.labels).includes(subject))
-  );
+  if (checkId !== problem.check.id) return false;
+  // A node ID could be mistaken for the number of a link or volume.
+  const { node_id: _, ...labels } = problem.labels;
+  return subject === undefined || Object.values(labels).includes(subject);
 }
 
 const getSpecificity = ({ selector }: CheckOverride): number =>

@@ -46,7 +46,7 @@ function mapNamesToExporters(state: ClusterState): ReadonlyMap<string, number> {
   ];
   const exporterIds = new Map<string, number>();
   for (const { id, name } of nodes)
-    if (id !== undefined && (id === state.localId || id in state.views))
+    if (id !== undefined && (id === state.localId || id in state.peerReports))
       exporterIds.set(name, id);
   return exporterIds;
 }

@@ -91,7 +91,7 @@ function refuseForProblems(
 
 /** A resource may be moving, and it is not yet known whether it starts on its target. */
 const refuseDuringTransition = ({ pacemaker }: ClusterState): string | undefined =>
-  getReadingValue(pacemaker)?.settling
+  getReadingValue(pacemaker)?.isSimulationPending
     ? 'Pacemaker has just changed, and the failover simulation is still running. Try again in 10 s.'
     : undefined;
 

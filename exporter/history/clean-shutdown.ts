@@ -2,7 +2,7 @@ import { type CpgEvent, CpgReason } from '../../src/index.ts';
 import type { RingEntry, RingListener } from '../model/ring.ts';
 import { type DeadlineTask, TIMED_OUT, withDeadline } from '../util/deadline.ts';
 import type { EventHistory } from './history.ts';
-import type { Departure } from './membership-record.ts';
+import type { DepartureReport } from './membership-record.ts';
 
 /** A node that leaves within this time after its exporter left the group was shut down. */
 const SHUTDOWN_WINDOW_MS = 60_000;
@@ -57,7 +57,7 @@ export class CleanShutdownDetector implements RingListener {
     const shutdownCount = (result === TIMED_OUT ? lastCount : result) ?? 0;
     for (const ring of rings) {
       const left = this.#classifyDepartures(ring, shutdownCount);
-      this.#history.enter({ ...ring, stops: shutdownCount, left });
+      this.#history.recordMembership({ ...ring, shutdownCount, departures: left });
     }
   }
 
@@ -65,7 +65,7 @@ export class CleanShutdownDetector implements RingListener {
   #classifyDepartures(
     ring: RingEntry,
     shutdownCount: number,
-  ): Record<number, Departure> {
+  ): Record<number, DepartureReport> {
     const previous = this.#history.currentMembership;
     const announcements = shutdownCount - (previous?.shutdownCount ?? shutdownCount);
     const gone = previous?.members.filter((id) => !ring.members.includes(id)) ?? [];
@@ -73,11 +73,11 @@ export class CleanShutdownDetector implements RingListener {
     gone.sort(
       (a, b) => Number(this.#hasExporterLeft(b)) - Number(this.#hasExporterLeft(a)),
     );
-    const departures: Record<number, Departure> = {};
+    const departures: Record<number, DepartureReport> = {};
     for (const [index, id] of gone.entries()) {
       const exporterSignal = this.#hasExporterLeft(id) ? 'exporter' : undefined;
       departures[id] = {
-        goodbye: index < announcements ? 'corosync' : exporterSignal,
+        shutdownSignal: index < announcements ? 'corosync' : exporterSignal,
         services: this.#history.getNodeServices(id),
       };
     }

@@ -15,7 +15,7 @@ import { type DerivedEvents, deriveEvents } from './derive-events.ts';
 import { EventLog, isSharedWithPeers } from './event-log.ts';
 import { getEventsForLegacyPeers, isLegacyPeer } from './legacy-departures.ts';
 import { parseHistorySync, serializeHistorySync } from './legacy-sync-format.ts';
-import { MembershipLog, type RingEntry } from './membership-log.ts';
+import { type MembershipChange, MembershipLog } from './membership-log.ts';
 import type { MembershipRecord } from './membership-record.ts';
 import { getRingSequence } from './ring-position.ts';
 import { HistoryStore } from './store.ts';
@@ -50,11 +50,11 @@ export interface RecordedMembership {
 /** How often and how recently one node has left the cluster without a clean shutdown. */
 export interface NodeFailureStats {
   /** The number of failures since the exporter started. */
-  readonly losses: number;
+  readonly failures: number;
   /** When the last failure happened, in milliseconds since the epoch. */
-  readonly lastLoss?: number;
+  readonly lastFailureAt?: number;
   /** Seconds since the last failure was detected. */
-  readonly lossAge?: number;
+  readonly failureAgeSeconds?: number;
 }
 
 /**
@@ -63,14 +63,14 @@ export interface NodeFailureStats {
  */
 export class EventHistory {
   /** Looks up the name of a node. */
-  readonly nodeOf: (id: number) => Node;
+  readonly resolveNode: (id: number) => Node;
   readonly #onEvent: (event: ClusterEvent) => void;
   readonly #store: HistoryStore;
   readonly #eventLog: EventLog;
   readonly #membershipLog: MembershipLog;
   #localNodeId: number | undefined;
   /** Memberships that were reported before the local node ID was known. */
-  readonly #pendingEntries: RingEntry[] = [];
+  readonly #pendingEntries: MembershipChange[] = [];
   /** Derived events that have been logged, by this process or an earlier one. */
   readonly #loggedKeys: Set<string>;
   /** Node failures that have been counted, by this process or an earlier one. */
@@ -82,12 +82,12 @@ export class EventHistory {
    */
   #waitForPeersUntil = performance.now() + PEER_WAIT_MS;
   readonly #deriveCached = memoizeLast((_cacheKey: string) =>
-    deriveEvents(this.#store.records, this.nodeOf),
+    deriveEvents(this.#store.records, this.resolveNode),
   );
   readonly #buildTimelineCached = memoizeLast(
     (derived: DerivedEvents, _eventsVersion: number) => {
       const { events, currentRecord } = this.#store;
-      const localNode = currentRecord && this.nodeOf(currentRecord.nodeId);
+      const localNode = currentRecord && this.resolveNode(currentRecord.nodeId);
       return buildTimeline(derived, events, localNode);
     },
   );
@@ -97,7 +97,7 @@ export class EventHistory {
     store = new HistoryStore(),
     resolveNode = (id) => ({ id, name: `${id}` }),
   }: EventHistoryOptions = {}) {
-    this.nodeOf = resolveNode;
+    this.resolveNode = resolveNode;
     this.#onEvent = onEvent;
     this.#store = store;
     this.#eventLog = new EventLog(store, onEvent);
@@ -108,7 +108,7 @@ export class EventHistory {
   }
 
   /** All retained events, newest first. The array is reused until something changes. */
-  get list(): readonly ClusterEvent[] {
+  get timeline(): readonly ClusterEvent[] {
     return this.#buildTimelineCached(this.#derived, this.#store.eventsVersion);
   }
 
@@ -126,15 +126,15 @@ export class EventHistory {
   get #derived(): DerivedEvents {
     const { recordsVersion, currentRecord } = this.#store;
     // Node names can be read later than the membership, so they are part of the key.
-    const names = currentRecord?.members.map((id) => this.nodeOf(id).name);
+    const names = currentRecord?.members.map((id) => this.resolveNode(id).name);
     return this.#deriveCached(`${recordsVersion} ${names}`);
   }
 
   /** Sets the ID of the local node. A history that another node wrote is discarded. */
-  identify(localNodeId: number): void {
+  setLocalNodeId(localNodeId: number): void {
     this.#localNodeId = localNodeId;
     this.#store.discardIfForeign(localNodeId);
-    for (const entry of this.#pendingEntries.splice(0)) this.enter(entry);
+    for (const entry of this.#pendingEntries.splice(0)) this.recordMembership(entry);
   }
 
   /** Records an event that was observed on this node, and passes it to `onEvent`. */
@@ -178,7 +178,7 @@ export class EventHistory {
   }
 
   /** Records that the local node entered a new membership, or that its quorum changed. */
-  enter(entry: RingEntry): void {
+  recordMembership(entry: MembershipChange): void {
     if (this.#localNodeId === undefined) {
       this.#pendingEntries.push(entry);
       return;
@@ -196,14 +196,14 @@ export class EventHistory {
    * If Corosync has lost its state directory on all nodes, ring numbers start again, and old
    * records cannot be ordered against new ones. They are then all pruned.
    */
-  #handleSequenceReset(localNodeId: number, entry: RingEntry): void {
-    const positions = this.#store.own.map(({ position }) => position);
+  #handleSequenceReset(localNodeId: number, entry: MembershipChange): void {
+    const positions = this.#store.localRecords.map(({ position }) => position);
     const lastSequence = getRingSequence(Math.max(0, ...positions));
     const isReset =
-      entry.quorate && entry.members.length > 1 && entry.ring < lastSequence;
+      entry.quorate && entry.members.length > 1 && entry.sequence < lastSequence;
     if (!isReset) return;
     // Continuing the old numbering once closes the outages that are still open.
-    this.#membershipLog.append(localNodeId, { ...entry, ring: lastSequence + 1 });
+    this.#membershipLog.append(localNodeId, { ...entry, sequence: lastSequence + 1 });
     const ignorePeersUntil = performance.now() + PEER_WAIT_MS;
     this.#prune(() => performance.now() < ignorePeersUntil);
   }
@@ -229,9 +229,9 @@ export class EventHistory {
       this.#waitForPeersUntil = 0;
       hasLegacyPeer ||= isLegacyPeer(message);
       this.#membershipLog.merge(message.records ?? []);
-      this.#eventLog.merge(this.nodeOf(Number(id)), message, now);
+      this.#eventLog.merge(this.resolveNode(Number(id)), message, now);
     }
-    this.notice();
+    this.reportDerivedEvents();
     const derived = hasLegacyPeer ? getEventsForLegacyPeers(this.#derived) : [];
     const events = sortNewestFirst([...this.#store.events, ...derived])
       .filter((event) => isSharedWithPeers(event) && !event.from)
@@ -245,7 +245,7 @@ export class EventHistory {
    * Passes new departures and joins to `onEvent`, and counts new node failures. Call it after
    * the node names have been read.
    */
-  notice(): void {
+  reportDerivedEvents(): void {
     const isWaitingForPeers = performance.now() < this.#waitForPeersUntil;
     const { departures, joins } = this.#derived;
     for (const event of [...departures, ...joins]) {
@@ -261,15 +261,15 @@ export class EventHistory {
   }
 
   /** Returns how often and how recently a node has failed. */
-  lossesOf(nodeId: number): NodeFailureStats {
-    const last = this.list.find(
+  getFailureStats(nodeId: number): NodeFailureStats {
+    const last = this.timeline.find(
       (event): event is NodeFailure =>
         this.#isCountableFailure(event) && event.node.id === nodeId,
     );
     const count = this.#failureCountByNode.get(nodeId) ?? 0;
-    if (!last) return { losses: count };
+    if (!last) return { failures: count };
     const ageSeconds = Math.max(0, getAgeMs(last)) / 1000;
-    return { losses: count, lastLoss: last.time, lossAge: ageSeconds };
+    return { failures: count, lastFailureAt: last.time, failureAgeSeconds: ageSeconds };
   }
 
   #countFailure(failure: NodeFailure): void {

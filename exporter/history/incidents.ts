@@ -24,11 +24,11 @@ export interface Incident {
   /** How the status page highlights the incident; empty for not at all. */
   readonly level: 'bad' | 'warning' | '';
   /** The impact, such as "web down for 25 s, node2 is still offline". May be empty. */
-  readonly cost: string;
+  readonly impact: string;
   /** The events, oldest first. */
   readonly lines: readonly IncidentLine[];
   /** The number of less important lines that were omitted. */
-  readonly more: number;
+  readonly omittedLineCount: number;
   /** From 0 to 7, as in `getImportance`. */
   readonly importance: number;
 }
@@ -46,14 +46,13 @@ export interface IncidentInput {
   /** The current time, in milliseconds since the epoch. */
   readonly time: number;
   /** The event history, newest first. */
-  readonly changes: readonly ClusterEvent[];
+  readonly events: readonly ClusterEvent[];
   /** IDs of the current members; undefined if they are unknown. */
   readonly members?: readonly number[] | undefined;
   readonly configuration?:
     | {
         readonly nodes: readonly Node[];
-        /** In seconds. */
-        readonly tokenTimeout?: number | undefined;
+        readonly tokenTimeoutSeconds?: number | undefined;
       }
     | undefined;
 }
@@ -95,7 +94,7 @@ export function groupIncidents(
   { services }: { readonly services: readonly Service[] },
 ): readonly Incident[] {
   const incidents: ClusterEvent[][] = [];
-  for (const event of [...input.changes].reverse()) {
+  for (const event of [...input.events].reverse()) {
     if (!isRelevant(event, services)) continue;
     const latest = incidents.at(-1);
     if (latest && belongsToIncident(event, latest)) latest.push(event);
@@ -190,18 +189,18 @@ function summarize(
   const { text, time, importance } = chooseTitle(ranked, events, clusterSize);
   const downtime = describeDowntime(events, {
     services,
-    events: input.changes,
+    events: input.events,
     now: input.time,
-    tokenTimeoutSeconds: input.configuration?.tokenTimeout ?? 0,
+    tokenTimeoutSeconds: input.configuration?.tokenTimeoutSeconds ?? 0,
   });
   return {
     title: text,
     time,
     importance,
     level: importance > 3 ? 'bad' : importance === 3 ? 'warning' : '',
-    cost: [downtime, describeOfflineNodes(events, input)].filter(Boolean).join(', '),
+    impact: [downtime, describeOfflineNodes(events, input)].filter(Boolean).join(', '),
     lines: lines.slice(0, MAX_LINES).sort((a, b) => a.time - b.time),
-    more: Math.max(0, lines.length - MAX_LINES),
+    omittedLineCount: Math.max(0, lines.length - MAX_LINES),
   };
 }
 
@@ -332,7 +331,7 @@ function chooseTitle(
 /** Names the nodes that left in this incident and have not rejoined. */
 function describeOfflineNodes(
   events: readonly ClusterEvent[],
-  { members, configuration, changes }: IncidentInput,
+  { members, configuration, events: changes }: IncidentInput,
 ): string {
   const offline = (configuration?.nodes ?? []).filter(({ id }) => {
     const lastDeparture = changes.find(

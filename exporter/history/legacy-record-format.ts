@@ -28,14 +28,14 @@ export function serializeRecord(record: MembershipRecord): SerializedRecord {
     late: record.startMissed,
     restarted: record.corosyncRestarted,
     left: mapValues(record.departures, (departure) => ({
-      goodbye: departure.goodbye,
+      goodbye: departure.shutdownSignal,
       services: departure.services,
     })),
     services: record.services,
     pressure: record.pressure,
     uptime: record.startUptimeSeconds,
     stops: record.shutdownCount,
-    ended: record.ended,
+    ended: record.exitedForShutdown,
   };
 }
 
@@ -54,7 +54,7 @@ export function parseRecord(value: unknown): MembershipRecord | undefined {
     clockCorrections: value.corrected,
     startMissed: value.late,
     corosyncRestarted: value.restarted,
-    ended: value.ended,
+    exitedForShutdown: value.ended,
     departures: mapValues(value.left, (departure) => ({
       goodbye: departure.goodbye,
       services: departure.services,

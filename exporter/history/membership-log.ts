@@ -3,7 +3,7 @@ import type { RingEntry as ReportedRing } from '../model/ring.ts';
 import { bootId } from './clock.ts';
 import { serializeRecord } from './legacy-record-format.ts';
 import {
-  type Departure,
+  type DepartureReport,
   extendToNow,
   isLocalRecord,
   type MembershipRecord,
@@ -19,11 +19,11 @@ const HEARTBEAT_INTERVAL_MS = 44_000;
 const SHARING_PERIOD_MS = 600_000;
 
 /** A ring that the local node has entered, with the evidence of how other nodes left. */
-export interface RingEntry extends ReportedRing {
+export interface MembershipChange extends ReportedRing {
   /** The members of the previous ring that are missing from this one, by node ID. */
-  readonly left?: Readonly<Record<number, Departure>> | undefined;
+  readonly departures?: Readonly<Record<number, DepartureReport>> | undefined;
   /** The shutdown announcements that the local Corosync has counted since it started. */
-  readonly stops?: number | undefined;
+  readonly shutdownCount?: number | undefined;
 }
 
 /** Records the memberships of the local node, and merges the records of its peers. */
@@ -56,7 +56,7 @@ export class MembershipLog {
    */
   getRecordsToShare(): readonly MembershipRecord[] {
     if (performance.now() - this.#sharingStartedAt > SHARING_PERIOD_MS) return [];
-    const { records, own: localRecords } = this.#store;
+    const { records, localRecords } = this.#store;
     const received = records.filter((record) => !isLocalRecord(record));
     const selected: MembershipRecord[] = [];
     let bytes = 0;
@@ -85,11 +85,11 @@ export class MembershipLog {
   }
 
   /** Closes the record of the local node's previous membership, and opens the next one. */
-  append(localNodeId: number, entry: RingEntry): void {
+  append(localNodeId: number, entry: MembershipChange): void {
     this.startSharing();
     const previous = this.#store.currentRecord;
     // If the exporter missed the start of this ring, the end of the last one is unknown.
-    if (previous && !entry.late)
+    if (previous && !entry.predatesConnection)
       this.#store.putRecord({
         ...extendToNow(previous),
         services: this.servicesByNode.get(localNodeId),
@@ -99,7 +99,11 @@ export class MembershipLog {
     const existing = this.#store.findStoredRecord(record);
     this.#store.putRecord(
       existing
-        ? { ...extendToNow(existing), shutdownCount: entry.stops, ended: undefined }
+        ? {
+            ...extendToNow(existing),
+            shutdownCount: entry.shutdownCount,
+            exitedForShutdown: undefined,
+          }
         : record,
     );
   }
@@ -141,13 +145,13 @@ export class MembershipLog {
 
 function createRecord(
   nodeId: number,
-  entry: RingEntry,
+  entry: MembershipChange,
   previous: MembershipRecord | undefined,
 ): MembershipRecord {
-  let position = entry.ring;
+  let position = entry.sequence;
   const isSameRing =
-    previous?.representative === entry.former &&
-    getRingSequence(previous.position) === entry.ring;
+    previous?.representative === entry.representative &&
+    getRingSequence(previous.position) === entry.sequence;
   if (isSameRing)
     position =
       previous.quorate === entry.quorate
@@ -155,18 +159,18 @@ function createRecord(
         : advanceForQuorumChange(previous.position);
   return {
     position,
-    representative: entry.former,
+    representative: entry.representative,
     members: entry.members,
     quorate: entry.quorate,
     nodeId,
     bootId,
-    startedAt: entry.from,
+    startedAt: entry.startedAt,
     durationMs: 0,
-    startMissed: entry.late,
-    corosyncRestarted: entry.restarted,
-    departures: entry.left,
-    startUptimeSeconds: uptime() - (Date.now() - entry.from) / 1000,
-    shutdownCount: entry.stops,
+    startMissed: entry.predatesConnection,
+    corosyncRestarted: entry.followsRestart,
+    departures: entry.departures,
+    startUptimeSeconds: uptime() - (Date.now() - entry.startedAt) / 1000,
+    shutdownCount: entry.shutdownCount,
   };
 }
 

@@ -29,9 +29,9 @@ export interface MembershipRecord {
   /** Corosync was restarted between the node's previous record and this one. */
   readonly corosyncRestarted?: boolean | undefined;
   /** The exporter was stopped cleanly, and the whole node may have been shutting down. */
-  readonly ended?: boolean | undefined;
+  readonly exitedForShutdown?: boolean | undefined;
   /** The members of the previous ring that are missing from this one, by node ID. */
-  readonly departures?: Readonly<Record<number, Departure>> | undefined;
+  readonly departures?: Readonly<Record<number, DepartureReport>> | undefined;
   /** Resources that ran only on the recording node. */
   readonly services?: readonly string[] | undefined;
   /** The node's resource pressure at the last heartbeat. */
@@ -43,9 +43,9 @@ export interface MembershipRecord {
 }
 
 /** What a remaining node observed about a node that left the membership. */
-export interface Departure {
+export interface DepartureReport {
   /** The process that announced the shutdown; undefined if there was no announcement. */
-  readonly goodbye?: ShutdownSignal | undefined;
+  readonly shutdownSignal?: ShutdownSignal | undefined;
   /** Resources that ran only on the node that left. */
   readonly services?: readonly string[] | undefined;
 }

@@ -209,7 +209,7 @@ function classifyRestart(
   // The node's own note of a clean exit counts unless a witness saw no announcement.
   const wasShutDown =
     signals.includes('corosync') ||
-    (before.record.ended && (!witnessRing || signals.length > 0));
+    (before.record.exitedForShutdown && (!witnessRing || signals.length > 0));
   const { lastSeenAt } = earlierRings.filter(hasMember(nodeId)).at(-1) ?? before.ring;
   return {
     nodeId,
@@ -244,7 +244,7 @@ function collectEvidence(
     for (const { bootId, departures } of ring.records) {
       const departure = departures?.[nodeId];
       if (departure && seenBootIds.has(bootId)) {
-        const { goodbye: signal, services } = departure;
+        const { shutdownSignal: signal, services } = departure;
         witnessRing ??= ring;
         if (signal) signals.push(signal);
         if (services?.length) resources ??= services;

@@ -48,7 +48,9 @@ export class HistoryStore {
     this.since = since;
     for (const event of events) this.putEvent(event);
     for (const record of records) this.putRecord(record);
-    const previous = this.own.filter((record) => record.bootId !== bootId).at(-1);
+    const previous = this.localRecords
+      .filter((record) => record.bootId !== bootId)
+      .at(-1);
     this.#clockSteps = new ClockStepDetector(
       previous && previous.startedAt + previous.durationMs,
     );
@@ -88,7 +90,7 @@ export class HistoryStore {
   }
 
   /** The membership records that this node made itself. */
-  get own(): readonly MembershipRecord[] {
+  get localRecords(): readonly MembershipRecord[] {
     return this.records.filter(isLocalRecord);
   }
 
@@ -176,7 +178,7 @@ export class HistoryStore {
 
   /** Discards the history if another node wrote it, as happens when a disk is cloned. */
   discardIfForeign(localNodeId: number): void {
-    if (this.own.every(({ nodeId }) => nodeId === localNodeId)) return;
+    if (this.localRecords.every(({ nodeId }) => nodeId === localNodeId)) return;
     this.#events.clear();
     this.#seenIds.clear();
     this.#records.clear();
@@ -191,7 +193,7 @@ export class HistoryStore {
     for (const [id, event] of this.#events)
       if (event.clock === bootId && event.time >= since)
         this.#events.set(id, { ...event, time: event.time + stepMs });
-    for (const record of this.own) {
+    for (const record of this.localRecords) {
       if (record.bootId !== bootId || record.startedAt < since) continue;
       this.putRecord({
         ...record,
@@ -206,10 +208,13 @@ export class HistoryStore {
    * Records that the exporter is exiting, and whether the whole node may be shutting down.
    * Resolves when that is on disk.
    */
-  async end(nodeKeepsRunning: Promise<boolean> = isSystemRunning()): Promise<void> {
+  async recordExit(
+    nodeKeepsRunning: Promise<boolean> = isSystemRunning(),
+  ): Promise<void> {
     const mayBeShuttingDown = !(await nodeKeepsRunning);
     const record = this.currentRecord;
-    if (record) this.putRecord({ ...extendToNow(record), ended: mayBeShuttingDown });
+    if (record)
+      this.putRecord({ ...extendToNow(record), exitedForShutdown: mayBeShuttingDown });
     await this.pendingWrite;
   }
 

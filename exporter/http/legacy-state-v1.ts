@@ -24,8 +24,8 @@ export function serializeStateV1(state: ClusterState): object {
     proxmoxUp: isResponding(state.proxmox),
     proxmox: proxmox && serializeProxmoxStateV1(proxmox),
     // The fields of an event are a released format themselves, in the history file too.
-    changes: state.changes,
-    views: serializePeerReportsV1(state.views),
+    changes: state.events,
+    views: serializePeerReportsV1(state.peerReports),
     alerts: dedupeByLegacyLabels(firing).map(serializeLegacyAlert),
     settings: serializeLegacySettings(state.settings),
   };

@@ -224,7 +224,7 @@ function formatTitle(event: ClusterEvent): string {
     case 'down':
       return from
         ? `Corosync on ${from.name} was not responding`
-        : outages[event.problem].title;
+        : COROSYNC_OUTAGES[event.problem].title;
     case 'quorum':
       if (event.quorate) return 'Quorum gained';
       return from ? `${from.name} lost quorum` : 'Quorum lost';
@@ -335,7 +335,7 @@ function toLogEntry(
       return [formatTitle(event), {}];
     case 'down': {
       if (event.from) return ['Corosync was not responding on a peer', {}];
-      const { title, command } = outages[event.problem];
+      const { title, command } = COROSYNC_OUTAGES[event.problem];
       return [title, { run: command }];
     }
     case 'quorum':
@@ -413,7 +413,8 @@ const FENCING_FIELDS: FieldValidators = { by: isString, node: isString };
 const FIELDS_BY_KIND: Readonly<Record<ClusterEvent['kind'], FieldValidators>> = {
   up: {},
   down: {
-    problem: (value) => typeof value === 'string' && Object.hasOwn(outages, value),
+    problem: (value) =>
+      typeof value === 'string' && Object.hasOwn(COROSYNC_OUTAGES, value),
   },
   quorum: { quorate: isBoolean },
   membership: { joined: isNodeList, left: isNodeList },
@@ -474,43 +475,47 @@ export type CorosyncOutage = 'stopped' | 'refused' | 'frozen' | 'isolated' | 'fu
 export interface OutageDescription {
   readonly title: string;
   /** The cause and its impact. */
-  readonly why: string;
+  readonly explanation: string;
   /** The command to run next. */
   readonly command: string;
   /** Only the exporter's access is affected, so Corosync itself may be healthy. */
-  readonly mightBeFine: boolean;
+  readonly corosyncMayBeHealthy: boolean;
 }
 
 /** Title, explanation and suggested command for each reason why Corosync is unreachable. */
-export const outages: Readonly<Record<CorosyncOutage, OutageDescription>> = {
+export const COROSYNC_OUTAGES: Readonly<Record<CorosyncOutage, OutageDescription>> = {
   stopped: {
     title: 'Cannot connect to Corosync',
-    why: 'Corosync is stopped, so the node is not a cluster member',
+    explanation: 'Corosync is stopped, so the node is not a cluster member',
     command: 'systemctl status corosync',
-    mightBeFine: false,
+    corosyncMayBeHealthy: false,
   },
   refused: {
     title: 'Corosync denies access to the exporter',
-    why: "Corosync denies access to the exporter's user. Corosync itself may be healthy",
+    explanation:
+      "Corosync denies access to the exporter's user. Corosync itself may be healthy",
     command: 'corosync-exporter doctor',
-    mightBeFine: true,
+    corosyncMayBeHealthy: true,
   },
   frozen: {
     title: 'Corosync is not responding',
-    why: 'Corosync is frozen or gets no CPU time, so the node is not a cluster member',
+    explanation:
+      'Corosync is frozen or gets no CPU time, so the node is not a cluster member',
     command: 'corosync-exporter doctor',
-    mightBeFine: false,
+    corosyncMayBeHealthy: false,
   },
   isolated: {
     title: 'Cannot access the shared memory of Corosync',
-    why: "the exporter cannot access Corosync's shared memory. Corosync itself may be healthy",
+    explanation:
+      "the exporter cannot access Corosync's shared memory. Corosync itself may be healthy",
     command: 'corosync-exporter doctor   # in a container, use --ipc=host',
-    mightBeFine: true,
+    corosyncMayBeHealthy: true,
   },
   full: {
     title: 'No shared memory is left to connect to Corosync',
-    why: 'no shared memory is left for the exporter. Corosync itself may be healthy',
+    explanation:
+      'no shared memory is left for the exporter. Corosync itself may be healthy',
     command: 'df -h /dev/shm',
-    mightBeFine: true,
+    corosyncMayBeHealthy: true,
   },
 };

@@ -15,29 +15,29 @@ export interface PeerReport extends HistorySync {
    * The numbers of the links that are down, by the ID of the node at the other end.
    * Undefined if that is unknown.
    */
-  readonly down?: Readonly<Record<number, readonly number[]>> | undefined;
+  readonly downLinks?: Readonly<Record<number, readonly number[]>> | undefined;
   /**
    * The IDs of the resources that run on the node and could not fail over if it failed now.
    * Undefined if that is unknown.
    */
-  readonly notReady?: readonly string[] | undefined;
+  readonly blockedResources?: readonly string[] | undefined;
   /** Why those resources could not fail over. */
-  readonly losses?: readonly FailoverBlocker[] | undefined;
+  readonly failoverBlockers?: readonly FailoverBlocker[] | undefined;
   /** The uptime of the node, in seconds, when its exporter joined the CPG group. */
-  readonly age?: number | undefined;
+  readonly uptimeAtJoinSeconds?: number | undefined;
   /**
    * False if Corosync cannot write to its state directory. It then exits at the next
    * membership change.
    */
-  readonly canWrite?: boolean | undefined;
+  readonly isStateDirWritable?: boolean | undefined;
   /** A hash of the running configuration, equal on nodes with the same corosync.conf. */
-  readonly hash?: number | undefined;
+  readonly configHash?: number | undefined;
   /**
    * Pending changes on the node: corosync.conf keys that differ from the running
    * configuration, `certificates` if the qdevice certificates changed, and `drbd` if the
    * newest kernel lacks the module.
    */
-  readonly unread?: readonly string[] | undefined;
+  readonly pendingChanges?: readonly string[] | undefined;
 }
 
 /** Counts of the events in the exporters' own CPG group. */
@@ -51,22 +51,22 @@ export interface PeerGroupStats {
 /** The part of a snapshot that says which node holds the reboot lock. */
 export interface RebootLockState {
   /** The node that was granted the reboot lock and has not rebooted yet. */
-  readonly rebooting?: Node | undefined;
+  readonly rebootLockHolder?: Node | undefined;
 }
 
 /** The part of a snapshot that comes from the exporters on the other nodes. */
 export interface PeersState extends RebootLockState {
   /** Counts for the exporters' own CPG group. Undefined with `--cpg.join=false`. */
-  readonly peers?: PeerGroupStats | undefined;
+  readonly peerGroupStats?: PeerGroupStats | undefined;
   /**
    * The report of each exporter in this partition, including the local one, by node ID.
    * During a membership change, these are the last reports from before it.
    */
-  readonly views: Readonly<Record<number, PeerReport>>;
+  readonly peerReports: Readonly<Record<number, PeerReport>>;
 }
 
 /** The part of a snapshot that lists node identities used by two machines. */
 export interface DuplicateNodeState {
   /** The node IDs that two different machines have used within the last hour. */
-  readonly twins: readonly number[];
+  readonly duplicateNodeIds: readonly number[];
 }

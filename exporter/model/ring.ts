@@ -1,17 +1,17 @@
 /** A Corosync ring (a membership) that the local node has entered. */
 export interface RingEntry {
   /** The sequence number of the ring ID. */
-  readonly ring: number;
+  readonly sequence: number;
   /** The node ID of the ring's representative. */
-  readonly former: number;
+  readonly representative: number;
   readonly members: readonly number[];
   readonly quorate: boolean;
   /** When the exporter saw the ring form, in milliseconds since the epoch. */
-  readonly from: number;
+  readonly startedAt: number;
   /** The ring had formed before the exporter connected to Corosync. */
-  readonly late?: boolean | undefined;
+  readonly predatesConnection?: boolean | undefined;
   /** Corosync was restarted since the previous ring. */
-  readonly restarted?: boolean | undefined;
+  readonly followsRestart?: boolean | undefined;
 }
 
 /** Receives the rings that the local node enters, oldest first. */

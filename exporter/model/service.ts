@@ -74,12 +74,12 @@ export interface ServiceStatus {
 export interface FailoverBlocker {
   readonly resources: readonly string[];
   /** The evidence, as a clause without a final period. */
-  readonly why: string;
+  readonly cause: string;
   readonly command: string;
   /** The fence device that would not work. */
-  readonly device?: string | undefined;
+  readonly fenceDevice?: string | undefined;
   /** The operator has pinned the resources to this node on purpose. */
-  readonly isMeant?: boolean | undefined;
+  readonly isIntentional?: boolean | undefined;
 }
 
 /** An event that a resource manager recorded, or a change between two of its snapshots. */

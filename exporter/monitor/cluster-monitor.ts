@@ -37,22 +37,22 @@ const ABSENT_COMPONENTS = Object.fromEntries(
 export interface MonitorOptions {
   readonly corosync: CorosyncClient;
   /** Whether to join the CPG groups for peer reports and the reboot lock: `cpg.join`. */
-  readonly join: boolean;
+  readonly joinsGroups: boolean;
   /** The pause of the poll loop after each event, in milliseconds: `dispatch.interval`. */
-  readonly interval?: number;
+  readonly dispatchIntervalMs?: number;
   /** Selects additional keys of Corosync's stats map: `collector.stats`. */
-  readonly stats?: RegExp | undefined;
+  readonly statsPattern?: RegExp | undefined;
   /** The cluster is the simulated one of `--demo`. */
   readonly simulated?: boolean;
   /** The readers of the components other than Corosync. */
-  readonly sources?: readonly CollectorReader[];
+  readonly readers?: readonly CollectorReader[];
   /** Holds the event history. By default, it is kept in memory only. */
-  readonly memory?: HistoryStore | undefined;
+  readonly historyStore?: HistoryStore | undefined;
   /** Tracks pending and firing alerts. By default, its timers are kept in memory only. */
-  readonly judge?: AlertTracker;
+  readonly alertTracker?: AlertTracker;
   readonly settings?: HealthSettings;
   /** Called once for each new cluster event, normally to log it. */
-  readonly onChange?: (event: ClusterEvent) => void;
+  readonly onEvent?: (event: ClusterEvent) => void;
 }
 
 /**
@@ -74,18 +74,19 @@ export class ClusterMonitor {
   #metricErrors: Readonly<Record<string, string>> = {};
 
   constructor(options: MonitorOptions) {
-    this.#readers = options.sources ?? [];
-    this.#alertTracker = options.judge ?? new AlertTracker();
+    this.#readers = options.readers ?? [];
+    this.#alertTracker = options.alertTracker ?? new AlertTracker();
     this.#settings = options.settings ?? { overrides: [] };
-    this.#dispatchIntervalMs = options.interval ?? DEFAULT_DISPATCH_INTERVAL_MS;
+    this.#dispatchIntervalMs =
+      options.dispatchIntervalMs ?? DEFAULT_DISPATCH_INTERVAL_MS;
     const session = new CorosyncSession(options.corosync, {
-      joinsGroups: options.join,
+      joinsGroups: options.joinsGroups,
     });
     this.#session = session;
     this.#corosync = new SnapshotReader({
       session,
       files: options.corosync,
-      statsPattern: options.stats,
+      statsPattern: options.statsPattern,
       simulated: options.simulated ?? false,
       sendProbeMessage: () => this.#peers.resendReport(),
       listener: {
@@ -98,8 +99,8 @@ export class ClusterMonitor {
     });
     const resolveNode = (id: number) => this.#corosync.resolveNode(id);
     this.#history = new EventHistory({
-      onEvent: options.onChange,
-      store: options.memory,
+      onEvent: options.onEvent,
+      store: options.historyStore,
       resolveNode,
     });
     this.#shutdowns = new CleanShutdownDetector(this.#history, () =>
@@ -136,7 +137,7 @@ export class ClusterMonitor {
     const { snapshot, errors } = await this.#corosync.read();
     const corosyncSeconds = (performance.now() - startedAt) / 1000;
     const corosync = this.#addPeersAndHistory(snapshot);
-    if (corosync.localId !== undefined) this.#history.identify(corosync.localId);
+    if (corosync.localId !== undefined) this.#history.setLocalNodeId(corosync.localId);
     if (corosync.up) this.#history.recordHeartbeat();
 
     const results = await Promise.all(
@@ -164,8 +165,8 @@ export class ClusterMonitor {
       ...ABSENT_COMPONENTS,
       ...components,
       // The readers and the exchange can have added events and reports.
-      changes: this.#history.list,
-      views: corosync.up ? this.#peers.reports : {},
+      events: this.#history.timeline,
+      peerReports: corosync.up ? this.#peers.reports : {},
       settings: this.#settings,
       alerts: [],
       collectorErrors,
@@ -208,7 +209,7 @@ export class ClusterMonitor {
 
   /** Corosync responding at startup is only logged, unless the history ends with an outage. */
   #recordLiveness(event: ClusterEvent, isStart: boolean): void {
-    const last = this.#history.list.find(
+    const last = this.#history.timeline.find(
       ({ kind }) => kind === 'up' || kind === 'down',
     );
     if (isStart && last?.kind !== 'down') this.#history.report(event);
@@ -217,28 +218,28 @@ export class ClusterMonitor {
 
   /** Brings the history and the peers up to date with a snapshot, and adds their parts. */
   #addPeersAndHistory(snapshot: CorosyncSnapshot): CorosyncState {
-    if (!snapshot.syncing) this.#history.notice();
+    if (!snapshot.syncing) this.#history.reportDerivedEvents();
     if (snapshot.up && !snapshot.syncing)
       this.#peers.confirmMembership(
         getFailureDetectionSeconds(snapshot) ?? DEFAULT_FAILURE_DETECTION_SECONDS,
       );
     return {
       ...snapshot,
-      moves: snapshot.moves.map((counts) => ({
+      membershipStats: snapshot.membershipStats.map((counts) => ({
         ...counts,
-        ...this.#history.lossesOf(counts.node.id),
+        ...this.#history.getFailureStats(counts.node.id),
         // Outside the CPG group, a clean shutdown can look like a failure.
-        ...(!this.#session.joinsGroups && { losses: undefined }),
+        ...(!this.#session.joinsGroups && { failures: undefined }),
       })),
       ...this.#peers.getState(snapshot.up),
-      since: this.#history.since,
-      changes: this.#history.list,
+      historyStartedAt: this.#history.since,
+      events: this.#history.timeline,
     };
   }
 
   #recordServices(results: readonly ReaderResult[]): void {
     for (const { report } of results) {
-      for (const { id, services } of report.places ?? [])
+      for (const { id, services } of report.servicesByNode ?? [])
         if (id !== undefined) this.#history.setNodeServices(id, services);
       this.#history.recordServiceEvents(report.events ?? []);
     }
@@ -249,18 +250,18 @@ export class ClusterMonitor {
     // Not the reports in the snapshot: a node can have left since it was taken.
     const historySync = this.#history.exchange(this.#peers.reports, corosync.time);
     const reports = results.map(({ report }) => report);
-    const hasPrediction = reports.some((report) => report.notReady);
+    const hasPrediction = reports.some((report) => report.blockedResources);
     this.#peers.publish(corosync.localId, {
       quorate: this.#corosync.isQuorate,
-      down: listDownLinks(corosync),
-      notReady: hasPrediction
-        ? reports.flatMap((report) => report.notReady ?? [])
+      downLinks: listDownLinks(corosync),
+      blockedResources: hasPrediction
+        ? reports.flatMap((report) => report.blockedResources ?? [])
         : undefined,
-      losses: reports.flatMap((report) => report.losses ?? []),
+      failoverBlockers: reports.flatMap((report) => report.failoverBlockers ?? []),
       ...historySync,
-      hash: corosync.configuration?.hash,
-      canWrite: corosync.canWrite,
-      unread: corosync.unread,
+      configHash: corosync.configuration?.hash,
+      isStateDirWritable: corosync.isStateDirWritable,
+      pendingChanges: corosync.pendingChanges,
     });
   }
 

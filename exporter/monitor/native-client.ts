@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises';
 import { Cmap, Cpg, Quorum, Votequorum } from '../../src/index.ts';
 import { pollReadable } from '../../src/libc.ts';
 import { findChangedFiles } from '../collectors/corosync/config-drift.ts';
-import { canWrite } from '../collectors/corosync/state-dir.ts';
+import { isStateDirWritable } from '../collectors/corosync/state-dir.ts';
 import type { CorosyncClient } from '../corosync-client/client.ts';
 
 /** The client for the real Corosync on this node, through the bindings in src/. */
@@ -11,9 +11,9 @@ export const nativeClient: CorosyncClient = {
   votequorum: () => Votequorum.connect(),
   cpg: () => Cpg.connect(),
   cmap: (map) => Cmap.connect(map),
-  readable: pollReadable,
-  canWrite,
-  unreadFiles: findChangedFiles,
-  readFile: () =>
+  waitUntilReadable: pollReadable,
+  isStateDirWritable,
+  findChangedFiles,
+  readConfigFile: () =>
     readFile('/etc/corosync/corosync.conf', 'utf8').catch(() => undefined),
 };

@@ -60,10 +60,10 @@ export class PeerNetwork {
   /** Returns the peers' part of a snapshot. It has no reports while Corosync is down. */
   getState(isCorosyncUp: boolean): PeersState & DuplicateNodeState {
     return {
-      peers: this.#session.joinsGroups ? this.#exchange.stats : undefined,
-      views: isCorosyncUp ? this.reports : {},
-      twins: this.#duplicates.duplicateIds,
-      rebooting: this.rebootLock.holder,
+      peerGroupStats: this.#session.joinsGroups ? this.#exchange.stats : undefined,
+      peerReports: isCorosyncUp ? this.reports : {},
+      duplicateNodeIds: this.#duplicates.duplicateIds,
+      rebootLockHolder: this.rebootLock.holder,
     };
   }
 
@@ -78,7 +78,10 @@ export class PeerNetwork {
 
   /** Stores the local node's report, and sends it to the peers if it has changed. */
   publish(localId: number | undefined, localReport: PeerReport): void {
-    const report: PeerReport = { ...localReport, age: this.#uptimeAtJoinSeconds };
+    const report: PeerReport = {
+      ...localReport,
+      uptimeAtJoinSeconds: this.#uptimeAtJoinSeconds,
+    };
     if (localId !== undefined) this.#exchange.storeLocalReport(localId, report);
     if (this.#session.joinsGroups)
       void this.#session.cpg.use((cpg) => this.#exchange.sendIfChanged(cpg, report));

@@ -114,7 +114,7 @@ export class CorosyncSession {
       connected: this.#reported
         .filter((each) => each.connected)
         .map(({ name }) => name),
-      services: {
+      connectionStats: {
         quorum: this.quorum.stats,
         votequorum: this.votequorum.stats,
         cpg: this.cpg.stats,
@@ -149,7 +149,7 @@ export class CorosyncSession {
   waitForEvents(timeoutMs: number): Promise<boolean> {
     const watched = [this.quorum, this.cmap, this.stats, this.lockGroup];
     const descriptors = watched.flatMap(({ descriptor }) => descriptor ?? []);
-    return this.#client.readable(descriptors, timeoutMs);
+    return this.#client.waitUntilReadable(descriptors, timeoutMs);
   }
 
   /**

@@ -43,7 +43,7 @@ const OUTAGE_BY_ERROR_CODE: ReadonlyMap<number | undefined, CorosyncOutage> = ne
 /** The state of the local Corosync, without the parts from the peers and the history. */
 export type CorosyncSnapshot = Omit<
   CorosyncState,
-  keyof PeersState | keyof DuplicateNodeState | 'since' | 'changes'
+  keyof PeersState | keyof DuplicateNodeState | 'historyStartedAt' | 'events'
 >;
 
 /** The result of one read of Corosync. */
@@ -86,7 +86,7 @@ interface ProbeResponse {
   /** Undefined without votequorum. */
   readonly votes?: VotequorumInfo;
   /** The total votes as another member counts them. */
-  readonly votesOfOthers?: number;
+  readonly totalVotesAtPeer?: number;
 }
 
 type Details = Partial<CorosyncSnapshot>;
@@ -129,9 +129,9 @@ export class SnapshotReader {
   readonly #findPendingChanges = memoizeLast(
     async (settings: CmapSettings, _interval: number): Promise<readonly string[]> => {
       const { files } = this.#options;
-      const text = await files.readFile();
+      const text = await files.readConfigFile();
       const drift = text ? findConfigDrift(text, settings) : [];
-      return [...drift, ...(await files.unreadFiles())];
+      return [...drift, ...(await files.findChangedFiles())];
     },
   );
 
@@ -280,7 +280,7 @@ export class SnapshotReader {
       : votes;
     return {
       votes,
-      votesOfOthers: otherVotes.totalVotes,
+      totalVotesAtPeer: otherVotes.totalVotes,
       quorate: hasFlag(votes, VotequorumFlag.VOTEQUORUM_INFO_QUORATE),
     };
   }
@@ -350,9 +350,14 @@ export class SnapshotReader {
   async #readFiles(): Promise<Details | undefined> {
     const { value: configuration, settings } = this.#config;
     if (!configuration || !settings) return undefined;
-    const canWrite = await this.#options.files.canWrite(configuration.stateDir);
+    const isStateDirWritable = await this.#options.files.isStateDirWritable(
+      configuration.stateDir,
+    );
     const interval = Math.floor(performance.now() / DRIFT_CHECK_INTERVAL_MS);
-    return { canWrite, unread: await this.#findPendingChanges(settings, interval) };
+    return {
+      isStateDirWritable,
+      pendingChanges: await this.#findPendingChanges(settings, interval),
+    };
   }
 
   async #readSelectedStats(): Promise<Details | undefined> {
@@ -381,24 +386,24 @@ export class SnapshotReader {
       simulated: this.#options.simulated,
       up,
       syncing,
-      downFor: this.#liveness.downSeconds,
-      problem: this.#liveness.outage ?? refusal,
+      downSeconds: this.#liveness.downSeconds,
+      outage: this.#liveness.outage ?? refusal,
       ...this.#session.state,
       localId: this.#localId,
       configuration: this.#config.value,
       configurationConfirmed:
         isStable && this.#session.cmap.connected && this.#config.isCurrent,
       votes: response?.votes,
-      votesOfOthers: response?.votesOfOthers,
+      totalVotesAtPeer: response?.totalVotesAtPeer,
       ...this.#membership.getSnapshot(response?.quorate, isStable),
-      moves: this.#countJoinsAndLeaves(),
+      membershipStats: this.#countJoinsAndLeaves(),
       ...(isStable && details),
       schedulingDelayCount: this.#totem.schedulingDelayCount,
     };
   }
 
   /** Covers every node that is configured, or has ever been a member. */
-  #countJoinsAndLeaves(): CorosyncSnapshot['moves'] {
+  #countJoinsAndLeaves(): CorosyncSnapshot['membershipStats'] {
     const { countsByNode: moves } = this.#membership;
     const configuredIds = this.#config.value?.nodes.map(({ id }) => id) ?? [];
     return [...new Set([...moves.keys(), ...configuredIds])].map((id) => ({

@@ -56,7 +56,8 @@ export class DuplicateNodeDetector {
       if (previous !== undefined && previous.bootId !== report.boot) {
         const maxAbsenceSeconds =
           (now - previous.seenAt) / 1000 + failureDetectionSeconds;
-        if ((report.age ?? 0) > maxAbsenceSeconds) this.#detectedAt.set(nodeId, now);
+        if ((report.uptimeAtJoinSeconds ?? 0) > maxAbsenceSeconds)
+          this.#detectedAt.set(nodeId, now);
       }
       this.#sightings.set(nodeId, { bootId: report.boot, seenAt: now });
     }

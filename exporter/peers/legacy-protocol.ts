@@ -98,13 +98,13 @@ export function decodePeerReport(text: string): PeerReport | undefined {
   if (!isWireReport(message)) return undefined;
   return {
     quorate: message.quorate,
-    down: message.down,
-    notReady: message.notReady,
-    losses: message.losses?.map(fromWireBlocker),
-    age: message.age,
-    hash: message.hash,
-    canWrite: message.canWrite,
-    unread: message.unread,
+    downLinks: message.down,
+    blockedResources: message.notReady,
+    failoverBlockers: message.losses?.map(fromWireBlocker),
+    uptimeAtJoinSeconds: message.age,
+    configHash: message.hash,
+    isStateDirWritable: message.canWrite,
+    pendingChanges: message.unread,
     news: message.news?.filter(isClusterEvent),
     stays: message.stays?.filter(isSharedMembershipRecord),
     clock: message.clock,
@@ -182,34 +182,34 @@ function toWireLockMessage(message: LockMessage): WireLockMessage {
 
 const toWireReport = (report: PeerReport): WireReport => ({
   quorate: report.quorate,
-  down: report.down,
-  notReady: report.notReady,
-  losses: report.losses?.map(toWireBlocker),
+  down: report.downLinks,
+  notReady: report.blockedResources,
+  losses: report.failoverBlockers?.map(toWireBlocker),
   news: report.news,
   stays: report.stays,
   boot: report.boot,
-  age: report.age,
-  hash: report.hash,
-  canWrite: report.canWrite,
-  unread: report.unread,
+  age: report.uptimeAtJoinSeconds,
+  hash: report.configHash,
+  canWrite: report.isStateDirWritable,
+  unread: report.pendingChanges,
   clock: report.clock,
 });
 
 const toWireBlocker = (blocker: FailoverBlocker): WireFailoverBlocker => ({
   resources: blocker.resources,
-  why: blocker.why,
+  why: blocker.cause,
   command: blocker.command,
-  device: blocker.device,
-  isMeant: blocker.isMeant,
+  device: blocker.fenceDevice,
+  isMeant: blocker.isIntentional,
 });
 
 /** An optional value of the wrong type is dropped, and does not invalidate the report. */
 const fromWireBlocker = (blocker: WireFailoverBlocker): FailoverBlocker => ({
   resources: blocker.resources,
-  why: blocker.why,
+  cause: blocker.why,
   command: blocker.command,
-  device: isString(blocker.device) ? blocker.device : undefined,
-  isMeant: isBoolean(blocker.isMeant) ? blocker.isMeant : undefined,
+  fenceDevice: isString(blocker.device) ? blocker.device : undefined,
+  isIntentional: isBoolean(blocker.isMeant) ? blocker.isMeant : undefined,
 });
 
 const isWireBlocker: Validator = (value) => {

@@ -7,8 +7,8 @@ import type { Alert } from '../../exporter/model/problem.ts';
 import {
   buildCluster,
   buildPacemaker,
-  pacemakerNode,
-  resource,
+  buildPacemakerNode,
+  buildResource,
 } from '../support/states.ts';
 
 const checkNow = (state: ClusterState, node?: string) => runCheck(state, node, true);
@@ -29,7 +29,7 @@ const toAlerts = (state: ClusterState, fields: Partial<Alert> = {}): Alert[] =>
       ...fields,
     }));
 
-const vip = resource('vip', ['node1']);
+const vip = buildResource('vip', ['node1']);
 const bans = ['node2', 'node3'].map((node) => ({
   id: `cli-ban-vip-on-${node}`,
   resource: 'vip',
@@ -41,7 +41,7 @@ const buildBannedVip = () =>
     notReady: { 1: ['vip'] },
   });
 const buildStoppedWeb = () =>
-  buildCluster({ pacemaker: buildPacemaker([resource('web', [])]) });
+  buildCluster({ pacemaker: buildPacemaker([buildResource('web', [])]) });
 
 test('a healthy cluster is OK in one line, with performance data', () => {
   expect(checkNow(buildCluster({ pacemaker: buildPacemaker([vip]) }))).toEqual({
@@ -51,7 +51,7 @@ test('a healthy cluster is OK in one line, with performance data', () => {
 });
 
 test('the worst problem sets the status, and each has a line with ID, impact, cause and next step', () => {
-  const pacemaker = buildPacemaker([vip, resource('mail', [])], { bans });
+  const pacemaker = buildPacemaker([vip, buildResource('mail', [])], { bans });
   const state = buildCluster({ pacemaker, notReady: { 1: ['vip'] } });
   const [down, banned] = listProblems(state);
   const { status, output } = checkNow(state);
@@ -73,7 +73,7 @@ test('a component that the exporter cannot see is UNKNOWN, and a frozen Corosync
     status: 3,
     output: expect.stringContaining('corosync-exporter doctor'),
   });
-  expect(checkNow({ ...refused, problem: 'frozen' }).status).toBe(2);
+  expect(checkNow({ ...refused, outage: 'frozen' }).status).toBe(2);
   const stopped = { ...refused, problem: 'stopped' as const, configuration: undefined };
   expect(checkNow(stopped, 'node1').status).toBe(2);
 });
@@ -97,11 +97,11 @@ describe('alert states', () => {
 
   test('--now stays OK with fencing disabled or a node in standby, but names both', () => {
     const nodes = [
-      pacemakerNode(1),
-      pacemakerNode(2),
-      pacemakerNode(3, { standby: true }),
+      buildPacemakerNode(1),
+      buildPacemakerNode(2),
+      buildPacemakerNode(3, { standby: true }),
     ];
-    const pacemaker = buildPacemaker([vip], { fencing: false, nodes });
+    const pacemaker = buildPacemaker([vip], { fencingEnabled: false, nodes });
     const result = checkNow(buildCluster({ pacemaker }));
     expect(result.status).toBe(0);
     expect(getFirstLine(result)).toContain('pending: PacemakerFencingDisabled');
@@ -124,11 +124,11 @@ describe('alert states', () => {
   });
 
   test('missing reports of other nodes are pending only if the process could receive them', () => {
-    const pacemaker = buildPacemaker([vip, resource('db', ['node2'])]);
-    const { views, ...cluster } = buildCluster({ pacemaker });
-    const alone = { ...cluster, views: { 1: views[1] } } as ClusterState;
+    const pacemaker = buildPacemaker([vip, buildResource('db', ['node2'])]);
+    const { peerReports, ...cluster } = buildCluster({ pacemaker });
+    const alone = { ...cluster, peerReports: { 1: peerReports[1] } } as ClusterState;
     expect(getFirstLine(checkNow(alone))).toBe('OK - no firing alerts');
-    const joined = { ...alone, peers: {} } as ClusterState;
+    const joined = { ...alone, peerGroupStats: {} } as ClusterState;
     expect(checkNow(joined).output).toContain('pending: PacemakerFailoverUnknown db');
   });
 
@@ -187,14 +187,18 @@ describe('check NODE', () => {
   });
 
   test('names a problem of a service on that node, even without a node label', () => {
-    const pacemaker = buildPacemaker([resource('mail', ['node2'], { managed: false })]);
+    const pacemaker = buildPacemaker([
+      buildResource('mail', ['node2'], { managed: false }),
+    ]);
     const state = buildCluster({ pacemaker });
     expect(checkNow(state, 'node2').output).toContain('PacemakerUnattended mail');
     expect(checkNow(state, 'node3').output).not.toContain('mail');
   });
 
   test('reports a failed resource for the node that runs it', () => {
-    const pacemaker = buildPacemaker([resource('mail', ['node2'], { failed: true })]);
+    const pacemaker = buildPacemaker([
+      buildResource('mail', ['node2'], { failed: true }),
+    ]);
     const state = buildCluster({ pacemaker });
     expect(listIds(state, 'node2')).toEqual(['PacemakerResourceDown']);
     expect(listIds(state, 'node3')).toEqual([]);
@@ -211,8 +215,8 @@ describe('plugin output', () => {
 
   test('a name cannot start the performance data or another line', () => {
     const nodes = [
-      pacemakerNode(1, { name: 'a|b\nc' }),
-      pacemakerNode(2, { name: 'a|b\nd', unclean: true }),
+      buildPacemakerNode(1, { name: 'a|b\nc' }),
+      buildPacemakerNode(2, { name: 'a|b\nd', unclean: true }),
     ];
     const { output } = checkNow(
       buildCluster({ pacemaker: buildPacemaker([], { nodes }) }),
@@ -239,7 +243,7 @@ describe('plugin output', () => {
 
   test('1,000 failures with different causes are summarized within the limits of NRPE', () => {
     const resources = Array.from({ length: 1_000 }, (_, i) =>
-      resource(`größe-${i}`, [], {
+      buildResource(`größe-${i}`, [], {
         cause: { kind: 'failed', name: `größe-${i}`, nodes: ['node1'] },
       }),
     );
@@ -256,7 +260,7 @@ describe('plugin output', () => {
   });
 
   test('a very long name does not push out the performance data', () => {
-    const pacemaker = buildPacemaker([resource('ö'.repeat(5_000), [])]);
+    const pacemaker = buildPacemaker([buildResource('ö'.repeat(5_000), [])]);
     const { output } = checkNow(buildCluster({ pacemaker }));
     expect(Buffer.from(output).subarray(0, 1_023).toString()).toContain('| critical=1');
     expect(Buffer.byteLength(output)).toBeLessThanOrEqual(4_000);

@@ -31,12 +31,12 @@ test('the collector in CONTRIBUTING.md needs only its registration to be served 
   // These modules read the list of collectors when they are loaded.
   const { generatedFiles } = await import('../../scripts/generate/files.ts');
   const { ClusterMonitor } = await import('../../exporter/monitor/cluster-monitor.ts');
-  const { createDemo } = await import('../../exporter/demo/scenario.ts');
-  const { exposeText } = await import('../support/expose-text.ts');
+  const { createDemoCorosync } = await import('../../exporter/demo/scenario.ts');
+  const { createScraper } = await import('../support/expose-text.ts');
 
-  const sources = [dlm.createReader?.({}) as never];
-  const text = await exposeText(
-    new ClusterMonitor({ corosync: createDemo(), sources, join: false }),
+  const readers = [dlm.createReader?.({}) as never];
+  const text = await createScraper(
+    new ClusterMonitor({ corosync: createDemoCorosync(), readers, joinsGroups: false }),
   )();
   expect(text).toContain('dlm_lockspace_running{lockspace="a"} 1\n');
   expect(text).toContain('corosync_exporter_collector_success{collector="dlm"} 1\n');

@@ -26,8 +26,8 @@ import { log } from '../../exporter/util/log.ts';
 import {
   buildCluster,
   buildPacemaker,
-  pacemakerNode,
-  resource,
+  buildPacemakerNode,
+  buildResource,
 } from '../support/states.ts';
 import { tempDir } from '../support/temp-dir.ts';
 import { RELEASED_PHRASES } from './legacy-phrases.ts';
@@ -47,7 +47,7 @@ const configure = async (state: ClusterState, text: string): Promise<ClusterStat
 });
 
 const buildStopped = (...ids: string[]) =>
-  buildCluster({ pacemaker: buildPacemaker(ids.map((id) => resource(id, []))) });
+  buildCluster({ pacemaker: buildPacemaker(ids.map((id) => buildResource(id, []))) });
 
 /** Returns the delay of each PacemakerResourceDown problem, by resource. */
 async function getDelays(text: string, ids = ['web', 'db']) {
@@ -220,12 +220,12 @@ describe('an override that matches nothing', () => {
   const buildStandby = () =>
     buildCluster({
       pacemaker: buildPacemaker(
-        [resource('web', ['node1']), resource('db', ['node2'])],
+        [buildResource('web', ['node1']), buildResource('db', ['node2'])],
         {
           nodes: [
-            pacemakerNode(1),
-            pacemakerNode(2),
-            pacemakerNode(3, { standby: true }),
+            buildPacemakerNode(1),
+            buildPacemakerNode(2),
+            buildPacemakerNode(3, { standby: true }),
           ],
         },
       ),

@@ -1,10 +1,13 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { PacemakerReader } from '../../exporter/collectors/pacemaker/reader.ts';
-import { createDemo, setLink } from '../../exporter/demo/scenario.ts';
+import { createDemoCorosync, setLink } from '../../exporter/demo/scenario.ts';
 import { ClusterMonitor } from '../../exporter/monitor/cluster-monitor.ts';
-import { answer, source } from '../collectors/pacemaker/situation.ts';
-import { exposeText } from '../support/expose-text.ts';
+import {
+  createHelperOutput,
+  readRecordedXml,
+} from '../collectors/pacemaker/situation.ts';
+import { createScraper } from '../support/expose-text.ts';
 import { parseExposition, testRules } from './alerts/promtool.ts';
 
 const panels: { title: string; targets: { expr: string }[] }[] = [
@@ -29,10 +32,16 @@ const toInputSeries = (text: string, instance: string) =>
  */
 async function exposeSituation(situation: string, instance = 'node1', losses = '') {
   const pacemaker = new PacemakerReader(
-    source((name) => (name === 'losses' ? losses : answer(`${situation}-${name}`))),
+    createHelperOutput((name) =>
+      name === 'losses' ? losses : readRecordedXml(`${situation}-${name}`),
+    ),
   );
-  const text = await exposeText(
-    new ClusterMonitor({ corosync: createDemo(), join: false, sources: [pacemaker] }),
+  const text = await createScraper(
+    new ClusterMonitor({
+      corosync: createDemoCorosync(),
+      joinsGroups: false,
+      readers: [pacemaker],
+    }),
   )();
   return toInputSeries(text, instance);
 }
@@ -132,8 +141,8 @@ test('a problem is one row with its start and cause, however many nodes report i
 });
 
 test('the first row of the cluster dashboard shows a lost quorum, the offline nodes and their links', async () => {
-  const corosync = createDemo();
-  const expose = exposeText(new ClusterMonitor({ corosync, join: false }));
+  const corosync = createDemoCorosync();
+  const expose = createScraper(new ClusterMonitor({ corosync, joinsGroups: false }));
   await expose();
   corosync.join([1, 2]);
   for (const id of [3, 4, 5]) setLink(corosync, id, 0, false);

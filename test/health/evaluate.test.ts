@@ -15,7 +15,7 @@ import {
 import { decideReboot } from '../../exporter/health/reboot-blockers.ts';
 import type { ClusterState } from '../../exporter/health/state.ts';
 import { createProblem, type Problem } from '../../exporter/model/problem.ts';
-import { buildCluster, buildPacemaker, resource } from '../support/states.ts';
+import { buildCluster, buildPacemaker, buildResource } from '../support/states.ts';
 
 const listIds = (state: ClusterState) =>
   evaluateChecks(state).problems.map(({ check }) => check.id);
@@ -37,7 +37,7 @@ const byPhrase = (key: string, forSeconds: number): CheckOverride[] =>
 /** A cluster in which vip runs on node1 and cannot fail over. */
 const buildBannedVip = (options = {}) =>
   buildCluster({
-    pacemaker: buildPacemaker([resource('vip', ['node1'])]),
+    pacemaker: buildPacemaker([buildResource('vip', ['node1'])]),
     notReady: { 1: ['vip'] },
     ...options,
   });
@@ -85,7 +85,8 @@ describe('overrides', () => {
   test('the most specific one wins, in any order', () => {
     const general = byId('CorosyncNodeMissing', 1);
     const specific = byId('CorosyncNodeMissing', 2, 'node3');
-    expect(getDelay(byId('CorosyncNodeMissing', 2, 'node2'))).toBe(300);
+    for (const other of ['node2', '3'])
+      expect(getDelay(byId('CorosyncNodeMissing', 2, other))).toBe(300);
     expect([getDelay(general, specific), getDelay(specific, general)]).toEqual([2, 2]);
     expect(getDelay(...byPhrase('is missing', 3), general)).toBe(1);
     expect(getDelay(general, ...byPhrase('node2 and node3 are missing', 4))).toBe(4);
@@ -174,7 +175,8 @@ describe('ownership', () => {
     };
     const views = Object.fromEntries(exporters.map((id) => [id, { quorate: true }]));
     return exporters.filter(
-      (localId) => select(buildCluster({ localId, views }), [problem]).length > 0,
+      (localId) =>
+        select(buildCluster({ localId, peerReports: views }), [problem]).length > 0,
     );
   }
 

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { PacemakerReader } from '../../exporter/collectors/pacemaker/reader.ts';
-import { createDemo } from '../../exporter/demo/scenario.ts';
+import { createDemoCorosync } from '../../exporter/demo/scenario.ts';
 import { AlertTracker } from '../../exporter/health/alert-tracker.ts';
 import { evaluateChecks } from '../../exporter/health/evaluate.ts';
 import { selectOwnedProblems } from '../../exporter/health/ownership.ts';
@@ -256,9 +256,9 @@ async function evaluateSituation([
       `<failure op_key="vip_start_0" node="${node}" task="start" exitstatus="error" last-rc-change="${time}"/>`,
   );
   const pacemaker = new PacemakerReader((name) => {
-    if (/configuration|reasons/.test(name)) return { text: '', age: 0 };
+    if (/configuration|reasons/.test(name)) return { text: '', ageMs: 0 };
     if (name === 'losses')
-      return { text: failoverPredictions[recording] ?? '', age: 0 };
+      return { text: failoverPredictions[recording] ?? '', ageMs: 0 };
     const xml = readFileSync(
       `test/collectors/pacemaker/situations/${recording}-${name}.xml`,
       'utf8',
@@ -271,18 +271,18 @@ async function evaluateSituation([
     const text = xml
       .replace(from, to)
       .replace('</resources>', `</resources><failures>${failures.join('')}</failures>`);
-    return { text, age: 0 };
+    return { text, ageMs: 0 };
   });
-  const corosync = createDemo();
+  const corosync = createDemoCorosync();
   corosync.groups.set('crmd\0', new Map([1, 2].map((id) => [id, 1])));
   const local = await new ClusterMonitor({
     corosync,
-    sources: [pacemaker],
-    join: true,
+    readers: [pacemaker],
+    joinsGroups: true,
   }).read();
   const state = {
     ...local,
-    views: { ...local.views, 2: { quorate: true, notReady: [] } },
+    peerReports: { ...local.peerReports, 2: { quorate: true, blockedResources: [] } },
   };
   const evaluation = evaluateChecks(state);
   return { ...evaluation, problems: selectOwnedProblems(state, evaluation.problems) };

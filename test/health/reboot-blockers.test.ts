@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { Guest, ProxmoxState } from '../../exporter/collectors/proxmox/state.ts';
-import { createDemo } from '../../exporter/demo/scenario.ts';
+import { createDemoCorosync } from '../../exporter/demo/scenario.ts';
 import {
   decideReboot,
   findRebootBlockers,
@@ -11,13 +11,13 @@ import { VotequorumFlag } from '../../src/index.ts';
 import {
   buildCluster,
   buildPacemaker,
-  pacemakerNode,
-  resource,
+  buildPacemakerNode,
+  buildResource,
 } from '../support/states.ts';
 
 const web = [
-  resource('vip', ['node1'], { group: 'web' }),
-  resource('nginx', ['node1'], { group: 'web' }),
+  buildResource('vip', ['node1'], { group: 'web' }),
+  buildResource('nginx', ['node1'], { group: 'web' }),
 ];
 const bans = ['node2', 'node3'].map((node) => ({
   id: `cli-ban-vip-on-${node}`,
@@ -70,7 +70,10 @@ test('a node with a full disk blocks the others, because their reboot would end 
   const healthy = buildCluster({ nodes: 5 });
   const state = {
     ...healthy,
-    views: { ...healthy.views, 2: { quorate: true, down: {}, canWrite: false } },
+    peerReports: {
+      ...healthy.peerReports,
+      2: { quorate: true, isStateDirWritable: false },
+    },
   };
   expect(listBlockers(state, 'node1')).toEqual(['CorosyncCannotWrite']);
   expect(listBlockers(state, 'node2')).toEqual([]);
@@ -86,9 +89,9 @@ test.each(['standby', 'maintenance'])(
   'a node in %s blocks the others, but not itself',
   (condition) => {
     const nodes = [
-      pacemakerNode(1),
-      pacemakerNode(2, { [condition]: true }),
-      pacemakerNode(3),
+      buildPacemakerNode(1),
+      buildPacemakerNode(2, { [condition]: true }),
+      buildPacemakerNode(3),
     ];
     const state = buildCluster({ pacemaker: buildPacemaker([], { nodes }) });
     expect(listBlockers(state, 'node1')).toEqual(['PacemakerUnattended']);
@@ -107,7 +110,7 @@ test('a node that has lost a cluster daemon blocks the others, but not itself', 
 test('a service that cannot fail over, or is partly failed, blocks only its own node', () => {
   const broken = [
     ...web.slice(0, 1),
-    resource('nginx', [], { group: 'web', failed: true }),
+    buildResource('nginx', [], { group: 'web', failed: true }),
   ];
   const [healthy, failed] = [web, broken].map((resources) =>
     buildCluster({
@@ -123,7 +126,7 @@ test('a service that cannot fail over, or is partly failed, blocks only its own 
 
 test('a starting service blocks all nodes, because its start can still fail', () => {
   const state = buildCluster({
-    pacemaker: buildPacemaker([resource('db', [], { starting: ['node2'] })]),
+    pacemaker: buildPacemaker([buildResource('db', [], { starting: ['node2'] })]),
   });
   for (const node of ['node1', 'node2', 'node3'])
     expect(listBlockers(state, node)).toEqual(['PacemakerResourceStarting']);
@@ -147,15 +150,15 @@ test('a pinned service is named in the approval, but a forgotten ban is a refusa
 });
 
 describe('anything unknown is a refusal', () => {
-  const azure = resource('fence', ['node2'], {
+  const azure = buildResource('fence', ['node2'], {
     agent: 'stonith:fence_azure_arm',
     targets: 'unknown',
   });
   test.each([
-    ['no exporter on the node', { views: {} }, 'PacemakerFailoverUnknown'],
+    ['no exporter on the node', { peerReports: {} }, 'PacemakerFailoverUnknown'],
     [
       'no prediction yet',
-      { views: { 1: { quorate: true } } },
+      { peerReports: { 1: { quorate: true } } },
       'PacemakerFailoverUnknown',
     ],
     [
@@ -179,7 +182,7 @@ describe('anything unknown is a refusal', () => {
   });
 
   test('but a node without services needs no prediction', () => {
-    const state = buildCluster({ pacemaker: buildPacemaker(web), views: {} });
+    const state = buildCluster({ pacemaker: buildPacemaker(web), peerReports: {} });
     expect(listBlockers(state, 'node2')).toEqual([]);
   });
 
@@ -205,11 +208,14 @@ describe('anything unknown is a refusal', () => {
   test('a Pacemaker change that has not been simulated yet', () => {
     const withPacemaker = (options: object) =>
       buildCluster({ pacemaker: buildPacemaker(web, options) });
-    expect(decideReboot(withPacemaker({ settling: true }), 'node2')).toEqual(
+    expect(decideReboot(withPacemaker({ isSimulationPending: true }), 'node2')).toEqual(
       refusal(/simulation is still running/),
     );
     expect(
-      listBlockers(withPacemaker({ settling: true, unasked: true }), 'node2'),
+      listBlockers(
+        withPacemaker({ isSimulationPending: true, isHelperOutdated: true }),
+        'node2',
+      ),
     ).toEqual(['CorosyncExporterHelperOutdated']);
   });
 
@@ -221,9 +227,9 @@ describe('anything unknown is a refusal', () => {
       refresh: async () => '',
     };
     const monitor = new ClusterMonitor({
-      corosync: createDemo(),
-      join: true,
-      sources: [reader],
+      corosync: createDemoCorosync(),
+      joinsGroups: true,
+      readers: [reader],
     });
     expect(await monitor.acquireRebootLock('node2')).toEqual(approval('node2'));
     reader.refresh = async () => 'No response.';
@@ -241,11 +247,11 @@ describe('anything unknown is a refusal', () => {
 describe('node names', () => {
   test("a node can be named as in Pacemaker, where that differs from Corosync's name", () => {
     const nodes = [
-      pacemakerNode(1, { name: 'db1' }),
-      pacemakerNode(2),
-      pacemakerNode(3),
+      buildPacemakerNode(1, { name: 'db1' }),
+      buildPacemakerNode(2),
+      buildPacemakerNode(3),
     ];
-    const pacemaker = buildPacemaker([resource('vip', ['db1'])], { nodes });
+    const pacemaker = buildPacemaker([buildResource('vip', ['db1'])], { nodes });
     const state = buildCluster({ pacemaker, notReady: { 1: ['vip'] } });
     for (const name of ['db1', 'node1'])
       expect(decideReboot(state, name)).toEqual(refusal(/vip cannot fail over/));
@@ -259,15 +265,15 @@ describe('node names', () => {
   });
 
   test('a removed node is unknown, although Pacemaker still lists it', () => {
-    const nodes = [1, 2, 3, 4].map((id) => pacemakerNode(id));
+    const nodes = [1, 2, 3, 4].map((id) => buildPacemakerNode(id));
     const state = buildCluster({ pacemaker: buildPacemaker([], { nodes }) });
     expect(decideReboot(state, 'node4')).toEqual(refusal(/^Unknown node "node4"/));
   });
 
   test('a remote node is refused as such, not as unknown', () => {
     const nodes = [
-      ...[1, 2, 3].map((id) => pacemakerNode(id)),
-      pacemakerNode(4, { id: undefined, name: 'compute1' }),
+      ...[1, 2, 3].map((id) => buildPacemakerNode(id)),
+      buildPacemakerNode(4, { id: undefined, name: 'compute1' }),
     ];
     const state = buildCluster({ pacemaker: buildPacemaker([], { nodes }) });
     expect(decideReboot(state, 'compute1')).toEqual(

@@ -12,28 +12,34 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { check, file, proc, resourceOf, stateIn } from '../collectors/drbd/states.ts';
+import {
+  buildDrbdResource,
+  helperOutputFile,
+  procDrbdFile,
+  readClusterState,
+  runCheckNow,
+} from '../collectors/drbd/states.ts';
 import { buildCluster } from '../support/states.ts';
 import { tempDir } from '../support/temp-dir.ts';
 import {
   callLog,
   env,
-  next,
   setDrbdsetupOutput,
-  start,
+  startDrbdHelper,
   stateFile,
-  stop,
+  stopDrbdHelper,
+  waitForNextState,
 } from './drbd-status.ts';
 
 const readReplicas = async () => {
-  const { drbd } = await next({ nodes: 2 });
+  const { drbd } = await waitForNextState({ nodes: 2 });
   return typeof drbd === 'object' && drbd.resources.flatMap((each) => each.replicas);
 };
 
 test('remembers across restarts since when a replica is stale, until it is UpToDate', async () => {
-  const lost = resourceOf({ node2: { connection: 'Connecting', outOfSync: 8 } });
+  const lost = buildDrbdResource({ node2: { connection: 'Connecting', outOfSync: 8 } });
   setDrbdsetupOutput([lost]);
-  start();
+  startDrbdHelper();
   const [own, other] = (await readReplicas()) || [];
   expect(own).toMatchObject({
     node: 'node1',
@@ -44,7 +50,7 @@ test('remembers across restarts since when a replica is stale, until it is UpToD
 
   const date = 1_797_300_000;
   writeFileSync(stateFile, `since ${date} db 0 node2\n`);
-  start();
+  startDrbdHelper();
   expect(await readReplicas()).toMatchObject([
     {},
     { node: 'node2', staleSinceMs: 1000 * date },
@@ -52,15 +58,15 @@ test('remembers across restarts since when a replica is stale, until it is UpToD
   // While the node boots, its resources are down.
   setDrbdsetupOutput([]);
   expect(await readReplicas()).toEqual([]);
-  setDrbdsetupOutput([lost, resourceOf({ node2: {} }, { name: 'web' })]);
-  start();
+  setDrbdsetupOutput([lost, buildDrbdResource({ node2: {} }, { name: 'web' })]);
+  startDrbdHelper();
   expect(await readReplicas()).toMatchObject([
     {},
     { staleSinceMs: 1000 * date },
     {},
     { staleSinceMs: undefined },
   ]);
-  setDrbdsetupOutput([resourceOf({ node2: {} })]);
+  setDrbdsetupOutput([buildDrbdResource({ node2: {} })]);
   expect(await readReplicas()).toMatchObject([
     {},
     { isUpToDate: true, staleSinceMs: undefined },
@@ -71,30 +77,30 @@ test('remembers across restarts since when a replica is stale, until it is UpToD
 test('keeps the valid lines of a corrupt state file, and repairs the file', async () => {
   const line = 'since 1797300000 db 0 node2\n';
   writeFileSync(stateFile, Buffer.from(`\xff\xfe\n${line}`, 'latin1'));
-  setDrbdsetupOutput([resourceOf({ node2: { connection: 'Connecting' } })]);
-  start();
+  setDrbdsetupOutput([buildDrbdResource({ node2: { connection: 'Connecting' } })]);
+  startDrbdHelper();
   expect(await readReplicas()).toMatchObject([{}, { staleSinceMs: 1_797_300_000_000 }]);
   expect(readFileSync(stateFile, 'utf8')).toBe(line);
 });
 
 test('publishes while the state file is unwritable, and saves it later', async () => {
   symlinkSync(join(tempDir, 'missing/state'), stateFile);
-  setDrbdsetupOutput([resourceOf({ node2: { connection: 'Connecting' } })]);
-  start();
+  setDrbdsetupOutput([buildDrbdResource({ node2: { connection: 'Connecting' } })]);
+  startDrbdHelper();
   expect(await readReplicas()).toMatchObject([
     {},
     { staleSinceMs: expect.any(Number) },
   ]);
   rmSync(stateFile);
-  await next();
+  await waitForNextState();
   expect(readFileSync(stateFile, 'utf8')).toMatch(/^since \d+ db 0 node2\n$/);
 });
 
 test('publishes while the state file is unreadable, and loads it later', async () => {
   const directory = mkdtempSync(join(tempDir, 'unreadable-'));
   symlinkSync(directory, stateFile);
-  setDrbdsetupOutput([resourceOf({ node2: { connection: 'Connecting' } })]);
-  start();
+  setDrbdsetupOutput([buildDrbdResource({ node2: { connection: 'Connecting' } })]);
+  startDrbdHelper();
   expect(await readReplicas()).toMatchObject([
     {},
     { staleSinceMs: expect.any(Number) },
@@ -105,9 +111,9 @@ test('publishes while the state file is unreadable, and loads it later', async (
 });
 
 test('corrects a peer that is in sync but still Outdated after a reconnect', async () => {
-  setDrbdsetupOutput([resourceOf({ node2: { disk: 'Outdated' }, node3: {} })]);
-  start();
-  expect(check(await next()).status).toBe(0);
+  setDrbdsetupOutput([buildDrbdResource({ node2: { disk: 'Outdated' }, node3: {} })]);
+  startDrbdHelper();
+  expect(runCheckNow(await waitForNextState()).status).toBe(0);
 });
 
 test('excludes peers without a vote from the DRBD quorum', async () => {
@@ -142,7 +148,7 @@ ${options
   .join('')}}
 `;
   const readQuorum = async () => {
-    const { drbd } = await next({ nodes: 4 });
+    const { drbd } = await waitForNextState({ nodes: 4 });
     return typeof drbd === 'object' ? drbd.resources[0]?.quorum : drbd;
   };
   const peers = {
@@ -150,74 +156,77 @@ ${options
     node3: { ...client, connection: 'Connecting' },
     node4: client,
   };
-  setDrbdsetupOutput([resourceOf(peers)], settings('', '', 'peer-tiebreaker no;'));
-  start();
+  setDrbdsetupOutput(
+    [buildDrbdResource(peers)],
+    settings('', '', 'peer-tiebreaker no;'),
+  );
+  startDrbdHelper();
   expect(await readQuorum()).toEqual({
     requiredNodes: ['node1', 'node2'],
     disconnectedVoters: ['node3'],
   });
   setDrbdsetupOutput(
-    [resourceOf({ ...peers, node3: client })],
+    [buildDrbdResource({ ...peers, node3: client })],
     settings('', '', 'peer-tiebreaker no;'),
   );
   expect(await readQuorum()).toEqual({ requiredNodes: [], disconnectedVoters: [] });
   // Quorum is off by default.
   setDrbdsetupOutput(
-    [resourceOf(peers)],
+    [buildDrbdResource(peers)],
     'resource "db" {\n    _this_host {\n    }\n}\n',
   );
-  start();
+  startDrbdHelper();
   expect(await readQuorum()).toBeUndefined();
 });
 
 test('does not run drbdsetup while the module is not loaded (ClusterLabs/ha_cluster_exporter#141)', async () => {
   setDrbdsetupOutput([]);
-  start();
-  await next();
-  rmSync(proc);
-  expect(stateIn().drbd).toBe('absent');
+  startDrbdHelper();
+  await waitForNextState();
+  rmSync(procDrbdFile);
+  expect(readClusterState().drbd).toBe('absent');
   // drbdsetup would load the module.
   writeFileSync(callLog, '');
-  start();
+  startDrbdHelper();
   await new Promise((resolve) => setTimeout(resolve, 500));
   expect(readFileSync(callLog, 'utf8')).toBe('');
 });
 
 test('exits if it cannot write its output file, so that systemd recreates the file', async () => {
   setDrbdsetupOutput([]);
-  stop();
-  mkdirSync(file);
+  stopDrbdHelper();
+  mkdirSync(helperOutputFile);
   const service = spawn(
     'python3',
-    ['helpers/drbd_status.py', tempDir, stateFile, proc],
+    ['helpers/drbd_status.py', tempDir, stateFile, procDrbdFile],
     {
       env,
       stdio: 'ignore',
     },
   );
   expect(await once(service, 'exit')).toEqual([1, null]);
-  rmSync(file, { recursive: true });
+  rmSync(helperOutputFile, { recursive: true });
 });
 
 test('reports DRBD as unresponsive if the output is old, and as unmonitored if it is missing', async () => {
-  setDrbdsetupOutput([resourceOf({ node2: {} })]);
-  start();
-  expect(check(await next()).status).toBe(0);
+  setDrbdsetupOutput([buildDrbdResource({ node2: {} })]);
+  startDrbdHelper();
+  expect(runCheckNow(await waitForNextState()).status).toBe(0);
   setDrbdsetupOutput([]);
-  writeFileSync(proc, '');
+  writeFileSync(procDrbdFile, '');
   const old = Date.now() / 1000 - 40;
   await expect
     .poll(() => {
-      utimesSync(file, old, old);
-      return stateIn().drbd;
+      utimesSync(helperOutputFile, old, old);
+      return readClusterState().drbd;
     })
     .toBe('silent');
-  expect(check({ ...buildCluster(), drbd: 'silent' }).output).toContain(
+  expect(runCheckNow({ ...buildCluster(), drbd: 'silent' }).output).toContain(
     'Next step: timeout 5 drbdsetup status',
   );
-  rmSync(file);
-  expect(stateIn().drbd).toBe('unwatched');
-  expect(check({ ...buildCluster(), drbd: 'unwatched' }).output).toContain(
+  rmSync(helperOutputFile);
+  expect(readClusterState().drbd).toBe('unwatched');
+  expect(runCheckNow({ ...buildCluster(), drbd: 'unwatched' }).output).toContain(
     'systemctl enable --now corosync-exporter-drbd',
   );
 });

@@ -10,7 +10,11 @@ import {
 import { join } from 'node:path';
 import { afterAll, afterEach, expect } from 'vitest';
 import type { ClusterState } from '../../exporter/health/state.ts';
-import { file, proc, stateIn } from '../collectors/drbd/states.ts';
+import {
+  helperOutputFile,
+  procDrbdFile,
+  readClusterState,
+} from '../collectors/drbd/states.ts';
 import { tempDir } from '../support/temp-dir.ts';
 import { FAST_LOOP_ARGUMENTS } from './fast-loop.ts';
 
@@ -22,7 +26,7 @@ export const callLog = join(tempDir, 'calls');
 mkdirSync(bin);
 
 /** Replaces the fake drbdsetup with a shell script. */
-export function answer(script: string): void {
+export function setDrbdsetupScript(script: string): void {
   const path = join(bin, 'drbdsetup');
   // The helper may be executing the old script, which cannot be overwritten then.
   writeFileSync(`${path}.new`, `#!/bin/sh\necho "$*" >>${callLog}\n${script}`);
@@ -35,7 +39,7 @@ export function answer(script: string): void {
  * real one, and `settings` for `show`.
  */
 export const setDrbdsetupOutput = (resources: readonly object[], settings = '') =>
-  answer(`[ "$1" = status ] || exec cat <<'END'
+  setDrbdsetupScript(`[ "$1" = status ] || exec cat <<'END'
 ${settings}
 END
 cat <<'END'
@@ -48,37 +52,40 @@ export const env = { PATH: `${bin}:${process.env.PATH}` };
 let service: ChildProcess | undefined;
 
 /** Starts or restarts drbd-status, with a short pause between iterations. */
-export function start(): void {
-  stop();
+export function startDrbdHelper(): void {
+  stopDrbdHelper();
   const args = [
     ...FAST_LOOP_ARGUMENTS,
     'helpers/drbd_status.py',
     tempDir,
     stateFile,
-    proc,
+    procDrbdFile,
   ];
   service = spawn('python3', args, { env, stdio: ['ignore', 'inherit', 'inherit'] });
 }
 
 /** Stops drbd-status, if it is running. */
-export function stop(): void {
+export function stopDrbdHelper(): void {
   service?.kill();
   service = undefined;
 }
-afterAll(stop);
+afterAll(stopDrbdHelper);
 afterEach(() => {
-  for (const each of [file, stateFile, callLog]) rmSync(each, { force: true });
+  for (const each of [helperOutputFile, stateFile, callLog])
+    rmSync(each, { force: true });
 });
 
 /** Waits until drbd-status has read DRBD again, and returns the cluster state. */
-export async function next(
-  options?: Parameters<typeof stateIn>[0],
+export async function waitForNextState(
+  options?: Parameters<typeof readClusterState>[0],
 ): Promise<ClusterState> {
   // The first file can come from an iteration that began before the last change.
   for (const _ of [1, 2]) {
-    rmSync(file, { force: true });
-    await expect.poll(() => existsSync(file), { timeout: 20_000 }).toBe(true);
+    rmSync(helperOutputFile, { force: true });
+    await expect
+      .poll(() => existsSync(helperOutputFile), { timeout: 20_000 })
+      .toBe(true);
   }
-  await expect.poll(() => typeof stateIn(options).drbd).toBe('object');
-  return stateIn(options);
+  await expect.poll(() => typeof readClusterState(options).drbd).toBe('object');
+  return readClusterState(options);
 }

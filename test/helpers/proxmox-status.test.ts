@@ -1,61 +1,64 @@
 import { readdirSync, readFileSync, readlinkSync, rmSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { failoverOf } from '../../exporter/collectors/proxmox/recovery.ts';
+import { simulateRecovery } from '../../exporter/collectors/proxmox/recovery.ts';
 import type { ProxmoxState } from '../../exporter/collectors/proxmox/state.ts';
 import { file, seconds, started, status } from '../collectors/proxmox/pve.ts';
 import {
   buildVmlist,
+  configsWithSecrets,
+  expectState,
   pid,
   pveDirectory,
-  read,
-  settings,
-  start,
-  stop,
+  startProxmoxHelper,
+  stopProxmoxHelper,
   writePveFiles,
 } from './proxmox-status.ts';
 
 test('publishes changes to the disks and replication jobs of a guest', async () => {
   const name = 'nodes/node3/qemu-server/100.conf';
-  const proxmox = start({
+  const proxmox = startProxmoxHelper({
     ...status({ 'vm:100': started('node3') }),
-    ...settings,
+    ...configsWithSecrets,
     [name]: 'scsi0: ceph:vm-1-disk-0',
   });
-  await read(proxmox).toMatchObject({ guests: [{ restrictions: [] }] });
+  await expectState(proxmox).toMatchObject({ guests: [{ restrictions: [] }] });
   writePveFiles({ [name]: 'scsi0: tank:vm-1-disk-0' });
-  await read(proxmox).toMatchObject({
+  await expectState(proxmox).toMatchObject({
     guests: [{ restrictions: [{ allowedNodes: [] }] }],
   });
   writePveFiles({ 'replication.cfg': 'local: 100-0\n\ttarget node1\n' });
-  await read(proxmox).toMatchObject({
+  await expectState(proxmox).toMatchObject({
     guests: [{ restrictions: [{ allowedNodes: ['node1'] }] }],
   });
 });
 
 test('accepts Windows line endings', async () => {
-  const texts = { ...settings, 'nodes/node3/qemu-server/100.conf': 'scsi0: ceph:a\n' };
+  const texts = {
+    ...configsWithSecrets,
+    'nodes/node3/qemu-server/100.conf': 'scsi0: ceph:a\n',
+  };
   const files = Object.entries(texts).map(([name, text]) => [
     name,
     text?.replaceAll('\n', '\r\n'),
   ]);
-  const proxmox = start({
+  const proxmox = startProxmoxHelper({
     ...status({ 'vm:100': started('node3') }),
     ...Object.fromEntries(files),
   });
-  await read(proxmox).toMatchObject({ guests: [{ restrictions: [] }] });
+  await expectState(proxmox).toMatchObject({ guests: [{ restrictions: [] }] });
 });
 
 test('treats the HA manager as alive while its timestamp changes, even if its clock is wrong', async () => {
   const guests = { 'vm:100': started('node3') };
-  const proxmox = start(status(guests, { timestamp: seconds() - 100 }));
-  await read(proxmox).toMatchObject({ isManagerActive: false });
+  const proxmox = startProxmoxHelper(status(guests, { timestamp: seconds() - 100 }));
+  await expectState(proxmox).toMatchObject({ isManagerActive: false });
   writePveFiles(status(guests, { timestamp: seconds() - 90 }));
-  await read(proxmox).toMatchObject({ isManagerActive: true });
+  await expectState(proxmox).toMatchObject({ isManagerActive: true });
 });
 
 test('has no open file in /etc/pve and no child process between iterations', async () => {
-  const proxmox = start(status({ 'vm:100': started('node3') }), []);
-  await read(proxmox).toBeTypeOf('object');
+  const proxmox = startProxmoxHelper(status({ 'vm:100': started('node3') }), []);
+  await expectState(proxmox).toBeTypeOf('object');
   const open = readdirSync(`/proc/${pid}/fd`).map((fd) =>
     readlinkSync(`/proc/${pid}/fd/${fd}`),
   );
@@ -64,12 +67,12 @@ test('has no open file in /etc/pve and no child process between iterations', asy
 });
 
 test('publishes no stale data after /etc/pve disappears', async () => {
-  const proxmox = start(status({ 'vm:100': started('node3') }));
-  await read(proxmox).toBeTypeOf('object');
+  const proxmox = startProxmoxHelper(status({ 'vm:100': started('node3') }));
+  await expectState(proxmox).toBeTypeOf('object');
   rmSync(pveDirectory, { recursive: true });
-  await read(proxmox).toBe('silent');
+  await expectState(proxmox).toBe('silent');
   expect(proxmox.last?.guests).toEqual([]);
-  stop();
+  stopProxmoxHelper();
   rmSync(file);
   expect(proxmox.read([1, 2, 3])).toBe('absent');
 });
@@ -87,7 +90,7 @@ test('publishes guest states and storages only from recent pvestatd reports', as
   const [now, wrong] = [seconds(), 1000];
   const files = {
     ...status({ 'vm:100': started('node1') }),
-    ...settings,
+    ...configsWithSecrets,
     'nodes/node1/qemu-server/100.conf': 'scsi0: ceph:vm-100-disk-0',
     '.vmlist': buildVmlist(
       'node1',
@@ -112,8 +115,8 @@ test('publishes guest states and storages only from recent pvestatd reports', as
       storageLine('node2', 'ceph', wrong - 200) +
       storageLine('node2', 'local', wrong),
   };
-  const proxmox = start(files);
-  await read(proxmox).toMatchObject({
+  const proxmox = startProxmoxHelper(files);
+  await expectState(proxmox).toMatchObject({
     guests: [{ id: 'vm:100', running: false, condition: 'io-error' }],
     unmanagedGuestCounts: { node1: 1, node2: 1, node3: 2 },
   });
@@ -122,7 +125,7 @@ test('publishes guest states and storages only from recent pvestatd reports', as
   expect(text).toContain('\nvm:102 node1 template\n');
   expect(text).not.toContain('secret');
   const state = proxmox.read([1, 2, 3]) as ProxmoxState;
-  expect(failoverOf('node1', state).get('vm:100')?.cause).toMatch(
+  expect(simulateRecovery('node1', state).get('vm:100')?.cause).toMatch(
     /^scsi0 .*ceph.*node2/,
   );
 });
@@ -130,12 +133,12 @@ test('publishes guest states and storages only from recent pvestatd reports', as
 test('parses the .rrd format of Proxmox VE 8', async () => {
   const now = seconds();
   const lines = `pve2-node/node1:5000::${now}:0.1\npve2.3-vm/100:0:secret:stopped:0:${now}:2\n`;
-  const proxmox = start({
+  const proxmox = startProxmoxHelper({
     ...status({ 'vm:100': started('node1') }),
     '.vmlist': buildVmlist('node1'),
     '.rrd': lines,
   });
-  await read(proxmox).toMatchObject({ guests: [{ condition: 'stopped' }] });
+  await expectState(proxmox).toMatchObject({ guests: [{ condition: 'stopped' }] });
 });
 
 test('finds the guest that runs the quorum device server, by address or name', async () => {
@@ -148,14 +151,17 @@ test('finds the guest that runs the quorum device server, by address or name', a
     'nodes/node2/qemu-server/101.conf': 'ipconfig0: gw=192.0.2.5,ip=192.0.2.5/24\n',
     'nodes/node3/qemu-server/102.conf': 'name: qnetd\n',
   };
-  const proxmox = start({ ...files, 'corosync.conf': device('192.0.2.5') });
-  await read(proxmox).toMatchObject({
+  const proxmox = startProxmoxHelper({
+    ...files,
+    'corosync.conf': device('192.0.2.5'),
+  });
+  await expectState(proxmox).toMatchObject({
     qdeviceServer: { guest: 'vm:101', node: 'node2' },
   });
   writePveFiles({ 'corosync.conf': device('qnetd') });
-  await read(proxmox).toMatchObject({
+  await expectState(proxmox).toMatchObject({
     qdeviceServer: { guest: 'vm:102', node: 'node3' },
   });
   writePveFiles({ 'corosync.conf': 'totem {\n}\n' });
-  await read(proxmox).toMatchObject({ qdeviceServer: undefined });
+  await expectState(proxmox).toMatchObject({ qdeviceServer: undefined });
 });

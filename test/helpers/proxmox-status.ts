@@ -10,7 +10,7 @@ import { FAST_LOOP_ARGUMENTS } from './fast-loop.ts';
 /** The directory that stands in for /etc/pve. */
 export const pveDirectory = join(tempDir, 'pve');
 /** The file that stands in for pve-replication-state.json. */
-export const replication = join(tempDir, 'replication.json');
+export const replicationStateFile = join(tempDir, 'replication.json');
 /** Writes files into the simulated /etc/pve. */
 export const writePveFiles = (files: Files) => {
   for (const [name, text] of Object.entries(files)) {
@@ -23,28 +23,31 @@ export const writePveFiles = (files: Files) => {
  * Starts proxmox-status on a new /etc/pve with these files, and returns a reader of its
  * output. `options` are arguments for python3.
  */
-export function start(files: Files, options = FAST_LOOP_ARGUMENTS): ProxmoxReader {
+export function startProxmoxHelper(
+  files: Files,
+  options = FAST_LOOP_ARGUMENTS,
+): ProxmoxReader {
   for (const each of [run, pveDirectory])
     rmSync(each, { recursive: true, force: true });
   mkdirSync(run);
   writePveFiles(files);
-  const paths = ['helpers/proxmox_status.py', run, pveDirectory, replication];
+  const paths = ['helpers/proxmox_status.py', run, pveDirectory, replicationStateFile];
   const service = spawn('python3', [...options, ...paths], { stdio: 'inherit' });
-  stop = () => service.kill();
+  stopProxmoxHelper = () => service.kill();
   pid = service.pid ?? 0;
   return new ProxmoxReader(file);
 }
 /** Stops the most recently started proxmox-status. */
-export let stop = () => true;
+export let stopProxmoxHelper = () => true;
 /** The PID of the most recently started proxmox-status. */
 export let pid = 0;
-afterEach(() => void stop());
+afterEach(() => void stopProxmoxHelper());
 /** Starts an assertion that polls the state which the exporter reads. */
-export const read = (proxmox: ProxmoxReader) =>
+export const expectState = (proxmox: ProxmoxReader) =>
   expect.poll(() => proxmox.read([1, 2, 3]));
 
 /** Storage, mapping and fence configurations. The word "secret" marks private values. */
-export const settings: Files = {
+export const configsWithSecrets: Files = {
   'storage.cfg':
     'rbd: ceph\n\tusername secret\n\nzfspool: tank\n\tpool secret\n\ndir: größe\n\nlvmthin: thin\n\tshared 1\n\nnfs: nas\n\tserver secret\n\nnfs: some\n\tnodes node3\n\tserver secret\n\nnfs: off\n\tdisable\n',
   'mapping/pci.cfg':

@@ -1,5 +1,5 @@
 import { serializeHistorySync } from '../../exporter/history/legacy-sync-format.ts';
-import type { RingEntry } from '../../exporter/history/membership-log.ts';
+import type { MembershipChange } from '../../exporter/history/membership-log.ts';
 import type { MembershipRecord } from '../../exporter/history/membership-record.ts';
 import type { HistorySync } from '../../exporter/model/legacy-history-sync.ts';
 
@@ -7,12 +7,12 @@ import type { HistorySync } from '../../exporter/model/legacy-history-sync.ts';
 export const buildEntry = (
   sequence: number,
   members: readonly number[],
-): RingEntry => ({
-  ring: sequence,
-  former: 1,
+): MembershipChange => ({
+  sequence,
+  representative: 1,
   members,
   quorate: true,
-  from: Date.now(),
+  startedAt: Date.now(),
 });
 
 /** Builds a peer's record of a quorate membership that begins now. */

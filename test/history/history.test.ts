@@ -21,15 +21,15 @@ test('the last 200 events are kept, and important events longer', () => {
   const history = new EventHistory();
   history.record({ time: 0, kind: 'quorum', quorate: false });
   for (let i = 1; i < 300; i += 1) history.record(pause(i));
-  expect(history.list).toHaveLength(200);
-  expect(history.list.at(-1)?.kind).toBe('quorum');
+  expect(history.timeline).toHaveLength(200);
+  expect(history.timeline.at(-1)?.kind).toBe('quorum');
 });
 
 test('links that fail an hour apart are two events', () => {
   const history = new EventHistory();
   history.record(link(0, 2));
   history.record(link(3_600_000, 3));
-  expect(history.list).toHaveLength(2);
+  expect(history.timeline).toHaveLength(2);
 });
 
 test('an event that Pacemaker reports twice is recorded once', () => {
@@ -43,29 +43,29 @@ test('an event that Pacemaker reports twice is recorded once', () => {
   } as const;
   history.recordServiceEvents([failed]);
   history.recordServiceEvents([{ ...failed }]);
-  expect(history.list).toHaveLength(1);
+  expect(history.timeline).toHaveLength(1);
 });
 
 test('a node failure is counted once, even if a peer reports it first', () => {
   const [first, second] = [new EventHistory(), new EventHistory()];
   for (const [i, history] of [first, second].entries()) {
-    history.identify(i + 1);
-    history.enter(buildEntry(8, [1, 2, 3]));
+    history.setLocalNodeId(i + 1);
+    history.recordMembership(buildEntry(8, [1, 2, 3]));
   }
-  first.enter(buildEntry(12, [1, 2]));
+  first.recordMembership(buildEntry(12, [1, 2]));
   second.exchange({ 1: first.exchange({}, 0) }, 0);
-  second.enter(buildEntry(12, [1, 2]));
-  second.notice();
-  expect([1, 2, 3].map((id) => second.lossesOf(id).losses)).toEqual([0, 0, 1]);
-  expect(second.list).toMatchObject([{ kind: 'loss', node: { id: 3 } }]);
+  second.recordMembership(buildEntry(12, [1, 2]));
+  second.reportDerivedEvents();
+  expect([1, 2, 3].map((id) => second.getFailureStats(id).failures)).toEqual([0, 0, 1]);
+  expect(second.timeline).toMatchObject([{ kind: 'loss', node: { id: 3 } }]);
 });
 
 test('quorum changes within one ring, as a quorum device causes them, are recorded', () => {
   const history = new EventHistory();
-  history.identify(1);
+  history.setLocalNodeId(1);
   for (const quorate of [true, true, false, false, true])
-    history.enter({ ...buildEntry(8, [1, 2]), quorate });
-  expect(history.list.map((event) => describeEvent(event)[0])).toEqual([
+    history.recordMembership({ ...buildEntry(8, [1, 2]), quorate });
+  expect(history.timeline.map((event) => describeEvent(event)[0])).toEqual([
     'Quorum gained',
     'Quorum lost',
   ]);
@@ -73,14 +73,14 @@ test('quorum changes within one ring, as a quorum device causes them, are record
 
 test('crashes are exchanged with an exporter of version 0.5.0 in both directions', () => {
   const history = new EventHistory();
-  const titles = () => history.list.map((event) => describeEvent(event)[0]);
-  history.identify(1);
-  history.enter(buildEntry(8, [1, 2, 3]));
+  const titles = () => history.timeline.map((event) => describeEvent(event)[0]);
+  history.setLocalNodeId(1);
+  history.recordMembership(buildEntry(8, [1, 2, 3]));
   const firstBoot = buildPeerRecord(2, 8, [1, 2, 3], 'a');
   history.exchange({ 2: buildSync([firstBoot]) }, 0);
-  history.enter(buildEntry(12, [1]));
+  history.recordMembership(buildEntry(12, [1]));
   expect(titles()).toEqual(['3 left unexpectedly', '2 left unexpectedly']);
-  history.enter(buildEntry(16, [1, 2, 3]));
+  history.recordMembership(buildEntry(16, [1, 2, 3]));
   const secondBoot = buildPeerRecord(2, 16, [1, 2, 3], 'b');
   history.exchange({ 2: buildSync([secondBoot]) }, 0);
   const node = { id: 3, name: 'node3', boot: 'c' };
@@ -126,10 +126,12 @@ test('a join that is both stored by an older version and derived appears once', 
   const history = new EventHistory();
   const joined = [{ id: 3, name: '3' }];
   history.record({ time: Date.now() - 4_000, kind: 'membership', joined, left: [] });
-  history.identify(1);
-  history.enter(buildEntry(8, [1, 2]));
-  history.enter(buildEntry(12, [1, 2, 3]));
-  expect(history.list.map((event) => describeEvent(event)[0])).toEqual(['3 joined']);
+  history.setLocalNodeId(1);
+  history.recordMembership(buildEntry(8, [1, 2]));
+  history.recordMembership(buildEntry(12, [1, 2, 3]));
+  expect(history.timeline.map((event) => describeEvent(event)[0])).toEqual([
+    '3 joined',
+  ]);
 });
 
 test('a start that two exporters noticed at different times appears once, and the next start again', () => {
@@ -142,7 +144,7 @@ test('a start that two exporters noticed at different times appears once, and th
   peer.recordServiceEvents([event('started', 10_000)]);
   local.exchange({ 2: peer.exchange({}, 0) }, 0);
   local.recordServiceEvents([event('stopped', 2_000), event('started', 1_000)]);
-  expect(local.list.map(({ kind }) => kind).join(' ')).toBe(
+  expect(local.timeline.map(({ kind }) => kind).join(' ')).toBe(
     'started stopped started stopped',
   );
 });
@@ -155,5 +157,5 @@ test('a failed stop just after a failed monitor is a separate event', () => {
     failure('monitor: not running', 1_000),
     failure('stop: error', 3_000),
   ]);
-  expect(history.list).toHaveLength(2);
+  expect(history.timeline).toHaveLength(2);
 });

@@ -46,7 +46,7 @@ test('every event that was recorded before a power failure is on the disk afterw
   for (let round = 1; round <= 3; round += 1) {
     const store = await HistoryStore.open(mounted);
     const history = new EventHistory({ store });
-    expect(history.list).toHaveLength(round - 1);
+    expect(history.timeline).toHaveLength(round - 1);
     history.record({ time: round, kind: 'pause', seconds: round });
     // A node without quorum is reset after about a minute. A sync takes milliseconds.
     await vi.waitFor(() =>

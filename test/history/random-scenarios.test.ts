@@ -92,8 +92,8 @@ async function findErrors({ size, steps }: Scenario): Promise<string[]> {
   const errors: string[] = [];
   const pages = [];
   for (const id of allIds) {
-    const { changes } = await cluster.readState(id);
-    const reported = changes.filter(isNodeFailure).filter(({ died }) => died);
+    const { events } = await cluster.readState(id);
+    const reported = events.filter(isNodeFailure).filter(({ died }) => died);
     for (const each of allIds) {
       const [actualTimes, reportedTimes] = [
         crashes.filter((crash) => crash.id === each).map(({ time }) => time),

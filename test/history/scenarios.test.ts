@@ -31,8 +31,8 @@ async function getAgreedIncidents(cluster: SimulatedCluster): Promise<string[]> 
 
 /** Returns the departures that a node knows, newest first, such as "02:01 node3 crashed". */
 async function getDepartures(cluster: SimulatedCluster, id: number): Promise<string[]> {
-  const { changes } = await cluster.readState(id);
-  return changes.filter(isNodeDeparture).map((event) => {
+  const { events } = await cluster.readState(id);
+  return events.filter(isNodeDeparture).map((event) => {
     const clock = new Date(event.time).toISOString().slice(11, 16);
     return `${clock} ${describeEvent(event)[0]}`;
   });
@@ -265,10 +265,12 @@ test('nodes that saw an isolated node again share that with the nodes that did n
   );
   await cluster.run('crash 5, 1 min, heal, boot 5');
   for (const { id } of cluster.machines) {
-    const { changes } = await cluster.readState(id);
-    expect(changes.filter(isNodeFailure).map((loss) => describeEvent(loss)[0])).toEqual(
-      ['node5 crashed', 'node1 was isolated', 'node5 was isolated'],
-    );
+    const { events } = await cluster.readState(id);
+    expect(events.filter(isNodeFailure).map((loss) => describeEvent(loss)[0])).toEqual([
+      'node5 crashed',
+      'node1 was isolated',
+      'node5 was isolated',
+    ]);
   }
 });
 
@@ -279,8 +281,8 @@ test('a node that missed a reboot learns from its peers which boot ended', async
   );
   await cluster.run('1 min, boot 1 2 5');
   for (const { id } of cluster.machines) {
-    const { changes } = await cluster.readState(id);
-    expect(changes.filter(isNodeFailure)).toHaveLength(4);
+    const { events } = await cluster.readState(id);
+    expect(events.filter(isNodeFailure)).toHaveLength(4);
   }
 });
 
@@ -289,8 +291,8 @@ test('a shutdown of all nodes does not add failures to a partition that happened
   await cluster.run('partition 1 3 | 2, 1 min, heal, 2 days, shutDown 1 2 3');
   await cluster.run('boot 1 2 3');
   for (const { id } of cluster.machines) {
-    const { changes } = await cluster.readState(id);
-    expect(changes.filter(isNodeFailure).map(({ node }) => node.id)).toEqual([2]);
+    const { events } = await cluster.readState(id);
+    expect(events.filter(isNodeFailure).map(({ node }) => node.id)).toEqual([2]);
   }
   expect(await cluster.getAlerts()).toEqual([]);
 });
@@ -327,8 +329,8 @@ test('a node that was offline learns of all crashes in a cluster of 16 nodes', a
     await cluster.boot(...others);
   }
   await cluster.run('05:00, boot 16');
-  const { changes } = await cluster.readState(16);
-  expect(changes.filter(isNodeFailure)).toHaveLength(30);
+  const { events } = await cluster.readState(16);
+  expect(events.filter(isNodeFailure)).toHaveLength(30);
 });
 
 test('a fence loop is shown as one line with a count', async () => {
@@ -392,11 +394,11 @@ test('self-fencing after a switch failure is dated after the loss of quorum', as
   const cluster = await SimulatedCluster.start();
   await cluster.run('01:00, partition 1 | 2 | 3, 1 min, crash 1 2 3, heal, boot 1 2 3');
   expect(await getAgreedIncidents(cluster)).toEqual(['01:00 All 3 nodes crashed']);
-  const { changes } = await cluster.readState(1);
-  const quorumLoss = changes.findLast(
+  const { events } = await cluster.readState(1);
+  const quorumLoss = events.findLast(
     (event) => event.kind === 'quorum' && !event.quorate,
   );
-  for (const crash of changes.filter(isNodeFailure))
+  for (const crash of events.filter(isNodeFailure))
     expect(crash.time - (quorumLoss?.time ?? 0)).toBeGreaterThan(20 * seconds);
 });
 
@@ -479,8 +481,8 @@ test('each failure counts if a node keeps crashing before its exporter starts', 
   cluster.machine(3).startsExporter = true;
   await cluster.boot(3);
   for (const { id } of cluster.machines) {
-    const { changes } = await cluster.readState(id);
-    const losses = changes.filter(isNodeFailure).map(({ died = false }) => died);
+    const { events } = await cluster.readState(id);
+    const losses = events.filter(isNodeFailure).map(({ died = false }) => died);
     expect(losses).toEqual([false, false, false, false, true]);
     expect(await cluster.getIncidents(id)).toEqual(['03:00 node3 crashed']);
   }
@@ -553,8 +555,8 @@ test('a fence loop of one node does not keep its records of another node from be
     await cluster.run('crash 1, 2 min, boot 1, 1 min');
   }
   await cluster.run('12:00, stopExporter 2, 13:00, shutDown 2, boot 2');
-  const { changes } = await cluster.readState(2);
-  expect(changes.filter(isNodeFailure).filter(({ node }) => node.id === 2)).toEqual([]);
+  const { events } = await cluster.readState(2);
+  expect(events.filter(isNodeFailure).filter(({ node }) => node.id === 2)).toEqual([]);
 });
 
 test('a crash of all nodes just after a partition has healed is not dated at the partition', async () => {
@@ -765,9 +767,9 @@ test('a shutdown that caused the loss of quorum is still listed after the node r
   await cluster.run('01:00, crash 1, 1 min, stopCorosync 2, 5 min, restartCorosync 2');
   await cluster.run('03:00, partition 2 | 3, heal');
   for (const id of [2, 3]) {
-    const { changes } = await cluster.readState(id);
+    const { events } = await cluster.readState(id);
     expect(
-      changes.filter(isNodeDeparture).map((event) => describeEvent(event)[0]),
+      events.filter(isNodeDeparture).map((event) => describeEvent(event)[0]),
     ).toEqual(['node2 was shut down', 'node1 left unexpectedly']);
   }
 });
@@ -776,9 +778,9 @@ test('a Corosync restart on an isolated node that is then reset is reported as o
   const cluster = await SimulatedCluster.start();
   await cluster.run('01:00, partition 1 2 | 3, killCorosync 3');
   await cluster.run('restartCorosync 3 1, crash 3, heal, boot 3');
-  const { changes } = await cluster.readState(1);
+  const { events } = await cluster.readState(1);
   expect(
-    changes.filter(isNodeDeparture).map((event) => describeEvent(event)[0]),
+    events.filter(isNodeDeparture).map((event) => describeEvent(event)[0]),
   ).toEqual(['node3 crashed']);
 });
 

@@ -5,7 +5,7 @@ import { setImmediate } from 'node:timers/promises';
 import { vi } from 'vitest';
 import type { HelperFile } from '../../exporter/collectors/pacemaker/helper-client.ts';
 import { PacemakerReader } from '../../exporter/collectors/pacemaker/reader.ts';
-import { nodeKeys, setLink } from '../../exporter/demo/scenario.ts';
+import { buildNodeKeys, setLink } from '../../exporter/demo/scenario.ts';
 import { SimulatedCorosync } from '../../exporter/demo/simulated-corosync.ts';
 import type { ClusterState } from '../../exporter/health/state.ts';
 import type { Pressure } from '../../exporter/history/psi.ts';
@@ -19,7 +19,7 @@ import {
   DispatchMode,
   VotequorumFlag,
 } from '../../src/index.ts';
-import { exposeText } from '../support/expose-text.ts';
+import { createScraper } from '../support/expose-text.ts';
 import { tempDir } from '../support/temp-dir.ts';
 
 // Runs the real exporters of a whole cluster in one process. Each has its own clocks, boot
@@ -317,7 +317,7 @@ export class SimulatedCluster {
       'totem.cluster_name': 'lab',
       'runtime.config.totem.token': 1000,
       'runtime.services.cfg.2.rx': 0,
-      ...Object.assign({}, ...this.machines.map((each) => nodeKeys(each.id))),
+      ...Object.assign({}, ...this.machines.map((each) => buildNodeKeys(each.id))),
     });
     for (const other of this.machines) {
       const numbers = other === machine ? [0] : [0, 1];
@@ -365,7 +365,7 @@ export class SimulatedCluster {
     );
     const text = `<pacemaker-result><summary><cluster_options stonith-enabled="true" no-quorum-policy="stop" maintenance-mode="false"/></summary>
 <nodes>${nodes.join('')}</nodes><resources>${resources.join('')}</resources><node_history>${history.join('')}</node_history></pacemaker-result>`;
-    return { text, age: 0 };
+    return { text, ageMs: 0 };
   }
 
   async startExporter(id: number): Promise<void> {
@@ -381,11 +381,11 @@ export class SimulatedCluster {
     machine.store = await HistoryStore.open(machine.stateDir);
     machine.monitor = new ClusterMonitor({
       corosync: machine.corosync as ClusteredCorosync,
-      join: true,
-      memory: machine.store,
-      sources:
+      joinsGroups: true,
+      historyStore: machine.store,
+      readers:
         this.services.size > 0 ? [new PacemakerReader(() => this.#crmMonOutput)] : [],
-      onChange: (change) => machine.log.push(describeEvent(change)[0]),
+      onEvent: (change) => machine.log.push(describeEvent(change)[0]),
     });
   }
 
@@ -397,7 +397,7 @@ export class SimulatedCluster {
     const machine = this.machine(id);
     const nodeKeepsRunning = Promise.resolve(how === 'upgraded');
     if (how !== 'killed')
-      await this.#runOn(machine, () => machine.store?.end(nodeKeepsRunning));
+      await this.#runOn(machine, () => machine.store?.recordExit(nodeKeepsRunning));
     Object.assign(machine, { monitor: undefined, store: undefined });
     const { CPG_REASON_LEAVE, CPG_REASON_PROCDOWN } = CpgReason;
     for (const other of this.#getPartition(machine))
@@ -548,7 +548,7 @@ export class SimulatedCluster {
 
   async scrape(id: number): Promise<string> {
     const machine = this.machine(id);
-    return this.#runOn(machine, exposeText(machine.monitor as ClusterMonitor));
+    return this.#runOn(machine, createScraper(machine.monitor as ClusterMonitor));
   }
 
   /** What the alert CorosyncNodeVanished would report, such as "node3 at 03:30". */

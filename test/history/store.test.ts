@@ -70,11 +70,14 @@ test('a file of version 0.5.0 is read completely, and an upgrade without a reboo
       store: await HistoryStore.open(path),
       resolveNode: node,
     });
-    history.identify(2);
-    history.enter({ ...buildEntry(800, [1, 2, 3]), late: true });
+    history.setLocalNodeId(2);
+    history.recordMembership({
+      ...buildEntry(800, [1, 2, 3]),
+      predatesConnection: true,
+    });
     const { records } = parseHistorySync(history.exchange({}, 0));
     sharedRings.push(records?.map(({ position }) => position));
-    const ids = history.list.map((event) => ('id' in event ? event.id : ''));
+    const ids = history.timeline.map((event) => ('id' in event ? event.id : ''));
     expect(ids.includes('2 after 0/2')).toBe(last !== bootId);
   }
   expect(sharedRings).toEqual([[800, 0], [800]]);
@@ -86,17 +89,19 @@ test('after an upgrade and a crash, the history has the old events and the crash
     store: await HistoryStore.open(path),
     resolveNode: node,
   });
-  history.identify(1);
-  history.enter(buildEntry(8, [1]));
+  history.setLocalNodeId(1);
+  history.recordMembership(buildEntry(8, [1]));
   history.exchange({ 2: buildSync([]) }, 0);
-  const titles = history.list.map((event) => describeEvent(event)[0]);
+  const titles = history.timeline.map((event) => describeEvent(event)[0]);
   expect(titles).toHaveLength(13);
   expect(titles).toEqual(expect.arrayContaining(['node1 crashed', 'node3 crashed']));
-  expect(history.list.find(({ time }) => time === 1_798_000_200_001)).toMatchObject({
-    died: true,
-    resources: ['web'],
-    pressure: { memory: 93 },
-  });
+  expect(history.timeline.find(({ time }) => time === 1_798_000_200_001)).toMatchObject(
+    {
+      died: true,
+      resources: ['web'],
+      pressure: { memory: 93 },
+    },
+  );
   // The file is rewritten in format 2, with the same contents.
   await eventually(() =>
     expect(readHistoryFile(path)).toMatch(/"format":2.*"ring":8/s),
@@ -152,9 +157,11 @@ test('the exporter starts and the status page renders, whatever the file contain
   let read = 0;
   fc.assert(
     fc.property(fc.array(line), (all) => {
-      const { list } = new EventHistory({ store: new HistoryStore(all.join('\n')) });
-      read += list.length;
-      expect(renderPage(buildCluster({ changes: list }))).toContain('History');
+      const { timeline } = new EventHistory({
+        store: new HistoryStore(all.join('\n')),
+      });
+      read += timeline.length;
+      expect(renderPage(buildCluster({ events: timeline }))).toContain('History');
     }),
     { seed: 37, numRuns: 600 },
   );
@@ -164,9 +171,9 @@ test('the exporter starts and the status page renders, whatever the file contain
 test('a restart changes neither the history nor the age of a node failure', async () => {
   const path = createStateDir();
   const before = new EventHistory({ store: await HistoryStore.open(path) });
-  before.identify(1);
-  before.enter(buildEntry(8, [1, 2, 3]));
-  before.enter(buildEntry(12, [1, 2]));
+  before.setLocalNodeId(1);
+  before.recordMembership(buildEntry(8, [1, 2, 3]));
+  before.recordMembership(buildEntry(12, [1, 2]));
   before.record({ time: Date.now() - 3 * minute, kind: 'pause', seconds: 2 });
   before.recordServiceEvents([
     { time: 5, kind: 'failed', resource: 'web', node: 'node3', reason: 'No such file' },
@@ -175,15 +182,15 @@ test('a restart changes neither the history nor the age of a node failure', asyn
 
   vi.setSystemTime(Date.now() + 10 * minute);
   const after = new EventHistory({ store: await HistoryStore.open(path) });
-  expect(after.list).toEqual(before.list);
-  after.identify(1);
-  after.notice();
-  expect(after.lossesOf(3).losses).toBe(0);
-  expect(after.lossesOf(3).lossAge).toBeCloseTo(600, -1);
+  expect(after.timeline).toEqual(before.timeline);
+  after.setLocalNodeId(1);
+  after.reportDerivedEvents();
+  expect(after.getFailureStats(3).failures).toBe(0);
+  expect(after.getFailureStats(3).failureAgeSeconds).toBeCloseTo(600, -1);
   after.recordServiceEvents([
     { time: 5, kind: 'failed', resource: 'web', node: 'node3', reason: 'No such file' },
   ]);
-  expect(after.list).toHaveLength(3);
+  expect(after.timeline).toHaveLength(3);
   vi.useRealTimers();
 });
 
@@ -195,7 +202,10 @@ test("a local event reaches a peer once, converted to the peer's clock", () => {
   sender.record({ time: 5, kind: 'pause', seconds: 20.9 });
   for (let i = 0; i < 2; i += 1)
     receiver.exchange({ 3: { ...sender.exchange({}, 0), clock: 0 } }, 60 * minute);
-  const received = receiver.list.map((event) => [event.time, describeEvent(event)[0]]);
+  const received = receiver.timeline.map((event) => [
+    event.time,
+    describeEvent(event)[0],
+  ]);
   expect(received).toEqual([
     [60 * minute + 5, 'Corosync on node3 was not scheduled for 20.9 s'],
   ]);
@@ -252,22 +262,22 @@ test('events that are recorded during a brief write failure are stored once', as
   symlinkSync('/nowhere/history', join(path, 'story'));
   for (const time of [2, 3, 4]) history.record({ time, kind: 'pause', seconds: time });
   await eventually(() => expect(readHistoryFile(path)).toContain('"time":4'));
-  const { list } = new EventHistory({ store: await HistoryStore.open(path) });
-  expect(list.map(({ time }) => time)).toEqual([4, 3, 2, 1]);
+  const { timeline } = new EventHistory({ store: await HistoryStore.open(path) });
+  expect(timeline.map(({ time }) => time)).toEqual([4, 3, 2, 1]);
 });
 
 test('no heartbeat is queued while a write is in progress', async () => {
   const path = createStateDir();
   const store = await HistoryStore.open(path);
   const history = new EventHistory({ store });
-  history.identify(1);
-  history.enter(buildEntry(8, [1]));
+  history.setLocalNodeId(1);
+  history.recordMembership(buildEntry(8, [1]));
   history.setNodeServices(1, ['web']);
   history.recordHeartbeat();
   await store.pendingWrite;
   expect(readHistoryFile(path)).not.toContain('"services":["web"]');
   history.recordHeartbeat();
-  await store.end();
+  await store.recordExit();
   expect(readHistoryFile(path)).toMatch(/"services":\["web"\].*"ended":true/);
 });
 
@@ -282,30 +292,30 @@ test('an event is kept whatever its reason says, and skipped if a field is missi
 
 test("a peer's record never makes the history look like that of another node", () => {
   const history = new EventHistory();
-  history.identify(1);
+  history.setLocalNodeId(1);
   history.record({ time: 1, kind: 'pause', seconds: 2 });
   const record = { ...buildPeerRecord(2, 8, [1, 2], 'a'), startUptimeSeconds: 5 };
   history.exchange({ 2: buildSync([record]) }, 0);
-  history.identify(1);
-  expect(history.list).toHaveLength(1);
+  history.setLocalNodeId(1);
+  expect(history.timeline).toHaveLength(1);
 });
 
 test('pruned records are not accepted again from peers, and their departures are kept', () => {
   vi.useFakeTimers({ toFake: ['Date', 'performance'] });
   const store = new HistoryStore();
   const history = new EventHistory({ store });
-  history.identify(1);
-  history.enter(buildEntry(8, [1, 2, 3]));
+  history.setLocalNodeId(1);
+  history.recordMembership(buildEntry(8, [1, 2, 3]));
   const first = buildPeerRecord(2, 8, [1, 2, 3], 'a');
   for (let ring = 12; ring < 4_400; ring += 4) {
     vi.advanceTimersByTime(minute);
-    history.enter(buildEntry(ring, [1, 2]));
+    history.recordMembership(buildEntry(ring, [1, 2]));
   }
   history.exchange({ 2: buildSync([first]) }, 0);
   vi.useRealTimers();
   const rings = store.records.map(({ position }) => position);
   expect(Math.min(...rings)).toBeGreaterThan(12);
-  expect(history.list.map((event) => describeEvent(event)[0])).toEqual([
+  expect(history.timeline.map((event) => describeEvent(event)[0])).toEqual([
     '3 left unexpectedly',
   ]);
 });
@@ -332,7 +342,7 @@ test('a history file that cannot be read is reported, and not replaced', async (
   history.record({ time: 1, kind: 'pause', seconds: 1 });
   await store.pendingWrite;
   expect(lstatSync(file).isSymbolicLink()).toBe(true);
-  expect(history.list).toHaveLength(1);
+  expect(history.timeline).toHaveLength(1);
   expect(warn).toHaveBeenCalledExactlyOnceWith(expect.any(String), {
     file,
     error: expect.stringContaining('ELOOP'),

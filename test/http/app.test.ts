@@ -17,7 +17,7 @@ import express from 'express';
 import { array, assert, asyncProperty, constantFrom, oneof, string } from 'fast-check';
 import { afterEach, beforeAll, describe, expect, test, vi } from 'vitest';
 import { readWebConfig } from '../../exporter/config/web-config.ts';
-import { createDemo } from '../../exporter/demo/scenario.ts';
+import { createDemoCorosync } from '../../exporter/demo/scenario.ts';
 import { createApp } from '../../exporter/http/app.ts';
 import { requireBasicAuth } from '../../exporter/http/basic-auth.ts';
 import { createWebServer } from '../../exporter/http/server.ts';
@@ -41,13 +41,13 @@ beforeAll(() => {
 /** Serves the simulated cluster with this web configuration, and returns the port. */
 async function serve(
   text = '',
-  corosync = createDemo(),
+  corosync = createDemoCorosync(),
   metricsPath = '/metrics',
 ): Promise<number> {
   const file = join(tempDir, 'web.yml');
   writeFileSync(file, text);
   const config = await readWebConfig(file);
-  const monitor = new ClusterMonitor({ corosync, join: true });
+  const monitor = new ClusterMonitor({ corosync, joinsGroups: true });
   const app = createApp(monitor, { ...config, port: 15405, metricsPath });
   const server = createWebServer(app, config.tls);
   servers.push(server);
@@ -98,7 +98,7 @@ test('serves every route of release 0.1.0', async () => {
 });
 
 test('/-/ready and /http_sd return 503 if Corosync has been stopped since the start', async () => {
-  const corosync = createDemo();
+  const corosync = createDemoCorosync();
   corosync.condition = 'stopped';
   const url = `http://127.0.0.1:${await serve('', corosync)}`;
   for (const path of ['/-/ready', '/http_sd'])
@@ -106,7 +106,7 @@ test('/-/ready and /http_sd return 503 if Corosync has been stopped since the st
 });
 
 test('/api/v1/may-reboot returns 200 if the node may reboot, and 503 otherwise', async () => {
-  const corosync = createDemo();
+  const corosync = createDemoCorosync();
   const url = `http://127.0.0.1:${await serve('', corosync)}/api/v1/may-reboot`;
   const ask = async (query: string) => {
     const response = await fetch(url + query);
@@ -162,7 +162,7 @@ test('/metrics uses the Prometheus text format', async () => {
 });
 
 test('large metrics with multibyte characters arrive complete', async () => {
-  const corosync = createDemo();
+  const corosync = createDemoCorosync();
   const name = 'ö'.repeat(20_000);
   corosync.configure({ 'nodelist.node.1.name': name });
   const url = `http://127.0.0.1:${await serve('', corosync)}/metrics`;
@@ -210,7 +210,7 @@ test('/http_sd lists the nodes by name or by the address of a link, and accepts 
 });
 
 test('web.telemetry-path moves the metrics, and the page and /http_sd follow', async () => {
-  const url = `http://127.0.0.1:${await serve('', createDemo(), '/ha/stats')}`;
+  const url = `http://127.0.0.1:${await serve('', createDemoCorosync(), '/ha/stats')}`;
   const read = async (path: string) => (await fetch(url + path)).text();
   expect(await read('/ha/stats')).toMatch(/^corosync_up 1$/m);
   expect((await fetch(`${url}/metrics`)).status).toBe(404);

@@ -1,12 +1,12 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test, vi } from 'vitest';
 import { PacemakerReader } from '../../exporter/collectors/pacemaker/reader.ts';
-import { createDemo } from '../../exporter/demo/scenario.ts';
+import { createDemoCorosync } from '../../exporter/demo/scenario.ts';
 import { simulateHelperOutput } from '../../exporter/demo/simulated-pacemaker.ts';
 import { evaluateChecks } from '../../exporter/health/evaluate.ts';
 import { ClusterMonitor } from '../../exporter/monitor/cluster-monitor.ts';
 import { CorosyncError, CsError } from '../../src/index.ts';
-import { exposeText } from '../support/expose-text.ts';
+import { createScraper } from '../support/expose-text.ts';
 import { buildCluster } from '../support/states.ts';
 
 const METRICS_WITHOUT_SAMPLES = [
@@ -20,19 +20,19 @@ const METRICS_WITHOUT_SAMPLES = [
 
 // After a change: npx vitest run --project unit exposition -u
 test('the metrics of --demo match demo.prom, and have values', async () => {
-  const corosync = createDemo();
+  const corosync = createDemoCorosync();
   const helperOutput = simulateHelperOutput(() => corosync.members);
   const sbd = [{ device: '/dev/disk/by-id/sbd', up: true }];
   const pacemaker = new PacemakerReader((name) =>
-    Object.assign({ text: '', age: 0, sbd }, helperOutput(name)),
+    Object.assign({ text: '', ageMs: 0, sbd }, helperOutput(name)),
   );
   const checkId = 'CorosyncNodeVanished';
-  const expose = exposeText(
+  const expose = createScraper(
     new ClusterMonitor({
       settings: { overrides: [{ key: checkId, selector: { checkId }, forSeconds: 0 }] },
       corosync,
-      sources: [pacemaker],
-      join: true,
+      readers: [pacemaker],
+      joinsGroups: true,
       simulated: true,
     }),
   );
@@ -42,7 +42,10 @@ test('the metrics of --demo match demo.prom, and have values', async () => {
   await expose();
   await sleep(1_000);
   await expose();
-  corosync.count({ 'stats.schedmiss.0.timestamp': 5n, 'stats.schedmiss.0.delay': 900 });
+  corosync.setStats({
+    'stats.schedmiss.0.timestamp': 5n,
+    'stats.schedmiss.0.delay': 900,
+  });
   for (const members of [[1, 2, 3, 4], [1], [1, 2, 3, 4, 5]]) {
     corosync.join(members);
     await expose();
@@ -76,7 +79,7 @@ test('only firing checks have a cause, and at most 100 of them', async () => {
     activeSeconds: 0,
   }));
   const monitor = { read: async () => ({ ...state, alerts }), recordMetricErrors() {} };
-  const text = await exposeText(monitor as never)();
+  const text = await createScraper(monitor as never)();
   expect(text.match(/^corosync_health_check\{/gm)).toHaveLength(150);
   expect(text.match(/^corosync_health_check_info\{/gm)).toHaveLength(100);
   expect(text).not.toMatch(/^corosync_health_check_info\{.*node="node9"/m);

@@ -1,10 +1,10 @@
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { expect, test, vi } from 'vitest';
-import { createDemo } from '../../exporter/demo/scenario.ts';
+import { createDemoCorosync } from '../../exporter/demo/scenario.ts';
 import { ClusterMonitor } from '../../exporter/monitor/cluster-monitor.ts';
 import { CsError } from '../../src/index.ts';
-import { exposeText } from '../support/expose-text.ts';
+import { createScraper } from '../support/expose-text.ts';
 import {
   changes,
   cluster,
@@ -52,14 +52,14 @@ test('a frozen Corosync is reported as down, and its state is omitted', async ()
   // Measured from its last response.
   expect(value('corosync_down_seconds')).toBeGreaterThan(10);
   await pass(60);
-  expect((await read()).problem).toBe('frozen');
+  expect((await read()).outage).toBe('frozen');
   corosync.condition = 'running';
   await pass(6);
   expect((await scrape())(member(2))).toBe(1);
 });
 
 test('Corosync is reported as down if it stops during a read', async () => {
-  corosync.delay = 100;
+  corosync.delayMs = 100;
   await pass(3);
   const reading = cluster.read();
   await pass(0.2);
@@ -86,12 +86,12 @@ test('the downtime of a stopped Corosync counts from its exit, not from its last
 });
 
 test('a scrape takes less than three seconds, even with slow responses and all statistics', async () => {
-  const exposeAll = exposeText(
-    new ClusterMonitor({ corosync, join: false, stats: /./ }),
+  const exposeAll = createScraper(
+    new ClusterMonitor({ corosync, joinsGroups: false, statsPattern: /./ }),
   );
   expect((await scrape(exposeAll))('corosync_stats_srp_mtt_rx_token')).toBe(40);
   for (const delay of [200, 400, 600, 900]) {
-    corosync.delay = delay;
+    corosync.delayMs = delay;
     await scrape(exposeAll);
     await pass(5);
   }
@@ -100,15 +100,18 @@ test('a scrape takes less than three seconds, even with slow responses and all s
 test.each(['has no quorum provider', 'denies access', 'has no shared memory left'])(
   'the poll loop rarely wakes up if Corosync %s',
   async (situation) => {
-    const other = createDemo();
+    const other = createDemoCorosync();
     const connect = other.quorum.bind(other);
     if (situation === 'denies access')
       other.refusals.set('quorum', CsError.CS_ERR_ACCESS);
     else if (situation === 'has no shared memory left')
       other.refusals.set('quorum', CsError.CS_ERR_NO_SPACE);
     else other.quorum = async () => ({ ...(await connect()), provider: false });
-    const idle = new ClusterMonitor({ corosync: other, join: false });
-    const [reads, waits] = [vi.spyOn(idle, 'read'), vi.spyOn(other, 'readable')];
+    const idle = new ClusterMonitor({ corosync: other, joinsGroups: false });
+    const [reads, waits] = [
+      vi.spyOn(idle, 'read'),
+      vi.spyOn(other, 'waitUntilReadable'),
+    ];
     void idle.watch();
     await pass(60);
     expect(reads).toHaveBeenCalled();
@@ -117,7 +120,7 @@ test.each(['has no quorum provider', 'denies access', 'has no shared memory left
 );
 
 test('slow responses are not mistaken for a membership change, and lose only their own data', async () => {
-  corosync.delay = 900;
+  corosync.delayMs = 900;
   await pass(10);
   const { links, ...state } = await read();
   expect(state).toMatchObject({
@@ -170,11 +173,11 @@ test('concurrent scrapes share one read', async () => {
 
 test('if shared memory runs out for one connection, the others work and the outage is reported', async () => {
   corosync.refusals.set('cmap_stats', CsError.CS_ERR_NO_SPACE);
-  const { problem, members, links, connected } = await new ClusterMonitor({
+  const { outage, members, links, connected } = await new ClusterMonitor({
     corosync,
-    join: false,
+    joinsGroups: false,
   }).read();
-  expect({ problem, links, connected }).toEqual({
+  expect({ problem: outage, links, connected }).toEqual({
     problem: 'full',
     connected: ['quorum', 'votequorum', 'cpg', 'cmap'],
   });
@@ -195,7 +198,7 @@ test('Corosync 2 provides totem statistics and faulty rings without the stats ma
     [`${totem}.srp.mtt_rx_token`]: 20,
     [`${totem}.srp.firewall_enabled_or_nic_failure`]: 0,
   });
-  const text = exposeText(new ClusterMonitor({ corosync, join: false }))();
+  const text = createScraper(new ClusterMonitor({ corosync, joinsGroups: false }))();
   await pass(1);
   expect(await text).toMatch(
     /^corosync_ring_faulty\{ring="0"\} 0\ncorosync_ring_faulty\{ring="1"\} 1$/m,
@@ -218,17 +221,17 @@ test('each scheduling delay is counted once, even across a reconnect', async () 
     return [pauses, lastPause];
   };
   expect(await readPauses()).toEqual([0, undefined]);
-  corosync.count(pause(0, 5n));
+  corosync.setStats(pause(0, 5n));
   expect(await readPauses()).toEqual([1, 0.9]);
   expect(changes.at(-1)).toMatchObject({ kind: 'pause', seconds: 0.9 });
   corosync.condition = 'stopped';
   await pass(1);
   corosync.condition = 'running';
   expect(await readPauses()).toEqual([1, 0.9]);
-  corosync.count({ ...pause(0, 7n), ...pause(1, 5n) });
+  corosync.setStats({ ...pause(0, 7n), ...pause(1, 5n) });
   expect(await readPauses()).toEqual([2, 0.9]);
   // A restarted Corosync has an empty list of scheduling delays.
-  corosync.count({
+  corosync.setStats({
     'stats.schedmiss.0.timestamp': undefined,
     'stats.schedmiss.1.timestamp': undefined,
   });
@@ -250,8 +253,10 @@ test('reading a frozen Corosync does not leak memory', async () => {
 
 test('events queued before Corosync died are handled when a read notices the failure first', async () => {
   // Without a poll loop, only reads dispatch events.
-  const dying = createDemo();
-  const expose = exposeText(new ClusterMonitor({ corosync: dying, join: true }));
+  const dying = createDemoCorosync();
+  const expose = createScraper(
+    new ClusterMonitor({ corosync: dying, joinsGroups: true }),
+  );
   await scrape(expose);
   dying.join([1, 2]);
   dying.condition = 'stopped';

@@ -5,7 +5,7 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import type { CollectorReader } from '../../exporter/collectors/collector.ts';
 import { pacemakerCollector } from '../../exporter/collectors/pacemaker/collector.ts';
 import { readWebConfig } from '../../exporter/config/web-config.ts';
-import { createDemo } from '../../exporter/demo/scenario.ts';
+import { createDemoCorosync } from '../../exporter/demo/scenario.ts';
 import { AlertTracker } from '../../exporter/health/alert-tracker.ts';
 import { createApp } from '../../exporter/http/app.ts';
 import {
@@ -35,8 +35,8 @@ function throwBug(): never {
 /** Serves a monitor of a simulated cluster on a free port of the loopback interface. */
 async function serve(options: Partial<MonitorOptions> = {}) {
   const monitor = new ClusterMonitor({
-    corosync: createDemo(),
-    join: true,
+    corosync: createDemoCorosync(),
+    joinsGroups: true,
     ...options,
   });
   const app = createApp(monitor, { ...(await readWebConfig(undefined)), port: 0 });
@@ -98,7 +98,7 @@ test.each(Object.entries(faults))(
   'a collector whose %s fails alone, raises an alert, is logged once, and recovers',
   async (_, breakCollector) => {
     const reader: CollectorReader = { name: 'pacemaker', report: () => ({}) };
-    const { get } = await serve({ sources: [reader] });
+    const { get } = await serve({ readers: [reader] });
     expect(parseSuccess(await get('/metrics'))).toEqual(ALL_SUCCEED);
 
     const fault = breakCollector(reader);
@@ -129,7 +129,7 @@ test.each(Object.entries(faults))(
 
 test('the component of a throwing reader is outdated, not absent, and blocks reboots', async () => {
   const { monitor } = await serve({
-    sources: [{ name: 'pacemaker', report: throwBug }],
+    readers: [{ name: 'pacemaker', report: throwBug }],
   });
   expect(await monitor.read()).toMatchObject({
     pacemaker: 'outdated',
@@ -140,8 +140,8 @@ test('the component of a throwing reader is outdated, not absent, and blocks reb
 });
 
 test('an exception while reading a detail of Corosync loses only that detail', async () => {
-  const corosync = createDemo();
-  vi.spyOn(corosync, 'canWrite').mockImplementation(throwBug);
+  const corosync = createDemoCorosync();
+  vi.spyOn(corosync, 'isStateDirWritable').mockImplementation(throwBug);
   const { get } = await serve({ corosync });
   const metrics = await get('/metrics');
   expect(parseSuccess(metrics)).toEqual({ ...ALL_SUCCEED, corosync: 0 });
@@ -160,8 +160,8 @@ test('each reader is timed without the time of the others', async () => {
       return {};
     },
   });
-  const sources = [createReader('pacemaker', 100), createReader('drbd', 300)];
-  const { monitor } = await serve({ sources });
+  const readers = [createReader('pacemaker', 100), createReader('drbd', 300)];
+  const { monitor } = await serve({ readers });
   expect((await monitor.read()).collectorSeconds).toEqual({
     corosync: 0,
     pacemaker: expect.closeTo(0.1),
@@ -174,7 +174,7 @@ test.each([
   ['rejects', async () => throwBug()],
 ])('a refresh that %s refuses the reboot', async (_, refresh) => {
   const reader = { name: 'pacemaker', report: () => ({}), refresh };
-  const { monitor } = await serve({ sources: [reader] });
+  const { monitor } = await serve({ readers: [reader] });
   expect(await monitor.acquireRebootLock()).toEqual({
     yes: false,
     reason: 'The pacemaker collector could not refresh its data (Error: test bug).',

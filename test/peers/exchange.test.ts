@@ -6,7 +6,7 @@ import { CpgReason } from '../../src/index.ts';
 import { corosync, pass, read, scrape } from '../support/simulation.ts';
 
 /** The IDs of the nodes for which the local exporter has a report. */
-const listReportingNodes = async () => Object.keys((await read()).views).join();
+const listReportingNodes = async () => Object.keys((await read()).peerReports).join();
 
 test('a peer report arrives as it was sent', async () => {
   corosync.deliver(
@@ -15,10 +15,10 @@ test('a peer report arrives as it was sent', async () => {
   );
   const report: PeerReport = {
     quorate: false,
-    down: { 3: [1], 12: [0, 1] },
-    notReady: ['vip', 'прокси'],
+    downLinks: { 3: [1], 12: [0, 1] },
+    blockedResources: ['vip', 'прокси'],
   };
-  expect((await read()).views[2]).toEqual(report);
+  expect((await read()).peerReports[2]).toEqual(report);
 });
 
 test.each([
@@ -33,9 +33,9 @@ test.each([
   { quorate: true, notReady: ['vip', 1] },
   { quorate: true, padding: 'x'.repeat(20_000) },
 ])('an invalid or oversized message is ignored: %j', async (message) => {
-  const { views } = await read();
+  const { peerReports } = await read();
   corosync.deliver(2, typeof message === 'string' ? message : JSON.stringify(message));
-  expect((await read()).views).toEqual(views);
+  expect((await read()).peerReports).toEqual(peerReports);
 });
 
 test('event kinds of a later version are skipped, and the rest of the report is kept', async () => {
@@ -44,7 +44,7 @@ test('event kinds of a later version are skipped, and the rest of the report is 
     2,
     JSON.stringify({ quorate: true, news: [{ time: 1, kind: 'later' }, pause] }),
   );
-  expect((await read()).views[2]).toEqual({ quorate: true, news: [pause] });
+  expect((await read()).peerReports[2]).toEqual({ quorate: true, news: [pause] });
 });
 
 test('a report is dropped when its node fails, or when it is not repeated', async () => {
@@ -80,7 +80,7 @@ test('joins, leaves and messages in the CPG group are counted', async () => {
     CPG_REASON_NODEDOWN: nodedown,
     CPG_REASON_NODEUP: nodeup,
   } = CpgReason;
-  expect((await read()).peers?.confchg).toEqual({
+  expect((await read()).peerGroupStats?.confchg).toEqual({
     [join]: 1,
     [nodedown]: 2,
     [nodeup]: 1,
@@ -89,7 +89,7 @@ test('joins, leaves and messages in the CPG group are counted', async () => {
 
 test('a changed report is sent at once, and an unchanged one is repeated before it expires', async () => {
   const deliver = vi.spyOn(corosync, 'deliver');
-  corosync.count({ 'stats.knet.node2.link0.connected': 0 });
+  corosync.setStats({ 'stats.knet.node2.link0.connected': 0 });
   await pass(2);
   expect(JSON.parse(String(deliver.mock.lastCall?.[1]))).toMatchObject({
     quorate: true,
@@ -116,14 +116,14 @@ test.each([
 ])('resources that cannot fail over %s', async (_, count, received) => {
   const notReady = Array.from({ length: count }, (_, i) => `прокси-${i}`);
   const sources: CollectorReader[] = [
-    { name: 'pacemaker', report: () => ({ notReady }) },
+    { name: 'pacemaker', report: () => ({ blockedResources: notReady }) },
   ];
   const deliver = vi.spyOn(corosync, 'deliver');
-  await read(new ClusterMonitor({ corosync, join: true, sources }));
+  await read(new ClusterMonitor({ corosync, joinsGroups: true, readers }));
   await pass(1);
   corosync.deliver(2, String(deliver.mock.lastCall?.[1]));
-  const report = (await read()).views[2];
+  const report = (await read()).peerReports[2];
   expect(report?.quorate).toBe(true);
-  expect(report?.down).toEqual({});
-  expect(report?.notReady).toEqual(received);
+  expect(report?.downLinks).toEqual({});
+  expect(report?.blockedResources).toEqual(received);
 });

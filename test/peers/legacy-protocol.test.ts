@@ -43,20 +43,20 @@ const membershipRecord = fc.record({
 });
 const failoverBlocker = fc.record<FailoverBlocker>({
   resources: texts,
-  why: text,
+  cause: text,
   command: text,
-  device: optional(text),
-  isMeant: optional(fc.boolean()),
+  fenceDevice: optional(text),
+  isIntentional: optional(fc.boolean()),
 });
 const peerReport = fc.record<PeerReport>({
   quorate: fc.boolean(),
-  down: optional(fc.dictionary(nodeId.map(String), fc.array(fc.nat(7)))),
-  notReady: optional(texts),
-  losses: optional(fc.array(failoverBlocker, { maxLength: 3 })),
-  age: optional(fc.nat()),
-  hash: optional(fc.nat()),
-  canWrite: optional(fc.boolean()),
-  unread: optional(texts),
+  downLinks: optional(fc.dictionary(nodeId.map(String), fc.array(fc.nat(7)))),
+  blockedResources: optional(texts),
+  failoverBlockers: optional(fc.array(failoverBlocker, { maxLength: 3 })),
+  uptimeAtJoinSeconds: optional(fc.nat()),
+  configHash: optional(fc.nat()),
+  isStateDirWritable: optional(fc.boolean()),
+  pendingChanges: optional(texts),
   news: optional(fc.array(pauseEvent)),
   stays: optional(fc.array(membershipRecord, { maxLength: 3 })),
   boot: optional(text),
@@ -109,9 +109,12 @@ test('a report with values of any type is rejected, or decodes to a valid report
       if (report === undefined) return;
       accepted += 1;
       expect(report.quorate).toBeTypeOf('boolean');
-      for (const name of [...(report.notReady ?? []), ...(report.unread ?? [])])
+      for (const name of [
+        ...(report.blockedResources ?? []),
+        ...(report.pendingChanges ?? []),
+      ])
         expect(name).toBeTypeOf('string');
-      for (const links of Object.values(report.down ?? {}))
+      for (const links of Object.values(report.downLinks ?? {}))
         expect(links.every(Number.isInteger)).toBe(true);
       expect(decodePeerReport(encodePeerReport(report) ?? '')).toBeDefined();
     }),
@@ -140,9 +143,9 @@ test('an oversized report drops its events, then its blockers, then its resource
     const report: PeerReport = {
       quorate: true,
       news: [{ kind: 'pause', time: 1, seconds: 1, id: pick('event') }],
-      losses: [{ resources: [], why: pick('blocker'), command: '' }],
-      notReady: [pick('resource')],
-      unread: [pick('drift')],
+      failoverBlockers: [{ resources: [], cause: pick('blocker'), command: '' }],
+      blockedResources: [pick('resource')],
+      pendingChanges: [pick('drift')],
       stays: [],
     };
     const message = encodePeerReport(report);

@@ -2,7 +2,7 @@ import { createExposition } from '../../exporter/metrics/exposition.ts';
 import type { ClusterMonitor } from '../../exporter/monitor/cluster-monitor.ts';
 
 /** Returns a function that scrapes a monitor, and resolves to the text of /metrics. */
-export function exposeText(monitor: ClusterMonitor): () => Promise<string> {
+export function createScraper(monitor: ClusterMonitor): () => Promise<string> {
   const expose = createExposition(monitor);
   return async () => (await expose()).join('');
 }

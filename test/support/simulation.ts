@@ -1,11 +1,11 @@
 import { syncBuiltinESMExports } from 'node:module';
 import timers from 'node:timers/promises';
 import { beforeAll, beforeEach, expect, vi } from 'vitest';
-import { createDemo } from '../../exporter/demo/scenario.ts';
+import { createDemoCorosync } from '../../exporter/demo/scenario.ts';
 import type { SimulatedCorosync } from '../../exporter/demo/simulated-corosync.ts';
 import type { ClusterEvent } from '../../exporter/model/event.ts';
 import { ClusterMonitor } from '../../exporter/monitor/cluster-monitor.ts';
-import { exposeText } from './expose-text.ts';
+import { createScraper } from './expose-text.ts';
 
 // Importing this module gives each test a running ClusterMonitor on a simulated Corosync,
 // with fake timers.
@@ -28,14 +28,14 @@ beforeAll(() => {
 beforeEach(async () => {
   // This stops the poll loop of the previous test.
   vi.clearAllTimers();
-  corosync = createDemo();
+  corosync = createDemoCorosync();
   changes = [];
   cluster = new ClusterMonitor({
     corosync,
-    join: true,
-    onChange: (change) => changes.push(structuredClone(change)),
+    joinsGroups: true,
+    onEvent: (change) => changes.push(structuredClone(change)),
   });
-  expose = exposeText(cluster);
+  expose = createScraper(cluster);
   void cluster.watch();
   await pass(1);
 });

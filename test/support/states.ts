@@ -10,7 +10,7 @@ import type {
   PacemakerState,
   Resource,
 } from '../../exporter/collectors/pacemaker/state.ts';
-import { createDemo } from '../../exporter/demo/scenario.ts';
+import { createDemoCorosync } from '../../exporter/demo/scenario.ts';
 import type { ClusterState } from '../../exporter/health/state.ts';
 import type { FailoverBlocker } from '../../exporter/model/service.ts';
 import { ClusterMonitor } from '../../exporter/monitor/cluster-monitor.ts';
@@ -42,7 +42,10 @@ interface ClusterOptions extends Partial<ClusterState> {
 
 let demo: ClusterState;
 beforeEach(async () => {
-  demo = await new ClusterMonitor({ corosync: createDemo(), join: false }).read();
+  demo = await new ClusterMonitor({
+    corosync: createDemoCorosync(),
+    joinsGroups: false,
+  }).read();
 });
 
 /** Builds a cluster snapshot as node 1 sees it. */
@@ -87,7 +90,7 @@ export function buildCluster(options: ClusterOptions = {}): ClusterState {
     ...demo,
     time: Date.UTC(2026, 11, 18, 3, 12, 40),
     groups: undefined,
-    votesOfOthers: undefined,
+    totalVotesAtPeer: undefined,
     configuration: {
       ...(demo.configuration as Configuration),
       clusterName: 'lab',
@@ -95,7 +98,7 @@ export function buildCluster(options: ClusterOptions = {}): ClusterState {
       qdevice: device > 0,
       expectedVotes: 0,
     },
-    quorum: { quorate, lostFor: 0 },
+    quorum: { quorate, lostSeconds: 0 },
     members: members.map(({ id }) => id),
     votes: {
       nodeid: 1,
@@ -116,27 +119,27 @@ export function buildCluster(options: ClusterOptions = {}): ClusterState {
           node,
           number,
           connected,
-          latency: connected ? 0.0002 : undefined,
-          downs: 0,
+          latencySeconds: connected ? 0.0002 : undefined,
+          downCount: 0,
         };
       }),
     ),
-    views: Object.fromEntries(
+    peerReports: Object.fromEntries(
       members.map(({ id }) => [
         id,
         {
           quorate,
-          down: listDownLinks(id),
-          notReady: notReady[id] ?? [],
-          losses: buildBlockers(
+          downLinks: listDownLinks(id),
+          blockedResources: notReady[id] ?? [],
+          failoverBlockers: buildBlockers(
             notReady[id],
             cause ?? deriveCauseFromBans(rest.pacemaker),
           ),
         },
       ]),
     ),
-    since: Date.UTC(2026, 11, 17),
-    changes: [],
+    historyStartedAt: Date.UTC(2026, 11, 17),
+    events: [],
     ...rest,
   };
 }
@@ -146,7 +149,15 @@ function buildBlockers(
   cause: Cause,
 ): FailoverBlocker[] {
   const { text: why, command } = explainCause(cause);
-  return [{ resources, why, command, device: cause.device, isMeant: isPinned(cause) }];
+  return [
+    {
+      resources,
+      cause: why,
+      command,
+      fenceDevice: cause.device,
+      isIntentional: isPinned(cause),
+    },
+  ];
 }
 
 /** Assumes that all bans concern the same resource. */
@@ -166,13 +177,13 @@ export function buildPacemaker(
   nodes = 3,
 ): PacemakerState {
   return {
-    fencing: true,
+    fencingEnabled: true,
     watchdogFencing: false,
     maintenance: false,
-    withoutQuorum: 'stop',
-    nodes: Array.from({ length: nodes }, (_, i) => pacemakerNode(i + 1)),
+    noQuorumPolicy: 'stop',
+    nodes: Array.from({ length: nodes }, (_, i) => buildPacemakerNode(i + 1)),
     resources: [
-      resource('fence', ['node2'], { agent: 'stonith:fence_ipmilan' }),
+      buildResource('fence', ['node2'], { agent: 'stonith:fence_ipmilan' }),
       ...resources,
     ],
     failures: [],
@@ -184,7 +195,7 @@ export function buildPacemaker(
 }
 
 /** Builds an online Pacemaker node. Node 1 is the DC. */
-export function pacemakerNode(
+export function buildPacemakerNode(
   id: number,
   options: Partial<PacemakerNode> = {},
 ): PacemakerNode {
@@ -207,7 +218,7 @@ export function pacemakerNode(
 }
 
 /** Builds a resource that is active on these nodes. `node1*` means promoted on node1. */
-export function resource(
+export function buildResource(
   id: string,
   nodes: readonly string[],
   options: Partial<Resource> = {},

@@ -115,21 +115,20 @@ function* findUnknownChecks(state: CorosyncState): Iterable<CheckDefinition> {
     yield checks.CorosyncConfigDiffers;
   }
   // The state directory is checked together with the files.
-  if (state.unread === undefined) {
+  if (state.pendingChanges === undefined) {
     yield checks.CorosyncCannotWrite;
     yield checks.CorosyncConfigNotLoaded;
     yield checks.CorosyncQdeviceCertificatesNotLoaded;
   }
 }
 
-/** Lists the node IDs, the link and ring numbers, and the CPG groups. */
+/** Lists the link and ring numbers, and the CPG groups. */
 function listSubjects({
   configuration,
   groups = [],
 }: CorosyncState): readonly string[] {
-  const numbers = (configuration?.nodes ?? []).flatMap(({ id, links }) => [
-    id,
-    ...links.map(({ number }) => number),
-  ]);
+  const numbers = (configuration?.nodes ?? []).flatMap(({ links }) =>
+    links.map(({ number }) => number),
+  );
   return [...new Set(numbers)].map(String).concat(groups.map(({ name }) => name));
 }

@@ -166,10 +166,10 @@ function parseOptions(
     cryptoCipher: get('totem.crypto_cipher') ?? 'default',
     cryptoHash: get('totem.crypto_hash') ?? 'default',
     qdevice: get('quorum.device.model') !== undefined,
-    deviceHost: get('quorum.device.net.host'),
-    tieBreaker: get('quorum.auto_tie_breaker_node') ?? 'lowest',
+    qnetdHost: get('quorum.device.net.host'),
+    autoTieBreakerNode: get('quorum.auto_tie_breaker_node') ?? 'lowest',
     expectedVotes: getNumber('quorum.expected_votes'),
-    tokenTimeout: getNumber('runtime.config.totem.token') / 1000 || undefined,
+    tokenTimeoutSeconds: getNumber('runtime.config.totem.token') / 1000 || undefined,
     stateDir: get('system.state_dir') ?? '/var/lib/corosync',
   };
 }

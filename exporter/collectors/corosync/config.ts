@@ -12,7 +12,7 @@ export interface ConfigurationState {
    * What a restart would change on the local node: keys of corosync.conf, and the markers
    * in `pending-changes.ts`. Undefined if the files could not be checked in time.
    */
-  readonly unread?: readonly string[] | undefined;
+  readonly pendingChanges?: readonly string[] | undefined;
 }
 
 /** The settings of corosync.conf that are in effect. */
@@ -35,16 +35,16 @@ export interface Configuration {
   /** The last reload failed. Undefined before Corosync 3.1.0, which does not report it. */
   readonly reloadFailed?: boolean | undefined;
   /** The token timeout that is in effect, in seconds. */
-  readonly tokenTimeout?: number | undefined;
+  readonly tokenTimeoutSeconds?: number | undefined;
   /** A quorum device is configured. */
   readonly qdevice: boolean;
   /** The name or address of the quorum device's server, corosync-qnetd. */
-  readonly deviceHost?: string | undefined;
+  readonly qnetdHost?: string | undefined;
   /**
    * The value of `auto_tie_breaker_node`: `lowest`, `highest`, or a list of node IDs, of
    * which the first one that is a member counts.
    */
-  readonly tieBreaker: string;
+  readonly autoTieBreakerNode: string;
   /** `wait_for_all` withholds quorum, because not all nodes have been seen yet. */
   readonly waitingForAll: boolean;
   /** The value of `quorum.expected_votes`. 0 means the sum of all votes. */
@@ -86,7 +86,7 @@ export const getConfirmedConfig = ({
 export const getFailureDetectionSeconds = ({
   configuration,
 }: Pick<ConfigurationState, 'configuration'>): number | undefined =>
-  configuration?.tokenTimeout && 2.2 * configuration.tokenTimeout;
+  configuration?.tokenTimeoutSeconds && 2.2 * configuration.tokenTimeoutSeconds;
 
 /** Returns the local node, if the configuration is known. */
 export const findLocalNode = ({

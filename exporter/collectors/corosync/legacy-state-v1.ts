@@ -117,17 +117,17 @@ export interface CorosyncStateV1 {
 
 /** Maps a snapshot to the Corosync keys of /api/v1/state, apart from `views` and `changes`. */
 export function serializeCorosyncStateV1(state: CorosyncState): CorosyncStateV1 {
-  const { quorum, quorumTransitions, recentTotemErrors, peers } = state;
+  const { quorum, quorumTransitions, recentTotemErrors, peerGroupStats: peers } = state;
   return {
     time: state.time,
     simulated: state.simulated,
     up: state.up,
     syncing: state.syncing,
-    downFor: state.downFor,
-    problem: state.problem,
+    downFor: state.downSeconds,
+    problem: state.outage,
     connected: state.connected,
     services: Object.fromEntries(
-      Object.entries(state.services).map(([name, stats]) => [
+      Object.entries(state.connectionStats).map(([name, stats]) => [
         name,
         serializeConnection(stats),
       ]),
@@ -136,10 +136,10 @@ export function serializeCorosyncStateV1(state: CorosyncState): CorosyncStateV1 
     configuration: state.configuration && serializeConfiguration(state.configuration),
     configurationConfirmed: state.configurationConfirmed,
     votes: state.votes && serializeVotes(state.votes),
-    votesOfOthers: state.votesOfOthers,
+    votesOfOthers: state.totalVotesAtPeer,
     quorum: quorum && {
       quorate: quorum.quorate,
-      lostFor: quorum.lostFor,
+      lostFor: quorum.lostSeconds,
       changedAt: quorum.changedAt,
     },
     transitions: quorumTransitions && {
@@ -148,20 +148,20 @@ export function serializeCorosyncStateV1(state: CorosyncState): CorosyncStateV1 
     },
     members: state.members,
     representative: state.representative,
-    moves: state.moves.map((stats) => ({
+    moves: state.membershipStats.map((stats) => ({
       node: serializeNode(stats.node),
       joins: stats.joins,
       leaves: stats.leaves,
-      losses: stats.losses,
-      lastLoss: stats.lastLoss,
-      lossAge: stats.lossAge,
+      losses: stats.failures,
+      lastLoss: stats.lastFailureAt,
+      lossAge: stats.failureAgeSeconds,
     })),
     links: state.links?.map((link) => ({
       node: serializeNode(link.node),
       number: link.number,
       connected: link.connected,
-      latency: link.latency,
-      downs: link.downs,
+      latency: link.latencySeconds,
+      downs: link.downCount,
     })),
     totem: state.totem && serializeTotem(state.totem),
     trouble: recentTotemErrors && {
@@ -175,14 +175,14 @@ export function serializeCorosyncStateV1(state: CorosyncState): CorosyncStateV1 
       members: group.members,
       pid: group.pid,
     })),
-    canWrite: state.canWrite,
-    unread: state.unread,
+    canWrite: state.isStateDirWritable,
+    unread: state.pendingChanges,
     stats: state.stats,
     pauses: state.schedulingDelayCount,
     peers: peers && { confchg: peers.confchg, deliveries: peers.deliveries },
-    twins: state.twins,
-    rebooting: state.rebooting && serializeNode(state.rebooting),
-    since: state.since,
+    twins: state.duplicateNodeIds,
+    rebooting: state.rebootLockHolder && serializeNode(state.rebootLockHolder),
+    since: state.historyStartedAt,
   };
 }
 
@@ -203,10 +203,10 @@ const serializeConfiguration = (config: Configuration): ConfigurationV1 => ({
   cryptoCipher: config.cryptoCipher,
   cryptoHash: config.cryptoHash,
   qdevice: config.qdevice,
-  deviceHost: config.deviceHost,
-  tieBreaker: config.tieBreaker,
+  deviceHost: config.qnetdHost,
+  tieBreaker: config.autoTieBreakerNode,
   expectedVotes: config.expectedVotes,
-  tokenTimeout: config.tokenTimeout,
+  tokenTimeout: config.tokenTimeoutSeconds,
   stateDir: config.stateDir,
   nodes: config.nodes.map((node) => ({
     ...serializeNode(node),

@@ -11,9 +11,9 @@ export interface Link {
   readonly number: number;
   readonly connected: boolean;
   /** The average round-trip time, in seconds. Undefined while the link is down. */
-  readonly latency?: number | undefined;
+  readonly latencySeconds?: number | undefined;
   /** How often the link has gone down since Corosync started. */
-  readonly downs: number;
+  readonly downCount: number;
 }
 
 /** Reads the local node's links, and reports their changes. Only knet has links. */
@@ -53,7 +53,7 @@ export class LinkReader {
       );
     // The counter also reveals a short outage of a link that is up again.
     const wentDown = links.filter(
-      (link) => link.downs > (findPrevious(link)?.downs ?? link.downs),
+      (link) => link.downCount > (findPrevious(link)?.downCount ?? link.downCount),
     );
     const cameUp = links.filter(
       (link) =>
@@ -90,7 +90,7 @@ async function readLink(
   if (connected && microseconds === undefined) return undefined;
   const latency = microseconds === undefined ? undefined : Number(microseconds) / 1e6;
   const downs = Number(await stats.getTracked(`${prefix}.down_count`));
-  return { node, number, connected, latency, downs };
+  return { node, number, connected, latencySeconds: latency, downCount: downs };
 }
 
 /**
@@ -122,39 +122,43 @@ export interface NodePairLinks {
   readonly from: Node;
   readonly to: Node;
   /** The number of configured links. */
-  readonly links: number;
+  readonly linkCount: number;
   /**
    * The numbers of the links that either node reports as down. Undefined if neither node
    * reports its links.
    */
-  readonly down: readonly number[] | undefined;
+  readonly downLinks: readonly number[] | undefined;
   /** Both nodes are in the local partition. */
-  readonly isInside: boolean;
+  readonly isInLocalPartition: boolean;
 }
 
 /** Combines the link states that the exporters report into one entry per pair of nodes. */
 export function listNodePairLinks({
   configuration,
   members,
-  views,
+  peerReports,
   localId,
 }: CorosyncState): NodePairLinks[] {
   const nodes = members ? (configuration?.nodes ?? []) : [];
   const pairs = nodes.flatMap((from, index) =>
     nodes.slice(index + 1).map((to): NodePairLinks => {
-      const [downAtFrom, downAtTo] = [views[from.id]?.down, views[to.id]?.down];
+      const [downAtFrom, downAtTo] = [
+        peerReports[from.id]?.downLinks,
+        peerReports[to.id]?.downLinks,
+      ];
       const down = [...(downAtFrom?.[to.id] ?? []), ...(downAtTo?.[from.id] ?? [])];
       return {
         from,
         to,
-        links: from.links.length,
-        down: downAtFrom || downAtTo ? [...new Set(down)].sort() : undefined,
-        isInside: [from, to].every(({ id }) => members?.includes(id)),
+        linkCount: from.links.length,
+        downLinks: downAtFrom || downAtTo ? [...new Set(down)].sort() : undefined,
+        isInLocalPartition: [from, to].every(({ id }) => members?.includes(id)),
       };
     }),
   );
   // Of the links to a node outside the partition, only the local ones are of interest.
   return pairs.filter(
-    ({ from, to, isInside }) => isInside || from.id === localId || to.id === localId,
+    ({ from, to, isInLocalPartition }) =>
+      isInLocalPartition || from.id === localId || to.id === localId,
   );
 }

@@ -9,7 +9,7 @@ import type { CorosyncState } from './state.ts';
 export interface QuorumStatus {
   readonly quorate: boolean;
   /** Seconds since the local node lost quorum. 0 while it is quorate. */
-  readonly lostFor: number;
+  readonly lostSeconds: number;
   /**
    * When quorum was last gained or lost, in milliseconds since the epoch. Undefined if
    * that has not happened since the exporter started.
@@ -23,11 +23,11 @@ export interface NodeMembershipStats {
   readonly joins: number;
   readonly leaves: number;
   /** How often it left without a clean shutdown. Undefined with `--cpg.join=false`. */
-  readonly losses?: number | undefined;
+  readonly failures?: number | undefined;
   /** When it last left without a clean shutdown, in milliseconds since the epoch. */
-  readonly lastLoss?: number;
+  readonly lastFailureAt?: number;
   /** Seconds since this exporter learned of that failure. */
-  readonly lossAge?: number;
+  readonly failureAgeSeconds?: number;
 }
 
 /** The part of a snapshot that comes from the events of Corosync's quorum service. */
@@ -96,7 +96,7 @@ export class MembershipTracker {
     const lostFor = quorate ? 0 : (performance.now() - this.#quorumStateSince) / 1000;
     return {
       quorum: isConfirmed
-        ? { quorate, lostFor, changedAt: this.#changedAt }
+        ? { quorate, lostSeconds: lostFor, changedAt: this.#changedAt }
         : undefined,
       quorumTransitions: quorate === undefined ? undefined : this.#transitions,
       // During a change, the last reported members may already be wrong.
@@ -145,13 +145,13 @@ export class MembershipTracker {
     this.#setMembers(members);
     const isFirst = !this.#hasSeenRing;
     this.#pendingRings.push({
-      ring: Number(seq),
-      former: nodeid ?? Math.min(...members),
+      sequence: Number(seq),
+      representative: nodeid ?? Math.min(...members),
       members,
-      from: Date.now(),
+      startedAt: Date.now(),
       quorate: false,
-      late: isFirst,
-      ...(isFirst && this.#hasRestarted && { restarted: true }),
+      predatesConnection: isFirst,
+      ...(isFirst && this.#hasRestarted && { followsRestart: true }),
     });
     this.#hasSeenRing = true;
   }

@@ -13,7 +13,9 @@ const READ_ONLY_OPTIONS: ReadonlySet<string> = new Set([
  * Whether Corosync can write to a directory. Resolves to undefined if the exporter cannot
  * see the directory, as in a container.
  */
-export async function canWrite(directory: string): Promise<boolean | undefined> {
+export async function isStateDirWritable(
+  directory: string,
+): Promise<boolean | undefined> {
   try {
     // An XFS that has shut down after an error fails stat(), but it still answers statfs()
     // and shows no mount option.

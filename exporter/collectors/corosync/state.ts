@@ -26,16 +26,16 @@ export interface CorosyncState
   /** Corosync responded. */
   readonly up: boolean;
   /** Seconds since Corosync stopped responding. 0 while it responds. */
-  readonly downFor: number;
+  readonly downSeconds: number;
   /** Why Corosync, or one of its services, cannot be reached. */
-  readonly problem?: CorosyncOutage | undefined;
+  readonly outage?: CorosyncOutage | undefined;
   /** Corosync responds, but a membership change is still in progress. */
   readonly syncing: boolean;
   /**
    * Whether Corosync can write to its state directory. Undefined if the exporter cannot
    * see that directory.
    */
-  readonly canWrite?: boolean | undefined;
+  readonly isStateDirWritable?: boolean | undefined;
 
   /**
    * Whether the local partition has quorum. Undefined without a quorum provider, because
@@ -52,14 +52,14 @@ export interface CorosyncState
    * The partition's total votes as another member counts them. They differ from the local
    * count if the quorum device votes for some nodes only.
    */
-  readonly votesOfOthers?: number | undefined;
+  readonly totalVotesAtPeer?: number | undefined;
 
   /** The IDs of the nodes in the local partition, including the local node. */
   readonly members?: readonly number[] | undefined;
   /** The node ID in the ring ID. Two different values in one cluster mean a partition. */
   readonly representative?: number | undefined;
   /** How often each node joined and left the local partition. */
-  readonly moves: readonly NodeMembershipStats[];
+  readonly membershipStats: readonly NodeMembershipStats[];
   /** The CPG groups of the cluster's daemons, with their members. */
   readonly groups?: readonly CpgGroup[] | undefined;
 
@@ -79,7 +79,7 @@ export interface CorosyncState
   readonly stats?: Readonly<Record<string, number>> | undefined;
 
   /** When the event history begins, in milliseconds since the epoch. */
-  readonly since: number;
+  readonly historyStartedAt: number;
   /** The last 200 events, newest first. The least important ones are dropped first. */
-  readonly changes: readonly ClusterEvent[];
+  readonly events: readonly ClusterEvent[];
 }

@@ -2,9 +2,6 @@ import { VotequorumFlag, type VotequorumInfo } from '../../../src/index.ts';
 import { listConfiguredNodes } from './config.ts';
 import type { CorosyncState } from './state.ts';
 
-/** @deprecated Use `CorosyncState`. */
-export type VotequorumState = CorosyncState;
-
 const {
   VOTEQUORUM_INFO_QUORATE: QUORATE,
   VOTEQUORUM_INFO_TWONODE: TWO_NODE,
@@ -38,7 +35,7 @@ export function hasQuorumWithout(
   const isHalf = remaining === Math.floor(votes.nodeExpectedVotes / 2);
   if (!isHalf || !hasFlag(votes, AUTO_TIE_BREAKER)) return false;
   if (configuration === undefined) return undefined;
-  const preferredId = findTieBreakerNode(configuration.tieBreaker, members);
+  const preferredId = findTieBreakerNode(configuration.autoTieBreakerNode, members);
   return preferredId !== undefined && preferredId !== nodeId;
 }
 
@@ -60,9 +57,11 @@ export function countVotesWithout(
  * member would lose quorum, or if that is unknown.
  */
 export function countSpareVotes(state: CorosyncState): number | undefined {
-  const { votes, members, views } = state;
+  const { votes, members, peerReports } = state;
   // Where Corosync cannot write, it exits at the next failure of another node.
-  const canAllWrite = Object.values(views).every(({ canWrite }) => canWrite !== false);
+  const canAllWrite = Object.values(peerReports).every(
+    ({ isStateDirWritable }) => isStateDirWritable !== false,
+  );
   return canAllWrite && votes && members?.every((id) => hasQuorumWithout(state, id))
     ? votes.totalVotes - votes.quorum
     : undefined;
@@ -108,7 +107,7 @@ export function hostsQuorumServer(
   { configuration }: CorosyncState,
   nodeId: number,
 ): boolean {
-  const host = configuration?.deviceHost;
+  const host = configuration?.qnetdHost;
   if (host === undefined) return false;
   const node = configuration?.nodes.find(({ id }) => id === nodeId);
   if (node === undefined) return false;
@@ -129,9 +128,9 @@ function countVotesSeenBySurvivors(
   state: CorosyncState,
   failingId: number,
 ): number | undefined {
-  const { votes, votesOfOthers } = state;
+  const { votes, totalVotesAtPeer } = state;
   if (votes === undefined) return undefined;
-  if (failingId === votes.nodeid) return votesOfOthers ?? votes.totalVotes;
+  if (failingId === votes.nodeid) return totalVotesAtPeer ?? votes.totalVotes;
   // corosync-quorumtool can give a node other votes than corosync.conf does.
   const configured = countConfiguredMemberVotes(state, votes);
   return configured === votes.totalVotes ? configured : undefined;

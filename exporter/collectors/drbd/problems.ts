@@ -121,7 +121,7 @@ const reportModuleFault = (
 
 function* findNextKernelProblems(state: DrbdCluster): Iterable<Problem> {
   for (const { id, name } of state.configuration?.nodes ?? []) {
-    if (!state.views[id]?.unread?.includes(DRBD_MODULE)) continue;
+    if (!state.peerReports[id]?.pendingChanges?.includes(DRBD_MODULE)) continue;
     yield createProblem(
       checks.DrbdKernelModuleMissing,
       { node: name },

@@ -56,17 +56,19 @@ function createAssessment(
 /** Collects the peers' failover predictions, and the nodes removed from corosync.conf. */
 export function createClusterContext(
   state: PacemakerState,
-  { views, configuration }: PacemakerCluster,
+  { peerReports, configuration }: PacemakerCluster,
 ): ClusterContext {
   const configuredIds = new Set(configuration?.nodes.map(({ id }) => id));
   const isRemoved = (id: number | undefined): boolean =>
     id !== undefined && configuration?.hasNodeList === true && !configuredIds.has(id);
   return {
     predictions: new Map(
-      Object.entries(views).map(([id, { notReady, losses }]) => [
-        Number(id),
-        { notReady, losses },
-      ]),
+      Object.entries(peerReports).map(
+        ([id, { blockedResources, failoverBlockers }]) => [
+          Number(id),
+          { blockedResources, failoverBlockers },
+        ],
+      ),
     ),
     removedNodes: state.nodes.filter(({ id }) => isRemoved(id)).map(({ name }) => name),
   };

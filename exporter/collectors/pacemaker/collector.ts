@@ -44,7 +44,7 @@ function* findProblems(cluster: PacemakerCluster): Iterable<Problem> {
 
   const state = getReadingValue(cluster.pacemaker);
   if (state === undefined) return;
-  if (state.unasked) {
+  if (state.isHelperOutdated) {
     const node = getLocalNodeName(cluster);
     yield reportOutdatedHelper('pacemaker-status', PACEMAKER_DAEMON.helper, node);
   }

@@ -12,7 +12,10 @@ import type { PacemakerServiceStatus } from './service-status.ts';
 import type { PacemakerState, Resource } from './state.ts';
 
 /** What the exporter on one node predicts for the failure of that node. */
-export type FailoverPrediction = Pick<CollectorReport<never>, 'notReady' | 'losses'>;
+export type FailoverPrediction = Pick<
+  CollectorReport<never>,
+  'blockedResources' | 'failoverBlockers'
+>;
 
 /** The failover predictions by Corosync node ID. A node without an exporter has no entry. */
 export type PredictionsByNodeId = ReadonlyMap<number, FailoverPrediction>;
@@ -37,7 +40,8 @@ export function determineFailoverStatus(
   const risk = risks.find(({ kind }) => kind !== 'failoverUnknown') ?? risks[0];
   if (risk) return risk;
   const nodes = listServingNodes(service);
-  if (nodes.some((node) => getPrediction(node)?.notReady)) return { kind: 'ready' };
+  if (nodes.some((node) => getPrediction(node)?.blockedResources))
+    return { kind: 'ready' };
   const withoutExporter = nodes.filter((node) => !getPrediction(node));
   return {
     kind: 'failoverUnknown',
@@ -93,23 +97,23 @@ export function findFailoverRisk(
   }
   // A peer omits the causes if its report would otherwise be too large.
   const {
-    why: reason = `the simulation on ${node} finds no node to take over`,
+    cause: reason = `the simulation on ${node} finds no node to take over`,
     command = 'crm_simulate --live-check --show-scores',
-    device,
-    isMeant: isIntentional,
+    fenceDevice,
+    isIntentional,
   } = blockers.get(resource.id) ?? {};
   return isIntentional
     ? { kind: 'pinned', reason, command }
-    : { kind: 'notReady', node, reason, command, device };
+    : { kind: 'notReady', node, reason, command, device: fenceDevice };
 }
 
 /** Maps the ID of each resource that could not fail over to its blocker, if that is known. */
 const indexBlockers = cachePerSnapshot(
-  ({ notReady = [], losses = [] }: FailoverPrediction) => {
+  ({ blockedResources = [], failoverBlockers = [] }: FailoverPrediction) => {
     const blockers = new Map<string, FailoverBlocker | undefined>(
-      notReady.map((id) => [id, undefined]),
+      blockedResources.map((id) => [id, undefined]),
     );
-    for (const blocker of losses)
+    for (const blocker of failoverBlockers)
       for (const id of blocker.resources)
         if (blockers.has(id)) blockers.set(id, blockers.get(id) ?? blocker);
     return blockers;

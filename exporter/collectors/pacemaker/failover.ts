@@ -75,10 +75,10 @@ export function findFailoverBlockers(
     resources.push(resource.id);
     blockers.set(text, {
       resources,
-      why: text,
+      cause: text,
       command,
-      device: cause.device,
-      isMeant: (isPinned(cause) && !cause.device) || undefined,
+      fenceDevice: cause.device,
+      isIntentional: (isPinned(cause) && !cause.device) || undefined,
     });
   }
   return [...blockers.values()];
@@ -91,11 +91,11 @@ function findFailoverCause(
   { node: failedNode, causes, quorate }: FailureSimulation,
   fencingObstacle: Cause | undefined,
 ): Cause | undefined {
-  const lacksQuorum = !quorate && state.withoutQuorum !== 'ignore';
+  const lacksQuorum = !quorate && state.noQuorumPolicy !== 'ignore';
   const cause = causes.get(resource.id);
   // A clone has a cause if it depends on a resource that runs only on the failed node.
   if (isServedElsewhere(resource, failedNode) && !cause)
-    return lacksQuorum && state.withoutQuorum !== 'freeze'
+    return lacksQuorum && state.noQuorumPolicy !== 'freeze'
       ? { kind: 'quorum' }
       : undefined;
   if (lacksQuorum) {

@@ -23,7 +23,7 @@ export function findFencingObstacle(
   causesAfterFailure?: CausesByResource,
 ): Cause | undefined {
   const node = findNode(state, nodeName);
-  if (!state.fencing || state.watchdogFencing || !node) return undefined;
+  if (!state.fencingEnabled || state.watchdogFencing || !node) return undefined;
   // The simulation itself reports a cluster without any fence device.
   if (listFenceDevices(state).length === 0) return undefined;
   const obstaclePerLevel = node.fencedBy.map((deviceIds) => {

@@ -28,9 +28,9 @@ export type HelperOutput = (
 export interface HelperFile {
   readonly text: string;
   /** Milliseconds since the helper last confirmed that no Pacemaker daemon is frozen. */
-  readonly age: number;
+  readonly ageMs: number;
   /** The PID of Pacemaker's controller at that time. Set only for the status. */
-  readonly controller?: number | undefined;
+  readonly controllerPid?: number | undefined;
   /** The local SBD devices at that time. Filled in only for the status. */
   readonly sbd?: readonly SbdDevice[];
 }
@@ -67,7 +67,7 @@ export function openHelperOutput(
       heartbeat = { mtimeMs, monotonicMs: performance.now() - ageMs };
     }
     const age = performance.now() - heartbeat.monotonicMs;
-    return { text: file.text, age, ...parseLiveness(liveness?.text ?? '') };
+    return { text: file.text, ageMs: age, ...parseLiveness(liveness?.text ?? '') };
   };
 }
 
@@ -88,13 +88,13 @@ export async function requestRefresh(directory = HELPER_DIRECTORY): Promise<bool
  * Parses the file `alive`: the controller's PID, then a line such as `1 /dev/sdb` for each
  * SBD device. The file can be empty for a moment while it is written.
  */
-function parseLiveness(text: string): Pick<HelperFile, 'controller' | 'sbd'> {
+function parseLiveness(text: string): Pick<HelperFile, 'controllerPid' | 'sbd'> {
   const [controller, ...devices] = text.trim().split('\n');
   const sbd = devices.map((line) => ({
     device: line.slice(2),
     up: line.startsWith('1'),
   }));
-  return { controller: Number(controller) || undefined, sbd };
+  return { controllerPid: Number(controller) || undefined, sbd };
 }
 
 /** Returns a function that arranges one call of `onChange` at the next change of a file. */

@@ -152,13 +152,13 @@ export function serializePacemakerStateV1({
 }
 
 const serializeState = (state: PacemakerState): StateV1 => ({
-  settling: state.settling,
-  unasked: state.unasked,
-  fencing: state.fencing,
+  settling: state.isSimulationPending,
+  unasked: state.isHelperOutdated,
+  fencing: state.fencingEnabled,
   watchdog: state.watchdogFencing,
   delaysFencing: state.hasFencingDelay,
   maintenance: state.maintenance,
-  withoutQuorum: state.withoutQuorum,
+  withoutQuorum: state.noQuorumPolicy,
   nodes: state.nodes.map(serializeNode),
   resources: state.resources.map(serializeResource),
   findings: state.findings?.map(serializeFinding),

@@ -25,7 +25,7 @@ export const pacemakerMetrics: readonly MetricDefinition<PacemakerCluster>[] = [
     name: 'pacemaker_fencing_enabled',
     type: 'gauge',
     help: 'Whether fencing is enabled in the cluster options (1) or not (0).',
-    read: ({ pacemaker }) => getReadingValue(pacemaker)?.fencing,
+    read: ({ pacemaker }) => getReadingValue(pacemaker)?.fencingEnabled,
   },
   {
     name: 'pacemaker_maintenance_mode',
@@ -208,13 +208,16 @@ function sampleLastEvents(
 function readFailoverReadiness(
   cluster: PacemakerCluster,
 ): readonly Sample[] | undefined {
-  const { pacemaker, views, localId = 0 } = cluster;
+  const { pacemaker, peerReports, localId = 0 } = cluster;
   const state = getReadingValue(pacemaker);
-  const { notReady, losses } = views[localId] ?? {};
+  const { blockedResources, failoverBlockers } = peerReports[localId] ?? {};
   return (
     state &&
-    notReady &&
-    getReadinessSamples(state, { localId, prediction: { notReady, losses } })
+    blockedResources &&
+    getReadinessSamples(state, {
+      localId,
+      prediction: { blockedResources, failoverBlockers },
+    })
   );
 }
 

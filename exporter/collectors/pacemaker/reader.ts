@@ -68,7 +68,7 @@ export class PacemakerReader implements CollectorReader<PacemakerCluster> {
       typeof reading === 'string' ? {} : this.#summarizeForHistory(reading);
     // During a membership change, Pacemaker reports stale data. Without the CPG groups, it
     // is unknown whether the controller that produced the status still runs.
-    if (corosync.syncing || (status?.controller && !corosync.groups))
+    if (corosync.syncing || (status?.controllerPid && !corosync.groups))
       return { ...history, state: { pacemaker: 'outdated' } };
     const hasState = status !== undefined && typeof reading !== 'string';
     return {
@@ -96,8 +96,8 @@ export class PacemakerReader implements CollectorReader<PacemakerCluster> {
       ({ name }) => name === PACEMAKER_DAEMON.group,
     )?.pid;
     const isSameController =
-      !groups || !status.controller || controllerPid === status.controller;
-    if (status.age >= MAX_STATUS_AGE_MS || !isSameController) return 'silent';
+      !groups || !status.controllerPid || controllerPid === status.controllerPid;
+    if (status.ageMs >= MAX_STATUS_AGE_MS || !isSameController) return 'silent';
     const state = this.#parse(
       status.text,
       this.#readFile('configuration')?.text,
@@ -118,7 +118,11 @@ export class PacemakerReader implements CollectorReader<PacemakerCluster> {
     const state = parsed && addRetainedEvents(parsed, this.#previousState);
     this.#previousState = state;
     if (!state || haveSameGeneration(status, reasons ?? '')) return state;
-    return { ...state, settling: true, unasked: reasons === undefined };
+    return {
+      ...state,
+      isSimulationPending: true,
+      isHelperOutdated: reasons === undefined,
+    };
   }
 
   #readPrediction(
@@ -145,15 +149,18 @@ function predictFailover(
 ): FailoverPrediction {
   const causes = parseCauses(simulationXml);
   const blockers = findFailoverBlockers(state, { node, causes, quorate });
-  return { notReady: blockers.flatMap(({ resources }) => resources), losses: blockers };
+  return {
+    blockedResources: blockers.flatMap(({ resources }) => resources),
+    failoverBlockers: blockers,
+  };
 }
 
 /** Returns Pacemaker's events, and the resources that each online node serves alone. */
 const summarizeForHistory = (
   state: PacemakerState,
-): Pick<CollectorReport<never>, 'events' | 'places'> => ({
+): Pick<CollectorReport<never>, 'events' | 'servicesByNode'> => ({
   events: state.events,
-  places: state.nodes
+  servicesByNode: state.nodes
     .filter(({ online }) => online)
     .map(({ id, name }) => ({ id, services: listResourcesServedOnlyBy(state, name) })),
 });

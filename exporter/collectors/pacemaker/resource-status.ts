@@ -75,8 +75,8 @@ export function findDownCause(resource: Resource, state: PacemakerState): Cause 
     failure ??
     (resource.blocked ? findStopBlocker(resource, state) : undefined);
   if (known) return known;
-  if (state.unasked) return { kind: 'helperOutdated' };
-  return { kind: state.settling ? 'simulationPending' : 'noNode' };
+  if (state.isHelperOutdated) return { kind: 'helperOutdated' };
+  return { kind: state.isSimulationPending ? 'simulationPending' : 'noNode' };
 }
 
 /** Finds the failure of a failed instance, or the last failure if no start has followed. */

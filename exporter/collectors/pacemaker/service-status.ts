@@ -157,7 +157,7 @@ function findRunningStart(
   // The simulation leaves removed nodes out, and so predicts a start that the real
   // scheduler holds back until it has fenced them.
   const unfenced =
-    state.fencing && cause.kind === 'simulationPending'
+    state.fencingEnabled && cause.kind === 'simulationPending'
       ? removedNodes.find((name) => findNode(state, name)?.unclean)
       : undefined;
   return createStatus('starting', unfenced ? createRemovedNodeCause(unfenced) : cause);

@@ -52,9 +52,9 @@ export function describeResourceManager(
     nodes: state.nodes
       .filter(({ name }) => !removedNodes.includes(name))
       .map(describeNode),
-    ignoresQuorum: state.withoutQuorum === 'ignore',
-    freezesWithoutQuorum: state.withoutQuorum === 'freeze',
-    fencingDisabled: !state.fencing,
+    ignoresQuorum: state.noQuorumPolicy === 'ignore',
+    freezesWithoutQuorum: state.noQuorumPolicy === 'freeze',
+    fencingDisabled: !state.fencingEnabled,
   };
 }
 

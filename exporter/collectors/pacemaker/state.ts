@@ -26,11 +26,11 @@ export interface SbdDevice {
  */
 export interface PacemakerState {
   /** The simulation has not caught up with this status, so a transition may be running. */
-  readonly settling?: boolean;
+  readonly isSimulationPending?: boolean;
   /** The helper is from a release that publishes no simulation results. */
-  readonly unasked?: boolean;
+  readonly isHelperOutdated?: boolean;
   /** Fencing is enabled (`stonith-enabled` or `fencing-enabled`). */
-  readonly fencing: boolean;
+  readonly fencingEnabled: boolean;
   /** Pacemaker relies on an isolated node to reset itself (`stonith-watchdog-timeout`). */
   readonly watchdogFencing: boolean;
   /** A fence device or `priority-fencing-delay` makes a node wait before it fences a peer. */
@@ -38,7 +38,7 @@ export interface PacemakerState {
   /** The whole cluster is in maintenance mode. */
   readonly maintenance: boolean;
   /** The option `no-quorum-policy`: stop, ignore, freeze, demote, fence or suicide. */
-  readonly withoutQuorum: string;
+  readonly noQuorumPolicy: string;
   readonly nodes: readonly PacemakerNode[];
   /** All instances of a clone, or replicas of a bundle, count as one resource. */
   readonly resources: readonly Resource[];

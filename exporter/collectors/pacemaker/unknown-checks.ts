@@ -32,7 +32,7 @@ const NEED_SIMULATION = listChecks({
 
 /** Lists the Pacemaker checks whose input is stale or missing in a snapshot. */
 export function findUnknownChecks(cluster: PacemakerCluster): CheckDefinition[] {
-  const { pacemaker, groups, sbd, votes, views, localId = 0 } = cluster;
+  const { pacemaker, groups, sbd, votes, peerReports, localId = 0 } = cluster;
   if (pacemaker === 'absent') return [];
   const unknown: CheckDefinition[] = [];
   if (!groups) unknown.push(PacemakerSbdDown, PacemakerSbdMissing);
@@ -42,10 +42,11 @@ export function findUnknownChecks(cluster: PacemakerCluster): CheckDefinition[] 
     return [...unknown, ...NEED_STATUS];
   }
   if (!votes) unknown.push(checks.PacemakerFenceRace);
-  if (pacemaker.settling) unknown.push(...NEED_SIMULATION);
+  if (pacemaker.isSimulationPending) unknown.push(...NEED_SIMULATION);
   // The helper publishes the failover prediction a moment after its other results.
-  else if (!views[localId]?.notReady) unknown.push(checks.PacemakerFailoverNotReady);
+  else if (!peerReports[localId]?.blockedResources)
+    unknown.push(checks.PacemakerFailoverNotReady);
   // An old helper cannot tell a resource that is down from one that was disabled.
-  if (pacemaker.unasked) unknown.push(checks.PacemakerResourceDown.stopped);
+  if (pacemaker.isHelperOutdated) unknown.push(checks.PacemakerResourceDown.stopped);
   return unknown;
 }

@@ -1,6 +1,6 @@
 import { VotequorumFlag } from '../../../src/index.ts';
 import type { CorosyncState } from '../corosync/state.ts';
-import { hasQuorumWithout, type VotequorumState } from '../corosync/votequorum.ts';
+import { hasQuorumWithout } from '../corosync/votequorum.ts';
 import type { ProxmoxState } from './state.ts';
 
 /** What the failover prediction needs from Corosync and the peers, by node name. */
@@ -19,7 +19,7 @@ export function createFailoverContext(
   cluster: CorosyncState,
   state: ProxmoxState,
 ): FailoverContext {
-  const { localId, views } = cluster;
+  const { localId, peerReports } = cluster;
   return {
     keepsQuorumWithout: new Map(
       state.nodes.map(({ id, name }) => {
@@ -32,15 +32,15 @@ export function createFailoverContext(
     reportedNotReady: new Map(
       state.nodes.map(({ id, name }) => [
         name,
-        id === localId ? [] : views[id]?.notReady,
+        id === localId ? [] : peerReports[id]?.blockedResources,
       ]),
     ),
   };
 }
 
 /** Returns the votes that remain if the quorum server fails together with its node. */
-function removeQdeviceVotes(cluster: CorosyncState): VotequorumState {
-  const { votes, votesOfOthers } = cluster;
+function removeQdeviceVotes(cluster: CorosyncState): CorosyncState {
+  const { votes, totalVotesAtPeer } = cluster;
   const castsVote = VotequorumFlag.VOTEQUORUM_INFO_QDEVICE_CAST_VOTE;
   if (votes === undefined || (votes.flags & castsVote) === 0) return cluster;
   const { qdeviceVotes, totalVotes, flags } = votes;
@@ -51,6 +51,6 @@ function removeQdeviceVotes(cluster: CorosyncState): VotequorumState {
       flags: flags & ~castsVote,
       totalVotes: totalVotes - qdeviceVotes,
     },
-    votesOfOthers: votesOfOthers && votesOfOthers - qdeviceVotes,
+    totalVotesAtPeer: totalVotesAtPeer && totalVotesAtPeer - qdeviceVotes,
   };
 }

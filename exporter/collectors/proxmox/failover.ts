@@ -1,7 +1,7 @@
 import { memoizePerSource } from './cache.ts';
 import { formatReplicationStatusCommand } from './commands.ts';
 import type { FailoverContext } from './failover-context.ts';
-import { failoverOf, type RecoveryInput } from './recovery.ts';
+import { type RecoveryInput, simulateRecovery } from './recovery.ts';
 import type { Guest, ProxmoxState, RecoveryBlocker } from './state.ts';
 
 /** The predicted result of each node's failure, for every HA guest. */
@@ -72,7 +72,7 @@ const simulateEachNode = memoizePerSource(
     for (const { name } of cluster.nodes) {
       const keepsQuorum = keepsQuorumWithout.get(name);
       const fallback = keepsQuorum === undefined ? UNKNOWN_QUORUM : undefined;
-      for (const [id, blocker] of failoverOf(name, input, keepsQuorum !== false))
+      for (const [id, blocker] of simulateRecovery(name, input, keepsQuorum !== false))
         blockers.set(id, blocker ?? fallback);
     }
     return { input, blockers };
@@ -100,14 +100,14 @@ const applyPeerReports = memoizePerSource(
 
 function checkReplication(
   { id, node }: Guest,
-  notReady: ReadonlySet<string> | undefined,
+  blockedGuests: ReadonlySet<string> | undefined,
 ): RecoveryBlocker | undefined {
   const command = formatReplicationStatusCommand(node);
-  if (notReady === undefined) {
+  if (blockedGuests === undefined) {
     const cause = `only ${node} knows whether replication works, and no exporter reports from there`;
     return { kind: 'unknown', cause, command };
   }
-  if (!notReady.has(id)) return undefined;
+  if (!blockedGuests.has(id)) return undefined;
   return { cause: `${node} reports a missing or outdated replica`, command };
 }
 

@@ -55,7 +55,12 @@ export class ProxmoxReader implements CollectorReader<ProxmoxCluster> {
       .map(({ guest }) => guest);
     // Without HA guests, this is left to Pacemaker, which can run on the same node.
     const notReady = proxmox.guests.length > 0 ? unready : undefined;
-    return { state, events: proxmox.events, places, notReady };
+    return {
+      state,
+      events: proxmox.events,
+      servicesByNode: places,
+      blockedResources: notReady,
+    };
   }
 
   /**

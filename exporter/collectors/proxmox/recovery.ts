@@ -43,7 +43,7 @@ export type RecoveryOutcome = ReadonlyMap<string, RecoveryBlocker | undefined>;
  * Simulates how the HA manager recovers the guests of a node that fails now, or has already
  * failed. `keepsQuorum` says whether the remaining nodes are quorate.
  */
-export function failoverOf(
+export function simulateRecovery(
   failedNode: string,
   state: RecoveryInput,
   keepsQuorum = true,

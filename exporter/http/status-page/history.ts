@@ -12,31 +12,31 @@ const MAX_INCIDENTS = 10;
 
 /** Renders the most recent incidents. Only the worst one is expanded. */
 export function renderHistory(state: ClusterState, manager: ResourceManager): Html {
-  const { time, since, pacemaker } = state;
+  const { time, historyStartedAt, pacemaker } = state;
   const incidents = groupIncidents(state, manager).slice(0, MAX_INCIDENTS);
   const worst = findWorstIncident(incidents, time);
   return html`<section id="history"><h2>History</h2>
 ${incidents.map((incident) => renderIncident(incident, incident === worst, time))}
-<p><small>Recorded since ${formatShortTime(since, time)} UTC.${
+<p><small>Recorded since ${formatShortTime(historyStartedAt, time)} UTC.${
     getReadingValue(pacemaker) &&
     ' Older events come from Pacemaker, which keeps only a few.'
   }</small></p></section>`;
 }
 
 function renderIncident(
-  { title, time, level, cost, lines, more }: Incident,
+  { title, time, level, impact, lines, omittedLineCount }: Incident,
   isExpanded: boolean,
   nowMs: number,
 ): Html {
   const heading = html`<time datetime="${new Date(time).toISOString()}">${formatShortTime(time, nowMs)}</time> <span class="${level}">${title}</span>`;
   const [first, second] = lines;
-  if (!second) return html`<p>${heading} <small>${cost || first?.detail}</small></p>`;
+  if (!second) return html`<p>${heading} <small>${impact || first?.detail}</small></p>`;
   const items = lines.map(
     (line) =>
       html`<li><time>${formatTimeOfDay(line.time)}</time> <span>${line.text} <small>${line.detail}</small></span></li>`,
   );
-  return html`<details id="incident-${first?.time}"${isExpanded && html` open`}><summary>${heading} <small>${cost}</small></summary>
-<ol>${items}${more > 0 && html`<li><span></span> <span>and ${more} less important</span></li>`}</ol></details>`;
+  return html`<details id="incident-${first?.time}"${isExpanded && html` open`}><summary>${heading} <small>${impact}</small></summary>
+<ol>${items}${omittedLineCount > 0 && html`<li><span></span> <span>and ${omittedLineCount} less important</span></li>`}</ol></details>`;
 }
 
 /** Formats a time as "03:12:40", in UTC. */

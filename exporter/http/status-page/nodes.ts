@@ -65,9 +65,9 @@ function abbreviate(serviceNames: readonly string[]): string {
 
 function getNodeState(
   id: number,
-  { up, localId, members, quorum, views }: ClusterState,
+  { up, localId, members, quorum, peerReports }: ClusterState,
 ): PageNode['state'] {
   if (members === undefined) return id === localId && !up ? 'bad' : 'unknown';
   if (!members.includes(id)) return 'offline';
-  return (views[id]?.quorate ?? quorum?.quorate ?? true) ? 'good' : 'bad';
+  return (peerReports[id]?.quorate ?? quorum?.quorate ?? true) ? 'good' : 'bad';
 }

@@ -108,7 +108,8 @@ function renderDetails(
   { watchdog }: ResourceManager,
 ): Html {
   const connectedCount = links.filter(({ connected }) => connected).length;
-  const maxLatencyMs = 1000 * Math.max(...links.map(({ latency = 0 }) => latency));
+  const maxLatencyMs =
+    1000 * Math.max(...links.map(({ latencySeconds = 0 }) => latencySeconds));
   const rows = {
     Votes: votes
       ? `${votes.totalVotes} of ${votes.nodeExpectedVotes}, ${votes.quorum} needed for quorum`

@@ -16,10 +16,10 @@ export function renderSummary({
   title,
   text,
   worst,
-  more,
+  otherProblems,
 }: HealthSummary): Html {
-  const expanded = more.slice(0, MAX_EXPANDED_PROBLEMS);
-  const collapsed = more.slice(MAX_EXPANDED_PROBLEMS);
+  const expanded = otherProblems.slice(0, MAX_EXPANDED_PROBLEMS);
+  const collapsed = otherProblems.slice(MAX_EXPANDED_PROBLEMS);
   return html`<div id="summary" class="${level}" role="status"><h1>${title}</h1>
 ${worst && renderWorstProblem(worst)}
 ${text && html`<p>${text}</p>`}

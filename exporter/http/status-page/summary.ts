@@ -17,7 +17,7 @@ export interface HealthSummary {
   /** The problem in the title. */
   readonly worst?: ProblemMessage;
   /** The remaining problems, the most severe first. */
-  readonly more: readonly ProblemMessage[];
+  readonly otherProblems: readonly ProblemMessage[];
 }
 
 const LEVELS: Readonly<Record<Severity, HealthSummary['level']>> = {
@@ -45,7 +45,7 @@ export function summarizeHealth(
       level: 'good',
       title: state.quorum ? 'Quorate' : 'Corosync is running',
       text: sentences.filter(Boolean).join(' '),
-      more: messages,
+      otherProblems: messages,
     };
   }
   return {
@@ -53,7 +53,7 @@ export function summarizeHealth(
     title: worst.title,
     text: describeQuorum(state),
     worst,
-    more: others,
+    otherProblems: others,
   };
 }
 

@@ -28,7 +28,7 @@ export function renderTopology(
   const labelHeight = nodes.some(({ note }) => note) ? 56 : 30;
   // Faulty links are drawn last, so that healthy ones do not cover them.
   const sorted = [...pairs].sort(
-    (a, b) => (a.down?.length ?? 0) - (b.down?.length ?? 0),
+    (a, b) => (a.downLinks?.length ?? 0) - (b.downLinks?.length ?? 0),
   );
   return html`<svg viewBox="0 0 ${WIDTH} ${maxY + RADIUS + labelHeight}" role="img" aria-label="${altText}">
 ${sorted.map((pair) => drawLinks(pair, locate(pair.from), locate(pair.to)))}
@@ -55,14 +55,14 @@ const renderListItem = (node: PageNode): Html =>
 
 /** Draws one line for all links of a node pair, with a cross if all of them are down. */
 function drawLinks(
-  { links, down }: NodePairLinks,
+  { linkCount, downLinks }: NodePairLinks,
   [x1, y1]: Point,
   [x2, y2]: Point,
 ): Html {
-  const connectedCount = links - (down?.length ?? 0);
+  const connectedCount = linkCount - (downLinks?.length ?? 0);
   const known =
-    connectedCount === links ? 'up' : connectedCount === 0 ? 'down' : 'degraded';
-  const state = down === undefined ? 'unknown' : known;
+    connectedCount === linkCount ? 'up' : connectedCount === 0 ? 'down' : 'degraded';
+  const state = downLinks === undefined ? 'unknown' : known;
   const cross = `M${round((x1 + x2) / 2 - 6)} ${round((y1 + y2) / 2 - 6)}l12 12m0-12l-12 12`;
   return html`<line class="${state}" x1="${x1}" y1="${y1}" x2="${x2}" y2="${y2}"/>${
     state === 'down' && html`<path class="cross" d="${cross}"/>`

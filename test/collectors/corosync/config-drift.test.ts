@@ -111,10 +111,10 @@ test("a peer's changed certificates are reported, and its DRBD marker is not a c
 
 test('a restart of corosync-qdevice is not suggested while a node is offline', () => {
   const views: Record<number, PeerReport> = {
-    1: { quorate: true, unread: ['certificates'] },
+    1: { quorate: true, pendingChanges: ['certificates'] },
   };
   const [problem] = findProblems(
-    buildCluster({ absent: [3], views }),
+    buildCluster({ absent: [3], peerReports: views }),
     'CorosyncQdeviceCertificatesNotLoaded',
   );
   expect(problem?.command).toMatch(/^corosync-qdevice-tool -s /);
@@ -123,9 +123,15 @@ test('a restart of corosync-qdevice is not suggested while a node is offline', (
 test('a reload is suggested only if all members have the same changes', () => {
   const getCommand = (ids: readonly number[], key: string) => {
     const views = Object.fromEntries(
-      ids.map((id): [number, PeerReport] => [id, { quorate: true, unread: [key] }]),
+      ids.map((id): [number, PeerReport] => [
+        id,
+        { quorate: true, pendingChanges: [key] },
+      ]),
     );
-    return findProblems(buildCluster({ views }), 'CorosyncConfigNotLoaded')[0]?.command;
+    return findProblems(
+      buildCluster({ peerReports: views }),
+      'CorosyncConfigNotLoaded',
+    )[0]?.command;
   };
   expect(getCommand([1, 2, 3], 'token')).toMatch(/^corosync-cfgtool -R /);
   expect(getCommand([1, 2, 3], 'knet_link_priority')).toMatch(/^corosync-cfgtool -R /);

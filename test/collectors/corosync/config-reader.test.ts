@@ -1,6 +1,6 @@
 import { expect, test, vi } from 'vitest';
 import type { Configuration } from '../../../exporter/collectors/corosync/config.ts';
-import { nodeKeys, setLink } from '../../../exporter/demo/scenario.ts';
+import { buildNodeKeys, setLink } from '../../../exporter/demo/scenario.ts';
 import { ClusterMonitor } from '../../../exporter/monitor/cluster-monitor.ts';
 import { CsError } from '../../../src/index.ts';
 import { corosync, member, pass, read, scrape } from '../../support/simulation.ts';
@@ -9,12 +9,12 @@ import { findProblems, listCheckIds } from './find-problems.ts';
 
 /** Lists the cmap changes that remove a node from corosync.conf. */
 const removeFromNodelist = (id: number) =>
-  Object.keys(nodeKeys(id)).flatMap((key) =>
+  Object.keys(buildNodeKeys(id)).flatMap((key) =>
     key.startsWith('nodelist.') ? [[key, undefined]] : [],
   );
 
 test('the old configuration is not exported while a new one is being read', async () => {
-  corosync.delay = 50;
+  corosync.delayMs = 50;
   corosync.configure({ 'totem.config_version': 8 });
   const value = await scrape();
   expect(value('corosync_membership_members')).toBe(5);
@@ -25,7 +25,7 @@ test('every cmap key that the configuration depends on is tracked', async () => 
   const cmap = await corosync.cmap(0);
   const [get, track] = [vi.spyOn(cmap, 'get'), vi.spyOn(cmap, 'track')];
   vi.spyOn(corosync, 'cmap').mockResolvedValueOnce(cmap);
-  await read(new ClusterMonitor({ corosync, join: false }));
+  await read(new ClusterMonitor({ corosync, joinsGroups: false }));
   const isTracked = (key: string) =>
     track.mock.calls.some(([prefix]) => key.startsWith(prefix));
   // These keys identify the release, or change only with the membership.
@@ -53,7 +53,7 @@ test('nodes and links remain after a rejected reload', async () => {
 });
 
 test('nodes remain after a reload that is rejected while the configuration is being read', async () => {
-  corosync.delay = 5;
+  corosync.delayMs = 5;
   for (let delay = 900; delay < 1_900; delay += 50) {
     corosync.join([1, 2, 3, 4]);
     await pass(delay / 1000);
@@ -76,7 +76,9 @@ test('nodes remain after a reload that is rejected while the configuration is be
 
 test('with UDP, nodes without a nodeid are named after their addresses', async () => {
   corosync.configure({ 'nodelist.node.1.nodeid': undefined });
-  const { configuration } = await read(new ClusterMonitor({ corosync, join: false }));
+  const { configuration } = await read(
+    new ClusterMonitor({ corosync, joinsGroups: false }),
+  );
   expect(configuration?.nodes.map(({ id, name }) => [id, name])).toEqual(
     [1, 2, 3, 4, 5].map((id) => [id, `192.0.2.${id}`]),
   );
@@ -117,7 +119,7 @@ test('cipher and hash are "default" if they are not configured', async () => {
 test('the order of the nodes in corosync.conf does not change the hash', async () => {
   const before = (await read()).configuration?.hash;
   const moved = (id: number, position: number) =>
-    Object.entries(nodeKeys(id)).map(([key, value]) => [
+    Object.entries(buildNodeKeys(id)).map(([key, value]) => [
       key.replace(/^nodelist.node.\d/, `nodelist.node.${position}`),
       value,
     ]);
@@ -138,7 +140,7 @@ test('without a nodelist, as in Corosync 2 with multicast, every member is liste
     Object.fromEntries([...members.flatMap(removeFromNodelist), ...addresses]),
   );
   corosync.configure({ 'runtime.config.totem.knet_pmtud_interval': undefined });
-  const state = await read(new ClusterMonitor({ corosync, join: false }));
+  const state = await read(new ClusterMonitor({ corosync, joinsGroups: false }));
   expect(state.configuration?.nodes.map(({ name }) => name)).toEqual(
     members.map((id) => `192.0.2.${id}`),
   );
@@ -155,7 +157,8 @@ test('the hash omits secrets and per-node keys, and is undefined after a rejecte
   expect(await hash()).toBe(before);
   corosync.configure({ 'config.reload_status': CsError.CS_ERR_INVALID_PARAM });
   expect(
-    (await read(new ClusterMonitor({ corosync, join: false }))).configuration?.hash,
+    (await read(new ClusterMonitor({ corosync, joinsGroups: false }))).configuration
+      ?.hash,
   ).toBeUndefined();
 });
 
@@ -164,7 +167,9 @@ test('the quorum device and the wait_for_all status are read', async () => {
     'quorum.device.model': 'net',
     'runtime.votequorum.wait_for_all_status': 1,
   });
-  const { configuration } = await read(new ClusterMonitor({ corosync, join: false }));
+  const { configuration } = await read(
+    new ClusterMonitor({ corosync, joinsGroups: false }),
+  );
   expect(configuration).toMatchObject({ qdevice: true, waitingForAll: true });
 });
 

@@ -76,7 +76,7 @@ test('the groups are unknown, not empty, if Corosync is too busy to list them', 
       iterate: (...query) => (busy ? refuse() : connection.iterate(...query)),
     };
   };
-  const other = new ClusterMonitor({ corosync, join: false });
+  const other = new ClusterMonitor({ corosync, joinsGroups: false });
   expect((await read(other)).groups).toBeUndefined();
   busy = false;
   expect((await read(other)).groups).toHaveLength(2);

@@ -12,12 +12,12 @@ import { findProblems, listCheckIds } from './find-problems.ts';
 test('links that cannot be read are omitted from the peer report', async () => {
   setLink(corosync, 2, 0, false);
   await pass(3);
-  expect((await read()).views[1]?.down).toEqual({ 2: [0] });
+  expect((await read()).peerReports[1]?.downLinks).toEqual({ 2: [0] });
   corosync.condition = 'stopped';
   corosync.refusals.set('cmap_stats', CsError.CS_ERR_NO_SPACE);
   corosync.condition = 'running';
   await pass(10);
-  expect((await read()).views[1]?.down).toBeUndefined();
+  expect((await read()).peerReports[1]?.downLinks).toBeUndefined();
 });
 
 test('links that fail again between two reads are listed once', async () => {
@@ -25,7 +25,7 @@ test('links that fail again between two reads are listed once', async () => {
     for (const id of [2, 3]) setLink(corosync, id, 0, connected);
     if (!connected) await pass(3);
   }
-  const [change] = (await read()).changes;
+  const [change] = (await read()).events;
   expect(change).toMatchObject({
     kind: 'links',
     node: { id: 2 },
@@ -39,7 +39,7 @@ test('the newest event of a flapping link shows its current state', async () => 
     setLink(corosync, 2, 0, connected);
     await pass(2);
   }
-  expect((await read()).changes[0]).toMatchObject({ kind: 'links', connected: false });
+  expect((await read()).events[0]).toMatchObject({ kind: 'links', connected: false });
 });
 
 test('links that go down together are one event, so that they do not displace more important ones', async () => {
@@ -47,9 +47,9 @@ test('links that go down together are one event, so that they do not displace mo
     for (const number of [0, 1]) setLink(corosync, id, number, false);
     await pass(1);
   }
-  const { changes } = await read();
-  expect(changes).toHaveLength(1);
-  expect(changes[0]).toMatchObject({
+  const { events } = await read();
+  expect(events).toHaveLength(1);
+  expect(events[0]).toMatchObject({
     kind: 'links',
     node: { id: 2 },
     others: [{ id: 3 }, { id: 4 }, { id: 5 }],
@@ -113,7 +113,7 @@ test.each<[string, number, [number, number][], object]>([
       return selectAlertingProblems(seenThere, findDownLinks(seenThere)).length > 0;
     });
     expect(alertingIds).toHaveLength(1);
-    const down = state.views[alertingIds?.[0] ?? 0]?.down;
+    const down = state.peerReports[alertingIds?.[0] ?? 0]?.downLinks;
     expect(down?.[Number(problems[0]?.labels.node_id)]).toEqual([0]);
   },
 );
@@ -129,11 +129,11 @@ test('the observer of a link does not depend on the order of the nodelist', () =
 
 test('links to a member that no link reaches are not reported as lost redundancy', () => {
   const views: Record<number, PeerReport> = {
-    1: { quorate: true, down: {} },
-    2: { quorate: true, down: { 3: [0, 1] } },
-    3: { quorate: true, down: {} },
+    1: { quorate: true, downLinks: {} },
+    2: { quorate: true, downLinks: { 3: [0, 1] } },
+    3: { quorate: true, downLinks: {} },
   };
-  expect(findDownLinks(buildCluster({ views }))).toEqual([]);
+  expect(findDownLinks(buildCluster({ peerReports: views }))).toEqual([]);
 });
 
 test('a member that no local link reaches is unresponsive', () => {
@@ -143,9 +143,9 @@ test('a member that no local link reaches is unresponsive', () => {
     connected: link.node.id !== 3,
   }));
   const views: Record<number, PeerReport> = {
-    1: { quorate: true, down: { 3: [0, 1] } },
+    1: { quorate: true, downLinks: { 3: [0, 1] } },
   };
-  expect(listCheckIds({ ...state, links, views })).toEqual([
+  expect(listCheckIds({ ...state, links, peerReports: views })).toEqual([
     'CorosyncNodeUnresponsive',
   ]);
 });

@@ -1,5 +1,5 @@
 import { expect, test, vi } from 'vitest';
-import { nodeKeys } from '../../../exporter/demo/scenario.ts';
+import { buildNodeKeys } from '../../../exporter/demo/scenario.ts';
 import { ClusterMonitor } from '../../../exporter/monitor/cluster-monitor.ts';
 import { type QuorumEvent, VotequorumFlag } from '../../../src/index.ts';
 import {
@@ -45,7 +45,7 @@ test('an exporter that starts during a membership change reports that change', a
   corosync.condition = 'syncing';
   corosync.announceMembers([1, 2, 3]);
   const { up, syncing, votes, members } = await read(
-    new ClusterMonitor({ corosync, join: true }),
+    new ClusterMonitor({ corosync, joinsGroups: true }),
   );
   expect({ up, syncing, votes: votes?.totalVotes, members }).toEqual({
     up: true,
@@ -60,15 +60,15 @@ test.each([
 ] as const)(
   'if a membership change begins while the exporter %s, the pending request is aborted',
   async (_, seconds, map) => {
-    corosync.delay = 100;
-    const caught = new ClusterMonitor({ corosync, join: true });
+    corosync.delayMs = 100;
+    const caught = new ClusterMonitor({ corosync, joinsGroups: true });
     void caught.watch();
     await pass(seconds);
     corosync.condition = 'syncing';
-    corosync.delay = 0;
+    corosync.delayMs = 0;
     await pass(3);
-    const { services, syncing } = await read(caught);
-    expect([syncing, services[map].callErrors]).toEqual([
+    const { connectionStats, syncing } = await read(caught);
+    expect([syncing, connectionStats[map].callErrors]).toEqual([
       true,
       { [map]: { CS_ERR_LIBRARY: 1 } },
     ]);
@@ -79,7 +79,7 @@ test.each([
 );
 
 test('a long membership change after a restart of corosync does not crash the exporter', async () => {
-  corosync.delay = 100;
+  corosync.delayMs = 100;
   await pass(3);
   void cluster.read();
   // The statistics are being read.
@@ -93,8 +93,8 @@ test('a long membership change after a restart of corosync does not crash the ex
 
 test('with --cpg.join=false, a membership change is detected without sending a message', async () => {
   const deliver = vi.spyOn(corosync, 'deliver');
-  const passive = new ClusterMonitor({ corosync, join: false });
-  expect(Object.keys((await read(passive)).views)).toEqual(['1']);
+  const passive = new ClusterMonitor({ corosync, joinsGroups: false });
+  expect(Object.keys((await read(passive)).peerReports)).toEqual(['1']);
   corosync.condition = 'syncing';
   expect(await read(passive)).toMatchObject({ up: true, syncing: true });
   expect(deliver).not.toHaveBeenCalled();
@@ -108,10 +108,10 @@ test('votes that a quorum device gives to the other nodes only are read separate
     totalVotes: nodeid === 2 ? 6 : 5,
   });
   vi.spyOn(corosync, 'votequorum').mockResolvedValueOnce({ ...votequorum, getinfo });
-  const other = new ClusterMonitor({ corosync, join: false });
+  const other = new ClusterMonitor({ corosync, joinsGroups: false });
   await read(other);
   const state = await read(other);
-  expect([state.votes?.totalVotes, state.votesOfOthers]).toEqual([5, 6]);
+  expect([state.votes?.totalVotes, state.totalVotesAtPeer]).toEqual([5, 6]);
 });
 
 test('an event is recorded when the quorum device stops voting', async () => {
@@ -124,11 +124,11 @@ test('an event is recorded when the quorum device stops voting', async () => {
     flags,
   });
   vi.spyOn(corosync, 'votequorum').mockResolvedValueOnce({ ...votequorum, getinfo });
-  const other = new ClusterMonitor({ corosync, join: false });
-  expect((await read(other)).changes).toEqual([]);
+  const other = new ClusterMonitor({ corosync, joinsGroups: false });
+  expect((await read(other)).events).toEqual([]);
   flags = VotequorumFlag.VOTEQUORUM_INFO_QUORATE;
   await read(other);
-  expect((await read(other)).changes).toMatchObject([{ kind: 'device', votes: false }]);
+  expect((await read(other)).events).toMatchObject([{ kind: 'device', votes: false }]);
 });
 
 test('the exporter reconnects after Corosync dies during a membership change', async () => {
@@ -151,7 +151,7 @@ test('a briefly full send queue is not taken for a membership change', async () 
 });
 
 test('members and quorum are consistent when the membership changes during a scrape', async () => {
-  corosync.delay = 100;
+  corosync.delayMs = 100;
   await pass(3);
   for (let delay = 50; delay < 1_500; delay += 100) {
     setTimeout(() => {
@@ -205,13 +205,15 @@ async function createMonitorWithEvents(
     return { code, events: events.flatMap(change) };
   };
   vi.spyOn(corosync, 'quorum').mockResolvedValueOnce({ ...quorum, dispatch, provider });
-  const other = new ClusterMonitor({ corosync, join: false });
+  const other = new ClusterMonitor({ corosync, joinsGroups: false });
   expect(await read(other)).toMatchObject({ syncing: false, members: [1, 2, 3, 4, 5] });
   return other;
 }
 /** Returns "joins/leaves" for each node. */
 const formatJoinsAndLeaves = async (other: ClusterMonitor) =>
-  (await read(other)).moves.map(({ joins, leaves }) => `${joins}/${leaves}`).join(' ');
+  (await read(other)).membershipStats
+    .map(({ joins, leaves }) => `${joins}/${leaves}`)
+    .join(' ');
 
 test('joins and leaves are counted with Corosync before 3.1.0, which sends no nodelist events', async () => {
   const other = await createMonitorWithEvents((event) =>
@@ -230,8 +232,10 @@ test('without a quorum provider, the local node and the members are known, but q
     (event) => [event.kind === 'quorum' ? { ...event, ringId, members: [] } : event],
     false,
   );
-  const { localId, quorum, quorumTransitions, problem } = await read(other);
-  expect({ localId, quorum, quorumTransitions, problem }).toEqual({ localId: 1 });
+  const { localId, quorum, quorumTransitions, outage } = await read(other);
+  expect({ localId, quorum, quorumTransitions, problem: outage }).toEqual({
+    localId: 1,
+  });
 });
 
 test('a node that restarts within one membership change counts as leaving and joining', async () => {
@@ -246,7 +250,7 @@ test('a node that restarts within one membership change counts as leaving and jo
 });
 
 test('a node that joins right after the reload that added it is counted and logged under its name', async () => {
-  corosync.configure(nodeKeys(6));
+  corosync.configure(buildNodeKeys(6));
   corosync.join([1, 2, 3, 4, 5, 6]);
   await pass(1);
   expect(

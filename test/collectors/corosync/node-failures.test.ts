@@ -1,26 +1,28 @@
 import { expect, test, vi } from 'vitest';
 import type { NodeMembershipStats } from '../../../exporter/collectors/corosync/membership.ts';
-import { createDemo } from '../../../exporter/demo/scenario.ts';
+import { createDemoCorosync } from '../../../exporter/demo/scenario.ts';
 import type { SimulatedCorosync } from '../../../exporter/demo/simulated-corosync.ts';
 import { createDemoPacemaker } from '../../../exporter/demo/simulated-pacemaker.ts';
 import type { PeerReport } from '../../../exporter/model/peers.ts';
 import { ClusterMonitor } from '../../../exporter/monitor/cluster-monitor.ts';
-import { exposeText } from '../../support/expose-text.ts';
+import { createScraper } from '../../support/expose-text.ts';
 import { buildCluster } from '../../support/states.ts';
 import { findProblems } from './find-problems.ts';
 
 /** Plays events in a cluster of five, and returns what the exporter on node1 records. */
 async function playEvents(...events: ((corosync: SimulatedCorosync) => void)[]) {
-  const corosync = createDemo();
-  const cluster = new ClusterMonitor({ corosync, join: true });
+  const corosync = createDemoCorosync();
+  const cluster = new ClusterMonitor({ corosync, joinsGroups: true });
   await cluster.read();
   for (const event of events) {
     event(corosync);
     await cluster.read();
   }
-  const { moves, changes } = await cluster.read();
+  const { membershipStats, events: changes } = await cluster.read();
   return {
-    lost: moves.filter(({ losses = 0 }) => losses > 0).map(({ node }) => node.id),
+    lost: membershipStats
+      .filter(({ failures = 0 }) => failures > 0)
+      .map(({ node }) => node.id),
     changes,
   };
 }
@@ -34,17 +36,17 @@ test('a node that leaves unexpectedly is one event', async () => {
 });
 
 test('a failure lists the resources of the node, even if Pacemaker detected it first', async () => {
-  const corosync = createDemo();
+  const corosync = createDemoCorosync();
   let online = all;
-  const sources = [createDemoPacemaker(() => online)];
-  const cluster = new ClusterMonitor({ corosync, join: true, sources });
+  const readers = [createDemoPacemaker(() => online)];
+  const cluster = new ClusterMonitor({ corosync, joinsGroups: true, readers });
   await cluster.read();
   online = [1, 2, 3, 5];
   await cluster.read();
   corosync.join(online);
   await cluster.read();
-  const { changes } = await cluster.read();
-  expect(changes.find(({ kind }) => kind === 'loss')).toMatchObject({
+  const { events } = await cluster.read();
+  expect(events.find(({ kind }) => kind === 'loss')).toMatchObject({
     resources: ['mail', 'fence'],
   });
 });
@@ -119,8 +121,8 @@ test('an isolated node does not count the others as failed, even if it rejoins b
 });
 
 test('with --cpg.join=false, failures are not counted', async () => {
-  const exposition = await exposeText(
-    new ClusterMonitor({ corosync: createDemo(), join: false }),
+  const exposition = await createScraper(
+    new ClusterMonitor({ corosync: createDemoCorosync(), joinsGroups: false }),
   )();
   expect(exposition).toMatch(/^corosync_membership_node_leaves_total\{/m);
   expect(exposition).not.toMatch(
@@ -131,12 +133,14 @@ test('with --cpg.join=false, failures are not counted', async () => {
 test('a failure alert has a longer delay until a peer has sent its history', () => {
   const node = { id: 2, name: 'node2' };
   const moves: NodeMembershipStats[] = [
-    { node, joins: 0, leaves: 0, lastLoss: 0, lossAge: 1 },
+    { node, joins: 0, leaves: 0, lastFailureAt: 0, failureAgeSeconds: 1 },
   ];
   const report = { quorate: true };
   const getDelay = (views: Record<number, PeerReport>) =>
-    findProblems(buildCluster({ absent: [2], moves, views }), 'CorosyncNodeVanished')[0]
-      ?.forSeconds;
+    findProblems(
+      buildCluster({ absent: [2], membershipStats: moves, peerReports: views }),
+      'CorosyncNodeVanished',
+    )[0]?.forSeconds;
   // Each of two exporters can need 16 seconds for its next read.
   expect(getDelay({ 1: report })).toBeGreaterThan(32);
   expect(getDelay({ 1: report, 3: report })).toBe(10);
@@ -145,14 +149,16 @@ test('a failure alert has a longer delay until a peer has sent its history', () 
 test('the log of the previous boot is suggested only if the node may have rebooted', () => {
   const node = { id: 2, name: 'node2' };
   const moves: NodeMembershipStats[] = [
-    { node, joins: 1, leaves: 1, lastLoss: 0, lossAge: 1 },
+    { node, joins: 1, leaves: 1, lastFailureAt: 0, failureAgeSeconds: 1 },
   ];
   const getCommand = (boot: string | false) => {
     const changes = [
       { kind: 'loss', time: 0, node: { ...node, boot }, resources: [] } as const,
     ];
-    return findProblems(buildCluster({ moves, changes }), 'CorosyncNodeVanished')[0]
-      ?.command;
+    return findProblems(
+      buildCluster({ membershipStats: moves, events: changes }),
+      'CorosyncNodeVanished',
+    )[0]?.command;
   };
   expect(getCommand('earlier')).toContain('--boot=-1');
   expect(getCommand(false)).toBe('ssh node2 journalctl -u corosync --since=-1h');

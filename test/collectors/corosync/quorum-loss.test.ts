@@ -66,7 +66,7 @@ test('a node in a minority partition names the nodes that it still reaches', () 
 });
 
 test('a node that was shut down is to be started, through Pacemaker if the cluster has it', () => {
-  const state = buildCluster({ absent: [2, 3], changes: [shutDown(3)] });
+  const state = buildCluster({ absent: [2, 3], events: [shutDown(3)] });
   expect(explain(state).cause).toContain('shut down cleanly on node3');
   expect(explain(state).command).toMatch(/^ssh node3 systemctl start corosync {3}#/);
   expect(explain({ ...state, groups: pacemakerGroups }).command).toMatch(
@@ -77,7 +77,7 @@ test('a node that was shut down is to be started, through Pacemaker if the clust
 test('a shutdown is not the lead if that node cannot restore quorum, or has failed since', () => {
   const changes = [shutDown(5)];
   expect(
-    explain(buildCluster({ nodes: 5, absent: [2, 3, 4, 5], changes })).command,
+    explain(buildCluster({ nodes: 5, absent: [2, 3, 4, 5], events: changes })).command,
   ).toMatch(/^ping /);
   const failure: ClusterEvent = {
     time: 2,
@@ -86,7 +86,7 @@ test('a shutdown is not the lead if that node cannot restore quorum, or has fail
     resources: [],
   };
   expect(
-    explain(buildCluster({ absent: [2, 3], changes: [failure, shutDown(3)] })).command,
+    explain(buildCluster({ absent: [2, 3], events: [failure, shutDown(3)] })).command,
   ).toMatch(/^ping /);
 });
 
@@ -132,11 +132,11 @@ test('a node whose links are up, but which is not a member, points to the log', 
 
 test('corosync.conf is suspected only after a change that can disconnect a node', () => {
   const state = buildCluster({ absent: [2, 3] });
-  expect(explain({ ...state, unread: ['mcastport'] }).command).toMatch(
+  expect(explain({ ...state, pendingChanges: ['mcastport'] }).command).toMatch(
     /^diff .*#.*systemctl restart corosync/,
   );
   expect(
-    explain({ ...state, unread: ['token', 'config_version', 'drbd'] }).command,
+    explain({ ...state, pendingChanges: ['token', 'config_version', 'drbd'] }).command,
   ).toMatch(/^ping /);
   const afterRestart = (key: string) =>
     explain(withConfig(state, { keysChangedSinceLastContact: [key] })).command;
@@ -176,11 +176,11 @@ test.each<[string, Parameters<typeof buildCluster>[0]]>([
     {
       device: 1,
       up: false,
-      problem: 'frozen',
+      outage: 'frozen',
       votes: undefined,
       quorum: undefined,
       members: undefined,
-      views: {},
+      peerReports: {},
     },
   ],
 ])('%s is not accompanied by problems that only follow from it', (checkId, options) => {

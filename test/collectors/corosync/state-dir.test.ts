@@ -1,8 +1,8 @@
 import { stat } from 'node:fs/promises';
 import { expect, test, vi } from 'vitest';
 import {
-  canWrite,
   isOnReadOnlyFileSystem,
+  isStateDirWritable,
 } from '../../../exporter/collectors/corosync/state-dir.ts';
 
 vi.mock('node:fs/promises', { spy: true });
@@ -30,9 +30,9 @@ test.each([
 );
 
 test('a directory on an XFS that has shut down is unwritable, and a missing one is unknown', async () => {
-  expect(await canWrite('/')).toBeTypeOf('boolean');
+  expect(await isStateDirWritable('/')).toBeTypeOf('boolean');
   vi.mocked(stat).mockRejectedValueOnce(Object.assign(new Error(), { code: 'EIO' }));
-  expect(await canWrite('/')).toBe(false);
+  expect(await isStateDirWritable('/')).toBe(false);
   // In a container, the directory does not exist.
-  expect(await canWrite('/var/lib/no-corosync')).toBeUndefined();
+  expect(await isStateDirWritable('/var/lib/no-corosync')).toBeUndefined();
 });

@@ -41,9 +41,13 @@ test('a link that was removed has no latency, and is not shown', async () => {
 });
 
 test('scheduling delays from before the exporter started are not counted', async () => {
-  corosync.count({ 'stats.schedmiss.0.timestamp': 5n, 'stats.schedmiss.0.delay': 900 });
+  corosync.setStats({
+    'stats.schedmiss.0.timestamp': 5n,
+    'stats.schedmiss.0.delay': 900,
+  });
   expect(
-    (await read(new ClusterMonitor({ corosync, join: false }))).schedulingDelayCount,
+    (await read(new ClusterMonitor({ corosync, joinsGroups: false })))
+      .schedulingDelayCount,
   ).toBe(0);
 });
 
@@ -71,8 +75,8 @@ test('quorum is shown only if the last event and a direct query agree', async ()
 test('the status of Pacemaker is stale during a membership change', async () => {
   // The parser is loaded on first use, which takes too long for the fake timers.
   await import('../../../exporter/collectors/pacemaker/parse/crm-mon.ts');
-  const sources = [createDemoPacemaker(() => corosync.members)];
-  const other = new ClusterMonitor({ corosync, join: true, sources });
+  const readers = [createDemoPacemaker(() => corosync.members)];
+  const other = new ClusterMonitor({ corosync, joinsGroups: true, readers });
   expect((await read(other)).pacemaker).toBeTypeOf('object');
   corosync.condition = 'syncing';
   corosync.announceMembers([1, 2, 3]);

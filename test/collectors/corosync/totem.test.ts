@@ -9,17 +9,17 @@ test('packet loss is a problem, unless a node has joined or left', async () => {
     findProblems(await read(), 'CorosyncNetworkTrouble')[0]?.cause;
   // Waits until the initial joins are no longer recent.
   await pass(600);
-  corosync.count({ 'stats.srp.mcast_retx': 100 });
+  corosync.setStats({ 'stats.srp.mcast_retx': 100 });
   await pass(60);
   expect(await readCause()).toBeUndefined();
-  corosync.count({ 'stats.srp.mcast_retx': 201 });
+  corosync.setStats({ 'stats.srp.mcast_retx': 201 });
   await pass(60);
   expect(await readCause()).toBe(
     'in the last three minutes, more than 100 messages were retransmitted',
   );
   await pass(180);
   expect(await readCause()).toBeUndefined();
-  corosync.count({ 'stats.srp.operational_token_lost': 1 });
+  corosync.setStats({ 'stats.srp.operational_token_lost': 1 });
   await pass(20);
   expect(await readCause()).toMatch(/the token was lost$/);
   corosync.join([1, 2, 3, 4]);
@@ -38,9 +38,9 @@ test('a recent scheduling delay is reported for its node, with its length and th
       { ...pause, time },
       { ...pause, time, from },
     ];
-    return findProblems({ ...state, changes }, 'CorosyncStarved');
+    return findProblems({ ...state, events: changes }, 'CorosyncStarved');
   };
-  const cause = `it was not scheduled for 2.4 s. The token timeout is ${state.configuration?.tokenTimeout} s`;
+  const cause = `it was not scheduled for 2.4 s. The token timeout is ${state.configuration?.tokenTimeoutSeconds} s`;
   expect(problems(60)).toMatchObject([
     { labels: { node: 'node1' }, alertingNode: 'node1', cause, command: 'vmstat 1 5' },
     {
@@ -73,7 +73,7 @@ test('links to a node that was shut down, and links of peers, do not count as pa
     left: [node(id)],
   });
   const hasPacketLoss = (changes: ClusterEvent[]) =>
-    listCheckIds({ ...state, changes }).includes('CorosyncNetworkTrouble');
+    listCheckIds({ ...state, events: changes }).includes('CorosyncNetworkTrouble');
   const ids = [2, 3, 4, 5];
   expect(hasPacketLoss(ids.map((id) => down(id, 1)))).toBe(true);
   expect(hasPacketLoss(ids.map((id) => down(6, id)))).toBe(false);
@@ -87,5 +87,5 @@ test('a lost token is not packet loss if quorum has just changed', () => {
   };
   const back = { time: state.time, kind: 'quorum', quorate: true } as const;
   expect(listCheckIds(state)).toEqual(['CorosyncNetworkTrouble']);
-  expect(listCheckIds({ ...state, changes: [back] })).toEqual([]);
+  expect(listCheckIds({ ...state, events: [back] })).toEqual([]);
 });

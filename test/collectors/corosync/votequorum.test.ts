@@ -8,7 +8,7 @@ import {
 import { describeResourceManagers } from '../../../exporter/health/resource-managers.ts';
 import { CLEAN_SHUTDOWN_MARKER } from '../../../exporter/model/legacy-event.ts';
 import { VotequorumFlag as Flag } from '../../../src/index.ts';
-import { buildCluster, buildPacemaker, resource } from '../../support/states.ts';
+import { buildCluster, buildPacemaker, buildResource } from '../../support/states.ts';
 import { findProblems, listCheckIds } from './find-problems.ts';
 
 /** Returns, for each node, whether the others would keep quorum without it. */
@@ -69,7 +69,7 @@ test.each(['node2', '192.0.2.0'])(
     const configuration = {
       ...state.configuration,
       nodes,
-      deviceHost,
+      qnetdHost: deviceHost,
     } as Configuration;
     const own = { ...state, configuration };
     expect([1, 2].map((id) => hasQuorumWithout(own, id))).toEqual([true, false]);
@@ -96,7 +96,7 @@ test('with auto_tie_breaker, half of the votes is enough for the side that has t
     const state = buildCluster({ nodes, flags, absent });
     const configuration: Configuration = {
       ...(state.configuration as Configuration),
-      tieBreaker,
+      autoTieBreakerNode: tieBreaker,
     };
     return nodes.map((_, i) => hasQuorumWithout({ ...state, configuration }, i + 1));
   };
@@ -170,11 +170,11 @@ test('without a nodelist, a replaced node does not count as a third node for two
 
 test('an unreachable node that keeps quorum and is not fenced is a split-brain risk', () => {
   const flags = Flag.VOTEQUORUM_INFO_TWONODE;
-  const web = [resource('web', ['node1'])];
+  const web = [buildResource('web', ['node1'])];
   const hasRisk = (options: Parameters<typeof buildCluster>[0], fencing = false) =>
     findProblems(
       buildCluster({
-        pacemaker: buildPacemaker(web, { fencing }, 2),
+        pacemaker: buildPacemaker(web, { fencingEnabled: fencing }, 2),
         absent: [2],
         ...options,
       }),
@@ -191,13 +191,13 @@ test('an unreachable node that keeps quorum and is not fenced is a split-brain r
     left: [{ id: 2, name: 'node2' }],
     ...CLEAN_SHUTDOWN_MARKER,
   };
-  expect(hasRisk({ nodes: 2, flags, needed: 1, changes: [shutdown as never] })).toBe(
+  expect(hasRisk({ nodes: 2, flags, needed: 1, events: [shutdown as never] })).toBe(
     false,
   );
 });
 
 test('a watchdog does not prevent a split brain after the expected votes were lowered', () => {
-  const pacemaker = buildPacemaker([resource('vm:100', ['node1'])]);
+  const pacemaker = buildPacemaker([buildResource('vm:100', ['node1'])]);
   const state = buildCluster({ absent: [2, 3], needed: 1, pacemaker });
   const manager = {
     ...describeResourceManagers(state),

@@ -1,21 +1,21 @@
 import { hostname } from 'node:os';
 import { describe, expect, test } from 'vitest';
 import { DrbdReader } from '../../../exporter/collectors/drbd/reader.ts';
-import { createDemo } from '../../../exporter/demo/scenario.ts';
+import { createDemoCorosync } from '../../../exporter/demo/scenario.ts';
 import { selectAlertingProblems } from '../../../exporter/health/ownership.ts';
 import type { ClusterState } from '../../../exporter/health/state.ts';
 import { ClusterMonitor } from '../../../exporter/monitor/cluster-monitor.ts';
 import { CsError } from '../../../src/index.ts';
 import {
-  file,
+  buildDrbdResource,
+  helperOutputFile,
   identifyProblem,
   listDrbdProblems,
-  proc,
-  resourceOf,
+  procDrbdFile,
   writeHelperOutput,
 } from './states.ts';
 
-type Corosync = ReturnType<typeof createDemo>;
+type Corosync = ReturnType<typeof createDemoCorosync>;
 
 const standAlone = { connection: 'StandAlone', outOfSync: 64 };
 
@@ -37,9 +37,9 @@ function createMonitor(corosync: Corosync): ClusterMonitor {
   ].map((checkId) => ({ key: checkId, selector: { checkId }, forSeconds: 0 }));
   return new ClusterMonitor({
     corosync,
-    sources: [new DrbdReader(file, proc)],
+    readers: [new DrbdReader(helperOutputFile, procDrbdFile)],
     settings: { overrides },
-    join: false,
+    joinsGroups: false,
   });
 }
 
@@ -70,7 +70,7 @@ describe.each([
   async function readWithFault(
     output: string | readonly object[],
   ): Promise<ClusterState> {
-    const corosync = createDemo();
+    const corosync = createDemoCorosync();
     const monitor = createMonitor(corosync);
     writeHelperOutput([]);
     if (hasResponded) await monitor.read();
@@ -84,9 +84,9 @@ describe.each([
 
   test('a split brain, a blocked primary and a failed disk fire', async () => {
     const state = await readWithFault([
-      resourceOf({ node2: standAlone }),
-      resourceOf({ node2: {} }, { name: 'web', suspended: true }),
-      resourceOf({ node2: {} }, { name: 'mail', disk: 'Diskless' }),
+      buildDrbdResource({ node2: standAlone }),
+      buildDrbdResource({ node2: {} }, { name: 'web', suspended: true }),
+      buildDrbdResource({ node2: {} }, { name: 'mail', disk: 'Diskless' }),
     ]);
     expect(listFiringAlerts(state)).toEqual([
       'DrbdNoCompleteCopy.splitBrain',
@@ -103,22 +103,22 @@ describe.each([
 });
 
 test('without node names, no command uses ssh to reach the unnamed peer of DRBD 8.4', async () => {
-  const corosync = createDemo();
+  const corosync = createDemoCorosync();
   stop(corosync);
-  writeHelperOutput([resourceOf({ peer: { disk: 'Diskless' } })]);
+  writeHelperOutput([buildDrbdResource({ peer: { disk: 'Diskless' } })]);
   expect(listDrbdProblems(await createMonitor(corosync).read())).toMatchObject([
     { command: expect.stringMatching(/^journalctl .* # on the other node: /) },
   ]);
 });
 
 test('a split brain keeps firing while the output of drbd-status is unreadable', async () => {
-  const monitor = createMonitor(createDemo());
-  writeHelperOutput([resourceOf({ node2: standAlone })]);
+  const monitor = createMonitor(createDemoCorosync());
+  writeHelperOutput([buildDrbdResource({ node2: standAlone })]);
   await monitor.read();
   writeHelperOutput('[broken');
   expect(listFiringAlerts(await monitor.read())).toContain(
     'DrbdNoCompleteCopy.splitBrain',
   );
-  writeHelperOutput([resourceOf({ node2: {} })]);
+  writeHelperOutput([buildDrbdResource({ node2: {} })]);
   expect(listFiringAlerts(await monitor.read())).toEqual([]);
 });

@@ -4,8 +4,17 @@ import { drbdMetrics } from '../../../exporter/collectors/drbd/metrics.ts';
 import type { ClusterState } from '../../../exporter/health/state.ts';
 import { formatSummary, needsAction } from '../../../exporter/model/problem.ts';
 import { VotequorumFlag } from '../../../src/index.ts';
-import { answer, next, start } from '../../helpers/drbd-status.ts';
-import { check, formatRebootableNodes, listDrbdProblems, proc } from './states.ts';
+import {
+  setDrbdsetupScript,
+  startDrbdHelper,
+  waitForNextState,
+} from '../../helpers/drbd-status.ts';
+import {
+  formatRebootableNodes,
+  listDrbdProblems,
+  procDrbdFile,
+  runCheckNow,
+} from './states.ts';
 
 // The lines of /proc/drbd in these tests come from a real DRBD 8.4.11.
 
@@ -27,8 +36,8 @@ web role:Primary suspended:no
   volume:1 minor:11 disk:UpToDate
       size:16344 read:16344 written:0 al-writes:8 bm-writes:0 upper-pending:0`;
 beforeAll(() => {
-  answer(`[ "$2" = --verbose ] || exit 20\necho '${names}'`);
-  start();
+  setDrbdsetupScript(`[ "$2" = --verbose ] || exit 20\necho '${names}'`);
+  startDrbdHelper();
 });
 
 const flags = VotequorumFlag.VOTEQUORUM_INFO_TWONODE;
@@ -39,7 +48,7 @@ const writeProcDrbd = (states: string, outOfSyncKiB = 0, progress = '') => {
   const text = / [rs]$/.test(states)
     ? `${states}-----\n    ${counters} oos:${outOfSyncKiB}\n${progress}`
     : states;
-  writeFileSync(proc, `${head} ${text}\n`);
+  writeFileSync(procDrbdFile, `${head} ${text}\n`);
 };
 
 // A node may reboot if the other node does not depend on its replica.
@@ -180,11 +189,11 @@ test.each<
   ],
 ])('%s', async (_, states, outOfSyncKiB, status, mayReboot, ...summaries) => {
   writeProcDrbd(states, outOfSyncKiB);
-  const state = await next(twoNodeCluster);
+  const state = await waitForNextState(twoNodeCluster);
   expect(listDrbdProblems(state).filter(needsAction).map(formatSummary)).toEqual(
     summaries,
   );
-  expect(check(state).status).toBe(status);
+  expect(runCheckNow(state).status).toBe(status);
   expect(formatRebootableNodes(state)).toBe(mayReboot);
 });
 
@@ -198,8 +207,8 @@ test('the progress refers to the whole volume, not to the current resync', async
     1832,
     progress,
   );
-  const state = await next(twoNodeCluster);
-  expect(check(state).status).toBe(0);
+  const state = await waitForNextState(twoNodeCluster);
+  expect(runCheckNow(state).status).toBe(0);
   expect(readSyncedRatio(state)).toMatchObject([
     [{ node: 'node2' }, expect.closeTo(0.925)],
   ]);
@@ -208,7 +217,7 @@ test('the progress refers to the whole volume, not to the current resync', async
 
 test('a resync that stays at 100 % is still reported (ganeti/ganeti#1868)', async () => {
   writeProcDrbd('0: cs:SyncSource ro:Primary/Secondary ds:UpToDate/Inconsistent C r');
-  const state = await next(twoNodeCluster);
+  const state = await waitForNextState(twoNodeCluster);
   expect(listDrbdProblems(state)).toMatchObject([{ check: { id: 'DrbdCopyOld' } }]);
   expect(readSyncedRatio(state)).toMatchObject([[{ node: 'node2' }, 1]]);
 });
@@ -230,7 +239,7 @@ test.each([
   'a resync that is paused on %s is resumed there',
   async (node, state, states, command) => {
     writeProcDrbd(`0: cs:${state} ro:${states}\n    ${counters} oos:9048`);
-    expect(listDrbdProblems(await next(twoNodeCluster))).toMatchObject([
+    expect(listDrbdProblems(await waitForNextState(twoNodeCluster))).toMatchObject([
       {
         cause: `the resync is paused on ${node}`,
         command: `${command}   # resumes the resync`,
@@ -241,7 +250,7 @@ test.each([
 
 test('a reconnect repairs the blocks that a verification has found', async () => {
   writeProcDrbd('0: cs:Connected ro:Primary/Secondary ds:UpToDate/UpToDate C r', 16);
-  expect(listDrbdProblems(await next(twoNodeCluster))[0]?.command).toBe(
+  expect(listDrbdProblems(await waitForNextState(twoNodeCluster))[0]?.command).toBe(
     'drbdadm disconnect db; drbdadm connect db   # overwrites those blocks on node2, which cannot take over meanwhile',
   );
 });

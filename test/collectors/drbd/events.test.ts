@@ -1,14 +1,14 @@
 import { expect, test } from 'vitest';
 import { DrbdReader } from '../../../exporter/collectors/drbd/reader.ts';
-import { createDemo } from '../../../exporter/demo/scenario.ts';
+import { createDemoCorosync } from '../../../exporter/demo/scenario.ts';
 import { ClusterMonitor } from '../../../exporter/monitor/cluster-monitor.ts';
 import { buildCluster } from '../../support/states.ts';
 import {
-  file,
+  buildDrbdResource,
+  helperOutputFile,
   type PeerOptions,
-  proc,
+  procDrbdFile,
   renderPageText,
-  resourceOf,
   STALE_SINCE as since,
   writeHelperOutput,
 } from './states.ts';
@@ -17,14 +17,14 @@ const disconnected = { connection: 'Connecting', outOfSync: 8, since };
 
 test('the history shows a disconnect, and the recovery of the last replica', async () => {
   const monitor = new ClusterMonitor({
-    corosync: createDemo(),
-    sources: [new DrbdReader(file, proc)],
-    join: false,
+    corosync: createDemoCorosync(),
+    readers: [new DrbdReader(helperOutputFile, procDrbdFile)],
+    joinsGroups: false,
   });
   const renderWith = async (db: PeerOptions, web: PeerOptions) => {
     writeHelperOutput([
-      resourceOf({ node2: db }),
-      resourceOf({ node2: web }, { name: 'web' }),
+      buildDrbdResource({ node2: db }),
+      buildDrbdResource({ node2: web }, { name: 'web' }),
     ]);
     return renderPageText(await monitor.read());
   };
@@ -41,8 +41,8 @@ test('the history shows a disconnect, and the recovery of the last replica', asy
 });
 
 test('a peer that gets its Corosync name is not reported as recovered', () => {
-  writeHelperOutput([resourceOf({ node2: disconnected })]);
-  const reader = new DrbdReader(file, proc);
+  writeHelperOutput([buildDrbdResource({ node2: disconnected })]);
+  const reader = new DrbdReader(helperOutputFile, procDrbdFile);
   reader.report(buildCluster({ configuration: undefined }));
   const { events } = reader.report(
     buildCluster({ name: (id) => `node${id}.example.org` }),

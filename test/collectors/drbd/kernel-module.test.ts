@@ -8,10 +8,10 @@ import { selectOwnedProblems } from '../../../exporter/health/ownership.ts';
 import { buildCluster } from '../../support/states.ts';
 import { tempDir } from '../../support/temp-dir.ts';
 import {
-  file,
   formatRebootableNodes,
+  helperOutputFile,
   listDrbdProblems,
-  proc,
+  procDrbdFile,
   writeHelperOutput,
 } from './states.ts';
 
@@ -46,12 +46,12 @@ function writeFiles(files: Files): void {
 function createHost(files: Files, loadedVersion?: string) {
   writeFiles(files);
   writeHelperOutput([]);
-  if (loadedVersion) writeFileSync(proc, `version: ${loadedVersion}\n`);
-  else rmSync(proc);
+  if (loadedVersion) writeFileSync(procDrbdFile, `version: ${loadedVersion}\n`);
+  else rmSync(procDrbdFile);
   const reader = new DrbdReader(
-    file,
-    proc,
-    new KernelModuleProbe({ procFile: proc, root }),
+    helperOutputFile,
+    procDrbdFile,
+    new KernelModuleProbe({ procFile: procDrbdFile, root }),
   );
   return () => {
     const cluster = buildCluster();
@@ -132,7 +132,7 @@ test.each<[title: string, files: Files, loadedVersion?: string]>([
 test('DrbdCannotStart resolves as soon as the module is loaded', () => {
   const listProblems = createHost({ ...configured, ...withoutModule });
   expect(listProblems()).toHaveLength(1);
-  writeFileSync(proc, 'version: 9.2.17\n');
+  writeFileSync(procDrbdFile, 'version: 9.2.17\n');
   expect(listProblems()).toEqual([]);
 });
 
@@ -148,8 +148,8 @@ test('the module index is read again after a minute, and not in every scrape', (
 
 test('DrbdKernelModuleMissing blocks the reboot of that node only, and that node reports it', () => {
   const cluster = buildCluster();
-  const view = { quorate: true, down: {}, ...cluster.views[2], unread: ['drbd'] };
-  const state = { ...cluster, views: { ...cluster.views, 2: view } };
+  const view = { quorate: true, ...cluster.peerReports[2], pendingChanges: ['drbd'] };
+  const state = { ...cluster, peerReports: { ...cluster.peerReports, 2: view } };
   const problems = listDrbdProblems(state);
   expect(problems).toMatchObject([
     {

@@ -2,10 +2,10 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { drbdMetrics } from '../../../exporter/collectors/drbd/metrics.ts';
 import {
-  check,
+  buildDrbdResource,
+  readClusterState,
   renderPageText,
-  resourceOf,
-  stateIn,
+  runCheckNow,
   writeHelperOutput,
 } from './states.ts';
 
@@ -14,9 +14,9 @@ const runs = { seed: 1, numRuns: 200 };
 /** Concatenates the output of `check`, the page and the metrics for a helper output. */
 function renderAllOutputs(helperOutput: string): string {
   writeHelperOutput(helperOutput);
-  const state = stateIn();
+  const state = readClusterState();
   const samples = drbdMetrics.map(({ read }) => read(state));
-  return check(state).output + renderPageText(state) + JSON.stringify(samples);
+  return runCheckNow(state).output + renderPageText(state) + JSON.stringify(samples);
 }
 
 test('arbitrary text in place of the status produces well-formed output', () => {
@@ -49,7 +49,7 @@ test('arbitrary text in place of the status produces well-formed output', () => 
 
 test('arbitrary names, states and numbers produce well-formed output', () => {
   const valid = JSON.stringify([
-    resourceOf({ node2: { connection: 'Connecting', outOfSync: 1 }, node3: {} }),
+    buildDrbdResource({ node2: { connection: 'Connecting', outOfSync: 1 }, node3: {} }),
   ]);
   const values = [...valid.matchAll(/(?<=:)("[^"]*"|\d+)/g)];
   const change = fc

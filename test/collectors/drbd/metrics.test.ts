@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { drbdMetrics } from '../../../exporter/collectors/drbd/metrics.ts';
 import type { ClusterState } from '../../../exporter/health/state.ts';
 import { buildCluster } from '../../support/states.ts';
-import { buildDrbdCluster, resourceOf } from './states.ts';
+import { buildDrbdCluster, buildDrbdResource } from './states.ts';
 
 const readMetrics = (state: ClusterState) =>
   Object.fromEntries(drbdMetrics.map(({ name, read }) => [name, read(state)]));
@@ -10,7 +10,9 @@ const readMetrics = (state: ClusterState) =>
 const labels = (node: string) => ({ resource: 'db', volume: 0, node });
 
 test('a healthy primary has two series per resource', () => {
-  expect(readMetrics(buildDrbdCluster(resourceOf({ node2: {}, node3: {} })))).toEqual({
+  expect(
+    readMetrics(buildDrbdCluster(buildDrbdResource({ node2: {}, node3: {} }))),
+  ).toEqual({
     drbd_up: true,
     drbd_resource_usable: [[{ resource: 'db' }, true]],
     drbd_copy_up_to_date: [[labels('node1'), true]],
@@ -20,7 +22,7 @@ test('a healthy primary has two series per resource', () => {
 
 test('the target of a resync also reports its source and the progress', () => {
   const source = { role: 'Primary', replication: 'SyncTarget', percentInSync: 33.5 };
-  const target = resourceOf(
+  const target = buildDrbdResource(
     { node2: source },
     { role: 'Secondary', disk: 'Inconsistent' },
   );

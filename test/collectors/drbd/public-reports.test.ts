@@ -2,13 +2,13 @@ import { expect, test } from 'vitest';
 import { groupIntoMessages } from '../../../exporter/health/messages.ts';
 import {
   buildDrbdCluster,
-  check,
+  buildDrbdResource,
   type DrbdScenario,
   formatRebootableNodes,
   listDrbdProblems,
   listFailingChecks,
-  resourceOf,
-  stateIn,
+  readClusterState,
+  runCheckNow,
   writeHelperOutput,
 } from './states.ts';
 
@@ -22,31 +22,31 @@ const client = { disk: 'Diskless', client: true };
 test.each<DrbdScenario>([
   [
     'LINBIT/linstor-server#75: StandAlone and UpToDate on both sides is a split brain',
-    resourceOf({ node2: { connection: 'StandAlone', outOfSync: 64 } }),
+    buildDrbdResource({ node2: { connection: 'StandAlone', outOfSync: 64 } }),
     2,
     'DrbdNoCompleteCopy.splitBrain',
   ],
   [
     'LINBIT/linstor-server#202: a replica that is only Consistent is not healthy',
-    resourceOf({ node2: {} }, { ...secondary, disk: 'Consistent' }),
+    buildDrbdResource({ node2: {} }, { ...secondary, disk: 'Consistent' }),
     1,
     'DrbdCopyOld.outdated node1',
   ],
   [
     'LINBIT/linstor-server#251: an Inconsistent replica without a resync is a warning',
-    resourceOf({ node2: { role: 'Primary' } }, inconsistentSecondary),
+    buildDrbdResource({ node2: { role: 'Primary' } }, inconsistentSecondary),
     1,
     'DrbdCopyOld.outdated node1',
   ],
   [
     'LINBIT/drbd#52: quorum loss on a secondary only is not critical',
-    resourceOf({ node2: { role: 'Primary' } }, { ...secondary, quorum: false }),
+    buildDrbdResource({ node2: { role: 'Primary' } }, { ...secondary, quorum: false }),
     1,
     'DrbdCannotPromote node1',
   ],
   [
     'LINBIT/drbd-reactor#1: a node that is Diskless after two of three were down is reported',
-    resourceOf(
+    buildDrbdResource(
       { node2: disconnected, node3: disconnected },
       { ...secondary, disk: 'Diskless', quorum: false },
     ),
@@ -56,7 +56,7 @@ test.each<DrbdScenario>([
   ],
   [
     'LINBIT/drbd#46: a replica that is Behind on a slow network is a warning',
-    resourceOf(
+    buildDrbdResource(
       { node2: { role: 'Primary', replication: 'Behind' } },
       inconsistentSecondary,
     ),
@@ -65,7 +65,7 @@ test.each<DrbdScenario>([
   ],
   [
     'piraeusdatastore/piraeus#162: quorum loss with one of two replicas down is critical',
-    resourceOf(
+    buildDrbdResource(
       { node2: { ...disconnected, outOfSync: 8 }, node3: client },
       { votes: 'majority', quorum: false },
     ),
@@ -75,14 +75,17 @@ test.each<DrbdScenario>([
   ],
   [
     'mantechnology/wdrbd#6: two Outdated replicas after a split brain repair are critical',
-    resourceOf({ node2: { disk: 'Outdated' } }, { ...secondary, disk: 'Outdated' }),
+    buildDrbdResource(
+      { node2: { disk: 'Outdated' } },
+      { ...secondary, disk: 'Outdated' },
+    ),
     2,
     'DrbdNoCompleteCopy.noData',
     'DrbdCopyOld.outdated node1',
   ],
   [
     'LINBIT/drbd#142: a resync that never starts after a forced promotion is a warning',
-    resourceOf({
+    buildDrbdResource({
       node2: { replication: 'WFBitMapS', disk: 'Consistent', still: 1000 },
     }),
     1,
@@ -90,28 +93,30 @@ test.each<DrbdScenario>([
   ],
   [
     'LINBIT/drbd#143: a reconnect loop without a resync is a warning',
-    resourceOf({ node2: { ...disconnected, outOfSync: 16384 }, node3: client }),
+    buildDrbdResource({ node2: { ...disconnected, outOfSync: 16384 }, node3: client }),
     1,
     'DrbdCopyOld.outdated node2',
   ],
   [
     'ganeti/ganeti#846: a failed disk on a primary that keeps working is a warning',
-    resourceOf({ node2: {} }, { disk: 'Diskless' }),
+    buildDrbdResource({ node2: {} }, { disk: 'Diskless' }),
     1,
     'DrbdCopyOld.diskless node1',
   ],
 ])('%s', (_, resource, exitStatus, ...failingChecks) => {
   const state = buildDrbdCluster(resource);
   expect(listFailingChecks(state)).toEqual(failingChecks);
-  expect(check(state).status).toBe(exitStatus);
+  expect(runCheckNow(state).status).toBe(exitStatus);
 });
 
 test('ganeti/ganeti#673: many outdated volumes on one lost node are one message', () => {
   const peers = { node2: { ...disconnected, disk: 'Inconsistent' } };
   writeHelperOutput(
-    Array.from({ length: 15 }, (_, i) => resourceOf(peers, { name: `disk${i}` })),
+    Array.from({ length: 15 }, (_, i) =>
+      buildDrbdResource(peers, { name: `disk${i}` }),
+    ),
   );
-  const problems = listDrbdProblems(stateIn());
+  const problems = listDrbdProblems(readClusterState());
   expect(problems).toHaveLength(15);
   expect(groupIntoMessages(problems)).toMatchObject([
     { checkId: 'DrbdCopyOld', severity: 'warning' },
@@ -121,13 +126,15 @@ test('ganeti/ganeti#673: many outdated volumes on one lost node are one message'
 test('quantum/esos#169: the resync source of an Inconsistent primary may not reboot', () => {
   const source = { replication: 'SyncTarget', percentInSync: 20, outOfSync: 90 };
   const state = buildDrbdCluster(
-    resourceOf({ node2: source }, { disk: 'Inconsistent' }),
+    buildDrbdResource({ node2: source }, { disk: 'Inconsistent' }),
   );
   expect(formatRebootableNodes(state)).toBe('node1 node3');
 });
 
 test('LINBIT/linstor-server#361: two replicas whose tiebreaker was removed are at risk', () => {
-  const state = buildDrbdCluster(resourceOf({ node2: {} }, { votes: 'majority' }));
+  const state = buildDrbdCluster(
+    buildDrbdResource({ node2: {} }, { votes: 'majority' }),
+  );
   expect(listDrbdProblems(state)).toMatchObject([
     {
       check: { id: 'DrbdQuorumAtRisk' },

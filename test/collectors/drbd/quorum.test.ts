@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
 import {
   buildDrbdCluster,
+  buildDrbdResource,
   formatRebootableNodes,
   listDrbdProblems,
   listFailingChecks,
-  resourceOf,
 } from './states.ts';
 
 const disconnected = { connection: 'Connecting' };
@@ -20,34 +20,37 @@ test.each<
 >([
   [
     'with three replicas, any node may reboot',
-    resourceOf({ node2: {}, node3: {} }, { votes }),
+    buildDrbdResource({ node2: {}, node3: {} }, { votes }),
     'node1 node2 node3',
   ],
   [
     'with one of three replicas disconnected, only that node may reboot',
-    resourceOf({ node2: {}, node3: behind }, { votes }),
+    buildDrbdResource({ node2: {}, node3: behind }, { votes }),
     'node3',
     'DrbdCopyOld.outdated node3',
   ],
   [
     'a secondary also requires both connected replicas',
-    resourceOf({ node2: { role: 'Primary' }, node3: behind }, secondary),
+    buildDrbdResource({ node2: { role: 'Primary' }, node3: behind }, secondary),
     'node3',
   ],
   [
     'quorate secondaries know that the disconnected node has not written',
-    resourceOf({ node2: {}, node3: disconnected }, secondary),
+    buildDrbdResource({ node2: {}, node3: disconnected }, secondary),
     'node3',
   ],
   [
     'rejecting a former primary that has written nothing is not a split brain',
-    resourceOf({ node2: standAlone, node3: {} }, secondary),
+    buildDrbdResource({ node2: standAlone, node3: {} }, secondary),
     'node2',
     'DrbdCopyOld.disconnected node2',
   ],
   [
     'a primary without quorum blocks all reboots',
-    resourceOf({ node2: disconnected, node3: disconnected }, { votes, quorum: false }),
+    buildDrbdResource(
+      { node2: disconnected, node3: disconnected },
+      { votes, quorum: false },
+    ),
     '',
     'DrbdBlocked',
     'DrbdCopyOld.disconnected node2',
@@ -55,38 +58,38 @@ test.each<
   ],
   [
     'with two replicas and a tiebreaker, any node may reboot',
-    resourceOf({ node2: {}, node3: client }, { votes }),
+    buildDrbdResource({ node2: {}, node3: client }, { votes }),
     'node1 node2 node3',
   ],
   [
     'without the tiebreaker, both replicas are required',
-    resourceOf({ node2: {}, node3: { ...client, ...disconnected } }, { votes }),
+    buildDrbdResource({ node2: {}, node3: { ...client, ...disconnected } }, { votes }),
     'node3',
   ],
   [
     'without one of two replicas, the other one and the tiebreaker are required',
-    resourceOf({ node2: behind, node3: client }, { votes }),
+    buildDrbdResource({ node2: behind, node3: client }, { votes }),
     'node2',
     'DrbdCopyOld.outdated node2',
   ],
   [
     'two replicas that never had a tiebreaker are both required',
-    resourceOf({ node2: {} }, { votes }),
+    buildDrbdResource({ node2: {} }, { votes }),
     'node3',
   ],
   [
     'with "quorum all", no node may reboot',
-    resourceOf({ node2: {}, node3: {} }, { votes: 'all' }),
+    buildDrbdResource({ node2: {}, node3: {} }, { votes: 'all' }),
     '',
   ],
   [
     'with "quorum 1", any node may reboot',
-    resourceOf({ node2: {}, node3: {} }, { votes: '1' }),
+    buildDrbdResource({ node2: {}, node3: {} }, { votes: '1' }),
     'node1 node2 node3',
   ],
   [
     'with a diskless primary and two replicas, any node may reboot',
-    resourceOf({ node2: {}, node3: {} }, { ...client, votes }),
+    buildDrbdResource({ node2: {}, node3: {} }, { ...client, votes }),
     'node1 node2 node3',
   ],
 ])('%s', (_, resource, mayReboot, ...failingChecks) => {
@@ -98,7 +101,7 @@ test.each<
 test('DrbdQuorumAtRisk names the disconnected voter, and fires after an hour', () => {
   const peers = { node2: {}, node3: { ...client, ...disconnected } };
   expect(
-    listDrbdProblems(buildDrbdCluster(resourceOf(peers, { votes }))),
+    listDrbdProblems(buildDrbdCluster(buildDrbdResource(peers, { votes }))),
   ).toMatchObject([
     {
       check: { id: 'DrbdQuorumAtRisk' },
@@ -110,7 +113,7 @@ test('DrbdQuorumAtRisk names the disconnected voter, and fires after an hour', (
 
 test('a rejected former primary must be demoted before it can reconnect', () => {
   const state = buildDrbdCluster(
-    resourceOf({ node2: standAlone, node3: {} }, { votes }),
+    buildDrbdResource({ node2: standAlone, node3: {} }, { votes }),
   );
   expect(listDrbdProblems(state)[0]?.command).toBe(
     'ssh node2 drbdadm secondary db   # demotes the former primary. Then, on node1: drbdadm connect db',
@@ -119,7 +122,7 @@ test('a rejected former primary must be demoted before it can reconnect', () => 
 
 test('a primary without quorum does not suggest demoting its peers', () => {
   const peers = { node2: standAlone, node3: standAlone };
-  const state = buildDrbdCluster(resourceOf(peers, { votes, quorum: false }));
+  const state = buildDrbdCluster(buildDrbdResource(peers, { votes, quorum: false }));
   const commands = new Set(listDrbdProblems(state).map(({ command }) => command));
   expect([...commands]).toEqual(['drbdadm status db']);
 });

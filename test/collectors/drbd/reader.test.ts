@@ -6,10 +6,10 @@ import { DrbdReader } from '../../../exporter/collectors/drbd/reader.ts';
 import type { ClusterState } from '../../../exporter/health/state.ts';
 import { buildCluster } from '../../support/states.ts';
 import {
-  file,
+  buildDrbdResource,
+  helperOutputFile,
   listFailingChecks,
-  proc,
-  resourceOf,
+  procDrbdFile,
   writeHelperOutput,
 } from './states.ts';
 
@@ -18,7 +18,7 @@ vi.mock('node:fs', { spy: true });
 const behind = { connection: 'Connecting', outOfSync: 8 };
 
 function createScraper(): (cluster?: ClusterState) => ClusterState {
-  const reader = new DrbdReader(file, proc);
+  const reader = new DrbdReader(helperOutputFile, procDrbdFile);
   return (cluster = buildCluster()) => ({
     ...cluster,
     ...reader.report(cluster).state,
@@ -27,26 +27,26 @@ function createScraper(): (cluster?: ClusterState) => ClusterState {
 
 function setFileAge(ageSeconds: number): void {
   const time = Date.now() / 1000 - ageSeconds;
-  utimesSync(file, time, time);
+  utimesSync(helperOutputFile, time, time);
 }
 
 test('an unchanged file is read only once', () => {
   const scrape = createScraper();
-  writeHelperOutput([resourceOf({ node2: {} })]);
+  writeHelperOutput([buildDrbdResource({ node2: {} })]);
   setFileAge(1);
   vi.mocked(readFileSync).mockClear();
   expect(scrape().drbd).toBe(scrape().drbd);
   expect(
-    vi.mocked(readFileSync).mock.calls.filter(([path]) => path === file),
+    vi.mocked(readFileSync).mock.calls.filter(([path]) => path === helperOutputFile),
   ).toHaveLength(1);
 });
 
 test('new timestamps and counters reuse the problems and the samples', () => {
   const scrape = createScraper();
-  writeHelperOutput([resourceOf({ node2: { ...behind, still: 10 } })], 1000);
+  writeHelperOutput([buildDrbdResource({ node2: { ...behind, still: 10 } })], 1000);
   const before = scrape();
   writeHelperOutput(
-    [resourceOf({ node2: { ...behind, outOfSync: 64, still: 0 } })],
+    [buildDrbdResource({ node2: { ...behind, outOfSync: 64, still: 0 } })],
     1010,
   );
   const after = scrape();
@@ -59,14 +59,14 @@ test('new timestamps and counters reuse the problems and the samples', () => {
 test('a change that keeps the size of the file is noticed at once', () => {
   const scrape = createScraper();
   for (const name of ['aa', 'bb', 'cc', 'dd']) {
-    writeHelperOutput([resourceOf({}, { name })]);
+    writeHelperOutput([buildDrbdResource({}, { name })]);
     expect(scrape().drbd).toMatchObject({ resources: [{ name }] });
   }
 });
 
 test("an unchanged file follows Corosync's node names and membership", () => {
   const scrape = createScraper();
-  writeHelperOutput([resourceOf({ node2: behind })]);
+  writeHelperOutput([buildDrbdResource({ node2: behind })]);
   setFileAge(1);
   const findProblem = (cluster: ClusterState) =>
     [...findDrbdProblems(scrape(cluster))][0];
@@ -78,12 +78,12 @@ test("an unchanged file follows Corosync's node names and membership", () => {
 
 test('a cached snapshot is not served once the file is stale, incomplete or missing', () => {
   const scrape = createScraper();
-  writeHelperOutput([resourceOf({ node2: {} })]);
+  writeHelperOutput([buildDrbdResource({ node2: {} })]);
   expect(listFailingChecks(scrape())).toEqual([]);
   setFileAge(40);
   expect(listFailingChecks(scrape())).toEqual(['DrbdDown node1']);
-  writeFileSync(file, '2\n[]\n==> 1\n');
+  writeFileSync(helperOutputFile, '2\n[]\n==> 1\n');
   expect(listFailingChecks(scrape())).toEqual(['DrbdDown node1']);
-  rmSync(file);
+  rmSync(helperOutputFile);
   expect(listFailingChecks(scrape())).toEqual(['CorosyncExporterHelperMissing node1']);
 });

@@ -5,16 +5,16 @@ import { groupIntoMessages } from '../../../exporter/health/messages.ts';
 import { formatSummary, needsAction } from '../../../exporter/model/problem.ts';
 import {
   buildDrbdCluster,
-  check,
+  buildDrbdResource,
   type DrbdScenario,
   formatRebootableNodes,
   identifyProblem,
   listDrbdProblems,
   listFailingChecks,
+  readClusterState,
   renderPageText,
-  resourceOf,
+  runCheckNow,
   STALE_SINCE as since,
-  stateIn,
   writeHelperOutput,
 } from './states.ts';
 
@@ -26,7 +26,7 @@ const primary = { role: 'Primary' };
 const client = { disk: 'Diskless', client: true };
 const outdatedSecondary = { ...secondary, disk: 'Outdated', since };
 const resyncing = { outOfSync: 4096, percentInSync: 33.5, disk: 'Inconsistent' };
-const pausedByPeer = resourceOf(
+const pausedByPeer = buildDrbdResource(
   {
     node2: {
       ...primary,
@@ -42,34 +42,34 @@ const findProblem = (resource: object) =>
   listDrbdProblems(buildDrbdCluster(resource))[0];
 
 test.each<DrbdScenario>([
-  ['connected replicas are healthy', resourceOf({ node2: {} }), 0],
+  ['connected replicas are healthy', buildDrbdResource({ node2: {} }), 0],
   [
     'a disconnected peer is outdated once the primary has written',
-    resourceOf({ node2: { ...behind, since } }),
+    buildDrbdResource({ node2: { ...behind, since } }),
     1,
     'DrbdCopyOld.outdated node2',
   ],
   [
     'a disconnected peer is outdated even if the time of the disconnect is unknown',
-    resourceOf({ node2: behind }),
+    buildDrbdResource({ node2: behind }),
     1,
     'DrbdCopyOld.outdated node2',
   ],
   [
     'a peer that has missed no writes is only disconnected',
-    resourceOf({ node2: disconnected }),
+    buildDrbdResource({ node2: disconnected }),
     1,
     'DrbdCopyOld.disconnected node2',
   ],
   [
     'a disconnected secondary may be outdated',
-    resourceOf({ node2: { ...disconnected, since } }, secondary),
+    buildDrbdResource({ node2: { ...disconnected, since } }, secondary),
     1,
     'DrbdCopyOld.uncertain node1',
   ],
   [
     'a node that has not connected since it booted may be outdated',
-    resourceOf(
+    buildDrbdResource(
       { node2: { ...disconnected, since } },
       { ...secondary, disk: 'Consistent' },
     ),
@@ -78,43 +78,50 @@ test.each<DrbdScenario>([
   ],
   [
     'StandAlone with out-of-sync blocks is a possible split brain',
-    resourceOf({ node2: { ...standAlone, since } }),
+    buildDrbdResource({ node2: { ...standAlone, since } }),
     2,
     'DrbdNoCompleteCopy.splitBrain',
   ],
   [
     'StandAlone with an Outdated peer is not a split brain',
-    resourceOf({ node2: { ...standAlone, disk: 'Outdated', since } }),
+    buildDrbdResource({ node2: { ...standAlone, disk: 'Outdated', since } }),
     1,
     'DrbdCopyOld.outdated node2',
   ],
   [
     'an Outdated secondary in StandAlone reports its own replica',
-    resourceOf({ node2: { connection: 'StandAlone' } }, outdatedSecondary),
+    buildDrbdResource({ node2: { connection: 'StandAlone' } }, outdatedSecondary),
     1,
     'DrbdCopyOld.outdated node1',
   ],
   [
     'a local diskless client is healthy',
-    resourceOf({ node2: {}, node3: {} }, client),
+    buildDrbdResource({ node2: {}, node3: {} }, client),
     0,
   ],
-  ['a remote diskless client is healthy', resourceOf({ node2: {}, node3: client }), 0],
+  [
+    'a remote diskless client is healthy',
+    buildDrbdResource({ node2: {}, node3: client }),
+    0,
+  ],
   [
     'a diskless client reports the loss of one of two replicas',
-    resourceOf({ node2: {}, node3: disconnected }, client),
+    buildDrbdResource({ node2: {}, node3: disconnected }, client),
     1,
     'DrbdCopyOld.disconnected node3',
   ],
   [
     'a disk that was detached after an error is reported',
-    resourceOf({ node2: {} }, { disk: 'Diskless', since }),
+    buildDrbdResource({ node2: {} }, { disk: 'Diskless', since }),
     1,
     'DrbdCopyOld.diskless node1',
   ],
   [
     'a primary without quorum is blocked',
-    resourceOf({ node2: behind, node3: behind }, { quorum: false, suspended: true }),
+    buildDrbdResource(
+      { node2: behind, node3: behind },
+      { quorum: false, suspended: true },
+    ),
     2,
     'DrbdBlocked',
     'DrbdCopyOld.outdated node2',
@@ -122,7 +129,7 @@ test.each<DrbdScenario>([
   ],
   [
     'a primary that reaches no data is blocked',
-    resourceOf({ node2: disconnected }, { disk: 'Failed' }),
+    buildDrbdResource({ node2: disconnected }, { disk: 'Failed' }),
     2,
     'DrbdBlocked',
     'DrbdCopyOld.diskless node1',
@@ -130,52 +137,52 @@ test.each<DrbdScenario>([
   ],
   [
     'of three nodes, only the disconnected one is outdated',
-    resourceOf({ node2: {}, node3: { ...behind, since } }),
+    buildDrbdResource({ node2: {}, node3: { ...behind, since } }),
     1,
     'DrbdCopyOld.outdated node3',
   ],
   [
     'a secondary that reaches the primary leaves a third node to the primary',
-    resourceOf({ node2: primary, node3: disconnected }, secondary),
+    buildDrbdResource({ node2: primary, node3: disconnected }, secondary),
     0,
   ],
   [
     'an isolated secondary ignores its stale out-of-sync counter',
-    resourceOf({ node2: disconnected, node3: behind }, secondary),
+    buildDrbdResource({ node2: disconnected, node3: behind }, secondary),
     1,
     'DrbdCopyOld.uncertain node1',
   ],
   [
     'two secondaries that have lost the primary may both be outdated',
-    resourceOf({ node2: disconnected, node3: {} }, secondary),
+    buildDrbdResource({ node2: disconnected, node3: {} }, secondary),
     1,
     'DrbdCopyOld.uncertain node1',
     'DrbdCopyOld.uncertain node3',
   ],
   [
     'the primary reports blocks that a verification has found (LINBIT/drbd#30)',
-    resourceOf({ node2: { outOfSync: 12 } }),
+    buildDrbdResource({ node2: { outOfSync: 12 } }),
     1,
     'DrbdReplicaMismatch node2',
   ],
   [
     'a secondary leaves the result of a verification to the primary',
-    resourceOf({ node2: { ...primary, outOfSync: 12 } }, secondary),
+    buildDrbdResource({ node2: { ...primary, outOfSync: 12 } }, secondary),
     0,
   ],
   [
     'a stale out-of-sync counter between two secondaries is ignored',
-    resourceOf({ node2: primary, node3: { outOfSync: 4 } }, secondary),
+    buildDrbdResource({ node2: primary, node3: { outOfSync: 4 } }, secondary),
     0,
   ],
   [
     'a running verification is not reported',
-    resourceOf({ node2: { outOfSync: 12, replication: 'VerifyS' } }),
+    buildDrbdResource({ node2: { outOfSync: 12, replication: 'VerifyS' } }),
     0,
   ],
   [
     'a volume without an up-to-date replica is critical',
-    resourceOf(
+    buildDrbdResource(
       { node2: { disk: 'Outdated' }, node3: { disk: 'Inconsistent' } },
       outdatedSecondary,
     ),
@@ -185,7 +192,7 @@ test.each<DrbdScenario>([
   ],
   [
     'a former primary with forced I/O failures cannot be promoted',
-    resourceOf({ node2: primary }, { ...secondary, forceIoFailures: true }),
+    buildDrbdResource({ node2: primary }, { ...secondary, forceIoFailures: true }),
     1,
     'DrbdCannotPromote node1',
   ],
@@ -198,7 +205,7 @@ test.each<DrbdScenario>([
 ])('%s', (_, resource, exitStatus, ...failingChecks) => {
   const state = buildDrbdCluster(resource);
   expect(listFailingChecks(state)).toEqual(failingChecks);
-  expect(check(state).status).toBe(exitStatus);
+  expect(runCheckNow(state).status).toBe(exitStatus);
   for (const { title } of groupIntoMessages(
     listDrbdProblems(state).filter(needsAction),
   ))
@@ -207,39 +214,39 @@ test.each<DrbdScenario>([
 
 test('a node on which all resources are down is healthy', () => {
   writeHelperOutput([]);
-  expect(listFailingChecks(stateIn())).toEqual([]);
+  expect(listFailingChecks(readClusterState())).toEqual([]);
 });
 
 test.each([
   [
     'disconnected from node2 since 15 Dec, 03:12 UTC',
-    resourceOf({ node2: { ...behind, since } }),
+    buildDrbdResource({ node2: { ...behind, since } }),
   ],
-  ['disconnected from node2 for an unknown time', resourceOf({ node2: behind })],
+  ['disconnected from node2 for an unknown time', buildDrbdResource({ node2: behind })],
   [
     'since 15 Dec, 03:12 UTC, and that node may have written',
-    resourceOf({ node2: { ...disconnected, since } }, secondary),
+    buildDrbdResource({ node2: { ...disconnected, since } }, secondary),
   ],
   [
     'StandAlone, and their data has differed since 15 Dec',
-    resourceOf({ node2: { ...standAlone, since } }),
+    buildDrbdResource({ node2: { ...standAlone, since } }),
   ],
   [
     'Diskless since 15 Dec, 03:12 UTC',
-    resourceOf({ node2: {} }, { disk: 'Diskless', since }),
+    buildDrbdResource({ node2: {} }, { disk: 'Diskless', since }),
   ],
   [
     'node1 has no DRBD quorum',
-    resourceOf({ node2: {} }, { quorum: false, suspended: true }),
+    buildDrbdResource({ node2: {} }, { quorum: false, suspended: true }),
   ],
   [
     'cannot reach an UpToDate replica',
-    resourceOf({ node2: disconnected }, { disk: 'Failed' }),
+    buildDrbdResource({ node2: disconnected }, { disk: 'Failed' }),
   ],
-  ['I/O is suspended', resourceOf({ node2: {} }, { suspended: true })],
+  ['I/O is suspended', buildDrbdResource({ node2: {} }, { suspended: true })],
   [
     'force-io-failures',
-    resourceOf({ node2: primary }, { ...secondary, forceIoFailures: true }),
+    buildDrbdResource({ node2: primary }, { ...secondary, forceIoFailures: true }),
   ],
   ['paused on node2', pausedByPeer],
 ])('the cause contains the evidence "%s"', (evidence, resource) => {
@@ -249,13 +256,13 @@ test.each([
 test.each([
   [
     'source',
-    resourceOf({ node2: { ...resyncing, replication: 'SyncSource' } }),
+    buildDrbdResource({ node2: { ...resyncing, replication: 'SyncSource' } }),
     'node2',
     'node1',
   ],
   [
     'target',
-    resourceOf(
+    buildDrbdResource(
       {
         node2: {
           ...resyncing,
@@ -273,7 +280,7 @@ test.each([
   'on its %s, a resync is informational and blocks a reboot of the source',
   (_, resource, target, source) => {
     const state = buildDrbdCluster(resource);
-    expect(check(state).status).toBe(0);
+    expect(runCheckNow(state).status).toBe(0);
     expect(listDrbdProblems(state)).toMatchObject([
       { labels: { node: target }, forSeconds: Infinity, blocksRebootOf: [source] },
     ]);
@@ -288,9 +295,9 @@ test.each([
   ['a paused resync', { ...resyncing, replication: 'PausedSyncS', suspended: 'user' }],
   ['a mismatch', { outOfSync: 4096 }],
 ])('the problem for %s does not change with the counters', (_, peer) => {
-  const before = findProblem(resourceOf({ node2: peer }));
+  const before = findProblem(buildDrbdResource({ node2: peer }));
   const after = findProblem(
-    resourceOf({ node2: { ...peer, outOfSync: 8, percentInSync: 99 } }),
+    buildDrbdResource({ node2: { ...peer, outOfSync: 8, percentInSync: 99 } }),
   );
   expect(before).toBeDefined();
   expect(after).toEqual(before);
@@ -298,7 +305,7 @@ test.each([
 
 test('a stalled resync is a warning, with a reconnect as the next step (LINBIT/drbd#40)', () => {
   const stalled = { ...resyncing, replication: 'SyncSource', still: 1000 };
-  expect(findProblem(resourceOf({ node2: stalled }))).toMatchObject({
+  expect(findProblem(buildDrbdResource({ node2: stalled }))).toMatchObject({
     severity: 'warning',
     command: expect.stringMatching(
       /^drbdadm disconnect db:node2; drbdadm connect db:node2 {3}# /,
@@ -307,14 +314,14 @@ test('a stalled resync is a warning, with a reconnect as the next step (LINBIT/d
 });
 
 test('the primary suggests a resync of the blocks that a verification has found', () => {
-  expect(findProblem(resourceOf({ node2: { outOfSync: 12 } }))?.command).toMatch(
+  expect(findProblem(buildDrbdResource({ node2: { outOfSync: 12 } }))?.command).toMatch(
     /^drbdadm invalidate-remote --reset-bitmap=no db:node2 {3}# overwrites/,
   );
 });
 
 test('if all replicas are outdated, the next step is read-only and warns about forcing a primary', () => {
   const problem = findProblem(
-    resourceOf({ node2: { disk: 'Outdated' } }, outdatedSecondary),
+    buildDrbdResource({ node2: { disk: 'Outdated' } }, outdatedSecondary),
   );
   const [command, comment] = problem?.command.split('   # ') ?? [];
   expect(problem?.cause).toContain('Outdated on node1 and Outdated on node2');
@@ -325,13 +332,15 @@ test('if all replicas are outdated, the next step is read-only and warns about f
 test('if all replicas are outdated and a peer is disconnected, reconnecting comes first', () => {
   const peer = { ...disconnected, disk: 'Outdated' };
   expect(
-    findProblem(resourceOf({ node2: peer }, outdatedSecondary))?.command,
+    findProblem(buildDrbdResource({ node2: peer }, outdatedSecondary))?.command,
   ).toContain('# first reconnect node2.');
 });
 
 test('forcing a primary is not suggested if all replicas are Inconsistent', () => {
   const disk = 'Inconsistent';
-  const problem = findProblem(resourceOf({ node2: { disk } }, { ...secondary, disk }));
+  const problem = findProblem(
+    buildDrbdResource({ node2: { disk } }, { ...secondary, disk }),
+  );
   expect(problem?.check.id).toBe('DrbdNoCompleteCopy');
   expect(problem?.command).not.toContain('--force');
 });
@@ -339,18 +348,22 @@ test('forcing a primary is not suggested if all replicas are Inconsistent', () =
 test('a primary without any up-to-date replica raises both critical alerts of 0.5.0', () => {
   const disk = 'Diskless';
   expect(
-    listFailingChecks(buildDrbdCluster(resourceOf({ node2: { disk } }, { disk }))),
+    listFailingChecks(
+      buildDrbdCluster(buildDrbdResource({ node2: { disk } }, { disk })),
+    ),
   ).toEqual(expect.arrayContaining(['DrbdNoCompleteCopy.noData', 'DrbdBlocked']));
 });
 
 test('a split brain with two peers is one problem', () => {
-  const state = buildDrbdCluster(resourceOf({ node2: standAlone, node3: standAlone }));
+  const state = buildDrbdCluster(
+    buildDrbdResource({ node2: standAlone, node3: standAlone }),
+  );
   expect(listFailingChecks(state)).toEqual(['DrbdNoCompleteCopy.splitBrain']);
   expect(listDrbdProblems(state)[0]?.cause).toContain('node2 and node3');
 });
 
 test('the output of an older drbd-status is reported, and blocks all reboots', () => {
-  const { votes, ...withoutVotes } = resourceOf({ node2: {} }) as Record<
+  const { votes, ...withoutVotes } = buildDrbdResource({ node2: {} }) as Record<
     string,
     unknown
   >;
@@ -359,31 +372,31 @@ test('the output of an older drbd-status is reported, and blocks all reboots', (
   const drbd84 = 'version: 8.4.11\n 0: cs:Connected';
   for (const text of [drbd9, drbd84]) {
     writeHelperOutput(text);
-    expect(listFailingChecks(stateIn())).toEqual([
+    expect(listFailingChecks(readClusterState())).toEqual([
       'CorosyncExporterHelperOutdated node1',
     ]);
-    expect(formatRebootableNodes(stateIn())).toBe('');
+    expect(formatRebootableNodes(readClusterState())).toBe('');
   }
 });
 
 test('any node may reboot while two of three replicas are up to date', () => {
-  const state = buildDrbdCluster(resourceOf({ node2: {}, node3: behind }));
+  const state = buildDrbdCluster(buildDrbdResource({ node2: {}, node3: behind }));
   expect(formatRebootableNodes(state)).toBe('node1 node2 node3');
 });
 
 test('the node with the only replica of a resource in use may not reboot', () => {
-  const remote = buildDrbdCluster(resourceOf({ node2: {} }, client));
+  const remote = buildDrbdCluster(buildDrbdResource({ node2: {} }, client));
   expect(listDrbdProblems(remote).map(identifyProblem)).toEqual([
     'DrbdSingleReplica node2',
   ]);
   expect(formatRebootableNodes(remote)).toBe('node1 node3');
-  const local = buildDrbdCluster(resourceOf({ node2: client }));
+  const local = buildDrbdCluster(buildDrbdResource({ node2: client }));
   expect(formatRebootableNodes(local)).toBe('node2 node3');
-  expect(check(local).status).toBe(0);
+  expect(runCheckNow(local).status).toBe(0);
 });
 
 test('the replica of an offline node raises no second alert, but blocks a reboot of its peer', () => {
-  const state = buildDrbdCluster(resourceOf({ node2: behind }), { absent: [2] });
+  const state = buildDrbdCluster(buildDrbdResource({ node2: behind }), { absent: [2] });
   expect(listFailingChecks(state)).toHaveLength(1);
   expect(listDrbdProblems(state)).toMatchObject([
     { labels: { node: 'node2' }, severity: 'info', blocksRebootOf: ['node1'] },
@@ -392,10 +405,10 @@ test('the replica of an offline node raises no second alert, but blocks a reboot
 
 test('legacy labels number the volumes if there are several, and one cause is one message', () => {
   writeHelperOutput([
-    resourceOf({ node2: behind }, { volumes: 2 }),
-    resourceOf({ node2: behind }, { name: 'web' }),
+    buildDrbdResource({ node2: behind }, { volumes: 2 }),
+    buildDrbdResource({ node2: behind }, { name: 'web' }),
   ]);
-  const problems = listDrbdProblems(stateIn());
+  const problems = listDrbdProblems(readClusterState());
   expect(problems.map((problem) => getLegacyLabels(problem).about)).toEqual([
     'db/0 on node2',
     'db/1 on node2',
@@ -405,7 +418,7 @@ test('legacy labels number the volumes if there are several, and one cause is on
 });
 
 test('overrides can name DRBD resources, volumes and peers outside of the cluster', () => {
-  const state = buildDrbdCluster(resourceOf({ backup: {} }, { volumes: 2 }));
+  const state = buildDrbdCluster(buildDrbdResource({ backup: {} }, { volumes: 2 }));
   expect(drbdCollector.listSubjects?.(state)).toEqual(
     expect.arrayContaining(['db', '0', '1', 'backup']),
   );
@@ -414,7 +427,7 @@ test('overrides can name DRBD resources, volumes and peers outside of the cluste
 test("DRBD's short host names are mapped to Corosync's fully qualified names", () => {
   const name = (id: number) => `node${id}.example.org`;
   const problems = listDrbdProblems(
-    buildDrbdCluster(resourceOf({ node2: behind }), { name }),
+    buildDrbdCluster(buildDrbdResource({ node2: behind }), { name }),
   );
   expect(problems.map(formatSummary)).toEqual([
     'db on node2.example.org is not up to date',
@@ -423,6 +436,6 @@ test("DRBD's short host names are mapped to Corosync's fully qualified names", (
 });
 
 test('no node may reboot if the last writer is unknown', () => {
-  const resource = resourceOf({ node2: disconnected, node3: {} }, secondary);
+  const resource = buildDrbdResource({ node2: disconnected, node3: {} }, secondary);
   expect(formatRebootableNodes(buildDrbdCluster(resource))).toBe('');
 });

@@ -2,13 +2,16 @@ import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { parseStatus } from '../../../exporter/collectors/pacemaker/parse/crm-mon.ts';
 import { describeResourceManagers } from '../../../exporter/health/resource-managers.ts';
-import { read as readFrom, start } from '../../helpers/proxmox-status.ts';
+import {
+  expectState as readFrom,
+  startProxmoxHelper,
+} from '../../helpers/proxmox-status.ts';
 import { started, status } from '../proxmox/pve.ts';
 import {
   buildDrbdCluster,
+  buildDrbdResource,
   type PeerOptions,
   renderPageText,
-  resourceOf,
   STALE_SINCE as since,
 } from './states.ts';
 
@@ -30,7 +33,7 @@ test('a Pacemaker service lists its DRBD resources, and the page shows the age o
   // db is promoted on node2.
   const behind = { connection: 'Connecting', outOfSync: 8, since };
   const stateWith = (peer: PeerOptions) => {
-    const resource = resourceOf({ node1: peer }, { name: 'r0' });
+    const resource = buildDrbdResource({ node1: peer }, { name: 'r0' });
     return { ...buildDrbdCluster(resource, { localId: 2 }), pacemaker };
   };
   const state = stateWith(behind);
@@ -52,7 +55,7 @@ test('a Proxmox VE guest lists the DRBD resources that hold its disks', async ()
     'linstor:vm-100-disk-1',
     'tank:vm-1',
   ];
-  const proxmox = start({
+  const proxmox = startProxmoxHelper({
     ...status({ 'vm:100': started('node1') }),
     'storage.cfg': 'drbd: linstor\n\nzfspool: tank\n',
     'nodes/node1/qemu-server/100.conf': disks

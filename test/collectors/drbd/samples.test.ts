@@ -6,13 +6,17 @@ import { groupIntoMessages } from '../../../exporter/health/messages.ts';
 import type { ClusterState } from '../../../exporter/health/state.ts';
 import { needsAction } from '../../../exporter/model/problem.ts';
 import { VotequorumFlag } from '../../../src/index.ts';
-import { answer, next, start } from '../../helpers/drbd-status.ts';
+import {
+  setDrbdsetupScript,
+  startDrbdHelper,
+  waitForNextState,
+} from '../../helpers/drbd-status.ts';
 import { tempDir } from '../../support/temp-dir.ts';
 import {
-  check,
   formatRebootableNodes,
   listDrbdProblems,
-  proc,
+  procDrbdFile,
+  runCheckNow,
   STALE_SINCE,
 } from './states.ts';
 
@@ -41,7 +45,7 @@ const settings = 'resource "data" {\n    quorum majority;\n}';
 const flags = VotequorumFlag.VOTEQUORUM_INFO_TWONODE;
 const json = join(tempDir, 'status.json');
 beforeAll(() =>
-  answer(`case $2 in
+  setDrbdsetupScript(`case $2 in
     --json) cat ${json} ;;
     --verbose) echo '${volumes}' ;;
     *) echo '${settings}' ;;
@@ -65,10 +69,12 @@ test.each([
     const lines = [];
     for (const { situation, node, module, status } of samples[version] ?? []) {
       writeFileSync(json, status);
-      writeFileSync(proc, module);
-      if (lines.length === 0) start();
-      const state = withFixedTimes(await next({ ...options, localId: node }));
-      const [result] = check(state).output.split(' ');
+      writeFileSync(procDrbdFile, module);
+      if (lines.length === 0) startDrbdHelper();
+      const state = withFixedTimes(
+        await waitForNextState({ ...options, localId: node }),
+      );
+      const [result] = runCheckNow(state).output.split(' ');
       const messages = groupIntoMessages(listDrbdProblems(state).filter(needsAction));
       lines.push(
         `${situation} on node${node}: ${result}, may reboot: ${formatRebootableNodes(state) || 'none'}`,

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { applyReplicaState } from '../../../exporter/collectors/drbd/service-data.ts';
 import type { Service, ServiceStatus } from '../../../exporter/model/service.ts';
-import { buildDrbdCluster, resourceOf, STALE_SINCE as since } from './states.ts';
+import { buildDrbdCluster, buildDrbdResource, STALE_SINCE as since } from './states.ts';
 
 const behind = { connection: 'Connecting', outOfSync: 8 };
 const web: Service = {
@@ -20,16 +20,27 @@ function predictStatus(resource: object, service = web, localId = 1): ServiceSta
 }
 
 test('a service can fail over while one other replica is up to date', () => {
-  expect(predictStatus(resourceOf({ node2: {} }))).toBe(web.status);
-  expect(predictStatus(resourceOf({ node2: {}, node3: behind }))).toBe(web.status);
+  expect(predictStatus(buildDrbdResource({ node2: {} }))).toBe(web.status);
+  expect(predictStatus(buildDrbdResource({ node2: {}, node3: behind }))).toBe(
+    web.status,
+  );
 });
 
 test.each([
-  ['use data from 15 Dec, 03:12 UTC', resourceOf({ node2: { ...behind, since } })],
-  ['use outdated data', resourceOf({ node2: behind })],
-  ['have no usable replica', resourceOf({ node2: { ...behind, disk: 'Outdated' } })],
-  ['have no usable replica', resourceOf({})],
-  ['lose DRBD quorum', resourceOf({ node2: {}, node3: behind }, { votes: 'majority' })],
+  [
+    'use data from 15 Dec, 03:12 UTC',
+    buildDrbdResource({ node2: { ...behind, since } }),
+  ],
+  ['use outdated data', buildDrbdResource({ node2: behind })],
+  [
+    'have no usable replica',
+    buildDrbdResource({ node2: { ...behind, disk: 'Outdated' } }),
+  ],
+  ['have no usable replica', buildDrbdResource({})],
+  [
+    'lose DRBD quorum',
+    buildDrbdResource({ node2: {}, node3: behind }, { votes: 'majority' }),
+  ],
 ])('a service gets a warning if it would %s', (outcome, resource) => {
   expect(predictStatus(resource)).toEqual({
     level: 'warning',
@@ -38,7 +49,7 @@ test.each([
 });
 
 test('a disconnected secondary does not know whether its data is outdated', () => {
-  const resource = resourceOf(
+  const resource = buildDrbdResource(
     { node1: { connection: 'Connecting' } },
     { role: 'Secondary' },
   );
@@ -48,7 +59,7 @@ test('a disconnected secondary does not know whether its data is outdated', () =
 });
 
 test('a service that does not use the degraded resource keeps its status', () => {
-  const degraded = resourceOf({ node2: behind });
+  const degraded = buildDrbdResource({ node2: behind });
   for (const drbdResources of [undefined, ['other']])
     expect(predictStatus(degraded, { ...web, drbdResources })).toBe(web.status);
 });

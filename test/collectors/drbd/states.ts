@@ -13,20 +13,23 @@ import { buildCluster } from '../../support/states.ts';
 import { tempDir } from '../../support/temp-dir.ts';
 
 /** The path of the output file of drbd-status in these tests. */
-export const file = join(tempDir, 'drbd');
+export const helperOutputFile = join(tempDir, 'drbd');
 /** The path that stands in for /proc/drbd. Each test starts with DRBD 9 loaded. */
-export const proc = join(tempDir, 'proc-drbd');
+export const procDrbdFile = join(tempDir, 'proc-drbd');
 /** A value for the helper's key `since`: 15 Dec, 03:12 UTC, as Unix time in seconds. */
 export const STALE_SINCE = Date.UTC(2026, 11, 15, 3, 12) / 1000;
 
-beforeEach(() => writeFileSync(proc, 'version: 9.2.14 (api:2/proto:86-122)\n'));
+beforeEach(() => writeFileSync(procDrbdFile, 'version: 9.2.14 (api:2/proto:86-122)\n'));
 
 type ClusterOptions = Parameters<typeof buildCluster>[0];
 
 /** Builds a cluster snapshot, with DRBD as the current output file describes it. */
-export function stateIn(options: ClusterOptions = {}): ClusterState {
+export function readClusterState(options: ClusterOptions = {}): ClusterState {
   const cluster = buildCluster(options);
-  return { ...cluster, ...new DrbdReader(file, proc).report(cluster).state };
+  return {
+    ...cluster,
+    ...new DrbdReader(helperOutputFile, procDrbdFile).report(cluster).state,
+  };
 }
 
 /** Writes the output file of drbd-status, from a list of resources or from raw text. */
@@ -35,7 +38,7 @@ export function writeHelperOutput(
   timestamp = 1_797_561_160,
 ): void {
   const text = typeof content === 'string' ? content : JSON.stringify(content);
-  writeFileSync(file, `${timestamp}\n${text}\n==> ${timestamp}\n`);
+  writeFileSync(helperOutputFile, `${timestamp}\n${text}\n==> ${timestamp}\n`);
 }
 
 /** Builds a snapshot of a cluster, by default on node1, that has this one DRBD resource. */
@@ -44,11 +47,11 @@ export function buildDrbdCluster(
   options: ClusterOptions = {},
 ): ClusterState {
   writeHelperOutput([resource]);
-  return stateIn(options);
+  return readClusterState(options);
 }
 
 /** Runs `check --now`, which includes pending alerts. */
-export const check = (state: ClusterState) => runCheck(state, undefined, true);
+export const runCheckNow = (state: ClusterState) => runCheck(state, undefined, true);
 
 /** Lists the failing DRBD checks, including informational ones, the most severe first. */
 export const listDrbdProblems = (state: ClusterState): readonly Problem[] =>
@@ -107,7 +110,7 @@ interface LocalOptions {
 }
 
 /** Builds one resource of DRBD 9 in the format of drbd-status, with its peers by host name. */
-export function resourceOf(
+export function buildDrbdResource(
   peers: Readonly<Record<string, PeerOptions>>,
   local: LocalOptions = {},
 ): object {

@@ -22,7 +22,9 @@ export interface Assessment {
  */
 export function assess(
   state: PacemakerState,
-  predict: (node: string) => FailoverPrediction | undefined = () => ({ notReady: [] }),
+  predict: (node: string) => FailoverPrediction | undefined = () => ({
+    blockedResources: [],
+  }),
 ): Assessment {
   const predictions = new Map<number, FailoverPrediction>();
   for (const { id, name } of state.nodes) {

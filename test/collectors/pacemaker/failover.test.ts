@@ -5,19 +5,26 @@ import {
 } from '../../../exporter/collectors/pacemaker/failover.ts';
 import { parseCauses } from '../../../exporter/collectors/pacemaker/parse/simulation.ts';
 import type { PacemakerState } from '../../../exporter/collectors/pacemaker/state.ts';
-import { buildPacemaker, pacemakerNode, resource } from '../../support/states.ts';
+import {
+  buildPacemaker,
+  buildPacemakerNode,
+  buildResource,
+} from '../../support/states.ts';
 
 const listNotReady = (state: PacemakerState, simulation: FailureSimulation) =>
   findFailoverBlockers(state, simulation).flatMap(({ resources }) => resources);
-const now = buildPacemaker([resource('db', ['node1']), resource('vip', ['node1'])]);
+const now = buildPacemaker([
+  buildResource('db', ['node1']),
+  buildResource('vip', ['node1']),
+]);
 const describeBlockers = (reason: string, more = {}) => {
   const causes = parseCauses(
     `<reason resource="db" ${reason}/><reason resource="vip" ${reason}/>`,
   );
   const simulation = { node: 'node1', causes, quorate: true, ...more };
   return findFailoverBlockers(now, simulation).map(
-    ({ resources, why, isMeant: isIntentional }) =>
-      [resources.join(), why, isIntentional && 'intentional']
+    ({ resources, cause, isIntentional }) =>
+      [resources.join(), cause, isIntentional && 'intentional']
         .filter(Boolean)
         .join(': '),
   );
@@ -48,8 +55,8 @@ test('a node in maintenance would be fenced, but its resources would start much 
 test('without quorum nothing fails over unless Pacemaker ignores quorum, and freeze keeps clones running', () => {
   const listNotReadyWith = (withoutQuorum: string) => {
     const state = buildPacemaker(
-      [resource('vip', ['node1']), resource('ping', ['node1', 'node2'])],
-      { withoutQuorum },
+      [buildResource('vip', ['node1']), buildResource('ping', ['node1', 'node2'])],
+      { noQuorumPolicy: withoutQuorum },
     );
     const simulation = { node: 'node1', causes: new Map(), quorate: false };
     return listNotReady(state, simulation);
@@ -61,7 +68,7 @@ test('without quorum nothing fails over unless Pacemaker ignores quorum, and fre
 
 test('a database fails over only if it can be promoted on another node', () => {
   const state = buildPacemaker([
-    resource('db', ['node1*', 'node2'], { promotable: true }),
+    buildResource('db', ['node1*', 'node2'], { promotable: true }),
   ]);
   const causes = parseCauses('<reason resource="db" kind="unfit" name="db"/>');
   expect(listNotReady(state, { node: 'node1', causes, quorate: true })).toEqual(['db']);
@@ -76,12 +83,12 @@ test.each([
   (reason, why) => {
     const state = buildPacemaker(
       [
-        resource('vip', ['node1']),
-        resource('ipmi', ['node1'], { agent: 'stonith:fence_ipmilan' }),
+        buildResource('vip', ['node1']),
+        buildResource('ipmi', ['node1'], { agent: 'stonith:fence_ipmilan' }),
       ],
       {
-        fencing: true,
-        nodes: [pacemakerNode(1, { fencedBy: [['ipmi']] }), pacemakerNode(2)],
+        fencingEnabled: true,
+        nodes: [buildPacemakerNode(1, { fencedBy: [['ipmi']] }), buildPacemakerNode(2)],
       },
     );
     const causes = parseCauses(
@@ -92,7 +99,7 @@ test.each([
       causes,
       quorate: true,
     });
-    expect(blocker?.why).toMatch(why);
-    expect(blocker?.isMeant).toBeUndefined();
+    expect(blocker?.cause).toMatch(why);
+    expect(blocker?.isIntentional).toBeUndefined();
   },
 );

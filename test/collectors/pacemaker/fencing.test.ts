@@ -12,7 +12,11 @@ import type {
   PacemakerState,
   Resource,
 } from '../../../exporter/collectors/pacemaker/state.ts';
-import { buildPacemaker, pacemakerNode, resource } from '../../support/states.ts';
+import {
+  buildPacemaker,
+  buildPacemakerNode,
+  buildResource,
+} from '../../support/states.ts';
 import { assess, formatIdentity } from './assess.ts';
 
 const status = readFileSync(
@@ -36,7 +40,7 @@ function parseFencing(
     `<configuration><crm_config><set>${nvpairs(options)}</set></crm_config><nodes>${nodes}</nodes>
     <resources>${device}</resources><fencing-topology>${topology}</fencing-topology></configuration>`,
   ) as PacemakerState;
-  const cause = findFencingObstacle('node1', { ...state, fencing: true });
+  const cause = findFencingObstacle('node1', { ...state, fencingEnabled: true });
   const uncertainty = cause?.kind === 'unknownTargets' ? cause : undefined;
   return {
     watchdog: state.watchdogFencing,
@@ -155,9 +159,9 @@ describe('the targets of a fence device', () => {
 });
 
 describe('a failover needs working fencing', () => {
-  const vip = resource('vip', ['node1']);
+  const vip = buildResource('vip', ['node1']);
   const device = (id: string, options: Partial<Resource> = {}) =>
-    resource(id, ['node2'], { agent: 'stonith:fence_ipmilan', ...options });
+    buildResource(id, ['node2'], { agent: 'stonith:fence_ipmilan', ...options });
   const withStoppedDevice = (kind: CauseKind, ...nodes: string[]) => ({
     resources: [
       device('a'),
@@ -216,18 +220,22 @@ describe('a failover needs working fencing', () => {
       /^no fence device can fence node1$/,
     ],
   ])('%s', (_, fencedBy, options, reason) => {
-    const nodes = [pacemakerNode(1, { fencedBy }), pacemakerNode(2), pacemakerNode(3)];
+    const nodes = [
+      buildPacemakerNode(1, { fencedBy }),
+      buildPacemakerNode(2),
+      buildPacemakerNode(3),
+    ];
     const now = buildPacemaker([], { nodes, ...options });
     const simulation = { node: 'node1', causes: new Map(), quorate: true };
     const losses = findFailoverBlockers(now, simulation);
     expect(losses.map(({ resources }) => resources)).toEqual(reason ? [['vip']] : []);
-    if (reason) expect(losses[0]?.why).toMatch(reason);
+    if (reason) expect(losses[0]?.cause).toMatch(reason);
   });
 
   test('it is uncertain if only the device knows its targets', () => {
     const unknown = device('b', { targets: 'unknown' });
     const getStatus = (fencedBy: string[][], ...services: Resource[]) => {
-      const nodes = [pacemakerNode(1, { fencedBy }), pacemakerNode(2)];
+      const nodes = [buildPacemakerNode(1, { fencedBy }), buildPacemakerNode(2)];
       const state = buildPacemaker([], {
         nodes,
         resources: [device('a'), unknown, ...services],
@@ -240,7 +248,7 @@ describe('a failover needs working fencing', () => {
     expect(getStatus([['a', 'b']], vip)).toEqual(['might not fail over', command]);
     expect(getStatus([['a'], ['b']], vip)).toEqual(['can fail over', undefined]);
     // A clone continues on node2, whatever happens to node1.
-    const everywhere = resource('ping', ['node1', 'node2']);
+    const everywhere = buildResource('ping', ['node1', 'node2']);
     expect(getStatus([['b']], everywhere)).toEqual(['can fail over', undefined]);
   });
 
@@ -253,9 +261,9 @@ describe('a failover needs working fencing', () => {
 
   test('a failed device is reported even while a node is unclean', () => {
     const nodes = [
-      pacemakerNode(1, { unclean: true }),
-      pacemakerNode(2),
-      pacemakerNode(3),
+      buildPacemakerNode(1, { unclean: true }),
+      buildPacemakerNode(2),
+      buildPacemakerNode(3),
     ];
     const state = buildPacemaker([], {
       nodes,

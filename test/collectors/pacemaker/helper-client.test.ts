@@ -6,7 +6,7 @@ import { openHelperOutput } from '../../../exporter/collectors/pacemaker/helper-
 import { PacemakerReader } from '../../../exporter/collectors/pacemaker/reader.ts';
 import { buildCluster } from '../../support/states.ts';
 import { tempDir } from '../../support/temp-dir.ts';
-import { answer } from './situation.ts';
+import { readRecordedXml } from './situation.ts';
 
 test('a status that is stale, truncated or oversized is rejected, even if the clock jumps', async () => {
   const pacemaker = new PacemakerReader(openHelperOutput(tempDir));
@@ -24,18 +24,18 @@ test('a status that is stale, truncated or oversized is rejected, even if the cl
     }
   };
   expect(await up()).toBeUndefined();
-  write(answer('healthy-status'), 70);
+  write(readRecordedXml('healthy-status'), 70);
   expect(await up()).toBe(false);
-  write(answer('healthy-status'), 1);
+  write(readRecordedXml('healthy-status'), 1);
   expect(await up()).toBe(true);
   vi.useFakeTimers({ now: Date.now() + 3_600_000, toFake: ['Date'] });
   expect(await up()).toBe(true);
   vi.useRealTimers();
   write('', 2);
   expect(await up()).toBe(false);
-  write(answer('healthy-status').slice(0, 800), 3);
+  write(readRecordedXml('healthy-status').slice(0, 800), 3);
   expect(await up()).toBe(false);
-  write(answer('healthy-status') + ' '.repeat(5_000_000), 4);
+  write(readRecordedXml('healthy-status') + ' '.repeat(5_000_000), 4);
   expect(await up()).toBe(false);
 });
 

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
 import { pacemakerCollector } from '../../../exporter/collectors/pacemaker/collector.ts';
 import { pacemakerMetrics } from '../../../exporter/collectors/pacemaker/metrics.ts';
-import { createDemo } from '../../../exporter/demo/scenario.ts';
+import { createDemoCorosync } from '../../../exporter/demo/scenario.ts';
 import { ClusterMonitor } from '../../../exporter/monitor/cluster-monitor.ts';
-import { exposeText } from '../../support/expose-text.ts';
-import { buildCluster, buildPacemaker, resource } from '../../support/states.ts';
+import { createScraper } from '../../support/expose-text.ts';
+import { buildCluster, buildPacemaker, buildResource } from '../../support/states.ts';
 import { createRecordedReader } from './situation.ts';
 
 test('no series appears twice', async () => {
@@ -17,11 +17,11 @@ test('no series appears twice', async () => {
     'unique-clone',
   ]) {
     const cluster = new ClusterMonitor({
-      corosync: createDemo(),
-      join: false,
-      sources: [createRecordedReader(situation)],
+      corosync: createDemoCorosync(),
+      joinsGroups: false,
+      readers: [createRecordedReader(situation)],
     });
-    const series = (await exposeText(cluster)())
+    const series = (await createScraper(cluster)())
       .split('\n')
       .filter((line) => line.startsWith('pacemaker_'));
     const names = series.map((line) => line.slice(0, line.lastIndexOf(' ')));
@@ -33,10 +33,10 @@ test('no series appears twice', async () => {
 test('failover readiness is omitted if only the fence device knows its targets', () => {
   const device = { agent: 'stonith:fence_azure_arm', targets: 'unknown' } as const;
   const resources = [
-    resource('fence', ['node2'], device),
-    resource('vip', ['node1']),
-    resource('banned', ['node1']),
-    resource('ping', ['node1', 'node2']),
+    buildResource('fence', ['node2'], device),
+    buildResource('vip', ['node1']),
+    buildResource('banned', ['node1']),
+    buildResource('ping', ['node1', 'node2']),
   ];
   const cluster = buildCluster({
     pacemaker: buildPacemaker([], { resources }),
@@ -54,24 +54,26 @@ test('failover readiness is omitted if only the fence device knows its targets',
 
 test('an unchanged status with 1,000 resources is neither sampled nor assessed again', () => {
   const resources = Array.from({ length: 1_000 }, (_, i) =>
-    resource(`app-${i}`, ['node1']),
+    buildResource(`app-${i}`, ['node1']),
   );
   const cluster = buildCluster({
     pacemaker: buildPacemaker(resources),
     notReady: { 1: ['app-1'] },
   });
   // Each scrape builds new report objects.
-  const views = structuredClone(cluster.views);
+  const views = structuredClone(cluster.peerReports);
   const large = pacemakerMetrics.filter(({ name }) =>
     /^pacemaker_(resource|failover)_/.test(name),
   );
   for (const metric of large)
-    expect(metric.read({ ...cluster, views })).toBe(metric.read(cluster));
+    expect(metric.read({ ...cluster, peerReports: views })).toBe(metric.read(cluster));
 
   const manager = pacemakerCollector.describeServices?.(cluster);
   expect(manager?.services).toHaveLength(1_000);
-  expect(pacemakerCollector.describeServices?.({ ...cluster, views })).toBe(manager);
-  expect(pacemakerCollector.describeServices?.({ ...cluster, views: {} })).not.toBe(
-    manager,
-  );
+  expect(
+    pacemakerCollector.describeServices?.({ ...cluster, peerReports: views }),
+  ).toBe(manager);
+  expect(
+    pacemakerCollector.describeServices?.({ ...cluster, peerReports: {} }),
+  ).not.toBe(manager);
 });

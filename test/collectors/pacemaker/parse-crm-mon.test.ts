@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { parseStatus } from '../../../exporter/collectors/pacemaker/parse/crm-mon.ts';
-import { answer, loadState } from './situation.ts';
+import { loadState, readRecordedXml } from './situation.ts';
 
 test('fail counts and bans are parsed', () => {
   expect(loadState('failures').failures).toEqual([
@@ -18,7 +18,7 @@ test('the failures of a removed resource are not attributed to another one', () 
   const countFailures = (id: string) => {
     const history = `<node_history><node name="node1"><resource_history id="${id}" fail-count="1"/></node></node_history>`;
     return parseStatus(
-      answer('bundle-status').replace('</resources>', `$&${history}`),
+      readRecordedXml('bundle-status').replace('</resources>', `$&${history}`),
       '',
     )?.failures.length;
   };
@@ -31,7 +31,7 @@ test('the names of Pacemaker 2.0 and 3.0 give the same result', () => {
   for (const situation of ['healthy', 'banned', 'fence-device-disabled', 'bundle']) {
     const failure =
       '<failure op_key="vip_monitor_0" task="monitor" node="node1" status="complete" exitstatus="not running"';
-    const xml = answer(`${situation}-status`).replace(
+    const xml = readRecordedXml(`${situation}-status`).replace(
       '</resources>',
       `</resources><failures>${failure} last-rc-change="2026-12-21 18:35:39Z"/></failures>`,
     );
@@ -52,7 +52,7 @@ test('cluster options can be selected, because SAPHanaSR-angi keeps its state th
   const option = (name: string) => `<nvpair name="${name}" value="SOK"/>`;
   const xml = `<configuration><crm_config><cluster_property_set id="SAPHanaSR">${option('hana_ha1_site_srHook_S2')}
     ${option('hana_ha1_glob_sec')}</cluster_property_set></crm_config></configuration>`;
-  const state = parseStatus(answer('healthy-status'), xml, /^hana_.*_srHook/);
+  const state = parseStatus(readRecordedXml('healthy-status'), xml, /^hana_.*_srHook/);
   expect(state?.clusterAttributes).toEqual([
     { name: 'hana_ha1_site_srHook_S2', value: 'SOK' },
   ]);
@@ -61,7 +61,7 @@ test('cluster options can be selected, because SAPHanaSR-angi keeps its state th
 test('only the selected node attributes are kept', () => {
   const attribute = (name: string) => `<attribute name="${name}" value="SOK"/>`;
   const node = `<node name="node1">${attribute('hana_sync_state')}${attribute('a')}</node>`;
-  const xml = answer('healthy-status').replace(
+  const xml = readRecordedXml('healthy-status').replace(
     '<resources>',
     `<node_attributes>${node}</node_attributes><resources>`,
   );
@@ -72,7 +72,7 @@ test('only the selected node attributes are kept', () => {
 });
 
 test('damaged XML yields a state with nodes, or no state, but never an exception', () => {
-  const text = answer('bundle-status');
+  const text = readRecordedXml('bundle-status');
   const damaged = fc
     .tuple(fc.nat(text.length), fc.nat(60), fc.string({ unit: 'binary' }))
     .map(
@@ -107,7 +107,8 @@ test('an anti-colocation records the roles that it applies to, in both direction
   const clone =
     '<resources><clone id="db-clone"><primitive id="db"/></clone></resources>';
   const configuration = `<configuration>${clone}<constraints>${apart}</constraints></configuration>`;
-  const { resources = [] } = parseStatus(answer('healthy-status'), configuration) ?? {};
+  const { resources = [] } =
+    parseStatus(readRecordedXml('healthy-status'), configuration) ?? {};
   expect(resources.flatMap(({ antiColocations }) => antiColocations)).toEqual([
     { resource: 'db', promoted: true, forPromotion: false },
     { resource: 'vip', promoted: false, forPromotion: true },

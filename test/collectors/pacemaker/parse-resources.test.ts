@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { parseStatus } from '../../../exporter/collectors/pacemaker/parse/crm-mon.ts';
-import { answer, loadState } from './situation.ts';
+import { loadState, readRecordedXml } from './situation.ts';
 
 test('each member of a group, clone or bundle is one resource, with one instance per node', () => {
   const places = (situation: string) =>
@@ -32,7 +32,7 @@ test('a resource that is listed on two nodes is a duplicate only if it has faile
       (node) =>
         `<failure op_key="vip_monitor_0" task="monitor" node="${node}" status="complete" exitstatus="error" last-rc-change="2026-12-21 18:35:39Z"/>`,
     );
-    const xml = answer('healthy-status')
+    const xml = readRecordedXml('healthy-status')
       .replace(/(id="vip".*)failed="false"/, '$1failed="true"')
       .replace(/<node name="node1" id="1" cached="true".>/, both)
       .replace('</resources>', `$&<failures>${failures.join('')}</failures>`);
@@ -56,7 +56,7 @@ test('a failed instance that crm_mon shows as promoted is a duplicate only if it
       (node) =>
         `<node name="${node}"><resource_history id="db">${operations.join('')}</resource_history></node>`,
     );
-    const xml = answer('healthy-status')
+    const xml = readRecordedXml('healthy-status')
       .replace(
         /role="Unpromoted"(.*?) failed="false"/,
         'role="Promoted"$1 failed="true"',

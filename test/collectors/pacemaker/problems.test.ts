@@ -16,11 +16,11 @@ import { VotequorumFlag } from '../../../src/index.ts';
 import {
   buildCluster,
   buildPacemaker,
-  pacemakerNode,
-  resource,
+  buildPacemakerNode,
+  buildResource,
 } from '../../support/states.ts';
 import { assess, extractFix, formatIdentity } from './assess.ts';
-import { answer } from './situation.ts';
+import { readRecordedXml } from './situation.ts';
 
 const listPacemakerProblems = (cluster: ClusterState): Problem[] =>
   listProblems(cluster).filter(({ check }) => check.id.startsWith('Pacemaker'));
@@ -29,7 +29,7 @@ const findProblems = (pacemaker: PacemakerState): Problem[] =>
 const listIdentities = (pacemaker: PacemakerState): string[] =>
   findProblems(pacemaker).map(formatIdentity);
 
-const healthyXml = answer('healthy-status').replace(
+const healthyXml = readRecordedXml('healthy-status').replace(
   'stonith-enabled="false"',
   'stonith-enabled="true"',
 );
@@ -86,7 +86,7 @@ test('a fence device whose failed start is being retried is unavailable', () => 
   const device = { agent: 'stonith:fence_ipmilan', starting: ['node2'] };
   const events = [failure('ipmi', 'node2', 'start: error')];
   const problems = findProblems(
-    buildPacemaker([resource('ipmi', [], device)], { events }),
+    buildPacemaker([buildResource('ipmi', [], device)], { events }),
   );
   expect(problems.map(formatIdentity)).toEqual([
     'PacemakerFenceDeviceUnavailable ipmi',
@@ -103,18 +103,18 @@ describe('findings of the simulation', () => {
   test('a degraded clone is reported until the status shows that it has recovered', () => {
     const failed = 'failed resource="fs" node="node3"';
     const unfit = 'unfit resource="galera" node="node2"';
-    expect(list(failed, resource('fs', ['node1', 'node2']))).toEqual([
+    expect(list(failed, buildResource('fs', ['node1', 'node2']))).toEqual([
       'PacemakerCloneDegraded/stopped fs node3',
     ]);
-    expect(list(failed, resource('fs', ['node1', 'node3']))).toEqual([]);
+    expect(list(failed, buildResource('fs', ['node1', 'node3']))).toEqual([]);
     // The problem of the service itself has the same cause.
-    expect(list(failed, resource('fs', ['node1'], { blocked: true }))).toEqual([
+    expect(list(failed, buildResource('fs', ['node1'], { blocked: true }))).toEqual([
       'PacemakerResourceDown/blocked fs',
     ]);
-    expect(list(unfit, resource('galera', ['node1*', 'node2']))).toEqual([
+    expect(list(unfit, buildResource('galera', ['node1*', 'node2']))).toEqual([
       'PacemakerCloneDegraded/unpromoted galera node2',
     ]);
-    expect(list(unfit, resource('galera', ['node1*', 'node2*']))).toEqual([]);
+    expect(list(unfit, buildResource('galera', ['node1*', 'node2*']))).toEqual([]);
   });
 
   test.each([
@@ -131,7 +131,7 @@ describe('findings of the simulation', () => {
 
   test('a finding from a newer helper is ignored', () => {
     expect(
-      list('novel resource="vip" node="node1"', resource('vip', ['node1'])),
+      list('novel resource="vip" node="node1"', buildResource('vip', ['node1'])),
     ).toEqual([]);
   });
 });
@@ -166,7 +166,7 @@ describe('repeated failures', () => {
   afterEach(() => vi.useRealTimers());
 
   const buildFailing = (count: number, time: number) =>
-    buildPacemaker([resource('vip', ['node1'])], {
+    buildPacemaker([buildResource('vip', ['node1'])], {
       failures: [{ resource: 'vip', node: 'node2', count, threshold: 1_000_000 }],
       events: [failure('vip', 'node2', 'start: error', time)],
     });
@@ -189,20 +189,20 @@ describe('repeated failures', () => {
   });
 
   test('a crash loop fires PacemakerResourceDown, even if each failure expires at once', () => {
-    const crashed = resource('vip', ['node1'], {
+    const crashed = buildResource('vip', ['node1'], {
       failed: true,
       active: [{ node: 'node1', promoted: false, failed: true }],
     });
     const loop = [
       buildPacemaker([crashed], {
-        settling: true,
+        isSimulationPending: true,
         events: [failure('vip', 'node1', 'monitor: not running')],
       }),
-      buildPacemaker([resource('vip', [])], { settling: true }),
-      buildPacemaker([resource('vip', [], { starting: ['node1'] })], {
-        settling: true,
+      buildPacemaker([buildResource('vip', [])], { isSimulationPending: true }),
+      buildPacemaker([buildResource('vip', [], { starting: ['node1'] })], {
+        isSimulationPending: true,
       }),
-      buildPacemaker([resource('vip', ['node1'])]),
+      buildPacemaker([buildResource('vip', ['node1'])]),
     ];
     vi.useFakeTimers({ toFake: ['performance'] });
     const tracker = new AlertTracker();
@@ -220,7 +220,7 @@ describe('repeated failures', () => {
 
 describe('a group with an unmanaged member', () => {
   const member = (id: string, nodes: string[], options: Partial<Resource> = {}) =>
-    resource(id, nodes, { group: 'web', ...options });
+    buildResource(id, nodes, { group: 'web', ...options });
   const findDown = (...members: Resource[]) =>
     findProblems(buildPacemaker(members)).find(
       ({ check }) => check.id === 'PacemakerResourceDown',
@@ -256,9 +256,9 @@ describe('a group with an unmanaged member', () => {
 
   test('is named when that member blocks a shutdown', () => {
     const nodes = [
-      pacemakerNode(1, { shutdown: true }),
-      pacemakerNode(2),
-      pacemakerNode(3),
+      buildPacemakerNode(1, { shutdown: true }),
+      buildPacemakerNode(2),
+      buildPacemakerNode(3),
     ];
     const resources = [
       member('vip', ['node1']),
@@ -279,11 +279,11 @@ describe('a group with an unmanaged member', () => {
 });
 
 test('an unmanaged resource is reported, unless the cluster or its node is in maintenance', () => {
-  const resources = [resource('vip', ['node1'], { managed: false })];
+  const resources = [buildResource('vip', ['node1'], { managed: false })];
   const nodes = [
-    pacemakerNode(1, { maintenance: true }),
-    pacemakerNode(2),
-    pacemakerNode(3),
+    buildPacemakerNode(1, { maintenance: true }),
+    buildPacemakerNode(2),
+    buildPacemakerNode(3),
   ];
   expect(listIdentities(buildPacemaker(resources))).toEqual([
     'PacemakerUnattended/unmanaged vip',
@@ -298,7 +298,7 @@ test('an unmanaged resource is reported, unless the cluster or its node is in ma
 
 describe('a node that was removed from corosync.conf', () => {
   test('is reported with the command that removes it from Pacemaker', () => {
-    const pacemaker = buildPacemaker([resource('vip', ['node1'])], {
+    const pacemaker = buildPacemaker([buildResource('vip', ['node1'])], {
       hasFencingDelay: true,
     });
     expect(listPacemakerProblems(buildCluster({ nodes: 2, pacemaker }))).toMatchObject([
@@ -310,10 +310,12 @@ describe('a node that was removed from corosync.conf', () => {
   });
 
   test('is listed before the resources that wait for its fencing, and is their cause', () => {
-    const nodes = [1, 2, 3].map((id) => pacemakerNode(id));
-    nodes.push(pacemakerNode(4, { online: false, unclean: true }));
+    const nodes = [1, 2, 3].map((id) => buildPacemakerNode(id));
+    nodes.push(buildPacemakerNode(4, { online: false, unclean: true }));
     const problems = findProblems(
-      buildPacemaker([resource('web', [], { cause: { kind: 'soon' } })], { nodes }),
+      buildPacemaker([buildResource('web', [], { cause: { kind: 'soon' } })], {
+        nodes,
+      }),
     );
     expect(problems.map(formatIdentity)).toEqual([
       'PacemakerNodeUnclean/unfenced node4',
@@ -336,23 +338,27 @@ test('two nodes without a fencing delay are a fence race, unless auto_tie_breake
   expect(list(0)).toEqual(['PacemakerFenceRace']);
   expect(list(0, { hasFencingDelay: true })).toEqual([]);
   expect(list(tieBreaker)).toEqual([]);
-  expect(list(tieBreaker, { withoutQuorum: 'ignore' })).toEqual(['PacemakerFenceRace']);
+  expect(list(tieBreaker, { noQuorumPolicy: 'ignore' })).toEqual([
+    'PacemakerFenceRace',
+  ]);
 });
 
 test('uncertain failover on a remote node, or on a node without an exporter, is reported by the other nodes', () => {
-  const nodes = [1, 2, 3].map((id) => pacemakerNode(id));
-  nodes.push(pacemakerNode(4, { name: 'remote1', id: undefined }));
+  const nodes = [1, 2, 3].map((id) => buildPacemakerNode(id));
+  nodes.push(buildPacemakerNode(4, { name: 'remote1', id: undefined }));
   const resources = [
-    resource('app', ['remote1']),
-    resource('db', ['node3']),
-    resource('mail', ['node2']),
+    buildResource('app', ['remote1']),
+    buildResource('db', ['node3']),
+    buildResource('mail', ['node2']),
   ];
-  const { views, ...rest } = buildCluster({
+  const { peerReports, ...rest } = buildCluster({
     pacemaker: buildPacemaker(resources, { nodes }),
   });
-  const { 3: _withoutExporter, 2: peer, ...local } = views;
-  const { notReady: _pending, ...pendingPeer } = peer as NonNullable<typeof peer>;
-  const cluster = { ...rest, views: { ...local, 2: pendingPeer } };
+  const { 3: _withoutExporter, 2: peer, ...local } = peerReports;
+  const { blockedResources: _pending, ...pendingPeer } = peer as NonNullable<
+    typeof peer
+  >;
+  const cluster = { ...rest, peerReports: { ...local, 2: pendingPeer } };
   const problems = listPacemakerProblems(cluster);
   expect(problems).toHaveLength(3);
   // The exporter on node2 reports mail itself.
@@ -415,7 +421,7 @@ describe('unknown checks', () => {
   );
 
   test('only the checks that need the simulation are unknown until it catches up', () => {
-    const unknown = listUnknown(buildPacemaker([], { settling: true }));
+    const unknown = listUnknown(buildPacemaker([], { isSimulationPending: true }));
     expect(unknown).toEqual(
       expect.arrayContaining(['PacemakerFailoverNotReady', 'PacemakerCloneDegraded']),
     );
@@ -423,9 +429,11 @@ describe('unknown checks', () => {
   });
 
   test('a resource that was down is unknown while it is stopped and the simulation is behind', () => {
-    const [down] = findProblems(buildPacemaker([resource('vip', [])]));
+    const [down] = findProblems(buildPacemaker([buildResource('vip', [])]));
     const isUnknownOn = (nodes: string[]) => {
-      const pacemaker = buildPacemaker([resource('vip', nodes)], { settling: true });
+      const pacemaker = buildPacemaker([buildResource('vip', nodes)], {
+        isSimulationPending: true,
+      });
       return evaluateChecks(buildCluster({ pacemaker })).isUnknown(down as Problem);
     };
     expect(down?.check.id).toBe('PacemakerResourceDown');

@@ -1,40 +1,40 @@
 import { expect, test } from 'vitest';
 import { PacemakerReader } from '../../../exporter/collectors/pacemaker/reader.ts';
-import { createDemo } from '../../../exporter/demo/scenario.ts';
+import { createDemoCorosync } from '../../../exporter/demo/scenario.ts';
 import { describeEvent } from '../../../exporter/model/event.ts';
 import { ClusterMonitor } from '../../../exporter/monitor/cluster-monitor.ts';
 import { buildCluster } from '../../support/states.ts';
-import { answer, source } from './situation.ts';
+import { createHelperOutput, readRecordedXml } from './situation.ts';
 
 test('a failover prediction is used only with the status that it was made for', async () => {
   const reasons = ['vip', 'nginx'].map((id) => `<reason resource="${id}" kind="ban"/>`);
   const read = (status: string, failover: string) => {
     const texts = {
-      status: `${answer('banned-status')}<!-- ${status} -->\n`,
+      status: `${readRecordedXml('banned-status')}<!-- ${status} -->\n`,
       losses: `${reasons.join('\n')}<!-- ${failover} -->\n`,
     };
-    return new PacemakerReader(source((name) => texts[name as 'status'])).report(
-      buildCluster(),
-    );
+    return new PacemakerReader(
+      createHelperOutput((name) => texts[name as 'status']),
+    ).report(buildCluster());
   };
-  expect((await read('1', '1')).notReady).toEqual(['vip', 'nginx']);
+  expect((await read('1', '1')).blockedResources).toEqual(['vip', 'nginx']);
   expect((await read('2', '1')).state?.pacemaker).toBeTypeOf('object');
-  expect((await read('2', '1')).notReady).toBeUndefined();
+  expect((await read('2', '1')).blockedResources).toBeUndefined();
 });
 
 test('a brief duplicate is recorded in the history exactly once', async () => {
-  const healthy = answer('healthy-status');
+  const healthy = readRecordedXml('healthy-status');
   const both = '<node name="node1" cached="true"/><node name="node3" cached="true"/>';
   const twice = healthy.replace(/<node name="node1" id="1" cached="true".>/, both);
   const texts = [healthy, twice, `${twice}\n`, healthy];
-  const pacemaker = new PacemakerReader(source(() => texts[0] ?? healthy));
+  const pacemaker = new PacemakerReader(createHelperOutput(() => texts[0] ?? healthy));
   const cluster = new ClusterMonitor({
-    corosync: createDemo(),
-    join: false,
-    sources: [pacemaker],
+    corosync: createDemoCorosync(),
+    joinsGroups: false,
+    readers: [pacemaker],
   });
   for (; texts.length > 0; texts.shift()) await cluster.read();
-  const titles = (await cluster.read()).changes.map(
+  const titles = (await cluster.read()).events.map(
     (change) => describeEvent(change)[0],
   );
   expect(titles.filter((text) => text.startsWith('vip '))).toEqual([
@@ -52,8 +52,11 @@ test('a running Pacemaker without a helper is unmonitored, not absent', async ()
 });
 
 test('Pacemaker does not count as up until it has joined the cluster', async () => {
-  const text = answer('healthy-status').replaceAll('online="true"', 'online="false"');
-  const { state } = await new PacemakerReader(source(() => text)).report(
+  const text = readRecordedXml('healthy-status').replaceAll(
+    'online="true"',
+    'online="false"',
+  );
+  const { state } = await new PacemakerReader(createHelperOutput(() => text)).report(
     buildCluster(),
   );
   expect(state?.pacemaker).toBe('silent');
@@ -68,10 +71,10 @@ test.each([
   ['is rejected if the process was restarted', crmd(8), 'silent'],
   ['is rejected if no controller is left in the cluster', [], 'silent'],
 ])('the status of a controller %s', async (_, groups, expected) => {
-  const readFile = source(() => answer('healthy-status'));
+  const readFile = createHelperOutput(() => readRecordedXml('healthy-status'));
   const pacemaker = new PacemakerReader((name) => ({
     ...readFile(name),
-    controller: 7,
+    controllerPid: 7,
   }));
   const reading = (await pacemaker.report(buildCluster({ groups }))).state?.pacemaker;
   expect(typeof reading === 'string' ? reading : typeof reading).toBe(expected);
@@ -84,7 +87,7 @@ test.each([
   'unchanged files yield the same snapshot while the simulation %s',
   async (_, comment) => {
     const reader = new PacemakerReader(
-      source(() => answer('healthy-status') + comment),
+      createHelperOutput(() => readRecordedXml('healthy-status') + comment),
     );
     const read = async () => (await reader.report(buildCluster())).state?.pacemaker;
     const first = await read();

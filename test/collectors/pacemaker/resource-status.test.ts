@@ -10,7 +10,7 @@ import {
   isStarting,
 } from '../../../exporter/collectors/pacemaker/resource-status.ts';
 import type { PacemakerState } from '../../../exporter/collectors/pacemaker/state.ts';
-import { buildPacemaker, resource } from '../../support/states.ts';
+import { buildPacemaker, buildResource } from '../../support/states.ts';
 import { getResource } from './situation.ts';
 
 const listDown = (state: PacemakerState) =>
@@ -20,7 +20,7 @@ const simulate = (state: PacemakerState, ...reasons: string[]) =>
 
 test('a simulated cause is explained with its fix and the effects of that fix', () => {
   const state = simulate(
-    buildPacemaker([resource('db', []), resource('app', [])]),
+    buildPacemaker([buildResource('db', []), buildResource('app', [])]),
     'resource="db" kind="ban" name="db" nodes="node2 node1" effects="starts db and app on node1, stops test"',
     'resource="app" kind="ban" name="db" nodes="node1 node2"',
   );
@@ -37,7 +37,7 @@ test('a simulated cause is explained with its fix and the effects of that fix', 
 test('a resource that is stopped intentionally, or is starting, is not down', () => {
   const ids = ['base', 'app', 'vip', 'hana', 'mail'];
   const state = simulate(
-    buildPacemaker(ids.map((id) => resource(id, id === 'mail' ? ['node1'] : []))),
+    buildPacemaker(ids.map((id) => buildResource(id, id === 'mail' ? ['node1'] : []))),
     'resource="base" kind="disabled" name="base"',
     'resource="app" kind="disabled" name="base"',
     'resource="hana" kind="soon"',
@@ -49,18 +49,18 @@ test('a resource that is stopped intentionally, or is starting, is not down', ()
     state.resources.filter(({ disabled }) => disabled).map(({ id }) => id),
   ).toEqual(['base', 'app']);
   expect(isStarting(getResource(state, 'hana'))).toBe(true);
-  expect(listDown({ ...state, settling: true })).toEqual([]);
+  expect(listDown({ ...state, isSimulationPending: true })).toEqual([]);
 });
 
 test('an unmanaged resource is not down for being unpromoted, because its role is unknown', () => {
   const db = (managed: boolean) =>
-    resource('db', ['node1', 'node2'], { promotable: true, managed });
+    buildResource('db', ['node1', 'node2'], { promotable: true, managed });
   expect(listDown(buildPacemaker([db(true)]))).toEqual(['db']);
   expect(listDown(buildPacemaker([db(false)], { maintenance: true }))).toEqual([]);
 });
 
 test('without a simulated cause, the last failure is the cause, unless a start has followed', () => {
-  const db = resource('db', ['node1', 'node2'], { promotable: true });
+  const db = buildResource('db', ['node1', 'node2'], { promotable: true });
   const event = { resource: 'db', node: 'node1' };
   const events = [
     { ...event, kind: 'failed', time: 2, reason: 'promote: error' },
@@ -77,7 +77,7 @@ test('without a simulated cause, the last failure is the cause, unless a start h
 
 test('a resource with a kind of cause from a newer helper is down, with a read-only command', () => {
   const state = simulate(
-    buildPacemaker([resource('db', [])]),
+    buildPacemaker([buildResource('db', [])]),
     'resource="db" kind="future"',
   );
   expect(listDown(state)).toEqual(['db']);
@@ -87,7 +87,7 @@ test('a resource with a kind of cause from a newer helper is down, with a read-o
 });
 
 test('a failed remote connection is named as such, and the next step is on the remote node', () => {
-  const connection = resource('compute1', [], { agent: 'ocf:pacemaker:remote' });
+  const connection = buildResource('compute1', [], { agent: 'ocf:pacemaker:remote' });
   const failure = {
     kind: 'failed',
     resource: 'compute1',

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { addRetainedEvents } from '../../../exporter/collectors/pacemaker/retained-events.ts';
 import type { PacemakerState } from '../../../exporter/collectors/pacemaker/state.ts';
-import { buildPacemaker, resource } from '../../support/states.ts';
+import { buildPacemaker, buildResource } from '../../support/states.ts';
 import { assess } from './assess.ts';
 
 test('a service whose failed start Pacemaker retries is down until it runs', () => {
@@ -13,13 +13,13 @@ test('a service whose failed start Pacemaker retries is down until it runs', () 
     reason: 'start: error',
   } as const;
   const snapshots = [
-    buildPacemaker([resource('sap', [], { starting: ['node1'] })]),
-    buildPacemaker([resource('sap', [])], { events: [failure] }),
+    buildPacemaker([buildResource('sap', [], { starting: ['node1'] })]),
+    buildPacemaker([buildResource('sap', [])], { events: [failure] }),
     // With a failure-timeout, Pacemaker discards the failure and retries.
-    buildPacemaker([resource('sap', [])]),
-    buildPacemaker([resource('sap', [], { starting: ['node1'] })]),
-    buildPacemaker([resource('sap', ['node1'])]),
-    buildPacemaker([resource('sap', [], { starting: ['node2'] })]),
+    buildPacemaker([buildResource('sap', [])]),
+    buildPacemaker([buildResource('sap', [], { starting: ['node1'] })]),
+    buildPacemaker([buildResource('sap', ['node1'])]),
+    buildPacemaker([buildResource('sap', [], { starting: ['node2'] })]),
   ];
   let previous: PacemakerState | undefined;
   const texts = snapshots.map((state) => {

@@ -155,7 +155,10 @@ export class Scheduler {
       if (!state.nodes.some(({ name, online }) => name === node && online)) return {};
       const causes = parseCauses(this.#search('explain', node));
       const losses = findFailoverBlockers(state, { node, causes, quorate: true });
-      return { notReady: losses.flatMap(({ resources }) => resources), losses };
+      return {
+        blockedResources: losses.flatMap(({ resources }) => resources),
+        failoverBlockers: losses,
+      };
     });
     // Most of these clusters have no fence device.
     return {

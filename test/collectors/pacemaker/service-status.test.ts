@@ -5,9 +5,9 @@ import {
   parseCauses,
 } from '../../../exporter/collectors/pacemaker/parse/simulation.ts';
 import type { PacemakerState } from '../../../exporter/collectors/pacemaker/state.ts';
-import { buildPacemaker, resource } from '../../support/states.ts';
+import { buildPacemaker, buildResource } from '../../support/states.ts';
 import { assess, findStatus } from './assess.ts';
-import { answer, loadState, loadStateWithConfiguration } from './situation.ts';
+import { loadState, loadStateWithConfiguration, readRecordedXml } from './situation.ts';
 
 test('a service that is stopped intentionally names the resource that it waits for', () => {
   const reason = '<reason resource="app" kind="disabled" name="base"/>';
@@ -35,19 +35,22 @@ test('failover is uncertain until the exporter on the node has made its predicti
 });
 
 test('between the steps of a failover, a service is moving, not down', () => {
-  const getStatus = (settling: boolean, service = resource('vip', [])) =>
-    assess(buildPacemaker([service], { settling }), () => ({})).services[0]?.status;
+  const getStatus = (settling: boolean, service = buildResource('vip', [])) =>
+    assess(buildPacemaker([service], { isSimulationPending: settling }), () => ({}))
+      .services[0]?.status;
   expect(getStatus(true)).toMatchObject({ level: 'warning', text: 'moving' });
   expect(getStatus(false)).toMatchObject({ level: 'bad', text: 'down' });
   // The agent of a database decides only later which replica can take over.
-  const db = resource('db', ['node2'], { promotable: true });
+  const db = buildResource('db', ['node2'], { promotable: true });
   expect(getStatus(true, db)).toMatchObject({ level: 'warning', text: 'moving' });
   expect(getStatus(false, db)).toMatchObject({ level: 'bad' });
 });
 
 test('a service whose stop hangs is moving', () => {
   const describeAfter = (change: (xml: string) => string) => {
-    const state = parseStatus(change(answer('healthy-status'))) as PacemakerState;
+    const state = parseStatus(
+      change(readRecordedXml('healthy-status')),
+    ) as PacemakerState;
     const { services } = assess(state);
     return services.map(({ status }) => [status.text, status.reason].join(': ')).join();
   };
@@ -68,7 +71,7 @@ test('with on-fail=ignore, a service is failed until its monitor succeeds again'
     `<operation_history call="${call}" task="monitor" rc="${rc}" interval="3000ms"/>`;
   const getTextAfter = (...operations: string[]) => {
     const history = `<node name="node1"><resource_history id="vip">${operations.join('')}</resource_history></node>`;
-    const xml = answer('healthy-status')
+    const xml = readRecordedXml('healthy-status')
       .replace(/(id="vip" .*failure_ignored=)"false"/, '$1"true"')
       .replace('</resources>', `$&<node_history>${history}</node_history>`);
     const state = parseStatus(xml) as PacemakerState;

@@ -8,16 +8,19 @@ import type {
 } from '../../../exporter/collectors/pacemaker/state.ts';
 
 /** Reads XML that was recorded on a real cluster, such as `healthy-status`. */
-export const answer = (name: string): string =>
+export const readRecordedXml = (name: string): string =>
   readFileSync(new URL(`situations/${name}.xml`, import.meta.url), 'utf8');
 
 /** Parses the recorded status of a situation, such as `healthy`. */
 export const loadState = (situation: string, configurationXml = ''): PacemakerState =>
-  parseStatus(answer(`${situation}-status`), configurationXml) as PacemakerState;
+  parseStatus(
+    readRecordedXml(`${situation}-status`),
+    configurationXml,
+  ) as PacemakerState;
 
 /** Parses the recorded status of a situation, with the configuration recorded for it. */
 export const loadStateWithConfiguration = (situation: string): PacemakerState =>
-  loadState(situation, answer(`${situation}-configuration`));
+  loadState(situation, readRecordedXml(`${situation}-configuration`));
 
 /** Returns the resource with this ID, and throws if there is none. */
 export function getResource({ resources }: PacemakerState, id: string): Resource {
@@ -30,15 +33,17 @@ export function getResource({ resources }: PacemakerState, id: string): Resource
  * Creates fresh helper output with an empty configuration and no simulated causes. `read`
  * provides the text of the other files.
  */
-export const source =
+export const createHelperOutput =
   (read: (name: string) => string) =>
   (name: string): HelperFile => ({
     text: name === 'configuration' || name === 'reasons' ? '' : read(name),
-    age: 0,
+    ageMs: 0,
   });
 
 /** Creates a reader that always reports the recorded status of a situation. */
 export const createRecordedReader = (situation: string): PacemakerReader =>
   new PacemakerReader(
-    source((name) => (name === 'losses' ? '' : answer(`${situation}-${name}`))),
+    createHelperOutput((name) =>
+      name === 'losses' ? '' : readRecordedXml(`${situation}-${name}`),
+    ),
   );

@@ -23,7 +23,7 @@ function takeSnapshot(
   const members = Object.fromEntries(pmxcfsNodes.map((id) => [id, 1]));
   const cluster = buildCluster({ groups: [{ name: 'pve_dcdb_v1', members }] });
   const { state } = new ProxmoxReader(file).report(cluster);
-  return { ...cluster, ...state, views: { ...cluster.views, ...views } };
+  return { ...cluster, ...state, peerReports: { ...cluster.peerReports, ...views } };
 }
 
 const listServices = (cluster: ProxmoxCluster) =>
@@ -76,7 +76,9 @@ test("the exporter on a guest's own node decides whether its replication works",
     '100.conf': 'scsi0: tank:',
   };
   const evaluate = (notReady: readonly string[] | undefined) => {
-    const cluster = takeSnapshot([1, 2, 3], files, { 2: { quorate: true, notReady } });
+    const cluster = takeSnapshot([1, 2, 3], files, {
+      2: { quorate: true, blockedResources: notReady },
+    });
     return { ...listServices(cluster)?.[0]?.status, problems: listProblemIds(cluster) };
   };
   const command = 'ssh node2 pvesr status';
@@ -97,7 +99,7 @@ test("the exporter on a guest's own node decides whether its replication works",
 test('the report for the peers lists the local guests that cannot fail over', () => {
   const findNotReady = (files: Files) => {
     writeFileSync(file, formatHelperOutput(files));
-    return new ProxmoxReader(file).report(buildCluster()).notReady;
+    return new ProxmoxReader(file).report(buildCluster()).blockedResources;
   };
   expect(findNotReady(status({}))).toBeUndefined();
   const withLocalDisk = {

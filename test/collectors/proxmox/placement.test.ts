@@ -1,9 +1,13 @@
 import { readFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { failoverOf } from '../../../exporter/collectors/proxmox/recovery.ts';
+import { simulateRecovery } from '../../../exporter/collectors/proxmox/recovery.ts';
 import type { ProxmoxState } from '../../../exporter/collectors/proxmox/state.ts';
-import { read, settings, start } from '../../helpers/proxmox-status.ts';
+import {
+  configsWithSecrets,
+  expectState,
+  startProxmoxHelper,
+} from '../../helpers/proxmox-status.ts';
 import { file, started, status } from './pve.ts';
 
 /** Lines of the configuration of a guest on node3, and why each one prevents failover. */
@@ -104,9 +108,9 @@ test('the helper publishes what restricts a guest to its node, but no secret', a
       cause,
     };
   });
-  const proxmox = start({
+  const proxmox = startProxmoxHelper({
     ...status(Object.fromEntries(guests.map(({ id }) => [id, started('node3')]))),
-    ...settings,
+    ...configsWithSecrets,
     ...Object.fromEntries(
       guests.map(({ id, text }) => [
         `nodes/node3/qemu-server/${id.slice(3)}.conf`,
@@ -117,9 +121,9 @@ test('the helper publishes what restricts a guest to its node, but no secret', a
       .map(({ id }) => `${id.replace(':', ': ')}\n\tcomment secret\n`)
       .join('\n'),
   });
-  await read(proxmox).toBeTypeOf('object');
+  await expectState(proxmox).toBeTypeOf('object');
   expect(readFileSync(file, 'utf8')).not.toContain('secret');
-  const outcome = failoverOf('node3', proxmox.read([1, 2, 3]) as ProxmoxState);
+  const outcome = simulateRecovery('node3', proxmox.read([1, 2, 3]) as ProxmoxState);
   expect(guests.map(({ id, text }) => [text, outcome.get(id)?.cause])).toEqual(
     guests.map(({ text, cause }) => [text, cause]),
   );

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { createGuestParser } from '../../../exporter/collectors/proxmox/parse/guests.ts';
 import { parseHaConfig } from '../../../exporter/collectors/proxmox/parse/ha-config.ts';
 import { parseManagerStatus } from '../../../exporter/collectors/proxmox/parse/manager-status.ts';
-import { failoverOf } from '../../../exporter/collectors/proxmox/recovery.ts';
+import { simulateRecovery } from '../../../exporter/collectors/proxmox/recovery.ts';
 import type {
   Guest,
   ProxmoxState,
@@ -57,7 +57,7 @@ test("the simulation recovers the same guests as Proxmox's own HA manager", () =
   const mismatches: string[] = [];
   let matches = 0;
   for (const { name, node, recovered, keepsQuorum, state } of listRecordedFailures()) {
-    for (const [id, blocker] of failoverOf(node, state, keepsQuorum)) {
+    for (const [id, blocker] of simulateRecovery(node, state, keepsQuorum)) {
       if (id in recovered === (blocker === undefined)) matches++;
       else mismatches.push(`${name} ${node} ${id}: ${blocker?.cause ?? 'recovered'}`);
     }
@@ -80,12 +80,12 @@ test('a guest that can fail over can do so whatever the load on the other nodes'
     }));
   const blockedByLoad: string[] = [];
   for (const { name, node, keepsQuorum, state } of listRecordedFailures()) {
-    const ready = [...failoverOf(node, state, keepsQuorum)].filter(
+    const ready = [...simulateRecovery(node, state, keepsQuorum)].filter(
       ([, blocker]) => !blocker,
     );
     for (const { name: busyNode } of state.nodes.filter((each) => each.name !== node)) {
       const guests = [...state.guests, ...buildLoad(busyNode)];
-      const outcome = failoverOf(node, { ...state, guests }, keepsQuorum);
+      const outcome = simulateRecovery(node, { ...state, guests }, keepsQuorum);
       for (const [id] of ready)
         if (outcome.get(id)) blockedByLoad.push(`${name} ${node} ${id}`);
     }

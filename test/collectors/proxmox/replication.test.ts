@@ -1,8 +1,13 @@
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { failoverOf } from '../../../exporter/collectors/proxmox/recovery.ts';
+import { simulateRecovery } from '../../../exporter/collectors/proxmox/recovery.ts';
 import type { ProxmoxState } from '../../../exporter/collectors/proxmox/state.ts';
-import { read, replication, settings, start } from '../../helpers/proxmox-status.ts';
+import {
+  configsWithSecrets,
+  expectState,
+  replicationStateFile,
+  startProxmoxHelper,
+} from '../../helpers/proxmox-status.ts';
 import { file, seconds, started, status } from './pve.ts';
 
 test('a replica allows failover if it exists and is kept up to date', async () => {
@@ -20,7 +25,7 @@ test('a replica allows failover if it exists and is kept up to date', async () =
     error: 'secret "{}',
   };
   writeFileSync(
-    replication,
+    replicationStateFile,
     JSON.stringify(
       Object.fromEntries([
         buildJobStates(100, good, good),
@@ -39,9 +44,9 @@ test('a replica allows failover if it exists and is kept up to date', async () =
   );
   const ids = [100, 101, 102, 103, 104, 105, 106, 107];
   const members = status({});
-  const proxmox = start({
+  const proxmox = startProxmoxHelper({
     ...status(Object.fromEntries(ids.map((id) => [`vm:${id}`, started('node1')]))),
-    ...settings,
+    ...configsWithSecrets,
     '.members': `{"nodename":"node1",${members['.members']?.slice(1)}`,
     // The last job is disabled.
     'replication.cfg': `${ids
@@ -56,9 +61,9 @@ test('a replica allows failover if it exists and is kept up to date', async () =
     'nodes/node1/qemu-server/105.conf':
       'scsi0: tank:vm-1-disk-0\nscsi1: thin:vm-1-disk-1',
   });
-  await read(proxmox).toBeTypeOf('object');
-  const outcome = failoverOf('node1', proxmox.read([1, 2, 3]) as ProxmoxState);
-  rmSync(replication);
+  await expectState(proxmox).toBeTypeOf('object');
+  const outcome = simulateRecovery('node1', proxmox.read([1, 2, 3]) as ProxmoxState);
+  rmSync(replicationStateFile);
   expect([...outcome].map(([, blocker]) => blocker?.cause)).toEqual([
     undefined,
     'scsi0 has no replica on node3',

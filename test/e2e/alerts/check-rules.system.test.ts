@@ -11,7 +11,7 @@ import {
   formatSummary,
   type Problem,
 } from '../../../exporter/model/problem.ts';
-import { exposeText } from '../../support/expose-text.ts';
+import { createScraper } from '../../support/expose-text.ts';
 import { alertingFiles, ruleFiles } from '../../support/rule-files.ts';
 import { buildCluster } from '../../support/states.ts';
 import {
@@ -49,7 +49,7 @@ async function expose(problems: readonly Problem[], instance: string): Promise<S
     read: async () => ({ ...buildCluster(), alerts }),
     recordMetricErrors() {},
   };
-  return parseExposition(await exposeText(monitor as never)(), instance);
+  return parseExposition(await createScraper(monitor as never)(), instance);
 }
 
 const keep = (series: Series, pattern: RegExp): Series =>

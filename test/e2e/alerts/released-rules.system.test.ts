@@ -1,24 +1,24 @@
 import { test, vi } from 'vitest';
-import { createDemo } from '../../../exporter/demo/scenario.ts';
+import { createDemoCorosync } from '../../../exporter/demo/scenario.ts';
 import { createDemoPacemaker } from '../../../exporter/demo/simulated-pacemaker.ts';
 import { ClusterMonitor } from '../../../exporter/monitor/cluster-monitor.ts';
-import { exposeText } from '../../support/expose-text.ts';
+import { createScraper } from '../../support/expose-text.ts';
 import { alertingFiles } from '../../support/rule-files.ts';
 import { expectFiring, parseExposition, type Series } from './promtool.ts';
 
 /** Returns the series of the demo's node1, after ten minutes with only these members. */
 async function exposeDemo(...members: number[]): Promise<Series> {
   vi.useFakeTimers({ toFake: ['performance'] });
-  const corosync = createDemo();
-  const sources = [createDemoPacemaker(() => corosync.members)];
-  const monitor = new ClusterMonitor({ corosync, sources, join: true });
+  const corosync = createDemoCorosync();
+  const readers = [createDemoPacemaker(() => corosync.members)];
+  const monitor = new ClusterMonitor({ corosync, readers, joinsGroups: true });
   await monitor.read();
   corosync.join(members);
   for (let second = 0; second < 600; second += 15) {
     await monitor.read();
     vi.advanceTimersByTime(15_000);
   }
-  const text = await exposeText(monitor)();
+  const text = await createScraper(monitor)();
   vi.useRealTimers();
   return parseExposition(text, 'node1');
 }

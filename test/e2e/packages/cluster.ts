@@ -140,7 +140,7 @@ async function testCommands(one: Machine, two: Machine): Promise<void> {
 async function testShutdownDetection(one: Machine, two: Machine): Promise<void> {
   const file = join(two.root, 'var/lib/corosync-exporter', 'story');
   const wasNodeShutdown = () =>
-    new HistoryStore(readFileSync(file, 'utf8')).own.at(-1)?.ended;
+    new HistoryStore(readFileSync(file, 'utf8')).localRecords.at(-1)?.exitedForShutdown;
   two.sh('systemctl stop corosync-exporter');
   await step(
     'the exporter records that only its service stopped',

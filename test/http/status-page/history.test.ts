@@ -1,17 +1,17 @@
 import { describe, expect, test } from 'vitest';
 import { renderPage } from '../../../exporter/http/status-page/page.ts';
 import type { ClusterEvent } from '../../../exporter/model/event.ts';
-import { buildCluster, buildPacemaker, resource } from '../../support/states.ts';
+import { buildCluster, buildPacemaker, buildResource } from '../../support/states.ts';
 import { readPage } from './read-page.ts';
 
 describe('the history section', () => {
   const at = (clock: string) => Date.parse(`2026-12-18T${clock}Z`);
   const node = (id: number) => ({ id, name: `node${id}` });
   const services = [
-    resource('vip', ['node2'], { group: 'web' }),
-    resource('nginx', ['node2'], { group: 'web' }),
+    buildResource('vip', ['node2'], { group: 'web' }),
+    buildResource('nginx', ['node2'], { group: 'web' }),
   ];
-  const pacemaker = buildPacemaker([...services, resource('mail', ['node3'])]);
+  const pacemaker = buildPacemaker([...services, buildResource('mail', ['node3'])]);
   const failed = (time: number): ClusterEvent => {
     return {
       time,
@@ -28,10 +28,10 @@ describe('the history section', () => {
     node: on,
   });
   const readHistory = (changes: readonly ClusterEvent[]) => {
-    const { configuration, ...state } = buildCluster({ pacemaker, changes });
+    const { configuration, ...state } = buildCluster({ pacemaker, events: changes });
     return readPage({
       ...state,
-      configuration: configuration && { ...configuration, tokenTimeout: 1 },
+      configuration: configuration && { ...configuration, tokenTimeoutSeconds: 1 },
     }).history;
   };
 
@@ -97,7 +97,7 @@ describe('the history section', () => {
       { time: at('03:00:00'), kind: 'membership', joined: [], left: [node(2)] },
     ];
     expect(readHistory(events)).toMatch(/03:00 Quorum lost web down for 40 s/);
-    expect(readPage(buildCluster({ absent: [2], changes: events })).history).toMatch(
+    expect(readPage(buildCluster({ absent: [2], events })).history).toMatch(
       /03:00 Quorum lost node2 is still offline/,
     );
   });
@@ -111,7 +111,7 @@ describe('the history section', () => {
       { time: at('01:00:00'), kind: 'loss', node: node(3), resources: [] },
     ];
     expect(
-      renderPage(buildCluster({ changes })).match(
+      renderPage(buildCluster({ events: changes })).match(
         /<details[^>]* open>.*?<.summary>/,
       )?.[0],
     ).toContain('node3 left unexpectedly');
@@ -128,7 +128,7 @@ describe('the history section', () => {
       { time: at('00:00:00') - 30 * 3_600_000, ...crash, node: node(2) },
     ];
     const findExpanded = (list: readonly ClusterEvent[]) =>
-      renderPage(buildCluster({ changes: list })).match(
+      renderPage(buildCluster({ events: list })).match(
         /<details[^>]* open>.*?<.summary>/,
       )?.[0];
     expect(findExpanded(changes)).toContain('Quorum lost');
@@ -183,7 +183,7 @@ describe('the history section', () => {
 
 test('a lack of shared memory is not described as an outage of Corosync', () => {
   const { history } = readPage(
-    buildCluster({ changes: [{ time: 0, kind: 'down', problem: 'full' }] }),
+    buildCluster({ events: [{ time: 0, kind: 'down', problem: 'full' }] }),
   );
   expect(history).toContain('No shared memory is left to connect to Corosync');
 });

@@ -11,7 +11,7 @@ import {
   renderPage,
 } from '../../../exporter/http/status-page/page.ts';
 import { program } from '../../lab/exporter.ts';
-import { buildCluster, buildPacemaker, resource } from '../../support/states.ts';
+import { buildCluster, buildPacemaker, buildResource } from '../../support/states.ts';
 
 const url = 'http://127.0.0.1:15499/';
 let exporter: ChildProcess;
@@ -55,7 +55,9 @@ const cluster = createServer((_, response) => {
     .end(renderPage(state));
 });
 let state: ClusterState;
-const services = Array.from({ length: 60 }, (_, i) => resource(`app-${i}`, ['node1']));
+const services = Array.from({ length: 60 }, (_, i) =>
+  buildResource(`app-${i}`, ['node1']),
+);
 beforeAll(() => once(cluster.listen(0, '127.0.0.1'), 'listening'));
 afterAll(() => void cluster.close());
 

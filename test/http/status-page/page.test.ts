@@ -9,24 +9,24 @@ import { readState, started, status } from '../../collectors/proxmox/pve.ts';
 import {
   buildCluster,
   buildPacemaker,
-  pacemakerNode,
-  resource,
+  buildPacemakerNode,
+  buildResource,
 } from '../../support/states.ts';
 import { readPage } from './read-page.ts';
 
 const ALL_READY = 'All services can fail over.';
 
 const web = [
-  resource('vip', ['node1'], { group: 'web' }),
-  resource('nginx', ['node1'], { group: 'web' }),
+  buildResource('vip', ['node1'], { group: 'web' }),
+  buildResource('nginx', ['node1'], { group: 'web' }),
 ];
-const db = resource('db', ['node2*', 'node3']);
+const db = buildResource('db', ['node2*', 'node3']);
 const bans = ['node2', 'node3'].map((node) => ({
   id: `cli-ban-vip-on-${node}`,
   resource: 'vip',
   node,
 }));
-const many = Array.from({ length: 60 }, (_, i) => resource(`app-${i}`, ['node1']));
+const many = Array.from({ length: 60 }, (_, i) => buildResource(`app-${i}`, ['node1']));
 
 const reconfigure = (
   state: ClusterState,
@@ -38,7 +38,7 @@ const reconfigure = (
 
 describe('problems', () => {
   test('each one has its summary, check ID, impact, cause and next step', () => {
-    const pacemaker = buildPacemaker([...web, resource('mail', [])], { bans });
+    const pacemaker = buildPacemaker([...web, buildResource('mail', [])], { bans });
     const state = buildCluster({ pacemaker, notReady: { 1: ['vip', 'nginx'] } });
     const problems = listProblems(state);
     expect(problems).toHaveLength(2);
@@ -63,7 +63,7 @@ describe('problems', () => {
 
   test('a long list is collapsed after the first few', () => {
     const failed = many.map(({ id }) =>
-      resource(id, [], { cause: { kind: 'failed', name: id, nodes: ['node1'] } }),
+      buildResource(id, [], { cause: { kind: 'failed', name: id, nodes: ['node1'] } }),
     );
     const state = buildCluster({ pacemaker: buildPacemaker(failed) });
     expect(renderPage(state)).toContain('<summary>53 more</summary>');
@@ -97,7 +97,7 @@ describe('services', () => {
   });
 
   test('a healthy service is running and can fail over', () => {
-    const dlm = resource('dlm', ['node1', 'node2', 'node3']);
+    const dlm = buildResource('dlm', ['node1', 'node2', 'node3']);
     const { title, summary, services } = readPage(
       buildCluster({ pacemaker: buildPacemaker([...web, dlm]) }),
     );
@@ -119,10 +119,10 @@ describe('services', () => {
   });
 
   test('failover is not promised for a node without an exporter', () => {
-    const pacemaker = buildPacemaker([resource('mail', ['remote1']), db]);
+    const pacemaker = buildPacemaker([buildResource('mail', ['remote1']), db]);
     const { summary, services } = readPage({
       ...buildCluster({ pacemaker }),
-      views: { 3: { quorate: true, notReady: [] } },
+      peerReports: { 3: { quorate: true, blockedResources: [] } },
     });
     expect(services).toContain('no exporter reports from remote1');
     expect(services).toContain('no exporter reports from node2');
@@ -131,11 +131,11 @@ describe('services', () => {
 
   test('failover is not promised for a remote node', () => {
     const nodes = [
-      pacemakerNode(1),
-      pacemakerNode(2),
-      pacemakerNode(3, { name: 'remote1', id: undefined }),
+      buildPacemakerNode(1),
+      buildPacemakerNode(2),
+      buildPacemakerNode(3, { name: 'remote1', id: undefined }),
     ];
-    const pacemaker = buildPacemaker([resource('mail', ['remote1'])], { nodes });
+    const pacemaker = buildPacemaker([buildResource('mail', ['remote1'])], { nodes });
     expect(readPage(buildCluster({ pacemaker })).services).toMatch(
       /mail active on remote1, might not fail over .*remote node/,
     );
@@ -143,8 +143,8 @@ describe('services', () => {
 
   test('a service that is down comes first, and a disabled one last', () => {
     const cause = { kind: 'failed', name: 'mail', nodes: ['node1'] } as const;
-    const mail = resource('mail', [], { cause });
-    const old = resource('old', [], { disabled: true });
+    const mail = buildResource('mail', [], { cause });
+    const old = buildResource('old', [], { disabled: true });
     const pacemaker = buildPacemaker([old, ...web, mail], { bans });
     const { title, level, services } = readPage(
       buildCluster({ pacemaker, notReady: { 1: ['vip'] } }),
@@ -157,7 +157,7 @@ describe('services', () => {
     const failures = [
       { resource: 'vip', node: 'node1', count: 1, threshold: 1_000_000 },
     ];
-    const pacemaker = buildPacemaker([resource('vip', [])], { failures });
+    const pacemaker = buildPacemaker([buildResource('vip', [])], { failures });
     const { title, summary } = readPage(buildCluster({ pacemaker }));
     expect(title).toBe('vip is down');
     expect(summary).toContain('Next step: crm_simulate --live-check --show-scores');
@@ -192,10 +192,10 @@ describe('services', () => {
 
   test("a service has Pacemaker's node name if Corosync uses another", () => {
     const nodes = [
-      pacemakerNode(1, { name: 'db1' }),
-      pacemakerNode(2, { name: 'db2' }),
+      buildPacemakerNode(1, { name: 'db1' }),
+      buildPacemakerNode(2, { name: 'db2' }),
     ];
-    const pacemaker = buildPacemaker([resource('vip', ['db1'])], { nodes });
+    const pacemaker = buildPacemaker([buildResource('vip', ['db1'])], { nodes });
     const { services } = readPage(
       buildCluster({
         name: (id) => `192.0.2.${id}`,
@@ -207,8 +207,8 @@ describe('services', () => {
   });
 
   test('without quorum, an active service is not claimed to be running', () => {
-    const stopped = resource('old', [], { disabled: true });
-    const pacemaker = buildPacemaker([resource('mail', []), ...web, stopped]);
+    const stopped = buildResource('old', [], { disabled: true });
+    const pacemaker = buildPacemaker([buildResource('mail', []), ...web, stopped]);
     const { title, services } = readPage(buildCluster({ absent: [2, 3], pacemaker }));
     expect(title).toBe('node1 has no quorum');
     expect(services).toBe(
@@ -223,7 +223,9 @@ describe('services', () => {
   ] as const)(
     'the effect of no-quorum-policy=%s is stated',
     (withoutQuorum, effect) => {
-      const pacemaker = buildPacemaker([resource('vip', ['node1'])], { withoutQuorum });
+      const pacemaker = buildPacemaker([buildResource('vip', ['node1'])], {
+        noQuorumPolicy: withoutQuorum,
+      });
       const { summary, services } = readPage(
         buildCluster({ absent: [2, 3], pacemaker }),
       );
@@ -257,7 +259,7 @@ describe('Pacemaker and fencing', () => {
   });
 
   test('a partition without a Designated Controller is reported', () => {
-    const nodes = [1, 2, 3].map((id) => pacemakerNode(id, { dc: false }));
+    const nodes = [1, 2, 3].map((id) => buildPacemakerNode(id, { dc: false }));
     const { checkIds } = readPage(
       buildCluster({ pacemaker: buildPacemaker([], { nodes }) }),
     );
@@ -266,16 +268,16 @@ describe('Pacemaker and fencing', () => {
 
   test('an unfenced node comes before the services that wait for it', () => {
     const nodes = [
-      pacemakerNode(1),
-      pacemakerNode(2),
-      pacemakerNode(3, { online: false, unclean: true }),
+      buildPacemakerNode(1),
+      buildPacemakerNode(2),
+      buildPacemakerNode(3, { online: false, unclean: true }),
     ];
     const running = buildPacemaker(web, { nodes });
     const { checkIds } = readPage(buildCluster({ absent: [3], pacemaker: running }));
     expect(checkIds[0]).toBe('PacemakerNodeUnclean');
     expect(checkIds).toContain('CorosyncOneVoteFromQuorumLoss');
     const cause = { kind: 'unclean', name: 'node3' } as const;
-    const down = buildPacemaker([resource('vip', [], { cause })], { nodes });
+    const down = buildPacemaker([buildResource('vip', [], { cause })], { nodes });
     const page = readPage(buildCluster({ absent: [3], pacemaker: down }));
     expect(page.checkIds.slice(0, 2)).toEqual([
       'PacemakerNodeUnclean',
@@ -322,7 +324,7 @@ describe('Pacemaker and fencing', () => {
   test('a disabled fence device with unknown targets is reported itself', () => {
     const pacemaker = buildPacemaker([
       ...web,
-      resource('fence-node1', [], disabledDevice),
+      buildResource('fence-node1', [], disabledDevice),
     ]);
     const { title, summary } = readPage(buildCluster({ pacemaker }));
     expect(title).toBe('Fence device fence-node1 is unavailable');
@@ -332,15 +334,18 @@ describe('Pacemaker and fencing', () => {
 
   test('a disabled fence device with a known target is reported through its services', () => {
     const nodes = [
-      pacemakerNode(1, { fencedBy: [['ipmi1']] }),
-      pacemakerNode(2),
-      pacemakerNode(3),
+      buildPacemakerNode(1, { fencedBy: [['ipmi1']] }),
+      buildPacemakerNode(2),
+      buildPacemakerNode(3),
     ];
     const { checkIds, summary } = readPage(
       buildCluster({
-        pacemaker: buildPacemaker([...web, resource('ipmi1', [], disabledDevice)], {
-          nodes,
-        }),
+        pacemaker: buildPacemaker(
+          [...web, buildResource('ipmi1', [], disabledDevice)],
+          {
+            nodes,
+          },
+        ),
         notReady: { 1: ['vip', 'nginx'] },
         cause: { kind: 'disabled', name: 'ipmi1', device: 'ipmi1' },
       }),
@@ -374,7 +379,7 @@ describe('Corosync', () => {
       quorum: undefined,
       votes: undefined,
       links: undefined,
-      views: {},
+      peerReports: {},
     });
     expect(title).toBe('Corosync is running');
     expect(summary).toContain('No quorum provider is configured.');
@@ -383,8 +388,11 @@ describe('Corosync', () => {
 
   test('no spare votes are promised while Corosync cannot write to a disk', () => {
     const state = buildCluster();
-    const views = { ...state.views, 2: { quorate: true, down: {}, canWrite: false } };
-    const { checkIds, summary } = readPage({ ...state, views });
+    const views = {
+      ...state.peerReports,
+      2: { quorate: true, isStateDirWritable: false },
+    };
+    const { checkIds, summary } = readPage({ ...state, peerReports: views });
     expect(checkIds[0]).toBe('CorosyncCannotWrite');
     expect(summary).not.toContain('can lose');
     expect(summary).toContain('Next step: ssh node2 findmnt -T /var/lib/corosync');
@@ -404,7 +412,7 @@ describe('Corosync', () => {
 
   test('a member without a working link is reported until Corosync removes it', () => {
     const state = reconfigure(buildCluster({ pacemaker: buildPacemaker(web) }), {
-      tokenTimeout: 30,
+      tokenTimeoutSeconds: 30,
     });
     const readWithout = (...ids: number[]) =>
       readPage({
@@ -444,11 +452,11 @@ describe('Corosync', () => {
 test('HTML in the names of the cluster, nodes and resources is escaped', () => {
   const name = '<img src=x onerror=alert(1)>';
   const pacemaker = buildPacemaker(
-    [resource(name, [name], { group: `${name}s` }), resource(`${name}2`, [])],
+    [buildResource(name, [name], { group: `${name}s` }), buildResource(`${name}2`, [])],
     {
       nodes: [
-        pacemakerNode(1, { name }),
-        pacemakerNode(2, { name: `${name}2`, unclean: true }),
+        buildPacemakerNode(1, { name }),
+        buildPacemakerNode(2, { name: `${name}2`, unclean: true }),
       ],
     },
   );

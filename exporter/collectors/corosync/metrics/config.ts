@@ -47,7 +47,7 @@ export const configMetrics: readonly MetricDefinition<CorosyncState>[] = [
     name: 'corosync_config_token_timeout_seconds',
     type: 'gauge',
     help: 'Time after which Corosync declares the token lost, in seconds.',
-    read: (state) => getConfirmedConfig(state)?.tokenTimeout,
+    read: (state) => getConfirmedConfig(state)?.tokenTimeoutSeconds,
   },
   {
     name: 'corosync_config_reload_failed',

@@ -21,8 +21,8 @@ const DISPATCH_ERROR_CODES = [
 /** Creates a function that collects the samples of all connections. */
 const readPerConnection =
   (toSamples: (library: ConnectionName, stats: ConnectionStats) => readonly Sample[]) =>
-  ({ services }: CorosyncState): readonly Sample[] =>
-    connectionNames.flatMap((library) => toSamples(library, services[library]));
+  ({ connectionStats }: CorosyncState): readonly Sample[] =>
+    connectionNames.flatMap((library) => toSamples(library, connectionStats[library]));
 
 /** The metrics about the exporter's IPC connections to Corosync. */
 export const connectionMetrics: readonly MetricDefinition<CorosyncState>[] = [

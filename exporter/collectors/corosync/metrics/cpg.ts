@@ -26,17 +26,17 @@ export const cpgMetrics: readonly MetricDefinition<CorosyncState>[] = [
     type: 'counter',
     help: "Number of times that an exporter joined or left the exporters' own CPG group.",
     labelNames: ['reason'],
-    read: ({ peers }) =>
+    read: ({ peerGroupStats }) =>
       Object.entries(CODES_BY_REASON).map(([reason, code]) => [
         { reason },
-        peers && (peers.confchg[code] ?? 0),
+        peerGroupStats && (peerGroupStats.confchg[code] ?? 0),
       ]),
   },
   {
     name: 'corosync_cpg_deliveries_total',
     type: 'counter',
     help: "Number of messages delivered in the exporters' own CPG group.",
-    read: ({ peers }) => peers?.deliveries,
+    read: ({ peerGroupStats }) => peerGroupStats?.deliveries,
   },
 ];
 

@@ -13,7 +13,7 @@ export const daemonMetrics: readonly MetricDefinition<CorosyncState>[] = [
     name: 'corosync_down_seconds',
     type: 'gauge',
     help: 'Seconds since Corosync stopped, or since its last response if it is frozen; 0 while it responds.',
-    read: ({ downFor }) => downFor,
+    read: ({ downSeconds }) => downSeconds,
   },
   {
     name: 'corosync_sync_in_progress',
@@ -25,6 +25,6 @@ export const daemonMetrics: readonly MetricDefinition<CorosyncState>[] = [
     name: 'corosync_state_dir_writable',
     type: 'gauge',
     help: '1 if Corosync can write to its state directory, else 0, in which case it exits at the next membership change.',
-    read: ({ canWrite }) => canWrite,
+    read: ({ isStateDirWritable }) => isStateDirWritable,
   },
 ];

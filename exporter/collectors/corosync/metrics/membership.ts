@@ -14,7 +14,7 @@ export const membershipMetrics: readonly MetricDefinition<CorosyncState>[] = [
     name: 'corosync_quorum_lost_seconds',
     type: 'gauge',
     help: 'Seconds since this node lost quorum; 0 while it has quorum.',
-    read: ({ quorum }) => quorum?.lostFor,
+    read: ({ quorum }) => quorum?.lostSeconds,
   },
   {
     name: 'corosync_quorum_transitions_total',
@@ -60,31 +60,34 @@ export const membershipMetrics: readonly MetricDefinition<CorosyncState>[] = [
     type: 'counter',
     help: "Number of times that the node joined this node's partition.",
     labelNames: ['node_id', 'node'],
-    read: ({ moves }) => moves.map(({ node, joins }) => [nodeLabels(node), joins]),
+    read: ({ membershipStats }) =>
+      membershipStats.map(({ node, joins }) => [nodeLabels(node), joins]),
   },
   {
     name: 'corosync_membership_node_leaves_total',
     type: 'counter',
     help: "Number of times that the node left this node's partition.",
     labelNames: ['node_id', 'node'],
-    read: ({ moves }) => moves.map(({ node, leaves }) => [nodeLabels(node), leaves]),
+    read: ({ membershipStats }) =>
+      membershipStats.map(({ node, leaves }) => [nodeLabels(node), leaves]),
   },
   {
     name: 'corosync_membership_node_losses_total',
     type: 'counter',
     help: 'Number of times that the node left without a clean shutdown of Corosync.',
     labelNames: ['node_id', 'node'],
-    read: ({ moves }) => moves.map(({ node, losses }) => [nodeLabels(node), losses]),
+    read: ({ membershipStats }) =>
+      membershipStats.map(({ node, failures }) => [nodeLabels(node), failures]),
   },
   {
     name: 'corosync_membership_node_last_loss_timestamp_seconds',
     type: 'gauge',
     help: 'Time at which the node last left unexpectedly, in seconds since the Unix epoch.',
     labelNames: ['node_id', 'node'],
-    read: ({ moves }) =>
-      moves.map(({ node, lastLoss }) => [
+    read: ({ membershipStats }) =>
+      membershipStats.map(({ node, lastFailureAt }) => [
         nodeLabels(node),
-        lastLoss && Math.floor(lastLoss / 1000),
+        lastFailureAt && Math.floor(lastFailureAt / 1000),
       ]),
   },
   {
@@ -92,6 +95,10 @@ export const membershipMetrics: readonly MetricDefinition<CorosyncState>[] = [
     type: 'gauge',
     help: 'Seconds since this exporter learned that the node had left unexpectedly.',
     labelNames: ['node_id', 'node'],
-    read: ({ moves }) => moves.map(({ node, lossAge }) => [nodeLabels(node), lossAge]),
+    read: ({ membershipStats }) =>
+      membershipStats.map(({ node, failureAgeSeconds }) => [
+        nodeLabels(node),
+        failureAgeSeconds,
+      ]),
   },
 ];

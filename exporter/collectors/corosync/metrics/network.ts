@@ -22,14 +22,15 @@ export const networkMetrics: readonly MetricDefinition<CorosyncState>[] = [
     type: 'gauge',
     help: 'Average round-trip time of the last 2048 pings on the link, in seconds.',
     labelNames: ['node_id', 'node', 'link'],
-    read: ({ links }) => links?.map((link) => [getLinkLabels(link), link.latency]),
+    read: ({ links }) =>
+      links?.map((link) => [getLinkLabels(link), link.latencySeconds]),
   },
   {
     name: 'corosync_link_downs_total',
     type: 'counter',
     help: 'Number of times that the link went down since Corosync started.',
     labelNames: ['node_id', 'node', 'link'],
-    read: ({ links }) => links?.map((link) => [getLinkLabels(link), link.downs]),
+    read: ({ links }) => links?.map((link) => [getLinkLabels(link), link.downCount]),
   },
   {
     name: 'corosync_ring_faulty',

@@ -51,7 +51,7 @@ export function* findFailedReload(state: CorosyncState): Iterable<Problem> {
 
 /** Finds the nodes whose running configuration differs from the most common one. */
 export function* findDifferingConfigs(state: CorosyncState): Iterable<Problem> {
-  const getHash = ({ id }: Node) => state.views[id]?.hash;
+  const getHash = ({ id }: Node) => state.peerReports[id]?.configHash;
   const nodes = state.configuration?.nodes.filter(getHash) ?? [];
   if (new Set(nodes.map(getHash)).size < 2) return;
   const countEqual = (node: Node) =>
@@ -74,7 +74,7 @@ export function* findDifferingConfigs(state: CorosyncState): Iterable<Problem> {
 /** Finds the nodes on which corosync.conf or the qdevice certificates were not loaded. */
 export function* findUnappliedChanges(state: CorosyncState): Iterable<Problem> {
   for (const node of state.configuration?.nodes ?? []) {
-    const pendingChanges = state.views[node.id]?.unread ?? [];
+    const pendingChanges = state.peerReports[node.id]?.pendingChanges ?? [];
     const labels = { node: node.name };
     const scope = { blocksRebootOf: [node.name], owners: [node.name] };
     const keys = listPendingConfigKeys(pendingChanges);
@@ -106,7 +106,9 @@ function chooseReloadStep(
     return `${show}   # a reload cannot apply this. Undo the change, or stop Corosync on all nodes before you start it again`;
   }
   const differing = findMemberNodes(state).find(
-    ({ id }) => listPendingConfigKeys(state.views[id]?.unread).join() !== keys.join(),
+    ({ id }) =>
+      listPendingConfigKeys(state.peerReports[id]?.pendingChanges).join() !==
+      keys.join(),
   );
   if (differing === undefined)
     return 'corosync-cfgtool -R   # reloads the file on all nodes, so it must be the same everywhere';

@@ -1,4 +1,4 @@
-import { outages } from '../../../model/event.ts';
+import { COROSYNC_OUTAGES } from '../../../model/event.ts';
 import { commandOnNode } from '../../../model/node.ts';
 import { createProblem, type Problem } from '../../../model/problem.ts';
 import { sh } from '../../../util/shell.ts';
@@ -10,9 +10,13 @@ import type { CorosyncState } from '../state.ts';
 export function* findAvailabilityProblems(state: CorosyncState): Iterable<Problem> {
   const labels = { node: getLocalNodeName(state) };
   if (!state.up) {
-    const { why: cause, command, mightBeFine } = outages[state.problem ?? 'stopped'];
+    const {
+      explanation: cause,
+      command,
+      corosyncMayBeHealthy,
+    } = COROSYNC_OUTAGES[state.outage ?? 'stopped'];
     const { inaccessible, unresponsive } = checks.CorosyncDown;
-    const check = mightBeFine ? inaccessible : unresponsive;
+    const check = corosyncMayBeHealthy ? inaccessible : unresponsive;
     yield createProblem(check, labels, { cause, command });
     return;
   }
@@ -24,22 +28,22 @@ export function* findAvailabilityProblems(state: CorosyncState): Iterable<Proble
       command: 'journalctl -u corosync -n 20',
     });
   }
-  if (state.problem !== undefined) {
-    const { why: cause, command } = outages[state.problem];
+  if (state.outage !== undefined) {
+    const { explanation: cause, command } = COROSYNC_OUTAGES[state.outage];
     yield createProblem(checks.CorosyncConnectionFailed, labels, { cause, command });
   }
 }
 
 /** Checks that Corosync can write to its state directory on every node with an exporter. */
 export function* findUnwritableStateDirs({
-  views,
+  peerReports,
   configuration,
   localId,
 }: CorosyncState): Iterable<Problem> {
   if (configuration === undefined) return;
   const { nodes, stateDir } = configuration;
   for (const node of nodes) {
-    if (views[node.id]?.canWrite !== false) continue;
+    if (peerReports[node.id]?.isStateDirWritable !== false) continue;
     const command = sh`findmnt -T ${stateDir} -o TARGET,OPTIONS,USE%`;
     yield createProblem(
       checks.CorosyncCannotWrite,

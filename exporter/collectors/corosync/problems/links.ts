@@ -18,16 +18,17 @@ interface Observation {
  * which names a pair of nodes, a single node, or the link's whole network.
  */
 export function* findDownLinks(state: CorosyncState): Iterable<Problem> {
-  const isAnyLinkDown = Object.values(state.views).some(
-    ({ down = {} }) => Object.keys(down).length > 0,
+  const isAnyLinkDown = Object.values(state.peerReports).some(
+    ({ downLinks = {} }) => Object.keys(downLinks).length > 0,
   );
   if (!isAnyLinkDown) return;
   const degraded = listNodePairLinks(state).filter(
-    (pair) => pair.isInside && pair.down?.length && !isDisconnected(state, pair),
+    (pair) =>
+      pair.isInLocalPartition && pair.downLinks?.length && !isDisconnected(state, pair),
   );
-  const numbers = new Set(degraded.flatMap(({ down = [] }) => down));
+  const numbers = new Set(degraded.flatMap(({ downLinks = [] }) => downLinks));
   for (const link of [...numbers].sort()) {
-    const pairs = degraded.filter(({ down }) => down?.includes(link));
+    const pairs = degraded.filter(({ downLinks }) => downLinks?.includes(link));
     yield* reportDownLink(state, link, pairs);
   }
 }
@@ -35,15 +36,15 @@ export function* findDownLinks(state: CorosyncState): Iterable<Problem> {
 /** A member that no link reaches is reported by `CorosyncNodeUnresponsive` instead. */
 const isDisconnected = (
   state: CorosyncState,
-  { from, to, links }: NodePairLinks,
+  { from, to, linkCount }: NodePairLinks,
 ): boolean =>
-  listReportedLinks(state, { observer: from, target: to }).length >= links ||
-  listReportedLinks(state, { observer: to, target: from }).length >= links;
+  listReportedLinks(state, { observer: from, target: to }).length >= linkCount ||
+  listReportedLinks(state, { observer: to, target: from }).length >= linkCount;
 
 const listReportedLinks = (
-  { views }: CorosyncState,
+  { peerReports }: CorosyncState,
   { observer, target }: Observation,
-): readonly number[] => views[observer.id]?.down?.[target.id] ?? [];
+): readonly number[] => peerReports[observer.id]?.downLinks?.[target.id] ?? [];
 
 function* reportDownLink(
   state: CorosyncState,

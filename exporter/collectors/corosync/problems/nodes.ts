@@ -53,7 +53,7 @@ export function* findOfflineNodes(state: CorosyncState): Iterable<Problem> {
   }
   for (const node of findAbsentNodes(state)) {
     yield createProblem(checks.CorosyncNodeMissing, nodeLabels(node), {
-      cause: wasShutDownCleanly(node.id, state.changes)
+      cause: wasShutDownCleanly(node.id, state.events)
         ? 'Corosync was shut down cleanly there'
         : 'it is in corosync.conf, but is not a member of the cluster',
       command: sh`ping ${node.name}`,
@@ -63,14 +63,18 @@ export function* findOfflineNodes(state: CorosyncState): Iterable<Problem> {
 
 /** Finds nodes that have left unexpectedly within the last hour, even if they are back. */
 export function* findRecentNodeFailures(state: CorosyncState): Iterable<Problem> {
-  const { moves, members = [], views } = state;
+  const { membershipStats, members = [], peerReports } = state;
   // A peer may have seen a clean shutdown before this exporter started. Even with a peer
   // report, the check has a short delay: the exporter of a node that has just rejoined
   // has yet to send its own history.
-  const awaitsPeers = members.length > 1 && Object.keys(views).length < 2;
-  for (const { node, lastLoss = 0, lossAge = HOUR_SECONDS } of moves) {
-    if (lossAge >= HOUR_SECONDS) continue;
-    const time = new Date(lastLoss).toISOString().slice(11, 16);
+  const awaitsPeers = members.length > 1 && Object.keys(peerReports).length < 2;
+  for (const {
+    node,
+    lastFailureAt = 0,
+    failureAgeSeconds = HOUR_SECONDS,
+  } of membershipStats) {
+    if (failureAgeSeconds >= HOUR_SECONDS) continue;
+    const time = new Date(lastFailureAt).toISOString().slice(11, 16);
     const status = members.includes(node.id) ? '. It has rejoined' : '';
     yield createProblem(checks.CorosyncNodeVanished, nodeLabels(node), {
       cause: `a crash, a pause, fencing or a network failure at ${time} UTC${status}`,
@@ -81,8 +85,8 @@ export function* findRecentNodeFailures(state: CorosyncState): Iterable<Problem>
 }
 
 /** The log of the previous boot explains nothing if the node did not reboot. */
-function chooseFailureLog({ changes }: CorosyncState, { id }: Node): string {
-  const failure = changes.filter(isNodeFailure).find(({ node }) => node.id === id);
+function chooseFailureLog({ events }: CorosyncState, { id }: Node): string {
+  const failure = events.filter(isNodeFailure).find(({ node }) => node.id === id);
   return failure && getDepartureKind(failure) === 'isolated'
     ? 'journalctl -u corosync --since=-1h'
     : 'journalctl --boot=-1 --lines=100   # the end of its previous boot, if it has rebooted';
@@ -91,7 +95,7 @@ function chooseFailureLog({ changes }: CorosyncState, { id }: Node): string {
 /** Finds nodes whose identity two machines have used within the last hour. */
 export function* findDuplicateNodes(state: CorosyncState): Iterable<Problem> {
   for (const node of state.configuration?.nodes ?? []) {
-    if (!state.twins.includes(node.id)) continue;
+    if (!state.duplicateNodeIds.includes(node.id)) continue;
     yield createProblem(checks.CorosyncDuplicateNode, nodeLabels(node), {
       cause:
         'a second machine, such as a copy from a backup, has joined with its name and address. Power off one of the two',
@@ -102,7 +106,7 @@ export function* findDuplicateNodes(state: CorosyncState): Iterable<Problem> {
 
 /** Reports the node that holds the reboot lock, if there is one. */
 export function* findRebootLockHolder(state: CorosyncState): Iterable<Problem> {
-  const holder = state.rebooting;
+  const holder = state.rebootLockHolder;
   if (holder === undefined) return;
   yield createProblem(checks.CorosyncRebootLockHeld, nodeLabels(holder), {
     cause: 'may-reboot has approved its reboot, and it has not rebooted yet',

@@ -54,7 +54,7 @@ export function* findQuorumLoss(
 ): Iterable<Problem> {
   if (state.quorum?.quorate !== false) return;
   const all = findAbsentNodes(state);
-  const shutDown = all.filter(({ id }) => wasShutDownCleanly(id, state.changes));
+  const shutDown = all.filter(({ id }) => wasShutDownCleanly(id, state.events));
   const unexplained = all.filter((node) => !shutDown.includes(node));
   const missing = { all, shutDown, unexplained };
   const { evidence, command } = diagnose(state, missing);
@@ -117,7 +117,7 @@ function diagnoseConfigChange(
     keys.filter((key) => CONNECTION_KEYS.has(key));
   const diff = formatConfigDiffCommand(other);
   const restart = 'systemctl restart corosync, which stops the services on this node';
-  const unapplied = select(state.unread);
+  const unapplied = select(state.pendingChanges);
   if (unapplied.length > 0) {
     return {
       evidence: `corosync.conf on this node has unapplied changes to ${formatList(unapplied)}, which the other nodes may already use`,

@@ -19,16 +19,18 @@ const MEMBERSHIP_EVENT_KINDS: ReadonlySet<ClusterEvent['kind']> = new Set([
   'up',
 ]);
 
-const listRecentEvents = ({ changes, time }: CorosyncState): readonly ClusterEvent[] =>
-  changes.filter((event) => time - event.time < RECENT_WINDOW_MS);
+const listRecentEvents = ({ events, time }: CorosyncState): readonly ClusterEvent[] =>
+  events.filter((event) => time - event.time < RECENT_WINDOW_MS);
 
 /** Finds the nodes on which Corosync has recently gone without CPU time for too long. */
 export function* findSchedulingDelays(state: CorosyncState): Iterable<Problem> {
   const { localId, configuration } = state;
   const delays = listRecentEvents(state).filter((event) => event.kind === 'pause');
   if (delays.length === 0 || configuration === undefined) return;
-  const { nodes, tokenTimeout } = configuration;
-  const timeout = tokenTimeout ? `. The token timeout is ${tokenTimeout} s` : '';
+  const { nodes, tokenTimeoutSeconds } = configuration;
+  const timeout = tokenTimeoutSeconds
+    ? `. The token timeout is ${tokenTimeoutSeconds} s`
+    : '';
   for (const node of nodes) {
     const lengths = delays
       .filter(({ from }) => (from?.id ?? localId) === node.id)

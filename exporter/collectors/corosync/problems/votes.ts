@@ -134,9 +134,9 @@ export function* findSplitBrainRisks(
   // A watchdog fences a node only if that node has lost quorum.
   const reliesOnWatchdog = Boolean(watchdog) && services.length > 0;
   if (!fencingDisabled && !reliesOnWatchdog) return;
-  const { votes, changes } = state;
+  const { votes, events } = state;
   const unreachable = findAbsentNodes(state).filter(
-    ({ id }) => !wasShutDownCleanly(id, changes),
+    ({ id }) => !wasShutDownCleanly(id, events),
   );
   const theirVotes = unreachable.reduce((sum, node) => sum + node.votes, 0);
   const canBeQuorate =

@@ -210,16 +210,16 @@ function readClusterOptions(
   { options }: Cib,
 ): Pick<
   PacemakerState,
-  'fencing' | 'watchdogFencing' | 'maintenance' | 'withoutQuorum'
+  'fencingEnabled' | 'watchdogFencing' | 'maintenance' | 'noQuorumPolicy'
 > {
   // Since 3.0.2, Pacemaker prefers the names that start with "fencing".
   const watchdogTimeout =
     options.get('fencing-watchdog-timeout') ?? options.get('stonith-watchdog-timeout');
   return {
-    fencing: isTrue(summary['fencing-enabled'] ?? summary['stonith-enabled']),
+    fencingEnabled: isTrue(summary['fencing-enabled'] ?? summary['stonith-enabled']),
     watchdogFencing: isNonZeroDuration(watchdogTimeout),
     maintenance: isTrue(summary['maintenance-mode']),
-    withoutQuorum: String(summary['no-quorum-policy']),
+    noQuorumPolicy: String(summary['no-quorum-policy']),
   };
 }
 

@@ -18,7 +18,7 @@ export function* findUnavailableFenceDevices(
   state: PacemakerState,
   services: readonly AssessedService[],
 ): Iterable<Problem> {
-  if (!state.fencing || state.maintenance) return;
+  if (!state.fencingEnabled || state.maintenance) return;
   const alreadyReported = new Set(services.map(({ status }) => status.device));
   for (const device of listFenceDevices(state)) {
     if (alreadyReported.has(device.id)) continue;
@@ -40,13 +40,13 @@ export function* findFenceRace(
   { configuration, votes }: CorosyncState,
 ): Iterable<Problem> {
   const [device] = listFenceDevices(state);
-  if (!state.fencing || state.hasFencingDelay || !device) return;
+  if (!state.fencingEnabled || state.hasFencingDelay || !device) return;
   if (configuration?.nodes.length !== 2 || configuration.qdevice) return;
   // With auto_tie_breaker only one node keeps quorum, and the other one does not fence
   // unless Pacemaker ignores quorum.
   const hasTieBreaker =
     votes && hasFlag(votes, VotequorumFlag.VOTEQUORUM_INFO_AUTO_TIE_BREAKER);
-  if (hasTieBreaker && state.withoutQuorum !== 'ignore') return;
+  if (hasTieBreaker && state.noQuorumPolicy !== 'ignore') return;
   yield createProblem(
     checks.PacemakerFenceRace,
     {},

@@ -24,7 +24,7 @@ export function* findMaintenanceProblems(state: PacemakerState): Iterable<Proble
         yield reportUnmanagedResource(resource);
   }
 
-  if (!state.fencing) {
+  if (!state.fencingEnabled) {
     yield createProblem(
       checks.PacemakerFencingDisabled,
       {},

@@ -35,7 +35,7 @@ export function* findRecoveryProblems(
       { cause: 'no node has won the DC election', command: 'crm_mon --one-shot' },
     );
   }
-  const variant = state.fencing ? 'unfenced' : 'unconfirmed';
+  const variant = state.fencingEnabled ? 'unfenced' : 'unconfirmed';
   for (const { name: node } of unclean) {
     const advice = removedNodes.includes(node)
       ? adviseOnRemovedNode(node, state)
@@ -45,7 +45,7 @@ export function* findRecoveryProblems(
 }
 
 function adviseOnRemovedNode(node: string, state: PacemakerState): Advice {
-  if (state.fencing && findNode(state, node)?.unclean)
+  if (state.fencingEnabled && findNode(state, node)?.unclean)
     return advise(createRemovedNodeCause(node));
   return {
     cause: `${node} is in the CIB, but no longer in corosync.conf, so it cannot rejoin`,
@@ -54,7 +54,7 @@ function adviseOnRemovedNode(node: string, state: PacemakerState): Advice {
 }
 
 function adviseOnUncleanNode(node: string, state: PacemakerState): Advice {
-  if (!state.fencing) {
+  if (!state.fencingEnabled) {
     return {
       cause: `Pacemaker is waiting for ${node} to join and report its resources`,
       command: 'crm_mon --one-shot',

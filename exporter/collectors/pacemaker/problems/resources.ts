@@ -149,7 +149,7 @@ function reportDegradedClone(
 /** Reports the resources without a recurring monitor, whose crash not even crm_mon shows. */
 export function* findMissingMonitors(state: PacemakerState): Iterable<Problem> {
   // The first monitor runs a moment after the start.
-  if (state.settling) return;
+  if (state.isSimulationPending) return;
   for (const resource of state.resources) {
     if (!resource.lacksMonitor || isFenceDevice(resource)) continue;
     const roles = resource.promotable ? ' for each role' : '';
