@@ -214,7 +214,7 @@ function writeComparison(
     'All threads, including garbage collection and the work between scrapes. A scrape after a pause of 15 seconds costs more, because the CPU caches are cold.',
     tabulate('exporterMsPerScrape', 2),
     '## Helper: CPU time per 15 seconds (ms)',
-    'pacemaker-status, its crm_mon and the commands that it runs. Their cost does not depend on scrapes. A run covers only a few of their liveness checks, and commands are counted in steps of 10 ms, so these numbers are rough. The prediction that is repeated every ten minutes is not included.',
+    'pacemaker-status, its crm_mon and the commands that it runs. Their cost does not depend on scrapes. A run covers only a few of their liveness checks, and commands are counted in steps of 10 ms, so these numbers are rough. A single query or prediction dominates the run in which it happens.',
     tabulate('helperMsPer15Seconds', 1),
     '## Series per scrape',
     tabulate('series', 0),

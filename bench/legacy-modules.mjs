@@ -7,8 +7,11 @@ export async function loadLegacyModules(load) {
   const { createApp } = await load('web/app.js');
   const { answersIn } = await load('pacemaker/answers.js');
   const { Pacemaker } = await load('pacemaker/pacemaker.js');
+  const { createDemo, nodeKeys, setLink } = await load('demo/demo.js');
   return {
-    ...(await load('demo/demo.js')),
+    createDemoCorosync: createDemo,
+    buildNodeKeys: nodeKeys,
+    setLink,
     ...(await load('web/server.js')),
     createPacemakerReader: (directory) => new Pacemaker(answersIn(directory)),
     createMonitor: (corosync, sources) =>

@@ -53,15 +53,15 @@ function createExporterApp() {
 }
 
 function simulateCorosync() {
-  const { createDemo, nodeKeys, setLink } = modules;
-  const corosync = createDemo();
+  const { createDemoCorosync, buildNodeKeys, setLink } = modules;
+  const corosync = createDemoCorosync();
   // The demo has five nodes.
   for (const id of [4, 5])
-    for (const key of Object.keys(nodeKeys(id)))
+    for (const key of Object.keys(buildNodeKeys(id)))
       corosync.configure({ [key]: undefined });
   corosync.groups.set('corosync-exporter', new Map(nodeIds.map((id) => [id, 1])));
   for (const id of nodeIds.slice(1)) {
-    corosync.configure(nodeKeys(id));
+    corosync.configure(buildNodeKeys(id));
     for (const link of [0, 1]) setLink(corosync, id, link, true);
     // The peers repeat their reports, which would otherwise expire.
     const report = JSON.stringify({ quorate: true, down: {}, notReady: [] });
