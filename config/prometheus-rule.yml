@@ -36,11 +36,10 @@ spec:
               {{- with query (printf "corosync_health_check_info{check='CorosyncNodeWithoutQuorum', cluster=%q}" $labels.cluster) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ end }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncquorumlost
 
-        # Another partition is quorate. When quorum returns, Prometheus scrapes the nodes one after the other, so
-        # the condition must hold for two evaluations.
+        # Another partition has been quorate for 90 seconds.
         - alert: CorosyncNodeWithoutQuorum
           expr: |-
             max without (check, state) (
@@ -50,8 +49,11 @@ spec:
                   unless on (cluster, instance) corosync_exporter_collector_success{collector="corosync"} == 1
               ) unless on (cluster, instance) up{job="corosync"} == 0
             )
-            and on (cluster) (corosync_quorum_quorate == 1 unless on (cluster, instance) up{job="corosync"} == 0)
-          for: 15s
+            and on (cluster) (
+              min_over_time(corosync_quorum_quorate[90s]) == 1
+              unless on (cluster, instance) min_over_time(corosync_up[90s]) == 0
+              unless on (cluster, instance) min_over_time(up{job="corosync"}[90s]) == 0
+            )
           labels:
             severity: critical
             component: corosync
@@ -65,7 +67,7 @@ spec:
               {{- with query (printf "corosync_health_check_info{check='CorosyncNodeWithoutQuorum', cluster=%q, instance=%q}" $labels.cluster $labels.instance) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ end }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncnodewithoutquorum
 
         # After a restart, Prometheus may not know all nodes, and then "up" is old too. So values count for two
@@ -129,7 +131,7 @@ spec:
               {{- with query (printf "corosync_health_check_info{check='PacemakerCloneDegraded', cluster=%q, resource=%q, node=%q}" $labels.cluster $labels.resource $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ end }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#pacemakerclonedegraded
 
         - alert: PacemakerCloneNotInterleaved
@@ -144,7 +146,7 @@ spec:
               {{- with query (printf "corosync_health_check_info{check='PacemakerCloneNotInterleaved', cluster=%q, resource=%q}" $labels.cluster $labels.resource) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ end }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#pacemakerclonenotinterleaved
 
         - alert: PacemakerDown
@@ -159,7 +161,7 @@ spec:
               {{- with query (printf "corosync_health_check_info{check='PacemakerDown', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ end }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#pacemakerdown
 
         - alert: PacemakerFailoverNotReady
@@ -174,7 +176,7 @@ spec:
               {{- with query (printf "corosync_health_check_info{check='PacemakerFailoverNotReady', cluster=%q, resource=%q, node=%q}" $labels.cluster $labels.resource $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ end }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#pacemakerfailovernotready
 
         - alert: PacemakerFailoverUnknown
@@ -189,7 +191,7 @@ spec:
               {{- with query (printf "corosync_health_check_info{check='PacemakerFailoverUnknown', cluster=%q, resource=%q}" $labels.cluster $labels.resource) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ end }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#pacemakerfailoverunknown
 
         - alert: PacemakerFenceDeviceUnavailable
@@ -204,7 +206,7 @@ spec:
               {{- with query (printf "corosync_health_check_info{check='PacemakerFenceDeviceUnavailable', cluster=%q, resource=%q}" $labels.cluster $labels.resource) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ end }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#pacemakerfencedeviceunavailable
 
         - alert: PacemakerFenceRace
@@ -219,7 +221,7 @@ spec:
               {{- with query (printf "corosync_health_check_info{check='PacemakerFenceRace', cluster=%q}" $labels.cluster) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ end }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#pacemakerfencerace
 
         - alert: PacemakerFencingDisabled
@@ -234,7 +236,7 @@ spec:
               {{- with query (printf "corosync_health_check_info{check='PacemakerFencingDisabled', cluster=%q}" $labels.cluster) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ end }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#pacemakerfencingdisabled
 
         - alert: PacemakerMonitorMissing
@@ -249,7 +251,7 @@ spec:
               {{- with query (printf "corosync_health_check_info{check='PacemakerMonitorMissing', cluster=%q, resource=%q}" $labels.cluster $labels.resource) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ end }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#pacemakermonitormissing
 
         - alert: PacemakerNoDc
@@ -264,7 +266,7 @@ spec:
               {{- with query (printf "corosync_health_check_info{check='PacemakerNoDc', cluster=%q}" $labels.cluster) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ end }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#pacemakernodc
 
         - alert: PacemakerNodeShuttingDown
@@ -279,7 +281,7 @@ spec:
               {{- with query (printf "corosync_health_check_info{check='PacemakerNodeShuttingDown', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ end }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#pacemakernodeshuttingdown
 
         - alert: PacemakerNodeUnclean
@@ -294,7 +296,7 @@ spec:
               {{- with query (printf "corosync_health_check_info{check='PacemakerNodeUnclean', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ end }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#pacemakernodeunclean
 
         - alert: PacemakerRebootWouldDuplicateResource
@@ -309,7 +311,7 @@ spec:
               {{- with query (printf "corosync_health_check_info{check='PacemakerRebootWouldDuplicateResource', cluster=%q, resource=%q, node=%q}" $labels.cluster $labels.resource $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ end }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#pacemakerrebootwouldduplicateresource
 
         - alert: PacemakerRebootWouldStopResource
@@ -324,7 +326,7 @@ spec:
               {{- with query (printf "corosync_health_check_info{check='PacemakerRebootWouldStopResource', cluster=%q, resource=%q, node=%q}" $labels.cluster $labels.resource $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ end }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#pacemakerrebootwouldstopresource
 
         - alert: PacemakerResourceDown
@@ -339,7 +341,7 @@ spec:
               {{- with query (printf "corosync_health_check_info{check='PacemakerResourceDown', cluster=%q, resource=%q}" $labels.cluster $labels.resource) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ end }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#pacemakerresourcedown
 
         - alert: PacemakerResourceDuplicate
@@ -354,7 +356,7 @@ spec:
               {{- with query (printf "corosync_health_check_info{check='PacemakerResourceDuplicate', cluster=%q, resource=%q}" $labels.cluster $labels.resource) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ end }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#pacemakerresourceduplicate
 
         - alert: PacemakerResourceFailing
@@ -365,11 +367,11 @@ spec:
           annotations:
             summary: '{{ $labels.cluster }}: {{ $labels.resource }} keeps failing on {{ $labels.node }}'
             description: |-
-              Each failure interrupts it. At migration-threshold, Pacemaker bans it from {{ $labels.node }}.
+              Each failure interrupts {{ $labels.resource }}. If it has a migration-threshold, Pacemaker then moves it off {{ $labels.node }}.
               {{- with query (printf "corosync_health_check_info{check='PacemakerResourceFailing', cluster=%q, resource=%q, node=%q}" $labels.cluster $labels.resource $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ end }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#pacemakerresourcefailing
 
         - alert: PacemakerResourceStarting
@@ -384,7 +386,7 @@ spec:
               {{- with query (printf "corosync_health_check_info{check='PacemakerResourceStarting', cluster=%q, resource=%q}" $labels.cluster $labels.resource) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ end }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#pacemakerresourcestarting
 
         - alert: PacemakerSbdCannotFence
@@ -399,7 +401,7 @@ spec:
               {{- with query (printf "corosync_health_check_info{check='PacemakerSbdCannotFence', cluster=%q, instance=%q, device=%q, node=%q}" $labels.cluster $labels.instance $labels.device $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ end }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#pacemakersbdcannotfence
 
         - alert: PacemakerSbdDeviceDown
@@ -414,7 +416,7 @@ spec:
               {{- with query (printf "corosync_health_check_info{check='PacemakerSbdDeviceDown', cluster=%q, instance=%q, device=%q, node=%q}" $labels.cluster $labels.instance $labels.device $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ end }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#pacemakersbddevicedown
 
         - alert: PacemakerSbdDown
@@ -429,7 +431,7 @@ spec:
               {{- with query (printf "corosync_health_check_info{check='PacemakerSbdDown', cluster=%q, node=%q, node_id=%q, group=%q}" $labels.cluster $labels.node $labels.node_id $labels.group) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ end }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#pacemakersbddown
 
         - alert: PacemakerSbdMissing
@@ -444,7 +446,7 @@ spec:
               {{- with query (printf "corosync_health_check_info{check='PacemakerSbdMissing', cluster=%q, node=%q, node_id=%q, group=%q}" $labels.cluster $labels.node $labels.node_id $labels.group) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ end }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#pacemakersbdmissing
 
         - alert: PacemakerStaleNode
@@ -459,7 +461,7 @@ spec:
               {{- with query (printf "corosync_health_check_info{check='PacemakerStaleNode', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ end }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#pacemakerstalenode
 
         - alert: PacemakerUnattended
@@ -474,7 +476,7 @@ spec:
               {{- with query (printf "corosync_health_check_info{check='PacemakerUnattended', cluster=%q, node=%q, resource=%q}" $labels.cluster $labels.node $labels.resource) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ end }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#pacemakerunattended
     - name: corosync-checks-proxmox
       rules:
@@ -490,7 +492,7 @@ spec:
               {{- with query (printf "corosync_health_check_info{check='ProxmoxClusterFilesystemStale', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ end }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#proxmoxclusterfilesystemstale
 
         - alert: ProxmoxFailoverNotReady
@@ -505,7 +507,7 @@ spec:
               {{- with query (printf "corosync_health_check_info{check='ProxmoxFailoverNotReady', cluster=%q, guest=%q, node=%q}" $labels.cluster $labels.guest $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ end }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#proxmoxfailovernotready
 
         - alert: ProxmoxFailoverUnknown
@@ -520,7 +522,7 @@ spec:
               {{- with query (printf "corosync_health_check_info{check='ProxmoxFailoverUnknown', cluster=%q, guest=%q}" $labels.cluster $labels.guest) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ end }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#proxmoxfailoverunknown
 
         - alert: ProxmoxGuestDown
@@ -535,7 +537,7 @@ spec:
               {{- with query (printf "corosync_health_check_info{check='ProxmoxGuestDown', cluster=%q, guest=%q}" $labels.cluster $labels.guest) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ end }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#proxmoxguestdown
 
         - alert: ProxmoxGuestLocked
@@ -550,7 +552,7 @@ spec:
               {{- with query (printf "corosync_health_check_info{check='ProxmoxGuestLocked', cluster=%q, guest=%q, node=%q}" $labels.cluster $labels.guest $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ end }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#proxmoxguestlocked
 
         - alert: ProxmoxGuestQueued
@@ -565,7 +567,7 @@ spec:
               {{- with query (printf "corosync_health_check_info{check='ProxmoxGuestQueued', cluster=%q, guest=%q}" $labels.cluster $labels.guest) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ end }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#proxmoxguestqueued
 
         - alert: ProxmoxGuestsOutsideHa
@@ -580,7 +582,7 @@ spec:
               {{- with query (printf "corosync_health_check_info{check='ProxmoxGuestsOutsideHa', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ end }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#proxmoxguestsoutsideha
 
         - alert: ProxmoxHaDown
@@ -595,7 +597,7 @@ spec:
               {{- with query (printf "corosync_health_check_info{check='ProxmoxHaDown', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ end }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#proxmoxhadown
 
         - alert: ProxmoxMaintenance
@@ -610,7 +612,7 @@ spec:
               {{- with query (printf "corosync_health_check_info{check='ProxmoxMaintenance', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ end }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#proxmoxmaintenance
 
         - alert: ProxmoxNodeShuttingDown
@@ -625,7 +627,7 @@ spec:
               {{- with query (printf "corosync_health_check_info{check='ProxmoxNodeShuttingDown', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ end }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#proxmoxnodeshuttingdown
 
         - alert: ProxmoxNoQuorumMargin
@@ -640,7 +642,7 @@ spec:
               {{- with query (printf "corosync_health_check_info{check='ProxmoxNoQuorumMargin', cluster=%q}" $labels.cluster) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ end }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#proxmoxnoquorummargin
 
         - alert: ProxmoxQdeviceInCluster
@@ -655,7 +657,7 @@ spec:
               {{- with query (printf "corosync_health_check_info{check='ProxmoxQdeviceInCluster', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ end }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#proxmoxqdeviceincluster
     - name: corosync-checks-drbd
       rules:
@@ -671,7 +673,7 @@ spec:
               {{- with query (printf "corosync_health_check_info{check='DrbdBlocked', cluster=%q, resource=%q}" $labels.cluster $labels.resource) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ end }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#drbdblocked
 
         - alert: DrbdCannotPromote
@@ -686,7 +688,7 @@ spec:
               {{- with query (printf "corosync_health_check_info{check='DrbdCannotPromote', cluster=%q, resource=%q, node=%q}" $labels.cluster $labels.resource $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ end }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#drbdcannotpromote
 
         - alert: DrbdCannotStart
@@ -701,7 +703,7 @@ spec:
               {{- with query (printf "corosync_health_check_info{check='DrbdCannotStart', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ end }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#drbdcannotstart
 
         - alert: DrbdCopyOld
@@ -716,7 +718,7 @@ spec:
               {{- with query (printf "corosync_health_check_info{check='DrbdCopyOld', cluster=%q, resource=%q, volume=%q, node=%q}" $labels.cluster $labels.resource $labels.volume $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ end }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#drbdcopyold
 
         - alert: DrbdDown
@@ -731,7 +733,7 @@ spec:
               {{- with query (printf "corosync_health_check_info{check='DrbdDown', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ end }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#drbddown
 
         - alert: DrbdKernelModuleMissing
@@ -746,7 +748,7 @@ spec:
               {{- with query (printf "corosync_health_check_info{check='DrbdKernelModuleMissing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ end }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#drbdkernelmodulemissing
 
         - alert: DrbdNoCompleteCopy
@@ -761,7 +763,7 @@ spec:
               {{- with query (printf "corosync_health_check_info{check='DrbdNoCompleteCopy', cluster=%q, resource=%q, volume=%q}" $labels.cluster $labels.resource $labels.volume) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ end }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#drbdnocompletecopy
 
         - alert: DrbdQuorumAtRisk
@@ -776,7 +778,7 @@ spec:
               {{- with query (printf "corosync_health_check_info{check='DrbdQuorumAtRisk', cluster=%q, resource=%q}" $labels.cluster $labels.resource) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ end }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#drbdquorumatrisk
 
         - alert: DrbdReplicaMismatch
@@ -791,7 +793,7 @@ spec:
               {{- with query (printf "corosync_health_check_info{check='DrbdReplicaMismatch', cluster=%q, resource=%q, volume=%q, node=%q}" $labels.cluster $labels.resource $labels.volume $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ end }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#drbdreplicamismatch
 
         - alert: DrbdSingleReplica
@@ -806,7 +808,7 @@ spec:
               {{- with query (printf "corosync_health_check_info{check='DrbdSingleReplica', cluster=%q, resource=%q, node=%q}" $labels.cluster $labels.resource $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ end }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#drbdsinglereplica
     - name: corosync-checks-corosync
       rules:
@@ -822,7 +824,7 @@ spec:
               {{- with query (printf "corosync_health_check_info{check='CorosyncCannotWrite', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ end }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosynccannotwrite
 
         - alert: CorosyncConfigDiffers
@@ -837,7 +839,7 @@ spec:
               {{- with query (printf "corosync_health_check_info{check='CorosyncConfigDiffers', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ end }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncconfigdiffers
 
         - alert: CorosyncConfigNotLoaded
@@ -852,7 +854,7 @@ spec:
               {{- with query (printf "corosync_health_check_info{check='CorosyncConfigNotLoaded', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ end }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncconfignotloaded
 
         - alert: CorosyncConfigReloadFailed
@@ -867,7 +869,7 @@ spec:
               {{- with query (printf "corosync_health_check_info{check='CorosyncConfigReloadFailed', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ end }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncconfigreloadfailed
 
         - alert: CorosyncConnectionFailed
@@ -882,7 +884,7 @@ spec:
               {{- with query (printf "corosync_health_check_info{check='CorosyncConnectionFailed', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ end }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncconnectionfailed
 
         - alert: CorosyncCpgGroupIncomplete
@@ -897,7 +899,7 @@ spec:
               {{- with query (printf "corosync_health_check_info{check='CorosyncCpgGroupIncomplete', cluster=%q, node=%q, node_id=%q, group=%q}" $labels.cluster $labels.node $labels.node_id $labels.group) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ end }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosynccpggroupincomplete
 
         - alert: CorosyncDown
@@ -912,7 +914,7 @@ spec:
               {{- with query (printf "corosync_health_check_info{check='CorosyncDown', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ end }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncdown
 
         - alert: CorosyncDuplicateNode
@@ -927,7 +929,7 @@ spec:
               {{- with query (printf "corosync_health_check_info{check='CorosyncDuplicateNode', cluster=%q, node=%q, node_id=%q}" $labels.cluster $labels.node $labels.node_id) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ end }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncduplicatenode
 
         - alert: CorosyncExpectedVotesTooLow
@@ -942,7 +944,7 @@ spec:
               {{- with query (printf "corosync_health_check_info{check='CorosyncExpectedVotesTooLow', cluster=%q}" $labels.cluster) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ end }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncexpectedvotestoolow
 
         - alert: CorosyncLinkDown
@@ -957,7 +959,7 @@ spec:
               {{- with query (printf "corosync_health_check_info{check='CorosyncLinkDown', cluster=%q, instance=%q, link=%q, node=%q, node_id=%q, peer=%q}" $labels.cluster $labels.instance $labels.link $labels.node $labels.node_id $labels.peer) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ end }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosynclinkdown
 
         - alert: CorosyncMembershipUnknown
@@ -972,7 +974,7 @@ spec:
               {{- with query (printf "corosync_health_check_info{check='CorosyncMembershipUnknown', cluster=%q}" $labels.cluster) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ end }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncmembershipunknown
 
         - alert: CorosyncNetworkTrouble
@@ -987,7 +989,7 @@ spec:
               {{- with query (printf "corosync_health_check_info{check='CorosyncNetworkTrouble', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ end }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncnetworktrouble
 
         - alert: CorosyncNodeMissing
@@ -1002,7 +1004,7 @@ spec:
               {{- with query (printf "corosync_health_check_info{check='CorosyncNodeMissing', cluster=%q, node=%q, node_id=%q}" $labels.cluster $labels.node $labels.node_id) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ end }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncnodemissing
 
         - alert: CorosyncNodeNotConfigured
@@ -1017,7 +1019,7 @@ spec:
               {{- with query (printf "corosync_health_check_info{check='CorosyncNodeNotConfigured', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ end }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncnodenotconfigured
 
         - alert: CorosyncNodeUnresponsive
@@ -1032,7 +1034,7 @@ spec:
               {{- with query (printf "corosync_health_check_info{check='CorosyncNodeUnresponsive', cluster=%q, node=%q, node_id=%q}" $labels.cluster $labels.node $labels.node_id) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ end }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncnodeunresponsive
 
         - alert: CorosyncNodeVanished
@@ -1047,7 +1049,7 @@ spec:
               {{- with query (printf "corosync_health_check_info{check='CorosyncNodeVanished', cluster=%q, node=%q, node_id=%q}" $labels.cluster $labels.node $labels.node_id) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ end }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncnodevanished
 
         - alert: CorosyncOneVoteFromQuorumLoss
@@ -1062,7 +1064,7 @@ spec:
               {{- with query (printf "corosync_health_check_info{check='CorosyncOneVoteFromQuorumLoss', cluster=%q, node=%q, node_id=%q}" $labels.cluster $labels.node $labels.node_id) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ end }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosynconevotefromquorumloss
 
         - alert: CorosyncQdeviceCertificatesNotLoaded
@@ -1077,7 +1079,7 @@ spec:
               {{- with query (printf "corosync_health_check_info{check='CorosyncQdeviceCertificatesNotLoaded', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ end }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncqdevicecertificatesnotloaded
 
         - alert: CorosyncQdeviceNotVoting
@@ -1092,7 +1094,7 @@ spec:
               {{- with query (printf "corosync_health_check_info{check='CorosyncQdeviceNotVoting', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ end }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncqdevicenotvoting
 
         - alert: CorosyncQuorumMarginUnknown
@@ -1107,7 +1109,7 @@ spec:
               {{- with query (printf "corosync_health_check_info{check='CorosyncQuorumMarginUnknown', cluster=%q, node=%q, node_id=%q}" $labels.cluster $labels.node $labels.node_id) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ end }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncquorummarginunknown
 
         - alert: CorosyncRebootLockHeld
@@ -1122,7 +1124,7 @@ spec:
               {{- with query (printf "corosync_health_check_info{check='CorosyncRebootLockHeld', cluster=%q, node=%q, node_id=%q}" $labels.cluster $labels.node $labels.node_id) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ end }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncrebootlockheld
 
         - alert: CorosyncRingFaulty
@@ -1137,7 +1139,7 @@ spec:
               {{- with query (printf "corosync_health_check_info{check='CorosyncRingFaulty', cluster=%q, instance=%q, ring=%q}" $labels.cluster $labels.instance $labels.ring) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ end }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncringfaulty
 
         - alert: CorosyncSplitBrainRisk
@@ -1152,7 +1154,7 @@ spec:
               {{- with query (printf "corosync_health_check_info{check='CorosyncSplitBrainRisk', cluster=%q, node=%q, node_id=%q}" $labels.cluster $labels.node $labels.node_id) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ end }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncsplitbrainrisk
 
         - alert: CorosyncStarved
@@ -1167,7 +1169,7 @@ spec:
               {{- with query (printf "corosync_health_check_info{check='CorosyncStarved', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ end }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncstarved
 
         - alert: CorosyncSyncStuck
@@ -1182,7 +1184,7 @@ spec:
               {{- with query (printf "corosync_health_check_info{check='CorosyncSyncStuck', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ end }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncsyncstuck
     - name: corosync-checks-exporter
       rules:
@@ -1198,7 +1200,7 @@ spec:
               {{- with query (printf "corosync_health_check_info{check='CorosyncExporterCollectorFailed', cluster=%q, instance=%q, collector=%q, node=%q}" $labels.cluster $labels.instance $labels.collector $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ end }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncexportercollectorfailed
 
         - alert: CorosyncExporterEmptySelection
@@ -1213,7 +1215,7 @@ spec:
               {{- with query (printf "corosync_health_check_info{check='CorosyncExporterEmptySelection', cluster=%q, setting=%q}" $labels.cluster $labels.setting) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ end }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncexporteremptyselection
 
         - alert: CorosyncExporterHelperMissing
@@ -1228,7 +1230,7 @@ spec:
               {{- with query (printf "corosync_health_check_info{check='CorosyncExporterHelperMissing', cluster=%q, software=%q, node=%q}" $labels.cluster $labels.software $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ end }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncexporterhelpermissing
 
         - alert: CorosyncExporterHelperOutdated
@@ -1243,7 +1245,7 @@ spec:
               {{- with query (printf "corosync_health_check_info{check='CorosyncExporterHelperOutdated', cluster=%q, helper=%q, node=%q}" $labels.cluster $labels.helper $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ end }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncexporterhelperoutdated
 
         - alert: CorosyncExporterUnusedOverride
@@ -1258,7 +1260,7 @@ spec:
               {{- with query (printf "corosync_health_check_info{check='CorosyncExporterUnusedOverride', cluster=%q, setting=%q}" $labels.cluster $labels.setting) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ end }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncexporterunusedoverride
     - name: corosync-fallback
       rules:

@@ -44,16 +44,18 @@ export class AlertTracker {
         failing.set(key, this.#recordFailure(key, problem, now));
     }
     const alerts = Array.from(failing.values(), (timer) => toAlert(timer, now, false));
-    const failingKeys = new Set(problems.map(getProblemKey));
+    let failingKeys: ReadonlySet<string> | undefined;
     for (const [key, timer] of this.#timers) {
       if (failing.has(key) || timer.isResolved) continue;
+      // A problem that still fails, under another delay, has a new timer.
+      failingKeys ??= new Set(problems.map(getProblemKey));
       const isHeld =
         !failingKeys.has(getProblemKey(timer.problem)) && isUnknown(timer.problem);
-      this.#timers.set(
-        key,
-        isHeld ? { ...timer, lastActiveAt: now } : { ...timer, isResolved: true },
-      );
-      if (isHeld) alerts.push(toAlert(timer, now, true));
+      if (isHeld) {
+        this.#timers.set(key, { ...timer, lastActiveAt: now });
+        alerts.push(toAlert(timer, now, true));
+      } else if (timer.problem.check.ignoresFlapping) this.#timers.delete(key);
+      else this.#timers.set(key, { ...timer, isResolved: true });
     }
     this.#store?.save(() =>
       Array.from(this.#timers.values(), ({ problem, firstFailedAt }) => ({

@@ -1,7 +1,7 @@
 import { getReadingValue } from '../collectors/corosync/daemon.ts';
 import { applyReplicaState } from '../collectors/drbd/service-data.ts';
 import { collectors } from '../collectors/index.ts';
-import type { ResourceManager } from '../model/service.ts';
+import type { ResourceManager, Service } from '../model/service.ts';
 import type { ClusterState } from './state.ts';
 
 /**
@@ -24,7 +24,8 @@ export function describeResourceManagers(
     (collector) =>
       attempt(collector.name, () => collector.describeServices?.(state)) ?? [],
   );
-  const services = managers.flatMap((manager) => manager.services);
+  // concat() copies a large list much faster than flatMap().
+  const services = ([] as Service[]).concat(...managers.map((each) => each.services));
   const drbd = getReadingValue(state.drbd);
   const withReplicas =
     drbd &&

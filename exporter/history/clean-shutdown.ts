@@ -56,8 +56,8 @@ export class CleanShutdownDetector implements RingListener {
     const lastCount = this.#history.currentMembership?.shutdownCount;
     const shutdownCount = (result === TIMED_OUT ? lastCount : result) ?? 0;
     for (const ring of rings) {
-      const left = this.#classifyDepartures(ring, shutdownCount);
-      this.#history.recordMembership({ ...ring, shutdownCount, departures: left });
+      const departures = this.#classifyDepartures(ring, shutdownCount);
+      this.#history.recordMembership({ ...ring, shutdownCount, departures });
     }
   }
 

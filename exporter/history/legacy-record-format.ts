@@ -5,7 +5,7 @@ import {
   isSharedMembershipRecord,
   type SharedMembershipRecord,
 } from '../model/legacy-history-sync.ts';
-import type { MembershipRecord } from './membership-record.ts';
+import type { DepartureReport, MembershipRecord } from './membership-record.ts';
 
 /** A membership record as it is stored: the keys that are sent, and two that are not. */
 export interface SerializedRecord extends SharedMembershipRecord {
@@ -55,10 +55,13 @@ export function parseRecord(value: unknown): MembershipRecord | undefined {
     startMissed: value.late,
     corosyncRestarted: value.restarted,
     exitedForShutdown: value.ended,
-    departures: mapValues(value.left, (departure) => ({
-      goodbye: departure.goodbye,
-      services: departure.services,
-    })),
+    departures: mapValues(
+      value.left,
+      (departure): DepartureReport => ({
+        shutdownSignal: departure.goodbye,
+        services: departure.services,
+      }),
+    ),
     services: value.services,
     pressure: value.pressure,
     startUptimeSeconds: value.uptime,

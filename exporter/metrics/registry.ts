@@ -8,7 +8,7 @@ const LARGE_TEXT_LENGTH = 16_384;
 export type MetricDescriptor = Omit<MetricDefinition<never>, 'read'>;
 
 interface RenderedMetric {
-  readonly samples: readonly Sample[];
+  samples: readonly Sample[];
   readonly text: string | Buffer;
 }
 
@@ -29,8 +29,7 @@ export class MetricRegistry {
     if (last === undefined || !areSamplesEqual(last.samples, samples))
       return this.#format(descriptor, samples);
     // The next comparison is immediate if the collector returns this array again.
-    if (last.samples !== samples)
-      this.#rendered.set(descriptor.name, { samples, text: last.text });
+    last.samples = samples;
     return last.text;
   }
 
@@ -72,5 +71,18 @@ function setValue(metric: Gauge | Counter, labels: Sample[0], value: number): vo
 
 function areSamplesEqual(a: readonly Sample[], b: readonly Sample[]): boolean {
   if (a === b) return true;
-  return a.length === b.length && JSON.stringify(a) === JSON.stringify(b);
+  if (a.length !== b.length) return false;
+  // This runs for every series in every scrape, so it allocates nothing.
+  for (let i = 0; i < a.length; i += 1) {
+    const left = a[i];
+    const right = b[i];
+    if (!left || !right || left[1] !== right[1]) return false;
+    if (!hasLabels(left[0], right[0]) || !hasLabels(right[0], left[0])) return false;
+  }
+  return true;
+}
+
+function hasLabels(labels: Sample[0], expected: Sample[0]): boolean {
+  for (const name in expected) if (labels[name] !== expected[name]) return false;
+  return true;
 }

@@ -27,6 +27,11 @@ export interface CheckDefinition<Label extends string = string> {
   readonly statusSeverity?: Severity;
   /** How long the check must fail before it fires. Omitted with severity `info`. */
   readonly forSeconds?: number;
+  /**
+   * The timer restarts whenever the check passes. This is for a check that also fails briefly
+   * during other faults, whose repetitions must not add up.
+   */
+  readonly ignoresFlapping?: boolean;
   /** Replaces `forSeconds` while a check with `isPlannedWork` is failing. */
   readonly forSecondsDuringPlannedWork?: number;
   /** The check reports that a node is out of service, usually on purpose. */

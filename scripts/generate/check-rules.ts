@@ -64,7 +64,7 @@ export function createCauseTemplate(
     `{{- with query (printf "${selector}" ${values}) }}`,
     '{{- with . | sortByLabel "instance" | first }}',
     '{{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}',
-    '{{- end }}{{ end }}',
+    '{{- end }}{{ else }} Next step: corosync-exporter check{{ end }}',
   ].join('\n');
 }
 

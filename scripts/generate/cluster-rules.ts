@@ -15,6 +15,14 @@ const NODES_WITHOUT_QUORUM = `corosync_health_check{check="${NO_QUORUM.id}", sta
 
 const QUORATE_NODES = `corosync_quorum_quorate == 1 unless on (cluster, instance) ${UNREACHABLE}`;
 
+/**
+ * Nodes that have been reachable and quorate for 90 seconds. When quorum returns, Prometheus
+ * scrapes the nodes one after the other, so one current value would not prove a partition.
+ */
+const STEADILY_QUORATE_NODES = `min_over_time(corosync_quorum_quorate[90s]) == 1
+  unless on (cluster, instance) min_over_time(corosync_up[90s]) == 0
+  unless on (cluster, instance) min_over_time(up{job="corosync"}[90s]) == 0`;
+
 /** The series of an older exporter has no label `node`. */
 const NODE_NAME = '{{ or $labels.node $labels.instance }}';
 const noQuorumLabels = {
@@ -38,11 +46,9 @@ export const quorumRules: readonly Rule[] = [
     },
   },
   {
-    comment:
-      'Another partition is quorate. When quorum returns, Prometheus scrapes the nodes one after the other, so\nthe condition must hold for two evaluations.',
+    comment: 'Another partition has been quorate for 90 seconds.',
     alert: NO_QUORUM.id,
-    expr: `max without (check, state) (\n  (\n    ${NODES_WITHOUT_QUORUM}\n  ) unless on (cluster, instance) ${UNREACHABLE}\n)\nand on (cluster) (${QUORATE_NODES})`,
-    for: '15s',
+    expr: `max without (check, state) (\n  (\n    ${NODES_WITHOUT_QUORUM}\n  ) unless on (cluster, instance) ${UNREACHABLE}\n)\nand on (cluster) (\n  ${STEADILY_QUORATE_NODES}\n)`,
     labels: {
       ...noQuorumLabels,
       node: NODE_NAME,

@@ -31,7 +31,7 @@ export function renderPhraseIndex(): string {
         .toLowerCase()
         .replace(/[^\w -]/g, '')
         .replaceAll(' ', '-');
-      const links = Array.from(ids, (id) => linkToAlert(id, 'alerts.md'));
+      const links = [...ids].sort().map((id) => linkToAlert(id, 'alerts.md'));
       return `| <a id="${anchor}"></a>${phrase} | ${links.join(', ')} |`;
     });
   const anchors = OLD_ANCHORS.map((id) => `<a id="${id}"></a>`).join('');

@@ -68,13 +68,13 @@ test('a component that the exporter cannot see is UNKNOWN, and a frozen Corosync
   const unmonitored = buildCluster({ groups, pacemaker: 'unwatched' });
   expect(checkNow(unmonitored).status).toBe(3);
   expect(listIds(unmonitored)).toEqual(['CorosyncExporterHelperMissing']);
-  const refused = { ...buildCluster(), up: false, problem: 'refused' as const };
+  const refused = { ...buildCluster(), up: false, outage: 'refused' as const };
   expect(checkNow(refused)).toMatchObject({
     status: 3,
     output: expect.stringContaining('corosync-exporter doctor'),
   });
   expect(checkNow({ ...refused, outage: 'frozen' }).status).toBe(2);
-  const stopped = { ...refused, problem: 'stopped' as const, configuration: undefined };
+  const stopped = { ...refused, outage: 'stopped' as const, configuration: undefined };
   expect(checkNow(stopped, 'node1').status).toBe(2);
 });
 

@@ -123,7 +123,9 @@ describe('the section checks', () => {
   });
 
   test('every check ID with any subject is parsed into exactly those two', async () => {
-    const ids = constantFrom(...allChecks.map(({ id }) => id));
+    const ids = constantFrom(
+      ...allChecks.filter(({ labels }) => labels.length > 0).map(({ id }) => id),
+    );
     const subjects = stringMatching(/^[\w/][\w.:/@ -]{0,20}\w$/);
     await assert(
       asyncProperty(ids, subjects, boolean(), async (checkId, subject, isNested) => {
@@ -136,6 +138,12 @@ describe('the section checks', () => {
       }),
       RUNS,
     );
+  });
+
+  test('a name for a check that concerns the whole cluster is refused', async () => {
+    await expect(
+      readOverrides('checks:\n  PacemakerFencingDisabled node1: never'),
+    ).rejects.toThrow(/without a name/);
   });
 
   test('any key either yields an override or is refused, and is never ignored', async () => {

@@ -115,8 +115,11 @@ test('the runbook links of all releases resolve', () => {
 });
 
 test('docs/configuration.md lists every setting', () => {
-  const rows = read('docs/configuration.md').matchAll(/^\| `([\w.-]+)` \|/gm);
-  expect(Array.from(rows, ([, name]) => name)).toEqual(Object.keys(settings));
+  const [, settingsSection = ''] = read('docs/configuration.md').split(
+    /^\| setting \|/m,
+  );
+  const rows = settingsSection.split('\n\n')[0]?.matchAll(/^\| `([\w.-]+)` \|/gm);
+  expect(Array.from(rows ?? [], ([, name]) => name)).toEqual(Object.keys(settings));
 });
 
 test('the links between documents resolve', () => {

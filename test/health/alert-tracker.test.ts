@@ -91,6 +91,14 @@ test('a check that fails again soon after it resolved fires without delay', () =
   expect(run(tracker, down, 10)).toEqual(['firing']);
 });
 
+test('a check that ignores flapping starts its delay again after each pass', () => {
+  const tracker = new AlertTracker();
+  const brief = { ...down, check: { ...check, ignoresFlapping: true } };
+  run(tracker, brief, 200);
+  run(tracker, 'passing', 10);
+  expect(run(tracker, brief, 10)).toEqual(['pending']);
+});
+
 test('an unknown check keeps a firing alert for five minutes', () => {
   const tracker = new AlertTracker();
   run(tracker, down, 200);

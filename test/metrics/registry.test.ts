@@ -33,6 +33,14 @@ test.each(['gauge', 'counter'] as const)(
   },
 );
 
+test('a change of only the labels is rendered', async () => {
+  const render = createRenderer('gauge', ['node', 'link']);
+  await render([{ node: 'a' }, 1]);
+  expect(await render([{ node: 'a', link: 0 }, 1])).toEqual(['m{node="a",link="0"} 1']);
+  expect(await render([{ node: 'a' }, 1])).toEqual(['m{node="a"} 1']);
+  expect(await render([{ node: 'b' }, 1])).toEqual(['m{node="b"} 1']);
+});
+
 test('a label that was not declared is an error', async () => {
   await expect(createRenderer('gauge', ['node'])([{ link: 0 }, 1])).rejects.toThrow(
     /link/,

@@ -66,7 +66,7 @@ test('Corosync is reported as down if it stops during a read', async () => {
   corosync.condition = 'stopped';
   expect(await whileTimePasses(reading)).toMatchObject({
     up: false,
-    problem: 'stopped',
+    outage: 'stopped',
   });
 });
 
@@ -144,7 +144,7 @@ test.each([
     corosync.condition = 'stopped';
     corosync.condition = 'running';
     await pass(2);
-    expect(await read()).toMatchObject({ up: false, problem });
+    expect(await read()).toMatchObject({ up: false, outage: problem });
   },
 );
 
@@ -177,8 +177,8 @@ test('if shared memory runs out for one connection, the others work and the outa
     corosync,
     joinsGroups: false,
   }).read();
-  expect({ problem: outage, links, connected }).toEqual({
-    problem: 'full',
+  expect({ outage, links, connected }).toEqual({
+    outage: 'full',
     connected: ['quorum', 'votequorum', 'cpg', 'cmap'],
   });
   expect(members).toHaveLength(5);

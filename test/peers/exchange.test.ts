@@ -115,7 +115,7 @@ test.each([
   ['are left out if they do not fit into one message', 900, undefined],
 ])('resources that cannot fail over %s', async (_, count, received) => {
   const notReady = Array.from({ length: count }, (_, i) => `прокси-${i}`);
-  const sources: CollectorReader[] = [
+  const readers: CollectorReader[] = [
     { name: 'pacemaker', report: () => ({ blockedResources: notReady }) },
   ];
   const deliver = vi.spyOn(corosync, 'deliver');

@@ -94,6 +94,8 @@ export const CorosyncNodeUnresponsive = defineCheck({
   id: 'CorosyncNodeUnresponsive',
   severity: 'critical',
   forSeconds: 2 * MINUTE_SECONDS,
+  // It fails for a few seconds before every unexpected departure, and on both sides.
+  ignoresFlapping: true,
   labels: ['node', 'node_id'],
   summary: '{node} is not responding on any link',
   impact:

@@ -156,7 +156,7 @@ export const PacemakerResourceFailing = defineCheck({
   labels: ['resource', 'node'],
   summary: '{resource} keeps failing on {node}',
   impact:
-    'Each failure interrupts it. At migration-threshold, Pacemaker bans it from {node}.',
+    'Each failure interrupts {resource}. If it has a migration-threshold, Pacemaker then moves it off {node}.',
   inhibitedBy: WITHOUT_QUORUM,
   legacy: ['{resource} on {node}', 'keeps failing'],
 });

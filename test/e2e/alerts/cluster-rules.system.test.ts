@@ -219,7 +219,7 @@ const thresholds: readonly Threshold[] = [
     'CorosyncNodeWithoutQuorum',
     20,
     21,
-    15,
+    0,
     one('corosync_quorum_lost_seconds', '', quorate(2)),
   ],
   ['CorosyncProblem', undefined, 1, 0, one('corosync_exporter_alert')],
@@ -249,6 +249,22 @@ const thresholds: readonly Threshold[] = [
     one('corosync_exporter_build_info', ',version="0.5.0"'),
   ],
 ];
+
+test('CorosyncNodeWithoutQuorum does not fire while quorum returns to one node after another', () => {
+  // node2 is scraped as quorate one minute before node1.
+  const returning = (name: string) => ({
+    [node('corosync_quorum_quorate', 2)]: (second: number) =>
+      second < 960 ? 'stale' : 1,
+    [node(name, 2)]: (second: number) => Number(second >= 960),
+  });
+  const count =
+    'count(count_over_time(ALERTS{alertname="CorosyncNodeWithoutQuorum"}[30m]))';
+  const tests = ['up', 'corosync_up', 'corosync_quorum_quorate'].map((name) => ({
+    ...simulateScrapes({ ...withoutQuorum(1), ...returning(name) } as Series, 15, 1800),
+    promql_expr_test: [{ expr: count, eval_time: '25m', exp_samples: [] }],
+  }));
+  testRules(ruleFiles, 15, tests);
+});
 
 test('each alert that exists only in Prometheus has a case and a threshold', () => {
   for (const tested of [Object.keys(cases), thresholds.map(([alert]) => alert)])

@@ -34,7 +34,7 @@ export function* findUnresponsiveMembers(state: CorosyncState): Iterable<Problem
   for (const node of unresponsive) {
     yield createProblem(checks.CorosyncNodeUnresponsive, nodeLabels(node), {
       cause,
-      command: sh`ping ${node.name}`,
+      command: sh`ping ${node.links[0]?.address ?? node.name}`,
     });
   }
 }
@@ -76,20 +76,37 @@ export function* findRecentNodeFailures(state: CorosyncState): Iterable<Problem>
     if (failureAgeSeconds >= HOUR_SECONDS) continue;
     const time = new Date(lastFailureAt).toISOString().slice(11, 16);
     const status = members.includes(node.id) ? '. It has rejoined' : '';
+    const { event, command } = explainFailure(state, node);
     yield createProblem(checks.CorosyncNodeVanished, nodeLabels(node), {
-      cause: `a crash, a pause, fencing or a network failure at ${time} UTC${status}`,
-      command: commandOnNode(node, state.localId, chooseFailureLog(state, node)),
+      cause: `${event} at ${time} UTC${status}`,
+      command,
       forSeconds: awaitsPeers ? PEER_HISTORY_WAIT_SECONDS : undefined,
     });
   }
 }
 
-/** The log of the previous boot explains nothing if the node did not reboot. */
-function chooseFailureLog({ events }: CorosyncState, { id }: Node): string {
-  const failure = events.filter(isNodeFailure).find(({ node }) => node.id === id);
-  return failure && getDepartureKind(failure) === 'isolated'
-    ? 'journalctl -u corosync --since=-1h'
-    : 'journalctl --boot=-1 --lines=100   # the end of its previous boot, if it has rebooted';
+/** Whether a node has rebooted is known only after its exporter has reported again. */
+function explainFailure(
+  { events, localId }: CorosyncState,
+  node: Node,
+): { event: string; command: string } {
+  const failure = events.filter(isNodeFailure).find((each) => each.node.id === node.id);
+  const kind = failure && getDepartureKind(failure);
+  const corosyncLog = 'journalctl -u corosync --since=-1h';
+  if (kind === 'crashed')
+    return {
+      event: 'a crash, a reset or a power failure',
+      command: `${commandOnNode(node, localId, 'journalctl --boot=-1 --lines=100')}   # the end of its previous boot`,
+    };
+  if (kind === 'isolated')
+    return {
+      event: 'a network failure, a pause or an exit of Corosync, without a reboot,',
+      command: commandOnNode(node, localId, corosyncLog),
+    };
+  return {
+    event: 'a crash, a pause, fencing or a network failure',
+    command: corosyncLog,
+  };
 }
 
 /** Finds nodes whose identity two machines have used within the last hour. */

@@ -4,6 +4,7 @@ import { formatList } from '../../../util/text.ts';
 import { type Cause, createRemovedNodeCause, explainCause } from '../causes.ts';
 import * as checks from '../checks.ts';
 import { listResourcesOnNode } from '../failover.ts';
+import { listFenceDevices } from '../fencing.ts';
 import { findLastFailure, findNode } from '../lookup.ts';
 import { findStopBlocker, isUnmanaged } from '../resource-status.ts';
 import type { PacemakerCluster, PacemakerNode, PacemakerState } from '../state.ts';
@@ -60,6 +61,8 @@ function adviseOnUncleanNode(node: string, state: PacemakerState): Advice {
       command: 'crm_mon --one-shot',
     };
   }
+  if (listFenceDevices(state).length === 0 && !state.watchdogFencing)
+    return advise({ kind: 'noDevice' });
   const lastAttempt = state.events.find(
     (event) =>
       event.node === node &&
