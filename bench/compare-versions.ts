@@ -5,10 +5,14 @@ import { loadavg } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { withStateDir } from '../test/lab/exporter.ts';
+import { createOptionsWithStateDir } from '../test/lab/exporter.ts';
 import { Lab } from '../test/lab/lab.ts';
-import { run, until } from '../test/lab/processes.ts';
-import { startServices, startStatus, statusProcesses } from '../test/lab/services.ts';
+import { collectOutput, pollUntil } from '../test/lab/processes.ts';
+import {
+  listPacemakerHelperPids,
+  startPacemakerHelper,
+  startPacemakerWithResources,
+} from '../test/lab/services.ts';
 import { readProcessCpuMs, readTotalCpuMs } from './cpu-time.ts';
 import { addRunningResources } from './many-resources.ts';
 import { table, writeReport } from './report.ts';
@@ -48,7 +52,7 @@ export async function compareVersions(baseline: Version): Promise<void> {
   const results = new Map<string, readonly Run[]>();
   const lab = await Lab.up({ nodes: 3, links: 2 });
   try {
-    await startServices(lab);
+    await startPacemakerWithResources(lab);
     // The third node is not measured, but the others need its reports.
     const observer = await startInstance(lab, 1, getCurrentVersion());
     // The predictions change while the resources start.
@@ -100,9 +104,9 @@ async function startInstance(
 ): Promise<Instance> {
   // Neither version may inherit the files of the other.
   rmSync(join(getPredictionFile(lab, nodeid), '..'), { recursive: true, force: true });
-  const helper = await startStatus(lab, nodeid, [], version.helper);
+  const helper = await startPacemakerHelper(lab, nodeid, [], version.helper);
   const exporter = lab.spawn(nodeid, version.main, [], {
-    ...withStateDir(lab, nodeid),
+    ...createOptionsWithStateDir(lab, nodeid),
     stdio: 'ignore',
   });
   return { nodeid, exporter, helper };
@@ -131,7 +135,7 @@ async function waitUntilIdle(
     const metrics = await fetchMetrics(lab, nodeid);
     return /^pacemaker_up 1$/m.test(metrics) && metrics.includes(`"${resource}"`);
   };
-  if (!(await until(isIdle, SETTLE_TIMEOUT_MS, 1_000)))
+  if (!(await pollUntil(isIdle, SETTLE_TIMEOUT_MS, 1_000)))
     throw new Error(`node${nodeid} has no stable failover prediction for ${resource}`);
 }
 
@@ -139,7 +143,7 @@ async function waitUntilIdle(
 async function readHelperCpuMs(lab: Lab, nodeid: number): Promise<number> {
   for (;;) {
     try {
-      return readTotalCpuMs(statusProcesses(lab, nodeid));
+      return readTotalCpuMs(listPacemakerHelperPids(lab, nodeid));
     } catch (error) {
       // A command has just exited. Its time is now in the total of the helper.
       if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
@@ -152,7 +156,9 @@ async function measure(lab: Lab, instances: readonly Instance[]): Promise<Run> {
   const hosts = instances.map(({ nodeid }) => lab.node(nodeid).name);
   const scrapeInTurn = async (rounds: number, pauseMs: number): Promise<void> => {
     const args = [SCRAPER, String(rounds), String(pauseMs), ...hosts];
-    const { code, stderr } = await run(lab.spawnOutside(process.execPath, args));
+    const { code, stderr } = await collectOutput(
+      lab.spawnOutside(process.execPath, args),
+    );
     if (code !== 0) throw new Error(`A scrape failed: ${stderr}`);
   };
   const startMeter = async ({ nodeid, exporter }: Instance) => {

@@ -1,12 +1,12 @@
 import { readdirSync } from 'node:fs';
-import { read } from '../test/lab/processes.ts';
+import { readProcFile } from '../test/lab/processes.ts';
 
 /** The resolution of the times in /proc/PID/stat. */
 const CLOCK_TICK_MS = 10;
 
 /** Returns the CPU time of a thread. It uses schedstat, as a scrape needs less than a clock tick. */
 export const readThreadCpuMs = (pid: number, threadId: number | string): number =>
-  Number(read(`/proc/${pid}/task/${threadId}/schedstat`).split(' ')[0]) / 1e6;
+  Number(readProcFile(`/proc/${pid}/task/${threadId}/schedstat`).split(' ')[0]) / 1e6;
 
 /** Returns the CPU time of all threads of a process. Throws if the process has exited. */
 export const readProcessCpuMs = (pid: number): number =>
@@ -17,7 +17,7 @@ export const readTotalCpuMs = (pids: readonly number[]): number =>
   sum(pids.map((pid) => readProcessCpuMs(pid) + readExitedChildrenCpuMs(pid)));
 
 function readExitedChildrenCpuMs(pid: number): number {
-  const stat = read(`/proc/${pid}/stat`);
+  const stat = readProcFile(`/proc/${pid}/stat`);
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
   const [cutime, cstime] = [Number(fields[13]), Number(fields[14])];
   return CLOCK_TICK_MS * (cutime + cstime);

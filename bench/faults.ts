@@ -12,7 +12,7 @@ const FAULTS = join(directory, 'notes');
 const testFiles = readdirSync('test', { recursive: true, encoding: 'utf8' })
   .filter((name) => name.endsWith('.system.test.ts'))
   .map((name) => join('test', name))
-  .filter((path) => readFileSync(path, 'utf8').includes('/lab/note.ts'));
+  .filter((path) => readFileSync(path, 'utf8').includes('/lab/fault-report.ts'));
 const { status } = spawnSync(
   'npx',
   ['vitest', 'run', '--project', 'system', ...testFiles],

@@ -3,9 +3,13 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { Exporter, withStateDir } from '../test/lab/exporter.ts';
+import { createOptionsWithStateDir, Exporter } from '../test/lab/exporter.ts';
 import { Lab } from '../test/lab/lab.ts';
-import { startServices, startStatus, statusProcesses } from '../test/lab/services.ts';
+import {
+  listPacemakerHelperPids,
+  startPacemakerHelper,
+  startPacemakerWithResources,
+} from '../test/lab/services.ts';
 import { readTotalCpuMs } from './cpu-time.ts';
 import {
   type Measurement,
@@ -62,12 +66,12 @@ async function measureCluster(
   const corosyncOnly = await measureExporters(lab, baseline, 15_000, [
     '--crm-mon-path=/nonexistent',
   ]);
-  await startServices(lab);
-  await startStatus(lab, 1);
-  if (baseline) await startStatus(lab, 2, [], baseline.helper);
+  await startPacemakerWithResources(lab);
+  await startPacemakerHelper(lab, 1);
+  if (baseline) await startPacemakerHelper(lab, 2, [], baseline.helper);
   await waitForStablePrediction(lab);
   const withPacemaker = await measureExporters(lab, baseline, 30_000, []);
-  const helperPids = statusProcesses(lab, 1);
+  const helperPids = listPacemakerHelperPids(lab, 1);
   const before = readTotalCpuMs(helperPids);
   await lab.exec(1, 'crm_standby', ['--node', 'node2', '--update', 'on']);
   await sleep(60_000);
@@ -92,7 +96,7 @@ async function measureExporters(
   settleMs: number,
   competitorFlags: readonly string[],
 ): Promise<Measurement[]> {
-  const exporter = new Exporter(lab, 1, withStateDir(lab, 1));
+  const exporter = new Exporter(lab, 1, createOptionsWithStateDir(lab, 1));
   const competitor = lab.spawn(
     1,
     'ha_cluster_exporter',
@@ -102,8 +106,11 @@ async function measureExporters(
   // On another node, because two exporters on one node would disturb each other.
   const earlier =
     baseline &&
-    lab.spawn(2, baseline.main, [], { ...withStateDir(lab, 2), stdio: 'ignore' });
-  await exporter.until(
+    lab.spawn(2, baseline.main, [], {
+      ...createOptionsWithStateDir(lab, 2),
+      stdio: 'ignore',
+    });
+  await exporter.scrapeUntil(
     ({ value }) => value('corosync_membership_members') === lab.nodes.length,
     30_000,
   );
@@ -114,7 +121,7 @@ async function measureExporters(
     nodeid,
     port: 15405,
     scrapesPerBurst: 200,
-    pids: [pid as number, ...statusProcesses(lab, nodeid)],
+    pids: [pid as number, ...listPacemakerHelperPids(lab, nodeid)],
   });
   const measurements = await measureTargets(lab, [
     toTarget('corosync-exporter', 1, exporter.process),

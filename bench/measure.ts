@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import type { Lab } from '../test/lab/lab.ts';
-import { memoryOf } from '../test/lab/processes.ts';
+import { readResidentMemoryKib } from '../test/lab/processes.ts';
 import { readProcessCpuMs, readThreadCpuMs, readTotalCpuMs } from './cpu-time.ts';
 
 const BURST_ROUNDS = 5;
@@ -121,7 +121,7 @@ export async function measureTargets(
   const paced = await measurePaced(lab, targets);
   const samples = targets.map((target) => ({
     target,
-    memoryMb: (memoryOf(target.pids[0]) * 1024) / 1e6,
+    memoryMb: (readResidentMemoryKib(target.pids[0]) * 1024) / 1e6,
     durationsMs: [] as number[],
     cpuMs: 0,
     lastBody: '',

@@ -1,8 +1,12 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import {
+  bootNodes,
+  type ClusterStack,
+  cutPower,
+} from '../../test/lab/cluster-stack.ts';
 import { Exporter, isUp } from '../../test/lab/exporter.ts';
 import type { Lab } from '../../test/lab/lab.ts';
 import { Pacemaker } from '../../test/lab/pacemaker.ts';
-import { boot, cutPower, type Site } from '../../test/lab/site.ts';
 import type { Random } from './random.ts';
 
 const HOUR_MS = 3_600_000;
@@ -31,10 +35,10 @@ export class EnduranceCluster {
   readonly firstCountedFailure = new Map(NODE_IDS.map((id) => [id, 0]));
   /** For each node, how often Corosync was restarted without a reboot. */
   readonly corosyncRestarts = new Map<number, number>();
-  readonly #site: Site;
+  readonly #site: ClusterStack;
   readonly #random: Random;
 
-  constructor(site: Site, random: Random) {
+  constructor(site: ClusterStack, random: Random) {
     this.lab = site.lab;
     this.#site = site;
     this.#random = random;
@@ -46,7 +50,7 @@ export class EnduranceCluster {
 
   /** Starts a stopped Corosync, and a new Pacemaker with it. */
   async startCorosync(id: number): Promise<void> {
-    await this.#site.pacemakers[id - 1]?.end();
+    await this.#site.pacemakers[id - 1]?.stop();
     await this.lab.node(id).start();
     this.#site.pacemakers[id - 1] = new Pacemaker(this.lab, id);
     this.corosyncRestarts.set(id, (this.corosyncRestarts.get(id) ?? 0) + 1);
@@ -54,17 +58,17 @@ export class EnduranceCluster {
 
   startExporter(id: number): void {
     this.firstCountedFailure.set(id, this.failures.length);
-    const options = this.#site.options(this.lab, id);
+    const options = this.#site.createExporterOptions(this.lab, id);
     this.#site.exporters[id - 1] = new Exporter(this.lab, id, options);
   }
 
   async restartExporter(id: number, signal: NodeJS.Signals): Promise<void> {
-    await this.getExporter(id).end(signal);
+    await this.getExporter(id).stop(signal);
     this.startExporter(id);
   }
 
   async stopExporters(): Promise<void> {
-    await Promise.all(NODE_IDS.map((id) => this.getExporter(id).end('SIGTERM')));
+    await Promise.all(NODE_IDS.map((id) => this.getExporter(id).stop('SIGTERM')));
   }
 
   async killCorosync(node: number): Promise<void> {
@@ -76,7 +80,7 @@ export class EnduranceCluster {
   async isolate(node: number): Promise<void> {
     this.lab.partition([node], listOtherNodes(node));
     this.#recordFailure(node, false);
-    await this.lab.waitFor(node, [node], false);
+    await this.lab.waitForMembership(node, [node], false);
     await this.waitForMembershipWithout(node);
   }
 
@@ -93,7 +97,7 @@ export class EnduranceCluster {
     const offsetsMs = [0, -HOUR_MS, 2 * HOUR_MS, -Date.now()];
     for (const id of nodes)
       this.lab.node(id).setClock(offsetsMs[this.#random(offsetsMs.length)] as number);
-    await boot(this.#site, ...nodes);
+    await bootNodes(this.#site, ...nodes);
     await sleep(5_000 + this.#random(10_000));
     for (const id of nodes) this.lab.node(id).setClock(0);
   }
@@ -101,7 +105,7 @@ export class EnduranceCluster {
   /** Waits until Corosync on the other nodes has formed a membership without this node. */
   async waitForMembershipWithout(node: number): Promise<void> {
     const others = listOtherNodes(node);
-    for (const id of others) await this.lab.waitFor(id, others);
+    for (const id of others) await this.lab.waitForMembership(id, others);
   }
 
   /** Waits until the exporters of the other nodes have counted the latest failure. */
@@ -109,7 +113,7 @@ export class EnduranceCluster {
     const age = `corosync_membership_node_loss_age_seconds{node_id="${node}",node="node${node}"}`;
     const { time } = this.failures.at(-1) as NodeFailure;
     for (const id of listOtherNodes(node))
-      await this.getExporter(id).until(
+      await this.getExporter(id).scrapeUntil(
         ({ value }) =>
           value('corosync_membership_members') === 2 &&
           Number(value(age)) < (Date.now() - time) / 1000 + 5,
@@ -118,12 +122,12 @@ export class EnduranceCluster {
 
   /** Waits until every exporter sees all nodes and Pacemaker. */
   async waitUntilHealthy(): Promise<void> {
-    for (const id of NODE_IDS) await this.lab.waitFor(id, NODE_IDS);
+    for (const id of NODE_IDS) await this.lab.waitForMembership(id, NODE_IDS);
     for (const exporter of this.#site.exporters) {
-      await exporter.until(
+      await exporter.scrapeUntil(
         (scrape) => isUp(scrape) && scrape.value('corosync_membership_members') === 3,
       );
-      await exporter.until(({ value }) => value('pacemaker_up') === 1);
+      await exporter.scrapeUntil(({ value }) => value('pacemaker_up') === 1);
     }
   }
 

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { CsError } from '../../src/index.ts';
 import { Lab } from '../lab/lab.ts';
-import { runOnNode, untilReady } from '../lab/run-on-node.ts';
+import { runOnNode, waitUntilReady } from '../lab/run-on-node.ts';
 
 let lab: Lab;
 beforeAll(async () => {
@@ -34,7 +34,7 @@ test('a CPG group receives messages of any size, and the reason for each join an
     }
     return { received, nodes: nodes[0] };
   });
-  await untilReady(lab, 1);
+  await waitUntilReady(lab, 1);
   const speaker = runOnNode(lab, 2, async ({ Cpg, Quorum }) => {
     const connections = [await Cpg.connect(), await Quorum.connect()] as const;
     await connections[0].join('talk');
@@ -45,7 +45,7 @@ test('a CPG group receives messages of any size, and the reason for each join an
     const error = await Quorum.connect().catch(({ message }: Error) => message);
     return [...ends.map(({ code }) => code), error];
   });
-  await untilReady(lab, 1);
+  await waitUntilReady(lab, 1);
   await lab.node(2).kill();
   const { CS_ERR_LIBRARY } = CsError;
   const refused = 'quorum_model_initialize returned CS_ERR_LIBRARY (2)';
@@ -61,7 +61,7 @@ test('a CPG group receives messages of any size, and the reason for each join an
     nodes: [1, 2],
   });
   await lab.node(2).start();
-  await lab.waitFor(1, [1, 2]);
+  await lab.waitForMembership(1, [1, 2]);
 });
 
 test('groups are listed without joining them, whatever bytes are in their names', async () => {

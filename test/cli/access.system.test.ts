@@ -1,8 +1,13 @@
 import { once } from 'node:events';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import { Exporter, isUp, program, withStateDir } from '../lab/exporter.ts';
+import {
+  createOptionsWithStateDir,
+  EXPORTER_PATH,
+  Exporter,
+  isUp,
+} from '../lab/exporter.ts';
+import { recordFaultReportRow } from '../lab/fault-report.ts';
 import { Lab } from '../lab/lab.ts';
-import { note } from '../lab/note.ts';
 
 let lab: Lab;
 beforeAll(async () => (lab = await Lab.up({ nodes: 1 })));
@@ -10,7 +15,8 @@ afterAll(() => lab?.down());
 
 test('doctor prints the commands that grant access if Corosync refuses the user', async () => {
   const unprivileged = ['--reuid=65534', '--regid=65534', '--clear-groups'];
-  const doctor = () => lab.exec(1, 'setpriv', [...unprivileged, program, 'doctor']);
+  const doctor = () =>
+    lab.exec(1, 'setpriv', [...unprivileged, EXPORTER_PATH, 'doctor']);
   const refused = await doctor();
   expect(refused.code).toBe(1);
   const remedy = /(corosync-cmapctl -s .*?) +#/.exec(refused.stdout)?.[1];
@@ -44,7 +50,7 @@ test('an unreadable exporter.yml is an error, and doctor refuses to test as the 
       '-ec',
       prepare.join('\n'),
       'sh',
-      program,
+      EXPORTER_PATH,
       ...args,
     ]);
   const unreadable =
@@ -74,24 +80,24 @@ test('doctor fails while the installed service is not running', async () => {
       'sh',
       'env',
       stateDirectory,
-      program,
+      EXPORTER_PATH,
       'doctor',
     ]);
   expect(await doctor()).toMatchObject({
     code: 1,
     stdout: expect.stringMatching(/^FAIL +Cannot reach the corosync-exporter service/m),
   });
-  const exporter = new Exporter(lab, 1, withStateDir(lab, 1));
+  const exporter = new Exporter(lab, 1, createOptionsWithStateDir(lab, 1));
   onTestFinished(async () => {
     exporter.process.kill();
     await once(exporter.process, 'exit');
   });
-  await exporter.until(isUp);
+  await exporter.scrapeUntil(isUp);
   expect(await doctor()).toMatchObject({ code: 0 });
 });
 
 test('doctor resolves relative paths from the working directory of the service', async () => {
-  const { code, stdout } = await lab.exec(1, program, [
+  const { code, stdout } = await lab.exec(1, EXPORTER_PATH, [
     'doctor',
     '--web.config.file=README.md',
   ]);
@@ -106,7 +112,7 @@ test("without the host's shared memory, as in a container, the metrics, the page
     '-c',
     'mount -t tmpfs none /dev/shm && exec "$@"',
     'sh',
-    program,
+    EXPORTER_PATH,
   ];
   const doctor = await lab.exec(1, 'unshare', [...isolated, 'doctor']);
   expect(doctor).toMatchObject({
@@ -132,13 +138,13 @@ test("without the host's shared memory, as in a container, the metrics, the page
 test('without the libraries the exporter exits with status 2 and says what to install', async () => {
   const hide =
     'for file in /usr/lib/*/lib{quorum,cpg,cmap,votequorum}.so.*; do mount --bind /dev/null "$file"; done';
-  const args = ['--mount', 'bash', '-ec', `${hide}; exec "$@"`, 'bash', program];
+  const args = ['--mount', 'bash', '-ec', `${hide}; exec "$@"`, 'bash', EXPORTER_PATH];
   const { code, stdout, stderr } = await lab.exec(1, 'unshare', args);
   expect({ code, stdout }).toEqual({ code: 2, stdout: '' });
   expect(stderr.trim().split('\n').at(-1)).toBe(
     'corosync-exporter: libquorum.so.5 is missing. Install libquorum5 (Debian, Ubuntu, SUSE) or corosynclib (RHEL, Fedora).',
   );
-  note(
+  recordFaultReportRow(
     'the libraries are missing',
     'one line that names the package to install',
     'exit status 2, no restart',
@@ -148,8 +154,9 @@ test('without the libraries the exporter exits with status 2 and says what to in
 test('--once prints the metrics without joining the group, and its status says whether Corosync responds', async () => {
   const resident = new Exporter(lab, 1);
   const joins = 'corosync_cpg_confchg_total{reason="join"}';
-  await resident.until(({ value }) => value(joins) === 1);
-  const once = () => lab.exec(1, program, ['--once', '--collector.stats=mcast_tx']);
+  await resident.scrapeUntil(({ value }) => value(joins) === 1);
+  const once = () =>
+    lab.exec(1, EXPORTER_PATH, ['--once', '--collector.stats=mcast_tx']);
   expect(await once()).toMatchObject({
     code: 0,
     stdout: expect.stringMatching(
@@ -177,7 +184,7 @@ test('with udpu and no quorum provider, there are membership metrics, but none f
   const exporter = new Exporter(plain, 1);
   const completePattern =
     /^corosync_membership_members 2$.*^corosync_totem_token_interval_seconds .*transport="udpu"/ms;
-  const { body } = await exporter.until(
+  const { body } = await exporter.scrapeUntil(
     (scrape) => isUp(scrape) && completePattern.test(scrape.body),
   );
   expect(body).toContain('corosync_node_info{node_id="1",node="node1",local="true"} 1');
@@ -188,5 +195,5 @@ test('with udpu and no quorum provider, there are membership metrics, but none f
     /Corosync is running.*class="node good local"/s,
   );
   plain.node(1).freeze();
-  await exporter.until(({ value }) => value('corosync_up') === 0);
+  await exporter.scrapeUntil(({ value }) => value('corosync_up') === 0);
 });

@@ -3,11 +3,11 @@ import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { program } from '../lab/exporter.ts';
+import { EXPORTER_PATH } from '../lab/exporter.ts';
 import { tempDir } from '../support/temp-dir.ts';
 
 const run = (...args: string[]) =>
-  spawnSync(program, args, { encoding: 'utf8', cwd: tempDir });
+  spawnSync(EXPORTER_PATH, args, { encoding: 'utf8', cwd: tempDir });
 
 test('--help lists the flags, and --version prints the version', () => {
   expect(run('--help').stdout).toMatch(
@@ -84,14 +84,14 @@ test('check uses the exit statuses of a monitoring plugin', () => {
 
 test('the program also runs if Node.js was started without the flags in its first line', () => {
   // This flag keeps the garbage collector busy, so V8 would abort if it lost its threads.
-  const args = ['--stress-incremental-marking', program, '--config.check'];
+  const args = ['--stress-incremental-marking', EXPORTER_PATH, '--config.check'];
   expect(
     spawnSync(process.execPath, args, { encoding: 'utf8', cwd: tempDir }),
   ).toMatchObject({ status: 0, stderr: '' });
 });
 
 test('the log shows the URL and the required credentials', async () => {
-  const exporter = spawn(program, ['--demo', '--web.listen-address=[::1]:0']);
+  const exporter = spawn(EXPORTER_PATH, ['--demo', '--web.listen-address=[::1]:0']);
   const [line] = await once(exporter.stderr, 'data');
   exporter.kill();
   expect(String(line)).toContain(
@@ -102,7 +102,7 @@ test('the log shows the URL and the required credentials', async () => {
 test('a repeated --web.listen-address opens every address', async () => {
   const urls = ['127.0.0.1', '127.0.0.2'].map((host) => `${host}:15498`);
   const flags = urls.map((address) => `--web.listen-address=${address}`);
-  const exporter = spawn(program, ['--demo', ...flags]);
+  const exporter = spawn(EXPORTER_PATH, ['--demo', ...flags]);
   onTestFinished(() => void exporter.kill());
   let log = '';
   exporter.stderr.on('data', (text) => (log += text));
@@ -147,7 +147,7 @@ test('the configuration file can be a pipe', () => {
   const check = (text: string) =>
     spawnSync(
       'bash',
-      ['-c', '"$0" --config.check --config.file=<(echo "$1")', program, text],
+      ['-c', '"$0" --config.check --config.file=<(echo "$1")', EXPORTER_PATH, text],
       { encoding: 'utf8' },
     );
   expect(check('cpg.join: false')).toMatchObject({
@@ -188,7 +188,7 @@ test('passwords are refused at startup if libcrypt lacks bcrypt', () => {
   );
   const args = [
     process.execPath,
-    program,
+    EXPORTER_PATH,
     '--web.config.file=web.yml',
     '--config.check',
   ];

@@ -1,22 +1,26 @@
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { program } from '../lab/exporter.ts';
+import { EXPORTER_PATH } from '../lab/exporter.ts';
 import { Lab } from '../lab/lab.ts';
-import { signal } from '../lab/processes.ts';
-import { startServices, startStatus, statusProcesses } from '../lab/services.ts';
+import { sendSignal } from '../lab/processes.ts';
+import {
+  listPacemakerHelperPids,
+  startPacemakerHelper,
+  startPacemakerWithResources,
+} from '../lab/services.ts';
 
 // No exporter runs in these tests, so the commands evaluate the cluster themselves.
 
 let lab: Lab;
-const disk = () => join(lab.folder, 'node3', 'state');
+const disk = () => join(lab.directory, 'node3', 'state');
 beforeAll(async () => {
   lab = await Lab.up({ nodes: 3 });
   await lab.node(3).stop();
   execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=64k', 'tmpfs', disk()]);
   await lab.node(3).start();
-  await startServices(lab);
-  await Promise.all(lab.nodes.map(({ nodeid }) => startStatus(lab, nodeid)));
+  await startPacemakerWithResources(lab);
+  await Promise.all(lab.nodes.map(({ nodeid }) => startPacemakerHelper(lab, nodeid)));
 });
 afterAll(async () => {
   execFileSync('umount', ['--lazy', disk()]);
@@ -29,7 +33,7 @@ const run = async (nodeid: number, command: string) =>
 const runCommand = (nodeid: number, ...args: string[]) =>
   lab.exec(nodeid, 'env', [
     `STATE_DIRECTORY=${lab.node(nodeid).stateDir}`,
-    program,
+    EXPORTER_PATH,
     ...args,
   ]);
 
@@ -59,10 +63,10 @@ test('check reports each fault within five seconds', async () => {
   await expectOn(2, 0, /no firing alerts/);
   await run(1, 'crm_resource --clear -r vip');
 
-  for (const pid of statusProcesses(lab, 2)) signal(pid, 'SIGKILL');
+  for (const pid of listPacemakerHelperPids(lab, 2)) sendSignal(pid, 'SIGKILL');
   await run(2, 'rm -r /run/corosync-exporter');
   await expectOn(2, 3, /CorosyncExporterHelperMissing/);
-  await startStatus(lab, 2);
+  await startPacemakerHelper(lab, 2);
   await expectOn(2, 0, /no firing alerts/);
 
   await run(3, `head -c 70000 /dev/zero >${disk()}/full`);

@@ -9,7 +9,7 @@ import {
 } from '../../exporter/cli/control-socket.ts';
 import { selectStateDirectory } from '../../exporter/cli/state-directory.ts';
 import { log } from '../../exporter/util/log.ts';
-import { program } from '../lab/exporter.ts';
+import { EXPORTER_PATH } from '../lab/exporter.ts';
 import { tempDir } from '../support/temp-dir.ts';
 
 const createDirectory = () => mkdtempSync(join(tempDir, 'state-'));
@@ -23,7 +23,7 @@ function serve(handlers: Partial<ControlHandlers>): string {
 
 function run(directory: string, ...args: string[]) {
   const env = { ...process.env, STATE_DIRECTORY: directory };
-  return promisify(execFile)(program, args, { env }).catch((error) => error);
+  return promisify(execFile)(EXPORTER_PATH, args, { env }).catch((error) => error);
 }
 
 afterEach(() => {

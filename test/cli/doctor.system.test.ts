@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { program } from '../lab/exporter.ts';
+import { EXPORTER_PATH } from '../lab/exporter.ts';
 import { Lab } from '../lab/lab.ts';
 
 let lab: Lab;
@@ -11,7 +11,7 @@ async function run(nodeid: number, ...args: string[]): Promise<string> {
   const stateDirectory = `STATE_DIRECTORY=${lab.node(nodeid).stateDir}`;
   const { code, stdout } = await lab.exec(nodeid, 'env', [
     stateDirectory,
-    program,
+    EXPORTER_PATH,
     ...args,
   ]);
   return `${code} ${stdout}`;

@@ -1,6 +1,6 @@
 import { writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { configFilePath, Exporter, isUp, type Scrape } from '../lab/exporter.ts';
+import { Exporter, getConfigFilePath, isUp, type Scrape } from '../lab/exporter.ts';
 import { Lab } from '../lab/lab.ts';
 
 const ROUNDS = 5;
@@ -11,7 +11,7 @@ let exporter: Exporter;
 beforeAll(async () => {
   lab = await Lab.up({ nodes: 1 });
   // The poll loop pauses for this long after an event, so the scrape comes first.
-  writeFileSync(configFilePath(lab, 1), 'dispatch:\n  interval: 5s\n');
+  writeFileSync(getConfigFilePath(lab, 1), 'dispatch:\n  interval: 5s\n');
   exporter = new Exporter(lab, 1);
 });
 afterAll(() => lab?.down());
@@ -27,7 +27,7 @@ const countDispatchErrors = ({ value }: Scrape, library: string) =>
 test('counts the dispatch error when a scrape is the first to notice that Corosync was killed', async () => {
   const counts: (number | undefined)[][] = [];
   for (let round = 1; round <= ROUNDS; round += 1) {
-    await exporter.until(isFullyConnected);
+    await exporter.scrapeUntil(isFullyConnected);
     // The exporter tracks this key, so the change wakes the poll loop.
     const change = ['-s', 'totem.test_round', 'u32', `${round}`];
     expect((await lab.exec(1, 'corosync-cmapctl', change)).code).toBe(0);

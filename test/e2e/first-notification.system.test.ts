@@ -13,7 +13,7 @@ let alertmanager: Alertmanager;
 
 beforeAll(async () => {
   lab = await Lab.up({ nodes: 3 });
-  await Exporter.onAll(lab);
+  await Exporter.startOnAllNodes(lab);
   alertmanager = new Alertmanager(lab);
   prometheus = new Prometheus(lab, { interval: '5s' });
 });

@@ -30,8 +30,8 @@ afterAll(() => lab?.down());
 test.each(versions)('the exporter runs on Node.js %s', async (version) => {
   const PATH = `${join(tempDir, 'node_modules', `node-${version}`, 'bin')}:${process.env.PATH}`;
   const exporter = new Exporter(lab, 1, { env: { ...process.env, PATH } });
-  const { body } = await exporter.until(isUp);
+  const { body } = await exporter.scrapeUntil(isUp);
   expect(body).toContain(`node_version="${version}"`);
   expect((await exporter.scrape('/')).body).toContain('<h1>Quorate</h1>');
-  await exporter.end('SIGTERM');
+  await exporter.stop('SIGTERM');
 });

@@ -2,9 +2,9 @@ import { execFileSync } from 'node:child_process';
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { bootNodes, type ClusterStack, cutPower } from '../lab/cluster-stack.ts';
 import type { Lab } from '../lab/lab.ts';
 import { startQdevice } from '../lab/qdevice.ts';
-import { boot, cutPower, type Site } from '../lab/site.ts';
 import { rebootCleanly, restartExporters, startExporters } from './actions.ts';
 import type { Fault } from './fault.ts';
 
@@ -17,7 +17,7 @@ const ALL_VANISHED = [1, 2, 3].map((nodeid) => `CorosyncNodeVanished node${nodei
 
 /** Replaces a text in corosync.conf on these nodes, and reloads the configuration. */
 async function editAndReload(
-  { lab, run }: Site,
+  { lab, run }: ClusterStack,
   nodeids: readonly number[],
   from: string,
   to: string,
@@ -32,11 +32,11 @@ async function flapQuorum(lab: Lab, ...groups: readonly number[][]): Promise<voi
   // The durations vary, so that the cycle does not stay in phase with the scrapes.
   for (const partitionSeconds of [10, 7, 11, 8, 10, 9, 11, 8]) {
     lab.partition(...groups);
-    await lab.waitFor(3, [3], false);
+    await lab.waitForMembership(3, [3], false);
     const lostAtMs = Date.now();
     await sleep(1000 * partitionSeconds);
     lab.heal();
-    await lab.waitFor(3, [1, 2, 3]);
+    await lab.waitForMembership(3, [1, 2, 3]);
     if (Date.now() - lostAtMs >= QUORUM_DELAY_MS)
       throw new Error('An outage lasted longer than the delay of the quorum check');
     await sleep(5_000);
@@ -44,7 +44,7 @@ async function flapQuorum(lab: Lab, ...groups: readonly number[][]): Promise<voi
 }
 
 const getCorosyncStateDirectory = (lab: Lab, nodeid: number): string =>
-  join(lab.folder, `node${nodeid}`, 'state');
+  join(lab.directory, `node${nodeid}`, 'state');
 
 /** Returns a command that makes a node drop the packets that match an nftables expression. */
 const dropPackets = (hook: 'input' | 'output', match: string): string =>
@@ -55,14 +55,14 @@ const STOP_DROPPING_PACKETS = 'nft delete table ip lab';
 export const corosyncFaults = {
   nodeCrash: {
     name: 'a node crashes, and returns after 100 s',
-    services: true,
+    pacemaker: true,
     repeatWithSlowScrapes: true,
     requiredAlerts: [NODE3_VANISHED],
     firesWithinSeconds: 120,
     async inject(site) {
       await cutPower(site, 3);
       await sleep(100_000);
-      await boot(site, 3);
+      await bootNodes(site, 3);
     },
   },
   totalPowerLoss: {
@@ -73,7 +73,7 @@ export const corosyncFaults = {
     async inject(site) {
       await cutPower(site, 1, 2, 3);
       await sleep(180_000);
-      await boot(site, 1, 2, 3);
+      await bootNodes(site, 1, 2, 3);
     },
   },
   wrongClocks: {
@@ -89,7 +89,7 @@ export const corosyncFaults = {
       lab.node(1).setClock(-HOUR_MS);
       lab.node(2).setClock(-Date.now());
       lab.node(3).setClock(2 * HOUR_MS);
-      await boot(site, 1, 2, 3);
+      await bootNodes(site, 1, 2, 3);
       await sleep(60_000);
       for (const node of lab.nodes) node.setClock(0);
     },
@@ -105,7 +105,7 @@ export const corosyncFaults = {
       await cutPower(site, 1, 2, 3);
       await sleep(30_000);
       site.lab.heal();
-      await boot(site, 1, 2, 3);
+      await bootNodes(site, 1, 2, 3);
     },
   },
   majorityPowerLoss: {
@@ -115,7 +115,7 @@ export const corosyncFaults = {
     async inject(site) {
       await cutPower(site, 2, 3);
       await sleep(100_000);
-      await boot(site, 2, 3);
+      await bootNodes(site, 2, 3);
     },
   },
   crashAndExporterRestart: {
@@ -125,7 +125,7 @@ export const corosyncFaults = {
     async inject(site) {
       await cutPower(site, 3);
       await sleep(60_000);
-      await boot(site, 3);
+      await bootNodes(site, 3);
       await sleep(60_000);
       await restartExporters(site);
     },
@@ -184,7 +184,7 @@ export const corosyncFaults = {
     name: 'all exporters are killed',
     requiredAlerts: ['CorosyncSilent'],
     inject: ({ exporters }) =>
-      Promise.all(exporters.map((exporter) => exporter.end('SIGKILL'))),
+      Promise.all(exporters.map((exporter) => exporter.stop('SIGKILL'))),
     repair: startExporters,
   },
   splitBrain: {
@@ -193,7 +193,7 @@ export const corosyncFaults = {
     firesWithinSeconds: 120,
     async inject({ lab, run }) {
       lab.partition([1, 2], [3]);
-      await lab.waitFor(3, [3], false);
+      await lab.waitForMembership(3, [3], false);
       await run(3, 'corosync-quorumtool -e 1');
     },
     repair: ({ lab }) => lab.heal(),
@@ -204,7 +204,7 @@ export const corosyncFaults = {
     requiredAlerts: ['CorosyncSyncStuck node1'],
     firesWithinSeconds: 120,
     async inject({ lab, exporters, qdevices }) {
-      await exporters[1]?.end('SIGKILL');
+      await exporters[1]?.stop('SIGKILL');
       await lab.node(2).kill();
       // Corosync does not wait for a device that has been silent for ten seconds when the
       // membership change begins.
@@ -214,7 +214,7 @@ export const corosyncFaults = {
     async repair(site) {
       site.qdevices[0]?.kill('SIGKILL');
       startQdevice(site.lab, 1);
-      await boot(site, 2);
+      await bootNodes(site, 2);
     },
   },
   linkDown: {
@@ -245,7 +245,7 @@ export const corosyncFaults = {
     ],
     firesWithinSeconds: 440,
     inject: (site) => cutPower(site, 3),
-    repair: (site) => boot(site, 3),
+    repair: (site) => bootNodes(site, 3),
   },
   reloadRejected: {
     name: 'Corosync rejects a reload of corosync.conf',
@@ -314,7 +314,7 @@ export const corosyncFaults = {
     async inject(site) {
       for (const nodeid of [1, 2, 3]) {
         await rebootCleanly(site, nodeid, 15);
-        await site.lab.waitFor(nodeid, [1, 2, 3]);
+        await site.lab.waitForMembership(nodeid, [1, 2, 3]);
       }
     },
   },

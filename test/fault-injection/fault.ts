@@ -1,4 +1,4 @@
-import type { Equipment, Site } from '../lab/site.ts';
+import type { ClusterStack, ClusterStackOptions } from '../lab/cluster-stack.ts';
 
 /** The section `checks` of exporter.yml: a delay or "never", by check ID and optional name. */
 export type CheckOverrides = Readonly<Record<string, string>>;
@@ -7,7 +7,7 @@ export type CheckOverrides = Readonly<Record<string, string>>;
  * A fault or a planned operation on a real cluster, and the alerts that it must raise. An
  * alert is written as its name and subject, or as its name alone for any subject.
  */
-export interface Fault extends Equipment {
+export interface Fault extends ClusterStackOptions {
   readonly name: string;
   /** The alerts that must fire. If none is required, none may fire. */
   readonly requiredAlerts: readonly string[];
@@ -24,8 +24,8 @@ export interface Fault extends Equipment {
   /** The fault is also tested with a scrape interval of one minute. */
   readonly repeatWithSlowScrapes?: boolean;
   /** Runs before the cluster is checked for health. */
-  prepare?(site: Site): unknown;
+  prepare?(site: ClusterStack): unknown;
   /** Breaks a healthy cluster of three nodes, or of two nodes with a quorum device. */
-  inject(site: Site): unknown;
-  repair?(site: Site): unknown;
+  inject(site: ClusterStack): unknown;
+  repair?(site: ClusterStack): unknown;
 }

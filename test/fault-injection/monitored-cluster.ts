@@ -2,18 +2,24 @@ import { copyFileSync, mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { stringify } from 'yaml';
-import { configFilePath, program } from '../lab/exporter.ts';
+import {
+  type ClusterStack,
+  type ClusterStackOptions,
+  startClusterStack,
+} from '../lab/cluster-stack.ts';
+import { EXPORTER_PATH, getConfigFilePath } from '../lab/exporter.ts';
 import { Lab } from '../lab/lab.ts';
-import { type Result, until } from '../lab/processes.ts';
+import { type CommandResult, pollUntil } from '../lab/processes.ts';
 import { Prometheus } from '../lab/prometheus.ts';
 import { addQdevice } from '../lab/qdevice.ts';
 import type { Release } from '../lab/releases.ts';
-import { type Equipment, type Site, siteOf } from '../lab/site.ts';
 import { AlertRecorder } from './alert-recorder.ts';
 import type { Fault } from './fault.ts';
 
 /** Describes a cluster and its Prometheus. */
-export interface ClusterSetup extends Equipment, Pick<Fault, 'overrides' | 'prepare'> {
+export interface ClusterSetup
+  extends ClusterStackOptions,
+    Pick<Fault, 'overrides' | 'prepare'> {
   /** The scrape and evaluation interval. The default is 15. */
   readonly intervalSeconds?: number;
   /** The release whose alert rules Prometheus loads. The default is `current`. */
@@ -22,7 +28,7 @@ export interface ClusterSetup extends Equipment, Pick<Fault, 'overrides' | 'prep
 
 /** A real cluster with exporters, the Prometheus that scrapes it, and a record of its alerts. */
 export interface MonitoredCluster {
-  readonly site: Site;
+  readonly site: ClusterStack;
   readonly prometheus: Prometheus;
   readonly recorder: AlertRecorder;
 }
@@ -42,8 +48,8 @@ export async function withMonitoredCluster<T>(
   try {
     if (overrides)
       for (const { nodeid } of lab.nodes)
-        writeFileSync(configFilePath(lab, nodeid), stringify({ checks: overrides }));
-    const site = await siteOf(lab, setup);
+        writeFileSync(getConfigFilePath(lab, nodeid), stringify({ checks: overrides }));
+    const site = await startClusterStack(lab, setup);
     const prometheus = new Prometheus(lab, {
       interval: `${intervalSeconds}s`,
       release: rules,
@@ -64,15 +70,15 @@ export async function withMonitoredCluster<T>(
 /** Some checks detect a change, so each exporter must first have seen the healthy state. */
 async function waitUntilHealthy(
   prometheus: Prometheus,
-  { services, sbd, guests }: Equipment,
+  { pacemaker, sbd, proxmox }: ClusterStackOptions,
   nodeCount: number,
 ): Promise<void> {
   const onEveryNode = [
     'corosync_votequorum_total_votes == corosync_votequorum_expected_votes',
-    services && 'pacemaker_failover_ready{resource="ping"} == 1',
+    pacemaker && 'pacemaker_failover_ready{resource="ping"} == 1',
     sbd && 'corosync_cpg_group_members{group="sbd:cluster",node="node1"} == 1',
     sbd && 'min by (instance) (sbd_device_up) == 1',
-    guests && 'proxmox_ha_failover_ready == 1',
+    proxmox && 'proxmox_ha_failover_ready == 1',
   ];
   const query = onEveryNode
     .filter(Boolean)
@@ -80,14 +86,17 @@ async function waitUntilHealthy(
     .join(' and ');
   const isHealthy = async (): Promise<boolean> =>
     (await prometheus.query(query)).length > 0;
-  if (!(await until(isHealthy, 240_000, 1_000)))
+  if (!(await pollUntil(isHealthy, 240_000, 1_000)))
     throw new Error('The cluster did not become healthy');
 }
 
 /** Runs `corosync-exporter check` on a node. */
-export function runCheckCommand({ lab }: Site, nodeid: number): Promise<Result> {
+export function runCheckCommand(
+  { lab }: ClusterStack,
+  nodeid: number,
+): Promise<CommandResult> {
   const stateDirectory = `STATE_DIRECTORY=${lab.node(nodeid).stateDir}`;
-  return lab.exec(nodeid, 'env', [stateDirectory, program, 'check']);
+  return lab.exec(nodeid, 'env', [stateDirectory, EXPORTER_PATH, 'check']);
 }
 
 /** Extracts the IDs of the firing checks from the output of `corosync-exporter check`. */
@@ -97,11 +106,11 @@ export function parseFiringCheckIds(output: string): string[] {
 }
 
 /** Copies the logs of Corosync and the exporters out of the lab, and returns their directory. */
-export function saveLogs({ lab, exporters }: Site): string {
+export function saveLogs({ lab, exporters }: ClusterStack): string {
   const directory = mkdtempSync(join(tmpdir(), 'fault-injection-'));
   for (const { name, logFile } of lab.nodes)
     copyFileSync(logFile, join(directory, `${name}-corosync.log`));
-  for (const { nodeid, lines } of exporters)
-    writeFileSync(join(directory, `node${nodeid}-exporter.log`), lines.join('\n'));
+  for (const { nodeid, logLines } of exporters)
+    writeFileSync(join(directory, `node${nodeid}-exporter.log`), logLines.join('\n'));
   return directory;
 }

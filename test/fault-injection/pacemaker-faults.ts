@@ -1,20 +1,20 @@
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { ClusterStack } from '../lab/cluster-stack.ts';
 import { Pacemaker } from '../lab/pacemaker.ts';
-import { until } from '../lab/processes.ts';
+import { pollUntil } from '../lab/processes.ts';
 import { Sbd } from '../lab/sbd.ts';
-import type { Site } from '../lab/site.ts';
 import { rebootCleanly } from './actions.ts';
 import type { Fault } from './fault.ts';
 
-const banVip = ({ run }: Site, ...nodes: readonly string[]): Promise<void> =>
+const banVip = ({ run }: ClusterStack, ...nodes: readonly string[]): Promise<void> =>
   run(1, ...nodes.map((node) => `crm_resource --ban --resource vip --node ${node}`));
 
-const clearVipBans = ({ run }: Site): Promise<void> =>
+const clearVipBans = ({ run }: ClusterStack): Promise<void> =>
   run(1, 'crm_resource --clear --resource vip');
 
-const createResource = ({ run }: Site, xml: string): Promise<void> =>
+const createResource = ({ run }: ClusterStack, xml: string): Promise<void> =>
   run(1, `cibadmin --create --scope resources --xml-text '${xml}'`);
 
 const SLOW_RESOURCE = `
@@ -40,7 +40,7 @@ const CRASH_LOOP = `touch /run/crash-loop
 export const pacemakerFaults = {
   startHangs: {
     name: 'the start of a resource hangs',
-    services: true,
+    pacemaker: true,
     overrides: { PacemakerResourceStarting: '2m' },
     requiredAlerts: ['PacemakerResourceStarting slow'],
     firesWithinSeconds: 240,
@@ -49,7 +49,7 @@ export const pacemakerFaults = {
   },
   leftoverBans: {
     name: 'bans leave a resource without a failover target',
-    services: true,
+    pacemaker: true,
     overrides: { PacemakerFailoverNotReady: '2m' },
     requiredAlerts: ['PacemakerFailoverNotReady web'],
     firesWithinSeconds: 240,
@@ -58,7 +58,7 @@ export const pacemakerFaults = {
   },
   bannedEverywhere: {
     name: 'a resource is banned from all nodes',
-    services: true,
+    pacemaker: true,
     repeatWithSlowScrapes: true,
     requiredAlerts: ['PacemakerResourceDown web'],
     firesWithinSeconds: 200,
@@ -67,7 +67,7 @@ export const pacemakerFaults = {
   },
   failsTwice: {
     name: 'a resource fails twice',
-    services: true,
+    pacemaker: true,
     requiredAlerts: ['PacemakerResourceFailing vip'],
     firesWithinSeconds: 120,
     async inject({ run }) {
@@ -78,7 +78,7 @@ export const pacemakerFaults = {
   },
   crashLoop: {
     name: 'a resource crashes every 10 s, and Pacemaker restarts it',
-    services: true,
+    pacemaker: true,
     requiredAlerts: ['PacemakerResourceFailing app'],
     allowedAlerts: ['PacemakerResourceDown app'],
     firesWithinSeconds: 90,
@@ -95,7 +95,7 @@ export const pacemakerFaults = {
   },
   startedTwice: {
     name: 'an operator starts a resource on a second node during maintenance',
-    services: true,
+    pacemaker: true,
     requiredAlerts: ['PacemakerResourceDuplicate web'],
     firesWithinSeconds: 240,
     async inject({ lab, run }) {
@@ -114,7 +114,7 @@ export const pacemakerFaults = {
   },
   pacemakerFrozen: {
     name: 'Pacemaker is frozen on one node',
-    services: true,
+    pacemaker: true,
     requiredAlerts: ['PacemakerDown node3'],
     firesWithinSeconds: 400,
     inject: ({ pacemakers }) => pacemakers[2]?.freeze(),
@@ -128,8 +128,11 @@ export const pacemakerFaults = {
     firesWithinSeconds: 400,
     async prepare({ lab, pacemakers, exporters }) {
       pacemakers.push(...lab.nodes.map(({ nodeid }) => new Pacemaker(lab, nodeid)));
-      await until(
-        () => pacemakers.every((each) => each.daemon('pacemaker-attrd') !== undefined),
+      await pollUntil(
+        () =>
+          pacemakers.every(
+            (each) => each.findDaemonPid('pacemaker-attrd') !== undefined,
+          ),
         60_000,
         500,
       );
@@ -137,14 +140,14 @@ export const pacemakerFaults = {
       const attrdOnNode2 =
         /^corosync_cpg_group_members\{group="attrd",node_id="2".* 1$/m;
       for (const exporter of exporters)
-        await exporter.until(({ body }) => attrdOnNode2.test(body));
+        await exporter.scrapeUntil(({ body }) => attrdOnNode2.test(body));
     },
     inject: ({ pacemakers }) => pacemakers[1]?.killDaemon('pacemaker-attrd'),
     repair: ({ pacemakers }) => pacemakers[1]?.resume(),
   },
   fencingFails: {
     name: 'a failed node cannot be fenced',
-    services: true,
+    pacemaker: true,
     requiredAlerts: ['PacemakerNodeUnclean node3', 'CorosyncNodeVanished node3'],
     allowedAlerts: ['CorosyncDown node3'],
     firesWithinSeconds: 200,
@@ -160,7 +163,7 @@ export const pacemakerFaults = {
   },
   forgottenMaintenance: {
     name: 'maintenance mode is left on, and fencing is disabled',
-    services: true,
+    pacemaker: true,
     overrides: { PacemakerUnattended: '2m', PacemakerFencingDisabled: '2m' },
     requiredAlerts: ['PacemakerUnattended', 'PacemakerFencingDisabled'],
     firesWithinSeconds: 300,
@@ -174,18 +177,18 @@ export const pacemakerFaults = {
   },
   sbdKilled: {
     name: 'sbd is killed on one node',
-    services: true,
+    pacemaker: true,
     sbd: true,
     requiredAlerts: ['PacemakerSbdDown node3'],
     firesWithinSeconds: 240,
-    inject: ({ sbds }) => sbds[2]?.end(),
+    inject: ({ sbds }) => sbds[2]?.kill(),
     repair({ lab, sbds }) {
       sbds[2] = new Sbd(lab, 3);
     },
   },
   oneSbdDeviceHangs: {
     name: 'one of three SBD devices hangs',
-    services: true,
+    pacemaker: true,
     sbd: true,
     requiredAlerts: ['PacemakerSbdDeviceDown /dev/disk1'],
     firesWithinSeconds: 420,
@@ -194,7 +197,7 @@ export const pacemakerFaults = {
   },
   twoSbdDevicesHang: {
     name: 'two of three SBD devices hang',
-    services: true,
+    pacemaker: true,
     sbd: true,
     requiredAlerts: [
       'PacemakerSbdCannotFence /dev/disk1',
@@ -206,7 +209,7 @@ export const pacemakerFaults = {
   },
   plannedStandby: {
     name: 'planned: a node is put in standby and rebooted',
-    services: true,
+    pacemaker: true,
     requiredAlerts: [],
     async inject(site) {
       await site.run(1, 'crm_standby --node node3 --update on');
@@ -218,7 +221,7 @@ export const pacemakerFaults = {
   },
   plannedMove: {
     name: 'planned: a resource is moved to another node and back',
-    services: true,
+    pacemaker: true,
     requiredAlerts: [],
     async inject({ run }) {
       await run(1, 'crm_resource --move --resource web --node node2');
@@ -228,7 +231,7 @@ export const pacemakerFaults = {
   },
   plannedSbdReboot: {
     name: 'planned: a node with SBD reboots in 60 s',
-    services: true,
+    pacemaker: true,
     sbd: true,
     requiredAlerts: [],
     inject: (site) => rebootCleanly(site, 3, 60),

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { boot, cutPower } from '../lab/site.ts';
+import { bootNodes, cutPower } from '../lab/cluster-stack.ts';
 import { rebootCleanly } from './actions.ts';
 import type { Fault } from './fault.ts';
 
@@ -7,94 +7,99 @@ import type { Fault } from './fault.ts';
 export const proxmoxFaults = {
   guestInError: {
     name: 'a Proxmox VE guest is in the error state',
-    guests: true,
+    proxmox: true,
     requiredAlerts: ['ProxmoxGuestDown vm:102'],
     firesWithinSeconds: 420,
-    inject: ({ ha }) => ha.set('vm:102', { state: 'error' }),
-    repair: ({ ha }) => ha.set('vm:102', { state: 'started', running: 1 }),
+    inject: ({ haManager }) => haManager.set('vm:102', { state: 'error' }),
+    repair: ({ haManager }) =>
+      haManager.set('vm:102', { state: 'started', running: 1 }),
   },
   guestPaused: {
     name: 'a Proxmox VE guest is paused because its storage is full',
-    guests: true,
+    proxmox: true,
     requiredAlerts: ['ProxmoxGuestDown vm:102'],
     firesWithinSeconds: 420,
-    inject({ ha }) {
-      Object.assign(ha.conditions, { 101: 'running', 102: 'io-error', 103: 'running' });
+    inject({ haManager }) {
+      Object.assign(haManager.conditions, {
+        101: 'running',
+        102: 'io-error',
+        103: 'running',
+      });
     },
-    repair({ ha }) {
-      ha.conditions[102] = 'running';
+    repair({ haManager }) {
+      haManager.conditions[102] = 'running';
     },
   },
   guestWithPciDevice: {
     name: 'a Proxmox VE guest uses a PCI device of its node',
-    guests: true,
+    proxmox: true,
     overrides: { ProxmoxFailoverNotReady: '2m' },
     requiredAlerts: ['ProxmoxFailoverNotReady vm:102'],
     firesWithinSeconds: 300,
-    inject: ({ ha }) =>
-      ha.write('nodes/node2/qemu-server/102.conf', 'hostpci0: 0000:01:00.0\n'),
-    repair: ({ ha }) => ha.write('nodes/node2/qemu-server/102.conf', ''),
+    inject: ({ haManager }) =>
+      haManager.write('nodes/node2/qemu-server/102.conf', 'hostpci0: 0000:01:00.0\n'),
+    repair: ({ haManager }) => haManager.write('nodes/node2/qemu-server/102.conf', ''),
   },
   haManagerDead: {
     name: 'the HA manager of Proxmox VE has stopped',
-    guests: true,
+    proxmox: true,
     overrides: { ProxmoxHaDown: '2m' },
     requiredAlerts: ['ProxmoxHaDown'],
     firesWithinSeconds: 300,
-    inject({ ha }) {
-      ha.alive = false;
+    inject({ haManager }) {
+      haManager.alive = false;
     },
-    repair({ ha }) {
-      ha.alive = true;
+    repair({ haManager }) {
+      haManager.alive = true;
     },
   },
   forgottenMaintenance: {
     name: 'a Proxmox VE node is left in maintenance',
-    guests: true,
+    proxmox: true,
     overrides: { ProxmoxMaintenance: '2m' },
     requiredAlerts: ['ProxmoxMaintenance node3'],
     firesWithinSeconds: 300,
-    inject({ ha }) {
-      ha.nodes.node3 = 'maintenance';
-      ha.set('vm:103', { node: 'node1' });
+    inject({ haManager }) {
+      haManager.nodes.node3 = 'maintenance';
+      haManager.set('vm:103', { node: 'node1' });
     },
-    repair({ ha }) {
-      ha.nodes.node3 = 'online';
-      ha.set('vm:103', { node: 'node3' });
+    repair({ haManager }) {
+      haManager.nodes.node3 = 'online';
+      haManager.set('vm:103', { node: 'node3' });
     },
   },
   nodeCrash: {
     name: 'a Proxmox VE node crashes, and its guest is recovered after two minutes',
-    guests: true,
+    proxmox: true,
     requiredAlerts: ['CorosyncNodeVanished node3'],
     firesWithinSeconds: 120,
     async inject(site) {
-      const { ha } = site;
+      const { haManager } = site;
       await cutPower(site, 3);
-      ha.nodes.node3 = 'unknown';
+      haManager.nodes.node3 = 'unknown';
       await sleep(60_000);
-      ha.nodes.node3 = 'fence';
-      ha.set('vm:103', { state: 'fence' });
+      haManager.nodes.node3 = 'fence';
+      haManager.set('vm:103', { state: 'fence' });
       await sleep(60_000);
-      ha.set('vm:103', { state: 'started', node: 'node1' });
+      haManager.set('vm:103', { state: 'started', node: 'node1' });
       await sleep(30_000);
-      await boot(site, 3);
-      ha.nodes.node3 = 'online';
+      await bootNodes(site, 3);
+      haManager.nodes.node3 = 'online';
     },
   },
   plannedMaintenance: {
     name: 'planned: a Proxmox VE node is put in maintenance and rebooted',
-    guests: true,
+    proxmox: true,
     requiredAlerts: [],
     async inject(site) {
-      const { ha } = site;
-      ha.nodes.node3 = 'maintenance';
-      ha.set('vm:103', { node: 'node1' });
+      const { haManager } = site;
+      haManager.nodes.node3 = 'maintenance';
+      haManager.set('vm:103', { node: 'node1' });
       await sleep(30_000);
       await rebootCleanly(site, 3, 60);
-      ha.nodes.node3 = 'online';
+      haManager.nodes.node3 = 'online';
       await sleep(30_000);
-      ha.set('vm:103', { node: 'node3' });
+      haManager.set('vm:103', { node: 'node3' });
     },
   },
 } satisfies Record<string, Fault>;

@@ -3,7 +3,7 @@
 // shipped rules. A run of all faults writes docs/reports/alerts.md.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { table, writeReport } from '../../bench/report.ts';
-import { until } from '../lab/processes.ts';
+import { pollUntil } from '../lab/processes.ts';
 import { formatAlertName, matchesAlertName } from '../lab/prometheus.ts';
 import { findCheckId, findTextDefects, formatAlertText } from './alert-text.ts';
 import { corosyncFaults } from './corosync-faults.ts';
@@ -98,7 +98,7 @@ async function compareWithCheckCommand(
     return inCheck === inPrometheus;
   };
   // Prometheus lags by a scrape and up to two evaluations.
-  return (await until(agree, 3_000 * intervalSeconds, 5_000))
+  return (await pollUntil(agree, 3_000 * intervalSeconds, 5_000))
     ? []
     : [`check names ${inCheck}, but Prometheus has ${inPrometheus}`];
 }
@@ -114,7 +114,7 @@ async function testFault(
   // Waiting beyond the deadline shows whether an alert is late or absent.
   const haveAllFired = (): boolean =>
     findMissingAlerts(fault, cluster, Date.now()).length === 0;
-  await until(haveAllFired, deadlineMs + 30_000 - Date.now(), 250);
+  await pollUntil(haveAllFired, deadlineMs + 30_000 - Date.now(), 250);
   // Gives unexpected alerts the time to fire.
   await sleep(fault.requiredAlerts.length > 0 ? 20_000 : 60_000);
   const disagreements = await compareWithCheckCommand(fault, cluster);
@@ -123,11 +123,11 @@ async function testFault(
   const repairedAtMs = Date.now();
   const haveResolved = (): boolean => recorder.firing.every(outlastsRepair);
   const resolveDeadlineMs = repairedAtMs + 1000 * fault.resolvesWithinSeconds;
-  await until(haveResolved, resolveDeadlineMs - Date.now(), 250);
+  await pollUntil(haveResolved, resolveDeadlineMs - Date.now(), 250);
   let resolvedAtMs = Date.now();
   // The repair itself can raise an alert, after a scrape and an evaluation.
-  if (fault.repair && (await until(() => !haveResolved(), 30_000, 250))) {
-    await until(haveResolved, resolveDeadlineMs - Date.now(), 250);
+  if (fault.repair && (await pollUntil(() => !haveResolved(), 30_000, 250))) {
+    await pollUntil(haveResolved, resolveDeadlineMs - Date.now(), 250);
     resolvedAtMs = Date.now();
   }
   const unresolved = recorder.firing.filter((alert) => !outlastsRepair(alert));
@@ -135,7 +135,7 @@ async function testFault(
     [...recorder.firstFiredAtMs.keys()].filter(
       (alert) => outlastsRepair(alert) && !recorder.isFiring(alert),
     );
-  await until(() => findResolvedEarly().length === 0, 90_000, 250);
+  await pollUntil(() => findResolvedEarly().length === 0, 90_000, 250);
 
   const failures = [
     ...findMissingAlerts(fault, cluster, deadlineMs).map(

@@ -1,14 +1,14 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { Exporter, program } from '../lab/exporter.ts';
+import { EXPORTER_PATH, Exporter } from '../lab/exporter.ts';
 import { Lab } from '../lab/lab.ts';
-import { startServices, startStatus } from '../lab/services.ts';
+import { startPacemakerHelper, startPacemakerWithResources } from '../lab/services.ts';
 
 let lab: Lab;
 beforeAll(async () => {
   lab = await Lab.up({ nodes: 3 });
-  await startServices(lab);
-  await Promise.all(lab.nodes.map(({ nodeid }) => startStatus(lab, nodeid)));
-  await Exporter.onAll(lab);
+  await startPacemakerWithResources(lab);
+  await Promise.all(lab.nodes.map(({ nodeid }) => startPacemakerHelper(lab, nodeid)));
+  await Exporter.startOnAllNodes(lab);
 });
 afterAll(() => lab?.down());
 
@@ -31,7 +31,7 @@ test('the decision follows a ban, a standby, a maintenance and a failed node', a
     .poll(() => askReboot('node1'))
     .toMatch(/web cannot fail over: .*banned from node2 and node3/);
   await expect.poll(() => askReboot('node2')).toBe(approval('node2'));
-  const plugin = await lab.exec(1, program, ['check']);
+  const plugin = await lab.exec(1, EXPORTER_PATH, ['check']);
   expect(plugin).toMatchObject({
     code: 1,
     stdout: expect.stringMatching(/^WARNING - .*PacemakerFailoverNotReady/),

@@ -2,7 +2,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { Lab } from '../lab/lab.ts';
-import { startServices, startStatus } from '../lab/services.ts';
+import { startPacemakerHelper, startPacemakerWithResources } from '../lab/services.ts';
 
 // Shorter than the ten minutes after which the helper repeats a prediction anyway.
 const PROMPTLY = { timeout: 90_000 };
@@ -10,8 +10,8 @@ const PROMPTLY = { timeout: 90_000 };
 let lab: Lab;
 beforeAll(async () => {
   lab = await Lab.up({ nodes: 2 });
-  await startServices(lab);
-  await startStatus(lab, 1);
+  await startPacemakerWithResources(lab);
+  await startPacemakerHelper(lab, 1);
 });
 afterAll(() => lab?.down());
 

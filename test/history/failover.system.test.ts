@@ -5,7 +5,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { Exporter } from '../lab/exporter.ts';
 import { Lab } from '../lab/lab.ts';
 import { Pacemaker } from '../lab/pacemaker.ts';
-import { startServices, startStatus } from '../lab/services.ts';
+import { startPacemakerHelper, startPacemakerWithResources } from '../lab/services.ts';
 
 // The event history on a real Pacemaker cluster, as the status page of node2 shows it. At
 // the start, node1 runs the group `web`.
@@ -14,10 +14,10 @@ let pacemakers: Pacemaker[];
 let exporters: Exporter[];
 beforeAll(async () => {
   lab = await Lab.up({ nodes: 3, links: 2 });
-  exporters = await Exporter.onAll(lab);
-  pacemakers = await startServices(lab);
-  for (const { nodeid } of lab.nodes) await startStatus(lab, nodeid);
-  await exporters[1]?.until(({ value }) => value(runningSeries('node1')) === 1);
+  exporters = await Exporter.startOnAllNodes(lab);
+  pacemakers = await startPacemakerWithResources(lab);
+  for (const { nodeid } of lab.nodes) await startPacemakerHelper(lab, nodeid);
+  await exporters[1]?.scrapeUntil(({ value }) => value(runningSeries('node1')) === 1);
 });
 afterAll(() => lab?.down());
 
@@ -33,7 +33,7 @@ test('a failover is listed in order, with the downtime of the service', async ()
   const killedAt = Date.now();
   await pacemakers[0]?.killNode();
   exporters[0]?.process.kill('SIGKILL');
-  await exporters[1]?.until(({ value }) =>
+  await exporters[1]?.scrapeUntil(({ value }) =>
     [2, 3].some((id) => value(runningSeries(`node${id}`)) === 1),
   );
   const stateFiles = [2, 3].map((id) => join(lab.node(id).runDir, 'Dummy-nginx.state'));
@@ -44,7 +44,7 @@ test('a failover is listed in order, with the downtime of the service', async ()
   );
   await lab.node(1).start();
   pacemakers[0] = new Pacemaker(lab, 1);
-  await lab.waitFor(2, [1, 2, 3]);
+  await lab.waitForMembership(2, [1, 2, 3]);
 
   await expect
     .poll(() => readHistory(exporters[1]))
@@ -62,7 +62,7 @@ test('a failover is listed in order, with the downtime of the service', async ()
 
 test('an exporter that starts later imports the failures that Pacemaker still lists', async () => {
   await lab.exec(2, 'crm_resource', ['--fail', '--resource', 'vip', '--node', 'node1']);
-  await exporters[1]?.end('SIGTERM');
+  await exporters[1]?.stop('SIGTERM');
   await sleep(1_000);
   exporters[1] = new Exporter(lab, 2);
   await expect.poll(() => readHistory(exporters[1])).toMatch(/vip failed on node/);
@@ -92,7 +92,7 @@ test('fencing after a failed stop is listed with the failure and its reason', as
   }
   const mailRuns =
     'pacemaker_resource_running{resource="mail",node="node3",role="started"}';
-  await exporters[1]?.until(({ value }) => value(mailRuns) === 1);
+  await exporters[1]?.scrapeUntil(({ value }) => value(mailRuns) === 1);
 
   await lab.exec(1, 'crm_standby', ['--node', 'node3', '--update', 'on']);
   await expect

@@ -1,16 +1,21 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { Exporter, hasMetAll, withStateDir } from '../lab/exporter.ts';
+import {
+  bootNodes,
+  type ClusterStack,
+  cutPower,
+  startClusterStack,
+} from '../lab/cluster-stack.ts';
+import { createOptionsWithStateDir, Exporter, seesAllPeers } from '../lab/exporter.ts';
 import { Lab } from '../lab/lab.ts';
-import { boot, cutPower, type Site, siteOf } from '../lab/site.ts';
 
 // Failure scenarios on a real Corosync cluster. Each checks what the status pages and the
 // metrics of the node failure alert report afterwards.
 let lab: Lab;
-let site: Site;
+let site: ClusterStack;
 beforeEach(async () => {
   lab = await Lab.up({ nodes: 3, links: 2 });
-  site = await siteOf(lab);
+  site = await startClusterStack(lab);
   // Lets each exporter write its first heartbeat.
   await sleep(1_000);
 });
@@ -29,7 +34,7 @@ const failureAgeSeries = (id: number) =>
 test('a power failure of all nodes is reported on every node, also after an exporter restart', async () => {
   await cutPower(site, 1, 2, 3);
   await sleep(2_000);
-  await boot(site, 1, 2, 3);
+  await bootNodes(site, 1, 2, 3);
   await expectOnEveryPage(/History \d\d:\d\d All 3 nodes crashed/);
   for (const exporter of site.exporters) {
     const { value } = await exporter.scrape();
@@ -39,9 +44,9 @@ test('a power failure of all nodes is reported on every node, also after an expo
   const before = await readHistory(1);
   const ageBefore =
     (await site.exporters[0]?.scrape())?.value(failureAgeSeries(2)) ?? Number.NaN;
-  expect(await site.exporters[0]?.end('SIGTERM')).toBe(0);
-  site.exporters[0] = new Exporter(lab, 1, withStateDir(lab, 1));
-  await site.exporters[0]?.until(hasMetAll(lab));
+  expect(await site.exporters[0]?.stop('SIGTERM')).toBe(0);
+  site.exporters[0] = new Exporter(lab, 1, createOptionsWithStateDir(lab, 1));
+  await site.exporters[0]?.scrapeUntil(seesAllPeers(lab));
   const after = await readHistory(1);
   for (const line of before.split(/(?= \d\d:\d\d:\d\d )/))
     expect(after).toContain(line.replace(/ Recorded since.*/, ''));
@@ -53,11 +58,11 @@ test('a power failure of all nodes is reported on every node, also after an expo
 test('self-fencing after a switch failure is listed after the link failures and the loss of quorum', async () => {
   lab.partition([1], [2], [3]);
   for (const exporter of site.exporters)
-    await exporter.until(({ value }) => value('corosync_quorum_quorate') === 0);
+    await exporter.scrapeUntil(({ value }) => value('corosync_quorum_quorate') === 0);
   await sleep(3_000);
   await cutPower(site, 1, 2, 3);
   lab.heal();
-  await boot(site, 1, 2, 3);
+  await bootNodes(site, 1, 2, 3);
   await expectOnEveryPage(
     /All 3 nodes crashed .* Links? .* down .* Quorum lost .* All 3 nodes crashed/,
   );
@@ -65,18 +70,21 @@ test('self-fencing after a switch failure is listed after the link failures and 
 
 test('if two of three nodes crash at once, both are named', async () => {
   await cutPower(site, 2, 3);
-  await site.exporters[0]?.until(({ value }) => value('corosync_quorum_quorate') === 0);
-  await boot(site, 2, 3);
+  await site.exporters[0]?.scrapeUntil(
+    ({ value }) => value('corosync_quorum_quorate') === 0,
+  );
+  await bootNodes(site, 2, 3);
   await expectOnEveryPage(/node2 and node3 crashed/);
 });
 
 test('a planned reboot of one node, or of all nodes, is not reported as a failure', async () => {
   for (const nodes of [[3], [1, 2, 3]]) {
     for (const nodeid of nodes)
-      expect(await site.exporters[nodeid - 1]?.end('SIGTERM')).toBe(0);
+      expect(await site.exporters[nodeid - 1]?.stop('SIGTERM')).toBe(0);
     await Promise.all(nodes.map((nodeid) => lab.node(nodeid).stop()));
-    await boot(site, ...nodes);
-    for (const exporter of site.exporters) await exporter.until(hasMetAll(lab));
+    await bootNodes(site, ...nodes);
+    for (const exporter of site.exporters)
+      await exporter.scrapeUntil(seesAllPeers(lab));
     await sleep(2_000);
     for (const id of [1, 2, 3]) {
       expect(await readHistory(id)).not.toMatch(/crashed|left unexpectedly|lost/);

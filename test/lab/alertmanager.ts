@@ -41,7 +41,7 @@ export class Alertmanager {
       this.delivered.push(...JSON.parse(line)),
     );
 
-    const directory = mkdtempSync(join(lab.folder, 'alertmanager-'));
+    const directory = mkdtempSync(join(lab.directory, 'alertmanager-'));
     const config = parse(readFileSync(alertingFiles[release].alertmanager, 'utf8'));
     config.receivers[0].webhook_configs = [{ url: `http://127.0.0.1:${WEBHOOK_PORT}` }];
     writeFileSync(join(directory, 'alertmanager.yml'), stringify(config));

@@ -38,7 +38,7 @@ async function main(): Promise<void> {
     const lab = await Lab.up({ nodes, links, ...values });
     lab.detach();
     return console.log(
-      `lab ${lab.name} is up: ${nodes} node(s), ${links} link(s), ${lab.folder}`,
+      `lab ${lab.name} is up: ${nodes} node(s), ${links} link(s), ${lab.directory}`,
     );
   }
   const command = COMMANDS[subcommand];
@@ -53,9 +53,9 @@ async function main(): Promise<void> {
 }
 
 async function printStatus(lab: Lab): Promise<void> {
-  console.log(`lab ${lab.name} in ${lab.folder}`);
+  console.log(`lab ${lab.name} in ${lab.directory}`);
   for (const { nodeid, name } of lab.nodes) {
-    const membership = await lab.membership(nodeid);
+    const membership = await lab.readMembership(nodeid);
     const status =
       membership &&
       `${membership.quorate ? 'quorate' : 'not quorate'}, members ${membership.members.join()}`;

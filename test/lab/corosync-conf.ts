@@ -1,4 +1,4 @@
-import { address } from './network.ts';
+import { getLinkAddress } from './network.ts';
 
 /** Generates the corosync.conf of a node whose state and log are in `directory`. */
 export function generateCorosyncConf(
@@ -9,7 +9,7 @@ export function generateCorosyncConf(
   const formatNode = (_: unknown, index: number) => `  node {
     nodeid: ${index + 1}
     name: node${index + 1}
-${Array.from({ length: links }, (_, link) => `    ring${link}_addr: ${address(index + 1, link)}`).join('\n')}
+${Array.from({ length: links }, (_, link) => `    ring${link}_addr: ${getLinkAddress(index + 1, link)}`).join('\n')}
   }`;
   return `totem {
   version: 2

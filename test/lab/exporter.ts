@@ -6,12 +6,12 @@ import type { Lab } from './lab.ts';
 import { buildRelease, currentBuild, type Release } from './releases.ts';
 
 /** The path of the exporter's executable, as `npm run build` creates it. */
-export const program: string = currentBuild.exporter;
+export const EXPORTER_PATH: string = currentBuild.exporter;
 
 /** An exporter's response to one HTTP request. */
 export interface Scrape {
   /** The duration of the request, in milliseconds. */
-  readonly took: number;
+  readonly durationMs: number;
   readonly body: string;
   /** Returns the value of a series, which must be written as in /metrics, if it exists. */
   value(series: string): number | undefined;
@@ -21,19 +21,22 @@ export interface Scrape {
 export type SpawnOptionsFactory = (lab: Lab, nodeid: number) => SpawnOptions;
 
 /** Spawn options that give an exporter a persistent state directory, as its systemd unit does. */
-export const withStateDir: SpawnOptionsFactory = (lab, nodeid) => ({
+export const createOptionsWithStateDir: SpawnOptionsFactory = (lab, nodeid) => ({
   env: { ...process.env, STATE_DIRECTORY: lab.node(nodeid).stateDir },
 });
 
 /** Returns the path of exporter.yml on a node. An exporter reads it if it exists. */
-export const configFilePath = (lab: Lab, nodeid: number): string =>
+export const getConfigFilePath = (lab: Lab, nodeid: number): string =>
   join(dirname(lab.node(nodeid).configFile), 'exporter.yml');
 
 const CLOCK_MODULE = new URL('clock.mjs', import.meta.url).href;
 
 /** Spawn options with a state directory, and with the node's simulated clock. */
 export const createOptionsWithClock: SpawnOptionsFactory = (lab, nodeid) => ({
-  env: { ...withStateDir(lab, nodeid).env, NODE_OPTIONS: `--import ${CLOCK_MODULE}` },
+  env: {
+    ...createOptionsWithStateDir(lab, nodeid).env,
+    NODE_OPTIONS: `--import ${CLOCK_MODULE}`,
+  },
 });
 
 /** An exporter process on a node of a lab. */
@@ -41,7 +44,7 @@ export class Exporter {
   readonly nodeid: number;
   readonly process: ChildProcess;
   /** The lines that the exporter has logged so far. */
-  readonly lines: string[] = [];
+  readonly logLines: string[] = [];
   readonly #lab: Lab;
 
   /** Starts the exporter of a release. `prefix` is a wrapper command, such as setpriv. */
@@ -54,7 +57,7 @@ export class Exporter {
   ) {
     this.#lab = lab;
     this.nodeid = nodeid;
-    const file = configFilePath(lab, nodeid);
+    const file = getConfigFilePath(lab, nodeid);
     const flags = existsSync(file) ? [`--config.file=${file}`] : [];
     const { exporter } = buildRelease(release);
     const [command = exporter, ...args] = [...prefix, exporter, ...flags];
@@ -66,7 +69,7 @@ export class Exporter {
     this.process.stderr?.setEncoding('utf8').on('data', (text: string) => {
       const lines = (incompleteLine + text).split('\n');
       incompleteLine = lines.pop() ?? '';
-      this.lines.push(...lines);
+      this.logLines.push(...lines);
     });
   }
 
@@ -74,7 +77,7 @@ export class Exporter {
    * Starts an exporter on every node, and waits until each one sees all of its peers.
    * `releases` is in the order of the nodes.
    */
-  static async onAll(
+  static async startOnAllNodes(
     lab: Lab,
     createOptions: SpawnOptionsFactory = () => ({}),
     releases: readonly Release[] = [],
@@ -83,7 +86,7 @@ export class Exporter {
       ({ nodeid }) =>
         new Exporter(lab, nodeid, createOptions(lab, nodeid), [], releases[nodeid - 1]),
     );
-    for (const exporter of exporters) await exporter.until(hasMetAll(lab));
+    for (const exporter of exporters) await exporter.scrapeUntil(seesAllPeers(lab));
     return exporters;
   }
 
@@ -94,7 +97,7 @@ export class Exporter {
     const { stdout, code } = await this.#lab.exec(this.nodeid, 'curl', [...args, url]);
     if (code !== 0)
       throw new Error(
-        `The exporter on node${this.nodeid} is not responding:\n${this.lines.join('\n')}`,
+        `The exporter on node${this.nodeid} is not responding:\n${this.logLines.join('\n')}`,
       );
     const bodyEnd = stdout.lastIndexOf('\n');
     const body = stdout.slice(0, bodyEnd);
@@ -102,11 +105,11 @@ export class Exporter {
       const line = body.split('\n').find((each) => each.startsWith(`${series} `));
       return line === undefined ? undefined : Number(line.slice(series.length + 1));
     };
-    return { took: 1000 * Number(stdout.slice(bodyEnd)), body, value };
+    return { durationMs: 1000 * Number(stdout.slice(bodyEnd)), body, value };
   }
 
   /** Scrapes until the condition holds, and returns that scrape. Throws on timeout. */
-  async until(
+  async scrapeUntil(
     condition: (scrape: Scrape) => boolean,
     timeoutMs = 120_000,
   ): Promise<Scrape> {
@@ -121,17 +124,17 @@ export class Exporter {
       .split('\n')
       .filter((line) => /^corosync_(up|down|library_c|quorum|sync|member)/.test(line));
     throw new Error(
-      `The condition was not met on node${this.nodeid} within ${timeoutMs} ms:\n${this.lines.join('\n')}\n${mainSeries?.join('\n')}`,
+      `The condition was not met on node${this.nodeid} within ${timeoutMs} ms:\n${this.logLines.join('\n')}\n${mainSeries?.join('\n')}`,
     );
   }
 
   /** The number of file descriptors that the process has open. */
-  get descriptors(): number {
+  get openFileCount(): number {
     return readdirSync(`/proc/${this.process.pid}/fd`).length;
   }
 
   /** Sends a signal, waits for the process to exit, and returns its exit status. */
-  async end(signal: NodeJS.Signals): Promise<number | null> {
+  async stop(signal: NodeJS.Signals): Promise<number | null> {
     const exited = new Promise<number | null>((resolve) =>
       this.process.once('exit', resolve),
     );
@@ -144,7 +147,7 @@ export class Exporter {
 export const isUp = ({ value }: Scrape): boolean => value('corosync_up') === 1;
 
 /** Creates a condition that holds when the exporters of all nodes are in their CPG group. */
-export const hasMetAll =
+export const seesAllPeers =
   ({ nodes }: Lab) =>
   ({ value }: Scrape): boolean =>
     nodes.every(({ nodeid, name }) => {

@@ -11,14 +11,14 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { listLabProcesses, removeNetwork } from './network.ts';
-import { readProcessStat, signal } from './processes.ts';
+import { readProcessStat, sendSignal } from './processes.ts';
 
 /** Describes a lab, so that any process can control it. It is stored beside the lab's directory. */
 export interface LabState {
   readonly id: string;
   readonly name: string;
   /** The temporary directory with the files of all nodes. */
-  readonly folder: string;
+  readonly directory: string;
   /** The number of nodes. */
   readonly nodes: number;
   /** The number of knet links. */
@@ -58,7 +58,7 @@ export function createLabState({
   const state: LabState = {
     id,
     name: name ?? id,
-    folder: mkdtempSync(join(tmpdir(), PREFIX)),
+    directory: mkdtempSync(join(tmpdir(), PREFIX)),
     nodes,
     links,
     owner: { pid: process.pid, ...readProcessStat(process.pid) },
@@ -114,15 +114,19 @@ export function removeLab(state: LabState): void {
   for (let pids = listLabProcesses(id); pids.length > 0; pids = listLabProcesses(id)) {
     if (Date.now() > deadline)
       throw new Error(`Processes of lab ${id} did not exit after SIGKILL`);
-    for (const pid of pids) signal(pid, 'SIGKILL');
+    for (const pid of pids) sendSignal(pid, 'SIGKILL');
   }
   removeNetwork(id);
   // The state file goes last, so that another process can finish an interrupted removal.
-  for (const path of [getSharedMemoryPath(id), state.folder, `${state.folder}.json`])
+  for (const path of [
+    getSharedMemoryPath(id),
+    state.directory,
+    `${state.directory}.json`,
+  ])
     rmSync(path, { recursive: true, force: true });
   ownedLabs.delete(id);
 }
 
 function writeLabState(state: LabState): void {
-  writeFileSync(`${state.folder}.json`, JSON.stringify(state));
+  writeFileSync(`${state.directory}.json`, JSON.stringify(state));
 }

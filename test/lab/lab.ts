@@ -12,15 +12,20 @@ import {
   removeOrphanedLabs,
 } from './lab-state.ts';
 import {
-  address,
   createNetwork,
+  getLinkAddress,
   getSwitchNamespace,
   MANAGEMENT_LINK,
   partitionNetwork,
   setLinkState,
   setManagementBlackhole,
 } from './network.ts';
-import { collected, type Result, run, until } from './processes.ts';
+import {
+  type CommandResult,
+  collectOutput,
+  PIPED_SPAWN_OPTIONS,
+  pollUntil,
+} from './processes.ts';
 
 interface LabOptions {
   /** The number of nodes. */
@@ -45,7 +50,7 @@ interface Membership {
 export class Lab {
   readonly name: string;
   /** The temporary directory with the files of all nodes. */
-  readonly folder: string;
+  readonly directory: string;
   /** The directory that the lab's processes see as /dev/shm. */
   readonly sharedMemory: string;
   readonly nodes: readonly CorosyncNode[];
@@ -55,7 +60,7 @@ export class Lab {
   private constructor(state: LabState) {
     this.#state = state;
     this.name = state.name;
-    this.folder = state.folder;
+    this.directory = state.directory;
     this.sharedMemory = getSharedMemoryPath(state.id);
     this.nodes = Array.from(
       { length: state.nodes },
@@ -77,10 +82,10 @@ export class Lab {
     try {
       createNetwork(lab.#state);
       const hosts = lab.nodes.map(
-        ({ nodeid, name }) => `${address(nodeid, MANAGEMENT_LINK)} ${name}`,
+        ({ nodeid, name }) => `${getLinkAddress(nodeid, MANAGEMENT_LINK)} ${name}`,
       );
       writeFileSync(
-        join(lab.folder, 'hosts'),
+        join(lab.directory, 'hosts'),
         ['127.0.0.1 localhost', ...hosts, ''].join('\n'),
       );
       for (const node of lab.nodes) {
@@ -91,7 +96,7 @@ export class Lab {
       // Poll one node at a time. On two cores, polling sixteen nodes at once prevents the
       // cluster from forming.
       const all = lab.nodes.map(({ nodeid }) => nodeid);
-      for (const nodeid of all) await lab.waitFor(nodeid, all);
+      for (const nodeid of all) await lab.waitForMembership(nodeid, all);
       return lab;
     } catch (error) {
       await lab.down();
@@ -138,8 +143,12 @@ export class Lab {
   }
 
   /** Runs a command on a node, and returns its output and exit status. */
-  exec(nodeid: number, command: string, args: readonly string[] = []): Promise<Result> {
-    return run(this.spawn(nodeid, command, args, collected));
+  exec(
+    nodeid: number,
+    command: string,
+    args: readonly string[] = [],
+  ): Promise<CommandResult> {
+    return collectOutput(this.spawn(nodeid, command, args, PIPED_SPAWN_OPTIONS));
   }
 
   /** Starts a command on a node. It is killed when the lab is removed. */
@@ -159,21 +168,21 @@ export class Lab {
   spawnOutside(
     command: string,
     args: readonly string[],
-    options: SpawnOptions = collected,
+    options: SpawnOptions = PIPED_SPAWN_OPTIONS,
   ): ChildProcess {
     const shell = [
       'sh',
       '-c',
       'mount --bind "$1" /etc/hosts && shift && exec "$@"',
       'lab',
-      join(this.folder, 'hosts'),
+      join(this.directory, 'hosts'),
     ];
     const wrapper = ['netns', 'exec', getSwitchNamespace(this.#state.id), ...shell];
     return this.#track(spawn('ip', [...wrapper, command, ...args], options));
   }
 
   /** Reads a node's view of its partition. Returns undefined if Corosync does not respond. */
-  async membership(nodeid: number): Promise<Membership | undefined> {
+  async readMembership(nodeid: number): Promise<Membership | undefined> {
     const { stdout } = await this.exec(nodeid, 'timeout', [
       '2',
       'corosync-quorumtool',
@@ -189,7 +198,7 @@ export class Lab {
   }
 
   /** Waits until a node has exactly these members and this quorum state. Throws on timeout. */
-  async waitFor(
+  async waitForMembership(
     nodeid: number,
     members: readonly number[],
     quorate = true,
@@ -197,18 +206,18 @@ export class Lab {
     const expected = JSON.stringify({ quorate, members });
     let actual: string | undefined;
     const isReached = async () => {
-      actual = JSON.stringify(await this.membership(nodeid));
+      actual = JSON.stringify(await this.readMembership(nodeid));
       return actual === expected;
     };
-    if (!(await until(isReached, 120_000)))
+    if (!(await pollUntil(isReached, 120_000)))
       throw new Error(`node${nodeid}: expected ${expected}, but found ${actual}`);
   }
 
   /** Waits until a node is quorate, with any members. */
   async waitForQuorum(nodeid: number): Promise<void> {
     const isQuorate = async (): Promise<boolean> =>
-      (await this.membership(nodeid))?.quorate === true;
-    if (!(await until(isQuorate, 120_000)))
+      (await this.readMembership(nodeid))?.quorate === true;
+    if (!(await pollUntil(isQuorate, 120_000)))
       throw new Error(`node${nodeid} did not become quorate`);
   }
 
@@ -221,7 +230,7 @@ export class Lab {
   async down(): Promise<void> {
     removeLab(this.#state);
     // Waits for Node.js to reap the killed children.
-    await until(() => this.#children.size === 0, 2000);
+    await pollUntil(() => this.#children.size === 0, 2000);
   }
 
   #track(child: ChildProcess): ChildProcess {

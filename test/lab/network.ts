@@ -15,7 +15,7 @@ export const MANAGEMENT_LINK = 9;
  * Returns the IP address of a node on a link. Labs are isolated from each other, so they
  * all use the same addresses.
  */
-export const address = (nodeid: number, link: number): string =>
+export const getLinkAddress = (nodeid: number, link: number): string =>
   `10.${10 + link}.0.${nodeid}`;
 
 /** Returns the name of a node's network namespace. */
@@ -26,7 +26,7 @@ export const getNodeNamespace = (id: string, nodeid: number): string =>
 export const getSwitchNamespace = (id: string): string => `lab-${id}-switch`;
 
 /** The address of Prometheus and other programs outside the cluster. */
-const MONITORING_ADDRESS = address(254, MANAGEMENT_LINK);
+const MONITORING_ADDRESS = getLinkAddress(254, MANAGEMENT_LINK);
 
 const getBridgeName = (link: number, group: number): string => `link${link}-${group}`;
 const getPortName = (nodeid: number, link: number): string => `node${nodeid}-${link}`;
@@ -62,7 +62,7 @@ export function createNetwork({ id, ...plan }: NetworkLayout): void {
   );
   for (const nodeid of nodes) {
     const up = links.flatMap((link) => [
-      `addr add ${address(nodeid, link)}/24 dev link${link}`,
+      `addr add ${getLinkAddress(nodeid, link)}/24 dev link${link}`,
       `link set link${link} up`,
     ]);
     runIpBatch([...up, 'link set lo up'], getNodeNamespace(id, nodeid));
@@ -137,11 +137,11 @@ export function removeNetwork(id: string): void {
 
 /** Lists the PIDs in all of a lab's namespaces: the processes it started, and their descendants. */
 export function listLabProcesses(id: string): number[] {
-  return listNamespaces(id).flatMap(processesOf);
+  return listNamespaces(id).flatMap(listNamespaceProcesses);
 }
 
 /** Lists the PIDs of all processes in a network namespace. */
-export function processesOf(namespace: string): number[] {
+export function listNamespaceProcesses(namespace: string): number[] {
   return runIp(['netns', 'pids', namespace]).split('\n').filter(Boolean).map(Number);
 }
 

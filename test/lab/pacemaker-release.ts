@@ -6,7 +6,7 @@ const version = execFileSync('pacemakerd', ['--version'], { encoding: 'utf8' });
 export const isPacemaker20: boolean = version.startsWith('Pacemaker 2.0.');
 
 /** Rewrites a CIB or a command to the schema and role names of the installed Pacemaker. */
-export function translated(text: string): string {
+export function adaptToInstalledPacemaker(text: string): string {
   if (!isPacemaker20) return text;
   return text
     .replace('"pacemaker-3.7"', '"pacemaker-3.5"')

@@ -10,7 +10,7 @@ import {
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { Lab } from './lab.ts';
-import { read, readProcessStat, signal, until } from './processes.ts';
+import { pollUntil, readProcessStat, readProcFile, sendSignal } from './processes.ts';
 
 const FENCE_AGENT = fileURLToPath(new URL('fence-device', import.meta.url));
 
@@ -35,7 +35,7 @@ export class Pacemaker {
   constructor(lab: Lab, nodeid: number, cib?: string) {
     this.#lab = lab;
     this.#nodeid = nodeid;
-    const directory = join(lab.folder, lab.node(nodeid).name, 'pacemaker');
+    const directory = join(lab.directory, lab.node(nodeid).name, 'pacemaker');
     const cibFile = join(directory, 'lib', 'cib', 'cib.xml');
     mkdirSync(dirname(cibFile), { recursive: true });
     if (cib !== undefined && !existsSync(cibFile)) writeFileSync(cibFile, cib);
@@ -51,32 +51,33 @@ export class Pacemaker {
   }
 
   /** Returns the PID of the subdaemon with this command name, if it is running. */
-  daemon(name: string): number | undefined {
+  findDaemonPid(name: string): number | undefined {
     return this.#listSubdaemons().find((pid) => readProcessStat(pid)?.command === name);
   }
 
   /** Kills a subdaemon, and suspends pacemakerd so that it does not respawn it before `resume`. */
   killDaemon(name: string): void {
-    const pid = this.daemon(name);
+    const pid = this.findDaemonPid(name);
     if (pid === undefined) throw new Error(`${name} is not running`);
-    signal(this.#pid, 'SIGSTOP');
-    signal(pid, 'SIGKILL');
+    sendSignal(this.#pid, 'SIGSTOP');
+    sendSignal(pid, 'SIGKILL');
   }
 
   /** Resumes pacemakerd, which then respawns a killed subdaemon. */
   resume(): void {
-    signal(this.#pid, 'SIGCONT');
+    sendSignal(this.#pid, 'SIGCONT');
   }
 
   /** Suspends pacemakerd with SIGSTOP, and by default also its subdaemons. */
   freeze(includeSubdaemons = true): void {
     for (const pid of [this.#pid, ...(includeSubdaemons ? this.#listSubdaemons() : [])])
-      signal(pid, 'SIGSTOP');
+      sendSignal(pid, 'SIGSTOP');
   }
 
   /** Resumes pacemakerd and its subdaemons. */
   thaw(): void {
-    for (const pid of [this.#pid, ...this.#listSubdaemons()]) signal(pid, 'SIGCONT');
+    for (const pid of [this.#pid, ...this.#listSubdaemons()])
+      sendSignal(pid, 'SIGCONT');
   }
 
   /** Simulates a crash of the node: Corosync, Pacemaker and its resources all die. */
@@ -86,7 +87,7 @@ export class Pacemaker {
     const pids = [this.#pid, ...this.#listSubdaemons()];
     const node = this.#lab.node(this.#nodeid);
     await node.kill();
-    for (const pid of pids) signal(pid, 'SIGKILL');
+    for (const pid of pids) sendSignal(pid, 'SIGKILL');
     // ocf:pacemaker:Dummy and ocf:pacemaker:Stateful count as running while their state
     // file exists.
     for (const name of readdirSync(node.runDir))
@@ -94,16 +95,16 @@ export class Pacemaker {
   }
 
   /** Shuts Pacemaker down, and kills its daemons if that takes more than ten seconds. */
-  async end(): Promise<void> {
+  async stop(): Promise<void> {
     // After pacemakerd has exited, its children can no longer be identified.
     const daemons = this.#listSubdaemons();
     if (!this.#hasExited) {
       this.resume();
-      signal(this.#pid, 'SIGTERM');
+      sendSignal(this.#pid, 'SIGTERM');
     }
-    if (await until(() => this.#hasExited, 10_000)) return;
-    for (const pid of [this.#pid, ...daemons]) signal(pid, 'SIGKILL');
-    await until(() => this.#hasExited, 5_000);
+    if (await pollUntil(() => this.#hasExited, 10_000)) return;
+    for (const pid of [this.#pid, ...daemons]) sendSignal(pid, 'SIGKILL');
+    await pollUntil(() => this.#hasExited, 5_000);
   }
 
   get #pid(): number {
@@ -115,7 +116,7 @@ export class Pacemaker {
   }
 
   #listSubdaemons(): number[] {
-    return read(`/proc/${this.#pid}/task/${this.#pid}/children`)
+    return readProcFile(`/proc/${this.#pid}/task/${this.#pid}/children`)
       .split(' ')
       .filter(Boolean)
       .map(Number);

@@ -6,7 +6,7 @@ import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 
 /** The output and exit status of a command. */
-export interface Result {
+export interface CommandResult {
   /** The exit status, or null if a signal or the timeout killed the command. */
   readonly code: number | null;
   readonly stdout: string;
@@ -14,7 +14,7 @@ export interface Result {
 }
 
 /** Spawn options for a child whose output is collected: pipes, and its own process group. */
-export const collected: SpawnOptions = {
+export const PIPED_SPAWN_OPTIONS: SpawnOptions = {
   stdio: ['ignore', 'pipe', 'pipe'],
   detached: true,
 };
@@ -23,8 +23,11 @@ export const collected: SpawnOptions = {
  * Waits for a child to exit, and returns its output. On timeout, its whole process group is
  * killed.
  */
-export async function run(child: ChildProcess, timeoutMs = 300_000): Promise<Result> {
-  const timer = setTimeout(() => signal(-Number(child.pid), 'SIGKILL'), timeoutMs);
+export async function collectOutput(
+  child: ChildProcess,
+  timeoutMs = 300_000,
+): Promise<CommandResult> {
+  const timer = setTimeout(() => sendSignal(-Number(child.pid), 'SIGKILL'), timeoutMs);
   try {
     const output = [child.stdout, child.stderr].map((stream) =>
       text(stream as Readable),
@@ -40,7 +43,7 @@ export async function run(child: ChildProcess, timeoutMs = 300_000): Promise<Res
 }
 
 /** Polls until the condition holds. Returns false on timeout. */
-export async function until(
+export async function pollUntil(
   condition: () => boolean | Promise<boolean>,
   timeoutMs: number,
   intervalMs = 20,
@@ -65,18 +68,18 @@ export function readProcessStat(
   // See proc(5): the name can contain spaces and parentheses, and the start time is the
   // 22nd field.
   const [, command, started] =
-    /\((.*)\) [^ZX] (?:\S+ ){18}(\S+)/s.exec(read(`/proc/${pid}/stat`)) ?? [];
+    /\((.*)\) [^ZX] (?:\S+ ){18}(\S+)/s.exec(readProcFile(`/proc/${pid}/stat`)) ?? [];
   return command === undefined || started === undefined
     ? undefined
     : { command, started };
 }
 
 /** Reads the resident memory of a process, in KiB. */
-export const memoryOf = (pid: number | undefined): number =>
-  Number(/VmRSS:\s+(\d+)/.exec(read(`/proc/${pid}/status`))?.[1]);
+export const readResidentMemoryKib = (pid: number | undefined): number =>
+  Number(/VmRSS:\s+(\d+)/.exec(readProcFile(`/proc/${pid}/status`))?.[1]);
 
 /** Sends a signal to a process, and ignores the error if it has already exited. */
-export function signal(pid: number, name: NodeJS.Signals): void {
+export function sendSignal(pid: number, name: NodeJS.Signals): void {
   try {
     process.kill(pid, name);
   } catch (error) {
@@ -85,7 +88,7 @@ export function signal(pid: number, name: NodeJS.Signals): void {
 }
 
 /** Reads a file under /proc. Returns an empty string if its process has exited. */
-export function read(path: string): string {
+export function readProcFile(path: string): string {
   try {
     return readFileSync(path, 'utf8');
   } catch {

@@ -33,7 +33,7 @@ export class HaManager {
   readonly #directory: string;
 
   constructor(lab: Lab) {
-    this.#directory = join(lab.folder, 'pve');
+    this.#directory = join(lab.directory, 'pve');
     const nodelist = Object.fromEntries(
       lab.nodes.map(({ nodeid, name }) => [name, { id: nodeid }]),
     );
@@ -50,7 +50,8 @@ export class HaManager {
       ]);
     }
     const timer = setInterval(
-      () => (existsSync(lab.folder) ? this.#writeStatusFiles() : clearInterval(timer)),
+      () =>
+        existsSync(lab.directory) ? this.#writeStatusFiles() : clearInterval(timer),
       5_000,
     );
     this.#writeStatusFiles();

@@ -1,7 +1,7 @@
 import type { ChildProcess } from 'node:child_process';
 import type { Lab } from './lab.ts';
-import { address } from './network.ts';
-import { until } from './processes.ts';
+import { getLinkAddress } from './network.ts';
+import { pollUntil } from './processes.ts';
 
 // With this sync_timeout, a hanging quorum device blocks a membership change for minutes.
 const DEVICE_SECTION = `
@@ -10,7 +10,7 @@ const DEVICE_SECTION = `
     votes: 1
     sync_timeout: 240000
     net {
-      host: ${address(1, 0)}
+      host: ${getLinkAddress(1, 0)}
       algorithm: ffsplit
       tls: off
     }
@@ -27,7 +27,7 @@ export async function startQnetd(lab: Lab, nodeid: number): Promise<void> {
   lab.spawn(nodeid, 'sh', ['-c', command], { stdio: 'ignore' });
   const isListening = async (): Promise<boolean> =>
     (await lab.exec(nodeid, 'ss', ['-ltn'])).stdout.includes(':5403');
-  if (!(await until(isListening, 60_000)))
+  if (!(await pollUntil(isListening, 60_000)))
     throw new Error('corosync-qnetd is not listening');
 }
 

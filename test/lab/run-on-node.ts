@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url';
 import { deserialize, serialize } from 'node:v8';
 import type * as Library from '../../src/index.ts';
 import type { Lab } from './lab.ts';
-import { until } from './processes.ts';
+import { pollUntil } from './processes.ts';
 
 const LIBRARY_PATH = fileURLToPath(new URL('../../dist/src/index.js', import.meta.url));
 
@@ -24,9 +24,9 @@ declare global {
 }
 
 /** Waits until a function that `runOnNode` has started calls `ready()`. */
-export async function untilReady(lab: Lab, nodeid: number): Promise<void> {
+export async function waitUntilReady(lab: Lab, nodeid: number): Promise<void> {
   const file = join(lab.node(nodeid).runDir, 'ready');
-  if (!(await until(() => existsSync(file), 60_000)))
+  if (!(await pollUntil(() => existsSync(file), 60_000)))
     throw new Error(`node${nodeid} is not ready`);
   rmSync(file);
 }

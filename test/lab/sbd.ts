@@ -1,7 +1,7 @@
 import type { ChildProcess } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import type { Lab } from './lab.ts';
-import { read, signal } from './processes.ts';
+import { readProcFile, sendSignal } from './processes.ts';
 
 const LIBRARY_PATH = fileURLToPath(new URL('../../dist/src/index.js', import.meta.url));
 const DEVICES = ['/dev/disk1', '/dev/disk2', '/dev/disk3'];
@@ -43,23 +43,23 @@ export class Sbd {
 
   /** Makes the first `count` devices hang, by suspending their watchers. */
   hangDevices(count: number): void {
-    for (const pid of this.#watcherPids.slice(0, count)) signal(pid, 'SIGSTOP');
+    for (const pid of this.#watcherPids.slice(0, count)) sendSignal(pid, 'SIGSTOP');
   }
 
   /** Makes all devices respond again. */
   resumeDevices(): void {
-    for (const pid of this.#watcherPids) signal(pid, 'SIGCONT');
+    for (const pid of this.#watcherPids) sendSignal(pid, 'SIGCONT');
   }
 
   /** Kills all of its processes. */
-  end(): void {
+  kill(): void {
     for (const pid of [this.#cpgMember.pid, this.#inquisitor.pid, ...this.#watcherPids])
-      signal(Number(pid), 'SIGKILL');
+      sendSignal(Number(pid), 'SIGKILL');
   }
 
   get #watcherPids(): number[] {
     const { pid } = this.#inquisitor;
-    return read(`/proc/${pid}/task/${pid}/children`)
+    return readProcFile(`/proc/${pid}/task/${pid}/children`)
       .split(' ')
       .filter(Boolean)
       .map(Number);

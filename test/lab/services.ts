@@ -1,13 +1,13 @@
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import type { Lab } from './lab.ts';
-import { processesOf } from './network.ts';
+import { listNamespaceProcesses } from './network.ts';
 import { Pacemaker } from './pacemaker.ts';
-import { read, until } from './processes.ts';
+import { pollUntil, readProcFile } from './processes.ts';
 import { currentBuild } from './releases.ts';
 
 /** Starts Pacemaker on all nodes, with the group `web`, which prefers node1, and a clone. */
-export async function startServices(lab: Lab): Promise<Pacemaker[]> {
+export async function startPacemakerWithResources(lab: Lab): Promise<Pacemaker[]> {
   const pacemakers = lab.nodes.map(({ nodeid }) => new Pacemaker(lab, nodeid));
   const primitive = (id: string) =>
     `<primitive id="${id}" class="ocf" provider="pacemaker" type="Dummy"/>`;
@@ -29,7 +29,7 @@ export async function startServices(lab: Lab): Promise<Pacemaker[]> {
   for (const command of commands) {
     const succeeds = async (): Promise<boolean> =>
       (await lab.exec(1, 'sh', ['-c', command])).code === 0;
-    if (!(await until(succeeds, 300_000, 1_000)))
+    if (!(await pollUntil(succeeds, 300_000, 1_000)))
       throw new Error(`Pacemaker did not accept: ${command}`);
   }
   return pacemakers;
@@ -39,7 +39,7 @@ export async function startServices(lab: Lab): Promise<Pacemaker[]> {
  * Starts the pacemaker-status helper on a node, with the privileges that its systemd
  * unit gives it. `prefix` is a wrapper command, and `script` the helper's path.
  */
-export async function startStatus(
+export async function startPacemakerHelper(
   lab: Lab,
   nodeid: number,
   prefix: readonly string[] = [],
@@ -59,16 +59,16 @@ export async function startStatus(
 }
 
 /** Stops the helper with SIGTERM, as systemd does, and waits for it to exit. */
-export async function endStatus(service: ChildProcess): Promise<void> {
+export async function stopPacemakerHelper(service: ChildProcess): Promise<void> {
   const ended = once(service, 'exit');
   service.kill();
   await ended;
 }
 
 /** Returns the PIDs of pacemaker-status and of the processes that it has started. */
-export function statusProcesses(lab: Lab, nodeid: number): number[] {
+export function listPacemakerHelperPids(lab: Lab, nodeid: number): number[] {
   // Nothing else runs in the group nogroup.
-  return processesOf(lab.node(nodeid).namespace).filter((pid) =>
-    /^Gid:\s+65534/m.test(read(`/proc/${pid}/status`)),
+  return listNamespaceProcesses(lab.node(nodeid).namespace).filter((pid) =>
+    /^Gid:\s+65534/m.test(readProcFile(`/proc/${pid}/status`)),
   );
 }

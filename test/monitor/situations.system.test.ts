@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { Exporter, hasMetAll, isUp, type Scrape } from '../lab/exporter.ts';
+import { Exporter, isUp, type Scrape, seesAllPeers } from '../lab/exporter.ts';
+import { formatElapsedSeconds, recordFaultReportRow } from '../lab/fault-report.ts';
 import { Lab } from '../lab/lab.ts';
-import { note, since } from '../lab/note.ts';
 
 // Injects faults into a real cluster of three nodes with two links, and checks the metrics,
 // the status page and the log.
@@ -12,7 +12,7 @@ const at = (nodeid: number) => exporters[nodeid - 1] as Exporter;
 
 beforeAll(async () => {
   lab = await Lab.up({ nodes: 3, links: 2 });
-  exporters = await Exporter.onAll(lab);
+  exporters = await Exporter.startOnAllNodes(lab);
 });
 afterAll(() => lab?.down());
 
@@ -29,15 +29,15 @@ const isHealthy = (scrape: Scrape) =>
   HEALTHY_SERIES.every((line) => scrape.body.includes(`\n${line}\n`)) &&
   scrape.body.match(/^corosync_link_connected\{.*\} 1$/gm)?.length === 4 &&
   scrape.body.match(/^corosync_library_connected\{.*\} 1$/gm)?.length === 5 &&
-  hasMetAll(lab)(scrape);
+  seesAllPeers(lab)(scrape);
 
 /** Waits, without scraping, until the exporter on a node has logged this text. */
 const waitForLog = (nodeid: number, text: string) =>
-  expect.poll(() => at(nodeid).lines.join('\n')).toContain(text);
+  expect.poll(() => at(nodeid).logLines.join('\n')).toContain(text);
 
 test('every node of a healthy cluster reports full membership and all links', async () => {
   for (const exporter of exporters) {
-    const { body } = await exporter.until(isHealthy);
+    const { body } = await exporter.scrapeUntil(isHealthy);
     expect(body).toContain(
       'corosync_cluster_info{cluster_name="lab",transport="knet",crypto_cipher="none",',
     );
@@ -47,28 +47,28 @@ test('every node of a healthy cluster reports full membership and all links', as
 test('a failed link is reported at both ends, and on the status page of the third node', async () => {
   const link = (name: string, nodeid: number) =>
     `corosync_link_${name}{node_id="${nodeid}",node="node${nodeid}",link="1"}`;
-  const before = await at(1).until(isHealthy);
+  const before = await at(1).scrapeUntil(isHealthy);
   await lab.exec(2, 'nft', ['add table inet lab']);
   await lab.exec(2, 'nft', [
     'add chain inet lab input { type filter hook input priority 0; }',
   ]);
   await lab.exec(2, 'nft', ['add rule inet lab input ip saddr 10.11.0.1 drop']);
   const cut = performance.now();
-  await at(1).until(
+  await at(1).scrapeUntil(
     ({ value }) =>
       value(link('connected', 2)) === 0 && value(link('connected', 3)) === 1,
   );
-  await at(2).until(({ value }) => value(link('connected', 1)) === 0);
+  await at(2).scrapeUntil(({ value }) => value(link('connected', 1)) === 0);
   const page = async () => (await at(3).scrape('/')).body;
   await expect.poll(page).toContain('Link 1 between node1 and node2 is down');
-  const seen = since(cut);
+  const seen = formatElapsedSeconds(cut);
   await lab.exec(2, 'nft', ['delete table inet lab']);
   const repaired = performance.now();
-  const { value } = await at(1).until(isHealthy);
-  note(
+  const { value } = await at(1).scrapeUntil(isHealthy);
+  recordFaultReportRow(
     'a link between two nodes fails',
     `both ends report it; the status page of a third node shows it after ${seen}`,
-    `up again after ${since(repaired)}`,
+    `up again after ${formatElapsedSeconds(repaired)}`,
   );
   expect(value(link('downs_total', 2))).toBeGreaterThan(
     Number(before.value(link('downs_total', 2))),
@@ -85,22 +85,22 @@ test('an isolated node logs the loss of quorum without a scrape, and each transi
   const count = () =>
     Promise.all(
       counters.map(async ([nodeid, name]) =>
-        Number((await at(nodeid).until(isHealthy)).value(name)),
+        Number((await at(nodeid).scrapeUntil(isHealthy)).value(name)),
       ),
     );
   const before = await count();
-  at(3).lines.splice(0);
+  at(3).logLines.splice(0);
   const cut = performance.now();
   lab.partition([1, 2], [3]);
   await waitForLog(3, 'Quorum lost');
-  const noticed = since(cut);
-  const { body } = await at(3).until(
+  const noticed = formatElapsedSeconds(cut);
+  const { body } = await at(3).scrapeUntil(
     ({ value }) => Number(value('corosync_quorum_lost_seconds')) > 0,
   );
   expect(body).toMatch(/^corosync_quorum_quorate 0$/m);
   expect(body.match(/^corosync_membership_member\{.*\} 0$/gm)).toHaveLength(2);
   expect((await at(3).scrape('/')).body).toContain('<h1>node3 has no quorum</h1>');
-  await at(1).until(
+  await at(1).scrapeUntil(
     ({ value }) =>
       value('corosync_membership_members') === 2 &&
       value('corosync_quorum_quorate') === 1,
@@ -109,69 +109,69 @@ test('an isolated node logs the loss of quorum without a scrape, and each transi
   lab.heal();
   const repaired = performance.now();
   expect(await count()).toEqual(before.map((value) => value + 1));
-  note(
+  recordFaultReportRow(
     'a node is isolated',
     `quorum lost, noticed after ${noticed} without a scrape`,
-    `recovered after ${since(repaired)}; each join counted once`,
+    `recovered after ${formatElapsedSeconds(repaired)}; each join counted once`,
   );
 });
 
 test('a frozen Corosync is reported as down without stale state, and the exporter still exits on SIGTERM', async () => {
-  await at(2).until(isHealthy);
+  await at(2).scrapeUntil(isHealthy);
   lab.node(2).freeze();
   const times: number[] = [];
-  const isDown = ({ value, took }: Scrape) => {
-    times.push(Math.round(took));
+  const isDown = ({ value, durationMs }: Scrape) => {
+    times.push(Math.round(durationMs));
     // Only the first scrape waits for Corosync.
-    return value('corosync_up') === 0 && took < 500;
+    return value('corosync_up') === 0 && durationMs < 500;
   };
-  const { body } = await at(2).until(isDown);
+  const { body } = await at(2).scrapeUntil(isDown);
   expect(body).not.toMatch(
     /^corosync_(quorum_quorate|membership_member|votequorum_total|link_c)/m,
   );
   expect((await at(2).scrape('/')).body).toContain(
     'Corosync on node2 is not responding',
   );
-  expect(await at(2).end('SIGTERM')).toBe(0);
+  expect(await at(2).stop('SIGTERM')).toBe(0);
   exporters[1] = new Exporter(lab, 2);
   await waitForLog(2, 'Corosync is not responding');
   // Corosync records a scheduling delay from four fifths of its token timeout upwards.
   await sleep(3_000);
   lab.node(2).thaw();
   const thawed = performance.now();
-  await at(2).until(
+  await at(2).scrapeUntil(
     (scrape) =>
       isHealthy(scrape) &&
       Number(scrape.value('corosync_scheduling_last_pause_seconds')) > 0.5,
   );
-  note(
+  recordFaultReportRow(
     'Corosync is frozen',
     `corosync_up 0 and no state; scrapes took ${times.join(', ')} ms`,
-    `all metrics back ${since(thawed)} after it resumed`,
+    `all metrics back ${formatElapsedSeconds(thawed)} after it resumed`,
   );
 });
 
 test('the exporter notices ten kills of Corosync without a scrape, reconnects, and leaks no descriptor', async () => {
   const connects = 'corosync_library_connects_total{library="cpg"}';
-  const before = Number((await at(2).until(isHealthy)).value(connects));
-  const { descriptors } = at(2);
+  const before = Number((await at(2).scrapeUntil(isHealthy)).value(connects));
+  const { openFileCount } = at(2);
   const times: number[] = [];
   for (let i = 0; i < 10; i += 1) {
     // This handles the events of the last round. If Corosync died while the exporter was
     // listing the CPG groups, that call would hang and the exporter would exit.
     await at(2).scrape();
-    at(2).lines.splice(0);
+    at(2).logLines.splice(0);
     await lab.node(2).kill();
     await waitForLog(2, 'Cannot connect to Corosync');
     await lab.node(2).start();
     const started = performance.now();
-    await at(2).until(isUp);
+    await at(2).scrapeUntil(isUp);
     times.push(performance.now() - started);
-    await at(2).until(isHealthy);
+    await at(2).scrapeUntil(isHealthy);
   }
   expect((await at(2).scrape()).value(connects)).toBe(before + 10);
-  await expect.poll(() => at(2).descriptors).toBeLessThanOrEqual(descriptors);
-  note(
+  await expect.poll(() => at(2).openFileCount).toBeLessThanOrEqual(openFileCount);
+  recordFaultReportRow(
     'Corosync is killed and started 10 times',
     'counted each time',
     `connected at most ${(Math.max(...times) / 1000).toFixed(1)} s after each start; no file descriptor leaked`,
@@ -185,15 +185,18 @@ test('with one third of the packets lost, the exporters do not make Corosync use
     'add chain inet lab input { type filter hook input priority 0; }',
   ]);
   await lab.exec(3, 'nft', [`add rule inet lab input ${match}`]);
-  const [began, before] = [performance.now(), lab.nodes.map(({ cpuTime }) => cpuTime)];
+  const [began, before] = [
+    performance.now(),
+    lab.nodes.map(({ cpuTimeMs }) => cpuTimeMs),
+  ];
   let slowest = 0;
   while (performance.now() < began + 60_000) {
     for (const exporter of exporters)
-      slowest = Math.max(slowest, (await exporter.scrape()).took);
+      slowest = Math.max(slowest, (await exporter.scrape()).durationMs);
     await sleep(5_000);
   }
   const shares = lab.nodes.map(
-    ({ cpuTime }, i) => (cpuTime - Number(before[i])) / (performance.now() - began),
+    ({ cpuTimeMs }, i) => (cpuTimeMs - Number(before[i])) / (performance.now() - began),
   );
   await lab.exec(3, 'nft', ['delete table inet lab']);
   const repaired = performance.now();
@@ -201,10 +204,10 @@ test('with one third of the packets lost, the exporters do not make Corosync use
   expect(shares.toSorted((a, b) => a - b)[1]).toBeLessThan(0.1);
   // Corosync itself can hang after so many membership changes. An alert covers that.
   const recovery = await at(1)
-    .until(isHealthy)
-    .then(() => `after ${since(repaired)}`)
+    .scrapeUntil(isHealthy)
+    .then(() => `after ${formatElapsedSeconds(repaired)}`)
     .catch(() => 'not within two minutes');
-  note(
+  recordFaultReportRow(
     'a network loses a third of the packets',
     `Corosync uses at most ${(100 * Math.max(...shares)).toFixed(1)} % of a CPU; the slowest scrape took ${Math.round(slowest)} ms`,
     `recovered ${recovery}`,

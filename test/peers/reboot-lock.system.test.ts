@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { Exporter, program, withStateDir } from '../lab/exporter.ts';
+import { createOptionsWithStateDir, EXPORTER_PATH, Exporter } from '../lab/exporter.ts';
 import { Lab } from '../lab/lab.ts';
 
 const NODE_IDS = [1, 2, 3];
@@ -8,14 +8,14 @@ let lab: Lab;
 let exporters: Exporter[];
 beforeAll(async () => {
   lab = await Lab.up({ nodes: 3 });
-  exporters = await Exporter.onAll(lab, withStateDir);
+  exporters = await Exporter.startOnAllNodes(lab, createOptionsWithStateDir);
 });
 afterAll(() => lab?.down());
 
 /** Runs `may-reboot` on a node, and returns its exit status followed by its output. */
 async function runMayReboot(id: number, ...args: string[]): Promise<string> {
   const variable = `STATE_DIRECTORY=${lab.node(id).stateDir}`;
-  const command = [variable, program, 'may-reboot', ...args];
+  const command = [variable, EXPORTER_PATH, 'may-reboot', ...args];
   const { code, stdout } = await lab.exec(id, 'env', command);
   return `${code} ${stdout.trim()}`;
 }
@@ -34,8 +34,12 @@ test('exactly one of three concurrent requests is granted, and the denials name 
       );
     // A new boot ID releases the lock.
     lab.node(holder).reboot();
-    await exporters[holder - 1]?.end('SIGTERM');
-    exporters[holder - 1] = new Exporter(lab, holder, withStateDir(lab, holder));
+    await exporters[holder - 1]?.stop('SIGTERM');
+    exporters[holder - 1] = new Exporter(
+      lab,
+      holder,
+      createOptionsWithStateDir(lab, holder),
+    );
     // A request for an unknown node shows that an exporter is ready, and takes no lock.
     for (const id of NODE_IDS)
       await expect

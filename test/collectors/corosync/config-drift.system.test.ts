@@ -6,7 +6,7 @@ let lab: Lab;
 let exporters: Exporter[];
 beforeAll(async () => {
   lab = await Lab.up({ nodes: 3, links: 2 });
-  exporters = await Exporter.onAll(lab);
+  exporters = await Exporter.startOnAllNodes(lab);
 });
 afterAll(() => lab?.down());
 
@@ -35,25 +35,25 @@ test('a node that is the only one to load a new corosync.conf is advised to undo
     .poll(() => readPage(1))
     .toContain('corosync.conf on node1 has unapplied changes (also node2 and node3)');
   await restart(1);
-  await lab.waitFor(2, [2, 3]);
-  await lab.waitFor(1, [1], false);
+  await lab.waitForMembership(2, [2, 3]);
+  await lab.waitForMembership(1, [1], false);
   await expect
     .poll(() => readPage(2))
     .toContain('corosync.conf on node2 has unapplied changes (also node3)');
   await expect.poll(() => readPage(1)).toContain('undo the change here');
   lab.node(1).configure((text) => text.replace(ports, ''));
   await restart(1);
-  await lab.waitFor(1, [1, 2, 3]);
+  await lab.waitForMembership(1, [1, 2, 3]);
 });
 
 test('a node that is the only one not to load the new file is advised to restart Corosync', async () => {
   lab.node(1).configure(changePorts);
   await restart(2);
   await restart(3);
-  await lab.waitFor(2, [2, 3]);
+  await lab.waitForMembership(2, [2, 3]);
   await expect
     .poll(() => readPage(1))
     .toContain('with the same file: systemctl restart corosync');
   await restart(1);
-  await lab.waitFor(1, [1, 2, 3]);
+  await lab.waitForMembership(1, [1, 2, 3]);
 });

@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { Exporter, type Scrape } from '../../lab/exporter.ts';
 import { Lab } from '../../lab/lab.ts';
-import { address } from '../../lab/network.ts';
+import { getLinkAddress } from '../../lab/network.ts';
 import { Prometheus } from '../../lab/prometheus.ts';
 
 let lab: Lab;
@@ -13,7 +13,7 @@ let exporters: Exporter[];
 const getExporter = (nodeid: number) => exporters[nodeid - 1] as Exporter;
 beforeAll(async () => {
   lab = await Lab.up({ nodes: 3, links: 2 });
-  exporters = await Exporter.onAll(lab);
+  exporters = await Exporter.startOnAllNodes(lab);
 });
 afterAll(() => lab?.down());
 
@@ -36,7 +36,9 @@ test('the configuration hash differs between nodes until their files are equal a
   await expect.poll(hashes).toBe(1);
   edit(setVersion, [lab.node(2)]);
   await reload(2);
-  await getExporter(2).until(({ value }) => value('corosync_config_version') === 5);
+  await getExporter(2).scrapeUntil(
+    ({ value }) => value('corosync_config_version') === 5,
+  );
   await expect.poll(hashes).toBe(2);
   edit(setVersion, [lab.node(1), lab.node(3)]);
   await reload(1);
@@ -51,12 +53,12 @@ test.each([
   async (_, right, wrong) => {
     edit((text) => text.replace(right, wrong), [lab.node(2)]);
     expect((await reload(2)).code).not.toBe(0);
-    await getExporter(2).until(
+    await getExporter(2).scrapeUntil(
       ({ value }) => value('corosync_config_reload_failed') === 1,
     );
     edit((text) => text.replace(wrong, right), [lab.node(2)]);
     expect((await reload(2)).code).toBe(0);
-    await getExporter(2).until(
+    await getExporter(2).scrapeUntil(
       ({ value }) => value('corosync_config_reload_failed') === 0,
     );
   },
@@ -85,15 +87,17 @@ test.each([
       value('corosync_membership_members') === 3 &&
       body.match(/^corosync_membership_member\{.*\} 1$/gm)?.length === 3 &&
       body.match(/^corosync_link_connected\{.*\} 1$/gm)?.length === 4;
-    await getExporter(1).until(isIntact);
+    await getExporter(1).scrapeUntil(isIntact);
     const targets = JSON.parse(
       (await getExporter(1).scrape('/http_sd?link=0')).body,
     ).flatMap((each: { targets: string[] }) => each.targets);
-    expect(targets).toEqual([1, 2, 3].map((nodeid) => `${address(nodeid, 0)}:15405`));
+    expect(targets).toEqual(
+      [1, 2, 3].map((nodeid) => `${getLinkAddress(nodeid, 0)}:15405`),
+    );
     for (const [i, { configFile }] of lab.nodes.entries())
       writeFileSync(configFile, before[i] as string);
     expect((await reload(1)).code).toBe(0);
-    await getExporter(1).until(
+    await getExporter(1).scrapeUntil(
       ({ value }) => value('corosync_config_reload_failed') === 0,
     );
   },
@@ -107,7 +111,9 @@ test('the crypto_cipher label shows the configured cipher, or "default"', async 
   const none = '  secauth: off\n  crypto_cipher: none\n  crypto_hash: none\n';
   const aes = '  crypto_cipher: aes256\n  crypto_hash: sha256\n';
   const shows = (cipher: string) =>
-    getExporter(1).until(({ body }) => body.includes(`crypto_cipher="${cipher}"`));
+    getExporter(1).scrapeUntil(({ body }) =>
+      body.includes(`crypto_cipher="${cipher}"`),
+    );
   await shows('none');
   edit((text) => text.replace(plain, aes));
   await reload(1);
@@ -152,16 +158,16 @@ test('Prometheus discovers the cluster and a new node, and alerts after a restar
   };
   await expect.poll(emptyPanels).toEqual([]);
 
-  const four = `  node {\n    nodeid: 4\n    name: node4\n    ring0_addr: ${address(4, 0)}\n    ring1_addr: ${address(4, 1)}\n  }\n`;
+  const four = `  node {\n    nodeid: 4\n    name: node4\n    ring0_addr: ${getLinkAddress(4, 0)}\n    ring1_addr: ${getLinkAddress(4, 1)}\n  }\n`;
   edit((text) => text.replace('nodelist {\n', `nodelist {\n${four}`));
   await reload(1);
   await expect.poll(targets).toEqual(['node1 1', 'node2 1', 'node3 1', 'node4 0']);
 
   // These two nodes serve the service discovery.
-  for (const nodeid of [1, 2]) await getExporter(nodeid).end('SIGKILL');
+  for (const nodeid of [1, 2]) await getExporter(nodeid).stop('SIGKILL');
   await expect.poll(targets).toEqual(['node1 0', 'node2 0', 'node3 1', 'node4 0']);
 
-  await getExporter(3).end('SIGKILL');
+  await getExporter(3).stop('SIGKILL');
   prometheus.process.kill();
   await once(prometheus.process, 'exit');
   const restarted = new Prometheus(lab, options);

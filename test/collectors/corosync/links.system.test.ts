@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { Exporter, program } from '../../lab/exporter.ts';
+import { EXPORTER_PATH, Exporter } from '../../lab/exporter.ts';
 import { Lab } from '../../lab/lab.ts';
 
 let lab: Lab;
@@ -8,12 +8,12 @@ beforeAll(async () => {
   const configure = (text: string) =>
     text.replace('version: 2', 'version: 2\n  token: 30000');
   lab = await Lab.up({ nodes: 3, configure });
-  await Exporter.onAll(lab);
+  await Exporter.startOnAllNodes(lab);
 });
 afterAll(() => lab?.down());
 
 test('an unresponsive node is reported long before Corosync removes it', async () => {
-  const check = async () => (await lab.exec(1, program, ['check'])).stdout;
+  const check = async () => (await lab.exec(1, EXPORTER_PATH, ['check'])).stdout;
   await expect.poll(check).toMatch(/^OK /);
   const began = performance.now();
   lab.node(3).freeze();

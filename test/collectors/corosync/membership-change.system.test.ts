@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { Exporter, isUp, program, type Scrape } from '../../lab/exporter.ts';
+import { EXPORTER_PATH, Exporter, isUp, type Scrape } from '../../lab/exporter.ts';
+import { formatElapsedSeconds, recordFaultReportRow } from '../../lab/fault-report.ts';
 import { Lab } from '../../lab/lab.ts';
-import { note, since } from '../../lab/note.ts';
 import { addQdevice, startQdevice, startQnetd } from '../../lab/qdevice.ts';
 
 let lab: Lab;
@@ -13,7 +13,7 @@ test('during a stalled membership change, Corosync is up and idle, votes are cur
   const total = 'corosync_votequorum_total_votes';
   const exporter = new Exporter(lab, 1);
   const device = (name: string) => `corosync_qdevice_${name}`;
-  await exporter.until(
+  await exporter.scrapeUntil(
     ({ value }) =>
       value(device('configured')) === 1 && value(device('registered')) === 0,
   );
@@ -28,7 +28,7 @@ test('during a stalled membership change, Corosync is up and idle, votes are cur
   other.kill('SIGTERM');
   const qdevice = startQdevice(lab, 1);
   const votes = ['configured', 'registered', 'alive', 'cast_vote'].map(device);
-  await exporter.until(
+  await exporter.scrapeUntil(
     ({ value }) => value(total) === 3 && votes.every((name) => value(name) === 1),
   );
   qdevice.kill('SIGSTOP');
@@ -41,34 +41,34 @@ test('during a stalled membership change, Corosync is up and idle, votes are cur
     isUp(scrape) &&
     scrape.value('corosync_sync_in_progress') === 1 &&
     scrape.value(total) === 2 &&
-    scrape.took < 500;
-  const { took, body } = await exporter.until(isStalled);
+    scrape.durationMs < 500;
+  const { durationMs, body } = await exporter.scrapeUntil(isStalled);
   expect(body).not.toMatch(
     /^corosync_(membership_members?|link_connected|cpg_group_members)[ {]/m,
   );
-  const [began, before] = [performance.now(), lab.node(1).cpuTime];
-  while (performance.now() < began + 2_000) await exporter.until(isStalled);
-  expect((lab.node(1).cpuTime - before) / (performance.now() - began)).toBeLessThan(
+  const [began, before] = [performance.now(), lab.node(1).cpuTimeMs];
+  while (performance.now() < began + 2_000) await exporter.scrapeUntil(isStalled);
+  expect((lab.node(1).cpuTimeMs - before) / (performance.now() - began)).toBeLessThan(
     0.3,
   );
   // An exporter that starts now must not take the change for a frozen Corosync.
-  expect((await lab.exec(1, program, ['--once'])).stdout).toMatch(
+  expect((await lab.exec(1, EXPORTER_PATH, ['--once'])).stdout).toMatch(
     /^corosync_sync_in_progress 1$/m,
   );
-  expect((await lab.exec(1, program, ['doctor'])).stdout).toMatch(
+  expect((await lab.exec(1, EXPORTER_PATH, ['doctor'])).stdout).toMatch(
     /Corosync (answers|is responding|responds)/,
   );
 
   qdevice.kill('SIGCONT');
   const released = performance.now();
-  await exporter.until(
+  await exporter.scrapeUntil(
     ({ value }) =>
       value('corosync_membership_members') === 1 &&
       value('corosync_sync_in_progress') === 0,
   );
-  note(
+  recordFaultReportRow(
     'a quorum device holds a membership change',
-    `corosync_sync_in_progress 1, votes live; a scrape took ${Math.round(took)} ms`,
-    `complete after ${since(released)}`,
+    `corosync_sync_in_progress 1, votes live; a scrape took ${Math.round(durationMs)} ms`,
+    `complete after ${formatElapsedSeconds(released)}`,
   );
 });

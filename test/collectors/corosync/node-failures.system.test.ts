@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { Exporter, hasMetAll } from '../../lab/exporter.ts';
+import { Exporter, seesAllPeers } from '../../lab/exporter.ts';
 import { Lab } from '../../lab/lab.ts';
 
 let lab: Lab;
@@ -10,7 +10,7 @@ beforeAll(async () => {
     nodes: 3,
     configure: (text) => text.replace('version: 2', 'version: 2\n  token: 1000'),
   });
-  exporters = await Exporter.onAll(lab);
+  exporters = await Exporter.startOnAllNodes(lab);
 });
 afterAll(() => lab?.down());
 
@@ -19,16 +19,17 @@ const series = (name: string, nodeid: number) =>
 
 /** Restarts the exporter on a node. */
 async function restart(nodeid: number, meanwhile = async () => {}): Promise<void> {
-  await exporters[nodeid - 1]?.end('SIGTERM');
+  await exporters[nodeid - 1]?.stop('SIGTERM');
   await meanwhile();
   exporters[nodeid - 1] = new Exporter(lab, nodeid);
 }
 
 /** Returns each exporter's failure count for each node, once all nodes are members. */
 async function countFailures(): Promise<(number | undefined)[][]> {
-  const isComplete = hasMetAll(lab);
+  const isComplete = seesAllPeers(lab);
   const scrapes = [];
-  for (const exporter of exporters) scrapes.push(await exporter.until(isComplete));
+  for (const exporter of exporters)
+    scrapes.push(await exporter.scrapeUntil(isComplete));
   return scrapes.map(({ value }) =>
     lab.nodes.map(({ nodeid }) => value(series('losses_total', nodeid))),
   );
@@ -66,11 +67,11 @@ test.each(Object.entries(faults))(
     const began = Date.now() / 1000;
     await fault();
     for (const exporter of exporters.slice(0, 2)) {
-      const { value } = await exporter.until(
+      const { value } = await exporter.scrapeUntil(
         ({ value }) => value(series('losses_total', 3)) === before + 1,
       );
       expect(value(series('last_loss_timestamp_seconds', 3))).toBeGreaterThan(began);
-      expect(exporter.lines.join('\n')).toContain('Node left unexpectedly');
+      expect(exporter.logLines.join('\n')).toContain('Node left unexpectedly');
     }
     await repair();
     const afterFailure = [0, 0, before + 1];

@@ -146,20 +146,21 @@ test('a failure alert has a longer delay until a peer has sent its history', () 
   expect(getDelay({ 1: report, 3: report })).toBe(10);
 });
 
-test('the log of the previous boot is suggested only if the node may have rebooted', () => {
+test('the log of the previous boot is suggested only if the node is known to have rebooted', () => {
   const node = { id: 2, name: 'node2' };
   const moves: NodeMembershipStats[] = [
     { node, joins: 1, leaves: 1, lastFailureAt: 0, failureAgeSeconds: 1 },
   ];
-  const getCommand = (boot: string | false) => {
+  const getCommand = (boot: string | false, died = false) => {
     const changes = [
-      { kind: 'loss', time: 0, node: { ...node, boot }, resources: [] } as const,
+      { kind: 'loss', time: 0, node: { ...node, boot }, died, resources: [] } as const,
     ];
     return findProblems(
       buildCluster({ membershipStats: moves, events: changes }),
       'CorosyncNodeVanished',
     )[0]?.command;
   };
-  expect(getCommand('earlier')).toContain('--boot=-1');
+  expect(getCommand('earlier', true)).toContain('--boot=-1');
+  expect(getCommand('earlier')).toBe('journalctl -u corosync --since=-1h');
   expect(getCommand(false)).toBe('ssh node2 journalctl -u corosync --since=-1h');
 });

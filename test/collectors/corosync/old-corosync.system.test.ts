@@ -16,7 +16,7 @@ test('quorum, membership and votes are exported with the libraries of Corosync 2
   const exporter = new Exporter(lab, 1, {
     env: { ...process.env, LD_LIBRARY_PATH: tempDir },
   });
-  const { value, body } = await exporter.until(
+  const { value, body } = await exporter.scrapeUntil(
     ({ value }) => value('corosync_membership_members') === 3,
   );
   expect(value('corosync_quorum_quorate')).toBe(1);
@@ -24,7 +24,7 @@ test('quorum, membership and votes are exported with the libraries of Corosync 2
   expect(body).not.toMatch(/^corosync_(link|totem)_/m);
 
   await lab.node(3).kill();
-  const gone = await exporter.until(
+  const gone = await exporter.scrapeUntil(
     ({ value }) => value('corosync_membership_members') === 2,
   );
   expect(

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { Exporter, program } from '../../lab/exporter.ts';
+import { EXPORTER_PATH, Exporter } from '../../lab/exporter.ts';
 import { Lab } from '../../lab/lab.ts';
 
 // Runs the Corosync commands that the documentation and the exporter suggest.
@@ -10,7 +10,7 @@ beforeAll(async () => {
   const configure = (text: string) =>
     text.replace('version: 2', 'version: 2\n  config_version: 1');
   lab = await Lab.up({ nodes: 4, configure });
-  await Exporter.onAll(lab);
+  await Exporter.startOnAllNodes(lab);
 });
 afterAll(() => lab?.down());
 
@@ -45,14 +45,14 @@ test('the read-only commands in the documentation succeed and change nothing', a
 
 test('lowering the expected votes restores quorum, and is reported until they are raised again', async () => {
   await Promise.all([2, 3, 4].map((id) => lab.node(id).kill()));
-  await lab.waitFor(1, [1], false);
+  await lab.waitForMembership(1, [1], false);
   expect(await votes()).toEqual([false, 4, 1]);
   await run('corosync-quorumtool -e 1');
   await expect.poll(votes).toEqual([true, 1, 1]);
   // With three of four votes, two halves could have quorum.
   await Promise.all([2, 3].map((id) => lab.node(id).start()));
-  await lab.waitFor(1, [1, 2, 3]);
-  const check = async () => (await lab.exec(1, program, ['check'])).stdout;
+  await lab.waitForMembership(1, [1, 2, 3]);
+  const check = async () => (await lab.exec(1, EXPORTER_PATH, ['check'])).stdout;
   await expect.poll(check).toContain('expected votes are too low');
   await run('corosync-quorumtool -e 4');
   await expect.poll(votes).toEqual([true, 4, 3]);

@@ -6,8 +6,8 @@ import type { FailoverBlocker } from '../../../exporter/model/service.ts';
 import { Exporter } from '../../lab/exporter.ts';
 import { Lab } from '../../lab/lab.ts';
 import { Pacemaker } from '../../lab/pacemaker.ts';
-import { translated } from '../../lab/pacemaker-release.ts';
-import { endStatus, startStatus } from '../../lab/services.ts';
+import { adaptToInstalledPacemaker } from '../../lab/pacemaker-release.ts';
+import { startPacemakerHelper, stopPacemakerHelper } from '../../lab/services.ts';
 import { extractFix } from './assess.ts';
 
 // Predicts the failure of node1 on a real cluster, kills node1, and compares the outcome with
@@ -57,7 +57,7 @@ let helper: ChildProcess | undefined;
 beforeAll(async () => {
   lab = await Lab.up({ nodes: 3 });
   pacemakers = lab.nodes.map(
-    ({ nodeid }) => new Pacemaker(lab, nodeid, translated(cib)),
+    ({ nodeid }) => new Pacemaker(lab, nodeid, adaptToInstalledPacemaker(cib)),
   );
   exporter = new Exporter(lab, 1);
 });
@@ -97,7 +97,7 @@ test('an attribute that crm_mon hides, such as node health, starts a new simulat
   ] as const) {
     for (const nodeid of [2, 3])
       await run(nodeid, `attrd_updater --name '#health-disk' --update=${score}`);
-    await exporter.until(
+    await exporter.scrapeUntil(
       ({ value }) =>
         value('pacemaker_failover_ready{resource="mail",node="node1"}') === ready,
     );
@@ -111,7 +111,9 @@ test('a leftover ban, an exceeded fail count and a promotion ban each prevent a 
     await run(2, `crm_resource --fail --resource mail --node ${node}`);
     await run(
       2,
-      translated(`crm_resource --ban --resource db-clone --node ${node} --promoted`),
+      adaptToInstalledPacemaker(
+        `crm_resource --ban --resource db-clone --node ${node} --promoted`,
+      ),
     );
   }
   const commands = (await predict(['vip', 'nginx', 'mail', 'db'])).map(extractFix);
@@ -153,7 +155,7 @@ test('disabling the first member of a group makes the second one count as disabl
   await restartHelper();
   await run(2, `${set} Stopped`);
   await expect.poll(() => listMissing(1, 2, 3)).toEqual(['vip', 'nginx']);
-  await exporter.until(({ value }) =>
+  await exporter.scrapeUntil(({ value }) =>
     ['vip', 'nginx'].every((service) => value(condition(service, 'disabled')) === 1),
   );
   await run(2, `${set} Started`);
@@ -202,7 +204,7 @@ test('nothing fails over while the node has no usable fence device', async () =>
 
 test('nothing fails over if the other nodes would lose quorum', async () => {
   await pacemakers[2]?.killNode();
-  await lab.waitFor(1, [1, 2]);
+  await lab.waitForMembership(1, [1, 2]);
   await predict(everything);
   await fail(everything);
   await start(3);
@@ -217,7 +219,7 @@ async function predict(lost: readonly string[]): Promise<string[]> {
   await restartHelper();
   const ready = (service: string) =>
     `pacemaker_failover_ready{resource="${service}",node="node1"}`;
-  await exporter.until(({ value }) =>
+  await exporter.scrapeUntil(({ value }) =>
     everything.every(
       (service) => value(ready(service)) === Number(!lost.includes(service)),
     ),
@@ -258,8 +260,8 @@ const readHelperFile = (name: string) =>
   readFileSync(join(getHelperDirectory(), `${name}.xml`), 'utf8');
 
 async function restartHelper(): Promise<void> {
-  if (helper) await endStatus(helper);
-  helper = await startStatus(lab, 1);
+  if (helper) await stopPacemakerHelper(helper);
+  helper = await startPacemakerHelper(lab, 1);
 }
 
 /** Lists the resources that run on none of these nodes. A database must be promoted. */

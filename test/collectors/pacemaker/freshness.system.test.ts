@@ -7,10 +7,10 @@ import { Lab } from '../../lab/lab.ts';
 import { Pacemaker } from '../../lab/pacemaker.ts';
 import { isPacemaker20 } from '../../lab/pacemaker-release.ts';
 import {
-  endStatus,
-  startServices,
-  startStatus,
-  statusProcesses,
+  listPacemakerHelperPids,
+  startPacemakerHelper,
+  startPacemakerWithResources,
+  stopPacemakerHelper,
 } from '../../lab/services.ts';
 
 // Checks on a real cluster that the exporter reports Pacemaker's changes promptly, and
@@ -21,8 +21,10 @@ let exporters: Exporter[];
 let helpers: ChildProcess[];
 beforeAll(async () => {
   lab = await Lab.up({ nodes: 3 });
-  pacemakers = await startServices(lab);
-  helpers = await Promise.all(lab.nodes.map(({ nodeid }) => startStatus(lab, nodeid)));
+  pacemakers = await startPacemakerWithResources(lab);
+  helpers = await Promise.all(
+    lab.nodes.map(({ nodeid }) => startPacemakerHelper(lab, nodeid)),
+  );
   exporters = lab.nodes.map(({ nodeid }) => new Exporter(lab, nodeid));
 });
 afterAll(() => lab?.down());
@@ -31,7 +33,8 @@ afterAll(() => lab?.down());
 const pollIntervalMs = isPacemaker20 ? 30_000 : 0;
 
 const isUp = ({ value }: Scrape) => value('pacemaker_up') === 1;
-const isDown = ({ value, took }: Scrape) => value('pacemaker_up') === 0 && took < 500;
+const isDown = ({ value, durationMs }: Scrape) =>
+  value('pacemaker_up') === 0 && durationMs < 500;
 const runsOn = (node: string) =>
   `pacemaker_resource_running{resource="vip",node="${node}",role="started"}`;
 const run = async (nodeid: number, command: string) =>
@@ -80,17 +83,19 @@ test('the prediction follows health attributes, which the crm_mon of Pacemaker 2
   await run(2, 'crm_attribute --name node-health-strategy --update migrate-on-red');
   await expect.poll(() => read('configuration')).toContain('migrate-on-red');
   await expect.poll(isSimulationCurrent).toBe(true);
-  await exporters[0]?.until(({ value }) => value(ready) === 1);
+  await exporters[0]?.scrapeUntil(({ value }) => value(ready) === 1);
   await setHealth('red');
-  await exporters[0]?.until(({ value }) => value(ready) === 0);
+  await exporters[0]?.scrapeUntil(({ value }) => value(ready) === 0);
 });
 
 test('after a node crashes, the other exporters show its resources on their new node as soon as crm_mon does', async () => {
   const [first, ...others] = exporters as [Exporter, Exporter, Exporter];
   await Promise.all(
-    exporters.map((each) => each.until(({ value }) => value(runsOn('node1')) === 1)),
+    exporters.map((each) =>
+      each.scrapeUntil(({ value }) => value(runsOn('node1')) === 1),
+    ),
   );
-  await first.end('SIGKILL');
+  await first.stop('SIGKILL');
   await pacemakers[0]?.killNode();
   const timed = async (seen: Promise<unknown>) => {
     await seen;
@@ -101,32 +106,32 @@ test('after a node crashes, the other exporters show its resources on their new 
       expect.poll(() => run(2, 'crm_mon --one-shot')).toMatch(/vip.*Started node2/),
     ),
     ...others.map((each) =>
-      timed(each.until(({ value }) => value(runsOn('node2')) === 1)),
+      timed(each.scrapeUntil(({ value }) => value(runsOn('node2')) === 1)),
     ),
   ]);
   expect(Math.max(...shown) - known).toBeLessThan(pollIntervalMs + 3_000);
   await lab.node(1).start();
   pacemakers[0] = new Pacemaker(lab, 1);
   exporters[0] = new Exporter(lab, 1);
-  await exporters[0].until(isUp);
+  await exporters[0].scrapeUntil(isUp);
 });
 
 test('a node that returns in isolation does not report its earlier Pacemaker status', async () => {
   const exporter = exporters[2] as Exporter;
-  await exporter.until(isUp);
+  await exporter.scrapeUntil(isUp);
   // The helper can take ten seconds to notice that Pacemaker has exited.
   helpers[2]?.kill('SIGSTOP');
   await pacemakers[2]?.killNode();
   lab.partition([1, 2], [3]);
   await lab.node(3).start();
-  const { body } = await exporter.until(
+  const { body } = await exporter.scrapeUntil(
     ({ value }) =>
       value('corosync_membership_members') === 1 && value('pacemaker_up') !== undefined,
   );
   helpers[2]?.kill('SIGCONT');
   lab.heal();
   pacemakers[2] = new Pacemaker(lab, 3);
-  await exporter.until(isUp);
+  await exporter.scrapeUntil(isUp);
   expect(body.match(/^pacemaker_.*/gm)).toEqual(['pacemaker_up 0']);
 });
 
@@ -134,33 +139,35 @@ test('no stale data is reported while Pacemaker is stopped or starting, or Coros
   const exporter = exporters[0] as Exporter;
   const maintenance = async (on: boolean) => {
     await run(2, `crm_attribute --name maintenance-mode --update ${on}`);
-    await exporters[1]?.until(
+    await exporters[1]?.scrapeUntil(
       ({ value }) => value('pacemaker_maintenance_mode') === Number(on),
     );
   };
   for (const on of [true, false]) {
-    await pacemakers[0]?.end();
-    const { body } = await exporter.until(isDown, 2_000);
+    await pacemakers[0]?.stop();
+    const { body } = await exporter.scrapeUntil(isDown, 2_000);
     expect(body.match(/^pacemaker_\w+/gm)).toEqual(['pacemaker_up']);
     await maintenance(on);
     pacemakers[0] = new Pacemaker(lab, 1);
-    const { value } = await exporter.until(isUp);
+    const { value } = await exporter.scrapeUntil(isUp);
     expect(value('pacemaker_maintenance_mode')).toBe(Number(on));
   }
   lab.node(1).freeze();
-  const { body } = await exporter.until(({ value }) => value('corosync_up') === 0);
+  const { body } = await exporter.scrapeUntil(
+    ({ value }) => value('corosync_up') === 0,
+  );
   expect(body).not.toMatch(/^pacemaker_/m);
   lab.node(1).thaw();
-  await exporter.until(isUp);
+  await exporter.scrapeUntil(isUp);
 });
 
 test('a frozen Pacemaker is detected within a minute, even if only its main daemon is frozen', async () => {
   const [, second, third] = pacemakers as [Pacemaker, Pacemaker, Pacemaker];
   second.freeze();
   third.freeze(false);
-  await Promise.all(exporters.slice(1).map((each) => each.until(isDown, 60_000)));
+  await Promise.all(exporters.slice(1).map((each) => each.scrapeUntil(isDown, 60_000)));
   for (const each of [second, third]) each.thaw();
-  await Promise.all(exporters.map((each) => each.until(isUp)));
+  await Promise.all(exporters.map((each) => each.scrapeUntil(isUp)));
 });
 
 test('the exporter keeps up with a status that crashes crm_mon 2.1', async () => {
@@ -173,7 +180,9 @@ test('the exporter keeps up with a status that crashes crm_mon 2.1', async () =>
   );
   await run(2, 'crm_standby --node node1 --update on');
   await Promise.all(
-    exporters.map((each) => each.until(({ value }) => value(runsOn('node2')) === 1)),
+    exporters.map((each) =>
+      each.scrapeUntil(({ value }) => value(runsOn('node2')) === 1),
+    ),
   );
   await run(
     2,
@@ -197,7 +206,9 @@ test('no file that the exporter can read contains a password', async () => {
 
 test('the helper leaves no process behind when it exits', async () => {
   // The helper keeps a crm_mon running, except with Pacemaker 2.0.
-  expect(statusProcesses(lab, 1).length).toBeGreaterThan(isPacemaker20 ? 0 : 1);
-  await endStatus(helpers[0] as ChildProcess);
-  await expect.poll(() => statusProcesses(lab, 1), { timeout: 2_000 }).toEqual([]);
+  expect(listPacemakerHelperPids(lab, 1).length).toBeGreaterThan(isPacemaker20 ? 0 : 1);
+  await stopPacemakerHelper(helpers[0] as ChildProcess);
+  await expect
+    .poll(() => listPacemakerHelperPids(lab, 1), { timeout: 2_000 })
+    .toEqual([]);
 });

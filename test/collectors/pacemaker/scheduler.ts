@@ -9,7 +9,7 @@ import {
 } from '../../../exporter/collectors/pacemaker/parse/simulation.ts';
 import type { PacemakerState } from '../../../exporter/collectors/pacemaker/state.ts';
 import type { ServiceStatus } from '../../../exporter/model/service.ts';
-import { translated } from '../../lab/pacemaker-release.ts';
+import { adaptToInstalledPacemaker } from '../../lab/pacemaker-release.ts';
 import { tempDir } from '../../support/temp-dir.ts';
 import { type Assessment, assess, findStatus } from './assess.ts';
 
@@ -101,7 +101,7 @@ export class Scheduler {
 
   /** `faults` are operation results in the syntax of `crm_simulate --op-fail`. */
   constructor(configuration: ClusterDefinition, ...faults: readonly string[]) {
-    writeFileSync(this.#file, translated(buildCib(configuration)));
+    writeFileSync(this.#file, adaptToInstalledPacemaker(buildCib(configuration)));
     this.settle(...faults.map((fault) => `--op-fail=${fault}`));
   }
 

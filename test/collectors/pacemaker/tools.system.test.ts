@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { Lab } from '../../lab/lab.ts';
 import { Pacemaker } from '../../lab/pacemaker.ts';
-import { startServices } from '../../lab/services.ts';
+import { startPacemakerWithResources } from '../../lab/services.ts';
 
 // Runs each row of the command tables in the runbooks on a real cluster. The commands of pcs
 // and crmsh must have the same effect as Pacemaker's own.
@@ -11,7 +11,7 @@ let lab: Lab;
 let pacemakers: Pacemaker[];
 beforeAll(async () => {
   lab = await Lab.up({ nodes: 3 });
-  pacemakers = await startServices(lab);
+  pacemakers = await startPacemakerWithResources(lab);
   await run(
     'cibadmin --create --scope resources --xml-text \'<primitive id="fence" class="stonith" type="fence_legacy"/>\'',
   );

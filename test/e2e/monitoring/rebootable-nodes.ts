@@ -1,11 +1,18 @@
 import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { Exporter, program, withStateDir } from '../../lab/exporter.ts';
+import {
+  createOptionsWithStateDir,
+  EXPORTER_PATH,
+  Exporter,
+} from '../../lab/exporter.ts';
 import type { Lab } from '../../lab/lab.ts';
-import { processesOf } from '../../lab/network.ts';
+import { listNamespaceProcesses } from '../../lab/network.ts';
 import { Pacemaker } from '../../lab/pacemaker.ts';
-import { signal, until } from '../../lab/processes.ts';
-import { startServices, startStatus } from '../../lab/services.ts';
+import { pollUntil, sendSignal } from '../../lab/processes.ts';
+import {
+  startPacemakerHelper,
+  startPacemakerWithResources,
+} from '../../lab/services.ts';
 
 // Imitates the installed package in a private mount namespace. The package's user is in the
 // group that can read the helper's files. `shutdown` only asks the test for a reboot, and
@@ -24,7 +31,12 @@ const INSTALL_SCRIPT = `
   shift && exec setpriv --bounding-set -sys_boot -- "$@"`;
 
 /** Arguments for bash that run the following command as if the package were installed. */
-export const WITH_PACKAGE = ['-ec', INSTALL_SCRIPT, 'installed', program] as const;
+export const WITH_PACKAGE = [
+  '-ec',
+  INSTALL_SCRIPT,
+  'installed',
+  EXPORTER_PATH,
+] as const;
 
 /** Lab nodes with Pacemaker, the exporter and sshd, on which `shutdown -r` simulates a reboot. */
 export class RebootableNodes {
@@ -41,9 +53,9 @@ export class RebootableNodes {
   }
 
   static async start(lab: Lab): Promise<RebootableNodes> {
-    const key = join(lab.folder, 'key');
+    const key = join(lab.directory, 'key');
     await lab.exec(1, 'ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-f', key]);
-    const nodes = new RebootableNodes(lab, await startServices(lab));
+    const nodes = new RebootableNodes(lab, await startPacemakerWithResources(lab));
     for (const { nodeid } of lab.nodes) {
       await nodes.#startDaemons(nodeid);
       void nodes.#handleRebootRequests(nodeid);
@@ -53,12 +65,12 @@ export class RebootableNodes {
 
   /** The environment variables with which Ansible reaches the nodes from outside. */
   get ansibleEnvironment(): Record<string, string> {
-    const { folder } = this.#lab;
+    const { directory } = this.#lab;
     return {
-      HOME: folder,
+      HOME: directory,
       ANSIBLE_HOST_KEY_CHECKING: 'False',
       ANSIBLE_PIPELINING: 'True',
-      ANSIBLE_PRIVATE_KEY_FILE: join(folder, 'key'),
+      ANSIBLE_PRIVATE_KEY_FILE: join(directory, 'key'),
       ANSIBLE_REMOTE_TMP: '/run/ansible',
       ANSIBLE_REMOTE_USER: 'root',
       ANSIBLE_SSH_COMMON_ARGS: '-F none -o UserKnownHostsFile=/dev/null',
@@ -66,9 +78,9 @@ export class RebootableNodes {
   }
 
   async #startDaemons(nodeid: number): Promise<void> {
-    await startStatus(this.#lab, nodeid);
-    new Exporter(this.#lab, nodeid, withStateDir(this.#lab, nodeid));
-    const key = join(this.#lab.folder, 'key');
+    await startPacemakerHelper(this.#lab, nodeid);
+    new Exporter(this.#lab, nodeid, createOptionsWithStateDir(this.#lab, nodeid));
+    const key = join(this.#lab.directory, 'key');
     const options = [
       'UsePAM=no',
       'StrictModes=no',
@@ -89,12 +101,13 @@ export class RebootableNodes {
   async #handleRebootRequests(nodeid: number): Promise<void> {
     const node = this.#lab.node(nodeid);
     const request = join(node.runDir, 'reboot');
-    while (await until(() => existsSync(request), 3_600_000)) {
+    while (await pollUntil(() => existsSync(request), 3_600_000)) {
       rmSync(request);
       this.reboots.push(node.name);
-      await this.#pacemakers[nodeid - 1]?.end();
+      await this.#pacemakers[nodeid - 1]?.stop();
       await node.stop();
-      for (const pid of processesOf(node.namespace)) signal(pid, 'SIGKILL');
+      for (const pid of listNamespaceProcesses(node.namespace))
+        sendSignal(pid, 'SIGKILL');
       if (node.name === this.unbootableNode) return;
       node.reboot();
       await node.start();

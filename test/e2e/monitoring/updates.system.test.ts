@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { Lab } from '../../lab/lab.ts';
-import { collected, run } from '../../lab/processes.ts';
+import { collectOutput, PIPED_SPAWN_OPTIONS } from '../../lab/processes.ts';
 import { RebootableNodes } from './rebootable-nodes.ts';
 
 /** On a busy machine, three reboots take more than five minutes. */
@@ -24,7 +24,7 @@ afterAll(() => lab?.down());
  * timeouts. The task that registers `failingTask` is expected to fail, and gives up early.
  */
 async function runPlaybook(names: readonly string[], failingTask = '') {
-  const playbook = join(lab.folder, 'update-cluster.yml');
+  const playbook = join(lab.directory, 'update-cluster.yml');
   const plays = parse(readFileSync('config/update-cluster.yml', 'utf8'));
   for (const task of plays.at(-1).tasks) {
     if (task.retries) [task.delay, task.retries] = [2, 5 * task.retries];
@@ -37,7 +37,10 @@ async function runPlaybook(names: readonly string[], failingTask = '') {
   const args = [`--inventory=${names.join()},`, '--skip-tags=packages', playbook];
   const env = { ...process.env, ...nodes.ansibleEnvironment };
   const command = process.env.ANSIBLE_PLAYBOOK ?? 'ansible-playbook';
-  return run(lab.spawnOutside(command, args, { ...collected, env }), TIMEOUT_MS);
+  return collectOutput(
+    lab.spawnOutside(command, args, { ...PIPED_SPAWN_OPTIONS, env }),
+    TIMEOUT_MS,
+  );
 }
 
 /** Creates a resource and waits until it runs on `node`. Pacemaker can lose a change while nodes join. */

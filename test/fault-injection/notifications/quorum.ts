@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { boot, cutPower } from '../../lab/site.ts';
+import { bootNodes, cutPower } from '../../lab/cluster-stack.ts';
 import { findTextDefects } from '../alert-text.ts';
 import { parseFiringCheckIds, runCheckCommand } from '../monitored-cluster.ts';
 import type { Scenario } from '../scheduler.ts';
@@ -140,7 +140,7 @@ const createPowerLossScenario = (phaseSeconds: number): Scenario<Measurement> =>
   createScenario(
     `quorum: two of three nodes lose power, ${phaseSeconds} s after a scrape`,
     170,
-    { services: true },
+    { pacemaker: true },
     (cluster) =>
       measureQuorumFault(cluster, {
         description: 'two of three nodes lose power',
@@ -152,7 +152,7 @@ const createPowerLossScenario = (phaseSeconds: number): Scenario<Measurement> =>
         inject: () => cutPower(cluster.site, 2, 3),
         async repair() {
           await assertScrapesTimeOut(cluster);
-          await boot(cluster.site, 2, 3);
+          await bootNodes(cluster.site, 2, 3);
         },
       }),
   );
@@ -160,7 +160,7 @@ const createPowerLossScenario = (phaseSeconds: number): Scenario<Measurement> =>
 /** Five power losses at different phases of the scrape interval, and one isolated node. */
 export const quorumScenarios: readonly Scenario<Measurement>[] = [
   ...[0, 3, 6, 9, 12].map(createPowerLossScenario),
-  createScenario('quorum: one node is isolated', 180, { services: true }, (cluster) =>
+  createScenario('quorum: one node is isolated', 180, { pacemaker: true }, (cluster) =>
     measureQuorumFault(cluster, {
       description: 'one node is isolated',
       phaseSeconds: 0,

@@ -1,6 +1,6 @@
 import { Alertmanager, type DeliveredAlert } from '../../lab/alertmanager.ts';
-import { until } from '../../lab/processes.ts';
-import type { Site } from '../../lab/site.ts';
+import type { ClusterStack } from '../../lab/cluster-stack.ts';
+import { pollUntil } from '../../lab/processes.ts';
 import { formatAlertText } from '../alert-text.ts';
 import {
   type ClusterSetup,
@@ -34,7 +34,7 @@ export function createScenario(
 ): Scenario<Measurement> {
   const run = (): Promise<Measurement> => {
     let alertmanager: Alertmanager;
-    const prepare = (site: Site): unknown => {
+    const prepare = (site: ClusterStack): unknown => {
       alertmanager = new Alertmanager(site.lab, setup.rules);
       return setup.prepare?.(site);
     };
@@ -62,7 +62,7 @@ export async function waitForDelivery(
   timeoutSeconds: number,
 ): Promise<DeliveredAlert | undefined> {
   const isDelivered = (): boolean => alertmanager.findDelivery(alert) !== undefined;
-  await until(isDelivered, 1000 * timeoutSeconds, 250);
+  await pollUntil(isDelivered, 1000 * timeoutSeconds, 250);
   return alertmanager.findDelivery(alert);
 }
 
@@ -73,7 +73,7 @@ export async function waitForResolution(
   timeoutSeconds: number,
 ): Promise<number | undefined> {
   const hasResolved = (): boolean => !recorder.isFiring(alert);
-  return (await until(hasResolved, 1000 * timeoutSeconds, 100))
+  return (await pollUntil(hasResolved, 1000 * timeoutSeconds, 100))
     ? Date.now()
     : undefined;
 }

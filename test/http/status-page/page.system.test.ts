@@ -10,7 +10,7 @@ import {
   contentSecurityPolicy,
   renderPage,
 } from '../../../exporter/http/status-page/page.ts';
-import { program } from '../../lab/exporter.ts';
+import { EXPORTER_PATH } from '../../lab/exporter.ts';
 import { buildCluster, buildPacemaker, buildResource } from '../../support/states.ts';
 
 const url = 'http://127.0.0.1:15499/';
@@ -23,9 +23,13 @@ beforeAll(async () => {
     args: ['--no-sandbox', '--disable-gpu', '--disable-background-networking'],
   });
   page = await browser.newPage();
-  const demo = spawn(program, ['--demo', '--web.listen-address=127.0.0.1:15499'], {
-    stdio: ['ignore', 'ignore', 'pipe'],
-  });
+  const demo = spawn(
+    EXPORTER_PATH,
+    ['--demo', '--web.listen-address=127.0.0.1:15499'],
+    {
+      stdio: ['ignore', 'ignore', 'pipe'],
+    },
+  );
   exporter = demo;
   // Ensures that the port does not belong to the exporter of another test run.
   expect(String((await once(demo.stderr, 'data'))[0])).toContain('Listening');

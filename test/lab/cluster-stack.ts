@@ -1,29 +1,33 @@
 import type { ChildProcess } from 'node:child_process';
 import {
   createOptionsWithClock,
+  createOptionsWithStateDir,
   Exporter,
   type SpawnOptionsFactory,
-  withStateDir,
 } from './exporter.ts';
 import type { Lab } from './lab.ts';
 import { Pacemaker } from './pacemaker.ts';
-import { signal } from './processes.ts';
+import { sendSignal } from './processes.ts';
 import { HaManager } from './proxmox.ts';
 import { startQdevice, startQnetd } from './qdevice.ts';
 import { buildRelease, type Release } from './releases.ts';
 import { SBD_CONFIG_WRAPPER, Sbd } from './sbd.ts';
-import { startServices, startStatus, statusProcesses } from './services.ts';
+import {
+  listPacemakerHelperPids,
+  startPacemakerHelper,
+  startPacemakerWithResources,
+} from './services.ts';
 
 /** Selects the software that runs on a lab's nodes, in addition to Corosync. */
-export interface Equipment {
+export interface ClusterStackOptions {
   /** A quorum device. The lab's corosync.conf must declare it. */
   readonly qdevice?: boolean;
   /** Pacemaker, with a few resources. */
-  readonly services?: boolean;
+  readonly pacemaker?: boolean;
   /** A simulated sbd. It requires Pacemaker. */
   readonly sbd?: boolean;
   /** A simulated HA manager of Proxmox VE, with a guest on each node. */
-  readonly guests?: boolean;
+  readonly proxmox?: boolean;
   /** The exporters use their node's simulated clock, which a test can set. */
   readonly clocks?: boolean;
   /** The release of each node's exporter and Pacemaker helper. The default is `current`. */
@@ -31,38 +35,38 @@ export interface Equipment {
 }
 
 /** A lab and the processes on its nodes. Each array is in the order of the nodes. */
-export interface Site {
+export interface ClusterStack {
   readonly lab: Lab;
   /** Creates the spawn options of the exporters. */
-  readonly options: SpawnOptionsFactory;
+  readonly createExporterOptions: SpawnOptionsFactory;
   readonly releases: readonly Release[];
   readonly exporters: Exporter[];
   readonly pacemakers: Pacemaker[];
   readonly qdevices: readonly ChildProcess[];
   readonly sbds: Sbd[];
   /** The simulated HA manager. It exists only if guests were requested. */
-  readonly ha: HaManager;
+  readonly haManager: HaManager;
   /** Runs shell commands on a node in sequence, and logs those that fail. */
   run(nodeid: number, ...commands: readonly string[]): Promise<void>;
 }
 
 /** Starts the exporters and the selected software on all nodes of a lab. */
-export async function siteOf(
+export async function startClusterStack(
   lab: Lab,
-  { qdevice, services, sbd, guests, clocks, releases = [] }: Equipment = {},
-): Promise<Site> {
+  { qdevice, pacemaker, sbd, proxmox, clocks, releases = [] }: ClusterStackOptions = {},
+): Promise<ClusterStack> {
   const nodeids = lab.nodes.map(({ nodeid }) => nodeid);
   if (qdevice) await startQnetd(lab, 1);
-  const options = clocks ? createOptionsWithClock : withStateDir;
-  const site: Site = {
+  const options = clocks ? createOptionsWithClock : createOptionsWithStateDir;
+  const site: ClusterStack = {
     lab,
-    options,
+    createExporterOptions: options,
     releases,
-    exporters: await Exporter.onAll(lab, options, releases),
-    pacemakers: services ? await startServices(lab) : [],
+    exporters: await Exporter.startOnAllNodes(lab, options, releases),
+    pacemakers: pacemaker ? await startPacemakerWithResources(lab) : [],
     qdevices: qdevice ? nodeids.map((nodeid) => startQdevice(lab, nodeid)) : [],
     sbds: sbd ? nodeids.map((nodeid) => new Sbd(lab, nodeid)) : [],
-    ha: (guests && new HaManager(lab)) as HaManager,
+    haManager: (proxmox && new HaManager(lab)) as HaManager,
     run: async (nodeid, ...commands) => {
       for (const command of commands) {
         const { code, stderr } = await lab.exec(nodeid, 'sh', ['-c', command]);
@@ -70,7 +74,7 @@ export async function siteOf(
       }
     },
   };
-  if (services) for (const nodeid of nodeids) await startNodeHelper(site, nodeid);
+  if (pacemaker) for (const nodeid of nodeids) await startNodeHelper(site, nodeid);
   return site;
 }
 
@@ -79,7 +83,7 @@ export async function siteOf(
  * scrapes of these nodes time out.
  */
 export async function cutPower(
-  { lab, exporters, pacemakers }: Site,
+  { lab, exporters, pacemakers }: ClusterStack,
   ...nodeids: readonly number[]
 ): Promise<void> {
   for (const nodeid of nodeids) lab.setScrapesBlocked(nodeid, true);
@@ -95,8 +99,11 @@ export async function cutPower(
 }
 
 /** Boots nodes with a new boot ID. Their previous processes must have exited. */
-export async function boot(site: Site, ...nodeids: readonly number[]): Promise<void> {
-  const { lab, options, releases, exporters, pacemakers, sbds } = site;
+export async function bootNodes(
+  site: ClusterStack,
+  ...nodeids: readonly number[]
+): Promise<void> {
+  const { lab, createExporterOptions, releases, exporters, pacemakers, sbds } = site;
   for (const nodeid of nodeids) {
     lab.node(nodeid).reboot();
     lab.setScrapesBlocked(nodeid, false);
@@ -107,12 +114,12 @@ export async function boot(site: Site, ...nodeids: readonly number[]): Promise<v
     exporters[index] = new Exporter(
       lab,
       nodeid,
-      options(lab, nodeid),
+      createExporterOptions(lab, nodeid),
       [],
       releases[index],
     );
     if (pacemakers.length === 0) continue;
-    for (const pid of statusProcesses(lab, nodeid)) signal(pid, 'SIGKILL');
+    for (const pid of listPacemakerHelperPids(lab, nodeid)) sendSignal(pid, 'SIGKILL');
     pacemakers[index] = new Pacemaker(lab, nodeid);
     if (sbds.length > 0) sbds[index] = new Sbd(lab, nodeid);
     await startNodeHelper(site, nodeid);
@@ -120,11 +127,11 @@ export async function boot(site: Site, ...nodeids: readonly number[]): Promise<v
 }
 
 async function startNodeHelper(
-  { lab, releases, sbds }: Site,
+  { lab, releases, sbds }: ClusterStack,
   nodeid: number,
 ): Promise<void> {
   const { pacemakerHelper } = buildRelease(releases[nodeid - 1] ?? 'current');
-  await startStatus(
+  await startPacemakerHelper(
     lab,
     nodeid,
     sbds.length > 0 ? SBD_CONFIG_WRAPPER : [],
