@@ -16,6 +16,7 @@ import {
   listPacemakerHelperPids,
   startPacemakerHelper,
   startPacemakerWithResources,
+  waitForResources,
 } from './services.ts';
 
 /** Selects the software that runs on a lab's nodes, in addition to Corosync. */
@@ -74,7 +75,11 @@ export async function startClusterStack(
       }
     },
   };
-  if (pacemaker) for (const nodeid of nodeids) await startNodeHelper(site, nodeid);
+  if (pacemaker) {
+    // An exporter that saw the resources stopped would start its alert timers before a fault.
+    await waitForResources(lab);
+    for (const nodeid of nodeids) await startNodeHelper(site, nodeid);
+  }
   return site;
 }
 

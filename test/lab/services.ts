@@ -35,6 +35,23 @@ export async function startPacemakerWithResources(lab: Lab): Promise<Pacemaker[]
   return pacemakers;
 }
 
+/** Waits until the group `web` is running, and the clone is running on every node. */
+export async function waitForResources(lab: Lab): Promise<void> {
+  const countInstances = async (resource: string): Promise<number> => {
+    const { stdout } = await lab.exec(1, 'crm_resource', [
+      '--locate',
+      '--resource',
+      resource,
+    ]);
+    return stdout.split('\n').filter((line) => line.includes('is running on')).length;
+  };
+  const areRunning = async (): Promise<boolean> =>
+    (await countInstances('nginx')) === 1 &&
+    (await countInstances('everywhere')) === lab.nodes.length;
+  if (!(await pollUntil(areRunning, 300_000, 1_000)))
+    throw new Error('Pacemaker did not start the resources');
+}
+
 /**
  * Starts the pacemaker-status helper on a node, with the privileges that its systemd
  * unit gives it. `prefix` is a wrapper command, and `script` the helper's path.

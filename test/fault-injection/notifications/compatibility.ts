@@ -78,7 +78,8 @@ const COMBINATIONS: readonly Combination[] = [
     rules: '0.5.0',
     exporters: onAllNodes('current'),
     quorumAlert: 'CorosyncQuorumLost',
-    resourceAlert: 'PacemakerResourceDown web',
+    // These rules name each member of a group.
+    resourceAlert: 'PacemakerResourceDown vip',
   },
   {
     rules: '0.6.0',
