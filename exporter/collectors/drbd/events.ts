@@ -44,8 +44,13 @@ export function listRecoveryEvents(
   current: DrbdState,
 ): readonly ServiceEvent[] {
   const stillDegraded = findDegradedNodes(current);
+  // A node whose replicas were removed is no longer degraded, but has not recovered.
+  const hasReplica = (node: string): boolean =>
+    current.resources.some(({ replicas }) =>
+      replicas.some((each) => each.node === node),
+    );
   return [...findDegradedNodes(previous)]
-    .filter((node) => !stillDegraded.has(node))
+    .filter((node) => !stillDegraded.has(node) && hasReplica(node))
     .map((node) => ({
       kind: 'note',
       time: Date.now(),

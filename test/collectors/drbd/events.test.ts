@@ -40,6 +40,14 @@ test('the history shows a disconnect, and the recovery of the last replica', asy
   expect(recovered).toContain('node2 has all data of DRBD again');
 });
 
+test('a disconnected peer is not reported as recovered when its resource is taken down', () => {
+  writeHelperOutput([buildDrbdResource({ node2: disconnected })]);
+  const reader = new DrbdReader(helperOutputFile, procDrbdFile);
+  expect(reader.report(buildCluster()).events).toHaveLength(1);
+  writeHelperOutput([]);
+  expect(reader.report(buildCluster()).events).toEqual([]);
+});
+
 test('a peer that gets its Corosync name is not reported as recovered', () => {
   writeHelperOutput([buildDrbdResource({ node2: disconnected })]);
   const reader = new DrbdReader(helperOutputFile, procDrbdFile);
