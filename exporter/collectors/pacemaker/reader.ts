@@ -70,10 +70,11 @@ export class PacemakerReader implements CollectorReader<PacemakerCluster> {
     // is unknown whether the controller that produced the status still runs.
     if (corosync.syncing || (status?.controllerPid && !corosync.groups))
       return { ...history, state: { pacemaker: 'outdated' } };
+    const isCurrent = status !== undefined && status.ageMs < MAX_STATUS_AGE_MS;
     const hasState = status !== undefined && typeof reading !== 'string';
     return {
       ...history,
-      state: { pacemaker: reading, sbd: status?.sbd },
+      state: { pacemaker: reading, sbd: isCurrent ? status.sbd : undefined },
       ...(hasState && this.#readPrediction(status, reading, corosync)),
     };
   }

@@ -62,6 +62,16 @@ test('Pacemaker does not count as up until it has joined the cluster', async () 
   expect(state?.pacemaker).toBe('silent');
 });
 
+test.each([
+  [0, [{ device: '/dev/sdb', up: true }]],
+  [60_000, undefined],
+])('the SBD devices of a status that is %i ms old are %j', async (ageMs, expected) => {
+  const readFile = createHelperOutput(() => readRecordedXml('healthy-status'));
+  const sbd = [{ device: '/dev/sdb', up: true }];
+  const pacemaker = new PacemakerReader((name) => ({ ...readFile(name), ageMs, sbd }));
+  expect((await pacemaker.report(buildCluster())).state?.sbd).toEqual(expected);
+});
+
 const crmd = (pid: number) => [{ name: 'crmd', members: { 2: 1 }, pid }];
 
 test.each([

@@ -29,6 +29,12 @@ const intendedChanges: readonly IntendedChange[] = [
     scenario: /^helpers\/stopped/,
     path: /^(state\.alerts|problems)\[DRBD on node1 does not answer\]\.why$/,
   },
+  {
+    reason:
+      'The last state of the SBD devices was exported after the helper had stopped',
+    scenario: /^helpers\/stopped/,
+    path: /^(metrics\.sbd_device_up\{|state\.sbd$)|does not answer sbd/,
+  },
 ];
 
 /** Whether a difference from the release at this path is intended. */
