@@ -53,9 +53,11 @@ function expectPanel(
   rows: readonly Readonly<Record<string, string | number>>[],
   eval_time = '0s',
 ): void {
-  const expr = panels
+  const query = panels
     .find((panel) => panel.title === title)
     ?.targets[0]?.expr.replaceAll('$cluster', 'lab');
+  // Of several nodes that report the same row, `topk` picks any one.
+  const expr = `label_replace(${query}, "instance", "node1", "instance", "node.")`;
   const exp_samples = rows.map(({ value = 1, ...labels }) => ({
     labels: formatLabels(labels),
     value,
