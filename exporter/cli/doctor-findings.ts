@@ -32,7 +32,8 @@ export function diagnoseCluster(state: ClusterState): readonly Finding[] {
       ...suggestCommands(state.outage),
       ...failedCalls.map(({ text }) => `# ${text}`),
     ];
-    const text = `CorosyncDown: ${COROSYNC_OUTAGES[state.outage].title}`;
+    const checkId = state.up ? 'CorosyncConnectionFailed' : 'CorosyncDown';
+    const text = `${checkId}: ${COROSYNC_OUTAGES[state.outage].title}`;
     return [{ level: 'FAIL', text, details }];
   }
   const readings = {

@@ -71,6 +71,6 @@ export interface CollectorReport<State> {
   }[];
   /** The local resources that could not fail over now. Undefined if that is unknown. */
   readonly blockedResources?: readonly string[] | undefined;
-  /** Why the resources in `notReady` could not fail over. */
+  /** Why the resources in `blockedResources` could not fail over. */
   readonly failoverBlockers?: readonly FailoverBlocker[] | undefined;
 }

@@ -37,33 +37,18 @@ export class AlertTracker {
   update({ problems, isUnknown }: Pick<Evaluation, 'problems' | 'isUnknown'>): Alert[] {
     const now = performance.now() / 1000;
     this.#expireTimers(now);
-    const failing = new Map<string, Timer>();
-    for (const problem of problems) {
-      const key = getTimerKey(problem);
-      if (problem.forSeconds !== Infinity && !failing.has(key))
-        failing.set(key, this.#recordFailure(key, problem, now));
-    }
-    const alerts = Array.from(failing.values(), (timer) => toAlert(timer, now, false));
-    let failingKeys: ReadonlySet<string> | undefined;
-    for (const [key, timer] of this.#timers) {
-      if (failing.has(key) || timer.isResolved) continue;
-      // A problem that still fails, under another delay, has a new timer.
-      failingKeys ??= new Set(problems.map(getProblemKey));
-      const isHeld =
-        !failingKeys.has(getProblemKey(timer.problem)) && isUnknown(timer.problem);
-      if (isHeld) {
-        this.#timers.set(key, { ...timer, lastActiveAt: now });
-        alerts.push(toAlert(timer, now, true));
-      } else if (timer.problem.check.ignoresFlapping) this.#timers.delete(key);
-      else this.#timers.set(key, { ...timer, isResolved: true });
-    }
+    const failing = this.#recordFailures(problems, now);
+    const held = this.#holdOrResolve(failing, isUnknown, now);
     this.#store?.save(() =>
       Array.from(this.#timers.values(), ({ problem, firstFailedAt }) => ({
         problem,
         activeSeconds: now - firstFailedAt,
       })),
     );
-    return sortBySeverity(alerts);
+    return sortBySeverity([
+      ...Array.from(failing.values(), (timer) => toAlert(timer, now, false)),
+      ...held.map((timer) => toAlert(timer, now, true)),
+    ]);
   }
 
   #expireTimers(now: number): void {
@@ -75,38 +60,98 @@ export class AlertTracker {
         this.#timers.delete(key);
   }
 
-  #recordFailure(key: string, problem: Problem, now: number): Timer {
-    const firstFailedAt =
-      this.#timers.get(key)?.firstFailedAt ??
-      this.#store?.findStartTime(problem) ??
-      now;
-    const timer = {
-      problem,
-      firstFailedAt,
-      lastFailedAt: now,
-      lastActiveAt: now,
-      isResolved: false,
+  /** Starts or continues the timers of the failing checks, and returns them by their key. */
+  #recordFailures(
+    problems: readonly Problem[],
+    now: number,
+  ): ReadonlyMap<string, Timer> {
+    const failing = new Map<string, Timer>();
+    let byProblem: ReadonlyMap<string, Timer> | undefined;
+    const findInheritedStart = (problem: Problem): number | undefined => {
+      byProblem ??= this.#mapActiveTimersByProblem();
+      const previous = byProblem.get(getProblemKey(problem));
+      if (previous === undefined) return this.#store?.findStartTime(problem);
+      const continues =
+        isFiring(previous) || previous.problem.forSeconds <= problem.forSeconds;
+      return continues ? previous.firstFailedAt : undefined;
     };
-    this.#timers.set(key, timer);
-    return timer;
+    for (const problem of problems) {
+      const key = getTimerKey(problem);
+      if (problem.forSeconds === Infinity || failing.has(key)) continue;
+      const timer = this.#timers.get(key);
+      failing.set(key, {
+        problem,
+        firstFailedAt: timer
+          ? getResumedStart(timer, now)
+          : (findInheritedStart(problem) ?? now),
+        lastFailedAt: now,
+        lastActiveAt: now,
+        isResolved: false,
+      });
+    }
+    for (const [key, timer] of failing) this.#timers.set(key, timer);
+    return failing;
+  }
+
+  #mapActiveTimersByProblem(): ReadonlyMap<string, Timer> {
+    const active = [...this.#timers.values()].filter(({ isResolved }) => !isResolved);
+    return new Map(active.map((timer) => [getProblemKey(timer.problem), timer]));
+  }
+
+  /** Resolves the timers whose check has passed, and returns those whose check is unknown. */
+  #holdOrResolve(
+    failing: ReadonlyMap<string, Timer>,
+    isUnknown: Evaluation['isUnknown'],
+    now: number,
+  ): readonly Timer[] {
+    const held: Timer[] = [];
+    let failingKeys: ReadonlySet<string> | undefined;
+    for (const [key, timer] of this.#timers) {
+      if (failing.has(key) || timer.isResolved) continue;
+      const { problem } = timer;
+      // A problem that still fails, under another delay, has a new timer.
+      failingKeys ??= new Set(
+        Array.from(failing.values(), (each) => getProblemKey(each.problem)),
+      );
+      const isHeld = !failingKeys.has(getProblemKey(problem)) && isUnknown(problem);
+      if (problem.check.ignoresFlapping && !(isHeld && isFiring(timer))) {
+        this.#timers.delete(key);
+      } else if (isHeld) {
+        this.#timers.set(key, { ...timer, lastActiveAt: now });
+        held.push(timer);
+      } else {
+        this.#timers.set(key, { ...timer, isResolved: true });
+      }
+    }
+    return held;
   }
 }
 
+/** Measured to the last failure, so that a held alert cannot start firing. */
+const isFiring = ({ problem, firstFailedAt, lastFailedAt }: Timer): boolean =>
+  lastFailedAt - firstFailedAt >= problem.forSeconds;
+
+/** A pending timer pauses during a hold that is longer than the flap window. */
+function getResumedStart(timer: Timer, now: number): number {
+  const gapSeconds = now - timer.lastFailedAt;
+  const wasPaused = !isFiring(timer) && gapSeconds > FLAP_WINDOW_SECONDS;
+  return timer.firstFailedAt + (wasPaused ? gapSeconds : 0);
+}
+
 /**
- * The delay is part of the key, so time spent under a long delay does not count towards a
- * short one. After planned work, Pacemaker gets the full delay to move everything back.
+ * The delay is part of the key, so time spent pending under a long delay does not count
+ * towards a short one. After planned work, Pacemaker gets the full delay to move everything back.
  */
 const getTimerKey = (problem: Problem): string =>
   `${getProblemKey(problem)}\0${problem.forSeconds}`;
 
 function toAlert(timer: Timer, now: number, isHeld: boolean): Alert {
-  const { problem, firstFailedAt, lastFailedAt } = timer;
-  // Measured to the last failure, so that a held alert cannot start firing.
-  const isFiring = lastFailedAt - firstFailedAt >= problem.forSeconds;
+  const { problem, firstFailedAt } = timer;
+  const state = isFiring(timer) ? 'firing' : 'pending';
   return {
     ...problem,
-    severity: isFiring ? getFiringSeverity(problem.check) : problem.severity,
-    state: isFiring ? 'firing' : 'pending',
+    severity: state === 'firing' ? getFiringSeverity(problem.check) : problem.severity,
+    state,
     activeSeconds: now - firstFailedAt,
     isHeld,
   };

@@ -10,11 +10,20 @@ export function selectOwnedProblems<T extends Problem>(
   state: ClusterState,
   problems: readonly T[],
 ): readonly T[] {
-  if (problems.every(({ owners }) => owners === undefined)) return problems;
+  const concernsEveryNode = ({ owners, alertingNode }: Problem): boolean =>
+    owners === undefined && alertingNode === undefined;
+  if (problems.every(concernsEveryNode)) return problems;
   const exporterIds = mapNamesToExporters(state);
-  return problems.filter(({ owners = [] }) => {
-    const ids = owners.flatMap((name) => exporterIds.get(name) ?? []);
-    return ids.length === 0 || ids.some((id) => id === state.localId);
+  const isLocal = (name: string): boolean =>
+    exporterIds.has(name) && exporterIds.get(name) === state.localId;
+  return problems.filter((problem) => {
+    const { owners = [], alertingNode } = problem;
+    // A node that has lost Corosync sees no peers, but must not take over their alerts.
+    if ('isHeld' in problem && problem.isHeld) {
+      const responsible = alertingNode === undefined ? owners : [alertingNode];
+      return responsible.length === 0 || responsible.some(isLocal);
+    }
+    return owners.some(isLocal) || !owners.some((name) => exporterIds.has(name));
   });
 }
 

@@ -3,9 +3,10 @@ import { getReadingValue } from '../collectors/corosync/daemon.ts';
 import { collectors } from '../collectors/index.ts';
 import { createProblem, type Problem } from '../model/problem.ts';
 import type { ResourceManager } from '../model/service.ts';
+import { allChecks } from './catalog.ts';
 import * as checks from './checks.ts';
 import { isKnownLegacySubject } from './legacy-phrases.ts';
-import type { CheckOverride } from './overrides.ts';
+import type { CheckOverride, CheckSelector } from './overrides.ts';
 import type { ClusterState } from './state.ts';
 
 /** The label values of the exporter's own checks: settings, software and helpers. */
@@ -67,7 +68,7 @@ function* findUnusedOverrides(
   const names = listKnownNames(state, manager);
   const isUsed = ({ selector }: CheckOverride): boolean =>
     'checkId' in selector
-      ? names.has(selector.subject ?? '')
+      ? names.has(selector.subject ?? '') && fitsCheck(selector, state, manager)
       : isKnownLegacySubject(selector, names);
   const unused = specific.filter((override) => !isUsed(override));
   // One legacy key can list several subjects.
@@ -77,11 +78,28 @@ function* findUnusedOverrides(
       { setting: key },
       {
         cause:
-          'no node, resource, guest or device has that name. Names are case-sensitive',
+          'the check has no node, resource, guest or device of that name. Names are case-sensitive, and a resource group is checked as a whole',
         command: 'less /etc/corosync-exporter/exporter.yml',
       },
     );
   }
+}
+
+/** Whether the check has a label for the kind of object that an override names. */
+function fitsCheck(
+  { checkId, subject }: CheckSelector,
+  { configuration }: ClusterState,
+  { nodes, services }: ResourceManager,
+): boolean {
+  const variants = allChecks.filter(({ id }) => id === checkId);
+  const isService = services.some(({ names }) =>
+    names.some((name) => name === subject),
+  );
+  const isNode = [...(configuration?.nodes ?? []), ...nodes].some(
+    ({ name }) => name === subject,
+  );
+  if (isNode && variants.some(({ labels }) => labels.includes('node'))) return true;
+  return isService || !(isNode || variants.some((check) => check.concernsService));
 }
 
 /** While a component cannot be read, its names are missing, but are not misspelled. */

@@ -38,6 +38,8 @@ export interface CheckDefinition<Label extends string = string> {
   readonly isPlannedWork?: boolean;
   /** The labels that identify the affected object, the most important one first. */
   readonly labels: readonly Label[];
+  /** Its label `resource` names a whole service, such as a group, and never a member. */
+  readonly concernsService?: boolean;
   /** The fact, in a few words. `{name}` stands for the value of a label. */
   readonly summary: string;
   /** The consequence, in full sentences. `{name}` stands for the value of a label. */

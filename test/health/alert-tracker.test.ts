@@ -96,6 +96,8 @@ test('a check that ignores flapping starts its delay again after each pass', () 
   const brief = { ...down, check: { ...check, ignoresFlapping: true } };
   run(tracker, brief, 200);
   run(tracker, 'passing', 10);
+  expect(run(tracker, brief, 100)).toEqual(times(10, 'pending'));
+  run(tracker, 'unknown', 60);
   expect(run(tracker, brief, 10)).toEqual(['pending']);
 });
 
@@ -108,11 +110,18 @@ test('an unknown check keeps a firing alert for five minutes', () => {
   ]);
 });
 
-test('an unknown check keeps a pending alert pending, and its timer running', () => {
+test('an unknown check keeps a pending alert pending, and a long hold pauses its timer', () => {
   const tracker = new AlertTracker();
-  run(tracker, down, 60);
+  run(tracker, down, 70);
   expect(run(tracker, 'unknown', 200)).toEqual(times(20, 'pending'));
-  expect(run(tracker, down, 10)).toEqual(['firing']);
+  expect(run(tracker, down, 70)).toEqual([...times(6, 'pending'), 'firing']);
+});
+
+test('a firing alert keeps firing when its delay changes', () => {
+  const tracker = new AlertTracker();
+  run(tracker, down, 200);
+  for (const forSeconds of [150, 60])
+    expect(run(tracker, { ...down, forSeconds }, 10)).toEqual(['firing']);
 });
 
 test('a resolved alert does not return when its check becomes unknown', () => {

@@ -3,6 +3,7 @@ import {
   PacemakerResourceDown,
   PacemakerResourceStarting,
 } from '../../exporter/collectors/pacemaker/checks.ts';
+import { allChecks } from '../../exporter/health/catalog.ts';
 import { evaluateChecks } from '../../exporter/health/evaluate.ts';
 import { createInhibitionTest } from '../../exporter/health/inhibition.ts';
 import { parseLegacyKey } from '../../exporter/health/legacy-phrases.ts';
@@ -62,6 +63,19 @@ describe('inhibition', () => {
       createProblem(PacemakerResourceDown.stopped, { resource: name }, details),
     );
     expect(down.map(createInhibitionTest([starting]))).toEqual([true, false]);
+  });
+
+  test.each([
+    ['CorosyncExporterHelperMissing', { pacemaker: 'outdated' }],
+    ['CorosyncExporterHelperMissing', { proxmox: 'outdated' }],
+    ['CorosyncConfigDiffers', { peerReports: { 1: { quorate: true } } }],
+  ] as const)('%s is unknown, not passing, with %j', (id, fields) => {
+    const problem = {
+      check: allChecks.find((check) => check.id === id),
+      labels: {},
+    } as Problem;
+    expect(evaluateChecks(buildCluster()).isUnknown(problem)).toBe(false);
+    expect(evaluateChecks(buildCluster(fields)).isUnknown(problem)).toBe(true);
   });
 
   test('an offline node defers failover alerts, unless it is muted', () => {
@@ -135,6 +149,20 @@ describe('overrides', () => {
     expect(listUnused(byPhrase(key, 60))).toEqual([]);
   });
 
+  test('an existing name that the check cannot have is reported', () => {
+    const pacemaker = buildPacemaker([
+      buildResource('vip', ['node1'], { group: 'web' }),
+    ]);
+    const overrides = ['web', 'vip', 'node1'].map((name) =>
+      byId('PacemakerResourceDown', 60, name),
+    );
+    expect(
+      listUnused([...overrides, byId('PacemakerResourceFailing', 60, 'vip')], {
+        pacemaker,
+      }),
+    ).toEqual(['PacemakerResourceDown vip', 'PacemakerResourceDown node1']);
+  });
+
   test('a subject is verified only while all components can be read', () => {
     const overrides = ['vip', 'VIP'].map((name) =>
       byId('PacemakerResourceDown', 60, name),
@@ -190,6 +218,14 @@ describe('ownership', () => {
     expect(listReporters(selectOwnedProblems, { owners: ['remote1'] }, [1, 2])).toEqual(
       [1, 2],
     );
+  });
+
+  test('a node that has lost its peers does not take over their held alerts', () => {
+    for (const fields of [{ owners: ['node1'] }, { alertingNode: 'node1' }]) {
+      const held = { ...fields, isHeld: true };
+      expect(listReporters(selectOwnedProblems, held, [3])).toEqual([]);
+      expect(listReporters(selectOwnedProblems, held, [1])).toEqual([1]);
+    }
   });
 
   test('a per-instance alert is raised by exactly one exporter', () => {

@@ -114,6 +114,9 @@ function* findUnknownChecks(state: CorosyncState): Iterable<CheckDefinition> {
     yield checks.CorosyncConfigReloadFailed;
     yield checks.CorosyncConfigDiffers;
   }
+  // An exporter that restarts sends no report for a moment.
+  if (state.members?.some((id) => !(id in state.peerReports)))
+    yield checks.CorosyncConfigDiffers;
   // The state directory is checked together with the files.
   if (state.pendingChanges === undefined) {
     yield checks.CorosyncCannotWrite;

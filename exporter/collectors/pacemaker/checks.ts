@@ -25,7 +25,7 @@ export const PacemakerNoDc = defineCheck({
   summary: 'Pacemaker has no Designated Controller',
   impact: 'Running resources continue, but none is started or recovered.',
   inhibitedBy: WITHOUT_QUORUM,
-  // Without a `node` label this covers every node. /api/v1/state shows the value.
+  // Equal to 'all' without a `node` label, but /api/v1/state has published this value.
   blocksRebootOf: 'others',
   legacy: ['Pacemaker', 'recovers nothing'],
 });
@@ -67,6 +67,7 @@ export const PacemakerResourceDown = defineCheckVariants(
     severity: 'critical',
     forSeconds: 2 * MINUTE_SECONDS,
     labels: ['resource'],
+    concernsService: true,
     impact: 'Clients cannot use {resource}.',
     inhibitedBy: [
       ...WITHOUT_QUORUM,
@@ -108,6 +109,7 @@ export const PacemakerResourceStarting = defineCheckVariants(
     pendingSeverity: 'warning',
     forSeconds: 15 * MINUTE_SECONDS,
     labels: ['resource'],
+    concernsService: true,
     impact: 'Clients cannot use {resource} until it has started.',
     inhibitedBy: WITHOUT_QUORUM,
     blocksRebootOf: 'all',
@@ -131,9 +133,10 @@ export const PacemakerResourceDuplicate = defineCheckVariants(
     severity: 'critical',
     forSeconds: 2 * MINUTE_SECONDS,
     labels: ['resource'],
+    concernsService: true,
     impact: 'The instances can write to the same data and corrupt it.',
     inhibitedBy: WITHOUT_QUORUM,
-    // Without a `node` label this covers every node. /api/v1/state shows the value.
+    // Equal to 'all' without a `node` label, but /api/v1/state has published this value.
     blocksRebootOf: 'others',
   },
   {
@@ -190,6 +193,7 @@ export const PacemakerFailoverNotReady = defineCheck({
   forSeconds: 15 * MINUTE_SECONDS,
   forSecondsDuringPlannedWork: 72 * HOUR_SECONDS,
   labels: ['resource', 'node'],
+  concernsService: true,
   summary: '{resource} cannot fail over',
   impact: 'The resource would stay down if {node} failed.',
   inhibitedBy: [
@@ -206,6 +210,7 @@ export const PacemakerFailoverUnknown = defineCheck({
   pendingSeverity: 'info',
   forSeconds: HOUR_SECONDS,
   labels: ['resource'],
+  concernsService: true,
   summary: 'Failover of {resource} is uncertain',
   impact:
     'The resource might stay down if its node failed, and a reboot of that node is refused.',

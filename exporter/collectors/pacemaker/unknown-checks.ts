@@ -1,5 +1,8 @@
 import { type CheckDefinition, listChecks } from '../../model/check.ts';
-import { CorosyncExporterHelperOutdated } from '../helper-checks.ts';
+import {
+  CorosyncExporterHelperMissing,
+  CorosyncExporterHelperOutdated,
+} from '../helper-checks.ts';
 import * as checks from './checks.ts';
 import type { PacemakerCluster } from './state.ts';
 
@@ -39,6 +42,7 @@ export function findUnknownChecks(cluster: PacemakerCluster): CheckDefinition[] 
   if (!sbd) unknown.push(PacemakerSbdCannotFence, PacemakerSbdDeviceDown);
   if (typeof pacemaker === 'string') {
     if (pacemaker !== 'silent') unknown.push(PacemakerDown);
+    if (pacemaker === 'outdated') unknown.push(CorosyncExporterHelperMissing);
     return [...unknown, ...NEED_STATUS];
   }
   if (!votes) unknown.push(checks.PacemakerFenceRace);

@@ -24,7 +24,7 @@ export const ProxmoxHaDown = defineCheckVariants(
     manager: {
       labels: [],
       summary: 'The HA manager is not active',
-      // Without a `node` label, this blocks every node. /api/v1/state shows the value.
+      // Equal to 'all' without a `node` label, but /api/v1/state has published this value.
       blocksRebootOf: 'others',
       legacy: ['HA', 'recovers nothing'],
     },

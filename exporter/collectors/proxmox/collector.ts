@@ -4,6 +4,7 @@ import type { ResourceManager } from '../../model/service.ts';
 import type { Collector } from '../collector.ts';
 import { getLocalNodeName } from '../corosync/config.ts';
 import { getReadingValue, reportMissingHelper } from '../corosync/daemon.ts';
+import { CorosyncExporterHelperMissing } from '../helper-checks.ts';
 import * as checks from './checks.ts';
 import { isClusterFilesystemStale, PROXMOX_DAEMON } from './daemon.ts';
 import { createFailoverContext } from './failover-context.ts';
@@ -56,7 +57,7 @@ function reportUnreadableStatus(cluster: ProxmoxCluster): Problem {
 function findUnknownChecks(cluster: ProxmoxCluster): readonly CheckDefinition[] {
   const { proxmox } = cluster;
   if (proxmox === 'absent') return [];
-  if (proxmox === 'outdated') return allChecks;
+  if (proxmox === 'outdated') return [...allChecks, CorosyncExporterHelperMissing];
   // Corosync alone shows whether /etc/pve is stale.
   if (typeof proxmox === 'string')
     return allChecks.filter((check) => check !== checks.ProxmoxClusterFilesystemStale);
