@@ -28,7 +28,10 @@ export interface CheckOutput {
   readonly output: string;
 }
 
-/** The results of the plugin, the worst first. */
+/**
+ * The exit status and status word of the Nagios plugin for each problem severity, the worst
+ * first.
+ */
 const RESULTS = [
   { severity: 'critical', status: 2, word: 'CRITICAL' },
   { severity: 'warning', status: 1, word: 'WARNING' },
@@ -36,22 +39,29 @@ const RESULTS = [
 ] as const;
 const OK = { status: 0, word: 'OK' } as const;
 
-/** The problems of one snapshot, by how `check` reports them. */
+/** The cluster's problems, grouped by how the `check` command reports them. */
 interface SelectedProblems {
   /** The failing checks that determine the status. */
   readonly current: readonly Problem[];
   /** Firing alerts whose check cannot be evaluated now. They also determine the status. */
   readonly held: readonly Problem[];
-  /** Alerts that do not count yet. */
+  /**
+   * Problems whose alert delay has not elapsed yet. They are listed, but do not affect the
+   * exit status.
+   */
   readonly pending: readonly Problem[];
-  /** Problems that `check` reports on another node. */
+  /**
+   * Problems that the exporter on another node is responsible for reporting. They do not
+   * affect the exit status on this node.
+   */
   readonly remote: readonly Problem[];
 }
 
 /**
- * Reports the firing alerts as plugin output. With `now`, pending alerts count too, at their
- * current severity. With `node`, only the problems that concern that node are reported.
- * `serviceFailure` says why the snapshot does not come from the running exporter.
+ * Builds the Nagios plugin output and exit status from the firing alerts. With `now`, pending
+ * alerts are included at their current severity; with `node`, only the problems that concern
+ * that node are. `serviceFailure` says why the running exporter could not be asked, if
+ * `state` was read directly.
  */
 export function runCheck(
   state: ClusterState,
@@ -139,7 +149,10 @@ function subtract(
   return problems.filter((problem) => !excludedKeys.has(getProblemKey(problem)));
 }
 
-/** Names what is pending or reported elsewhere, so that OK is not mistaken for healthy. */
+/**
+ * Returns the headline of an OK result of the `check` command. It names the alerts that are
+ * pending or that another node reports, so that OK is not mistaken for healthy.
+ */
 function describeOk(
   state: ClusterState,
   { pending, remote }: SelectedProblems,
@@ -172,7 +185,10 @@ function groupByCheck(problems: readonly Problem[]): readonly (readonly Problem[
   return Array.from(ids, (id) => problems.filter(({ check }) => check.id === id));
 }
 
-/** Names problems of one check by its ID and their subjects: "PacemakerResourceDown web". */
+/**
+ * Formats problems of one health check as the check's ID followed by the affected nodes,
+ * resources or links, such as "PacemakerResourceDown web".
+ */
 function identify(problems: readonly Problem[]): string {
   const subjects = problems.flatMap(
     ({

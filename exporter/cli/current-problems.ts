@@ -7,8 +7,9 @@ import type { ClusterState } from '../health/state.ts';
 import { needsAction, type Problem } from '../model/problem.ts';
 
 /**
- * Lists the current problems for `check` and `doctor`. A process outside the exporters' CPG
- * group gets no failover predictions from other nodes. That is no fault, and is left out.
+ * Lists the current problems for the `check` and `doctor` commands. If this process has not
+ * joined the exporters' CPG group, it cannot receive failover predictions from other nodes,
+ * so their absence is not listed as a problem.
  */
 export function listCurrentProblems(state: ClusterState): readonly Problem[] {
   const problems = listProblems(state);

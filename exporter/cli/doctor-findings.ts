@@ -18,7 +18,10 @@ export interface Finding {
   readonly details?: readonly string[];
 }
 
-/** A dead link is usually a mistake in the setup, and nothing else makes it noticeable. */
+/**
+ * The IDs of the health checks that `doctor` reports as `FAIL` instead of as a note. A dead
+ * link is usually a mistake in the setup, and nothing else makes it noticeable.
+ */
 const FAILING_CHECK_IDS: ReadonlySet<string> = new Set([
   'CorosyncLinkDown',
   'CorosyncRingFaulty',
@@ -65,7 +68,10 @@ function listFailedCalls({
   );
 }
 
-/** Describes the problems that would raise an alert, and the overrides that match nothing. */
+/**
+ * Returns the `doctor` results for the problems that would raise an alert, and for the
+ * entries under `checks` in exporter.yml that name no existing node or resource.
+ */
 function describeProblems(state: ClusterState): readonly Finding[] {
   const problems = listCurrentProblems(state).filter(
     ({ check, forSeconds }) =>
@@ -85,7 +91,8 @@ function describeProblems(state: ClusterState): readonly Finding[] {
 }
 
 /**
- * Corosync starts even if the node lacks a link's address, and then reaches no peer on that
+ * Returns a `doctor` failure for each link address that corosync.conf assigns to this node,
+ * but that no local interface has. Corosync starts anyway, and then reaches no peer on that
  * link. If that is the only link, the node merely appears to have no quorum.
  */
 function findMissingAddresses(state: ClusterState): readonly Finding[] {

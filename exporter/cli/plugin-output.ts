@@ -2,9 +2,15 @@ import { escapeControlCharacters } from './terminal.ts';
 
 // The format is that of https://www.monitoring-plugins.org/doc/guidelines.html
 
-/** NRPE 3 and later pass on 64 KiB, but Nagios 3 reads only 4 KiB of a plugin's output. */
+/**
+ * The size limit of the whole Nagios plugin output. NRPE 3 and later pass on 64 KiB, but
+ * Nagios 3 reads only 4 KiB.
+ */
 const MAX_OUTPUT_BYTES = 4_000;
-/** With its performance data, the first line fits into the 1 KiB packet of NRPE 2. */
+/**
+ * The size limit of the first line of plugin output, so that it fits into the 1 KiB packet of
+ * NRPE 2 together with its performance data.
+ */
 const MAX_HEADLINE_BYTES = 900;
 const MAX_LIST_BYTES = 300;
 const MAX_TEXT_BYTES = 800;
@@ -13,7 +19,10 @@ const MAX_COMMAND_BYTES = 800;
 const COMMAND_POINTER =
   'see the status page or corosync-exporter doctor. The command cannot be printed in plugin output.';
 
-/** A line of plugin output after the first. */
+/**
+ * One line of Nagios plugin output below the headline: the description of a problem and a
+ * suggested command.
+ */
 export interface PluginDetail {
   readonly checkId?: string;
   readonly text: string;
@@ -26,7 +35,10 @@ export interface PluginReport {
   /** The first line up to the performance data: `STATUS - text`. */
   readonly headline: string;
   readonly perfdata: string;
-  /** The most important first. Those that do not fit are only counted. */
+  /**
+   * The lines below the headline, the most important first. Lines that exceed the size limit
+   * are replaced by a summary of how many were omitted.
+   */
   readonly details: readonly PluginDetail[];
   /** A last line that is never omitted. */
   readonly footer?: PluginDetail | undefined;
@@ -83,7 +95,10 @@ function summarizeOmitted(details: readonly PluginDetail[]): string {
   return `Not shown: ${list}. See the status page or corosync-exporter doctor.`;
 }
 
-/** Monitoring systems read everything after a "|" as performance data. */
+/**
+ * Makes text safe for plugin output: escapes control characters and replaces "|", after which
+ * monitoring systems read everything as performance data.
+ */
 const sanitize = (text: string): string =>
   escapeControlCharacters(text).replaceAll('|', ' ');
 

@@ -7,8 +7,9 @@ const FIRST_DELAY_MS = 5_000;
 const MAX_DELAY_MS = 600_000;
 
 /**
- * Logs each override in exporter.yml that matches no node or resource, once per process.
- * It looks again at growing intervals, because the names are unknown while the cluster starts.
+ * Logs a warning, once per process, for each entry under `checks` in exporter.yml that names
+ * no existing node or resource. It checks again at growing intervals, because the names are
+ * unknown while the cluster starts.
  */
 export function logUnusedOverrides(monitor: Pick<ClusterMonitor, 'read'>): void {
   const loggedKeys = new Set<string | undefined>();

@@ -18,17 +18,24 @@ export interface Collector<State extends CorosyncState = CorosyncState> {
   readonly name: string;
   readonly metrics: readonly MetricDefinition<State>[];
   readonly checks: readonly CheckDefinition[];
-  /** Opens the component. Corosync has no reader here, because it is read before the rest. */
+  /**
+   * Creates the object that reads this component's state on the local node. The Corosync
+   * collector has none, because Corosync is read before all other components.
+   */
   createReader?(options: CollectorOptions): CollectorReader<State>;
-  /** Runs the checks. `manager` combines the resource managers of all collectors. */
+  /**
+   * Runs this collector's health checks and returns the failures. `manager` has the combined
+   * services and nodes of Pacemaker and Proxmox VE HA.
+   */
   findProblems(state: State, manager: ResourceManager): Iterable<Problem>;
   /** Lists the checks that cannot be evaluated now. Their alerts keep their state. */
   findUnknownChecks?(state: State): readonly CheckDefinition[];
   /** Describes the services and nodes, if the component is a resource manager. */
   describeServices?(state: State): ResourceManager | undefined;
   /**
-   * Lists the label values that its checks can have, apart from nodes and services, so that
-   * a misspelled name in exporter.yml can be reported.
+   * Lists the label values that this collector's health checks can have besides node and
+   * service names, such as link numbers. They are used to report a misspelled name in
+   * exporter.yml.
    */
   listSubjects?(state: State): readonly string[];
   /** Declares metrics whose names are only known at run time. */
@@ -45,9 +52,12 @@ export interface CollectorOptions {
 
 /** Reads one component on the local node, and owns the caches for it. */
 export interface CollectorReader<State extends CorosyncState = CorosyncState> {
-  /** The name of its collector. */
+  /** The name of the collector that this reader belongs to, such as `pacemaker`. */
   readonly name: string;
-  /** Takes a snapshot. It is called after Corosync has been read, even if that failed. */
+  /**
+   * Reads the component's current state and events. It is called after Corosync has been
+   * read, even if that failed.
+   */
   report(
     corosync: CorosyncState,
   ): CollectorReport<State> | Promise<CollectorReport<State>>;

@@ -1,7 +1,10 @@
 import { defineCheck } from '../model/check.ts';
 import { MINUTE_SECONDS } from '../util/time.ts';
 
-/** Fails when Pacemaker, Proxmox VE or DRBD runs, but its helper publishes no status. */
+/**
+ * Fails when Pacemaker, Proxmox VE or DRBD runs, but the privileged helper service that reads
+ * its status for the exporter publishes nothing.
+ */
 export const CorosyncExporterHelperMissing = defineCheck({
   id: 'CorosyncExporterHelperMissing',
   severity: 'unknown',
@@ -13,7 +16,10 @@ export const CorosyncExporterHelperMissing = defineCheck({
   legacy: ['{software}', 'is not watched'],
 });
 
-/** Fails when a helper on the host is from an older release than the exporter. */
+/**
+ * Fails when a helper program on the host, which reads the status of Pacemaker or DRBD for
+ * the exporter, is from an older release than the exporter.
+ */
 export const CorosyncExporterHelperOutdated = defineCheck({
   id: 'CorosyncExporterHelperOutdated',
   severity: 'warning',

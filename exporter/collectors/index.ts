@@ -12,6 +12,9 @@ export const collectors: readonly Collector[] = [
   corosyncCollector,
 ];
 
-/** Opens the component of each collector on the local node. */
+/**
+ * Creates the objects that read the local state of Pacemaker, Proxmox VE and DRBD, one per
+ * collector.
+ */
 export const createReaders = (options: CollectorOptions = {}): CollectorReader[] =>
   collectors.flatMap((collector) => collector.createReader?.(options) ?? []);

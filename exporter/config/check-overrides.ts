@@ -4,7 +4,10 @@ import type { CheckOverride, CheckSelector } from '../health/overrides.ts';
 import { parseDurationMs } from './duration.ts';
 import type { YamlSetting } from './yaml.ts';
 
-/** The sections of exporter.yml that hold overrides. `problems` is the name in 0.6.0. */
+/**
+ * The sections of exporter.yml in which the operator changes alert delays or mutes health
+ * checks. `problems` is the name in release 0.6.0.
+ */
 const SECTIONS: readonly string[] = ['checks', 'problems'];
 
 /** Whether a setting belongs to the section `checks` or `problems`. */
@@ -12,8 +15,10 @@ export const isOverrideSetting = ({ key }: YamlSetting): boolean =>
   SECTIONS.includes(key.split('.')[0] ?? '');
 
 /**
- * Parses one line such as `PacemakerResourceStarting db: 20m`. The subject can also be a
- * nested key, and the key can be a phrase of release 0.6.0. Throws a ConfigError.
+ * Parses one line of exporter.yml that changes an alert delay, such as
+ * `PacemakerResourceStarting db: 20m`. The node or resource name can also be a nested key,
+ * and the key can be an English problem description of release 0.6.0, such as `node3 is in
+ * standby`. Throws a ConfigError if the line is invalid.
  */
 export function parseOverrides({
   key: path,

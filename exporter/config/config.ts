@@ -17,7 +17,10 @@ export { settings } from './settings.ts';
 export interface Config extends SettingValues {
   /** All values of `web.listen-address`, which is the only setting that can be repeated. */
   readonly listenAddresses: readonly ListenAddress[];
-  /** The delays and mutes in the section `checks`. */
+  /**
+   * The entries under `checks` in exporter.yml, each of which changes the alert delay of a
+   * health check or mutes it.
+   */
   readonly overrides: readonly CheckOverride[];
 }
 
@@ -50,7 +53,10 @@ export async function readConfig(flags: SettingFlags, file?: string): Promise<Co
   return config as unknown as Config;
 }
 
-/** Whether any override names a node or resource, which only the cluster can confirm. */
+/**
+ * Whether any entry under `checks` in exporter.yml is limited to a named node or resource.
+ * Such names can only be verified against the running cluster.
+ */
 export const hasOverrideSubjects = ({ overrides }: Config): boolean =>
   overrides.some(({ selector }) => selector.subject !== undefined);
 
@@ -62,7 +68,10 @@ const toFlagSetting = (key: string, value: YamlSetting['value']): YamlSetting =>
 
 type KnownSetting = YamlSetting & { readonly key: SettingName };
 
-/** Returns true for a setting with a value, and false for an empty key. Otherwise it throws. */
+/**
+ * Validates the key of a setting, and throws a ConfigError if it is unknown or misplaced.
+ * Returns true if the setting has a value, and false if it is empty.
+ */
 function validateKey(setting: YamlSetting): setting is KnownSetting {
   const { key, value, error } = setting;
   if (isSettingName(key)) return value !== undefined;

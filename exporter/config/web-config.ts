@@ -11,7 +11,10 @@ export interface WebConfig {
   readonly headers: ReadonlyMap<string, string>;
 }
 
-/** The supported keys. NAME stands for any user or header name. */
+/**
+ * The keys that the exporter supports in `web.config.file`. NAME stands for any user or
+ * header name.
+ */
 const SUPPORTED_KEYS = [
   'tls_server_config.cert_file',
   'tls_server_config.key_file',
@@ -22,7 +25,10 @@ const SUPPORTED_KEYS = [
   'http_server_config.headers.NAME',
   'http_server_config.http2',
 ];
-/** Keys of the format that are not supported, and whose removal gives no client access. */
+/**
+ * The keys of exporter-toolkit's web configuration that this exporter does not support, and
+ * that the operator can remove without weakening access control.
+ */
 const REMOVABLE_KEYS = [
   'rate_limit',
   'tls_server_config.cipher_suites',
@@ -44,7 +50,10 @@ export async function readWebConfig(file: string | undefined): Promise<WebConfig
   };
 }
 
-/** Returns true for a supported setting and false for an empty section. Otherwise it throws. */
+/**
+ * Validates one key of `web.config.file`, and throws a ConfigError if it is unsupported or
+ * its value is a list. Returns true for a supported setting, and false for an empty section.
+ */
 function validateSetting({ key, value, error }: YamlSetting): boolean {
   const isSection = [...SUPPORTED_KEYS, 'rate_limit.'].some((name) =>
     name.startsWith(`${key}.`),

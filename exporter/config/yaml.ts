@@ -16,9 +16,15 @@ import { ConfigError } from './config-error.ts';
 
 // The YAML library needs 7 MB of memory, so this module is imported only if there is a file.
 
-/** A larger file would not fit into the heap limit in the first line of main.ts. */
+/**
+ * The size limit of a YAML file, in KiB. Parsing a larger file would exceed the heap limit in
+ * the first line of main.ts.
+ */
 const MAX_KIB = 128;
-/** The parser keeps every open collection in memory. Valid settings need four levels. */
+/**
+ * The deepest nesting that a YAML file may have, because the parser keeps every open
+ * collection in memory. Valid settings need four levels.
+ */
 const MAX_DEPTH = 32;
 
 /**
@@ -27,7 +33,10 @@ const MAX_DEPTH = 32;
  */
 export interface YamlSetting {
   readonly key: string;
-  /** Undefined if the key has no value, as after `dispatch:` with only comments below. */
+  /**
+   * The text of the value, or a list of texts. Undefined if the key has no value, as after
+   * `dispatch:` with only comments below.
+   */
   readonly value: string | readonly string[] | undefined;
   /** Creates the error for an invalid value. It names the file, the line and the key. */
   error(remedy: string): ConfigError;
@@ -49,7 +58,10 @@ export async function readYamlSettings(file: string): Promise<YamlSetting[]> {
   return visitor.settings;
 }
 
-/** The library creates an Error per invalid character. Their stacks would exhaust the heap. */
+/**
+ * Parses YAML with stack traces turned off. The library creates an Error per invalid
+ * character, and their stacks would exhaust the heap.
+ */
 function parseWithoutStackTraces(text: string, lineCounter: LineCounter): Document {
   const { stackTraceLimit } = Error;
   Error.stackTraceLimit = 0;
@@ -62,7 +74,10 @@ function parseWithoutStackTraces(text: string, lineCounter: LineCounter): Docume
   }
 }
 
-/** Runs only the streaming parser, so that it can stop before the heap is exhausted. */
+/**
+ * Throws a ConfigError if the YAML text is nested too deeply. It runs only the streaming
+ * parser, so that it can stop before the heap is exhausted.
+ */
 function rejectDeepNesting(text: string, file: string): void {
   let line = 1;
   const parser = new Parser(() => (line += 1));
@@ -185,7 +200,10 @@ async function readText(file: string): Promise<string> {
   return text.replace(/\r\n?/g, '\n').replaceAll('\xA0', ' ');
 }
 
-/** Reads one byte more than the limit at most. readFile() never returns from /dev/zero. */
+/**
+ * Reads a file, but at most one byte more than the size limit, so that an oversized file can
+ * be detected. readFile() would never return from /dev/zero.
+ */
 async function readUpToLimit(file: string): Promise<Buffer> {
   const stream = createReadStream(file, { end: MAX_KIB * 1024 });
   try {

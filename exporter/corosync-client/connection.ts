@@ -42,14 +42,20 @@ export interface ConnectionOptions<Conn, Event> {
 }
 
 const RECONNECT_DELAY_MS = 1_000;
-/** Longer than the usual delay, because Corosync logs an error for each refused connection. */
+/**
+ * The wait before reconnecting after Corosync has refused a connection. It is longer than the
+ * usual delay, because Corosync logs an error for each refusal.
+ */
 const REFUSED_RECONNECT_DELAY_MS = 30_000;
 /**
  * How long a call may hang on a dead connection before the process exits. Every call
  * except cpg_iteration_next notices within two seconds that Corosync is gone.
  */
 const HUNG_CALL_TIMEOUT_MS = 5_000;
-/** A task that has run for this long counts as stalled. */
+/**
+ * How long a request to Corosync must have been running before `abortIfStalled()` shuts its
+ * connection down.
+ */
 const STALL_TIMEOUT_MS = 1_000;
 
 /** Result codes after which the connection is dead. */

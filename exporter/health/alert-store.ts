@@ -12,13 +12,25 @@ import {
 } from './legacy-timer-file.ts';
 
 const SAVE_INTERVAL_SECONDS = 30;
-/** The timers are discarded after a longer downtime than that of an update or a reboot. */
+/**
+ * The greatest age of the alert timer file at which its timers are restored. It covers the
+ * downtime of an update or a reboot.
+ */
 const MAX_DOWNTIME_SECONDS = 600;
-/** A problem that began this shortly before the exporter stopped may be part of the restart. */
+/**
+ * How long a problem must have lasted for its alert timer to be restored after a restart. A
+ * problem that began later may have been caused by the restart itself.
+ */
 const MIN_RESTORED_SECONDS = 90;
-/** A stored timer continues only if its problem is found again this soon after the start. */
+/**
+ * The time after the exporter's start within which a problem must be detected again for its
+ * saved alert timer to continue.
+ */
 const RESTORE_WINDOW_SECONDS = 90;
-/** A larger file would not fit into the exporter's heap. */
+/**
+ * The size limit of the alert timer file. A larger file would not fit into the exporter's
+ * heap.
+ */
 const MAX_FILE_BYTES = 8 * 1024 * 1024;
 
 /** Keeps the alert timers in the file `problems`, so that they survive a restart. */

@@ -3,18 +3,30 @@ import type { AlertStore } from './alert-store.ts';
 import type { Evaluation } from './evaluate.ts';
 import { getFiringSeverity, sortBySeverity } from './severity.ts';
 
-/** A timer survives while its check passes for this long, so flapping cannot hide a fault. */
+/**
+ * How long a health check must pass before its alert timer is discarded. A shorter recovery
+ * keeps the timer, so flapping cannot hide a fault.
+ */
 const FLAP_WINDOW_SECONDS = 90;
-/** An alert keeps its state for this long while its check is unknown or inhibited. */
+/**
+ * The longest time that an alert remains pending or firing while its health check cannot be
+ * evaluated, or is inhibited by another one.
+ */
 const MAX_HOLD_SECONDS = 300;
 
-/** The timer of one problem. Times are in seconds on the monotonic clock. */
+/**
+ * Tracks how long one problem has lasted, to decide when its alert fires. Times are in
+ * seconds on the monotonic clock.
+ */
 interface Timer {
-  /** The last failing result. */
+  /** The problem, as the health check last reported it. */
   readonly problem: Problem;
   readonly firstFailedAt: number;
   readonly lastFailedAt: number;
-  /** When the check was last seen failing or unknown. The flap window starts here. */
+  /**
+   * When the health check was last seen failing, or could not be evaluated. The timer is
+   * discarded `FLAP_WINDOW_SECONDS` after this time.
+   */
   readonly lastActiveAt: number;
   /** The check has passed since it last failed. */
   readonly isResolved: boolean;
@@ -28,7 +40,10 @@ export class AlertTracker {
   readonly #store: AlertStore | undefined;
   readonly #timers = new Map<string, Timer>();
 
-  /** With a store, timers survive a restart of the exporter. */
+  /**
+   * Creates a tracker. With a `store`, the time that each problem has lasted survives a
+   * restart of the exporter.
+   */
   constructor(store?: AlertStore) {
     this.#store = store;
   }

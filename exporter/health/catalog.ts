@@ -15,7 +15,10 @@ export const checksByComponent: readonly ComponentChecks[] = [
   { name: 'exporter', checks: listChecks({ ...helperChecks, ...exporterChecks }) },
 ];
 
-/** Every health check, with one entry per variant. */
+/**
+ * The definitions of all health checks. A check that distinguishes several forms of a fault,
+ * such as `CorosyncLinkDown`, has one entry for each form.
+ */
 export const allChecks: readonly CheckDefinition[] = checksByComponent.flatMap(
   ({ checks }) => checks,
 );

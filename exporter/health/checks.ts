@@ -28,7 +28,10 @@ export const CorosyncExporterEmptySelection = defineCheck({
   legacy: ['{setting}', 'selects nothing'],
 });
 
-/** Fails when an override in exporter.yml names a node or resource that does not exist. */
+/**
+ * Fails when an entry under `checks` in exporter.yml, which changes an alert delay, names a
+ * node or resource that does not exist.
+ */
 export const CorosyncExporterUnusedOverride = defineCheck({
   id: 'CorosyncExporterUnusedOverride',
   severity: 'info',

@@ -12,13 +12,19 @@ import type { ClusterState } from './state.ts';
 export interface Evaluation {
   /** The failing checks that are not inhibited, the most severe first. */
   readonly problems: readonly Problem[];
-  /** Whether the check of an earlier problem is unknown or inhibited now, and not passing. */
+  /**
+   * Whether it is unknown if an earlier problem still exists, because its health check cannot
+   * be evaluated now or is inhibited by another one.
+   */
   isUnknown(problem: Problem): boolean;
   /** The errors of the snapshot's collectors, and those thrown during this evaluation. */
   readonly collectorErrors: Readonly<Record<string, string>>;
 }
 
-/** Runs the checks of all collectors, and applies inhibition and the operator's overrides. */
+/**
+ * Runs the health checks of all collectors. It drops the problems that another failing check
+ * inhibits, and applies the alert delays and mutes from exporter.yml.
+ */
 export function evaluateChecks(state: ClusterState): Evaluation {
   const collectorErrors = { ...state.collectorErrors };
   const recordError = (collector: string, error: unknown): void => {

@@ -24,9 +24,9 @@ export function createInhibitionTest(
 }
 
 /**
- * Extends the delay of failover checks while a node is out of service, when a lack of
- * failover targets is expected. A node that exporter.yml mutes is out of service for good,
- * so it delays nothing.
+ * Lengthens the alert delay of failover checks while a node is out of service, such as in
+ * standby, because a lack of failover targets is expected then. A node for which exporter.yml
+ * mutes the out-of-service check is taken to be out permanently, and lengthens no delay.
  */
 export function deferDuringPlannedWork(
   problems: readonly Problem[],

@@ -13,7 +13,11 @@ export interface LegacyLabels {
   readonly problem: string;
 }
 
-/** Returns the legacy labels of a problem. A check without a phrase uses its ID instead. */
+/**
+ * Returns the labels `about` and `problem`, with which releases before 0.7.0 identified a
+ * problem, such as "node3" and "is missing". A check that has no such old wording uses its ID
+ * as `problem`.
+ */
 export function getLegacyLabels({ check, labels, legacyAbout }: Problem): LegacyLabels {
   const [template, phrase = check.id] = check.legacy ?? [];
   const about =
@@ -23,14 +27,24 @@ export function getLegacyLabels({ check, labels, legacyAbout }: Problem): Legacy
   return { about: legacyAbout ?? about, problem: phrase };
 }
 
-/** Selects problems by a phrase of release 0.6.0, as in `node3 is in standby`. */
+/**
+ * Selects problems by the English wording that release 0.6.0 used as a key in exporter.yml,
+ * as in `node3 is in standby`.
+ */
 export interface LegacySelector {
   readonly phrase: string;
-  /** The text before the phrase. Undefined selects every subject. */
+  /**
+   * The node or resource at the start of the key, such as `node3` in `node3 is in standby`.
+   * Undefined selects all nodes and resources.
+   */
   readonly subject?: string | undefined;
 }
 
-/** Whether a problem has the phrase, and the subject if any, of a legacy override. */
+/**
+ * Whether a problem matches an exporter.yml key in the wording of release 0.6.0, such as
+ * `node3 is in standby`. The description must be equal, and so must the node or resource if
+ * the key names one.
+ */
 export function matchesLegacySelector(
   { phrase, subject }: LegacySelector,
   problem: Problem,
@@ -70,7 +84,10 @@ const IRREGULAR_PLURALS: Readonly<Record<string, string>> = {
 const toPlural = (phrase: string): string =>
   phrase.replace(/^\w+/, (verb) => IRREGULAR_PLURALS[verb] ?? verb.replace(/s$/, ''));
 
-/** Whether the subject of a legacy override names only objects that exist. */
+/**
+ * Whether all nodes and resources named in an exporter.yml key in the wording of release
+ * 0.6.0, such as `node3 is in standby`, are in `knownNames`.
+ */
 export function isKnownLegacySubject(
   { phrase, subject = '' }: LegacySelector,
   knownNames: ReadonlySet<string>,
@@ -99,7 +116,10 @@ export interface LegacyProblem {
   readonly lasted?: number | undefined;
 }
 
-/** Serializes a problem for the alert timer file. */
+/**
+ * Converts a problem to the JSON form of release 0.6.0, in which the file with the alert
+ * timers stores it.
+ */
 export function serializeLegacyProblem(problem: Problem): LegacyProblem {
   const { about, problem: what } = getLegacyLabels(problem);
   const { check, severity, forSeconds } = problem;
@@ -125,7 +145,10 @@ export const serializeLegacyAlert = (alert: Alert): LegacyProblem => ({
 export const getLegacyDuration = ({ activeSeconds }: Alert): number =>
   60 * Math.floor(activeSeconds / 60);
 
-/** Keeps the first of several problems that have the same legacy labels. */
+/**
+ * Removes duplicates from problems that have the same `about` and `problem` labels, by which
+ * releases before 0.7.0 identified them. The first one is kept.
+ */
 export function dedupeByLegacyLabels<T extends Problem>(problems: readonly T[]): T[] {
   const seen = new Set<string>();
   return problems.filter((problem) => {

@@ -10,12 +10,18 @@ export interface ActiveProblem {
   readonly activeSeconds: number;
 }
 
-/** One entry of the alert timer file. */
+/**
+ * How long one problem had lasted when the exporter last saved its alert timers, as read back
+ * from that file.
+ */
 export interface StoredTimer {
   /** Identifies the problem; see `getStoredKey()`. */
   readonly key: string;
   readonly activeSeconds: number;
-  /** The delay that applied when the file was written. */
+  /**
+   * How long the problem had to last before its alert would fire, at the time when the file
+   * was written.
+   */
   readonly forSeconds: number;
 }
 

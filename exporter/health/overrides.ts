@@ -4,7 +4,10 @@ import { type LegacySelector, matchesLegacySelector } from './legacy-phrases.ts'
 /** Selects the results of one check, optionally only those for one node or resource. */
 export interface CheckSelector {
   readonly checkId: string;
-  /** The value of one of the check's labels, other than `node_id`. */
+  /**
+   * The node, resource or other object to which the selection is limited. It is compared with
+   * the value of each label of the check except `node_id`.
+   */
   readonly subject?: string | undefined;
 }
 
@@ -20,9 +23,10 @@ export interface CheckOverride {
 const MUTED = 'muted in exporter.yml';
 
 /**
- * Applies the operator's delay to a problem. An override for one subject wins over a general
- * one, and a check ID over a legacy phrase. A muted problem becomes informational: it
- * remains on the page, and still blocks reboots.
+ * Applies the matching alert delay from exporter.yml to a problem. An entry for one node or
+ * resource wins over a general one, and an entry by check ID over one in the wording of
+ * release 0.6.0. A muted problem becomes informational: it remains on the status page, and
+ * still blocks reboots.
  */
 export function applyOverrides(
   problem: Problem,

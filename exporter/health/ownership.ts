@@ -3,8 +3,9 @@ import { describeResourceManagers } from './resource-managers.ts';
 import type { ClusterState } from './state.ts';
 
 /**
- * Selects the problems that this node reports. Every exporter detects the problems of all
- * services, but leaves each one to its owner, as long as that node runs an exporter.
+ * Selects the problems that this node's exporter is responsible for reporting. Every exporter
+ * detects the problems of all services, but leaves each one to the nodes in its `owners`
+ * field, as long as one of them runs an exporter.
  */
 export function selectOwnedProblems<T extends Problem>(
   state: ClusterState,
@@ -28,8 +29,9 @@ export function selectOwnedProblems<T extends Problem>(
 }
 
 /**
- * Selects the problems that this node exports as health checks. A per-instance alert keeps
- * the `instance` label, so only one exporter may raise it.
+ * Selects the problems that this node exports in the `corosync_health_check` metric. An alert
+ * that keeps the `instance` label is not deduplicated across nodes, so only one exporter may
+ * raise it.
  */
 export function selectAlertingProblems<T extends Problem>(
   state: ClusterState,

@@ -9,7 +9,10 @@ import { isKnownLegacySubject } from './legacy-phrases.ts';
 import type { CheckOverride, CheckSelector } from './overrides.ts';
 import type { ClusterState } from './state.ts';
 
-/** The label values of the exporter's own checks: settings, software and helpers. */
+/**
+ * The names of settings, software and helper programs that appear as label values in the
+ * exporter's own health checks. An entry under `checks` in exporter.yml may refer to them.
+ */
 const FIXED_SUBJECTS: readonly string[] = [
   'collector.stats',
   'pacemaker.attributes',
@@ -43,7 +46,11 @@ export const reportCollectorFailure = (
     { cause, command: 'journalctl -u corosync-exporter -n 20' },
   );
 
-/** A typical mistake is `true`, or a pattern in the syntax of another program. */
+/**
+ * Reports the settings `collector.stats` and `pacemaker.attributes` if their regular
+ * expression matches nothing. A typical mistake is `true`, or a pattern in the syntax of
+ * another program.
+ */
 function* findEmptySelections(state: ClusterState): Iterable<Problem> {
   const report = (setting: string, command: string): Problem =>
     createProblem(
@@ -102,7 +109,11 @@ function fitsCheck(
   return isService || !(isNode || variants.some((check) => check.concernsService));
 }
 
-/** While a component cannot be read, its names are missing, but are not misspelled. */
+/**
+ * Whether every installed component could be read, so that all node and resource names are
+ * known. Otherwise, a name in exporter.yml that matches nothing is not necessarily
+ * misspelled.
+ */
 function areAllNamesKnown(state: ClusterState): boolean {
   const readings = [state.pacemaker, state.proxmox, state.drbd];
   return (

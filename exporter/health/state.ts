@@ -18,6 +18,9 @@ export interface ClusterState extends PacemakerCluster, ProxmoxCluster, DrbdClus
 /** The settings of exporter.yml that affect the health checks. */
 export interface HealthSettings {
   readonly overrides: readonly CheckOverride[];
-  /** The setting `pacemaker.attributes` is in use. */
+  /**
+   * Whether the setting `pacemaker.attributes`, which exports Pacemaker's node attributes as
+   * metrics, is set.
+   */
   readonly selectsAttributes?: boolean;
 }

@@ -4,7 +4,10 @@ import { type DeadlineTask, TIMED_OUT, withDeadline } from '../util/deadline.ts'
 import type { EventHistory } from './history.ts';
 import type { DepartureReport } from './membership-record.ts';
 
-/** A node that leaves within this time after its exporter left the group was shut down. */
+/**
+ * The longest time between an exporter leaving the CPG group and its node leaving the cluster
+ * for which the departure is taken as a clean shutdown.
+ */
 const SHUTDOWN_WINDOW_MS = 60_000;
 const READ_TIMEOUT_MS = 2_000;
 
@@ -26,8 +29,9 @@ export class CleanShutdownDetector implements RingListener {
   #queue: Promise<void> = Promise.resolve();
 
   /**
-   * `readShutdownCount` returns the number of shutdown announcements that the local
-   * Corosync has received. Corosync counts from 0 when it starts.
+   * Creates a detector that records memberships in `history`. `readShutdownCount` returns how
+   * many shutdown announcements (`corosync-cfgtool -H`) the local Corosync has received since
+   * it started.
    */
   constructor(
     history: EventHistory,

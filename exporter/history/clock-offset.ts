@@ -9,7 +9,10 @@ export const CLOCK_TOLERANCE_MS = 30_000;
 /** How many milliseconds each node's clock is ahead of the local one, by boot ID. */
 export type ClockOffsets = ReadonlyMap<string, number>;
 
-/** Converts the time of an event from the clock that dated it to the local clock. */
+/**
+ * Converts an event's timestamp from the clock of the node that recorded it to the local
+ * node's clock.
+ */
 export function toLocalTime(event: ClusterEvent, offsets: ClockOffsets): ClusterEvent {
   const offsetMs = event.clock && offsets.get(event.clock);
   return offsetMs ? { ...event, time: event.time - offsetMs } : event;

@@ -11,8 +11,9 @@ export const bootId = readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').sl
 );
 
 /**
- * A clock without a battery is wrong after a boot until NTP sets it, so a step within this
- * uptime is a correction. A later step forward may only mean that the machine was paused.
+ * The uptime below which any step of the wall clock is taken as a correction, because a clock
+ * without a battery is wrong after a boot until NTP sets it. A later step forward may only
+ * mean that the machine was paused.
  */
 const SETTLING_SECONDS = 3600;
 const MIN_STEP_MS = 1_000;
@@ -32,11 +33,14 @@ const getMonotonicOrigin = (): number => Date.now() - performance.now();
 export class ClockStepDetector {
   readonly #previousBootEndedAt: number;
   #origin = getMonotonicOrigin();
-  /** The sum of all steps after the settling time. */
+  /** The sum of the wall-clock steps since the machine's uptime passed `SETTLING_SECONDS`. */
   #totalStepMs = 0;
   #lastForwardStepAt = 0;
 
-  /** A clock that is behind the end of the previous boot is known to be wrong. */
+  /**
+   * Creates a detector. `previousBootEndedAt` is the last timestamp of the previous boot: a
+   * wall clock that is behind it is known to be wrong.
+   */
   constructor(previousBootEndedAt = 0) {
     this.#previousBootEndedAt = previousBootEndedAt;
   }

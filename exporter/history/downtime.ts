@@ -17,13 +17,19 @@ interface Interval {
   readonly end: number;
 }
 
-/** Shorter downtime is not reported: such a service was running a moment ago. */
+/**
+ * The shortest service downtime that is reported. A service with less was still running a
+ * moment ago.
+ */
 const MIN_DOWNTIME_MS = 1_000;
-/** If more services were down, they are counted instead of named. */
+/**
+ * The most services that a downtime summary lists by name. If more were down, it gives only
+ * their number.
+ */
 const MAX_NAMED_SERVICES = 3;
 /**
- * Corosync declares a node lost after the token timeout plus the consensus timeout, which
- * is 1.2 times as long.
+ * The milliseconds that Corosync needs to detect a failed node, per second of token timeout.
+ * It waits for the token timeout plus the consensus timeout, which is 1.2 times as long.
  */
 const DETECTION_MS_PER_TOKEN_SECOND = 2_200;
 
@@ -82,7 +88,10 @@ function findDowntime(
     });
 }
 
-/** `recoveries` are the events in which the resource began to serve, newest first. */
+/**
+ * Whether an event made a resource stop serving clients. `recoveries` are the events in which
+ * the resource began to serve, newest first.
+ */
 function interruptsResource(
   event: ClusterEvent,
   { id, recoveryEvent }: ServicePart,

@@ -12,7 +12,10 @@ import { isLegacySelfReport } from './legacy-departures.ts';
 import type { PeerHistory } from './legacy-sync-format.ts';
 import type { HistoryStore } from './store.ts';
 
-/** A peer's message can be 45 seconds old, so only a larger lag shows a slow clock. */
+/**
+ * How far the send time of a peer's message must lag behind the local clock for the peer's
+ * clock to be considered slow. The message itself can be 45 seconds old.
+ */
 const SLOW_CLOCK_LAG_MS = 2 * CLOCK_TOLERANCE_MS;
 
 /**
@@ -26,7 +29,10 @@ export class EventLog {
   #lastServiceReportAt = 0;
   /** IDs of the nodes whose clocks are behind the local one. */
   readonly #nodesWithSlowClock = new Set<number>();
-  /** Unchanged sources pass the same array again, which need not be read twice. */
+  /**
+   * The event arrays that have been imported already. A source without changes passes the
+   * same array again, which is then skipped.
+   */
   readonly #importedLists = new WeakSet<object>();
 
   constructor(store: HistoryStore, onEvent: (event: ClusterEvent) => void) {

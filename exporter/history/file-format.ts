@@ -13,12 +13,16 @@ export const HISTORY_FILE_NAME = 'story';
 const FORMAT_VERSION = 2;
 
 /**
- * A membership record is nested under this key, because version 0.5.0 takes any line with a
- * top-level `boot` for the start of a boot.
+ * The JSON key under which a line of the history file holds a membership record. The record
+ * is nested, because version 0.5.0 takes any line with a top-level `boot` for the start of a
+ * boot.
  */
 const RECORD_KEY = 'stay';
 
-/** The contents of a history file. A later entry replaces an earlier one with its key. */
+/**
+ * The events and membership records in a history file. If two entries have the same event ID
+ * or record key, the later one replaces the earlier one.
+ */
 export interface HistoryFileContents {
   /** When the history began; undefined if the file has no header. */
   readonly since: number | undefined;
@@ -62,5 +66,8 @@ export const formatEventLine = (event: ClusterEvent): string => formatLine(event
 export const formatRecordLine = (record: MembershipRecord): string =>
   formatLine({ [RECORD_KEY]: serializeRecord(record) });
 
-/** The newline comes first, so a line that a power failure cut short cannot spoil the next. */
+/**
+ * Formats a value as one JSON line of the history file. The newline comes first, so a line
+ * that a power failure cut short cannot spoil the next.
+ */
 const formatLine = (value: object): string => `\n${JSON.stringify(value)}`;

@@ -25,7 +25,10 @@ import { buildTimeline, sortNewestFirst } from './timeline.ts';
 const MAX_RECORDS = 1_000;
 /** An exporter sends this many of its most recent events to its peers. */
 const MAX_SHARED_EVENTS = 40;
-/** A failure that was detected longer ago is not counted when this exporter learns of it. */
+/**
+ * The greatest age, since its detection, at which a node failure still increases the failure
+ * counter when this exporter learns of it.
+ */
 const MAX_COUNTED_AGE_MS = 3_600_000;
 /** The time within which the messages of all running peers are expected to arrive. */
 const PEER_WAIT_MS = 30_000;
@@ -43,7 +46,10 @@ export interface EventHistoryOptions {
 /** The membership that the history last recorded for the local node. */
 export interface RecordedMembership {
   readonly members: readonly number[];
-  /** The shutdown announcements that Corosync had counted when the membership began. */
+  /**
+   * How many shutdown announcements (`corosync-cfgtool -H`) the local Corosync had received
+   * when the membership began.
+   */
   readonly shutdownCount: number | undefined;
 }
 
@@ -71,14 +77,21 @@ export class EventHistory {
   #localNodeId: number | undefined;
   /** Memberships that were reported before the local node ID was known. */
   readonly #pendingEntries: MembershipChange[] = [];
-  /** Derived events that have been logged, by this process or an earlier one. */
+  /**
+   * The keys of the node departures and joins that have been logged, by this process or an
+   * earlier one, so that none is logged twice.
+   */
   readonly #loggedKeys: Set<string>;
-  /** Node failures that have been counted, by this process or an earlier one. */
+  /**
+   * The event IDs of the node failures that this process or an earlier one has added to the
+   * failure counters, so that none is added twice.
+   */
   readonly #countedIds: Set<string>;
   readonly #failureCountByNode = new Map<number, number>();
   /**
-   * After a reboot, peers may know that this node was shut down cleanly. Its own crash is
-   * not reported until a peer's message arrives, or until this monotonic time.
+   * The monotonic time until which a crash of the local node is not reported, unless a peer's
+   * message arrives first. After a reboot, peers may know that this node was shut down
+   * cleanly.
    */
   #waitForPeersUntil = performance.now() + PEER_WAIT_MS;
   readonly #deriveCached = memoizeLast((_cacheKey: string) =>
@@ -193,8 +206,9 @@ export class EventHistory {
   }
 
   /**
-   * If Corosync has lost its state directory on all nodes, ring numbers start again, and old
-   * records cannot be ordered against new ones. They are then all pruned.
+   * Detects that Corosync's ring numbers have started again, as when it has lost its state
+   * directory on all nodes. All old membership records are then deleted, because they cannot
+   * be ordered against new ones.
    */
   #handleSequenceReset(localNodeId: number, entry: MembershipChange): void {
     const positions = this.#store.localRecords.map(({ position }) => position);
@@ -284,7 +298,10 @@ export class EventHistory {
     );
   }
 
-  /** An exporter counts a crash of its own node, but not its isolation. */
+  /**
+   * Whether an event increases a node's failure counter. Any failure of another node does;
+   * for the local node, a crash does, but isolation from the cluster does not.
+   */
   #isCountableFailure(event: ClusterEvent): event is NodeFailure {
     return (
       isNodeFailure(event) &&

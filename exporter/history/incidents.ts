@@ -29,7 +29,10 @@ export interface Incident {
   readonly lines: readonly IncidentLine[];
   /** The number of less important lines that were omitted. */
   readonly omittedLineCount: number;
-  /** From 0 to 7, as in `getImportance`. */
+  /**
+   * How serious the incident's most important event is, from 0 (routine) to 7 (a node
+   * crashed). See `getImportance`.
+   */
   readonly importance: number;
 }
 
@@ -62,11 +65,20 @@ type EventGroup = [ClusterEvent, ...ClusterEvent[]];
 
 /** An incident ends after this long without an event. */
 const QUIET_PERIOD_MS = 10 * 60_000;
-/** Nodes that leave in the same way within this time share a line. */
+/**
+ * The time within which nodes that leave in the same way, such as by crashing, are shown as
+ * one line of an incident.
+ */
 const DEPARTURE_WINDOW_MS = 120_000;
-/** Links that change within this time are assumed to have one cause. */
+/**
+ * The time within which link changes are assumed to have one cause, and are shown as one line
+ * of an incident.
+ */
 const LINK_WINDOW_MS = 10_000;
-/** A scheduling delay this close to a node's return belongs to the node's outage. */
+/**
+ * The longest time between a node's return and a Corosync scheduling delay for which the
+ * delay is put in the same incident as the node's outage.
+ */
 const RESUME_WINDOW_MS = 60_000;
 const DAY_MS = 24 * 3_600_000;
 const MAX_LINES = 12;
@@ -119,8 +131,9 @@ export function findWorstIncident(
 }
 
 /**
- * Starts and stops matter only if they interrupt a service. When one instance of a clone
- * moves, the others keep serving, and a fence device works without being started.
+ * Whether an event belongs in the list of incidents. Resource starts and stops do only if
+ * they interrupt a service: when one instance of a clone moves, the others keep serving, and
+ * a fence device works without being started.
  */
 function isRelevant(event: ClusterEvent, services: readonly Service[]): boolean {
   if (!RESOURCE_TRANSITIONS.has(event.kind)) return true;
@@ -249,7 +262,10 @@ function canShareLine(earlier: ClusterEvent, event: ClusterEvent): boolean {
   );
 }
 
-/** Such as "node1 and node3 crashed", or "All 3 nodes crashed". */
+/**
+ * Returns one line of text for a group of similar events, such as "node1 and node3 crashed"
+ * or "All 3 nodes crashed".
+ */
 function describeGroup(group: EventGroup, clusterSize: number | undefined): string {
   const [first] = group;
   if (first.kind === 'links') return describeLinkGroup(group, first.connected);
@@ -262,8 +278,9 @@ function describeGroup(group: EventGroup, clusterSize: number | undefined): stri
 }
 
 /**
- * Both ends of a link report it. If all the links have one end in common, that node is the
- * likely cause, and the only one that is named.
+ * Returns one line of text for a group of link events, which both ends of a link report. If
+ * all the links have one end in common, that node is the likely cause, and the only one that
+ * is named.
  */
 function describeLinkGroup(group: readonly ClusterEvent[], connected: boolean): string {
   const events = group.filter((event) => event.kind === 'links');
@@ -293,8 +310,8 @@ function collapseRepeats(lines: readonly IncidentLine[]): IncidentLine[] {
 }
 
 /**
- * Returns the most important line. If that is about a node that left, the title names
- * every such node, with the worst that happened to it.
+ * Chooses the title of an incident, which is its most important line. If that line is about a
+ * node that left, the title names every such node, with the worst that happened to it.
  */
 function chooseTitle(
   rankedLines: readonly IncidentLine[],
@@ -345,7 +362,10 @@ function describeOfflineNodes(
   return `${formatListWithVerb(offline.map(({ name }) => name))} still offline`;
 }
 
-/** Lists every name, unlike `formatList`, with node2 before node10. */
+/**
+ * Joins names as "a, b and c" in natural order, with node2 before node10. Unlike
+ * `formatList`, it never shortens the list.
+ */
 function formatAllNames(names: readonly string[]): string {
   // Intl.Collator could sort numerically, but would keep 3 MB of memory.
   const padNumbers = (name: string) =>

@@ -19,7 +19,10 @@ export class Journal {
   #appendBudget = 0;
   #isFailing = false;
 
-  /** `getFullText` returns the complete contents, for a rewrite. */
+  /**
+   * Creates a writer for the file at `path`. `getFullText` must return the complete contents,
+   * and is called whenever the file is rewritten.
+   */
   constructor(path: string, getFullText: () => string) {
     this.#path = path;
     this.#getFullText = getFullText;

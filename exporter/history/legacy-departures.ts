@@ -14,9 +14,15 @@ import {
 import type { DerivedEvents } from './derive-events.ts';
 import type { PeerHistory } from './legacy-sync-format.ts';
 
-/** Old exporters each reported the same departure with their own time, up to this far apart. */
+/**
+ * The time within which two reports of a node leaving are taken as the same departure.
+ * Exporters before 0.6.0 each reported a departure with their own timestamp.
+ */
 const SAME_DEPARTURE_WINDOW_MS = 180_000;
-/** Above the importance of any event. */
+/**
+ * The priority of a clean shutdown when several stored events describe the same departure. It
+ * is above the importance of any event, so the clean shutdown wins.
+ */
 const CLEAN_SHUTDOWN_RANK = 8;
 
 /** Whether a message comes from an exporter older than 0.6.0. */
@@ -42,7 +48,10 @@ export const getEventsForLegacyPeers = ({
   ...quorumChanges,
 ];
 
-/** Old exporters recognize a crash by the ID of the boot that it ended. */
+/**
+ * Gives a crash event the ID that exporters before 0.6.0 expect. They recognize a crash by
+ * the ID of the boot that it ended.
+ */
 const withLegacyCrashId = (departure: NodeDeparture): NodeDeparture =>
   isNodeFailure(departure) && departure.died
     ? { ...departure, id: `loss ${departure.node.boot}` }
@@ -73,7 +82,11 @@ export function mergeStoredDepartures(
   return [...stored.filter((event) => !isNodeDeparture(event)), ...departures];
 }
 
-/** An exporter that saw a shutdown announcement has the best evidence. */
+/**
+ * Returns the priority of a stored departure event among several for the same departure. A
+ * clean shutdown ranks highest, because an exporter that saw the shutdown announcement has
+ * the best evidence.
+ */
 const rank = (departure: NodeDeparture): number =>
   getDepartureKind(departure) === 'shutDown'
     ? CLEAN_SHUTDOWN_RANK

@@ -5,9 +5,9 @@ import { parseRecord } from './legacy-record-format.ts';
 import type { MembershipRecord } from './membership-record.ts';
 
 /**
- * Format 1 has heartbeat lines instead of membership records. Converts the last heartbeat
- * into a record of ring 0 with the node as its only member, so that a crash just before
- * the upgrade is still detected. Returns undefined if there is no heartbeat, or if the node
+ * Converts the last heartbeat line of a history file in format 1, which has no membership
+ * records, into a record of ring 0 with the node as its only member. A crash just before the
+ * upgrade is thus still detected. Returns undefined if there is no heartbeat, or if the node
  * has not rebooted since.
  */
 export function convertLastHeartbeat(

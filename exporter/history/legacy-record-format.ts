@@ -7,7 +7,10 @@ import {
 } from '../model/legacy-history-sync.ts';
 import type { DepartureReport, MembershipRecord } from './membership-record.ts';
 
-/** A membership record as it is stored: the keys that are sent, and two that are not. */
+/**
+ * A node's record of one Corosync membership, in the JSON form of the history file. It has
+ * the keys that are sent to peers, plus the local-only `uptime` and `stops`.
+ */
 export interface SerializedRecord extends SharedMembershipRecord {
   readonly uptime?: number | undefined;
   readonly stops?: number | undefined;

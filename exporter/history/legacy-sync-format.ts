@@ -8,14 +8,20 @@ import type { MembershipRecord } from './membership-record.ts';
 /** The events and membership records in one peer message, after parsing. */
 export interface PeerHistory {
   readonly events: readonly ClusterEvent[];
-  /** Undefined if the peer runs a version before 0.6.0. */
+  /**
+   * The peer's records of Corosync memberships. Undefined if the peer runs a version before
+   * 0.6.0.
+   */
   readonly records: readonly MembershipRecord[] | undefined;
   /** When the message was sent, on the peer's clock. */
   readonly sentAt?: number | undefined;
   readonly bootId: string | undefined;
 }
 
-/** A peer's last message is merged on every read, but its records are parsed only once. */
+/**
+ * Caches the parsed membership records by the array that was received. A peer's last message
+ * is merged on every read, but its records are parsed only once.
+ */
 const parsedRecords = new WeakMap<object, readonly MembershipRecord[]>();
 
 /** Builds the history's part of an outgoing peer message. */

@@ -12,17 +12,26 @@ import { readPressure } from './psi.ts';
 import { advanceForQuorumChange, getRingSequence } from './ring-position.ts';
 import type { HistoryStore } from './store.ts';
 
-/** The records may fill half of a peer message. */
+/**
+ * The size limit of the membership records in one message to the other exporters, which is
+ * half of the message's limit.
+ */
 const MAX_SHARED_BYTES = 8_192;
 const HEARTBEAT_INTERVAL_MS = 44_000;
-/** Records are shared for this long after a membership change or the arrival of a peer. */
+/**
+ * How long an exporter keeps sending its membership records to its peers after a membership
+ * change or the arrival of a peer.
+ */
 const SHARING_PERIOD_MS = 600_000;
 
 /** A ring that the local node has entered, with the evidence of how other nodes left. */
 export interface MembershipChange extends ReportedRing {
   /** The members of the previous ring that are missing from this one, by node ID. */
   readonly departures?: Readonly<Record<number, DepartureReport>> | undefined;
-  /** The shutdown announcements that the local Corosync has counted since it started. */
+  /**
+   * How many shutdown announcements (`corosync-cfgtool -H`) the local Corosync has received
+   * since it started.
+   */
   readonly shutdownCount?: number | undefined;
 }
 
@@ -35,7 +44,10 @@ export class MembershipLog {
    */
   readonly servicesByNode = new Map<number, readonly string[]>();
   readonly #store: HistoryStore;
-  /** On the monotonic clock, like `#nextHeartbeatAt`. */
+  /**
+   * When the current period of sending membership records to peers began. It is on the
+   * monotonic clock, like `#nextHeartbeatAt`.
+   */
   #sharingStartedAt = performance.now();
   #nextHeartbeatAt = 0;
   /** Matches the records that were pruned here, which peers may still send. */
@@ -45,7 +57,10 @@ export class MembershipLog {
     this.#store = store;
   }
 
-  /** Starts a new sharing period, because a node or peer may have missed some records. */
+  /**
+   * Resumes sending membership records to the other exporters for `SHARING_PERIOD_MS`,
+   * because a node or its exporter may have missed some.
+   */
   startSharing(): void {
     this.#sharingStartedAt = performance.now();
   }
@@ -108,7 +123,11 @@ export class MembershipLog {
     );
   }
 
-  /** Extends the current record if a heartbeat is due or the local resources have changed. */
+  /**
+   * Updates the duration of the local node's current membership record, to show that the node
+   * is still running. It does so only if the heartbeat interval has elapsed or the local
+   * resources have changed.
+   */
   recordHeartbeat(): void {
     const record = this.#store.currentRecord;
     // Heartbeats must not pile up while the disk hangs.

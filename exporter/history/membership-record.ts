@@ -8,7 +8,10 @@ import type { RingPosition } from './ring-position.ts';
  * exporter stores it and sends it to its peers, and `deriveEvents` draws the conclusions.
  */
 export interface MembershipRecord {
-  /** With `representative`, this identifies the ring. */
+  /**
+   * Corosync's ring sequence number, plus a fraction for each quorum change within the ring.
+   * With `representative`, this identifies the ring.
+   */
   readonly position: RingPosition;
   /** ID of the node that formed the ring. */
   readonly representative: number;
@@ -16,7 +19,7 @@ export interface MembershipRecord {
   readonly quorate: boolean;
   /** The node that made this record. */
   readonly nodeId: number;
-  /** The boot of that node in which it made this record. */
+  /** The kernel boot ID that the recording node had when it made this record. */
   readonly bootId: string;
   /** When the membership began, on that node's clock. */
   readonly startedAt: number;
@@ -34,11 +37,17 @@ export interface MembershipRecord {
   readonly departures?: Readonly<Record<number, DepartureReport>> | undefined;
   /** Resources that ran only on the recording node. */
   readonly services?: readonly string[] | undefined;
-  /** The node's resource pressure at the last heartbeat. */
+  /**
+   * The recording node's Linux pressure stall (PSI) percentages for CPU, memory and disk,
+   * when it last updated this record.
+   */
   readonly pressure?: Pressure | undefined;
   /** The node's uptime when the membership began. Only local records have it. */
   readonly startUptimeSeconds?: number | undefined;
-  /** The shutdown announcements that Corosync had counted. Not sent to peers. */
+  /**
+   * How many shutdown announcements (`corosync-cfgtool -H`) the local Corosync had received
+   * when the membership began. It is not sent to peers.
+   */
   readonly shutdownCount?: number | undefined;
 }
 

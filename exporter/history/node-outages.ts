@@ -8,20 +8,32 @@ import { hasMember, haveCommonBoot, type Ring } from './rings.ts';
 export interface NodeOutage {
   readonly nodeId: number;
   readonly kind: DepartureKind;
-  /** The boot in which the node left. Undefined if unknown, or if only Corosync exited. */
+  /**
+   * The kernel boot ID that the node had when it left. Undefined if unknown, or if only
+   * Corosync exited.
+   */
   readonly bootId: string | undefined;
   /** The last ring of the node before the outage. */
   readonly lastRing: Ring;
-  /** The primary ring in which the node was a member again, if it has returned. */
+  /**
+   * The first ring of the primary (quorate) partition in which the node was a member again.
+   * Undefined if it has not returned.
+   */
   readonly rejoinRing: Ring | undefined;
   readonly startedAt: number;
-  /** The position of the first ring without the node; undefined if no node saw it leave. */
+  /**
+   * The sequence number of the first ring without the node, with a fraction for quorum
+   * changes. Undefined if no node saw it leave.
+   */
   readonly firstPositionWithout: RingPosition | undefined;
   /** When the outage became known, which can be hours after it started. */
   readonly detectedAt: number;
   /** Resources that ran only on the node. */
   readonly resources: readonly string[];
-  /** The node's resource pressure at its last heartbeat. */
+  /**
+   * The node's Linux pressure stall (PSI) percentages for CPU, memory and disk, as last
+   * recorded before the outage.
+   */
   readonly pressure?: Pressure | undefined;
   /** For an isolated node, a sentence that explains the cause. */
   readonly isolationCause?: string | undefined;
@@ -36,7 +48,10 @@ interface RecordedRing {
 /** The rings that delimit a period in which the cluster ran without a node. */
 interface Gap {
   readonly lastRing: Ring;
-  /** The next primary ring. Until there is one, the ring of the remaining nodes. */
+  /**
+   * The first ring of the primary (quorate) partition after the node left. Until quorum
+   * returns, it is the ring of the remaining nodes.
+   */
   readonly firstRingWithout: Ring;
   readonly rejoinRing: Ring | undefined;
 }
@@ -54,7 +69,10 @@ interface DepartureEvidence {
  * not two. Fencing takes less time, and the last heartbeat is somewhat older than the reset.
  */
 const SAME_OUTAGE_WINDOW_MS = 120_000;
-/** When quorum returns, nodes that rejoin within this time do not count as isolated. */
+/**
+ * The time after quorum returns within which a node can rejoin without being reported as
+ * having been isolated.
+ */
 const REJOIN_GRACE_MS = 10_000;
 
 /**
@@ -104,7 +122,11 @@ function findGaps(
   });
 }
 
-/** Returns undefined if the gap is not an outage of this node. */
+/**
+ * Turns a period in which the cluster ran without a node into an outage, and determines how
+ * the node left. Returns undefined if the node only lost quorum along with the others, and
+ * rejoined promptly.
+ */
 function classifyGap(
   nodeId: number,
   gap: Gap,
@@ -256,7 +278,10 @@ function collectEvidence(
   return { witnessRing, signals, resources: resources ?? [] };
 }
 
-/** A gap and the restart that caused it are one outage. */
+/**
+ * Combines the periods in which the cluster ran without a node with the node's own restarts
+ * into one list of outages. An absence and the restart that caused it become one outage.
+ */
 function mergeOutages(
   allGaps: readonly NodeOutage[],
   restarts: readonly NodeOutage[],
@@ -285,11 +310,18 @@ function mergeOutages(
   return [...gaps, ...separateRestarts, ...reboots];
 }
 
-/** Whether the node went down before the gap was detected, or shortly afterwards. */
+/**
+ * Whether a node's absence from the cluster (`gap`) and its restart are the same outage: the
+ * node went down before the absence was detected, or shortly afterwards.
+ */
 const coincide = (gap: NodeOutage, restart: NodeOutage): boolean =>
   restart.startedAt - gap.detectedAt < SAME_OUTAGE_WINDOW_MS;
 
-/** Whether Corosync had exited before the gap was detected, cleanly or without a witness. */
+/**
+ * Whether a restart of Corosync fully explains a node's absence from the cluster (`gap`), and
+ * replaces it. That is so if Corosync had exited before the absence was detected, either
+ * cleanly or unseen by other nodes.
+ */
 const supersedesGap = (restart: NodeOutage, gap: NodeOutage): boolean =>
   restart.rejoinRing === gap.rejoinRing &&
   restart.startedAt < gap.detectedAt &&

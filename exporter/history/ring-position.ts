@@ -6,12 +6,21 @@
  */
 export type RingPosition = number;
 
-/** A power of two, so that sums are exact in floating point. */
+/**
+ * The fraction that each quorum change within one ring adds to the ring's sequence number. It
+ * is a power of two, so that sums are exact in floating point.
+ */
 const QUORUM_CHANGE_STEP = 1 / 64;
 
-/** Returns Corosync's ring sequence number for a position. */
+/**
+ * Returns Corosync's integer ring sequence number, without the fraction that the exporter
+ * adds for quorum changes.
+ */
 export const getRingSequence = (position: RingPosition): number => Math.floor(position);
 
-/** Returns the position that follows when quorum changes but the ring does not. */
+/**
+ * Adds the fraction for one quorum change to a ring sequence number. It orders the records
+ * when quorum changes but the ring does not.
+ */
 export const advanceForQuorumChange = (position: RingPosition): RingPosition =>
   position + QUORUM_CHANGE_STEP;

@@ -5,7 +5,10 @@ import type { RingPosition } from './ring-position.ts';
 
 /** One Corosync membership, combined from the records of all nodes that recorded it. */
 export interface Ring {
-  /** Position and representative, such as "12/1". */
+  /**
+   * The ID of the ring: its sequence number, with a fraction for quorum changes, and the node
+   * ID of its representative, such as "12/1".
+   */
   readonly id: string;
   readonly position: RingPosition;
   /** Its index in the ordered list of all known rings. */
@@ -14,7 +17,7 @@ export interface Ring {
   readonly quorate: boolean;
   /** When the ring formed, on the local clock. */
   readonly startedAt: number;
-  /** The last heartbeat of any member, on the local clock. */
+  /** The last time that any member recorded being in this ring, on the local clock. */
   readonly lastSeenAt: number;
   readonly records: readonly MembershipRecord[];
   /** Boot IDs of the nodes that recorded this ring. */
@@ -104,9 +107,10 @@ function groupByRing(
 }
 
 /**
- * A Corosync that has lost its state directory numbers its rings from the start, until it
- * meets the other nodes. Such a single-node ring must be ignored, because it would sort
- * before the node's earlier boots and look like a boot that ended long ago.
+ * Whether a record is of a single-node ring whose Corosync had lost its state directory, and
+ * so numbered its rings from the start until it met the other nodes. Such a ring must be
+ * ignored, because it would sort before the node's earlier boots and look like a boot that
+ * ended long ago.
  */
 function hasResetSequence(
   record: MembershipRecord,

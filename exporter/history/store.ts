@@ -20,9 +20,15 @@ import { mergeLinkEvents } from './merge-links.ts';
 import { isSystemRunning } from './system-state.ts';
 
 const MAX_EVENTS = 200;
-/** Events of this importance or higher are evicted only if there are no others. */
+/**
+ * The importance, on the scale of `getImportance`, from which an event is evicted from a full
+ * history only if no less important event is left.
+ */
 const PROTECTED_IMPORTANCE = 4;
-/** IDs outlive their events, because Pacemaker reports the same events again and again. */
+/**
+ * The most event IDs that are remembered to detect duplicates. IDs are kept longer than their
+ * events, because Pacemaker reports the same events again and again.
+ */
 const MAX_SEEN_IDS = 10_000;
 
 /**
@@ -34,7 +40,10 @@ export class HistoryStore {
   readonly since: number;
   readonly #events = new Map<string, ClusterEvent>();
   readonly #records = new Map<string, MembershipRecord>();
-  /** Ordered from the least to the most recently seen. */
+  /**
+   * The IDs of the events seen so far, for detecting duplicates, from the least to the most
+   * recently seen.
+   */
   readonly #seenIds = new Set<string>();
   readonly #journal: Journal | undefined;
   readonly #clockSteps: ClockStepDetector;
@@ -42,7 +51,10 @@ export class HistoryStore {
   #eventsVersion = 0;
   #recordsVersion = 0;
 
-  /** `text` is the contents of a history file. Without `path`, nothing is persisted. */
+  /**
+   * Creates a store from `text`, the contents of a history file. Changes are written to
+   * `path`; without it, nothing is persisted.
+   */
   constructor(text = '', path?: string) {
     const { since = Date.now(), events, records } = parseHistoryFile(text);
     this.since = since;
@@ -79,7 +91,10 @@ export class HistoryStore {
     return new HistoryStore(text, path);
   }
 
-  /** The events that are not derived from membership records, in the order of arrival. */
+  /**
+   * The stored events, such as link failures and resource operations, in the order of
+   * arrival. Events that are derived from the current membership records are not included.
+   */
   get events(): readonly ClusterEvent[] {
     return [...this.#events.values()];
   }
@@ -104,7 +119,10 @@ export class HistoryStore {
     return this.#eventsVersion;
   }
 
-  /** A cache key that increases when the records change, except by a heartbeat. */
+  /**
+   * A counter for cache invalidation that increases when the membership records change. The
+   * periodic update of the current record by `putHeartbeat` does not increase it.
+   */
   get recordsVersion(): number {
     return this.#recordsVersion;
   }
@@ -161,7 +179,10 @@ export class HistoryStore {
     this.#recordsVersion += 1;
   }
 
-  /** Like `putRecord`, but does not cause the events to be derived again. */
+  /**
+   * Stores the periodic update of a membership record. Unlike `putRecord`, it does not cause
+   * node departures and joins to be derived from the records again.
+   */
   putHeartbeat(record: MembershipRecord): void {
     const key = getRecordKey(record);
     this.#records.set(key, record);

@@ -6,7 +6,10 @@ import { mergeStoredDepartures } from './legacy-departures.ts';
 
 type ResourceEvent = Extract<ClusterEvent, { readonly resource: string }>;
 
-/** Merges derived and stored events into one list without duplicates, newest first. */
+/**
+ * Merges the node and quorum events that were derived from membership records with the
+ * directly recorded events. The list has no duplicates, and is ordered newest first.
+ */
 export function buildTimeline(
   { departures, joins, quorumChanges, clockOffsets }: DerivedEvents,
   storedEvents: readonly ClusterEvent[],
@@ -22,7 +25,10 @@ export function buildTimeline(
   ]);
 }
 
-/** Returns a sorted copy. Of events with the same time, the later entry comes first. */
+/**
+ * Returns a copy of the events, sorted newest first. Of events with the same time, the later
+ * entry comes first.
+ */
 export const sortNewestFirst = (events: readonly ClusterEvent[]): ClusterEvent[] =>
   [...events].reverse().sort((a, b) => b.time - a.time);
 
@@ -52,8 +58,9 @@ function duplicatesDerivedEvent(stored: ClusterEvent, derived: ClusterEvent): bo
 }
 
 /**
- * Proxmox VE provides no timestamps, so each exporter reports a guest's start with the time
- * at which it noticed it. Keeps the first of those reports.
+ * Removes repeated reports of the same resource operation, and keeps the first. Proxmox VE
+ * provides no timestamps, so each exporter reports a guest's start with the time at which it
+ * noticed it.
  */
 function dropRepeatedResourceEvents(
   events: readonly ClusterEvent[],

@@ -31,7 +31,11 @@ export function serializeStateV1(state: ClusterState): object {
   };
 }
 
-/** Release 0.6.0 listed each override as it was written, and once more for each subject. */
+/**
+ * Converts the health check settings to the key `settings` of /api/v1/state. As in release
+ * 0.6.0, each alert delay from exporter.yml is listed as it was written, and once more for
+ * each node or resource that it names.
+ */
 function serializeLegacySettings({
   overrides,
   selectsAttributes,

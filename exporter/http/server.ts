@@ -6,7 +6,10 @@ import type { Express } from 'express';
 import type { TlsConfig } from '../config/tls-config.ts';
 import { log } from '../util/log.ts';
 
-/** The timeouts are in milliseconds. Node.js enforces them only every 30 seconds. */
+/**
+ * The web server's limits on the duration and header size of a request. The timeouts are in
+ * milliseconds, and Node.js enforces them only every 30 seconds.
+ */
 const REQUEST_LIMITS = {
   headersTimeout: 5_000,
   requestTimeout: 5_000,
@@ -19,8 +22,9 @@ const MAX_CONNECTIONS = 256;
  */
 const MAX_IDLE_CONNECTIONS = 128;
 /**
- * Lets Prometheus reuse its connection, which saves more than half of the CPU time with
- * TLS. Scrape intervals are rarely longer than a minute.
+ * How long an idle HTTP connection remains open. It lets Prometheus reuse its connection,
+ * which saves more than half of the CPU time with TLS. Scrape intervals are rarely longer
+ * than a minute.
  */
 const KEEP_ALIVE_TIMEOUT_MS = 75_000;
 /**

@@ -17,22 +17,32 @@ export type Inhibitor = string | { readonly id: string; readonly equal: string }
 export interface CheckDefinition<Label extends string = string> {
   /** The stable ID. It is also the alert name, the metric label and the settings key. */
   readonly id: string;
-  /** Names the form of the fault, if the check has several. It becomes a label. */
+  /**
+   * Which form of the fault this definition describes, if the check distinguishes several,
+   * such as `pair` or `network` for a link that is down. It becomes the label `variant`.
+   */
   readonly variant?: string;
   /** The severity of the alert. A check with `info` never fires by default. */
   readonly severity: Severity;
   /** The severity that the page and `check --now` show before the alert fires. */
   readonly pendingSeverity?: Severity;
-  /** Replaces `severity` outside of Prometheus, where the fault may not be real. */
+  /**
+   * The severity that the status page and the `check` command show instead of `severity`. It
+   * is for faults that may not be real, and does not affect Prometheus.
+   */
   readonly statusSeverity?: Severity;
   /** How long the check must fail before it fires. Omitted with severity `info`. */
   readonly forSeconds?: number;
   /**
-   * The timer restarts whenever the check passes. This is for a check that also fails briefly
-   * during other faults, whose repetitions must not add up.
+   * Whether the alert delay starts again as soon as the check passes once, instead of
+   * surviving a short recovery. This is for a check that also fails briefly during other
+   * faults, whose repetitions must not add up.
    */
   readonly ignoresFlapping?: boolean;
-  /** Replaces `forSeconds` while a check with `isPlannedWork` is failing. */
+  /**
+   * The alert delay that replaces `forSeconds` while a node is out of service, that is, while
+   * a check with `isPlannedWork` is failing.
+   */
   readonly forSecondsDuringPlannedWork?: number;
   /** The check reports that a node is out of service, usually on purpose. */
   readonly isPlannedWork?: boolean;
@@ -40,7 +50,10 @@ export interface CheckDefinition<Label extends string = string> {
   readonly labels: readonly Label[];
   /** Its label `resource` names a whole service, such as a group, and never a member. */
   readonly concernsService?: boolean;
-  /** The fact, in a few words. `{name}` stands for the value of a label. */
+  /**
+   * The one-line summary of the alert, which states the fault in a few words. `{name}` stands
+   * for the value of a label.
+   */
   readonly summary: string;
   /** The consequence, in full sentences. `{name}` stands for the value of a label. */
   readonly impact: string;
@@ -50,7 +63,10 @@ export interface CheckDefinition<Label extends string = string> {
   readonly inhibitedBy?: readonly Inhibitor[];
   /** The fault often causes others, so it is listed first within its severity. */
   readonly isLikelyCause?: boolean;
-  /** Which nodes may not reboot meanwhile. `others`: all except the one in `node`. */
+  /**
+   * Which nodes may not reboot while this check fails. `others` means all except the one in
+   * the label `node`.
+   */
   readonly blocksRebootOf?: 'all' | 'others';
   /**
    * How releases before 0.7.0 identified the problem: a template for the label `about`,
@@ -64,7 +80,10 @@ export const defineCheck = <const Label extends string = never>(
   definition: CheckDefinition<Label>,
 ): CheckDefinition<Label> => definition;
 
-/** The fields of a check in which its variants can differ. */
+/**
+ * The fields of a health check that can differ between the forms of its fault, such as a link
+ * that is down for one node pair or for a whole network.
+ */
 export type CheckVariant = Pick<CheckDefinition, 'summary'> &
   Partial<Omit<CheckDefinition, 'id' | 'variant' | 'severity' | 'perInstance'>>;
 
@@ -92,7 +111,10 @@ export function defineCheckVariants<
   return Object.fromEntries(entries);
 }
 
-/** Lists the definitions that a `checks.ts` module exports, with one entry per variant. */
+/**
+ * Lists the health check definitions that a `checks.ts` module exports. A check that
+ * distinguishes several forms of a fault has one entry for each form.
+ */
 export function listChecks(
   module: Readonly<
     Record<string, CheckDefinition | Readonly<Record<string, CheckDefinition>>>

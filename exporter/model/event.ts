@@ -66,7 +66,10 @@ type CorosyncEvent =
       readonly resources: readonly string[];
       /** The whole node crashed, not only Corosync: it came back with a new boot ID. */
       readonly died?: boolean | undefined;
-      /** Percentage of its last seconds in which tasks stalled, by what they waited for. */
+      /**
+       * For a node that crashed: the percentage of its last seconds in which tasks stalled
+       * (Linux PSI), by the resource that they waited for.
+       */
       readonly pressure?: Readonly<Record<string, number>> | undefined;
       /** When the failure first became known to any exporter. */
       readonly noticed?: number | undefined;

@@ -2,7 +2,10 @@
 
 import type { ClusterEvent, CorosyncOutage, ShutdownSignal } from './event.ts';
 
-/** The released key that marks a `membership` event as a clean shutdown. */
+/**
+ * The optional field of a `membership` event that marks it as a clean shutdown. Its key is
+ * fixed by the stored and transmitted format of earlier releases.
+ */
 export interface ShutdownMarker {
   readonly goodbye?: ShutdownSignal;
 }

@@ -26,13 +26,19 @@ export interface SharedMembershipRecord {
   readonly quorate: boolean;
   /** The ID of the node that recorded the ring. */
   readonly by: number;
-  /** The boot ID of that node. */
+  /** The kernel boot ID of the node that recorded the ring. */
   readonly boot: string;
   /** When the ring formed, in milliseconds since the epoch on that node's clock. */
   readonly from: number;
-  /** Milliseconds from then to the node's last heartbeat, on a monotonic clock. */
+  /**
+   * How long the node was in the ring: the milliseconds from `from` to its last update of
+   * this record, on a monotonic clock.
+   */
   readonly lasted: number;
-  /** How often `from` has been corrected after a clock step. */
+  /**
+   * How often the start time in `from` has been adjusted because the node's wall clock was
+   * corrected.
+   */
   readonly corrected?: number | undefined;
   /** The ring had formed before the exporter connected. */
   readonly late?: boolean | undefined;
@@ -52,7 +58,7 @@ export interface SharedMembershipRecord {
 export interface SharedDeparture {
   /** Which program announced a clean shutdown, if any. */
   readonly goodbye?: 'corosync' | 'exporter' | undefined;
-  /** The services that ran only on that node. */
+  /** The services that ran only on the node that left. */
   readonly services?: readonly string[] | undefined;
 }
 

@@ -14,17 +14,21 @@ export interface Problem {
   /** How long the problem must last before its alert fires. Infinity: it never fires. */
   readonly forSeconds: number;
   /**
-   * The evidence, as a clause without a final period. It becomes a label, so it must not
-   * contain a value that changes with every scrape.
+   * The evidence for the problem, as a clause without a final period. It becomes a metric
+   * label, so it must not contain a value that changes with every scrape.
    */
   readonly cause?: string | undefined;
   /** The next step: a shell command for the reporting node, and perhaps a comment. */
   readonly command: string;
-  /** The nodes that may not reboot meanwhile. `others`: all except `labels.node`. */
+  /**
+   * The nodes that may not reboot while this problem lasts. `others` means all except
+   * `labels.node`.
+   */
   readonly blocksRebootOf: 'all' | 'others' | readonly string[];
   /**
-   * For a problem that every exporter detects: the nodes that report it. This saves
-   * series in large clusters. If none of them runs an exporter, all nodes report it.
+   * The names of the nodes whose exporters report this problem, if every exporter detects it.
+   * This saves series in large clusters. If none of them runs an exporter, all nodes report
+   * it.
    */
   readonly owners?: readonly string[] | undefined;
   /**
@@ -32,18 +36,27 @@ export interface Problem {
    * the alert. If that node runs no exporter, the exporter with the lowest node ID does.
    */
   readonly alertingNode?: string | undefined;
-  /** Replaces the check's `about` template where the labels cannot express the old text. */
+  /**
+   * The value of the label `about`, which named the affected object in releases before 0.7.0.
+   * It is set only where the check's `legacy` template cannot produce the old text.
+   */
   readonly legacyAbout?: string | undefined;
 }
 
-/** What a check result adds to the declaration of its check, or replaces in it. */
+/**
+ * The fields that are specific to one failure of a health check, such as its cause and the
+ * suggested command. Some replace defaults from the check's definition.
+ */
 export interface ProblemDetails
   extends Pick<
     Problem,
     'cause' | 'command' | 'owners' | 'alertingNode' | 'legacyAbout'
   > {
   readonly blocksRebootOf?: Problem['blocksRebootOf'] | undefined;
-  /** Replaces the delay of the check. Infinity makes this result informational. */
+  /**
+   * How long this problem must last before its alert fires, instead of the check's default.
+   * Infinity makes the problem informational.
+   */
   readonly forSeconds?: number | undefined;
 }
 
@@ -65,7 +78,10 @@ export function createProblem<Label extends string>(
   };
 }
 
-/** A problem whose timer is running, or has run out. */
+/**
+ * A problem that is tracked as an alert: pending until it has lasted for `forSeconds`, and
+ * firing after that.
+ */
 export interface Alert extends Problem {
   readonly state: 'pending' | 'firing';
   /** Time since the check first failed. */

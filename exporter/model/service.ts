@@ -27,7 +27,10 @@ export interface ManagedNode {
 
 /** A unit of failover: a Proxmox VE guest, or a Pacemaker group, bundle or resource. */
 export interface Service {
-  /** One name, or several where the page merges services that have the same status. */
+  /**
+   * The name of the service. There are several names where the status page merges services
+   * that have the same status into one row.
+   */
   readonly names: readonly string[];
   readonly parts: readonly ServicePart[];
   /** The nodes on which the service is active. */
@@ -44,7 +47,10 @@ export interface Service {
 /** One resource of a service, such as a member of a Pacemaker group. */
 export interface ServicePart {
   readonly id: string;
-  /** The event that ends an outage. Undefined for a clone, whose other instances go on. */
+  /**
+   * The kind of event after which the resource serves clients again, which ends its downtime.
+   * Undefined for a clone, whose other instances keep serving.
+   */
   readonly recoveryEvent?: 'started' | 'promoted' | undefined;
   /** The resource should be serving clients, but is not. */
   readonly isUnavailable: boolean;
@@ -61,7 +67,7 @@ export interface ServiceStatus {
   readonly text: string;
   /** The node whose failure the service would not survive. */
   readonly node?: string;
-  /** The evidence, as a clause without a final period. */
+  /** The evidence for the service's status, as a clause without a final period. */
   readonly reason?: string | undefined;
   /** The suggested next step, as a shell command. */
   readonly command?: string | undefined;
@@ -73,7 +79,7 @@ export interface ServiceStatus {
 /** Why some resources would not start elsewhere if their node failed. */
 export interface FailoverBlocker {
   readonly resources: readonly string[];
-  /** The evidence, as a clause without a final period. */
+  /** Why the resources would not start on another node, as a clause without a final period. */
   readonly cause: string;
   readonly command: string;
   /** The fence device that would not work. */
@@ -99,7 +105,10 @@ export type ServiceEvent = { readonly time: number; readonly node: string } & (
       readonly text: string;
       readonly importance: number;
       readonly detail?: string;
-      /** The text of an earlier note that this one ends, however long ago that was. */
+      /**
+       * The `text` of an earlier `note` event whose condition this event ends. Both are then
+       * shown in the same incident, however far apart they are.
+       */
       readonly ends?: string;
     }
 );

@@ -12,7 +12,10 @@ export class CollectorErrorLog {
     log.error('Collector failed', { collector, error: stack ?? String(error) });
   }
 
-  /** Takes the errors of all collectors that fail now. The other ones have recovered. */
+  /**
+   * Logs which collectors have started to fail and which have recovered. `errors` has the
+   * error of each collector that fails now, by its name.
+   */
   update(errors: Readonly<Record<string, string>>): void {
     for (const [collector, error] of Object.entries(errors))
       this.logFailure(collector, error);

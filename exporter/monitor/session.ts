@@ -21,12 +21,18 @@ import { PEER_REPORT_GROUP, REBOOT_LOCK_GROUP } from '../model/peers.ts';
 
 /** Receives the events of a `CorosyncSession`. Every method is optional. */
 export interface SessionListener {
-  /** Called before the first event of the connection. */
+  /**
+   * Called when the connection to Corosync's quorum service has been opened, before its first
+   * event.
+   */
   onQuorumConnected?(hasQuorumProvider: boolean): void;
   onQuorumEvent?(event: QuorumEvent): void;
   /** `drain()` has found the quorum connection dead: Corosync has exited. */
   onQuorumDisconnected?(): void;
-  /** Called after the exporter has joined the group of the peer reports, if it does. */
+  /**
+   * Called when the CPG connection has been opened. If `cpg.join` is on, the exporter has
+   * joined the exporters' CPG group by then.
+   */
   onCpgConnected?(): void;
   /** An event in the CPG group of the peer reports. */
   onPeerGroupEvent?(event: CpgEvent): void;
@@ -51,14 +57,20 @@ export class CorosyncSession {
   readonly cpg: ManagedConnection<CpgConnection, CpgEvent>;
   readonly cmap: ManagedConnection<CmapConnection, CmapEvent>;
   readonly stats: ManagedConnection<CmapConnection, CmapEvent>;
-  /** Each message here wakes the exporter, so only the reboot lock may use this group. */
+  /**
+   * The CPG connection for the messages of the reboot lock. Each message in its group wakes
+   * the exporter, so nothing else may use the group.
+   */
   readonly lockGroup: ManagedConnection<CpgConnection, CpgEvent>;
   /** Whether the exporter joins the exporters' CPG groups: the setting `cpg.join`. */
   readonly joinsGroups: boolean;
   readonly #client: CorosyncClient;
   readonly #listeners: SessionListener[] = [];
 
-  /** Each connection is opened when it is first used. */
+  /**
+   * Creates the session without connecting to Corosync. Each connection is opened when it is
+   * first used.
+   */
   constructor(client: CorosyncClient, { joinsGroups }: { joinsGroups: boolean }) {
     this.#client = client;
     this.joinsGroups = joinsGroups;
@@ -124,7 +136,10 @@ export class CorosyncSession {
     };
   }
 
-  /** The `cs_error_t` of each of those connections whose last connection attempt failed. */
+  /**
+   * The `cs_error_t` code of each Corosync connection whose last connection attempt failed.
+   * The connection of the reboot lock is not included.
+   */
   get connectErrorCodes(): readonly number[] {
     return this.#reported.flatMap(({ connectErrorCode }) => connectErrorCode ?? []);
   }

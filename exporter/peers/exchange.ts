@@ -19,9 +19,9 @@ const REPORT_TTL_MS = 45_000;
 
 interface CachedReport {
   readonly report: PeerReport;
-  /** The message that it was decoded from, without the send time. */
+  /** The text of the CPG message from which the report was decoded, without the send time. */
   readonly content?: string;
-  /** On the monotonic clock. */
+  /** When the report was received, on the monotonic clock. */
   readonly receivedAt: number;
 }
 
@@ -104,7 +104,10 @@ export class PeerExchange {
     });
   }
 
-  /** Resolves to false if Corosync accepts no messages now. */
+  /**
+   * Multicasts a message to the exporters' CPG group once. Resolves to false if Corosync
+   * accepts no messages now.
+   */
   async #trySend(cpg: CpgConnection, message: string): Promise<boolean> {
     try {
       await cpg.mcastJoined(Buffer.from(appendSendTime(message, Date.now())));

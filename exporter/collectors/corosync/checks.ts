@@ -194,7 +194,10 @@ export const CorosyncDuplicateNode = defineCheck({
   legacy: ['{node}', 'is there twice'],
 });
 
-/** Fails when a node holds the reboot lock. */
+/**
+ * Fails while a node holds the cluster-wide reboot lock: `may-reboot` has approved its
+ * reboot, and it has not rebooted yet.
+ */
 export const CorosyncRebootLockHeld = defineCheck({
   id: 'CorosyncRebootLockHeld',
   severity: 'info',

@@ -4,11 +4,17 @@ import { explainMissingHelper } from '../helper-problems.ts';
 import { getLocalNodeName } from './config.ts';
 import { type CpgGroupsState, findNodesInGroup } from './cpg-groups.ts';
 
-/** Describes cluster software that runs on top of Corosync, such as Pacemaker. */
+/**
+ * The names that identify cluster software running on top of Corosync, such as Pacemaker: its
+ * product name, CPG group and systemd units.
+ */
 export interface Daemon {
   /** The product name that messages show. */
   readonly name: string;
-  /** Its CPG group, which shows that the daemon runs even if its helper does not. */
+  /**
+   * The name of the daemon's CPG group. The group shows that the daemon runs, even if the
+   * helper service that publishes its status does not.
+   */
   readonly group: string;
   /** The systemd unit of the daemon. */
   readonly service: string;
@@ -27,7 +33,10 @@ export interface Daemon {
  */
 export type Reading<State> = 'absent' | 'unwatched' | 'silent' | 'outdated' | State;
 
-/** Returns the status in a reading, or undefined if the status is not available. */
+/**
+ * Returns a daemon's status object, or undefined if the value is only a reason why the status
+ * is unavailable, such as `absent`.
+ */
 export const getReadingValue = <State extends object>(
   reading: Reading<State>,
 ): State | undefined => (typeof reading === 'string' ? undefined : reading);
@@ -39,8 +48,9 @@ export function isResponding(reading: Reading<object>): boolean | undefined {
 }
 
 /**
- * Returns the reading for a daemon whose helper has published nothing. The daemon's CPG
- * group shows whether it runs in the cluster at all.
+ * Says why there is no status for a daemon whose helper service has published nothing:
+ * `unwatched` if the daemon's CPG group shows that it runs in the cluster, and `absent`
+ * otherwise.
  */
 export const classifyUnreported = (
   { group }: Daemon,

@@ -1,12 +1,18 @@
 import type { Inhibitor } from '../../model/check.ts';
 
-/** Inhibits a check that needs current data from Corosync. */
+/**
+ * The `inhibitedBy` list for health checks that need current data from Corosync. It
+ * suppresses them while Corosync is down or in a membership change.
+ */
 export const WITHOUT_COROSYNC: readonly Inhibitor[] = [
   'CorosyncDown',
   'CorosyncSyncStuck',
 ];
 
-/** Inhibits a check that is only meaningful in a stable partition with quorum. */
+/**
+ * The `inhibitedBy` list for health checks that are only meaningful in a stable partition
+ * with quorum. It suppresses them while the local node is not in such a partition.
+ */
 export const WITHOUT_QUORUM: readonly Inhibitor[] = [
   ...WITHOUT_COROSYNC,
   'CorosyncNodeNotConfigured',

@@ -77,7 +77,10 @@ interface GroupV1 {
   readonly pid: number | undefined;
 }
 
-/** The Corosync keys of /api/v1/state, apart from `views` and `changes`. */
+/**
+ * The Corosync part of the JSON that /api/v1/state returns. The peer reports (`views`) and
+ * the events (`changes`) are serialized separately.
+ */
 export interface CorosyncStateV1 {
   readonly time: number;
   readonly simulated: boolean;
@@ -115,7 +118,10 @@ export interface CorosyncStateV1 {
   readonly since: number;
 }
 
-/** Maps a snapshot to the Corosync keys of /api/v1/state, apart from `views` and `changes`. */
+/**
+ * Converts a Corosync snapshot to its part of the JSON of /api/v1/state. The peer reports
+ * (`views`) and the events (`changes`) are serialized separately.
+ */
 export function serializeCorosyncStateV1(state: CorosyncState): CorosyncStateV1 {
   const { quorum, quorumTransitions, recentTotemErrors, peerGroupStats: peers } = state;
   return {

@@ -75,7 +75,10 @@ export class LinkReader {
   }
 }
 
-/** Resolves to undefined if Corosync has no such link. */
+/**
+ * Reads the state of one knet link to a node from Corosync's stats map. Resolves to undefined
+ * if Corosync has no such link.
+ */
 async function readLink(
   stats: StatsMap,
   node: Node,

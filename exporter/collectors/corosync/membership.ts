@@ -50,14 +50,20 @@ export class MembershipTracker {
   readonly #transitions = { gained: 0, lost: 0 };
   /** When quorum was last gained or lost, in milliseconds since the epoch. */
   #changedAt: number | undefined;
-  /** When the current quorum state began, on the clock of `performance.now()`. */
+  /**
+   * When the local node last gained or lost quorum, or its quorum was first reported, on the
+   * clock of `performance.now()`.
+   */
   #quorumStateSince = 0;
   /** The ring IDs of the last `nodelist` event and of the last `quorum` event. */
   #membersRingId: string | undefined;
   #quorumRingId: string | undefined;
   /** Rings whose members are known, but whose quorum Corosync has not reported yet. */
   readonly #pendingRings: RingEntry[] = [];
-  /** The first event on a connection describes a ring that can be old. */
+  /**
+   * Whether a ring has been reported on the current connection. The first event on a
+   * connection describes a ring that may have formed long before.
+   */
   #hasSeenRing = false;
   /** Corosync has exited since the exporter started. */
   #hasRestarted = false;

@@ -5,7 +5,10 @@ import type { ConfiguredNode, LinkAddress } from './config.ts';
 /** The settings from corosync.conf, by their cmap keys. */
 export type CmapSettings = ReadonlyMap<string, string>;
 
-/** What the exporter knows about the nodes from sources other than the `nodelist`. */
+/**
+ * The node IDs and names that the exporter has learned from membership events and earlier
+ * reads. They supplement the `nodelist` of corosync.conf.
+ */
 export interface ObservedNodes {
   /** The IDs of the current members. */
   readonly members: readonly number[];

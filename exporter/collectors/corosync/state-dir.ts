@@ -52,5 +52,8 @@ export function isOnReadOnlyFileSystem(directory: string, mountinfo: string): bo
   return options.split(',').some((option) => READ_ONLY_OPTIONS.has(option));
 }
 
-/** A node with containers can have hundreds of mounts. */
+/**
+ * `isOnReadOnlyFileSystem` with its last result cached, because a node with containers can
+ * have hundreds of mounts to parse.
+ */
 const isReadOnlyCached = memoizeLast(isOnReadOnlyFileSystem);

@@ -6,7 +6,10 @@ export class StatsMap {
   readonly #connection: CmapConnection;
   readonly #trackedValues: Map<string, CmapValue | undefined>;
 
-  /** The caller stores each notification of this connection in `trackedValues`. */
+  /**
+   * Creates a reader for the stats map on a cmap connection. The caller must store the value
+   * of each change notification of that connection in `trackedValues`.
+   */
   constructor(
     connection: CmapConnection,
     trackedValues: Map<string, CmapValue | undefined>,

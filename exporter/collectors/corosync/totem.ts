@@ -43,7 +43,10 @@ export type TotemSnapshot = Pick<
   'totem' | 'recentTotemErrors' | 'lastSchedulingDelaySeconds' | 'faultyRings'
 >;
 
-/** Limits the number of stored samples, however often the exporter is scraped. */
+/**
+ * The shortest time between two stored samples of the totem counters. It limits the number of
+ * samples, however often the exporter is scraped.
+ */
 const MIN_SAMPLE_INTERVAL_MS = 5_000;
 
 /** Reads the totem statistics of Corosync 3, and reports new scheduling delays. */
@@ -113,7 +116,10 @@ export async function readCorosync2Totem(cmap: CmapConnection): Promise<TotemSna
   };
 }
 
-/** Resolves to undefined if any of the keys is missing. */
+/**
+ * Reads the totem statistics, calling `get` for each key. Resolves to undefined if any of the
+ * keys is missing.
+ */
 async function readTotemStats(
   get: (name: keyof TotemStats) => Promise<CmapValue | undefined>,
 ): Promise<TotemStats | undefined> {
@@ -122,7 +128,10 @@ async function readTotemStats(
   return Object.values(totem).some(Number.isNaN) ? undefined : totem;
 }
 
-/** Resolves to `known` if there is no newer delay. A restart of Corosync clears the list. */
+/**
+ * Reads the most recent period in which Corosync got no CPU time, from `stats.schedmiss`.
+ * Resolves to `known` if there is no newer one. A restart of Corosync clears the list.
+ */
 async function readLastSchedulingDelay(
   stats: StatsMap,
   known: SchedulingDelay | undefined,

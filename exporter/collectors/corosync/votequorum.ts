@@ -117,7 +117,10 @@ export function hostsQuorumServer(
 const countDeviceVotes = (votes: VotequorumInfo): number =>
   hasFlag(votes, QDEVICE_CAST_VOTE) ? votes.qdeviceVotes : 0;
 
-/** Returns NaN for a node that is not in the configuration. */
+/**
+ * Returns the number of quorum votes that a node has, or NaN if the node is not in the
+ * configuration.
+ */
 function getNodeVotes({ votes, configuration }: CorosyncState, nodeId: number): number {
   if (nodeId === votes?.nodeid) return votes.nodeVotes;
   return configuration?.nodes.find(({ id }) => id === nodeId)?.votes ?? Number.NaN;
@@ -136,7 +139,10 @@ function countVotesSeenBySurvivors(
   return configured === votes.totalVotes ? configured : undefined;
 }
 
-/** The sum is needed once for each node that might fail, so it is cached per snapshot. */
+/**
+ * Caches the sum of the members' configured votes for each snapshot, because the sum is
+ * needed once for each node that might fail.
+ */
 const memberVotesBySnapshot = new WeakMap<CorosyncState, number>();
 
 /** Counts the configured votes of the members, and those that the quorum device casts. */

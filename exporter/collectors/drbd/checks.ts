@@ -1,7 +1,10 @@
 import { defineCheck, defineCheckVariants } from '../../model/check.ts';
 import { HOUR_SECONDS, MINUTE_SECONDS } from '../../util/time.ts';
 
-/** Fails when the DRBD module is loaded on the local node, but its status cannot be read. */
+/**
+ * Health check that fails when the DRBD module is loaded on the local node, but DRBD's status
+ * cannot be read.
+ */
 export const DrbdDown = defineCheck({
   id: 'DrbdDown',
   severity: 'warning',
@@ -14,7 +17,10 @@ export const DrbdDown = defineCheck({
   legacy: ['DRBD on {node}', 'does not answer'],
 });
 
-/** Fails when no replica of a volume is known to have all of its data. */
+/**
+ * Health check that fails when no replica of a DRBD volume is known to have all of its data,
+ * because none is up to date or a split brain is possible.
+ */
 export const DrbdNoCompleteCopy = defineCheckVariants(
   {
     id: 'DrbdNoCompleteCopy',
@@ -61,7 +67,10 @@ export const DrbdCannotPromote = defineCheck({
   legacy: ['{resource} on {node}', 'cannot be promoted'],
 });
 
-/** Fails when a resource would lose DRBD quorum with one more node. */
+/**
+ * Health check that fails when a DRBD resource would lose DRBD's own quorum if one more node
+ * failed.
+ */
 export const DrbdQuorumAtRisk = defineCheck({
   id: 'DrbdQuorumAtRisk',
   severity: 'warning',

@@ -22,7 +22,11 @@ export const drbdCollector: Collector<DrbdCluster> = {
   },
 };
 
-/** Includes the nodes, because a DRBD peer need not be a member of the cluster. */
+/**
+ * Lists the resource names, volume numbers and node names that can appear as label values of
+ * DRBD problems. The nodes are included because a DRBD peer need not be a member of the
+ * Corosync cluster.
+ */
 const listLabelValues = memoizePerSnapshot(({ resources }): readonly string[] => {
   const values = new Set<string>();
   for (const { name, replicas } of resources) {

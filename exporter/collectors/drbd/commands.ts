@@ -7,8 +7,9 @@ export const formatStatusCommand = ({ name }: DrbdResource): string =>
   sh`drbdadm status ${name}`;
 
 /**
- * Returns a shell line for `localNode` that runs a command on `node`, with a comment.
- * If the node has no known name, the comment says where to run the command.
+ * Returns a shell line that the operator can paste on `localNode` to run `command` on `node`,
+ * over SSH if the two differ. `comment` is appended as a shell comment. If the name of `node`
+ * is unknown, that comment also says where to run the command.
  */
 export function formatCommandForNode(
   node: string,

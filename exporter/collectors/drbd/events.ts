@@ -11,8 +11,9 @@ const formatDisconnect = (node: string): string =>
 const formatRecovery = (node: string): string => `${node} has all data of DRBD again`;
 
 /**
- * Lists one event per disconnected peer, for all of its resources. The time comes from
- * drbd-status, so it survives a restart of the exporter.
+ * Lists one history event for each DRBD peer that is disconnected, naming all affected
+ * resources. The time of the disconnect comes from the helper program drbd-status, so it
+ * survives a restart of the exporter.
  */
 export const listDisconnectEvents = memoizePerSnapshot(
   ({ resources }): readonly ServiceEvent[] => {
@@ -38,7 +39,10 @@ export const listDisconnectEvents = memoizePerSnapshot(
   },
 );
 
-/** Lists one event per node whose last stale replica has recovered between two snapshots. */
+/**
+ * Lists one history event for each node that had a stale or disconnected DRBD replica in
+ * `previous`, and has none in `current`.
+ */
 export function listRecoveryEvents(
   previous: DrbdState,
   current: DrbdState,

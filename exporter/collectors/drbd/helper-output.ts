@@ -1,13 +1,19 @@
 import type { QuorumSettings } from './quorum.ts';
 
-/** One resource of `drbdsetup status --json`, with the keys that drbd-status adds. */
+/**
+ * One resource in the output of `drbdsetup status --json`, with the keys that the helper
+ * program drbd-status adds.
+ */
 export interface ResourceStatus {
   readonly name: string;
   readonly role: string;
   readonly suspended: boolean;
   /** All I/O fails, because the node was a primary without quorum. */
   readonly 'force-io-failures'?: boolean;
-  /** Null if DRBD's own quorum is off. Helpers before 0.6.0 omit the key. */
+  /**
+   * The resource's DRBD quorum options, or null if DRBD's own quorum is off. Versions of
+   * drbd-status before 0.6.0 omit the key.
+   */
   readonly votes?: QuorumSettings | null;
   readonly devices: readonly DeviceStatus[];
   readonly connections: readonly ConnectionStatus[];
@@ -42,7 +48,10 @@ export interface PeerDeviceStatus {
   readonly 'peer-client'?: boolean;
   /** `no`, or the reasons why the resync is paused, separated by commas. */
   readonly 'resync-suspended'?: string;
-  /** The KiB that one of the two nodes has and the other lacks. */
+  /**
+   * The amount of data, in KiB, that DRBD has marked as out of sync between the local node
+   * and this peer.
+   */
   readonly 'out-of-sync': number;
   readonly 'percent-in-sync': number;
   /** Since when the disk state has not been UpToDate, as Unix time in seconds. */
@@ -54,7 +63,10 @@ export interface PeerDeviceStatus {
 /** The decoded content of the file that drbd-status writes. */
 export interface HelperOutput {
   readonly resources: readonly ResourceStatus[];
-  /** The helper is from an older release, so its output is incomplete. */
+  /**
+   * True if the file was written by a drbd-status from an older release, so that its content
+   * is incomplete.
+   */
   readonly isHelperOutdated: boolean;
 }
 

@@ -4,13 +4,19 @@ import { join } from 'node:path';
 import { shortenHostName } from './node-names.ts';
 import type { KernelModuleFault } from './state.ts';
 
-/** How long a result is reused, unless the module is loaded or unloaded meanwhile. */
+/**
+ * How long the result of the search for a usable DRBD kernel module is cached. Loading or
+ * unloading the module invalidates it earlier.
+ */
 const RESULT_TTL_MS = 60_000;
 
 /** Where the operator and LINSTOR put resource files. drbd-utils itself installs none. */
 const RESOURCE_DIRECTORIES: readonly string[] = ['etc/drbd.d', 'var/lib/linstor.d'];
 
-/** Where `KernelModuleProbe` looks for its evidence. */
+/**
+ * The file system paths in which `KernelModuleProbe` looks for DRBD's kernel module and
+ * resource files.
+ */
 export interface KernelModuleProbeOptions {
   /** The path of /proc/drbd. */
   readonly procFile: string;
@@ -35,7 +41,10 @@ export class KernelModuleProbe {
     this.#root = root;
   }
 
-  /** Returns the fault, if any. `isLoaded` says whether a DRBD module is loaded now. */
+  /**
+   * Returns the details if DRBD resources are configured for this host, but the kernel module
+   * is missing or too old for them. `isLoaded` says whether a DRBD module is loaded now.
+   */
   findFault(isLoaded: boolean): KernelModuleFault | undefined {
     const nowMs = performance.now();
     if (this.#cached?.isLoaded !== isLoaded || nowMs > this.#cached.expiresAtMs) {
@@ -60,7 +69,10 @@ export class KernelModuleProbe {
     return configFile ? { kind: 'missing', kernel, configFile } : undefined;
   }
 
-  /** A kernel that lacks LINBIT's DRBD 9 module loads the 8.4 module of Linux instead. */
+  /**
+   * Returns a fault if DRBD 8.4 is loaded, although a resource file for this host needs DRBD
+   * 9. A kernel that lacks LINBIT's DRBD 9 module loads the 8.4 module of Linux instead.
+   */
   #findOldModule(): KernelModuleFault | undefined {
     if (!tryReadFile(this.#procFile)?.startsWith('version: 8')) return undefined;
     const configFile = this.#listResourceFiles().find((file) => {
@@ -97,7 +109,10 @@ function tryReadFile(path: string): string | undefined {
 const tryReadConfig = (path: string): string | undefined =>
   tryReadFile(path)?.replace(/#.*|"/g, '');
 
-/** Resource files are often copied to all nodes, including those without a replica. */
+/**
+ * Whether a DRBD resource file has an `on HOST` section for the local host. Such files are
+ * often copied to all nodes, including those without a replica.
+ */
 function includesLocalHost(config: string): boolean {
   const localHost = shortenHostName(hostname());
   const sections = config.matchAll(/(?<![^\s{};])on\s([^{};]+)\{/g);
@@ -106,6 +121,9 @@ function includesLocalHost(config: string): boolean {
     .some((host) => shortenHostName(host) === localHost);
 }
 
-/** The drbdadm of DRBD 8.4 rejects a configuration with these keywords. */
+/**
+ * Whether a DRBD resource file uses `node-id` or `connection-mesh`, which need DRBD 9. The
+ * drbdadm of DRBD 8.4 rejects these keywords.
+ */
 const requiresDrbd9 = (config: string): boolean =>
   /(?<![^\s{};])(node-id|connection-mesh)[\s{]/.test(config);

@@ -50,7 +50,11 @@ function readPerResource(
   };
 }
 
-/** While a peer and the local replica are both up to date, only the local one has a series. */
+/**
+ * Returns the samples of `drbd_copy_up_to_date` for the replicas of one resource whose state
+ * is known. An up-to-date peer gets no sample while the local replica of the same volume is
+ * also up to date.
+ */
 function listUpToDateSamples({ name: resource, replicas }: DrbdResource): Sample[] {
   const healthyVolumes = new Set<number>();
   const samples: Sample[] = [];

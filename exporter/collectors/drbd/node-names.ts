@@ -4,7 +4,10 @@ import { type ConfigurationState, findLocalNode } from '../corosync/config.ts';
 /** The placeholder that drbd-status uses for the peer of DRBD 8.4, which has no name. */
 export const UNNAMED_PEER = 'peer';
 
-/** The node name of a DRBD 8.4 peer that Corosync's node list does not identify. */
+/**
+ * The text that is shown in place of a node name for a DRBD 8.4 peer, if Corosync's node list
+ * does not identify that peer.
+ */
 export const UNKNOWN_NODE = 'the other node';
 
 /** The names of the cluster's nodes, to which DRBD's host names are mapped. */

@@ -17,7 +17,10 @@ import type {
   Resync,
 } from './state.ts';
 
-/** A working resync never goes this long without progress. */
+/**
+ * The time without progress after which a resync is considered stalled. A working resync
+ * never pauses this long.
+ */
 const STALLED_RESYNC_SECONDS = 900;
 
 /** The replication states in which the local node receives a resync. */
@@ -48,7 +51,10 @@ interface PeerVolume {
   readonly connection: ConnectionStatus;
 }
 
-/** What the conversion of each volume needs to know about its resource. */
+/**
+ * The status of one DRBD resource, and the facts derived from it that are needed to parse
+ * each of its replicas.
+ */
 interface ResourceContext {
   readonly status: ResourceStatus;
   readonly localNode: string;

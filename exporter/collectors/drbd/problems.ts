@@ -17,7 +17,10 @@ import type { DrbdCluster, DrbdState, KernelModuleFault } from './state.ts';
 
 const HELPER_UNIT = 'corosync-exporter-drbd';
 
-/** The checks that need the resources in the output of drbd-status. */
+/**
+ * The health checks that can be evaluated only while the status of the DRBD resources can be
+ * read from drbd-status.
+ */
 const DATA_CHECKS: readonly CheckDefinition[] = listChecks({
   noCompleteCopy: checks.DrbdNoCompleteCopy,
   blocked: checks.DrbdBlocked,
@@ -28,7 +31,11 @@ const DATA_CHECKS: readonly CheckDefinition[] = listChecks({
   singleReplica: checks.DrbdSingleReplica,
 });
 
-/** Runs all DRBD checks. Only the one for the next kernel depends on Corosync. */
+/**
+ * Runs all DRBD health checks, and yields the problems that they find. Only
+ * DrbdKernelModuleMissing, which concerns the kernel that a node would boot next, needs a
+ * running Corosync.
+ */
 export function* findDrbdProblems(state: DrbdCluster): Iterable<Problem> {
   const drbd = getReadingValue(state.drbd);
   if (drbd) {
@@ -51,7 +58,11 @@ export function findUnknownDrbdChecks(state: DrbdCluster): readonly CheckDefinit
   ];
 }
 
-/** The problems of a snapshot also depend on the offline nodes, given as a JSON array. */
+/**
+ * Returns a memoized function that lists the resource and replica problems of a DRBD
+ * snapshot. Its argument is the names of the offline nodes as a JSON array, because the
+ * problems also depend on those.
+ */
 const getDataProblemCache = memoizePerSnapshot((drbd) =>
   memoizeLast((offlineNodesJson: string) =>
     listDataProblems(drbd, new Set(JSON.parse(offlineNodesJson))),

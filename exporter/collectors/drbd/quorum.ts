@@ -11,7 +11,10 @@ export interface QuorumSettings {
 /** A node that takes part in the DRBD quorum of one volume. */
 export interface Voter {
   readonly node: string;
-  /** The node is intentionally diskless, and only breaks a tie between two halves. */
+  /**
+   * True if the node is intentionally diskless. Such a client only breaks the tie when
+   * exactly half of the replicas are reachable.
+   */
   readonly isClient: boolean;
   /** The node is the local one, or is connected to it. */
   readonly isReachable: boolean;

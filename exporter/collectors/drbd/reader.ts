@@ -12,15 +12,24 @@ import type { DrbdCluster, DrbdState } from './state.ts';
 /** The age at which the helper's file is stale. drbd-status writes every ten seconds. */
 const MAX_FILE_AGE_MS = 30_000;
 
-/** Two writes within one tick of the kernel's clock get the same modification time. */
+/**
+ * The assumed resolution of file modification times. Two writes within one tick of the
+ * kernel's clock get the same time, so a file younger than this can still change unnoticed.
+ */
 const MTIME_RESOLUTION_MS = 20;
 
 /** The last snapshot, and the inputs from which it was parsed. */
 interface CachedSnapshot {
   readonly drbd: DrbdState;
-  /** The snapshot as JSON, to recognize a new file with the same meaning. */
+  /**
+   * The parsed DRBD state as JSON. It is compared with that of the next file, so that the
+   * cached object is kept if the state is unchanged.
+   */
   readonly json: string;
-  /** Undefined if the file could still change without getting a new modification time. */
+  /**
+   * The inode, size and timestamps of the status file when it was parsed. Undefined if the
+   * file was so new that it could still change without getting a new modification time.
+   */
   readonly fileVersion: string | undefined;
   readonly namesKey: string;
 }
@@ -36,7 +45,10 @@ export class DrbdReader implements CollectorReader<DrbdCluster> {
   readonly #moduleProbe: KernelModuleProbe;
   #cached: CachedSnapshot | undefined;
 
-  /** `procFile` exists while the DRBD module is loaded. */
+  /**
+   * Creates a reader for `statusFile`, which the helper program drbd-status writes.
+   * `procFile` is the file that exists only while the DRBD module is loaded.
+   */
   constructor(
     statusFile = '/run/corosync-exporter/drbd',
     procFile = '/proc/drbd',

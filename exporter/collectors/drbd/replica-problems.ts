@@ -12,7 +12,10 @@ import {
 import { formatUtcTime, isDisconnected } from './replicas.ts';
 import type { DrbdResource, Replica, Resync } from './state.ts';
 
-/** One DRBD volume, with everything that the checks of its replicas depend on. */
+/**
+ * One DRBD volume with its resource and replicas, and the local and offline node names that
+ * the health checks of those replicas need.
+ */
 export interface VolumeContext {
   readonly resource: DrbdResource;
   readonly volume: number;
@@ -28,7 +31,10 @@ interface ReplicaFault {
   readonly check: CheckDefinition<'resource' | 'volume' | 'node'>;
   readonly cause: string;
   readonly command: string;
-  /** No action is needed, or the exporter on another node has better evidence. */
+  /**
+   * True if the fault is shown, but never fires an alert: either no action is needed, or the
+   * exporter on another node has better evidence.
+   */
   readonly isInformational?: boolean;
 }
 
@@ -54,7 +60,11 @@ export function* findReplicaProblems(context: VolumeContext): Iterable<Problem> 
   if (diverged.length > 0) yield reportSplitBrain(diverged, context);
 }
 
-/** An Outdated peer cannot have written, and with DRBD quorum only one side can have. */
+/**
+ * Whether a peer's replica may be in a split brain with the local one: it is StandAlone, and
+ * its data differs. An Outdated peer is excluded because it cannot have written, and so is a
+ * resource with DRBD quorum, where only one side can have.
+ */
 const mayHaveDiverged = (replica: Replica, { quorum }: DrbdResource): boolean =>
   replica.connection === 'standAlone' &&
   replica.isUpToDate === false &&
@@ -96,7 +106,10 @@ function reportReplicaFault(
   );
 }
 
-/** The volume number is shown only if the resource has several volumes. */
+/**
+ * Formats the name of a volume as `RESOURCE/VOLUME`, or as `RESOURCE` alone if the resource
+ * has only one volume.
+ */
 const formatVolumeName = ({ resource, volume, replicas }: VolumeContext): string =>
   replicas.length < resource.replicas.length
     ? `${resource.name}/${volume}`

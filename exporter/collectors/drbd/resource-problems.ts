@@ -9,7 +9,11 @@ import type { DrbdResource, IoBlocker, Replica } from './state.ts';
 /** The replicas of one resource, by volume number. */
 export type ReplicasByVolume = ReadonlyMap<number, readonly Replica[]>;
 
-/** Runs the checks that concern a DRBD resource as a whole, not one of its replicas. */
+/**
+ * Runs the health checks of one DRBD resource: no up-to-date data, blocked I/O, quorum at
+ * risk, and volumes with a single replica. `findReplicaProblems()` covers the faults of
+ * individual replicas.
+ */
 export function* findResourceProblems(
   resource: DrbdResource,
   volumes: ReplicasByVolume,

@@ -16,8 +16,9 @@ const indexResources = memoizePerSnapshot(
 );
 
 /**
- * Corrects the failover prediction of a service with the state of its DRBD replicas. A
- * service that could fail over gets a warning if it would find no current data there.
+ * Returns a Pacemaker service or Proxmox VE guest with its failover status corrected for the
+ * state of its DRBD replicas. The status "can fail over" becomes a warning if the other nodes
+ * would have no current data, or no DRBD quorum.
  */
 export function applyReplicaState(service: Service, drbd: DrbdState): Service {
   const { drbdResources, nodes, promoted = [], status } = service;
@@ -34,7 +35,11 @@ export function applyReplicaState(service: Service, drbd: DrbdState): Service {
   };
 }
 
-/** Says what would happen to the data without `host`. Undefined if it would be intact. */
+/**
+ * Returns a phrase, such as "use outdated data" or "lose DRBD quorum", for what a service on
+ * these DRBD resources would do if the node `host` failed. Undefined if current data would
+ * remain available.
+ */
 function predictOutcome(
   resources: readonly DrbdResource[],
   host: string,

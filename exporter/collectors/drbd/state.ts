@@ -18,9 +18,12 @@ export interface KernelModuleFault {
   readonly configFile: string;
 }
 
-/** The DRBD resources as the local node sees them. Nodes have Corosync's names if known. */
+/**
+ * The status of all DRBD resources, as the local node sees them. Nodes are identified by
+ * their Corosync names where those are known.
+ */
 export interface DrbdState {
-  /** The name of the local node in the replicas. */
+  /** The name of the local node, as it appears in the `node` field of its replicas. */
   readonly localNode: string;
   /** The resources that are up on the local node. */
   readonly resources: readonly DrbdResource[];
@@ -50,7 +53,10 @@ export interface DrbdResource {
  */
 export type IoBlocker = 'noQuorum' | 'forcedIoFailures' | 'noData' | 'suspended';
 
-/** How close a resource is to losing DRBD's own quorum, which is separate from Corosync's. */
+/**
+ * The nodes that a resource needs for DRBD's own quorum, and the voters that are already
+ * disconnected. This quorum is separate from Corosync's.
+ */
 export interface DrbdQuorum {
   /** The nodes whose failure would cost the resource its quorum. */
   readonly requiredNodes: readonly string[];
@@ -62,7 +68,10 @@ export interface DrbdQuorum {
 export interface Replica {
   readonly volume: number;
   readonly node: string;
-  /** Whether it has all data of the volume. Undefined if the local node cannot know. */
+  /**
+   * Whether the replica has all current data of the volume. Undefined if the local node
+   * cannot know.
+   */
   readonly isUpToDate: boolean | undefined;
   /** DRBD's disk state, such as UpToDate, Outdated, Inconsistent or Diskless. */
   readonly diskState: string;
@@ -73,7 +82,10 @@ export interface Replica {
   readonly connection: 'local' | 'connected' | 'disconnected' | 'standAlone';
   /** Set while the replica is the target of a resync that involves the local node. */
   readonly resync?: Resync | undefined;
-  /** The amount that differs from the local replica, although both are UpToDate. */
+  /**
+   * The amount of data, in KiB, in which this peer's replica differs from the local one
+   * although both are UpToDate, as found by an online verification.
+   */
   readonly mismatchKiB?: number | undefined;
   /** The peer's name in the configuration of DRBD 9. DRBD 8.4 has none. */
   readonly peerName?: string | undefined;

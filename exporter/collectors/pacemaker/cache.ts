@@ -1,6 +1,9 @@
 import { isDeepStrictEqual } from 'node:util';
 
-/** Wraps a function of a snapshot, or of a part of one, so that it runs once per object. */
+/**
+ * Memoizes a function by the identity of its argument, so that it runs once per object. The
+ * argument is an immutable snapshot of the cluster's state, or a part of one.
+ */
 export function cachePerSnapshot<Snapshot extends object, Result>(
   compute: (snapshot: Snapshot) => Result,
 ): (snapshot: Snapshot) => Result {
@@ -12,8 +15,9 @@ export function cachePerSnapshot<Snapshot extends object, Result>(
 }
 
 /**
- * Wraps a function of a snapshot and a context, so that it runs again only for another
- * snapshot, or for a context with other content. Each scrape builds a new context object.
+ * Memoizes a function of two arguments: `snapshot` is compared by identity, and `context` by
+ * deep equality with that of the previous call. Identity would not work for the context,
+ * because each scrape builds a new object.
  */
 export function cachePerSnapshotAndContext<Snapshot extends object, Context, Result>(
   compute: (snapshot: Snapshot, context: Context) => Result,

@@ -2,8 +2,9 @@ import { overSsh, sh } from '../../util/shell.ts';
 import { formatList, formatListWithVerb } from '../../util/text.ts';
 
 /**
- * The kinds of causes that the helper writes to reasons.xml and losses.xml. Their spelling
- * is a released format. `describeCause()` shows what each one means.
+ * The kinds of reasons why a resource cannot run or fail over, as the helper program
+ * pacemaker-status writes them to reasons.xml and losses.xml. Their spelling is a released
+ * format. `describeCause()` shows what each one means.
  */
 export const HELPER_CAUSE_KINDS = [
   'attribute',
@@ -39,8 +40,9 @@ export const HELPER_CAUSE_KINDS = [
 ] as const;
 
 /**
- * The kinds of causes that the exporter derives itself. `unrecognized` stands for a kind
- * from a newer helper.
+ * The kinds of reasons why a resource cannot run or fail over that the exporter determines
+ * itself, without a simulation by pacemaker-status. `unrecognized` stands for a kind from a
+ * newer pacemaker-status.
  */
 export const DERIVED_CAUSE_KINDS = [
   'helperOutdated',
@@ -65,20 +67,35 @@ export type CauseKind =
 /** Why a resource does not run, or could not fail over. `explainCause()` puts it in words. */
 export interface Cause {
   readonly kind: CauseKind;
-  /** The helper's name for an unrecognized kind. */
+  /**
+   * The kind as pacemaker-status wrote it. Set only if this release does not know that kind,
+   * so that `kind` is `unrecognized`.
+   */
   readonly helperKind?: string;
   /** The resource, fence device, ticket or node that the cause concerns. */
   readonly name?: string;
-  /** A constraint ID, a second resource, an attribute name, or the agent's exit reason. */
+  /**
+   * A second value whose meaning depends on `kind`: a constraint ID, another resource or
+   * node, an attribute name, or the resource agent's exit reason.
+   */
   readonly detail?: string;
   readonly nodes?: readonly string[];
-  /** The cause concerns this other resource, which must run first. */
+  /**
+   * The ID of another resource that must run first. Set if the obstacle applies to that
+   * resource, and the affected one only waits for it.
+   */
   readonly waitsFor?: string | undefined;
-  /** The cause makes this fence device unusable, which prevents any recovery of the node. */
+  /**
+   * The ID of the fence device that this obstacle makes unusable, which prevents the recovery
+   * of any resource from the failed node.
+   */
   readonly device?: string | undefined;
-  /** Further causes that must be removed as well. */
+  /** Additional obstacles that must also be removed before the resource can run. */
   readonly others?: readonly Cause[];
-  /** What Pacemaker would do right after the fix, according to the simulation. */
+  /**
+   * A phrase for what Pacemaker would start, stop or move right after the operator removes
+   * this obstacle, according to the simulation.
+   */
   readonly effects?: string | undefined;
   /** The resource in `name` is the connection to a Pacemaker remote node. */
   readonly isRemoteConnection?: boolean;
@@ -88,7 +105,10 @@ export interface Cause {
 
 const PINNING_KINDS = new Set<CauseKind>(['constraint', 'optIn', 'schedule']);
 
-/** Whether the operator's own constraints leave the resource no other node. */
+/**
+ * Whether a resource cannot fail over because the operator's own constraints allow it on no
+ * other node.
+ */
 export const isPinned = ({ kind }: Cause): boolean => PINNING_KINDS.has(kind);
 
 const MAINTENANCE_KINDS = new Set<CauseKind>([
@@ -102,18 +122,32 @@ const MAINTENANCE_KINDS = new Set<CauseKind>([
 /** Whether the cause is that the cluster, a node or a resource is under maintenance. */
 export const isMaintenance = ({ kind }: Cause): boolean => MAINTENANCE_KINDS.has(kind);
 
-/** A cause in words, with the next step for the operator. */
+/**
+ * The explanation for the operator of why a resource cannot run or fail over, with the
+ * command to run next.
+ */
 export interface CauseExplanation {
-  /** A clause without a final period. */
+  /**
+   * The reason why the resource cannot run or fail over, as a clause without a final period.
+   */
   readonly text: string;
-  /** A shell command. If it changes the cluster, its comment states the effects. */
+  /**
+   * The shell command that the operator should run next. If it changes the cluster, a
+   * trailing shell comment states the effects.
+   */
   readonly command: string;
 }
 
-/** The text and the commands for a single cause. It has at least one of the commands. */
+/**
+ * The text for one reason why a resource cannot run, with a command to investigate it and a
+ * command to fix it. At least one of the two commands is present.
+ */
 export interface CauseDescription {
   readonly text: string;
-  /** The command to start with. It starts, stops and moves nothing. */
+  /**
+   * The shell command that the operator should run first, usually to investigate. It starts,
+   * stops and moves no resource.
+   */
   readonly firstStep?: string;
   /** The command that removes the cause, and so can start, stop or move resources. */
   readonly fix?: string;
@@ -125,7 +159,10 @@ const SHOW_SCORES = 'crm_simulate --live-check --show-scores';
 const SHOW_LOG = 'journalctl -u pacemaker --since -1h';
 const UNKNOWN_EFFECTS = 'can stop, move or restart resources';
 
-/** Puts a cause in words, including its further causes, and chooses the next step. */
+/**
+ * Returns the text that tells the operator why a resource cannot run or fail over, and the
+ * command to run next. Both cover the additional obstacles in `cause.others`.
+ */
 export function explainCause(cause: Cause): CauseExplanation {
   const { waitsFor, device, others = [] } = cause;
   const causes = [cause, ...others];
@@ -138,7 +175,11 @@ export function explainCause(cause: Cause): CauseExplanation {
   };
 }
 
-/** `effects` is empty if the simulation shows that the fixes change no placement. */
+/**
+ * Returns the shell line that the operator should run next to investigate or remove all given
+ * obstacles. `effects` says what Pacemaker would do after the fixes, and is empty if the
+ * simulation shows that they change no placement.
+ */
 function chooseCommand(causes: readonly Cause[], effects: string): string {
   const descriptions = causes.map(describeCause);
   // If one cause has no fix, fixing the others does not help.
@@ -161,8 +202,9 @@ function chooseCommand(causes: readonly Cause[], effects: string): string {
 }
 
 /**
- * Returns the text and the commands for one cause, without its further causes.
- * test/collectors/pacemaker/commands.system.test.ts runs the fixes against the scheduler.
+ * Returns the text, the diagnostic command and the fix for one reason why a resource cannot
+ * run, ignoring `cause.others`. test/collectors/pacemaker/commands.system.test.ts runs the
+ * fixes against Pacemaker's scheduler.
  */
 export function describeCause(cause: Cause): CauseDescription {
   const { kind, name = '', detail = '', nodes = [] } = cause;
@@ -360,7 +402,10 @@ export function describeCause(cause: Cause): CauseDescription {
   }
 }
 
-/** The text quotes the agent's exit reason, and the command shows the log that has more. */
+/**
+ * Describes a failed resource operation or remote node connection. The text quotes the
+ * agent's exit reason, and the command shows the log or service status with more detail.
+ */
 function describeFailure(
   { name = '', detail = '', nodes = [], isRemoteConnection }: Cause,
   verb: 'failed' | 'cannot run',
@@ -404,8 +449,9 @@ function manageResource({ name, isResourceMaintenance }: Cause): Commands {
 }
 
 /**
- * Returns the cause for an unclean node that corosync.conf no longer lists. Removing the
- * node from Pacemaker takes the place of fencing, so the command carries a warning.
+ * Returns the obstacle that stands for an unclean node which corosync.conf no longer lists,
+ * but Pacemaker still waits to fence. The fix, removing the node from Pacemaker, takes the
+ * place of fencing, so its command carries a warning.
  */
 export const createRemovedNodeCause = (name: string): Cause => ({
   kind: 'removedNode',

@@ -71,7 +71,11 @@ function describeServices(cluster: PacemakerCluster): ResourceManager | undefine
   return state && assessPacemaker(state, createClusterContext(state, cluster)).manager;
 }
 
-/** The list includes fence devices and removed nodes, which `describeServices()` omits. */
+/**
+ * Lists the names that can appear as label values of Pacemaker problems: resources, nodes,
+ * SBD devices, Pacemaker itself and its helper program. Unlike `describeServices()`, it
+ * includes fence devices and nodes removed from corosync.conf.
+ */
 function listSubjects({ pacemaker, sbd = [] }: PacemakerCluster): string[] {
   const { resources = [], nodes = [] } = getReadingValue(pacemaker) ?? {};
   return [

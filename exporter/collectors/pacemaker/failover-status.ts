@@ -11,7 +11,10 @@ import { listServingNodes, type ServiceGroup } from './service-groups.ts';
 import type { PacemakerServiceStatus } from './service-status.ts';
 import type { PacemakerState, Resource } from './state.ts';
 
-/** What the exporter on one node predicts for the failure of that node. */
+/**
+ * The resources that could not fail over if one node failed, and the reasons, as predicted by
+ * the exporter on that node.
+ */
 export type FailoverPrediction = Pick<
   CollectorReport<never>,
   'blockedResources' | 'failoverBlockers'
@@ -78,8 +81,9 @@ function explainMissingPrediction(
 }
 
 /**
- * Returns the status of a resource that would not, or might not, survive the failure of
- * one node. Undefined if nothing speaks against a failover.
+ * Returns the status `notReady`, `pinned` or `failoverUnknown`, with its reason, if a
+ * resource would not or might not fail over from `node`. Undefined if no obstacle to the
+ * failover is known.
  */
 export function findFailoverRisk(
   resource: Resource,
@@ -107,7 +111,10 @@ export function findFailoverRisk(
     : { kind: 'notReady', node, reason, command, device: fenceDevice };
 }
 
-/** Maps the ID of each resource that could not fail over to its blocker, if that is known. */
+/**
+ * Maps the ID of each resource that could not fail over to the reason, or to undefined if the
+ * prediction omits the reason.
+ */
 const indexBlockers = cachePerSnapshot(
   ({ blockedResources = [], failoverBlockers = [] }: FailoverPrediction) => {
     const blockers = new Map<string, FailoverBlocker | undefined>(

@@ -44,8 +44,8 @@ export const listResourcesServedOnlyBy = (
     .map(({ id }) => id);
 
 /**
- * Whether another node already serves a resource. If the instance on the given node is
- * promoted, only another promoted instance counts.
+ * Whether a resource also has an active instance on a node other than `nodeName`. If the
+ * instance on `nodeName` is promoted, the other one must be promoted too.
  */
 export function isServedElsewhere({ active }: Resource, nodeName: string): boolean {
   const isPromotedHere = active.some(
@@ -84,7 +84,11 @@ export function findFailoverBlockers(
   return [...blockers.values()];
 }
 
-/** Adds quorum and fencing to the simulation, which assumes that both work. */
+/**
+ * Returns the reason why a resource could not fail over from the failed node, or undefined if
+ * it could. It checks quorum and fencing in addition to the simulation's result, because the
+ * simulation assumes that both work.
+ */
 function findFailoverCause(
   resource: Resource,
   state: PacemakerState,
@@ -112,8 +116,9 @@ function findFailoverCause(
 }
 
 /**
- * A cause that also stops the resource itself, such as a node in standby, is not reported
- * as a fault of the fence device.
+ * Whether an obstacle to fencing should be reported instead of the resource's own obstacle,
+ * `ownCause`. It should not if it is uncertain, or if the same obstacle, such as a node in
+ * standby, also stops the resource itself and is not a constraint that pins it.
  */
 const takesPrecedence = ({ kind, name }: Cause, ownCause: Cause | undefined): boolean =>
   kind !== 'unknownTargets' &&

@@ -7,9 +7,16 @@ import type { SbdDevice } from './state.ts';
 
 /** The directory in which the helper pacemaker-status publishes its files. */
 const HELPER_DIRECTORY = '/run/corosync-exporter';
-/** Larger files are ignored. Sixteen nodes with fifty resources need 40 KB. */
+/**
+ * The size above which a file of pacemaker-status is ignored. Sixteen nodes with fifty
+ * resources need 40 KB.
+ */
 const MAX_FILE_BYTES = 4 * 1024 * 1024;
-/** How long a refresh may take. The other exporters wait for the reboot decision meanwhile. */
+/**
+ * How long to wait for pacemaker-status to query Pacemaker again on request. The refresh
+ * precedes the decision on a reboot request, for which the other exporters are waiting
+ * meanwhile.
+ */
 const REFRESH_TIMEOUT_MS = 4_000;
 
 /**
@@ -24,14 +31,23 @@ export type HelperOutput = (
   name: 'status' | 'configuration' | 'reasons' | 'losses',
 ) => HelperFile | undefined;
 
-/** The content of one helper file, with the helper's latest liveness report. */
+/**
+ * The content of one XML file written by pacemaker-status, with that program's latest report
+ * on whether Pacemaker's daemons and the SBD devices respond.
+ */
 export interface HelperFile {
   readonly text: string;
   /** Milliseconds since the helper last confirmed that no Pacemaker daemon is frozen. */
   readonly ageMs: number;
-  /** The PID of Pacemaker's controller at that time. Set only for the status. */
+  /**
+   * The PID of Pacemaker's controller daemon at the last liveness check of pacemaker-status.
+   * Set only when the file `status` is read.
+   */
   readonly controllerPid?: number | undefined;
-  /** The local SBD devices at that time. Filled in only for the status. */
+  /**
+   * The state of the local SBD devices at the last liveness check of pacemaker-status. Filled
+   * in only when the file `status` is read.
+   */
   readonly sbd?: readonly SbdDevice[];
 }
 

@@ -256,7 +256,10 @@ const serializeRelation = (relation: Relation): RelationV1 => ({
   ordered: relation.ordered,
 });
 
-/** Release 0.6.0 wrote the string "undefined" for a missing node. */
+/**
+ * Converts a risk found by the simulation to its JSON form in /api/v1/state. A missing node
+ * becomes the string "undefined", as in release 0.6.0.
+ */
 const serializeFinding = (finding: Finding): FindingV1 => ({
   kind: finding.helperKind ?? finding.kind,
   resource: finding.resource,

@@ -5,7 +5,10 @@ import type { PacemakerNode, PacemakerState, Resource } from './state.ts';
 // Indexed lookups in a snapshot. A cluster can have thousands of resources and events, so
 // a linear search inside a loop over the resources would be too slow.
 
-/** Groups items under each of their keys, in their order. Undefined keys are skipped. */
+/**
+ * Groups items by key, where an item can have several keys and is listed under each of them.
+ * The items keep their order, and undefined keys are skipped.
+ */
 export function groupByKeys<Item>(
   items: Iterable<Item>,
   getKeys: (item: Item) => readonly (string | undefined)[],
@@ -52,7 +55,10 @@ type WithEvents = Pick<PacemakerState, 'events'>;
 export const findResource = (state: WithResources, id: string): Resource | undefined =>
   indexResources(state.resources).byId.get(id);
 
-/** Lists the resources that a name stands for: one primitive, or a group, clone or bundle. */
+/**
+ * Lists the primitive resource with the ID `name`, or all resources in the group, clone or
+ * bundle with that ID.
+ */
 export const listMembers = (state: WithResources, name: string): readonly Resource[] =>
   indexResources(state.resources).byName.get(name) ?? [];
 

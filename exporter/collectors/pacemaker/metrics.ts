@@ -123,7 +123,11 @@ export const pacemakerMetrics: readonly MetricDefinition<PacemakerCluster>[] = [
   },
 ];
 
-/** Sampling is slow with many resources, and the status can be unchanged for hours. */
+/**
+ * Wraps a function that computes a metric's samples, so that it runs once per Pacemaker
+ * status instead of once per scrape. The computation is slow with many resources, and the
+ * status can be unchanged for hours.
+ */
 function readOncePerStatus(
   sample: (state: PacemakerState) => readonly Sample[],
 ): (cluster: PacemakerCluster) => readonly Sample[] | undefined {
@@ -187,7 +191,10 @@ function sampleFailCounts({ resources, failures }: PacemakerState): Sample[] {
   ];
 }
 
-/** Samples the time of the latest event of these kinds, per node or per resource and node. */
+/**
+ * Returns metric samples with the Unix time, in seconds, of the latest event of the given
+ * kinds. There is one per resource and node, or one per node for fencing events.
+ */
 function sampleLastEvents(
   { events }: PacemakerState,
   kinds: readonly ServiceEvent['kind'][],
@@ -223,7 +230,11 @@ function readFailoverReadiness(
 
 const getReadinessSamples = cachePerSnapshotAndContext(sampleReadiness);
 
-/** The value is omitted for a pinned resource, and where the outcome is unknown. */
+/**
+ * Returns the samples of `pacemaker_failover_ready`: whether each resource on the local node
+ * could fail over. The value is omitted where the outcome is unknown, and for a resource that
+ * the operator's constraints pin to the node.
+ */
 function sampleReadiness(
   state: PacemakerState,
   { localId, prediction }: { localId: number; prediction: FailoverPrediction },

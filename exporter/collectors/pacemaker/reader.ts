@@ -45,8 +45,10 @@ export class PacemakerReader implements CollectorReader<PacemakerCluster> {
   #previousState: PacemakerState | undefined;
 
   /**
-   * `attributePattern` selects node attributes by name. `requestRefresh` makes the helper
-   * query Pacemaker again, and resolves to whether it has done so.
+   * Creates a reader that gets the files of pacemaker-status through `readFile`.
+   * `attributePattern` selects by name the node attributes to keep. The last argument is a
+   * function that makes pacemaker-status query Pacemaker again, and resolves to whether it
+   * has done so.
    */
   constructor(
     readFile: HelperOutput = openHelperOutput(),
@@ -109,7 +111,11 @@ export class PacemakerReader implements CollectorReader<PacemakerCluster> {
     return state && hasJoined ? state : 'silent';
   }
 
-  /** Causes from an earlier simulation still apply to resources that have not started. */
+  /**
+   * Parses the status, CIB and simulation files into one state, and flags it if the
+   * simulation was made for an earlier status. The reasons from such a simulation still apply
+   * to resources that have not started.
+   */
   #parseFiles(
     status: string,
     configuration: string | undefined,
@@ -156,7 +162,10 @@ function predictFailover(
   };
 }
 
-/** Returns Pacemaker's events, and the resources that each online node serves alone. */
+/**
+ * Returns the input for the event history: Pacemaker's events and, for each online node, the
+ * IDs of the resources that serve clients only from that node.
+ */
 const summarizeForHistory = (
   state: PacemakerState,
 ): Pick<CollectorReport<never>, 'events' | 'servicesByNode'> => ({
@@ -166,7 +175,10 @@ const summarizeForHistory = (
     .map(({ id, name }) => ({ id, services: listResourcesServedOnlyBy(state, name) })),
 });
 
-/** The helper ends a status, and the simulation results for it, with the same XML comment. */
+/**
+ * Whether a simulation result was computed for the given crm_mon status. pacemaker-status
+ * ends both files with the same XML comment in that case.
+ */
 function haveSameGeneration(statusXml: string, simulationXml: string): boolean {
   const readComment = (xml: string) => /<!--.*-->\s*$/.exec(xml.slice(-40))?.[0];
   return readComment(statusXml) === readComment(simulationXml);

@@ -17,11 +17,17 @@ export const isFenceDevice = ({ agent }: Pick<Resource, 'agent'>): boolean =>
 export const isRemoteConnection = ({ agent, bundle }: Resource): boolean =>
   agent === 'ocf:pacemaker:remote' && bundle === undefined;
 
-/** Whether the operator has made a resource unmanaged. crm_mon also calls blocked ones so. */
+/**
+ * Whether the operator has made a resource unmanaged. Blocked resources are excluded,
+ * although crm_mon also shows them as unmanaged.
+ */
 export const isUnmanaged = ({ managed, blocked }: Resource): boolean =>
   !managed && !blocked;
 
-/** Lists the instances that serve clients: all active ones, or only the promoted ones. */
+/**
+ * Lists the instances of a resource that serve clients: the promoted ones if the resource is
+ * promotable, and otherwise all active ones.
+ */
 export const listServingInstances = ({
   active,
   promotable,
@@ -44,8 +50,9 @@ export const isStarting = (resource: Resource): boolean =>
   (resource.starting.length > 0 || resource.cause?.kind === 'soon');
 
 /**
- * Whether a resource is unavailable, and is known to be neither starting nor stopped
- * intentionally. That is unknown for a few seconds after each change.
+ * Whether a resource should serve clients but does not, and is known to be neither starting
+ * nor stopped intentionally. The result is false for a few seconds after each change, until
+ * the simulation has determined the reason.
  */
 export function isDown(resource: Resource, state: PacemakerState): boolean {
   if (!isUnavailable(resource) || isStarting(resource)) return false;
@@ -54,7 +61,10 @@ export function isDown(resource: Resource, state: PacemakerState): boolean {
   return !isUndetermined(findDownCause(resource, state));
 }
 
-/** Whether a cause only says that the simulation has not provided the real one. */
+/**
+ * Whether the reason for a stopped resource is only a placeholder, because the simulation is
+ * still running or pacemaker-status is too old to provide one.
+ */
 export const isUndetermined = ({ kind }: Cause): boolean =>
   kind === 'simulationPending' || kind === 'helperOutdated';
 
@@ -79,7 +89,10 @@ export function findDownCause(resource: Resource, state: PacemakerState): Cause 
   return { kind: state.isSimulationPending ? 'simulationPending' : 'noNode' };
 }
 
-/** Finds the failure of a failed instance, or the last failure if no start has followed. */
+/**
+ * Returns the operation failure that explains a resource's current state: the latest one on a
+ * node with a failed instance, or else the last failure if no start has followed it.
+ */
 function findCurrentFailure(
   resource: Resource,
   state: PacemakerState,
@@ -121,7 +134,10 @@ export function findStopBlocker(
   return undefined;
 }
 
-/** Returns the cause for an unmanaged resource. It names the element that has the setting. */
+/**
+ * Returns the obstacle which states that a resource is unmanaged. It names the resource, or
+ * the enclosing group, clone or bundle, on which the meta attribute is set.
+ */
 export const createUnmanagedCause = ({ id, unmanagedBy }: Resource): Cause => ({
   kind: 'unmanaged',
   name: unmanagedBy?.name ?? id,
@@ -129,8 +145,9 @@ export const createUnmanagedCause = ({ id, unmanagedBy }: Resource): Cause => ({
 });
 
 /**
- * Completes a cause from the simulation with what only the status shows: the agent's exit
- * reason, and whether the cause concerns another resource that this one waits for.
+ * Adds details from crm_mon's status to the simulation's reason why a resource cannot run.
+ * These are the agent's exit reason, and whether the reason applies to another resource that
+ * this one waits for.
  */
 export function completeCause(
   cause: Cause,

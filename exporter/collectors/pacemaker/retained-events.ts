@@ -5,8 +5,9 @@ import { isUnavailable } from './resource-status.ts';
 import type { PacemakerState } from './state.ts';
 
 /**
- * Adds the events that Pacemaker never records (duplicate instances), or has discarded
- * since the previous snapshot (expired failures).
+ * Returns the Pacemaker status with the events added that crm_mon does not list. These are
+ * resources active on too many nodes, which Pacemaker never records, and failures that have
+ * expired since the previous status.
  */
 export const addRetainedEvents = (
   state: PacemakerState,
@@ -20,7 +21,10 @@ export const addRetainedEvents = (
   ]),
 });
 
-/** Each event keeps the time of the first snapshot that showed the duplicate. */
+/**
+ * Lists an event for each additional node on which a resource is active or promoted beyond
+ * its limit. Each event keeps the time of the first status that showed the extra instance.
+ */
 function listDuplicateEvents(
   { resources }: PacemakerState,
   previous: PacemakerState | undefined,
@@ -38,8 +42,9 @@ function listDuplicateEvents(
 }
 
 /**
- * With a `failure-timeout`, Pacemaker discards a failure before it retries. The exporter
- * keeps the failure until the resource runs.
+ * Lists the failure events of the previous status that Pacemaker has discarded, although the
+ * resource is still unavailable. With a `failure-timeout`, Pacemaker discards a failure
+ * before it retries, but the exporter keeps it until the resource runs.
  */
 const listExpiredFailures = (
   state: PacemakerState,

@@ -2,7 +2,10 @@ import { groupByKeys } from './lookup.ts';
 import { isFenceDevice } from './resource-status.ts';
 import type { PacemakerState, Resource, ResourceInstance } from './state.ts';
 
-/** The resources that form one service: a group, a bundle or a single resource. */
+/**
+ * The Pacemaker resources that are reported together as one service: a group, a bundle or a
+ * single resource.
+ */
 export interface ServiceGroup {
   readonly name: string;
   readonly resources: readonly Resource[];
@@ -12,7 +15,10 @@ export interface ServiceGroup {
   readonly promoted: readonly string[];
 }
 
-/** Groups the resources of a snapshot into services. Fence devices are not services. */
+/**
+ * Groups Pacemaker's resources into services: one for each bundle, each group, and each
+ * resource outside of those. Fence devices are left out.
+ */
 export function groupIntoServices(state: PacemakerState): ServiceGroup[] {
   const groups = groupByKeys(
     state.resources.filter((resource) => !isFenceDevice(resource)),
@@ -25,7 +31,10 @@ export function groupIntoServices(state: PacemakerState): ServiceGroup[] {
   });
 }
 
-/** Lists the nodes that serve the clients of a service: the promoted ones, if it has any. */
+/**
+ * Lists the nodes that serve the clients of a service: those with a promoted instance if
+ * there are any, and otherwise all on which it is active.
+ */
 export const listServingNodes = ({
   nodes,
   promoted,

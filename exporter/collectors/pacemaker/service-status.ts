@@ -20,7 +20,10 @@ import {
 import type { ServiceGroup } from './service-groups.ts';
 import type { PacemakerState, Resource } from './state.ts';
 
-/** The condition of a Pacemaker service. It selects the page's text and the health check. */
+/**
+ * The possible conditions of a Pacemaker service, such as stopped, starting or ready to fail
+ * over. The condition determines the text on the status page, and which health check fails.
+ */
 export type ServiceStatusKind =
   // The service is unavailable or at risk now.
   | 'duplicate'
@@ -43,21 +46,30 @@ export type ServiceStatusKind =
   | 'pinned'
   | 'failoverUnknown';
 
-/** The condition of a Pacemaker service, with its evidence and the next step. */
+/**
+ * The condition of a Pacemaker service (a group, bundle or single resource), with the reason
+ * for it and a suggested command.
+ */
 export interface PacemakerServiceStatus {
   readonly kind: ServiceStatusKind;
   /** The node whose failure the service would not, or might not, survive. */
   readonly node?: string;
-  /** The evidence, as a clause without a final period. */
+  /** Why the service is in this condition, as a clause without a final period. */
   readonly reason?: string;
   readonly command?: string;
   /** The fence device that prevents a failover. */
   readonly device?: string | undefined;
-  /** A managed resource has a fault that no unmanaged member of the service explains. */
+  /**
+   * True if the service has unmanaged members, but also a managed member with a fault that
+   * they do not explain. The longer alert delay for unmanaged resources then does not apply.
+   */
   readonly hasManagedFault?: boolean;
 }
 
-/** What the status of a service depends on, apart from Pacemaker's own status. */
+/**
+ * The inputs that the status of a service needs besides crm_mon's output: each node's
+ * failover prediction, and the nodes that were removed from corosync.conf.
+ */
 export interface ClusterContext {
   readonly predictions: PredictionsByNodeId;
   /** The nodes that Pacemaker still lists, although corosync.conf does not. */
@@ -131,7 +143,11 @@ function classifyFault({ blocked, failed, promotable }: Resource): ServiceStatus
   return promotable ? 'unpromoted' : 'partial';
 }
 
-/** A stop can hang until its timeout, for example on a busy file system. */
+/**
+ * Returns the status `moving` if Pacemaker is stopping or demoting all serving instances of
+ * one of a service's resources, unless the operator has requested that. Such a stop can hang
+ * until its timeout, for example on a busy file system.
+ */
 function findRunningStop({
   resources,
 }: ServiceGroup): PacemakerServiceStatus | undefined {

@@ -16,7 +16,10 @@ export interface AssessedService extends ServiceGroup {
   readonly status: PacemakerServiceStatus;
 }
 
-/** The level and the text with which the status page shows each kind of service status. */
+/**
+ * Maps each condition of a Pacemaker service to the severity level and the text with which
+ * the status page shows it.
+ */
 export const STATUS_DISPLAY: Readonly<
   Record<ServiceStatusKind, Pick<ServiceStatus, 'level' | 'text'>>
 > = {
@@ -38,7 +41,10 @@ export const STATUS_DISPLAY: Readonly<
   failoverUnknown: { level: 'unknown', text: 'might not fail over' },
 };
 
-/** Describes Pacemaker's services and nodes in the form that it shares with Proxmox VE. */
+/**
+ * Converts Pacemaker's services, nodes and quorum policy to a `ResourceManager`, the summary
+ * format that is common to Pacemaker and Proxmox VE.
+ */
 export function describeResourceManager(
   state: PacemakerState,
   services: readonly AssessedService[],

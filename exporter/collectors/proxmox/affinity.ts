@@ -8,15 +8,24 @@ import type { AffinityRule } from './state.ts';
  */
 export interface AffinityGroup {
   readonly guests: readonly string[];
-  /** For each negative rule of a member: the groups that it keeps apart, this one included. */
+  /**
+   * One list for each negative affinity rule that names a guest of this group. The list holds
+   * the groups that the rule keeps on different nodes, including this one.
+   */
   readonly separations: readonly (readonly AffinityGroup[])[];
 }
 
 /** The effective affinity rules, by guest ID. */
 export interface AffinityIndex {
-  /** A guest's own node affinity rule, or else that of another member of its group. */
+  /**
+   * Maps a guest ID to the node affinity rule that applies to it: its own, or else that of a
+   * guest with which it must share a node.
+   */
   readonly nodeRules: ReadonlyMap<string, AffinityRule>;
-  /** A guest without resource affinity has no group. */
+  /**
+   * Maps a guest ID to the group of guests with which it must share a node. A guest that is
+   * in no resource affinity rule has no entry.
+   */
   readonly groups: ReadonlyMap<string, AffinityGroup>;
 }
 
@@ -26,8 +35,9 @@ interface MutableGroup extends AffinityGroup {
 }
 
 /**
- * Resolves the rules for all guests, in time linear in the size of the rules. It assumes that
- * they do not contradict each other, because Proxmox VE rejects such rules.
+ * Resolves the HA affinity rules into each guest's effective node rule and group of colocated
+ * guests, in time linear in the size of the rules. It assumes that the rules do not
+ * contradict each other, because Proxmox VE rejects such rules.
  */
 export function indexAffinityRules(rules: readonly AffinityRule[]): AffinityIndex {
   const byKind = groupBy(rules, ({ kind }) => kind);
@@ -52,7 +62,11 @@ function ensureGroup(groups: Map<string, MutableGroup>, id: string): MutableGrou
   return group;
 }
 
-/** Finds the connected components of the positive rules by breadth-first search. */
+/**
+ * Merges positive affinity rules that share a guest into groups of guests that must run
+ * together, and returns each guest's group by guest ID. The groups are the connected
+ * components, found by breadth-first search.
+ */
 function mergePositiveRules(rules: readonly AffinityRule[]): Map<string, MutableGroup> {
   const memberships = groupBy(
     rules.flatMap((rule) => rule.guests.map((id) => ({ id, rule }))),
@@ -76,7 +90,10 @@ function mergePositiveRules(rules: readonly AffinityRule[]): Map<string, Mutable
   return groups;
 }
 
-/** Where several rules apply to a guest or group, the first one wins. */
+/**
+ * Maps each guest ID to its own node affinity rule, or else to that of another guest in its
+ * affinity group. Where several rules apply to a guest or group, the first one wins.
+ */
 function assignNodeRules(
   rules: readonly AffinityRule[],
   groups: AffinityIndex['groups'],

@@ -1,9 +1,9 @@
 import { isDeepStrictEqual } from 'node:util';
 
 /**
- * Wraps a pure function so that it runs once per `source`, which is a large, immutable part
- * of a snapshot. It runs again if `inputs` differs by value from the previous call. A result
- * is released together with its source.
+ * Memoizes a pure function of two arguments: `source`, a large immutable object such as the
+ * guest list, is compared by identity, and `inputs` by deep equality with that of the
+ * previous call. A cached result is garbage-collected together with its `source`.
  */
 export function memoizePerSource<Source extends object, Inputs, Result>(
   compute: (source: Source, inputs: Inputs) => Result,

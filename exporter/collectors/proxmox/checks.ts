@@ -117,7 +117,10 @@ export const ProxmoxMaintenance = defineCheck({
   legacy: ['{node}', 'is in maintenance'],
 });
 
-/** Fails when a node's LRM is shutting down or restarting. It fires only if that does not finish. */
+/**
+ * Health check that fails while a node's local resource manager (LRM) is shutting down or
+ * restarting. Its alert fires only if that does not finish within the alert delay.
+ */
 export const ProxmoxNodeShuttingDown = defineCheck({
   id: 'ProxmoxNodeShuttingDown',
   severity: 'warning',

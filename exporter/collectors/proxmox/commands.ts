@@ -3,14 +3,18 @@ import { overSsh, sh } from '../../util/shell.ts';
 /** The command that lists the state of all HA guests, LRMs and the HA manager. */
 export const HA_STATUS_COMMAND = 'ha-manager status';
 
-/** The command that ends `disarm-ha`. */
+/**
+ * The shell command that re-enables Proxmox VE HA after the operator has suspended it with
+ * `disarm-ha`.
+ */
 export const ARM_HA_COMMAND =
   'ha-manager crm-command arm-ha   # can start, stop and move guests';
 
 /**
- * Returns the command that stops an HA guest. A guest that cannot move never leaves its
- * node, so that node's maintenance would wait for it forever. Released playbooks run this
- * line of a reboot approval as root, so only the comment may change.
+ * Returns the command that stops an HA guest which cannot migrate, because its node's
+ * maintenance would otherwise wait for it forever. Released Ansible playbooks take this line
+ * from the output of `may-reboot` and run it as root, so only its trailing shell comment may
+ * change.
  */
 export const formatStopCommand = (id: string): string =>
   sh`ha-manager set ${id} --state stopped   # stops the guest, so that its node can reboot. Afterwards: --state started`;
@@ -26,11 +30,16 @@ export function formatUnlockCommand(id: string, node: string): string {
   return `${overSsh(node, command)}   # only if no task is running for this guest`;
 }
 
-/** Returns the command that shows the service of a node's local resource manager. */
+/**
+ * Returns the command that shows the systemd status of the local resource manager
+ * (pve-ha-lrm) on a node.
+ */
 export const formatLrmStatusCommand = (node: string): string =>
   overSsh(node, 'systemctl status pve-ha-lrm');
 
-/** Returns the command that shows the service of the HA manager on a node. */
+/**
+ * Returns the command that shows the systemd status of the HA manager (pve-ha-crm) on a node.
+ */
 export const formatManagerStatusCommand = (node: string): string =>
   overSsh(node, 'systemctl status pve-ha-crm');
 

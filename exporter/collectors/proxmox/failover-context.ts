@@ -3,18 +3,28 @@ import type { CorosyncState } from '../corosync/state.ts';
 import { hasQuorumWithout } from '../corosync/votequorum.ts';
 import type { ProxmoxState } from './state.ts';
 
-/** What the failover prediction needs from Corosync and the peers, by node name. */
+/**
+ * The inputs of the failover prediction that come from Corosync and the other exporters. For
+ * each node, they say whether quorum survives its failure, and which of its guests its
+ * exporter reports as unable to fail over.
+ */
 export interface FailoverContext {
-  /** Whether the other nodes would be quorate without a node. Undefined if that is unknown. */
+  /**
+   * Maps each node name to whether the other nodes would keep quorum if that node failed, or
+   * to undefined if that is unknown.
+   */
   readonly keepsQuorumWithout: ReadonlyMap<string, boolean | undefined>;
   /**
-   * The guests that cannot fail over according to the exporter on their own node. Undefined
-   * if that exporter has not reported.
+   * Maps each node name to the IDs of its guests that cannot fail over, according to the
+   * exporter on that node. The value is undefined if that exporter has not reported.
    */
   readonly reportedNotReady: ReadonlyMap<string, readonly string[] | undefined>;
 }
 
-/** Collects the quorum margins and peer reports that the failover prediction depends on. */
+/**
+ * Collects two inputs of the failover prediction for each node: whether the cluster would
+ * keep quorum without it, and which guests its exporter reports as unable to fail over.
+ */
 export function createFailoverContext(
   cluster: CorosyncState,
   state: ProxmoxState,
@@ -38,7 +48,10 @@ export function createFailoverContext(
   };
 }
 
-/** Returns the votes that remain if the quorum server fails together with its node. */
+/**
+ * Returns the Corosync state without the quorum device's votes, as it would be if the quorum
+ * server failed together with the node that hosts it.
+ */
 function removeQdeviceVotes(cluster: CorosyncState): CorosyncState {
   const { votes, totalVotesAtPeer } = cluster;
   const castsVote = VotequorumFlag.VOTEQUORUM_INFO_QDEVICE_CAST_VOTE;

@@ -32,8 +32,9 @@ export const predictFailover = (
   applyPeerReports(simulateFailures(state, context), context.reportedNotReady);
 
 /**
- * Lists whether each guest on the local node could fail over. Pinned guests, and those with
- * an unknown result, are omitted. The same array is returned while nothing has changed.
+ * Lists whether each guest on the local node could fail over. A guest is omitted if the
+ * result is unknown, or if an HA rule restricts it to this node on purpose. The same array is
+ * returned while nothing has changed.
  */
 export function listLocalReadiness(
   state: ProxmoxState,
@@ -79,7 +80,11 @@ const simulateEachNode = memoizePerSource(
   },
 );
 
-/** Only a guest's own node knows whether its replication works, so its exporter decides. */
+/**
+ * Corrects the simulated failover result of each guest with replicated disks, using the
+ * report of the exporter on the guest's node. Only that node knows whether the replication
+ * works.
+ */
 const applyPeerReports = memoizePerSource(
   (
     { input, blockers: simulated }: FailoverPrediction,

@@ -80,7 +80,10 @@ interface LocalView {
   readonly localName: string | undefined;
 }
 
-/** The guests of other nodes are only reported while they are down, which saves most series. */
+/**
+ * Returns the samples of `proxmox_ha_guest_running` for the guests that should run. A guest
+ * of another node is included only while it is down, which saves most series.
+ */
 const listRunningSamples = memoizePerSource(
   (guests: readonly Guest[], { nodes, localName }: LocalView): readonly Sample[] =>
     guests

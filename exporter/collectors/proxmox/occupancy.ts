@@ -2,14 +2,18 @@ import type { AffinityGroup } from './affinity.ts';
 import type { Guest } from './state.ts';
 
 /**
- * Counts the members of each affinity group on each node. A simulation works on a fork, which
- * stores only its own moves, so it does not have to copy the counts of all guests.
+ * Counts how many guests of each affinity group are on each node. A failover simulation works
+ * on a copy-on-write instance that stores only its own changes, so it does not have to copy
+ * the counts of all guests.
  */
 export class GroupOccupancy {
   readonly #base: GroupOccupancy | undefined;
   readonly #counts = new Map<AffinityGroup, Map<string, number>>();
 
-  /** With `base`, creates a fork: changes to it do not affect `base`. */
+  /**
+   * Creates empty counts or, with `base`, a copy-on-write view of those counts. Changes to
+   * the view do not affect `base`.
+   */
   constructor(base?: GroupOccupancy) {
     this.#base = base;
   }
@@ -19,17 +23,26 @@ export class GroupOccupancy {
     return this.#counts.get(group) ?? this.#base?.getCounts(group) ?? new Map();
   }
 
-  /** Counts a guest on the nodes that its HA state implies. */
+  /**
+   * Increments the count of a guest's affinity group on each node that the guest occupies:
+   * none while it is stopped, and both source and target while it migrates.
+   */
   add(group: AffinityGroup, guest: Guest): void {
     for (const node of listOccupiedNodes(guest)) this.#change(group, node, 1);
   }
 
-  /** Undoes `add()`. */
+  /**
+   * Decrements the count of a guest's affinity group on each node that the guest occupies,
+   * which undoes `add()`.
+   */
   remove(group: AffinityGroup, guest: Guest): void {
     for (const node of listOccupiedNodes(guest)) this.#change(group, node, -1);
   }
 
-  /** Counts a recovered member of a group on its new node. */
+  /**
+   * Increments an affinity group's count on `node`, after the simulation has recovered one of
+   * the group's guests there.
+   */
   addRecovered(group: AffinityGroup, node: string): void {
     this.#change(group, node, 1);
   }

@@ -7,9 +7,12 @@ import type { ReplicationLookup } from './parse/replication.ts';
 import type { Storage } from './parse/storage.ts';
 import type { PlacementRestriction } from './state.ts';
 
-/** A guest, its current node, and the cluster configuration that its options refer to. */
+/**
+ * The inputs for deciding where a guest can start: its ID and current node, and the cluster's
+ * storages, resource mappings and replication jobs.
+ */
 export interface PlacementContext {
-  /** `vm` or `ct`. */
+  /** The type of the guest: `vm` for a virtual machine, or `ct` for a container. */
   readonly type: string;
   readonly vmid: string;
   readonly node: string;
@@ -87,7 +90,11 @@ const MAPPING_KINDS: Readonly<Record<string, MappingKind>> = {
   usb: 'usb',
 };
 
-/** If the target node lacks a mapped device, the HA manager tries another node. */
+/**
+ * Returns the restriction that limits a guest to the nodes on which its mapped device or
+ * directory is defined. If the target node lacks the mapping, the HA manager tries another
+ * node.
+ */
 function checkMapping(
   { name, kind }: GuestDependency,
   mapping: string,
@@ -146,7 +153,10 @@ function checkVolume(
   return restrictions;
 }
 
-/** Returns undefined if the guest has no replication job. */
+/**
+ * Returns the restrictions that limit a guest with a replicated local disk to the nodes that
+ * have a current replica. Undefined if the guest has no replication job.
+ */
 function checkReplicas(
   { name }: GuestDependency,
   { vmid, node, getReplication }: PlacementContext,

@@ -17,7 +17,10 @@ import { classifyGuest, type GuestStatus } from './guest-status.ts';
 import { countByNode, isHaInUse, isOutOfService, shouldRun } from './queries.ts';
 import type { Diagnosis, Guest, ProxmoxNode, ProxmoxState } from './state.ts';
 
-/** The alert delay for a maintenance or shutdown that cannot finish without the operator. */
+/**
+ * The alert delay for a node's maintenance or shutdown while it waits for a guest that cannot
+ * move, and so cannot finish without the operator.
+ */
 const BLOCKED_EVACUATION_SECONDS = 15 * MINUTE_SECONDS;
 
 /** Runs the checks of the HA manager, its nodes and its guests on a current snapshot. */
@@ -40,7 +43,11 @@ export function* findHaProblems(
   yield* findGuestProblems(prediction);
 }
 
-/** The failure of the node that hosts the quorum server also removes the qdevice's vote. */
+/**
+ * Reports a problem if the quorum server runs in a guest, and the failure of that guest's
+ * node would lose quorum. Such a failure removes the qdevice's vote as well as the node's
+ * own.
+ */
 function* checkQdeviceServer(
   { qdeviceServer }: ProxmoxState,
   { keepsQuorumWithout }: FailoverContext,
@@ -99,7 +106,11 @@ function* checkQuorumMargin(
   );
 }
 
-/** Proxmox VE does not notice a dead LRM on an idle node until a guest should start there. */
+/**
+ * Reports each online node whose local resource manager (LRM) has stopped updating its
+ * status. Proxmox VE does not notice a dead LRM on an idle node until a guest should start
+ * there.
+ */
 function* checkLrms({ nodes }: ProxmoxState): Iterable<Problem> {
   for (const { name, online, isLrmActive } of nodes) {
     if (!online || isLrmActive) continue;
@@ -169,7 +180,10 @@ function* findUnmanagedGuests(state: ProxmoxState): Iterable<Problem> {
   }
 }
 
-/** Reports a node that the operator is working on, and that may reboot next. */
+/**
+ * Returns the problem for a node that is in maintenance, shutting down or restarting, and so
+ * may reboot next. It names any running guests that cannot move off the node.
+ */
 function reportOutOfService(
   { name, state }: ProxmoxNode,
   { input, blockers }: FailoverPrediction,

@@ -1,6 +1,9 @@
 import type { Guest, ProxmoxNode, ProxmoxState } from './state.ts';
 
-/** Whether HA has any guests. Many clusters without them disable the HA services. */
+/**
+ * Whether any guest is managed by Proxmox VE HA, or is queued to be. Many clusters without
+ * such guests disable the HA services.
+ */
 export const isHaInUse = ({ guests, queuedGuests = [] }: ProxmoxState): boolean =>
   guests.length > 0 || queuedGuests.length > 0;
 

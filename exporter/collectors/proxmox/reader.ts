@@ -14,10 +14,16 @@ import { splitHelperOutput } from './parse/helper-output.ts';
 import { parseManagerStatus } from './parse/manager-status.ts';
 import type { Guest, ProxmoxCluster, ProxmoxState } from './state.ts';
 
-/** The helper writes every ten seconds. An older file means that it hangs or has stopped. */
+/**
+ * The age at which the file of proxmox-status is stale. That program writes every ten
+ * seconds, so an older file means that it hangs or has stopped.
+ */
 const MAX_FILE_AGE_MS = 30_000;
 
-/** The helper writes the status first, and the configuration from this header on. */
+/**
+ * The header line at which the configuration begins in the output of proxmox-status.
+ * Everything before it is status.
+ */
 const CONFIG_HEADER = '==> ha/resources.cfg\n';
 
 /**
@@ -31,7 +37,10 @@ export class ProxmoxReader implements CollectorReader<ProxmoxCluster> {
   #text = '';
   #lastState: ProxmoxState | undefined;
   #parseGuests = createGuestParser();
-  /** The configuration changes far less often than the status. */
+  /**
+   * Parses the configuration part of the status file, and reuses the result while that text
+   * is unchanged. The configuration changes far less often than the status.
+   */
   readonly #parseConfig = memoizeLast((text: string) =>
     parseHaConfig(splitHelperOutput(text)),
   );
@@ -64,8 +73,9 @@ export class ProxmoxReader implements CollectorReader<ProxmoxCluster> {
   }
 
   /**
-   * The last state that could be read, without the guests and events, which may be out of
-   * date. A node that loses quorum keeps its watchdog, so that part remains valid.
+   * The last Proxmox VE state that could be read, without its guests and events, which may be
+   * out of date. It still shows whether the watchdog is armed, because that does not change
+   * when a node loses quorum.
    */
   get last(): ProxmoxState | undefined {
     return this.#lastState && { ...this.#lastState, guests: [], events: [] };
@@ -101,7 +111,11 @@ export class ProxmoxReader implements CollectorReader<ProxmoxCluster> {
     return reading === 'absent' ? classifyUnreported(PROXMOX_DAEMON, cluster) : reading;
   }
 
-  /** The member IDs are joined into a string, so that the cache compares them by value. */
+  /**
+   * Parses the text of the status file, and reuses the result while the text and the Corosync
+   * members are unchanged. The member IDs are passed as one comma-separated string, so that
+   * the cache compares them by value.
+   */
   readonly #parse = memoizeLast(
     (text: string, memberIds: string): ProxmoxState | 'silent' => {
       const configStart = text.indexOf(CONFIG_HEADER);

@@ -80,12 +80,15 @@ export function simulateRecovery(
   return outcome;
 }
 
-/** The lookup tables that the simulations of all nodes share. */
+/**
+ * Lookup tables of the guests by node and by affinity rule. They are built once, and shared
+ * by the failure simulations of all nodes.
+ */
 interface GuestIndex extends AffinityIndex {
   readonly guestsByNode: ReadonlyMap<string, readonly Guest[]>;
   /** The guests with resource affinity. Only their location can affect other guests. */
   readonly groupedGuests: readonly Guest[];
-  /** Where those guests are before the failure. */
+  /** The number of guests of each affinity group on each node, before the simulated failure. */
   readonly occupancy: GroupOccupancy;
 }
 
@@ -138,7 +141,11 @@ function findClusterBlocker(
   };
 }
 
-/** Assigns a guest to a new node. Returns the reason if it would not run there. */
+/**
+ * Simulates the HA manager's choice of a recovery node for a guest, and records the move in
+ * `occupancy` if the guest has resource affinity. Returns the reason why the guest would not
+ * run there, or undefined if it would.
+ */
 function placeGuest(
   guest: Guest,
   candidates: readonly ProxmoxNode[],
@@ -174,7 +181,10 @@ function placeGuest(
   return findStartFailure(guest, targets);
 }
 
-/** Selects the candidates with the rule's highest priority. Unlisted nodes come last. */
+/**
+ * Selects the candidate nodes that have the highest priority in a node affinity rule. Nodes
+ * that the rule does not list come last, or are excluded if the rule is strict.
+ */
 function selectPreferredNodes(
   { nodes, strict }: AffinityRule,
   candidates: readonly ProxmoxNode[],
@@ -184,8 +194,9 @@ function selectPreferredNodes(
 }
 
 /**
- * Finds a reason why the guest might not start on one of the equally good targets. The HA
- * manager's choice among them depends on all guests and their load, so each one counts.
+ * Finds a reason why a guest might fail to start on one of `targets`, the recovery nodes that
+ * the HA manager ranks equally. All of them are checked, because its choice among them
+ * depends on all guests and their load.
  */
 function findStartFailure(
   guest: Guest,
@@ -218,7 +229,11 @@ function selectHighest<T>(
   return items.filter((item) => rank(item) === highest);
 }
 
-/** A strict rule that allows only the guest's current node pins it there on purpose. */
+/**
+ * Explains that a strict node affinity rule leaves a guest no recovery node. If the rule
+ * allows only the guest's current node, the result has the kind `pinned`, because the
+ * operator intends that.
+ */
 function diagnoseStrictRule(rule: AffinityRule, guest: Guest): RecoveryBlocker {
   const allowed = Object.keys(rule.nodes);
   const where = allowed.length > 0 ? `only on ${formatList(allowed)}` : 'on no node';

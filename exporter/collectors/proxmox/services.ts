@@ -7,7 +7,10 @@ import { classifyGuest, type GuestStatus } from './guest-status.ts';
 import { isServing, shouldRun } from './queries.ts';
 import type { Guest, ProxmoxState } from './state.ts';
 
-/** Describes the HA guests and nodes in the form that is shared with Pacemaker. */
+/**
+ * Converts the HA guests and nodes to a `ResourceManager`, the summary format that is common
+ * to Proxmox VE and Pacemaker.
+ */
 export function describeHaManager(
   state: ProxmoxState,
   context: FailoverContext,

@@ -22,7 +22,10 @@ export interface ProxmoxState {
   readonly isManagerActive: boolean;
   /** The operator has suspended HA with `disarm-ha`. */
   readonly disarmed: boolean;
-  /** Disarming has finished, so the HA manager has also released its watchdog. */
+  /**
+   * True once `disarm-ha` has finished, so that the HA manager has also released its
+   * watchdog.
+   */
   readonly isManagerWatchdogReleased?: boolean;
   readonly nodes: readonly ProxmoxNode[];
   /** The guests that the HA manager manages. */
@@ -38,7 +41,10 @@ export interface ProxmoxState {
     | undefined;
   /** The name of the local node in Proxmox VE. */
   readonly hostname?: string | undefined;
-  /** The changes since the previous snapshot. The HA manager keeps no history. */
+  /**
+   * The guest starts and failures since the previous snapshot. They are derived by
+   * comparison, because the HA manager keeps no history.
+   */
   readonly events: readonly ServiceEvent[];
 }
 
@@ -95,11 +101,17 @@ export interface Guest {
   readonly drbdResources?: readonly string[];
 }
 
-/** The evidence for a fault, and the suggested next step. */
+/**
+ * The cause of a guest's or node's fault in words, with a suggested shell command for the
+ * operator.
+ */
 export interface Diagnosis {
-  /** A clause without a final period. */
+  /** The cause of the fault, as a clause without a final period. */
   readonly cause: string;
-  /** A shell command, and perhaps a comment. */
+  /**
+   * The shell command that the operator should run next, optionally with a trailing shell
+   * comment.
+   */
   readonly command: string;
 }
 
@@ -119,11 +131,20 @@ export interface RecoveryBlocker extends Diagnosis {
 export interface PlacementRestriction extends Diagnosis {
   /** The nodes that satisfy the dependency. Empty if no other node does. */
   readonly allowedNodes: readonly string[];
-  /** The only nodes that do not satisfy it. If present, it replaces `allowedNodes`. */
+  /**
+   * The nodes on which the guest cannot start because of this dependency. If present, all
+   * other nodes are allowed, and `allowedNodes` is ignored.
+   */
   readonly excludedNodes?: readonly string[];
-  /** The guest cannot start on its current node either. */
+  /**
+   * True if the restriction keeps the guest from starting on any node, including its current
+   * one.
+   */
   readonly affectsAllNodes?: boolean;
-  /** `allowedNodes` hold replicas. Only the guest's node knows whether they are current. */
+  /**
+   * True if the restriction comes from a replicated disk, so that `allowedNodes` are the
+   * nodes with a replica. Only the guest's own node knows whether those replicas are current.
+   */
   readonly usesReplication?: boolean;
   /** After the failed start, the HA manager can relocate the guest to yet another node. */
   readonly allowsRelocation?: boolean;
@@ -141,6 +162,6 @@ export interface AffinityRule {
   readonly kind: 'node-affinity' | 'positive' | 'negative';
   /** The nodes of a node affinity rule, with their priorities. The highest is preferred. */
   readonly nodes: Readonly<Record<string, number>>;
-  /** The guests may never run on other nodes. */
+  /** True if the guests may run only on the nodes that this node affinity rule lists. */
   readonly strict: boolean;
 }

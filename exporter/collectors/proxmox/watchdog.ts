@@ -2,8 +2,9 @@ import { pluralize } from '../../util/text.ts';
 import type { ProxmoxNode, ProxmoxState } from './state.ts';
 
 /**
- * Says whether the watchdog resets the local node when it loses quorum, as a sentence
- * without a final period. Such a node cannot know whether its guests already run elsewhere.
+ * Returns a sentence, without a final period, that tells the operator whether the watchdog
+ * resets the local node when it loses quorum. A node without quorum cannot know whether its
+ * guests already run elsewhere.
  */
 export function describeWatchdog(
   state: ProxmoxState | undefined,
@@ -27,7 +28,11 @@ export function describeWatchdog(
   return `This node will not reset itself, because ${explainIdleWatchdog(state, localNode)}`;
 }
 
-/** Guests can keep running on a node whose LRM has released the watchdog. */
+/**
+ * Returns a clause that says why a node's watchdog is not armed: HA is disarmed, the node
+ * runs no HA guests, or its LRM is stopped. Guests can keep running on a node whose LRM has
+ * released the watchdog.
+ */
 function explainIdleWatchdog({ disarmed }: ProxmoxState, node: ProxmoxNode): string {
   if (disarmed) return 'HA is disarmed';
   return node.isLrmActive ? 'it runs no HA guests' : 'pve-ha-lrm is stopped';

@@ -2,7 +2,10 @@ import { isIP } from 'node:net';
 import type { ClusterState } from '../../health/state.ts';
 import type { ResourceManager } from '../../model/service.ts';
 
-/** A longer list of service names is replaced by their number. */
+/**
+ * The most characters of service names that the topology diagram shows below a node. A longer
+ * list is replaced by the number of services.
+ */
 const MAX_NOTE_LENGTH = 20;
 
 /** A node as the topology on the status page shows it. */

@@ -73,8 +73,9 @@ ${renderHistory(state, reported)}
 }
 
 /**
- * A partition without quorum does not know what runs elsewhere. Nor does an active resource
- * necessarily work there: DLM, for example, blocks GFS2 until quorum returns.
+ * Replaces a service's status with what a partition without quorum can know about it. Such a
+ * partition does not know what runs elsewhere. Nor does an active resource necessarily work
+ * there: DLM, for example, blocks GFS2 until quorum returns.
  */
 function limitToPartition(service: Service): Service {
   if (service.status.level === 'off') return service;

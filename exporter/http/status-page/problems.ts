@@ -3,7 +3,10 @@ import type { ProblemMessage } from '../../health/messages.ts';
 import { type Html, html } from './html.ts';
 import type { HealthSummary } from './summary.ts';
 
-/** Further problems are in a collapsed list, so that the topology remains in view. */
+/**
+ * The most problems that the status page lists below the worst one. Further ones are in a
+ * collapsed list, so that the topology remains in view.
+ */
 const MAX_EXPANDED_PROBLEMS = 6;
 
 const { homepage } = createRequire(import.meta.url)(

@@ -2,7 +2,10 @@ import type { Service, ServiceStatus } from '../../model/service.ts';
 import { formatList } from '../../util/text.ts';
 import { type Html, html } from './html.ts';
 
-/** With more services, those without a problem are in a collapsed list. */
+/**
+ * The most services that the status page lists in full. With more, those without a problem
+ * are in a collapsed list.
+ */
 const MAX_EXPANDED_SERVICES = 10;
 
 /** Renders the list of services, with where each one runs and whether it can fail over. */

@@ -14,7 +14,7 @@ export interface HealthSummary {
   readonly title: string;
   /** A few sentences on quorum and failover readiness. */
   readonly text: string;
-  /** The problem in the title. */
+  /** The most severe problem, which the title names. Omitted if no problem needs action. */
   readonly worst?: ProblemMessage;
   /** The remaining problems, the most severe first. */
   readonly otherProblems: readonly ProblemMessage[];

@@ -4,7 +4,10 @@ import type { PageNode } from './nodes.ts';
 
 const WIDTH = 720;
 const RADIUS = 21;
-/** With more nodes or longer names, the labels would overlap, so a list is shown instead. */
+/**
+ * The most nodes that the topology diagram draws. With more nodes or longer names, the labels
+ * would overlap, so a list is shown instead.
+ */
 const MAX_DRAWN_NODES = 8;
 const MAX_LABEL_LENGTH = 18;
 

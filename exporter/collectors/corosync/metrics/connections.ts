@@ -6,7 +6,10 @@ import {
 import type { MetricDefinition, Sample } from '../../../model/metric.ts';
 import type { CorosyncState } from '../state.ts';
 
-/** The errors that quorum_dispatch(3) and cpg_dispatch(3) document. They start at 0. */
+/**
+ * The error codes that quorum_dispatch(3) and cpg_dispatch(3) document. Their counters are
+ * exported with the value 0 before the first error.
+ */
 const DISPATCH_ERROR_CODES = [
   'CS_ERR_TRY_AGAIN',
   'CS_ERR_INVALID_PARAM',

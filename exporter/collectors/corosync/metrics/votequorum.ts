@@ -78,7 +78,10 @@ export const votequorumMetrics: readonly MetricDefinition<CorosyncState>[] = [
   },
 ];
 
-/** Returns undefined unless a quorum device is configured. */
+/**
+ * Returns whether votequorum reports a quorum device flag as set. Undefined unless a quorum
+ * device is configured.
+ */
 function readQdeviceFlag(state: CorosyncState, flag: number): boolean | undefined {
   if (!state.votes || !getConfirmedConfig(state)?.qdevice) return undefined;
   return hasFlag(state.votes, flag);

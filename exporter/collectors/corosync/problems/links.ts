@@ -33,7 +33,10 @@ export function* findDownLinks(state: CorosyncState): Iterable<Problem> {
   }
 }
 
-/** A member that no link reaches is reported by `CorosyncNodeUnresponsive` instead. */
+/**
+ * Whether either node of a pair reports all links to the other as down.
+ * `CorosyncNodeUnresponsive` reports that case instead of the link check.
+ */
 const isDisconnected = (
   state: CorosyncState,
   { from, to, linkCount }: NodePairLinks,
@@ -103,8 +106,9 @@ function* reportDownLink(
 }
 
 /**
- * Lists who reports a link as down. The result is sorted by node ID, so that all exporters
- * choose the same observer, whatever the order of their corosync.conf.
+ * Lists each node that reports a link number as down, with the node that it cannot reach. The
+ * result is sorted by node ID, so that all exporters choose the same reporting node, whatever
+ * the order of their corosync.conf.
  */
 const listObservations = (
   state: CorosyncState,

@@ -16,7 +16,10 @@ import { explainMissingQdeviceVote } from './votes.ts';
 
 /** The most specific evidence for why quorum is missing, and the step that follows from it. */
 interface Diagnosis {
-  /** A sentence without a final period. Omitted if the missing votes say it all. */
+  /**
+   * A sentence, without a final period, on why quorum is missing. Omitted if the list of
+   * missing votes is explanation enough.
+   */
   readonly evidence?: string;
   readonly command: string;
 }
@@ -95,7 +98,10 @@ function describeMissingVoters(
     : missing;
 }
 
-/** Tries the explanations in order, the one with the most specific evidence first. */
+/**
+ * Returns the likely reason why the local partition has no quorum, and a command to run next.
+ * It tries the explanations in order, the one with the most specific evidence first.
+ */
 function diagnose(state: CorosyncState, missing: MissingNodes): Diagnosis {
   return (
     diagnoseConfigChange(state, missing) ??
@@ -106,7 +112,11 @@ function diagnose(state: CorosyncState, missing: MissingNodes): Diagnosis {
   );
 }
 
-/** A changed file does not prove that the other nodes use it, so the step is to compare. */
+/**
+ * Explains a loss of quorum by a local change to the connection settings in corosync.conf, if
+ * there is one. A changed file does not prove that the other nodes use it, so the suggested
+ * command compares the files.
+ */
 function diagnoseConfigChange(
   state: CorosyncState,
   { all }: MissingNodes,
@@ -132,7 +142,11 @@ function diagnoseConfigChange(
   };
 }
 
-/** knet connects a link only if Corosync runs at the other end, with the same key. */
+/**
+ * Explains a loss of quorum by nodes that have a connected link, but are not members, if
+ * there are any. knet connects a link only if Corosync runs at the other end, with the same
+ * key.
+ */
 function diagnoseConnectedNonMember(
   state: CorosyncState,
   { unexplained }: MissingNodes,
@@ -145,7 +159,10 @@ function diagnoseConnectedNonMember(
   };
 }
 
-/** Applies if starting the nodes that were shut down is enough to regain quorum. */
+/**
+ * Suggests starting a node that was shut down cleanly, if starting such nodes is enough to
+ * regain quorum. Returns undefined otherwise.
+ */
 function diagnoseShutdown(
   state: CorosyncState,
   { shutDown, unexplained }: MissingNodes,
@@ -161,7 +178,10 @@ function diagnoseShutdown(
   };
 }
 
-/** Applies if only the quorum device is missing, or if its vote may restore quorum. */
+/**
+ * Explains a loss of quorum by the quorum device, if only its vote is missing or that vote
+ * may restore quorum. Returns undefined otherwise.
+ */
 function diagnoseQdevice(
   state: CorosyncState,
   { all }: MissingNodes,

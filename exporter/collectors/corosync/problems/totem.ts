@@ -7,11 +7,20 @@ import { getLocalNodeName } from '../config.ts';
 import type { CorosyncState } from '../state.ts';
 import { RECENT_WINDOW_MS } from '../totem.ts';
 
-/** A healthy network also needs some retransmits. */
+/**
+ * The most retransmits in three minutes that are not reported as packet loss. A healthy
+ * network also needs some.
+ */
 const MAX_RETRANSMITS = 100;
-/** A node that restarts loses its links only once or twice. */
+/**
+ * The most link failures in three minutes that are not reported as packet loss. A node that
+ * restarts loses its links only once or twice.
+ */
 const MAX_LINK_FAILURES = 3;
-/** Events that also cost tokens and messages on a healthy network. */
+/**
+ * The kinds of events after which lost tokens and retransmits are not reported as packet
+ * loss, because these events cause them on a healthy network too.
+ */
 const MEMBERSHIP_EVENT_KINDS: ReadonlySet<ClusterEvent['kind']> = new Set([
   'membership',
   'loss',
@@ -86,7 +95,10 @@ function* listTotemSymptoms({
     yield 'Corosync could not send (firewall_enabled_or_nic_failure)';
 }
 
-/** The links to a node that was shut down do not count, and neither do those of peers. */
+/**
+ * Counts the events in which a link of the local node went down. Links to a node that was
+ * shut down are excluded, as are failures that other nodes reported.
+ */
 function countLocalLinkFailures(
   events: readonly ClusterEvent[],
   localId: number | undefined,

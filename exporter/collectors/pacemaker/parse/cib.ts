@@ -37,7 +37,10 @@ export class Cib {
   /** Primitives, groups, clones, bundles and templates by ID. */
   readonly #resources = new Map<string, XmlElement>();
   readonly #parents = new Map<string, string | undefined>();
-  /** The direct members of each group, clone, bundle and tag, and each template's users. */
+  /**
+   * Maps the ID of each group, clone, bundle and tag to the IDs of its direct members, and
+   * that of each template to the resources that use it.
+   */
   readonly #members = new Map<string, string[]>();
 
   constructor(xml: string) {
@@ -68,7 +71,10 @@ export class Cib {
     return this.getAttributes(id, 'instance_attributes');
   }
 
-  /** Returns one kind of attributes of a resource, including those of its template. */
+  /**
+   * Returns the instance, meta or utilization attributes of a resource, as selected by `tag`,
+   * including those of its template.
+   */
   getAttributes(id: string, tag: AttributeSetTag): NameValuePairs {
     const element = this.#resources.get(id);
     const template = this.#resources.get(`${element?.attributes.template}`);

@@ -9,7 +9,10 @@ import {
   type XmlElement,
 } from './xml.ts';
 
-/** The ID of a resource, group, clone, bundle or tag, and one relation that it has. */
+/**
+ * An edge in the graph of constraints: the ID of a resource, group, clone, bundle or tag, and
+ * the resource or ticket that it depends on or must avoid.
+ */
 type Edge = readonly [id: string, relation: Relation];
 
 /** A `resource_set`, or one side of a constraint between two resources. */
@@ -17,7 +20,7 @@ interface ResourceSet {
   readonly members: readonly string[];
   /** The constraint refers to the promoted role of the members. */
   readonly promoted: boolean;
-  /** Each member depends on the previous one. */
+  /** True if each member of the resource set depends on the previous member (`sequential`). */
   readonly sequential?: boolean;
   /** One running member is enough for the next set (`require-all=false`). */
   readonly requiresAny?: boolean;
@@ -40,7 +43,11 @@ export function addRelations(resources: readonly Resource[], cib: Cib): Resource
   }));
 }
 
-/** Expands both ends of each edge to primitives, and returns a lookup by primitive ID. */
+/**
+ * Returns a function that lists the dependencies or anti-colocations of a primitive resource,
+ * given its ID. Groups, clones, bundles and tags at either end of an edge are expanded to
+ * their primitives.
+ */
 function indexByPrimitive(
   cib: Cib,
   edges: readonly Edge[],
@@ -57,13 +64,19 @@ function indexByPrimitive(
   return (id) => index.get(id)?.flatMap(({ relations }) => relations) ?? [];
 }
 
-/** Makes each member depend on the previous one. */
+/**
+ * Returns the dependency edges that make each resource in `members` depend on the one before
+ * it, as in a Pacemaker group.
+ */
 const chainMembers = (members: readonly string[], relation: Relation = {}): Edge[] =>
   members
     .slice(1)
     .map((member, index) => [member, { resource: `${members[index]}`, ...relation }]);
 
-/** A constraint that only expresses a preference creates no dependency. */
+/**
+ * Returns the dependencies that one ticket, colocation or order constraint in the CIB
+ * creates. A constraint that only expresses a preference creates none.
+ */
 function readDependencies(constraint: XmlElement): Edge[] {
   const { tagName, attributes } = constraint;
   const sets = listChildren(constraint, 'resource_set').map(readResourceSet);
@@ -101,7 +114,11 @@ function readDependencies(constraint: XmlElement): Edge[] {
   );
 }
 
-/** A colocation with the score -INFINITY applies in both directions. */
+/**
+ * Returns the edges for a colocation constraint with the score -INFINITY, which keeps two
+ * resources on different nodes. There is one edge for each direction, because the constraint
+ * applies to both resources.
+ */
 function readAntiColocations({ tagName, attributes }: XmlElement): Edge[] {
   const { rsc: id, score } = attributes;
   const isAntiColocation =
@@ -128,7 +145,11 @@ const readResourceSet = (set: XmlElement): ResourceSet => ({
   requiresAny: set.attributes['require-all'] === 'false',
 });
 
-/** Makes the members of each set depend on those of the previous set. */
+/**
+ * Returns the dependency edges for the resource sets of one constraint: the members of each
+ * set depend on those of the previous set, unless that set has `require-all=false`. In a
+ * sequential set, each member also depends on the one before it.
+ */
 const chainSets = (sets: readonly ResourceSet[], base: Relation): Edge[] =>
   sets.flatMap(({ members, promoted: forPromotion, sequential }, index) => {
     const previous = sets[index - 1];

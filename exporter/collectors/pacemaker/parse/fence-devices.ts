@@ -3,7 +3,10 @@ import type { Resource } from '../state.ts';
 import type { Cib, NameValuePairs } from './cib.ts';
 import { isNonZeroDuration } from './values.ts';
 
-/** `delay` is a parameter of the fence agent, and the others are Pacemaker's own. */
+/**
+ * The parameters of a fence device that delay fencing. `delay` belongs to the fence agent,
+ * and the others are Pacemaker's own.
+ */
 const DELAY_PARAMETERS = ['pcmk_delay_base', 'pcmk_delay_max', 'delay'];
 
 /** Agents that only assist other devices, and cannot fence a node by themselves. */
@@ -36,14 +39,20 @@ export function readFenceTargets(
   return named.length > 0 ? named : 'unknown';
 }
 
-/** A host map assigns the ports of a power switch, as in `node1:1,2;node2:3`. */
+/**
+ * Returns the node names, in lower case, in a fence device's `pcmk_host_list` and
+ * `pcmk_host_map`. A host map assigns the ports of a power switch, as in `node1:1,2;node2:3`.
+ */
 const parseHostNames = (hostList = '', hostMap = ''): string[] =>
   [
     ...(hostList.match(/[^\s,;]+/g) ?? []),
     ...(hostMap.match(/[^\s;:=]+(?=[:=])/g) ?? []),
   ].map((name) => name.toLowerCase());
 
-/** A device for a single node usually names it in a parameter such as `hostname`. */
+/**
+ * Lists the cluster nodes, in lower case, whose name is the value of one of a fence agent's
+ * parameters. A device for a single node usually names it in a parameter such as `hostname`.
+ */
 function listNodesInParameters(parameters: NameValuePairs, { nodes }: Cib): string[] {
   const nodeNames = new Set(Array.from(nodes.keys(), (name) => name.toLowerCase()));
   return [...parameters]
@@ -73,7 +82,11 @@ export function listFencingMethods(
     .filter((ids) => ids.length > 0);
 }
 
-/** If the topology has levels for a node, Pacemaker uses no other devices for it. */
+/**
+ * Lists the alternative sets of device IDs that can fence a node under the fencing topology.
+ * If the topology has levels for the node, Pacemaker uses no other devices for it. If no
+ * level can apply, each device in `capableIds` is an alternative by itself.
+ */
 function applyTopology(
   lowerCaseName: string,
   levels: Cib['fencingLevels'],

@@ -5,8 +5,9 @@ import { isCibTrue } from './values.ts';
 import { findChild, getElementId, listChildren, type XmlElement } from './xml.ts';
 
 /**
- * Adds the fields that no check uses, but that /api/v1/state has had since release 0.5.0.
- * `root` is the root element of crm_mon's output.
+ * Adds the fields that exist only for /api/v1/state, which has had them since release 0.5.0,
+ * such as utilization and failed unfencing. No health check uses them. `root` is the root
+ * element of crm_mon's output.
  */
 export function addStateV1Details(
   state: PacemakerState,
@@ -49,7 +50,10 @@ export function addStateV1Details(
   };
 }
 
-/** Undefined if the placement strategy ignores utilization. */
+/**
+ * Converts the utilization attributes of a node or resource to numbers. Returns undefined if
+ * the cluster's `placement-strategy` ignores utilization.
+ */
 function toUtilization(
   values: NameValuePairs,
   { options }: Cib,
@@ -58,7 +62,10 @@ function toUtilization(
   return Object.fromEntries([...values].map(([name, value]) => [name, Number(value)]));
 }
 
-/** Returns `RESOURCE NODE` for each instance whose promotion score is not negative. */
+/**
+ * Returns the clone instances that may be promoted because their promotion score is not
+ * negative. Each one is a string of the resource ID and the node name, separated by a space.
+ */
 const readPromotableInstances = (
   section: XmlElement | undefined,
   hosts: ContainerHosts,

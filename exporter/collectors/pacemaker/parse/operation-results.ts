@@ -13,15 +13,25 @@ import { isNonZeroDuration } from './values.ts';
 const OCF_SUCCESS = 0;
 const OCF_ERR_UNIMPLEMENTED = 3;
 const OCF_RUNNING_PROMOTED = 8;
-/** This result and all higher ones mean that the resource is degraded, or not yet known. */
+/**
+ * The OCF exit code for a degraded resource. This code and all higher ones mean that the
+ * resource is degraded, or that the result is not yet known.
+ */
 const OCF_DEGRADED = 190;
-/** Wrong parameters, an unimplemented action, missing permissions or a missing program. */
+/**
+ * The OCF exit codes after which Pacemaker does not retry a resource on that node: wrong
+ * parameters, an unimplemented action, missing permissions or a missing program.
+ */
 const OCF_HARD_ERRORS = new Set([2, OCF_ERR_UNIMPLEMENTED, 4, 5]);
 
 /** Returns the operations of a resource on a node, the oldest first. */
 export type OperationLookup = (resource: string, node: string) => readonly Operation[];
 
-/** Indexes resource histories. Clone instances and bundle parts can each have their own. */
+/**
+ * Returns a function that looks up the recorded operations of a resource on a node. It joins
+ * several histories, because clone instances and the parts of a bundle can each have their
+ * own.
+ */
 export function indexOperations(
   histories: readonly ResourceHistory[],
 ): OperationLookup {
@@ -51,8 +61,8 @@ export function dropFailedDuplicates(
 }
 
 /**
- * Marks an instance as failed while one of its monitors fails. With `on-fail=ignore`,
- * crm_mon shows it as started.
+ * Marks each instance of a resource as failed if one of its monitors is failing, but
+ * `on-fail=ignore` applies. crm_mon shows such an instance as started.
  */
 export function markIgnoredFailures(
   resource: Resource,
@@ -111,7 +121,10 @@ export const lacksRecurringMonitor = (
     return operations.length > 0 && !operations.some(({ interval }) => interval);
   });
 
-/** Lists the fail counts, with the highest one if several instances on a node have one. */
+/**
+ * Lists Pacemaker's fail count for each resource and node that has failures. If several
+ * instances of a resource on one node have a count, the highest is used.
+ */
 export function listFailCounts(histories: readonly ResourceHistory[]): FailCount[] {
   const failCounts = new Map<string, FailCount>();
   for (const history of histories) {
@@ -124,7 +137,11 @@ export function listFailCounts(histories: readonly ResourceHistory[]): FailCount
   return [...failCounts.values()];
 }
 
-/** If a recurring monitor is unimplemented, Pacemaker only restarts the resource. */
+/**
+ * Whether an operation failed with an exit code after which Pacemaker does not retry the
+ * resource on that node. An unimplemented recurring monitor is an exception: Pacemaker only
+ * restarts the resource.
+ */
 const isHardError = ({ rc, interval }: Operation): boolean =>
   OCF_HARD_ERRORS.has(Number(rc)) &&
   !(Number(rc) === OCF_ERR_UNIMPLEMENTED && isNonZeroDuration(interval));

@@ -5,7 +5,8 @@ import { findChild, listChildren, type XmlAttribute, type XmlElement } from './x
 const MAX_REASON_LENGTH = 200;
 
 /**
- * Maps the names in crm_mon's history to resources and nodes, which differs inside bundles.
+ * Translates the resource IDs and node names in crm_mon's history to those that the exporter
+ * uses: a part of a bundle becomes the bundle, and a bundle container becomes its host node.
  * The result is undefined if the resource or node no longer exists.
  */
 export interface NameResolver {
@@ -22,7 +23,10 @@ export interface ResourceHistory {
   readonly node: string;
   readonly failCount: number;
   readonly migrationThreshold: number;
-  /** The oldest first. */
+  /**
+   * The operations that Pacemaker has recorded for the resource on the node, the oldest
+   * first.
+   */
   readonly operations: readonly Operation[];
 }
 
@@ -102,7 +106,11 @@ function readFailure({ attributes }: XmlElement, names: NameResolver): ServiceEv
   return [{ time, kind: 'failed', resource, node, reason: formatReason(attributes) }];
 }
 
-/** The result is a metric label and is stored in the history, so its format is fixed. */
+/**
+ * Formats the reason of a failed operation as `TASK: RESULT`, followed by the agent's exit
+ * reason if there is one. The text is a metric label and is stored in the event history, so
+ * its format must not change.
+ */
 function formatReason({ task, status, exitstatus, exitreason }: Operation): string {
   // Pacemaker 3 calls a completed operation "Done".
   const result = status === 'complete' || status === 'Done' ? exitstatus : status;

@@ -85,7 +85,10 @@ function* walkResources(
   }
 }
 
-/** The tag of the enclosing element is `group`, `clone` or `bundle`. */
+/**
+ * Returns the settings that resources inherit from an enclosing `group`, `clone` or `bundle`
+ * element, combined with those that the element itself inherits (`outer`).
+ */
 const inheritFrom = (
   { tagName, attributes }: XmlElement,
   outer: Inherited,

@@ -11,8 +11,8 @@ import type { AssessedService } from '../services.ts';
 import type { PacemakerState } from '../state.ts';
 
 /**
- * Reports the fence devices that have failed or are disabled. A device is skipped if the
- * failover problem of a service already names it.
+ * Reports the fence devices that have failed or are disabled. A device is skipped if it is
+ * already reported as the reason why a service cannot fail over.
  */
 export function* findUnavailableFenceDevices(
   state: PacemakerState,

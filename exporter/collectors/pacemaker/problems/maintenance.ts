@@ -59,7 +59,10 @@ function reportInactiveNode(node: PacemakerNode): Problem {
   );
 }
 
-/** The connection to a remote node has the node's name, and shares its maintenance. */
+/**
+ * Whether a resource is active on a node in maintenance, or is the connection to a remote
+ * node in maintenance. Such a connection resource has the name of its node.
+ */
 const isOnNodeInMaintenance = (
   { id, active }: Resource,
   state: PacemakerState,

@@ -16,7 +16,11 @@ function advise(cause: Cause): Advice {
   return { cause: text, command };
 }
 
-/** Reports what keeps Pacemaker from recovering resources: no DC, unclean or removed nodes. */
+/**
+ * Reports the conditions that keep Pacemaker from recovering resources: no Designated
+ * Controller, unclean nodes, and nodes that Pacemaker still lists after their removal from
+ * corosync.conf.
+ */
 export function* findRecoveryProblems(
   state: PacemakerState,
   removedNodes: readonly string[],
@@ -119,7 +123,10 @@ export const findShutdownProblems = (state: PacemakerState): Problem[] =>
       ),
     );
 
-/** Pacemaker exits as soon as it has stopped all managed resources on the node. */
+/**
+ * Returns what Pacemaker's shutdown on a node is waiting for, and a suggested command.
+ * Pacemaker exits as soon as it has stopped all managed resources on the node.
+ */
 function adviseOnShutdown(node: string, state: PacemakerState): Advice {
   const remaining = listResourcesOnNode(state, node).filter(
     (each) => !isUnmanaged(each),

@@ -4,17 +4,29 @@ export interface GuestDependency {
   readonly name: string;
   /** The option without its number, such as `scsi`. */
   readonly kind: string;
-  /** A volume, a path or a keyword. The cloud-init option `cicustom` can have several. */
+  /**
+   * The volumes, paths or keywords that the option refers to. There is usually one, but the
+   * cloud-init option `cicustom` can have several.
+   */
   readonly values: readonly string[];
   /** The name of a resource mapping, which stands for a device or directory on each node. */
   readonly mapping?: string | undefined;
-  /** The operator has declared, with `shared=1`, that all nodes have it. */
+  /**
+   * True if the operator has declared, with `shared=1`, that this disk or mount point is
+   * available on all nodes.
+   */
   readonly shared: boolean;
-  /** The volume is not excluded from replication by `replicate=0`. */
+  /**
+   * True if storage replication may include the volume, which is the default. `replicate=0`
+   * makes it false.
+   */
   readonly replicated: boolean;
 }
 
-/** Parses a guest's configuration file. The properties of an option can be in any order. */
+/**
+ * Parses a guest's configuration file into one entry per option, with the volumes, paths or
+ * resource mapping that it refers to. The properties of an option can be in any order.
+ */
 export function parseGuestConfig(text = ''): readonly GuestDependency[] {
   const lines = text.matchAll(/^([\w.]+): *(.*)$/gm);
   return Array.from(lines, ([, name = '', rest = '']) =>

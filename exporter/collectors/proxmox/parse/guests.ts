@@ -11,7 +11,10 @@ export interface GuestStatusJson {
 }
 
 interface ServiceJson {
-  /** Missing if the guest's configuration was deleted before the HA manager saw it. */
+  /**
+   * The node to which the HA manager has assigned the guest. Missing if the guest's
+   * configuration was deleted before the HA manager saw it.
+   */
   readonly node?: string | null;
   readonly target?: string;
   readonly state: string;
@@ -24,7 +27,10 @@ interface ServiceJson {
 interface NodeReport {
   readonly id: string;
   readonly node: string;
-  /** Such as `running` or `io-error`. Undefined if the node has not reported recently. */
+  /**
+   * The guest's run state as its node reports it, such as `running` or `io-error`. Undefined
+   * if the node has not reported recently.
+   */
   readonly condition: string | undefined;
 }
 
@@ -41,8 +47,9 @@ export type GuestParser = (
 ) => GuestLists;
 
 /**
- * Creates a guest parser that compares each result with its previous one. For unchanged
- * input it returns the same object, which is the key of the failover prediction's cache.
+ * Creates a function that parses the HA guests, and remembers its previous result to track
+ * migrations and where each guest last ran. For unchanged input it returns the same object,
+ * which is the key of the failover prediction's cache.
  */
 export function createGuestParser(): GuestParser {
   let previous: readonly Guest[] = [];
@@ -102,7 +109,10 @@ const parseNodeReports = (text: string): readonly NodeReport[] =>
     condition: condition || undefined,
   }));
 
-/** A guest counts as running unless its node reports something else. */
+/**
+ * Whether a guest may be running, given the run state that its node reports. True for
+ * `running`, and if the node has reported nothing.
+ */
 const mayBeRunning = (condition = 'running'): boolean => condition === 'running';
 
 function isRunning(
@@ -121,8 +131,9 @@ function isRunning(
 }
 
 /**
- * Sets `lastRanOn`, and bridges the seconds after a live migration in which the HA manager
- * has not yet confirmed that the guest runs on its new node.
+ * Returns a guest with `lastRanOn` updated from its previous state. It also keeps the guest
+ * marked as running during the seconds after a live migration, in which the HA manager has
+ * not yet confirmed that it runs on the new node.
  */
 function applyPreviousState(guest: Guest, previous: Guest | undefined): Guest {
   const hasMigrated =

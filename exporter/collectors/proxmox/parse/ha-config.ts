@@ -23,7 +23,10 @@ export interface HaConfig extends Pick<ProxmoxState, 'qdeviceServer'> {
   getGuestSettings(id: string, node: string): GuestSettings;
 }
 
-/** Parses the configuration files in the helper's output. */
+/**
+ * Parses the HA resources, rules, storages and guest configurations from the excerpts of
+ * /etc/pve that proxmox-status publishes.
+ */
 export function parseHaConfig(files: HelperFiles): HaConfig {
   const sections = parseSections(files.get('ha/resources.cfg'));
   const resources = new Map(sections.map((each) => [getResourceId(each), each]));
@@ -71,7 +74,10 @@ export function parseHaConfig(files: HelperFiles): HaConfig {
   };
 }
 
-/** The default is `started`, and `enabled` is an alias for it. */
+/**
+ * Returns the state that ha/resources.cfg requests for an HA resource. The default is
+ * `started`, and `enabled` is an alias for it.
+ */
 function getRequestedState(resource: Section | undefined): string {
   const state = resource?.state ?? 'started';
   return state === 'enabled' ? 'started' : state;

@@ -15,7 +15,10 @@ export function splitHelperOutput(text: string): HelperFiles {
   );
 }
 
-/** Splits a table of the helper into rows, and each row into its space-separated fields. */
+/**
+ * Splits a text table written by proxmox-status into rows, and each row into its
+ * space-separated fields.
+ */
 export const parseTable = (text = ''): string[][] =>
   text
     .split('\n')

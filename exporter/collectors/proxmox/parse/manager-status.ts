@@ -87,7 +87,11 @@ export function parseManagerStatus(
   };
 }
 
-/** A maintenance request counts at once, although `node_status` follows seconds later. */
+/**
+ * Returns the HA state of a node, such as online, maintenance or shutdown, from the status of
+ * the HA manager and the node's LRM. A maintenance request takes effect here at once,
+ * although `node_status` follows seconds later.
+ */
 function getNodeState(
   node: string,
   manager: ManagerStatusJson,

@@ -15,7 +15,10 @@ export const parseMappings = (files: HelperFiles): ResourceMappings => ({
   directory: parseMappingFile(files.get('mapping/directory.cfg')),
 });
 
-/** A section starts with the bare name, and has a line `map node=NODE` for each node. */
+/**
+ * Parses one file in /etc/pve/mapping, and returns the nodes of each resource mapping by its
+ * name. A section starts with the bare name, and has a line `map node=NODE` for each node.
+ */
 const parseMappingFile = (text = ''): ReadonlyMap<string, readonly string[]> =>
   new Map(
     text

@@ -17,7 +17,10 @@ export interface GuestReplication {
 
 interface Replica {
   readonly node: string;
-  /** 0 while the job works, and NaN if it has never succeeded. */
+  /**
+   * The age of the replica in days. It is 0 while the replication job works, and NaN if the
+   * job has never succeeded.
+   */
   readonly ageDays: number;
 }
 

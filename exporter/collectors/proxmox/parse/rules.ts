@@ -5,7 +5,10 @@ import { isFlagSet, parseList, parseSections, type Section } from './section-con
 
 /** An HA rule or group as it is written in its configuration file. */
 export interface ConfiguredRule extends AffinityRule {
-  /** `nodes` lists the nodes to avoid: a node rule with `affinity negative` ("Avoid Nodes"). */
+  /**
+   * True for a node affinity rule with `affinity negative` ("Avoid Nodes"), in which `nodes`
+   * lists the nodes that the guests should avoid.
+   */
   readonly avoidsNodes?: boolean;
 }
 
@@ -52,7 +55,10 @@ export const invertNegativeNodeRules = (
     return { name, guests, kind, nodes: priorities, strict };
   });
 
-/** Both section types have the property `affinity`, so only the type tells them apart. */
+/**
+ * Converts a section of ha/rules.cfg to a node affinity or resource affinity rule. Both have
+ * the property `affinity`, so only the section type tells them apart.
+ */
 function parseRule(section: Section): ConfiguredRule {
   const { type, id, resources, nodes, strict } = section;
   const affinity = section.affinity === 'negative' ? 'negative' : 'positive';

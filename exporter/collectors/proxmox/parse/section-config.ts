@@ -20,7 +20,10 @@ export function parseSections(text = ''): Section[] {
 
 const FALSE_VALUES: ReadonlySet<string> = new Set(['0', 'no', 'off', 'false']);
 
-/** Whether a boolean property is true. A flag without a value is. */
+/**
+ * Whether a boolean property in a Proxmox VE configuration section is true. A property that
+ * is present without a value is true, and a missing one is false.
+ */
 export const isFlagSet = (value: string | undefined): boolean =>
   value !== undefined && !FALSE_VALUES.has(value.toLowerCase());
 

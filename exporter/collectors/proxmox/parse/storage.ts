@@ -16,7 +16,9 @@ export interface Storage {
   readonly unreachableFrom: readonly string[];
 }
 
-/** Proxmox VE ignores the `shared` flag of these storage types. */
+/**
+ * The storage types that are always local to a node. Proxmox VE ignores their `shared` flag.
+ */
 const ALWAYS_LOCAL_TYPES: ReadonlySet<string> = new Set(['lvmthin', 'zfspool']);
 const LOCAL_UNLESS_SHARED_TYPES: ReadonlySet<string> = new Set(['dir', 'lvm', 'btrfs']);
 const MOUNTED_TYPES: ReadonlySet<string> = new Set([
@@ -26,7 +28,10 @@ const MOUNTED_TYPES: ReadonlySet<string> = new Set([
   'glusterfs',
 ]);
 
-/** Proxmox VE has this storage even if storage.cfg does not define it. */
+/**
+ * The default directory storage `local`, which Proxmox VE has even if storage.cfg does not
+ * define it.
+ */
 const BUILT_IN_STORAGE: Section = { type: 'dir', id: 'local' };
 
 /** Parses storage.cfg and the nodes' storage reports. The result is keyed by storage ID. */
