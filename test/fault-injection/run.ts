@@ -131,9 +131,14 @@ async function testFault(
     resolvedAtMs = Date.now();
   }
   const unresolved = recorder.firing.filter((alert) => !outlastsRepair(alert));
+  // Only required alerts must last. After a split, the merged history can clear the nodes
+  // that one partition had reported as failed.
   const findResolvedEarly = (): readonly string[] =>
     [...recorder.firstFiredAtMs.keys()].filter(
-      (alert) => outlastsRepair(alert) && !recorder.isFiring(alert),
+      (alert) =>
+        outlastsRepair(alert) &&
+        !recorder.isFiring(alert) &&
+        fault.requiredAlerts.some((each) => matchesAlertName(alert, each)),
     );
   await pollUntil(() => findResolvedEarly().length === 0, 90_000, 250);
 
