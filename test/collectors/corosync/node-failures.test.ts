@@ -164,3 +164,13 @@ test('the log of the previous boot is suggested only if the node is known to hav
   expect(getCommand('earlier')).toBe('journalctl -u corosync --since=-1h');
   expect(getCommand(false)).toBe('ssh node2 journalctl -u corosync --since=-1h');
 });
+
+test('the cause of a missing node says whether it left unexpectedly', () => {
+  const node = { id: 2, name: 'node2', boot: 'earlier' };
+  const failure = { kind: 'loss', time: 0, node, died: false, resources: [] } as const;
+  const getCause = (events: readonly (typeof failure)[]) =>
+    findProblems(buildCluster({ absent: [2], events }), 'CorosyncNodeMissing')[0]
+      ?.cause;
+  expect(getCause([failure])).toContain('without a clean shutdown');
+  expect(getCause([])).toContain('does not show how it left');
+});

@@ -1,18 +1,33 @@
 import type { ClusterEvent } from '../../../model/event.ts';
 import { hasCleanShutdownMarker } from '../../../model/legacy-event.ts';
 
-/**
- * Whether the last event about a node's membership is a clean shutdown of its Corosync.
- * `events` is ordered newest first.
- */
-export function wasShutDownCleanly(
+/** Finds the last join or departure of a node. `events` is ordered newest first. */
+const findLastMembershipEvent = (
   nodeId: number,
   events: readonly ClusterEvent[],
-): boolean {
-  const last = events.find((event) =>
+): ClusterEvent | undefined =>
+  events.find((event) =>
     event.kind === 'membership'
       ? [...event.joined, ...event.left].some(({ id }) => id === nodeId)
       : event.kind === 'loss' && event.node.id === nodeId,
   );
+
+/** Whether the last event about a node's membership is a clean shutdown of its Corosync. */
+export function wasShutDownCleanly(
+  nodeId: number,
+  events: readonly ClusterEvent[],
+): boolean {
+  const last = findLastMembershipEvent(nodeId, events);
   return last?.kind === 'membership' && hasCleanShutdownMarker(last);
+}
+
+/** Says why a configured node is not a member, as far as the event history shows it. */
+export function explainAbsence(
+  nodeId: number,
+  events: readonly ClusterEvent[],
+): string {
+  if (wasShutDownCleanly(nodeId, events)) return 'Corosync was shut down cleanly there';
+  return findLastMembershipEvent(nodeId, events)?.kind === 'loss'
+    ? 'it left without a clean shutdown, as after a crash, fencing or a network failure'
+    : 'the history does not show how it left. Its Corosync may not have been started';
 }

@@ -8,7 +8,7 @@ import { getFailureDetectionSeconds, listConfiguredNodes } from '../config.ts';
 import { isNodeReachable } from '../links.ts';
 import { findAbsentNodes } from '../membership.ts';
 import type { CorosyncState } from '../state.ts';
-import { wasShutDownCleanly } from './departures.ts';
+import { explainAbsence } from './departures.ts';
 
 /** Long enough for two exporters to read their state, which takes each up to 16 s. */
 const PEER_HISTORY_WAIT_SECONDS = 40;
@@ -53,9 +53,7 @@ export function* findOfflineNodes(state: CorosyncState): Iterable<Problem> {
   }
   for (const node of findAbsentNodes(state)) {
     yield createProblem(checks.CorosyncNodeMissing, nodeLabels(node), {
-      cause: wasShutDownCleanly(node.id, state.events)
-        ? 'Corosync was shut down cleanly there'
-        : 'it is in corosync.conf, but is not a member of the cluster',
+      cause: explainAbsence(node.id, state.events),
       command: sh`ping ${node.name}`,
     });
   }
