@@ -38,6 +38,8 @@ export interface PeerReport extends HistorySync {
    * newest kernel lacks the module.
    */
   readonly pendingChanges?: readonly string[] | undefined;
+  /** The exporter replies to a dry run of `may-reboot`, as it does since version 0.7.0. */
+  readonly answersDryRun?: boolean | undefined;
 }
 
 /** Counts of the events in the exporters' own CPG group. */
@@ -52,6 +54,8 @@ export interface PeerGroupStats {
 export interface RebootLockState {
   /** The node that was granted the reboot lock and has not rebooted yet. */
   readonly rebootLockHolder?: Node | undefined;
+  /** When its lock expires, in milliseconds since the Unix epoch. */
+  readonly rebootLockExpiresAt?: number | undefined;
 }
 
 /** The part of a snapshot that comes from the exporters on the other nodes. */

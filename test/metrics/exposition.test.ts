@@ -10,6 +10,7 @@ import { createScraper } from '../support/expose-text.ts';
 import { buildCluster } from '../support/states.ts';
 
 const METRICS_WITHOUT_SAMPLES = [
+  'corosync_exporter_reboot_lock_expiry_timestamp_seconds',
   'corosync_qdevice_registered', // Five nodes need no quorum device.
   'corosync_qdevice_alive',
   'corosync_qdevice_cast_vote',

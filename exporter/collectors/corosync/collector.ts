@@ -9,6 +9,7 @@ import { cpgMetrics } from './metrics/cpg.ts';
 import { daemonMetrics } from './metrics/daemon.ts';
 import { membershipMetrics } from './metrics/membership.ts';
 import { networkMetrics } from './metrics/network.ts';
+import { rebootLockMetrics } from './metrics/reboot-lock.ts';
 import { discoverStatsMetrics } from './metrics/stats.ts';
 import { votequorumMetrics } from './metrics/votequorum.ts';
 import {
@@ -81,6 +82,7 @@ export const corosyncCollector: Collector = {
     ...networkMetrics,
     ...cpgMetrics,
     ...configMetrics,
+    ...rebootLockMetrics,
   ],
   discoverMetrics: discoverStatsMetrics,
   checks: listChecks(checks),

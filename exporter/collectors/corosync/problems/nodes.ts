@@ -121,10 +121,14 @@ export function* findDuplicateNodes(state: CorosyncState): Iterable<Problem> {
 
 /** Reports the node that holds the reboot lock, if there is one. */
 export function* findRebootLockHolder(state: CorosyncState): Iterable<Problem> {
-  const holder = state.rebootLockHolder;
+  const { rebootLockHolder: holder, rebootLockExpiresAt: expiresAt } = state;
   if (holder === undefined) return;
+  const expiry =
+    expiresAt === undefined
+      ? ''
+      : `. The lock expires at ${new Date(expiresAt).toISOString().slice(11, 19)} UTC`;
   yield createProblem(checks.CorosyncRebootLockHeld, nodeLabels(holder), {
-    cause: 'may-reboot has approved its reboot, and it has not rebooted yet',
+    cause: `may-reboot has approved its reboot, and it has not rebooted yet${expiry}`,
     command: commandOnNode(holder, state.localId, 'uptime'),
   });
 }
