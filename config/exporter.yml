@@ -7,6 +7,8 @@
 #  telemetry-path: /metrics
 # Example: a file with TLS settings and passwords. See "Security" in the documentation.
 #  config.file: /etc/corosync-exporter/web.yml
+# With false, /api/v1/may-reboot refuses every request, and only the command may-reboot can acquire the reboot lock.
+#  reboot-lock: true
 
 #dispatch:
 # Pause after each batch of Corosync events, to limit CPU usage.

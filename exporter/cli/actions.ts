@@ -1,4 +1,5 @@
 import { type Config, hasOverrideSubjects } from '../config/config.ts';
+import type { RebootAnswer } from '../model/reboot.ts';
 import { version } from '../util/version.ts';
 import { type CommandLine, formatUsage } from './arguments.ts';
 import type { CheckOutput } from './check.ts';
@@ -8,7 +9,7 @@ import {
   sendControlRequest,
 } from './control-socket.ts';
 import { createMonitor } from './create-monitor.ts';
-import { formatRebootDecision, requestRebootLock } from './may-reboot.ts';
+import { formatRebootAnswer, requestReboot, requestRelease } from './may-reboot.ts';
 import { getStateDirectory } from './state-directory.ts';
 import { printAndExit } from './terminal.ts';
 
@@ -39,11 +40,9 @@ export const actions: Readonly<Record<CommandLine['action'], Action>> = {
     const { output, status } = await obtainCheckOutput(config, commandLine);
     printAndExit(`${output}\n`, status);
   },
-  async 'may-reboot'(config, { demo, node }) {
-    const decision = demo
-      ? await (await createMonitor(config, demo)).acquireRebootLock(node)
-      : await requestRebootLock(getStateDirectory(), node);
-    printAndExit(formatRebootDecision(decision), decision.yes ? 0 : 1);
+  async 'may-reboot'(config, commandLine) {
+    const answer = await obtainRebootAnswer(config, commandLine);
+    printAndExit(formatRebootAnswer(answer), answer.yes ? 0 : 1);
   },
   async doctor(config) {
     const { runDoctor } = await import('./doctor.ts');
@@ -61,6 +60,19 @@ export const actions: Readonly<Record<CommandLine['action'], Action>> = {
   help: async () => console.log(formatUsage()),
   version: async () => console.log(`corosync-exporter ${version}`),
 };
+
+async function obtainRebootAnswer(
+  config: Config,
+  { demo, node, dryRun, release, force }: CommandLine,
+): Promise<RebootAnswer> {
+  if (demo) {
+    const { reboots } = await createMonitor(config, demo);
+    return release ? reboots.release(node, force) : reboots.decide({ node, dryRun });
+  }
+  return release
+    ? requestRelease(getStateDirectory(), node, force)
+    : requestReboot(getStateDirectory(), { node, dryRun });
+}
 
 /** Prefers the running exporter, which has the alert timers, the history and the peer reports. */
 async function obtainCheckOutput(

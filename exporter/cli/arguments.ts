@@ -14,6 +14,13 @@ const ACTION_FLAGS = {
   help: 'Print this help and exit',
 } as const;
 
+/** The flags of `may-reboot`, with their help texts. */
+const REBOOT_FLAGS = {
+  'dry-run': 'With may-reboot: run the checks, but do not acquire the lock',
+  release: 'With may-reboot: release the lock instead',
+  force: 'With --release: release the lock even if its holder is offline',
+} as const;
+
 /** The number of positional arguments that each command accepts. */
 const MAX_ARGUMENTS = { serve: 0, doctor: 0, check: 1, 'may-reboot': 1 } as const;
 
@@ -30,6 +37,12 @@ export interface CommandLine {
   readonly demo: boolean;
   /** `--now`: `check` includes pending alerts. */
   readonly now: boolean;
+  /** `--dry-run`: `may-reboot` does not acquire the lock. */
+  readonly dryRun: boolean;
+  /** `--release`: `may-reboot` releases the lock. */
+  readonly release: boolean;
+  /** `--force`: release the lock even if its holder is offline. */
+  readonly force: boolean;
   /** The path of exporter.yml, if there is one. */
   readonly configFile: string | undefined;
   readonly flags: SettingFlags;
@@ -47,11 +60,15 @@ export function parseCommandLine(args: readonly string[]): CommandLine {
   const actionFlag = (Object.keys(ACTION_FLAGS) as ActionFlag[]).find(
     (name) => values[name],
   );
+  if (actionFlag !== 'help') validateRebootFlags(command, values);
   return {
     action: actionFlag ?? command,
     node: operands[0],
     demo: values.demo === true,
     now: values.now === true,
+    dryRun: values['dry-run'] === true,
+    release: values.release === true,
+    force: values.force === true,
     configFile:
       (values['config.file'] as string | undefined) ??
       (pathMayExist(DEFAULT_CONFIG_FILE) ? DEFAULT_CONFIG_FILE : undefined),
@@ -63,12 +80,27 @@ export function parseCommandLine(args: readonly string[]): CommandLine {
 
 const isCommand = (name: string): name is Command => Object.hasOwn(MAX_ARGUMENTS, name);
 
+/** A flag that was ignored could approve a reboot, or release a lock, against the user's intent. */
+function validateRebootFlags(
+  command: Command,
+  values: Readonly<Record<string, unknown>>,
+): void {
+  const flag = Object.keys(REBOOT_FLAGS).find((name) => values[name]);
+  if (flag !== undefined && command !== 'may-reboot')
+    throw new ConfigError(`--${flag} needs the command may-reboot. ${SEE_HELP}`);
+  if (values.force && !values.release)
+    throw new ConfigError(`--force needs --release. ${SEE_HELP}`);
+  if (values.release && values['dry-run'])
+    throw new ConfigError(`--release cannot be combined with --dry-run. ${SEE_HELP}`);
+}
+
 function parseFlags(args: readonly string[]): ReturnType<typeof parseArgs> {
   const text = { type: 'string' } as const;
   const toggle = { type: 'boolean' } as const;
   const options: ParseArgsConfig['options'] = {
     ...Object.fromEntries(Object.keys(settings).map((name) => [name, text])),
     ...Object.fromEntries(Object.keys(ACTION_FLAGS).map((name) => [name, toggle])),
+    ...Object.fromEntries(Object.keys(REBOOT_FLAGS).map((name) => [name, toggle])),
     'web.listen-address': { ...text, multiple: true },
     'config.file': text,
     demo: toggle,
@@ -115,6 +147,8 @@ export function formatUsage(): string {
       '--now',
       'With check: also count pending alerts, without waiting for their delay',
     ),
-    ...Object.entries(ACTION_FLAGS).map(([name, help]) => row(`--${name}`, help)),
+    ...Object.entries({ ...REBOOT_FLAGS, ...ACTION_FLAGS }).map(([name, help]) =>
+      row(`--${name}`, help),
+    ),
   ].join('\n');
 }

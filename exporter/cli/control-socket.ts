@@ -3,7 +3,7 @@ import { rmSync } from 'node:fs';
 import { connect, createServer } from 'node:net';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import type { RebootDecision } from '../health/reboot-blockers.ts';
+import type { RebootAnswer, ReleaseResult } from '../model/reboot.ts';
 import { log } from '../util/log.ts';
 import type { CheckOutput } from './check.ts';
 
@@ -11,8 +11,14 @@ import type { CheckOutput } from './check.ts';
 export interface ControlHandlers {
   check(node?: string): Promise<CheckOutput>;
   'check-now'(node?: string): Promise<CheckOutput>;
-  'may-reboot'(node?: string): Promise<RebootDecision>;
+  'may-reboot'(node?: string): Promise<RebootAnswer>;
+  'reboot-check'(node?: string): Promise<RebootAnswer>;
+  'release-lock'(node?: string): Promise<ReleaseResult>;
+  'force-release-lock'(node?: string): Promise<ReleaseResult>;
 }
+
+/** The exporter has closed the connection without a reply, as it does for an unknown request. */
+class EmptyReplyError extends Error {}
 
 /** For `may-reboot`, the exporter reads the cluster twice and waits for its peers. */
 const DEFAULT_TIMEOUT_MS = 12_000;
@@ -65,7 +71,9 @@ export async function sendControlRequest<Command extends keyof ControlHandlers>(
   socket.setTimeout(timeoutMs, () => socket.destroy(new Error('timeout')));
   await once(socket, 'connect');
   socket.write(node === undefined ? command : `${command}\n${node}`);
-  return JSON.parse(await text(socket));
+  const reply = await text(socket);
+  if (reply === '') throw new EmptyReplyError();
+  return JSON.parse(reply);
 }
 
 /** Why a command could not reach the running exporter, and what to do about it. */
@@ -81,6 +89,12 @@ export function explainControlFailure(
   error: unknown,
 ): ControlFailure {
   const path = getControlSocketPath(stateDirectory);
+  if (error instanceof EmptyReplyError)
+    return {
+      cause:
+        'the running exporter gave no reply. It may be older than this command, and need a restart',
+      command: 'systemctl status corosync-exporter',
+    };
   const { code } = error as NodeJS.ErrnoException;
   if (code === 'EACCES')
     return {

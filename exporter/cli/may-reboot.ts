@@ -1,29 +1,62 @@
-import type { RebootDecision } from '../health/reboot-blockers.ts';
+import type { RebootAnswer, RebootRequest, ReleaseResult } from '../model/reboot.ts';
 import { explainControlFailure, sendControlRequest } from './control-socket.ts';
 import { escapeControlCharacters } from './terminal.ts';
 
 /**
- * Asks the running exporter to acquire the reboot lock for a node. Only that process is
- * connected to the other nodes, so the reboot is refused if it cannot be reached.
+ * Asks the running exporter whether a node may reboot. Only that process is connected to
+ * the other nodes, so the reboot is refused if it cannot be reached.
  */
-export async function requestRebootLock(
+export async function requestReboot(
   stateDirectory: string,
-  node?: string,
-): Promise<RebootDecision> {
+  { node, dryRun }: RebootRequest,
+): Promise<RebootAnswer> {
+  // A dry run is not an option of `may-reboot`, which version 0.6.0 would answer with a lock.
+  const command = dryRun ? 'reboot-check' : 'may-reboot';
   try {
-    return await sendControlRequest(stateDirectory, 'may-reboot', node);
+    return await sendControlRequest(stateDirectory, command, node);
   } catch (error) {
-    const { cause, command } = explainControlFailure(stateDirectory, error);
-    const reason = `Cannot acquire the reboot lock: ${cause}. Next step: ${command}`;
-    return { yes: false, reason };
+    const action = dryRun ? 'check the reboot' : 'acquire the reboot lock';
+    return describeFailure(action, stateDirectory, error);
+  }
+}
+
+/** Asks the running exporter to release the reboot lock. */
+export async function requestRelease(
+  stateDirectory: string,
+  node: string | undefined,
+  force: boolean,
+): Promise<ReleaseResult> {
+  try {
+    const command = force ? 'force-release-lock' : 'release-lock';
+    return await sendControlRequest(stateDirectory, command, node);
+  } catch (error) {
+    return describeFailure('release the reboot lock', stateDirectory, error);
   }
 }
 
 /**
- * Formats the output of `may-reboot`. A refusal is always one line. An approval can be
- * followed by one line per stop command, which the released playbooks run.
+ * Formats the output of `may-reboot`. The reason of a refusal is always one line. That of an
+ * approval can be followed by one line per stop command. The released playbooks run every
+ * line that starts with `ha-manager`, so no other line may start that way.
  */
-export function formatRebootDecision({ yes, reason }: RebootDecision): string {
-  const lines = yes ? reason.split('\n') : [reason];
+export function formatRebootAnswer(answer: RebootAnswer): string {
+  const { yes, reason } = answer;
+  const lines = [...(yes ? reason.split('\n') : [reason]), ...listNotes(answer)];
   return `${lines.map(escapeControlCharacters).join('\n')}\n`;
+}
+
+function* listNotes({ yes, dryRun, lockExpiresAt }: RebootAnswer): Iterable<string> {
+  if (lockExpiresAt !== undefined)
+    yield `The reboot lock expires at ${lockExpiresAt.slice(11, 19)} UTC. To reboot later than that, ask again.`;
+  if (yes && dryRun)
+    yield 'This was a dry run, which takes no lock. Ask without --dry-run before you reboot.';
+}
+
+function describeFailure(
+  action: string,
+  stateDirectory: string,
+  error: unknown,
+): RebootAnswer {
+  const { cause, command } = explainControlFailure(stateDirectory, error);
+  return { yes: false, reason: `Cannot ${action}: ${cause}. Next step: ${command}` };
 }

@@ -20,9 +20,11 @@ import { createMonitor } from './create-monitor.ts';
 import { selectStateDirectory } from './state-directory.ts';
 import { logUnusedOverrides } from './unused-overrides.ts';
 
-// A hanging disk must not prevent the exporter from starting or stopping.
+// A hanging disk or a frozen Corosync must not prevent the exporter from starting or stopping.
 const HISTORY_LOAD_TIMEOUT_MS = 2_000;
-const HISTORY_CLOSE_TIMEOUT_MS = 1_000;
+const EXIT_TIMEOUT_MS = 1_000;
+
+type ExitTask = () => unknown;
 
 /** Starts the web server, the control socket and the poll loop. They run until a signal. */
 export async function serve(config: Config, demo: boolean): Promise<void> {
@@ -30,7 +32,8 @@ export async function serve(config: Config, demo: boolean): Promise<void> {
   returnLargeBlocks();
   const stateDirectory = demo ? undefined : await selectStateDirectory();
   const history = stateDirectory ? await openHistory(stateDirectory) : undefined;
-  exitOnSignal(history);
+  const exitTasks: ExitTask[] = history ? [() => history.recordExit()] : [];
+  exitOnSignal(exitTasks);
   // The timers are read synchronously, so only from a disk that has just responded.
   const alertStore =
     history && stateDirectory ? new AlertStore(stateDirectory) : undefined;
@@ -39,10 +42,13 @@ export async function serve(config: Config, demo: boolean): Promise<void> {
     historyStore: history,
     alertTracker: new AlertTracker(alertStore),
   });
+  exitTasks.push(() => monitor.prepareExit());
+  const { reboots } = monitor;
   const app = createApp(monitor, {
     ...web,
     port: config['web.listen-address'].port,
     metricsPath: config['web.telemetry-path'],
+    allowsLocking: config['web.reboot-lock'],
   });
   for (const address of config.listenAddresses)
     await listen(createWebServer(app, web.tls), address, web);
@@ -50,7 +56,10 @@ export async function serve(config: Config, demo: boolean): Promise<void> {
     serveControlSocket(stateDirectory, {
       check: async (node) => runCheck(await monitor.read(), node),
       'check-now': async (node) => runCheck(await monitor.read(), node, true),
-      'may-reboot': (node) => monitor.acquireRebootLock(node),
+      'may-reboot': (node) => reboots.decide({ node }),
+      'reboot-check': (node) => reboots.decide({ node, dryRun: true }),
+      'release-lock': (node) => reboots.release(node, false),
+      'force-release-lock': (node) => reboots.release(node, true),
     });
   // Corosync is contacted last, because systemd repeats a failed start every second.
   void monitor.watch();
@@ -70,10 +79,11 @@ async function openHistory(directory: string): Promise<HistoryStore | undefined>
   return store;
 }
 
-function exitOnSignal(history: HistoryStore | undefined): void {
+function exitOnSignal(tasks: readonly ExitTask[]): void {
   for (const signal of ['SIGTERM', 'SIGINT'] as const) {
     process.once(signal, async () => {
-      await Promise.race([history?.recordExit(), sleep(HISTORY_CLOSE_TIMEOUT_MS)]);
+      const done = Promise.allSettled(tasks.map((task) => task()));
+      await Promise.race([done, sleep(EXIT_TIMEOUT_MS)]);
       // process.exit() would wait for a call that a frozen Corosync never answers.
       exitImmediately(0);
     });

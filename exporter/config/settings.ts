@@ -18,6 +18,7 @@ export interface SettingValues {
   readonly 'web.listen-address': ListenAddress;
   readonly 'web.telemetry-path': string;
   readonly 'web.config.file': string | undefined;
+  readonly 'web.reboot-lock': boolean;
   /** In milliseconds. */
   readonly 'dispatch.interval': number;
   readonly 'cpg.join': boolean;
@@ -67,6 +68,12 @@ export const settings: {
     help: 'File with TLS settings and users, in the format of exporter-toolkit',
     parse: parseFilePath,
   },
+  'web.reboot-lock': {
+    default: 'true',
+    placeholder: 'BOOLEAN',
+    help: 'Let /api/v1/may-reboot acquire the reboot lock',
+    parse: parseBoolean,
+  },
   'dispatch.interval': {
     default: '1s',
     placeholder: 'DURATION',
@@ -77,7 +84,7 @@ export const settings: {
     default: 'true',
     placeholder: 'BOOLEAN',
     help: 'Exchange reports with the other exporters in a CPG group',
-    parse: (text) => parseChoice(text, ['true', 'false']) === 'true',
+    parse: parseBoolean,
   },
   'collector.stats': {
     placeholder: 'REGEX',
@@ -157,6 +164,10 @@ function parseFilePath(text: string, directory?: string): string {
   throw new InvalidValueError(
     `there is no file ${resolve(directory, text)}. Write the path of a file`,
   );
+}
+
+function parseBoolean(text: string): boolean {
+  return parseChoice(text, ['true', 'false']) === 'true';
 }
 
 function parseChoice<Choice extends string>(

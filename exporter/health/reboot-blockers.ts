@@ -8,7 +8,7 @@ import { groupIntoMessages } from './messages.ts';
 import { describeResourceManagers, findNodeAliases } from './resource-managers.ts';
 import type { ClusterState } from './state.ts';
 
-/** Whether a node may reboot, and why. This is also the body of /api/v1/may-reboot. */
+/** Whether a node may reboot, and why. */
 export interface RebootDecision {
   readonly yes: boolean;
   readonly reason: string;

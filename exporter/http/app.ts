@@ -15,6 +15,7 @@ import type { ClusterMonitor } from '../monitor/cluster-monitor.ts';
 import { log } from '../util/log.ts';
 import { requireBasicAuth } from './basic-auth.ts';
 import { serializeStateV1 } from './legacy-state-v1.ts';
+import { createMayRebootHandler, createRebootCheckHandler } from './reboot-routes.ts';
 import { createServiceDiscoveryHandler } from './service-discovery.ts';
 import { contentSecurityPolicy, renderPage } from './status-page/page.ts';
 
@@ -23,12 +24,21 @@ export interface AppOptions extends WebConfig {
   /** The port that service discovery announces for all nodes. */
   readonly port: number;
   readonly metricsPath?: string;
+  /** Whether /api/v1/may-reboot may acquire the reboot lock: `web.reboot-lock`. */
+  readonly allowsLocking?: boolean;
 }
 
 /** Creates the Express application with all HTTP routes of the exporter. */
 export function createApp(
   monitor: ClusterMonitor,
-  { port, metricsPath = DEFAULT_METRICS_PATH, tls, users, headers }: AppOptions,
+  {
+    port,
+    metricsPath = DEFAULT_METRICS_PATH,
+    allowsLocking = true,
+    tls,
+    users,
+    headers,
+  }: AppOptions,
 ): Express {
   const app = express()
     .disable('x-powered-by')
@@ -45,7 +55,8 @@ export function createApp(
   app.get('/api/v1/state', async (_, response) => {
     response.json(serializeStateV1(await monitor.read()));
   });
-  app.get('/api/v1/may-reboot', createMayRebootHandler(monitor));
+  app.get('/api/v1/may-reboot', createMayRebootHandler(monitor.reboots, allowsLocking));
+  app.get('/api/v1/reboot-check', createRebootCheckHandler(monitor.reboots));
   app.get(
     '/http_sd',
     createServiceDiscoveryHandler(monitor, {
@@ -95,16 +106,6 @@ const createMetricsHandler =
     response.set({ 'Content-Type': METRICS_CONTENT_TYPE, 'Content-Length': length });
     for (const chunk of chunks) response.write(chunk);
     response.end();
-  };
-
-const createMayRebootHandler =
-  (monitor: ClusterMonitor): RequestHandler =>
-  async ({ query: { node } }, response) => {
-    // There is no default, or a misspelled parameter would approve the wrong node.
-    if (typeof node !== 'string')
-      return void response.status(400).send('Name one node: ?node=NAME\n');
-    const decision = await monitor.acquireRebootLock(node);
-    response.status(decision.yes ? 200 : 503).json(decision);
   };
 
 const handleError: ErrorRequestHandler = (error, { path }, response, _) => {

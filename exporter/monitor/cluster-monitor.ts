@@ -7,20 +7,16 @@ import type { CorosyncClient } from '../corosync-client/client.ts';
 import { AlertTracker } from '../health/alert-tracker.ts';
 import { evaluateChecks } from '../health/evaluate.ts';
 import { reportCollectorFailure } from '../health/problems.ts';
-import {
-  decideReboot,
-  findNodeId,
-  type RebootDecision,
-} from '../health/reboot-blockers.ts';
 import type { ClusterState, HealthSettings } from '../health/state.ts';
 import { CleanShutdownDetector } from '../history/clean-shutdown.ts';
 import { EventHistory } from '../history/history.ts';
 import type { HistoryStore } from '../history/store.ts';
 import type { ClusterEvent } from '../model/event.ts';
 import { CollectorErrorLog } from './collector-error-log.ts';
-import { type ReaderResult, refreshReader, runReader } from './collector-runner.ts';
+import { type ReaderResult, runReader } from './collector-runner.ts';
 import { PeerNetwork } from './peer-network.ts';
 import { runPollLoop } from './poll-loop.ts';
+import { RebootCoordinator } from './reboot-coordinator.ts';
 import { CorosyncSession } from './session.ts';
 import { type CorosyncSnapshot, SnapshotReader } from './snapshot-reader.ts';
 
@@ -61,6 +57,7 @@ export interface MonitorOptions {
  * peers, and evaluates the health checks.
  */
 export class ClusterMonitor {
+  readonly reboots: RebootCoordinator;
   readonly #session: CorosyncSession;
   readonly #corosync: SnapshotReader;
   readonly #readers: readonly CollectorReader[];
@@ -109,7 +106,14 @@ export class ClusterMonitor {
     this.#peers = new PeerNetwork({
       session,
       resolveNode,
-      findRebootBlocker: (id) => this.#findRebootBlocker(id),
+      findRebootBlocker: (id) => this.reboots.findBlocker(id),
+    });
+    this.reboots = new RebootCoordinator({
+      lock: this.#peers.rebootLock,
+      readers: this.#readers,
+      joinsGroups: options.joinsGroups,
+      read: () => this.read(),
+      resolveNode,
     });
     session.subscribe({
       onPeerGroupEvent: (event) => {
@@ -183,28 +187,9 @@ export class ClusterMonitor {
       this.#errorLog.logFailure(name, error);
   }
 
-  /**
-   * Decides whether a node may reboot, and acquires the cluster-wide reboot lock for it if
-   * so. `nodeName` is as for `decideReboot()`, and defaults to the local node.
-   */
-  async acquireRebootLock(nodeName?: string): Promise<RebootDecision> {
-    const state = await this.read();
-    const decision = decideRebootIfKnown(state, nodeName);
-    const nodeId = decision.yes ? findNodeId(state, nodeName) : undefined;
-    if (nodeId === undefined) return decision;
-    const refusal = this.#session.joinsGroups
-      ? await this.#peers.rebootLock.acquire(nodeId, state.members ?? [])
-      : 'Cannot acquire the reboot lock: cpg.join is false, so all nodes could reboot at the same time. Remove cpg.join from the settings of this exporter.';
-    return refusal === undefined ? decision : { yes: false, reason: refusal };
-  }
-
-  /** Returns the local node's reason to refuse the reboot of a node, which can be itself. */
-  async #findRebootBlocker(nodeId: number): Promise<string | undefined> {
-    const refreshFailures = await Promise.all(this.#readers.map(refreshReader));
-    const { name } = this.#corosync.resolveNode(nodeId);
-    const decision = decideRebootIfKnown(await this.read(), name);
-    if (!decision.yes) return decision.reason;
-    return refreshFailures.filter((reason) => reason !== '').join(' ') || undefined;
+  /** Tells the other exporters what they must know before this one exits. */
+  prepareExit(): Promise<void> {
+    return this.#peers.prepareExit();
   }
 
   /** Corosync responding at startup is only logged, unless the history ends with an outage. */
@@ -281,21 +266,4 @@ export class ClusterMonitor {
       };
     }
   }
-}
-
-/** Like `decideReboot()`, but refuses if the snapshot is not a sound basis for a decision. */
-function decideRebootIfKnown(state: ClusterState, nodeName?: string): RebootDecision {
-  const { health: evaluationError } = state.collectorErrors;
-  if (evaluationError !== undefined)
-    return {
-      yes: false,
-      reason: `The health checks failed to run (${evaluationError}).`,
-    };
-  // Without the list of CPG groups, a resource manager would seem to be absent.
-  if (state.up && !state.syncing && state.groups === undefined)
-    return {
-      yes: false,
-      reason: 'Corosync did not list its process groups in time. Try again.',
-    };
-  return decideReboot(state, nodeName);
 }

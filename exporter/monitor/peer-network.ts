@@ -1,5 +1,6 @@
 import type { Node } from '../model/node.ts';
 import type { DuplicateNodeState, PeerReport, PeersState } from '../model/peers.ts';
+import type { Refusal } from '../model/reboot.ts';
 import { DuplicateNodeDetector, readUptimeSeconds } from '../peers/duplicate-node.ts';
 import { PeerExchange } from '../peers/exchange.ts';
 import { RebootLock } from '../peers/reboot-lock.ts';
@@ -10,7 +11,7 @@ export interface PeerNetworkOptions {
   readonly session: CorosyncSession;
   readonly resolveNode: (id: number) => Node;
   /** Resolves to the local node's reason to refuse a node's reboot, if it has one. */
-  readonly findRebootBlocker: (nodeId: number) => Promise<string | undefined>;
+  readonly findRebootBlocker: (nodeId: number) => Promise<Refusal | undefined>;
 }
 
 /**
@@ -23,6 +24,8 @@ export class PeerNetwork {
   readonly #exchange = new PeerExchange();
   readonly #duplicates = new DuplicateNodeDetector();
   #uptimeAtJoinSeconds = 0;
+  /** The members in the last quorum event. */
+  #members: readonly number[] | undefined;
   /** When the membership was last known, on the monotonic clock. */
   #membershipConfirmedAt = performance.now();
 
@@ -30,7 +33,9 @@ export class PeerNetwork {
     this.#session = session;
     this.rebootLock = new RebootLock({
       send: (text) => this.#sendLockMessage(text),
-      receive: () => session.lockGroup.drain(),
+      // A claim records the node's membership and boot ID, so those must be current too.
+      receive: () => session.drain(),
+      isOffline: (id) => this.#members?.includes(id) === false,
       getPeerReport: (id) => this.reports[id],
       resolveNode,
       findRebootBlocker,
@@ -43,6 +48,7 @@ export class PeerNetwork {
       onPeerGroupEvent: (event) => this.#exchange.handle(event),
       onLockGroupEvent: (event) => this.rebootLock.handle(event),
       onQuorumEvent: ({ members }) => {
+        this.#members = members;
         // A node that finds itself alone might have been paused, and its clock with it.
         if (members.length === 1) this.#duplicates.forgetSightings();
       },
@@ -64,6 +70,7 @@ export class PeerNetwork {
       peerReports: isCorosyncUp ? this.reports : {},
       duplicateNodeIds: this.#duplicates.duplicateIds,
       rebootLockHolder: this.rebootLock.holder,
+      rebootLockExpiresAt: this.rebootLock.expiresAt,
     };
   }
 
@@ -81,6 +88,7 @@ export class PeerNetwork {
     const report: PeerReport = {
       ...localReport,
       uptimeAtJoinSeconds: this.#uptimeAtJoinSeconds,
+      answersDryRun: true,
     };
     if (localId !== undefined) this.#exchange.storeLocalReport(localId, report);
     if (this.#session.joinsGroups)
@@ -91,6 +99,13 @@ export class PeerNetwork {
   async resendReport(): Promise<void> {
     const { cpg } = this.#session;
     await cpg.use((each) => this.#exchange.resend(each, () => cpg.connected));
+  }
+
+  /** Hands the reboot lock to exporters whose joining this one has yet to notice. */
+  async prepareExit(): Promise<void> {
+    if (!this.#session.lockGroup.connected) return;
+    this.#session.drain();
+    await this.rebootLock.handOver();
   }
 
   async #sendLockMessage(text: string): Promise<boolean> {

@@ -39,6 +39,7 @@ interface WireReport extends HistorySync {
   readonly hash?: number | undefined;
   readonly canWrite?: boolean | undefined;
   readonly unread?: readonly string[] | undefined;
+  readonly dryRun?: boolean | undefined;
 }
 
 interface WireFailoverBlocker {
@@ -49,8 +50,8 @@ interface WireFailoverBlocker {
   readonly isMeant?: boolean | undefined;
 }
 
-/** One entry of `views` in /api/v1/state: a peer report without its membership records. */
-export type PeerReportV1 = Omit<WireReport, 'stays'>;
+/** One entry of `views` in /api/v1/state: the keys of a peer report that it has always had. */
+export type PeerReportV1 = Omit<WireReport, 'stays' | 'dryRun'>;
 
 /** A message of the reboot lock. Exporters have sent these since version 0.6.0. */
 export type LockMessage =
@@ -61,13 +62,15 @@ export type LockMessage =
       readonly kind: 'reply';
       readonly requestId: string;
       readonly refusal: string | undefined;
+      /** Waiting will not help. Version 0.6.0 ignores this, and never sends it. */
+      readonly permanent?: boolean | undefined;
     }
   /** Withdraws a request that was denied, so that another node can take the lock. */
   | { readonly kind: 'release'; readonly requestId: string };
 
 type WireLockMessage =
   | { readonly question: string; readonly reboot: number }
-  | { readonly question: string; readonly reason: string }
+  | { readonly question: string; readonly reason: string; readonly permanent?: true }
   | { readonly question: string; readonly over: true };
 
 /**
@@ -105,6 +108,7 @@ export function decodePeerReport(text: string): PeerReport | undefined {
     configHash: message.hash,
     isStateDirWritable: message.canWrite,
     pendingChanges: message.unread,
+    answersDryRun: message.dryRun,
     news: message.news?.filter(isClusterEvent),
     stays: message.stays?.filter(isSharedMembershipRecord),
     clock: message.clock,
@@ -143,7 +147,7 @@ export function serializePeerReportsV1(
 ): Record<string, PeerReportV1> {
   return Object.fromEntries(
     Object.entries(reports).map(([nodeId, report]) => {
-      const { stays, ...view } = toWireReport(report);
+      const { stays, dryRun, ...view } = toWireReport(report);
       return [nodeId, view];
     }),
   );
@@ -159,12 +163,23 @@ export const encodeLockMessage = (message: LockMessage): string =>
  */
 export function decodeLockMessage(text: string): LockMessage | undefined {
   if (!text.startsWith(LOCK_MESSAGE_PREFIX)) return undefined;
-  const { question: requestId, reboot, reason, over } = parseJsonObject(text);
+  const {
+    question: requestId,
+    reboot,
+    reason,
+    permanent,
+    over,
+  } = parseJsonObject(text);
   if (typeof requestId !== 'string') return undefined;
   if (typeof reboot === 'number' && Number.isInteger(reboot))
     return { kind: 'request', requestId, nodeId: reboot };
   if (typeof reason === 'string')
-    return { kind: 'reply', requestId, refusal: reason || undefined };
+    return {
+      kind: 'reply',
+      requestId,
+      refusal: reason || undefined,
+      ...(permanent === true && { permanent }),
+    };
   return over === true ? { kind: 'release', requestId } : undefined;
 }
 
@@ -174,7 +189,11 @@ function toWireLockMessage(message: LockMessage): WireLockMessage {
     case 'request':
       return { question, reboot: message.nodeId };
     case 'reply':
-      return { question, reason: message.refusal ?? '' };
+      return {
+        question,
+        reason: message.refusal ?? '',
+        ...(message.permanent && { permanent: true }),
+      };
     case 'release':
       return { question, over: true };
   }
@@ -192,6 +211,7 @@ const toWireReport = (report: PeerReport): WireReport => ({
   hash: report.configHash,
   canWrite: report.isStateDirWritable,
   unread: report.pendingChanges,
+  dryRun: report.answersDryRun,
   clock: report.clock,
 });
 
@@ -234,6 +254,7 @@ const REPORT_VALIDATORS: Readonly<Record<keyof WireReport, Validator>> = {
   hash: Number.isInteger,
   canWrite: isBoolean,
   unread: isStringList,
+  dryRun: isBoolean,
   news: Array.isArray,
   stays: Array.isArray,
   clock: Number.isFinite,

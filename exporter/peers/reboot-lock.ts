@@ -3,20 +3,26 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { CpgEvent } from '../../src/index.ts';
 import type { Node } from '../model/node.ts';
 import type { PeerReport } from '../model/peers.ts';
+import type { Refusal, ReleaseResult } from '../model/reboot.ts';
+import { supportsRebootLock } from './legacy-protocol.ts';
+import { LockClaims } from './lock-claims.ts';
 import {
-  decodeLockMessage,
-  encodeLockMessage,
-  type LockMessage,
-  supportsRebootLock,
-} from './legacy-protocol.ts';
+  decodeLockGroupMessage,
+  encodeLockGroupMessage,
+  type LockGroupMessage,
+} from './lock-messages.ts';
 
-/** A node that has not rebooted within this time loses the lock. */
-const LOCK_TTL_MS = 600_000;
 /** Each peer refreshes Pacemaker's status and reads its whole state before it replies. */
 const REPLY_TIMEOUT_MS = 7_000;
 const REPLY_POLL_INTERVAL_MS = 20;
 const SEND_RETRY_DELAY_MS = 100;
 const SEND_TIMEOUT_MS = 3_000;
+
+/** A message that asks every exporter about a node's reboot. */
+type LockRequest = Extract<LockGroupMessage, { kind: 'request' | 'dryRun' }>;
+
+/** The replies to one request: for each node ID, its refusal, or undefined for approval. */
+type Replies = Map<number, Refusal | undefined>;
 
 /** What the reboot lock needs from the rest of the exporter. */
 export interface RebootLockOptions {
@@ -28,46 +34,43 @@ export interface RebootLockOptions {
   /** Passes the messages that have arrived to `RebootLock.handle()`. */
   receive(): void;
   resolveNode(id: number): Node;
+  /** Whether a node is known not to be a member of the cluster. */
+  isOffline(nodeId: number): boolean;
   /** Returns the current report of the exporter on a node. */
   getPeerReport(nodeId: number): PeerReport | undefined;
   /** Resolves to the local node's reason to refuse a node's reboot, if it has one. */
-  findRebootBlocker(nodeId: number): Promise<string | undefined>;
+  findRebootBlocker(nodeId: number): Promise<Refusal | undefined>;
 }
-
-/** A request's hold on the lock. */
-interface Claim {
-  readonly requestId: string;
-  readonly nodeId: number;
-  /** On the monotonic clock. */
-  readonly claimedAt: number;
-  /** The node's boot ID at that time. */
-  readonly bootId: string | undefined;
-}
-
-/** The replies to one request: for each node ID, its refusal, or undefined for approval. */
-type Replies = Map<number, string | undefined>;
 
 /**
  * A cluster-wide lock that lets one node reboot at a time. Corosync delivers the requests in
  * the same order everywhere, so all exporters agree on the holder. The lock is granted if
- * every exporter approves, and is held as long as one of them keeps running. See
+ * every exporter approves, and is handed to each exporter that joins. See
  * docs/design/reboot-lock.md.
  */
 export class RebootLock {
   readonly #options: RebootLockOptions;
-  /** All for the same node, the newest last. A denied request releases only its own claim. */
-  #claims: readonly Claim[] = [];
+  readonly #claims: LockClaims;
   /** The replies to this exporter's open requests, by request ID. */
   readonly #openRequests = new Map<string, Replies>();
 
   constructor(options: RebootLockOptions) {
     this.#options = options;
+    this.#claims = new LockClaims((nodeId) => ({
+      isOffline: options.isOffline(nodeId),
+      bootId: options.getPeerReport(nodeId)?.boot,
+    }));
   }
 
   /** The node that holds the lock, if any. */
   get holder(): Node | undefined {
-    const claim = this.#listValidClaims().at(-1);
+    const claim = this.#claims.list().at(-1);
     return claim && this.#options.resolveNode(claim.nodeId);
+  }
+
+  /** When the lock expires, in milliseconds since the Unix epoch. Undefined if it is free. */
+  get expiresAt(): number | undefined {
+    return this.#claims.list().at(-1)?.expiresAt;
   }
 
   /**
@@ -77,110 +80,187 @@ export class RebootLock {
   async acquire(
     nodeId: number,
     members: readonly number[],
-  ): Promise<string | undefined> {
+  ): Promise<Refusal | undefined> {
     const requestId = randomUUID();
-    const replies: Replies = new Map();
-    this.#openRequests.set(requestId, replies);
-    const until = performance.now() + REPLY_TIMEOUT_MS;
-    await this.#send({ kind: 'request', requestId, nodeId });
-    while (
-      this.#findMissingReply(members, replies) !== undefined &&
-      findRefusal(replies) === undefined &&
-      performance.now() < until
-    ) {
-      await sleep(REPLY_POLL_INTERVAL_MS);
-      this.#options.receive();
-    }
-    this.#openRequests.delete(requestId);
-    const denial = findRefusal(replies) ?? this.#verifyGrant(nodeId, members, replies);
+    const denial =
+      (await this.#askAll({ kind: 'request', requestId, nodeId }, members)) ??
+      this.#verifyClaim(requestId, nodeId);
     if (denial !== undefined) await this.#send({ kind: 'release', requestId });
     return denial;
   }
 
+  /** Like `acquire()`, but claims nothing. Exporters before 0.7.0 take no part. */
+  dryRun(nodeId: number, members: readonly number[]): Promise<Refusal | undefined> {
+    return this.#askAll({ kind: 'dryRun', requestId: randomUUID(), nodeId }, members);
+  }
+
+  /**
+   * Releases the lock on all nodes. With `nodeId`, it does so only if that node holds it.
+   * Without `force`, it refuses while the holder might be rebooting.
+   */
+  async release(nodeId: number | undefined, force: boolean): Promise<ReleaseResult> {
+    const { resolveNode, isOffline, getPeerReport } = this.#options;
+    const listClaims = () =>
+      this.#claims.list().filter((claim) => claim.nodeId === (nodeId ?? claim.nodeId));
+    const claims = listClaims();
+    const [first] = claims;
+    if (first === undefined) {
+      const subject =
+        nodeId === undefined
+          ? 'No node holds'
+          : `${resolveNode(nodeId).name} does not hold`;
+      return { yes: true, reason: `${subject} the reboot lock.` };
+    }
+    // At shutdown, the exporter stops before Corosync does.
+    const away = claims.find(
+      (claim) => isOffline(claim.nodeId) || getPeerReport(claim.nodeId) === undefined,
+    );
+    const { name } = resolveNode((away ?? first).nodeId);
+    if (away !== undefined && !force)
+      return {
+        yes: false,
+        reason: `The reboot lock was not released: ${name} holds it, and that node or its exporter is offline, so it may be rebooting. If you are sure that it is not, add --force.`,
+      };
+    // These are the messages that withdraw a request, so version 0.6.0 follows them too.
+    for (const { requestId } of claims)
+      if (!(await this.#send({ kind: 'release', requestId }))) break;
+    const isReleased = await this.#waitUntil(
+      () => listClaims().length === 0,
+      SEND_TIMEOUT_MS,
+    );
+    return isReleased
+      ? {
+          yes: true,
+          reason: `${name} no longer holds the reboot lock, and must not reboot.`,
+        }
+      : { yes: false, reason: `${name} still holds the reboot lock. Try again.` };
+  }
+
+  /** Sends what this exporter knows about the lock to the others, if it knows anything. */
+  async handOver(): Promise<void> {
+    const claims = this.#claims.share();
+    const { releasedIds } = this.#claims;
+    if (claims.length > 0 || releasedIds.length > 0)
+      await this.#send({ kind: 'handover', claims, releasedIds });
+  }
+
   /** Handles an event in the lock's CPG group. */
   handle(event: CpgEvent): void {
+    if (event.kind === 'confchg' && event.joined.length > 0) void this.handOver();
     if (event.kind !== 'deliver') return;
-    const message = decodeLockMessage(Buffer.from(event.message).toString());
-    if (message === undefined) return;
-    const { requestId } = message;
-    switch (message.kind) {
+    const message = decodeLockGroupMessage(Buffer.from(event.message).toString());
+    switch (message?.kind) {
       case 'request':
-        void this.#reply(requestId, message.nodeId);
+      case 'dryRun':
+        void this.#reply(message);
         break;
-      case 'reply':
-        this.#openRequests.get(requestId)?.set(event.nodeid, message.refusal);
+      case 'reply': {
+        const { requestId, refusal: reason, permanent } = message;
+        const refusal = reason === undefined ? undefined : { reason, permanent };
+        this.#openRequests.get(requestId)?.set(event.nodeid, refusal);
         break;
+      }
       case 'release':
-        this.#claims = this.#claims.filter((claim) => claim.requestId !== requestId);
+        this.#claims.release(message.requestId);
+        break;
+      case 'handover':
+        for (const requestId of message.releasedIds) this.#claims.release(requestId);
+        for (const claim of message.claims) this.#claims.adopt(claim);
         break;
     }
   }
 
-  /** A claim ends when its node reports a new boot ID, or when its TTL has elapsed. */
-  #listValidClaims(): readonly Claim[] {
-    return this.#claims.filter(({ nodeId, claimedAt, bootId }) => {
-      const currentBootId = this.#options.getPeerReport(nodeId)?.boot;
-      const hasRebooted =
-        bootId !== undefined && currentBootId !== undefined && currentBootId !== bootId;
-      return !hasRebooted && performance.now() - claimedAt < LOCK_TTL_MS;
-    });
-  }
-
-  /** Returns a member that has yet to reply. Exporters before 0.6.0 are not waited for. */
-  #findMissingReply(members: readonly number[], replies: Replies): number | undefined {
-    return members.find((id) => {
-      const report = this.#options.getPeerReport(id);
-      return !replies.has(id) && (report === undefined || supportsRebootLock(report));
-    });
-  }
-
-  /** Returns why a request that no exporter has refused is denied anyway, if it is. */
-  #verifyGrant(
-    nodeId: number,
+  /** Sends a request. Resolves to the first refusal, or to one for a missing reply. */
+  async #askAll(
+    request: LockRequest,
     members: readonly number[],
-    replies: Replies,
-  ): string | undefined {
-    const missingId = this.#findMissingReply(members, replies);
-    if (missingId !== undefined) {
-      const { name } = this.#options.resolveNode(missingId);
-      return `Cannot acquire the reboot lock: corosync-exporter is not responding on ${name}, so the effect on that node is unknown. Run on ${name}: systemctl restart corosync-exporter`;
-    }
-    if (this.holder?.id === nodeId) return undefined;
-    const { name } = this.#options.resolveNode(nodeId);
-    return `Cannot acquire the reboot lock: ${name} rebooted during the request.`;
+  ): Promise<Refusal | undefined> {
+    const replies: Replies = new Map();
+    const findMissing = () =>
+      members.find((id) => !replies.has(id) && this.#expectsReply(id, request));
+    const findRefusal = () => [...replies.values()].find((each) => each !== undefined);
+    this.#openRequests.set(request.requestId, replies);
+    const until = performance.now() + REPLY_TIMEOUT_MS;
+    await this.#send(request);
+    await this.#waitUntil(
+      () => findMissing() === undefined || findRefusal() !== undefined,
+      until - performance.now(),
+    );
+    this.#openRequests.delete(request.requestId);
+    const refusal = findRefusal();
+    const missingId = findMissing();
+    if (refusal !== undefined || missingId === undefined) return refusal;
+    const { name } = this.#options.resolveNode(missingId);
+    return {
+      reason: `Cannot acquire the reboot lock: corosync-exporter is not responding on ${name}, so the effect on that node is unknown. Run on ${name}: systemctl restart corosync-exporter`,
+    };
   }
 
-  async #reply(requestId: string, nodeId: number): Promise<void> {
-    const { holder } = this;
-    let refusal: string | undefined;
-    if (holder !== undefined && holder.id !== nodeId) {
-      refusal = `${holder.name} holds the reboot lock and is about to reboot.`;
-    } else {
+  /** An exporter that is too old to understand the request is not waited for. */
+  #expectsReply(nodeId: number, { kind }: LockRequest): boolean {
+    const report = this.#options.getPeerReport(nodeId);
+    if (report === undefined) return true;
+    return kind === 'dryRun'
+      ? report.answersDryRun === true
+      : supportsRebootLock(report);
+  }
+
+  /** Returns why a request that every exporter has approved is denied anyway, if it is. */
+  #verifyClaim(requestId: string, nodeId: number): Refusal | undefined {
+    if (this.#claims.list().some((claim) => claim.requestId === requestId))
+      return this.#refuseForOtherHolder(nodeId);
+    const { name } = this.#options.resolveNode(nodeId);
+    return {
+      reason: `Cannot acquire the reboot lock: ${name} rebooted during the request, or the lock was released.`,
+    };
+  }
+
+  /** After a handover, there can be claims for several nodes. Each one excludes the others. */
+  #refuseForOtherHolder(nodeId: number): Refusal | undefined {
+    const other = this.#claims.list().find((claim) => claim.nodeId !== nodeId);
+    if (other === undefined) return undefined;
+    const { name } = this.#options.resolveNode(other.nodeId);
+    return { reason: `${name} holds the reboot lock and is about to reboot.` };
+  }
+
+  async #reply(request: LockRequest): Promise<void> {
+    const { requestId, nodeId } = request;
+    let refusal = this.#refuseForOtherHolder(nodeId);
+    if (refusal === undefined) {
       // The holder may request the lock again. The claim comes before the first await,
       // because it must follow the order in which the requests were delivered.
-      this.#addClaim(requestId, nodeId);
-      refusal = await this.#options
-        .findRebootBlocker(nodeId)
-        .catch(
-          (error) => `An exporter failed to check for reboot blockers (${error}).`,
-        );
+      if (request.kind === 'request') this.#claims.add(requestId, nodeId);
+      refusal = await this.#options.findRebootBlocker(nodeId).catch((error) => ({
+        reason: `An exporter failed to check for reboot blockers (${error}).`,
+      }));
     }
-    await this.#send({ kind: 'reply', requestId, refusal });
+    await this.#send({
+      kind: 'reply',
+      requestId,
+      refusal: refusal?.reason,
+      permanent: refusal?.permanent,
+    });
   }
 
-  #addClaim(requestId: string, nodeId: number): void {
-    const bootId = this.#options.getPeerReport(nodeId)?.boot;
-    const claim = { requestId, nodeId, claimedAt: performance.now(), bootId };
-    this.#claims = [...this.#listValidClaims(), claim];
+  /** Receives messages until the condition holds. Resolves to false after the timeout. */
+  async #waitUntil(condition: () => boolean, timeoutMs: number): Promise<boolean> {
+    const until = performance.now() + timeoutMs;
+    while (!condition()) {
+      if (performance.now() >= until) return false;
+      await sleep(REPLY_POLL_INTERVAL_MS);
+      this.#options.receive();
+    }
+    return true;
   }
 
-  async #send(message: LockMessage): Promise<void> {
+  /** Resolves to false if Corosync did not accept the message in time. */
+  async #send(message: LockGroupMessage): Promise<boolean> {
     const until = performance.now() + SEND_TIMEOUT_MS;
-    const text = encodeLockMessage(message);
-    while (!(await this.#options.send(text)) && performance.now() < until)
+    const text = encodeLockGroupMessage(message);
+    while (!(await this.#options.send(text))) {
+      if (performance.now() >= until) return false;
       await sleep(SEND_RETRY_DELAY_MS);
+    }
+    return true;
   }
 }
-
-const findRefusal = (replies: Replies): string | undefined =>
-  [...replies.values()].find((refusal) => refusal !== undefined);

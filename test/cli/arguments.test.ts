@@ -50,13 +50,24 @@ test('may-reboot approves or refuses a reboot, and gives the reason', () => {
   const ask = (...args: string[]) => run('may-reboot', '--demo', ...args);
   expect(ask('node5')).toMatchObject({
     status: 0,
-    stdout: 'node5 may reboot.\n',
+    stdout: expect.stringMatching(
+      /^node5 may reboot\.\nThe reboot lock expires at \d\d:\d\d:\d\d UTC/,
+    ),
   });
   expect(ask()).toMatchObject({
     status: 1,
     stdout: expect.stringMatching(/^Do not reboot node1. web cannot fail over: /),
   });
   expect(ask('node1', 'node2')).toMatchObject({ status: 2, stdout: '' });
+});
+
+test.each([
+  'may-reboot --force',
+  'may-reboot --release --dry-run',
+  'check --release',
+  '--dry-run',
+])('"%s" is a usage error', (args) => {
+  expect(run('--demo', ...args.split(' '))).toMatchObject({ status: 2, stdout: '' });
 });
 
 test('check uses the exit statuses of a monitoring plugin', () => {

@@ -72,6 +72,19 @@ describe('may-reboot', () => {
     );
   });
 
+  test.each(['--dry-run', '--release', '--release --force'])(
+    '%s takes no lock through an exporter that knows only may-reboot',
+    async (flags) => {
+      const mayReboot = vi.fn(async () => ({ yes: true, reason: 'node1 may reboot.' }));
+      const directory = serve({ 'may-reboot': mayReboot });
+      expect(await run(directory, 'may-reboot', ...flags.split(' '))).toMatchObject({
+        code: 1,
+        stdout: expect.stringContaining('older than this command'),
+      });
+      expect(mayReboot).not.toHaveBeenCalled();
+    },
+  );
+
   test('without a socket, refuses and names both possible causes', async () => {
     const directory = createDirectory();
     const { code, stdout } = await run(directory, 'may-reboot');

@@ -15,8 +15,11 @@ afterAll(() => lab?.down());
 const run = async (nodeid: number, command: string) =>
   (await lab.exec(nodeid, 'bash', ['-c', command])).stdout;
 /** Returns the response of node1's exporter to a reboot request for a node. */
-const askReboot = (node: string) =>
-  run(1, `curl -s 'localhost:15405/api/v1/may-reboot?node=${node}'`);
+async function askReboot(node: string): Promise<string> {
+  const body = await run(1, `curl -s 'localhost:15405/api/v1/may-reboot?node=${node}'`);
+  const { yes, reason } = JSON.parse(body);
+  return JSON.stringify({ yes, reason });
+}
 const approval = (node: string) =>
   JSON.stringify({ yes: true, reason: `${node} may reboot.` });
 

@@ -231,14 +231,18 @@ describe('anything unknown is a refusal', () => {
       joinsGroups: true,
       readers: [reader],
     });
-    expect(await monitor.acquireRebootLock('node2')).toEqual(approval('node2'));
+    expect(await monitor.reboots.decide({ node: 'node2' })).toMatchObject(
+      approval('node2'),
+    );
     reader.refresh = async () => 'No response.';
-    expect(await monitor.acquireRebootLock('node2')).toEqual(refusal(/No response/));
+    expect(await monitor.reboots.decide({ node: 'node2' })).toMatchObject(
+      refusal(/No response/),
+    );
     reader.refresh = async () => {
       drbd = 'silent';
       return '';
     };
-    expect(await monitor.acquireRebootLock('node2')).toEqual(
+    expect(await monitor.reboots.decide({ node: 'node2' })).toMatchObject(
       refusal(/DRBD on node1 is not responding/),
     );
   });

@@ -114,7 +114,7 @@ test('/api/v1/may-reboot returns 200 if the node may reboot, and 503 otherwise',
   };
   expect(await ask('?node=node2')).toEqual([
     200,
-    '{"yes":true,"reason":"node2 may reboot."}',
+    expect.stringMatching(/^{"yes":true,"reason":"node2 may reboot\.",/),
   ]);
   corosync.join([1, 2, 3, 4]);
   expect(await ask('?node=node2')).toEqual([

@@ -136,7 +136,7 @@ test('the component of a throwing reader is outdated, not absent, and blocks reb
     proxmox: 'absent',
     collectorErrors: { pacemaker: 'Error: test bug' },
   });
-  expect(await monitor.acquireRebootLock()).toMatchObject({ yes: false });
+  expect(await monitor.reboots.decide({})).toMatchObject({ yes: false });
 });
 
 test('an exception while reading a detail of Corosync loses only that detail', async () => {
@@ -175,7 +175,7 @@ test.each([
 ])('a refresh that %s refuses the reboot', async (_, refresh) => {
   const reader = { name: 'pacemaker', report: () => ({}), refresh };
   const { monitor } = await serve({ readers: [reader] });
-  expect(await monitor.acquireRebootLock()).toEqual({
+  expect(await monitor.reboots.decide({})).toMatchObject({
     yes: false,
     reason: 'The pacemaker collector could not refresh its data (Error: test bug).',
   });
@@ -189,7 +189,7 @@ test('an exception in the alert tracker fires an alert and refuses reboots until
   const metrics = await get('/metrics');
   expect(listFiringFailures(metrics)).toEqual(['health']);
   expect(parseSuccess(metrics)).toEqual(ALL_SUCCEED);
-  expect(await monitor.acquireRebootLock()).toMatchObject({ yes: false });
+  expect(await monitor.reboots.decide({})).toMatchObject({ yes: false });
   expect(log.error).toHaveBeenCalledOnce();
   update.mockRestore();
   expect(listFiringFailures(await get('/metrics'))).toEqual([]);
@@ -205,5 +205,5 @@ test('an exception in the evaluation fires an alert, and /metrics is still serve
   const metrics = await get('/metrics');
   expect(listFiringFailures(metrics)).toEqual(['health']);
   expect(metrics).toMatch(/^corosync_quorum_quorate 1$/m);
-  expect(await monitor.acquireRebootLock()).toMatchObject({ yes: false });
+  expect(await monitor.reboots.decide({})).toMatchObject({ yes: false });
 });

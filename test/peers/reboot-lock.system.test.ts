@@ -1,6 +1,12 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { createOptionsWithStateDir, EXPORTER_PATH, Exporter } from '../lab/exporter.ts';
+import {
+  createOptionsWithStateDir,
+  EXPORTER_PATH,
+  Exporter,
+  seesAllPeers,
+} from '../lab/exporter.ts';
 import { Lab } from '../lab/lab.ts';
+import type { Release } from '../lab/releases.ts';
 
 const NODE_IDS = [1, 2, 3];
 
@@ -20,11 +26,39 @@ async function runMayReboot(id: number, ...args: string[]): Promise<string> {
   return `${code} ${stdout.trim()}`;
 }
 
+/** Starts a node's exporter, and waits until it has joined the others. */
+async function startExporter(id: number, release: Release = 'current'): Promise<void> {
+  const exporter = new Exporter(
+    lab,
+    id,
+    createOptionsWithStateDir(lab, id),
+    [],
+    release,
+  );
+  exporters[id - 1] = exporter;
+  await exporter.scrapeUntil(seesAllPeers(lab));
+}
+
+const stopExporter = (id: number) => exporters[id - 1]?.stop('SIGTERM');
+
+/** Waits until `may-reboot` with these arguments gives the expected answer on a node. */
+const expectAnswer = (id: number, args: readonly string[], answer: RegExp) =>
+  expect.poll(() => runMayReboot(id, ...args), { timeout: 60_000 }).toMatch(answer);
+
+/** Returns the holder according to a node's /api/v1/state, which version 0.6.0 has too. */
+async function readHolder(id: number): Promise<string | undefined> {
+  const response = await exporters[id - 1]?.scrape('/api/v1/state');
+  return JSON.parse(response?.body ?? '').rebooting?.name;
+}
+
+const expectHolder = (name: string | undefined, ids = NODE_IDS) =>
+  expect.poll(() => Promise.all(ids.map(readHolder))).toEqual(ids.map(() => name));
+
 test('exactly one of three concurrent requests is granted, and the denials name the holder', async () => {
   for (let round = 0; round < 10; round++) {
     const results = await Promise.all(NODE_IDS.map((id) => runMayReboot(id)));
-    const granted = NODE_IDS.filter(
-      (id) => results[id - 1] === `0 node${id} may reboot.`,
+    const granted = NODE_IDS.filter((id) =>
+      results[id - 1]?.startsWith(`0 node${id} may reboot.\n`),
     );
     expect(granted, results.join('\n')).toHaveLength(1);
     const [holder = 0] = granted;
@@ -46,4 +80,51 @@ test('exactly one of three concurrent requests is granted, and the denials name 
         .poll(() => runMayReboot(id, 'node9'), { interval: 100, timeout: 30_000 })
         .toMatch(/Unknown node/);
   }
+}, 300_000);
+
+test('the lock survives a rolling restart of all exporters, until it is released', async () => {
+  await expectAnswer(1, [], /^0 node1 may reboot\.\nThe reboot lock expires at/);
+  for (const id of NODE_IDS) {
+    await stopExporter(id);
+    await startExporter(id);
+  }
+  await expectHolder('node1');
+  expect(await runMayReboot(2)).toMatch(/^1 .*node1 holds the reboot lock/);
+  await expectAnswer(3, ['--release'], /^0 node1 no longer holds/);
+  await expectHolder(undefined);
+});
+
+test('a holder that is shutting down blocks the others even without the lock, and a lock for an offline node ends when it returns', async () => {
+  await expectAnswer(1, [], /^0 /);
+  await stopExporter(1);
+  await expect
+    .poll(async () => (await exporters[1]?.scrape('/api/v1/state'))?.body)
+    .not.toMatch(/"views":{"1"/);
+  expect(await runMayReboot(2, '--release')).toMatch(/^1 .*--force/);
+  // This leaves the same state as an expiry, which would take ten minutes.
+  await expectAnswer(2, ['--release', '--force'], /^0 /);
+  await expectAnswer(2, [], /^1 .*not responding on node1/);
+  await lab.node(1).stop();
+  await expectAnswer(2, [], /^1 .*node1 is offline/);
+
+  await expectAnswer(2, ['node1'], /^0 /);
+  await expectHolder('node1', [2, 3]);
+  lab.node(1).reboot();
+  await lab.node(1).start();
+  await startExporter(1);
+  await expectHolder(undefined);
+});
+
+test('next to version 0.6.0, a dry run takes no lock, and a release ends it everywhere', async () => {
+  await stopExporter(3);
+  await startExporter(3, '0.6.0');
+  await expectAnswer(1, ['--dry-run'], /^0 node1 may reboot/);
+  expect(await runMayReboot(3, '--dry-run')).toMatch(/^1 .*older than this command/);
+  expect(await Promise.all(NODE_IDS.map(readHolder))).toEqual(
+    NODE_IDS.map(() => undefined),
+  );
+  await expectAnswer(3, [], /^0 node3 may reboot/);
+  await expectHolder('node3');
+  await expectAnswer(1, ['--release'], /^0 node3 no longer holds/);
+  await expectHolder(undefined);
 }, 300_000);

@@ -1,6 +1,14 @@
 import { syncBuiltinESMExports } from 'node:module';
 import timers from 'node:timers/promises';
-import { array, assert, asyncProperty, constantFrom, nat, tuple } from 'fast-check';
+import {
+  array,
+  assert,
+  asyncProperty,
+  boolean,
+  constantFrom,
+  nat,
+  tuple,
+} from 'fast-check';
 import { afterAll, beforeAll, beforeEach, expect, test, vi } from 'vitest';
 import { serializeHistorySync } from '../../exporter/history/legacy-sync-format.ts';
 import { REBOOT_LOCK_GROUP } from '../../exporter/model/peers.ts';
@@ -13,39 +21,72 @@ const MINUTE_MS = 60_000;
 const NODE_IDS = [1, 2, 3];
 const GRANTED = 'granted';
 
-/** Everything that has been multicast, in order. */
-let messages: { readonly nodeid: number; readonly text: string }[];
+/** Everything that has happened in the group, in order. No text means that the node joined. */
+let messages: { readonly nodeid: number; readonly text?: string }[];
 let bootIds: Record<number, string>;
+let offlineIds: Set<number>;
 /** The reason for which a node's exporter refuses every reboot, by node ID. */
 let blockers: Record<number, string | undefined>;
 let exporters: Record<number, Exporter>;
 
 class Exporter {
   readonly lock: RebootLock;
+  /** Like version 0.6.0, it neither sends nor understands any of the later messages. */
+  readonly isLegacy: boolean;
   isFrozen = false;
+  isRunning = true;
   /** Messages from before the exporter started are not delivered to it. */
   #received = messages.length;
 
-  constructor(nodeid: number) {
+  constructor(nodeid: number, isLegacy: boolean) {
+    this.isLegacy = isLegacy;
+    messages.push({ nodeid });
     this.lock = new RebootLock({
-      send: async (text) => messages.push({ nodeid, text }) > 0,
+      send: async (text) => {
+        if (this.isRunning && this.#understands(text)) messages.push({ nodeid, text });
+        return true;
+      },
       receive: () => this.receive(),
       resolveNode: (id) => ({ id, name: `node${id}` }),
-      getPeerReport: (id) => ({
-        quorate: true,
-        ...serializeHistorySync({ events: [], records: [], bootId: bootIds[id] }),
-      }),
-      findRebootBlocker: async () => blockers[nodeid],
+      isOffline: (id) => offlineIds.has(id),
+      getPeerReport: (id) =>
+        exporters[id]?.isRunning
+          ? {
+              quorate: true,
+              answersDryRun: !getExporter(id).isLegacy,
+              ...serializeHistorySync({ events: [], records: [], bootId: bootIds[id] }),
+            }
+          : undefined,
+      findRebootBlocker: async () => {
+        const reason = blockers[nodeid];
+        return reason === undefined ? undefined : { reason };
+      },
     });
   }
 
   receive(): void {
-    while (!this.isFrozen && this.#received < messages.length) {
+    while (this.isRunning && !this.isFrozen && this.#received < messages.length) {
       const { nodeid, text } = messages[this.#received++] as (typeof messages)[number];
-      const message = Buffer.from(text);
       const group = REBOOT_LOCK_GROUP;
-      this.lock.handle({ kind: 'deliver', group, pid: 1, nodeid, message });
+      if (text === undefined) {
+        const joined = [{ nodeid, pid: 1, reason: 1 }];
+        this.lock.handle({ kind: 'confchg', group, members: [], left: [], joined });
+      } else if (this.#understands(text)) {
+        const message = Buffer.from(text);
+        this.lock.handle({ kind: 'deliver', group, pid: 1, nodeid, message });
+      }
     }
+  }
+
+  /** Exits as on SIGTERM. */
+  stop(): void {
+    this.receive();
+    void this.lock.handOver();
+    this.isRunning = false;
+  }
+
+  #understands(text: string): boolean {
+    return !this.isLegacy || text.startsWith('{"question":');
   }
 }
 
@@ -53,13 +94,29 @@ const getExporter = (id: number) => exporters[id] as Exporter;
 const heldBy = (id: number) =>
   `node${id} holds the reboot lock and is about to reboot.`;
 
-function restartExporter(id: number): void {
-  exporters[id] = new Exporter(id);
+const listMembers = () => NODE_IDS.filter((id) => !offlineIds.has(id));
+const listHolders = () => NODE_IDS.map((id) => getExporter(id).lock.holder?.id);
+
+function restartExporter(id: number, isLegacy = false): void {
+  exporters[id]?.stop();
+  exporters[id] = new Exporter(id, isLegacy);
+}
+
+function shutDownNode(id: number): void {
+  getExporter(id).stop();
+  offlineIds.add(id);
+}
+
+function bootNode(id: number): void {
+  bootIds[id] += '+';
+  offlineIds.delete(id);
+  restartExporter(id);
 }
 
 function resetCluster(): void {
   messages = [];
   bootIds = { 1: 'a', 2: 'b', 3: 'c' };
+  offlineIds = new Set();
   blockers = {};
   exporters = {};
   for (const id of NODE_IDS) restartExporter(id);
@@ -72,15 +129,28 @@ async function advance(durationMs: number): Promise<void> {
   }
 }
 
+/** Lets time pass until a promise has resolved. */
+async function settle<T>(promise: Promise<T>): Promise<T> {
+  let isSettled = false;
+  void promise.finally(() => {
+    isSettled = true;
+  });
+  while (!isSettled) await advance(100);
+  return promise;
+}
+
 /** Requests the lock for a node, and returns `GRANTED` or the reason for the denial. */
-async function acquire(nodeId: number, requesterId = nodeId): Promise<string> {
-  let result: string | undefined;
-  void getExporter(requesterId)
-    .lock.acquire(nodeId, NODE_IDS)
-    .then((denial) => {
-      result = denial ?? GRANTED;
-    });
-  while (result === undefined) await advance(100);
+const acquire = async (nodeId: number, requesterId = nodeId): Promise<string> =>
+  (await settle(getExporter(requesterId).lock.acquire(nodeId, listMembers())))
+    ?.reason ?? GRANTED;
+
+const dryRun = async (nodeId: number): Promise<string> =>
+  (await settle(getExporter(nodeId).lock.dryRun(nodeId, listMembers())))?.reason ??
+  GRANTED;
+
+async function release(requesterId: number, force = false, nodeId?: number) {
+  const result = await settle(getExporter(requesterId).lock.release(nodeId, force));
+  await advance(100);
   return result;
 }
 
@@ -151,48 +221,168 @@ test('a request is denied if an exporter does not reply', async () => {
   expect(await acquire(2)).toBe(GRANTED);
 });
 
-test('two nodes never hold the lock at once, in any sequence of requests and restarts', async () => {
+test('a rolling restart of all exporters neither loses nor extends the lock', async () => {
+  expect(await acquire(1)).toBe(GRANTED);
+  await advance(8 * MINUTE_MS);
+  for (const id of NODE_IDS) restartExporter(id);
+  expect(await acquire(2)).toBe(heldBy(1));
+  expect(listHolders()).toEqual([1, 1, 1]);
+  await advance(2 * MINUTE_MS + 1_000);
+  expect(await acquire(2)).toBe(GRANTED);
+});
+
+test('an exporter that is killed has already handed over the lock, which still ends with the reboot', async () => {
+  expect(await acquire(1)).toBe(GRANTED);
+  for (const id of NODE_IDS) {
+    getExporter(id).isRunning = false;
+    restartExporter(id);
+    await advance(1_000);
+  }
+  expect(await acquire(2)).toBe(heldBy(1));
+  bootNode(1);
+  expect(await acquire(2)).toBe(GRANTED);
+});
+
+test('a late handover does not bring back a lock that was released', async () => {
+  expect(await acquire(1)).toBe(GRANTED);
+  getExporter(3).isFrozen = true;
+  restartExporter(2);
+  await advance(100);
+  expect(await release(1)).toMatchObject({ yes: true });
+  getExporter(3).isFrozen = false;
+  await advance(1_000);
+  expect(listHolders()).toEqual([undefined, undefined, undefined]);
+});
+
+test('a lock that expires during a slow shutdown does not let another node reboot', async () => {
+  expect(await acquire(1)).toBe(GRANTED);
+  // The exporter stops first. Corosync stays a member while the resources stop.
+  getExporter(1).stop();
+  await advance(11 * MINUTE_MS);
+  expect(getExporter(2).lock.holder).toBeUndefined();
+  for (const ask of [acquire, dryRun])
+    expect(await ask(2)).toMatch(/corosync-exporter is not responding on node1/);
+});
+
+test('the lock of a node that was already offline ends when it returns', async () => {
+  shutDownNode(1);
+  expect(await acquire(1, 2)).toBe(GRANTED);
+  restartExporter(3);
+  expect(await acquire(2)).toBe(heldBy(1));
+  bootNode(1);
+  await advance(100);
+  expect(listHolders()).toEqual([undefined, undefined, undefined]);
+  shutDownNode(1);
+  expect(getExporter(2).lock.holder).toBeUndefined();
+});
+
+test('a node that returns without a reboot keeps the lock that it was granted while online', async () => {
+  expect(await acquire(1)).toBe(GRANTED);
+  shutDownNode(1);
+  expect(await acquire(1, 2)).toBe(GRANTED);
+  offlineIds.delete(1);
+  restartExporter(1);
+  expect(await acquire(2)).toBe(heldBy(1));
+});
+
+test('a dry run asks every exporter and respects the lock, but never takes it', async () => {
+  expect(await Promise.all(NODE_IDS.map(dryRun))).toEqual([GRANTED, GRANTED, GRANTED]);
+  expect(listHolders()).toEqual([undefined, undefined, undefined]);
+  blockers[3] = 'db needs node1.';
+  expect(await dryRun(1)).toBe('db needs node1.');
+  blockers = {};
+  expect(await acquire(2)).toBe(GRANTED);
+  expect(await dryRun(1)).toBe(heldBy(2));
+});
+
+test('version 0.6.0 ignores a dry run, and follows a release', async () => {
+  restartExporter(3, true);
+  expect(await dryRun(1)).toBe(GRANTED);
+  expect(getExporter(3).lock.holder).toBeUndefined();
+  expect(await acquire(1)).toBe(GRANTED);
+  expect(await acquire(1, 3)).toBe(GRANTED);
+  expect(await release(2)).toMatchObject({ yes: true });
+  expect(listHolders()).toEqual([undefined, undefined, undefined]);
+});
+
+test('a release for one node leaves the lock of another node alone', async () => {
+  expect(await acquire(1)).toBe(GRANTED);
+  expect(await release(2, false, 2)).toMatchObject({ yes: true });
+  expect(listHolders()).toEqual([1, 1, 1]);
+});
+
+test.each([
+  ['node', () => shutDownNode(1)],
+  ['exporter', () => getExporter(1).stop()],
+])("a release needs force while the holder's %s is offline", async (_, stop) => {
+  expect(await acquire(1)).toBe(GRANTED);
+  stop();
+  expect(await release(2)).toMatchObject({ yes: false });
+  expect(getExporter(3).lock.holder?.id).toBe(1);
+  expect(await release(2, true)).toMatchObject({ yes: true });
+  expect(getExporter(3).lock.holder).toBeUndefined();
+});
+
+test('two nodes never hold the lock at once, in any sequence of restarts that leaves one new exporter running', {
+  timeout: 120_000,
+}, async () => {
   const step = tuple(
-    constantFrom('request', 'request', 'request', 'restart', 'reboot', 'block', 'wait'),
+    constantFrom(
+      ...['request', 'request', 'request', 'restart', 'restart', 'restart', 'kill'],
+      ...['stop', 'downgrade', 'reboot', 'block', 'dry run', 'wait'],
+    ),
     constantFrom(...NODE_IDS),
     constantFrom(...NODE_IDS),
     nat(2 * MINUTE_MS),
+    boolean(),
   );
+  const leavesNewExporter = (stoppingId: number) =>
+    NODE_IDS.some(
+      (id) =>
+        id !== stoppingId && getExporter(id).isRunning && !getExporter(id).isLegacy,
+    );
   let grants = 0;
   await assert(
-    asyncProperty(array(step, { maxLength: 30 }), async (steps) => {
+    asyncProperty(array(step, { maxLength: 40, size: 'max' }), async (steps) => {
       resetCluster();
       /** When each node was granted the lock, until it reboots. */
       const grantedAt = new Map<number, number>();
       const holdersAtEachGrant: number[][] = [];
-      const recordResult = (id: number, denial: string | undefined) => {
-        if (denial !== undefined) return;
+      const request = async (id: number, requester: Exporter) => {
+        const denial = await requester.lock.acquire(id, NODE_IDS);
+        if (denial !== undefined || !requester.isRunning) return;
         grantedAt.set(id, performance.now());
         const unexpired = [...grantedAt].filter(
           ([, time]) => performance.now() - time < 9.8 * MINUTE_MS,
         );
         holdersAtEachGrant.push(unexpired.map(([holderId]) => holderId));
       };
-      for (const [action, id, requesterId, durationMs] of steps) {
-        if (action === 'request')
-          void getExporter(requesterId)
-            .lock.acquire(id, NODE_IDS)
-            .then((denial) => recordResult(id, denial));
-        if (action === 'block') blockers[id] = blockers[id] ? undefined : 'blocked';
-        if (action === 'reboot') {
-          bootIds[id] = `${messages.length} ${durationMs}`;
-          grantedAt.delete(id);
+      for (const [action, id, requesterId, durationMs, isImmediate] of steps) {
+        const requester = getExporter(requesterId);
+        if (action === 'request') void request(id, requester);
+        else if (action === 'dry run') void requester.lock.dryRun(id, NODE_IDS);
+        else if (action === 'block')
+          blockers[id] = blockers[id] ? undefined : 'blocked';
+        else if (action === 'wait') await advance(durationMs);
+        else if (leavesNewExporter(id)) {
+          if (action === 'kill') {
+            // It is killed only after it has noticed who joined: see the design document.
+            getExporter(id).receive();
+            getExporter(id).isRunning = false;
+          }
+          if (action === 'reboot') {
+            grantedAt.delete(id);
+            bootNode(id);
+          } else if (action === 'stop') getExporter(id).stop();
+          else restartExporter(id, action === 'downgrade');
         }
-        // The exporter of node3 never restarts, so one exporter always knows the holder.
-        if ((action === 'restart' || action === 'reboot') && id !== 3)
-          restartExporter(id);
-        await advance(action === 'wait' ? durationMs : durationMs % 300);
+        if (!isImmediate) await advance(durationMs % 300);
       }
       await advance(8_000);
       grants += holdersAtEachGrant.length;
       expect(holdersAtEachGrant.filter((holders) => holders.length > 1)).toEqual([]);
     }),
-    { seed: 1, numRuns: 300 },
+    { seed: 1, numRuns: 400 },
   );
   expect(grants).toBeGreaterThan(100);
 });

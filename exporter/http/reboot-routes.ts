@@ -1,0 +1,60 @@
+import type { Request, RequestHandler, Response } from 'express';
+import type { RebootAnswer } from '../model/reboot.ts';
+import type { RebootCoordinator } from '../monitor/reboot-coordinator.ts';
+
+/** The headers with which browsers mark a request that no user has asked for yet. */
+const PREFETCH_HEADERS = ['Sec-Purpose', 'Purpose', 'X-Purpose', 'X-Moz'] as const;
+const USE_DRY_RUN = '/api/v1/reboot-check answers without taking the lock.';
+
+/** Creates the handler of /api/v1/reboot-check, which never takes the reboot lock. */
+export const createRebootCheckHandler =
+  (reboots: RebootCoordinator): RequestHandler =>
+  (request, response) =>
+    respondWithDecision(reboots, request, response, { dryRun: true });
+
+/** Creates the handler of /api/v1/may-reboot. `allowsLocking` is `web.reboot-lock`. */
+export const createMayRebootHandler =
+  (reboots: RebootCoordinator, allowsLocking: boolean): RequestHandler =>
+  (request, response) => {
+    const refuse = (status: number, reason: string): void =>
+      sendAnswer(response, status, {
+        yes: false,
+        reason: `${reason} ${USE_DRY_RUN}`,
+        permanent: true,
+      });
+    if (request.method === 'HEAD') {
+      response.set('Allow', 'GET');
+      return refuse(405, 'Use GET.');
+    }
+    if (isPrefetch(request))
+      return refuse(403, 'A prefetch may not take the reboot lock.');
+    if (!allowsLocking)
+      return refuse(
+        403,
+        'web.reboot-lock is false, so run corosync-exporter may-reboot on the node.',
+      );
+    return respondWithDecision(reboots, request, response, { dryRun: false });
+  };
+
+const isPrefetch = (request: Request): boolean =>
+  PREFETCH_HEADERS.some((name) =>
+    /prefetch|prerender|preview/i.test(request.get(name) ?? ''),
+  );
+
+async function respondWithDecision(
+  reboots: RebootCoordinator,
+  { query: { node } }: Request,
+  response: Response,
+  { dryRun }: { dryRun: boolean },
+): Promise<void> {
+  // There is no default, or a misspelled parameter would approve the wrong node.
+  if (typeof node !== 'string')
+    return void response.status(400).send('Name one node: ?node=NAME\n');
+  const answer = await reboots.decide({ node, dryRun });
+  sendAnswer(response, answer.yes ? 200 : 503, answer);
+}
+
+function sendAnswer(response: Response, status: number, answer: RebootAnswer): void {
+  // An approval from a cache would come without the lock.
+  response.set('Cache-Control', 'no-store').status(status).json(answer);
+}
