@@ -69,9 +69,9 @@ async function obtainRebootAnswer(
     const { reboots } = await createMonitor(config, demo);
     return release ? reboots.release(node, force) : reboots.decide({ node, dryRun });
   }
-  return release
-    ? requestRelease(getStateDirectory(), node, force)
-    : requestReboot(getStateDirectory(), { node, dryRun });
+  if (release) return requestRelease(getStateDirectory(), node, force);
+  const { askCeph } = await import('./ceph-query.ts');
+  return requestReboot(getStateDirectory(), { node, dryRun, ceph: await askCeph() });
 }
 
 /** Prefers the running exporter, which has the alert timers, the history and the peer reports. */
@@ -84,12 +84,9 @@ async function obtainCheckOutput(
     const directory = getStateDirectory();
     try {
       const request = now ? 'check-now' : 'check';
-      return await sendControlRequest(
-        directory,
-        request,
-        node,
-        CHECK_REQUEST_TIMEOUT_MS,
-      );
+      return await sendControlRequest(directory, request, node, {
+        timeoutMs: CHECK_REQUEST_TIMEOUT_MS,
+      });
     } catch (error) {
       failure = explainControlFailure(directory, error);
     }

@@ -3,16 +3,18 @@ import { rmSync } from 'node:fs';
 import { connect, createServer } from 'node:net';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
+import { type CephDecision, isCephDecision } from '../model/ceph.ts';
 import type { RebootAnswer, ReleaseResult } from '../model/reboot.ts';
 import { log } from '../util/log.ts';
+import { parseJsonObject } from '../util/validate.ts';
 import type { CheckOutput } from './check.ts';
 
 /** The requests that the running exporter accepts on its control socket, by name. */
 export interface ControlHandlers {
   check(node?: string): Promise<CheckOutput>;
   'check-now'(node?: string): Promise<CheckOutput>;
-  'may-reboot'(node?: string): Promise<RebootAnswer>;
-  'reboot-check'(node?: string): Promise<RebootAnswer>;
+  'may-reboot'(node?: string, ceph?: CephDecision): Promise<RebootAnswer>;
+  'reboot-check'(node?: string, ceph?: CephDecision): Promise<RebootAnswer>;
   'release-lock'(node?: string): Promise<ReleaseResult>;
   'force-release-lock'(node?: string): Promise<ReleaseResult>;
 }
@@ -30,6 +32,8 @@ export const getControlSocketPath = (stateDirectory: string): string =>
 /**
  * Listens on the Unix socket for local commands, which need no password or certificate. A
  * request is a handler's name and optionally a second line with a node. The reply is JSON.
+ * Ceph's answer can follow the name, after a tab. An exporter that would ignore that answer
+ * then does not recognize the name, and approves nothing.
  */
 export function serveControlSocket(
   stateDirectory: string,
@@ -40,10 +44,13 @@ export function serveControlSocket(
     // An error only means that the client has disconnected.
     socket.on('error', () => {});
     socket.once('data', async (request) => {
-      const [command = '', node] = `${request}`.split('\n');
+      const [firstLine = '', node] = `${request}`.split('\n');
+      const [command = '', cephJson = ''] = firstLine.split('\t');
+      const parsed = parseJsonObject(cephJson);
+      const ceph = isCephDecision(parsed) ? parsed : undefined;
       if (!Object.hasOwn(handlers, command)) return void socket.end();
       try {
-        const reply = await handlers[command as keyof ControlHandlers](node);
+        const reply = await handlers[command as keyof ControlHandlers](node, ceph);
         socket.end(JSON.stringify(reply));
       } catch (error) {
         log.error('Control request failed', { command, error: `${error}` });
@@ -65,12 +72,16 @@ export async function sendControlRequest<Command extends keyof ControlHandlers>(
   stateDirectory: string,
   command: Command,
   node?: string,
-  timeoutMs = DEFAULT_TIMEOUT_MS,
+  {
+    timeoutMs = DEFAULT_TIMEOUT_MS,
+    ceph,
+  }: { timeoutMs?: number; ceph?: CephDecision | undefined } = {},
 ): Promise<Awaited<ReturnType<ControlHandlers[Command]>>> {
   const socket = connect(getControlSocketPath(stateDirectory));
   socket.setTimeout(timeoutMs, () => socket.destroy(new Error('timeout')));
   await once(socket, 'connect');
-  socket.write(node === undefined ? command : `${command}\n${node}`);
+  const firstLine = ceph ? `${command}\t${JSON.stringify(ceph)}` : command;
+  socket.write(node === undefined ? firstLine : `${firstLine}\n${node}`);
   const reply = await text(socket);
   if (reply === '') throw new EmptyReplyError();
   return JSON.parse(reply);

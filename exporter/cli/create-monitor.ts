@@ -1,6 +1,7 @@
 import { checkLibraries } from '../../src/index.ts';
 import { createReaders } from '../collectors/index.ts';
 import type { Config } from '../config/config.ts';
+import { listLocalCephDaemons } from '../monitor/ceph-daemons.ts';
 import { ClusterMonitor, type MonitorOptions } from '../monitor/cluster-monitor.ts';
 import { nativeClient } from '../monitor/native-client.ts';
 
@@ -24,6 +25,7 @@ export async function createMonitor(
   checkLibraries();
   const monitor: ClusterMonitor = new ClusterMonitor({
     corosync: nativeClient,
+    listCephDaemons: listLocalCephDaemons,
     readers: createReaders({
       attributes: config['pacemaker.attributes'],
       // Pacemaker deletes a failure as soon as it has fenced the node for it, so every

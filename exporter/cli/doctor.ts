@@ -94,7 +94,7 @@ async function checkService(
         stateDirectory,
         'check',
         undefined,
-        SERVICE_START_TIMEOUT_MS,
+        { timeoutMs: SERVICE_START_TIMEOUT_MS },
       );
       return { level: 'ok', text: `The ${SERVICE_NAME} service is responding` };
     } catch (error) {

@@ -8,12 +8,12 @@ import { escapeControlCharacters } from './terminal.ts';
  */
 export async function requestReboot(
   stateDirectory: string,
-  { node, dryRun }: RebootRequest,
+  { node, dryRun, ceph }: RebootRequest,
 ): Promise<RebootAnswer> {
   // A dry run is not an option of `may-reboot`, which version 0.6.0 would answer with a lock.
   const command = dryRun ? 'reboot-check' : 'may-reboot';
   try {
-    return await sendControlRequest(stateDirectory, command, node);
+    return await sendControlRequest(stateDirectory, command, node, { ceph });
   } catch (error) {
     const action = dryRun ? 'check the reboot' : 'acquire the reboot lock';
     return describeFailure(action, stateDirectory, error);

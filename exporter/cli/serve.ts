@@ -56,8 +56,8 @@ export async function serve(config: Config, demo: boolean): Promise<void> {
     serveControlSocket(stateDirectory, {
       check: async (node) => runCheck(await monitor.read(), node),
       'check-now': async (node) => runCheck(await monitor.read(), node, true),
-      'may-reboot': (node) => reboots.decide({ node }),
-      'reboot-check': (node) => reboots.decide({ node, dryRun: true }),
+      'may-reboot': (node, ceph) => reboots.decide({ node, ceph }),
+      'reboot-check': (node, ceph) => reboots.decide({ node, ceph, dryRun: true }),
       'release-lock': (node) => reboots.release(node, false),
       'force-release-lock': (node) => reboots.release(node, true),
     });

@@ -1,3 +1,5 @@
+import type { CephDecision } from './ceph.ts';
+
 /** A reason not to approve a reboot, or not to release the reboot lock. */
 export interface Refusal {
   /** One or more sentences for the operator. */
@@ -12,6 +14,8 @@ export interface RebootRequest {
   readonly node?: string | undefined;
   /** Run the same checks, but do not acquire the reboot lock. */
   readonly dryRun?: boolean | undefined;
+  /** Ceph's answer about the local daemons. Only the control socket may supply it. */
+  readonly ceph?: CephDecision | undefined;
 }
 
 /** The answer to a `RebootRequest`. It is also the body of /api/v1/may-reboot. */

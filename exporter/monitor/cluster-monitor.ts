@@ -11,6 +11,7 @@ import type { ClusterState, HealthSettings } from '../health/state.ts';
 import { CleanShutdownDetector } from '../history/clean-shutdown.ts';
 import { EventHistory } from '../history/history.ts';
 import type { HistoryStore } from '../history/store.ts';
+import type { CephDaemon } from '../model/ceph.ts';
 import type { ClusterEvent } from '../model/event.ts';
 import { CollectorErrorLog } from './collector-error-log.ts';
 import { type ReaderResult, runReader } from './collector-runner.ts';
@@ -42,6 +43,8 @@ export interface MonitorOptions {
   readonly simulated?: boolean;
   /** The readers of the components other than Corosync. */
   readonly readers?: readonly CollectorReader[];
+  /** Lists the Ceph daemons on this node. By default, as for a simulated cluster, there are none. */
+  readonly listCephDaemons?: () => readonly CephDaemon[];
   /** Holds the event history. By default, it is kept in memory only. */
   readonly historyStore?: HistoryStore | undefined;
   /** Tracks pending and firing alerts. By default, its timers are kept in memory only. */
@@ -106,12 +109,13 @@ export class ClusterMonitor {
     this.#peers = new PeerNetwork({
       session,
       resolveNode,
-      findRebootBlocker: (id) => this.reboots.findBlocker(id),
+      findRebootBlocker: (id, ceph) => this.reboots.findBlocker(id, ceph),
     });
     this.reboots = new RebootCoordinator({
       lock: this.#peers.rebootLock,
       readers: this.#readers,
       joinsGroups: options.joinsGroups,
+      listCephDaemons: options.listCephDaemons ?? (() => []),
       read: () => this.read(),
       resolveNode,
     });

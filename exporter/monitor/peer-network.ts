@@ -1,17 +1,15 @@
 import type { Node } from '../model/node.ts';
 import type { DuplicateNodeState, PeerReport, PeersState } from '../model/peers.ts';
-import type { Refusal } from '../model/reboot.ts';
 import { DuplicateNodeDetector, readUptimeSeconds } from '../peers/duplicate-node.ts';
 import { PeerExchange } from '../peers/exchange.ts';
-import { RebootLock } from '../peers/reboot-lock.ts';
+import { RebootLock, type RebootLockOptions } from '../peers/reboot-lock.ts';
 import type { CorosyncSession } from './session.ts';
 
 /** What a `PeerNetwork` needs from the rest of the exporter. */
 export interface PeerNetworkOptions {
   readonly session: CorosyncSession;
   readonly resolveNode: (id: number) => Node;
-  /** Resolves to the local node's reason to refuse a node's reboot, if it has one. */
-  readonly findRebootBlocker: (nodeId: number) => Promise<Refusal | undefined>;
+  readonly findRebootBlocker: RebootLockOptions['findRebootBlocker'];
 }
 
 /**

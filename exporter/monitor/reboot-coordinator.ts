@@ -1,4 +1,5 @@
 import type { CollectorReader } from '../collectors/collector.ts';
+import { type CephRebootRequest, findCephBlocker } from '../health/ceph-blocker.ts';
 import {
   decideReboot,
   describeUnknownNode,
@@ -6,6 +7,7 @@ import {
   type RebootDecision,
 } from '../health/reboot-blockers.ts';
 import type { ClusterState } from '../health/state.ts';
+import type { CephDaemon, CephDecision } from '../model/ceph.ts';
 import type { Node } from '../model/node.ts';
 import type {
   RebootAnswer,
@@ -28,6 +30,7 @@ export interface RebootCoordinatorOptions {
   readonly readers: readonly CollectorReader[];
   /** The setting `cpg.join`. Without the CPG groups, there is no lock. */
   readonly joinsGroups: boolean;
+  readonly listCephDaemons: () => readonly CephDaemon[];
   readonly read: () => Promise<ClusterState>;
   readonly resolveNode: (id: number) => Node;
 }
@@ -68,13 +71,14 @@ export class RebootCoordinator {
   }
 
   /** Returns the local node's reason to refuse the reboot of a node, which can be itself. */
-  async findBlocker(nodeId: number): Promise<Refusal | undefined> {
+  async findBlocker(nodeId: number, ceph?: CephDecision): Promise<Refusal | undefined> {
     const { readers, read, resolveNode } = this.#options;
     const refreshFailures = await Promise.all(readers.map(refreshReader));
-    const decision = decideRebootIfKnown(await read(), resolveNode(nodeId).name);
+    const state = await read();
+    const decision = decideRebootIfKnown(state, resolveNode(nodeId).name);
     if (!decision.yes) return { reason: decision.reason };
     const reason = refreshFailures.filter((each) => each !== '').join(' ');
-    return reason === '' ? undefined : { reason };
+    return reason === '' ? this.#refuseForCeph(state, nodeId, ceph) : { reason };
   }
 
   async #decideWithPeers(
@@ -87,11 +91,49 @@ export class RebootCoordinator {
     if (nodeId === undefined) return decision;
     if (!joinsGroups) return { yes: false, ...WITHOUT_GROUPS };
     const members = state.members ?? [];
-    const refusal = request.dryRun
-      ? await lock.dryRun(nodeId, members)
-      : await lock.acquire(nodeId, members);
+    const { dryRun, ceph } = request;
+    const refusal =
+      this.#refuseForCeph(state, nodeId, ceph) ??
+      (dryRun
+        ? await lock.dryRun(nodeId, members, ceph)
+        : await lock.acquire(nodeId, members, ceph));
     return refusal === undefined ? decision : { yes: false, ...refusal };
   }
+
+  #refuseForCeph(
+    state: ClusterState,
+    nodeId: number,
+    decision: CephDecision | undefined,
+  ): Refusal | undefined {
+    let localDaemons: readonly CephDaemon[];
+    try {
+      localDaemons = this.#options.listCephDaemons();
+    } catch (error) {
+      return {
+        reason: `An exporter cannot tell whether its node runs Ceph (${error}).`,
+      };
+    }
+    const nodeName = this.#options.resolveNode(nodeId).name;
+    const target = classifyTarget(state, nodeId);
+    const blocker = findCephBlocker({ nodeName, target, localDaemons, decision });
+    if (blocker === undefined) return undefined;
+    // Without a report, the version of that exporter is unknown.
+    if (target === 'legacy-peer' && state.peerReports[nodeId] === undefined)
+      return {
+        reason: `Do not reboot ${nodeName}. This cluster runs Ceph, and corosync-exporter is not responding on ${nodeName}.`,
+      };
+    return { reason: blocker.reason, permanent: blocker.isPermanent };
+  }
+}
+
+/** The dry run and the check for Ceph daemons both came with version 0.7.0. */
+function classifyTarget(
+  { localId, members, peerReports }: ClusterState,
+  nodeId: number,
+): CephRebootRequest['target'] {
+  if (nodeId === localId) return 'local';
+  if (!members?.includes(nodeId)) return 'offline';
+  return peerReports[nodeId]?.answersDryRun ? 'peer' : 'legacy-peer';
 }
 
 /** Like `decideReboot()`, but refuses if the snapshot is not a sound basis for a decision. */

@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { CpgEvent } from '../../src/index.ts';
+import type { CephDecision } from '../model/ceph.ts';
 import type { Node } from '../model/node.ts';
 import type { PeerReport } from '../model/peers.ts';
 import type { Refusal, ReleaseResult } from '../model/reboot.ts';
@@ -24,6 +25,13 @@ type LockRequest = Extract<LockGroupMessage, { kind: 'request' | 'dryRun' }>;
 /** The replies to one request: for each node ID, its refusal, or undefined for approval. */
 type Replies = Map<number, Refusal | undefined>;
 
+/** A request of this exporter that is waiting for replies. */
+interface OpenRequest {
+  readonly replies: Replies;
+  /** Ceph's answer. It counts for this request only, and is never sent to the peers. */
+  readonly ceph: CephDecision | undefined;
+}
+
 /** What the reboot lock needs from the rest of the exporter. */
 export interface RebootLockOptions {
   /**
@@ -38,8 +46,11 @@ export interface RebootLockOptions {
   isOffline(nodeId: number): boolean;
   /** Returns the current report of the exporter on a node. */
   getPeerReport(nodeId: number): PeerReport | undefined;
-  /** Resolves to the local node's reason to refuse a node's reboot, if it has one. */
-  findRebootBlocker(nodeId: number): Promise<Refusal | undefined>;
+  /**
+   * Resolves to the local node's reason to refuse a node's reboot, if it has one. `ceph` is
+   * present if this exporter made the request, and was given Ceph's answer for it.
+   */
+  findRebootBlocker(nodeId: number, ceph?: CephDecision): Promise<Refusal | undefined>;
 }
 
 /**
@@ -51,8 +62,8 @@ export interface RebootLockOptions {
 export class RebootLock {
   readonly #options: RebootLockOptions;
   readonly #claims: LockClaims;
-  /** The replies to this exporter's open requests, by request ID. */
-  readonly #openRequests = new Map<string, Replies>();
+  /** By request ID. */
+  readonly #openRequests = new Map<string, OpenRequest>();
 
   constructor(options: RebootLockOptions) {
     this.#options = options;
@@ -80,18 +91,27 @@ export class RebootLock {
   async acquire(
     nodeId: number,
     members: readonly number[],
+    ceph?: CephDecision,
   ): Promise<Refusal | undefined> {
     const requestId = randomUUID();
     const denial =
-      (await this.#askAll({ kind: 'request', requestId, nodeId }, members)) ??
+      (await this.#askAll({ kind: 'request', requestId, nodeId }, members, ceph)) ??
       this.#verifyClaim(requestId, nodeId);
     if (denial !== undefined) await this.#send({ kind: 'release', requestId });
     return denial;
   }
 
   /** Like `acquire()`, but claims nothing. Exporters before 0.7.0 take no part. */
-  dryRun(nodeId: number, members: readonly number[]): Promise<Refusal | undefined> {
-    return this.#askAll({ kind: 'dryRun', requestId: randomUUID(), nodeId }, members);
+  dryRun(
+    nodeId: number,
+    members: readonly number[],
+    ceph?: CephDecision,
+  ): Promise<Refusal | undefined> {
+    return this.#askAll(
+      { kind: 'dryRun', requestId: randomUUID(), nodeId },
+      members,
+      ceph,
+    );
   }
 
   /**
@@ -157,7 +177,7 @@ export class RebootLock {
       case 'reply': {
         const { requestId, refusal: reason, permanent } = message;
         const refusal = reason === undefined ? undefined : { reason, permanent };
-        this.#openRequests.get(requestId)?.set(event.nodeid, refusal);
+        this.#openRequests.get(requestId)?.replies.set(event.nodeid, refusal);
         break;
       }
       case 'release':
@@ -174,12 +194,13 @@ export class RebootLock {
   async #askAll(
     request: LockRequest,
     members: readonly number[],
+    ceph: CephDecision | undefined,
   ): Promise<Refusal | undefined> {
     const replies: Replies = new Map();
     const findMissing = () =>
       members.find((id) => !replies.has(id) && this.#expectsReply(id, request));
     const findRefusal = () => [...replies.values()].find((each) => each !== undefined);
-    this.#openRequests.set(request.requestId, replies);
+    this.#openRequests.set(request.requestId, { replies, ceph });
     const until = performance.now() + REPLY_TIMEOUT_MS;
     await this.#send(request);
     await this.#waitUntil(
@@ -230,7 +251,8 @@ export class RebootLock {
       // The holder may request the lock again. The claim comes before the first await,
       // because it must follow the order in which the requests were delivered.
       if (request.kind === 'request') this.#claims.add(requestId, nodeId);
-      refusal = await this.#options.findRebootBlocker(nodeId).catch((error) => ({
+      const ceph = this.#openRequests.get(requestId)?.ceph;
+      refusal = await this.#options.findRebootBlocker(nodeId, ceph).catch((error) => ({
         reason: `An exporter failed to check for reboot blockers (${error}).`,
       }));
     }

@@ -5,6 +5,7 @@ import { promisify } from 'node:util';
 import { afterEach, describe, expect, test, vi } from 'vitest';
 import {
   type ControlHandlers,
+  sendControlRequest,
   serveControlSocket,
 } from '../../exporter/cli/control-socket.ts';
 import { selectStateDirectory } from '../../exporter/cli/state-directory.ts';
@@ -84,6 +85,18 @@ describe('may-reboot', () => {
       expect(mayReboot).not.toHaveBeenCalled();
     },
   );
+
+  test("passes Ceph's answer to the exporter, unless it is malformed", async () => {
+    const mayReboot = vi.fn(async () => ({ yes: true, reason: '' }));
+    const directory = serve({ 'may-reboot': mayReboot });
+    const ceph = { daemons: ['osd.0'], refusal: 'a\tb\nc' };
+    await sendControlRequest(directory, 'may-reboot', undefined, { ceph });
+    await sendControlRequest(directory, 'may-reboot', 'node2', { ceph: {} as never });
+    expect(mayReboot.mock.calls).toEqual([
+      [undefined, ceph],
+      ['node2', undefined],
+    ]);
+  });
 
   test('without a socket, refuses and names both possible causes', async () => {
     const directory = createDirectory();
