@@ -42,7 +42,10 @@ export const actions: Readonly<Record<CommandLine['action'], Action>> = {
   },
   async 'may-reboot'(config, commandLine) {
     const answer = await obtainRebootAnswer(config, commandLine);
-    printAndExit(formatRebootAnswer(answer), answer.yes ? 0 : 1);
+    const text = commandLine.json
+      ? `${JSON.stringify(answer)}\n`
+      : formatRebootAnswer(answer);
+    printAndExit(text, answer.yes ? 0 : 1);
   },
   async doctor(config) {
     const { runDoctor } = await import('./doctor.ts');

@@ -19,6 +19,7 @@ const REBOOT_FLAGS = {
   'dry-run': 'With may-reboot: run the checks, but do not acquire the lock',
   release: 'With may-reboot: release the lock instead',
   force: 'With --release: release the lock even if its holder is offline',
+  json: 'With may-reboot: print the answer as JSON',
 } as const;
 
 /** The number of positional arguments that each command accepts. */
@@ -43,6 +44,8 @@ export interface CommandLine {
   readonly release: boolean;
   /** `--force`: release the lock even if its holder is offline. */
   readonly force: boolean;
+  /** `--json`: `may-reboot` prints its answer as JSON. */
+  readonly json: boolean;
   /** The path of exporter.yml, if there is one. */
   readonly configFile: string | undefined;
   readonly flags: SettingFlags;
@@ -69,6 +72,7 @@ export function parseCommandLine(args: readonly string[]): CommandLine {
     dryRun: values['dry-run'] === true,
     release: values.release === true,
     force: values.force === true,
+    json: values.json === true,
     configFile:
       (values['config.file'] as string | undefined) ??
       (pathMayExist(DEFAULT_CONFIG_FILE) ? DEFAULT_CONFIG_FILE : undefined),

@@ -1,4 +1,5 @@
 import type { RebootAnswer, RebootRequest, ReleaseResult } from '../model/reboot.ts';
+import { pluralize } from '../util/text.ts';
 import { explainControlFailure, sendControlRequest } from './control-socket.ts';
 import { escapeControlCharacters } from './terminal.ts';
 
@@ -13,10 +14,16 @@ export async function requestReboot(
   // A dry run is not an option of `may-reboot`, which version 0.6.0 would answer with a lock.
   const command = dryRun ? 'reboot-check' : 'may-reboot';
   try {
-    return await sendControlRequest(stateDirectory, command, node, { ceph });
+    const answer = await sendControlRequest(stateDirectory, command, node, { ceph });
+    // Version 0.6.0 does not say whether a refusal is permanent.
+    return answer.yes ? answer : { ...answer, permanent: answer.permanent === true };
   } catch (error) {
     const action = dryRun ? 'check the reboot' : 'acquire the reboot lock';
-    return describeFailure(action, stateDirectory, error);
+    return {
+      ...describeFailure(action, stateDirectory, error),
+      permanent: (error as NodeJS.ErrnoException).code === 'EACCES',
+      notChecked: ['the whole cluster'],
+    };
   }
 }
 
@@ -45,18 +52,31 @@ export function formatRebootAnswer(answer: RebootAnswer): string {
   return `${lines.map(escapeControlCharacters).join('\n')}\n`;
 }
 
-function* listNotes({ yes, dryRun, lockExpiresAt }: RebootAnswer): Iterable<string> {
+function* listNotes(answer: RebootAnswer): Iterable<string> {
+  const {
+    yes,
+    permanent,
+    procedure = [],
+    lockExpiresAt,
+    unmanagedGuests,
+    notChecked,
+  } = answer;
+  if (permanent) yield 'Waiting will not help.';
+  yield* procedure.map((step, i) => `${i + 1}. ${step}`);
   if (lockExpiresAt !== undefined)
     yield `The reboot lock expires at ${lockExpiresAt.slice(11, 19)} UTC. To reboot later than that, ask again.`;
-  if (yes && dryRun)
+  if (yes && answer.dryRun)
     yield 'This was a dry run, which takes no lock. Ask without --dry-run before you reboot.';
+  if (unmanagedGuests !== undefined)
+    yield `${unmanagedGuests} ${pluralize('guest', unmanagedGuests)} outside HA will stop if the node reboots.`;
+  if (notChecked !== undefined) yield `Not checked: ${notChecked.join('; ')}.`;
 }
 
 function describeFailure(
   action: string,
   stateDirectory: string,
   error: unknown,
-): RebootAnswer {
+): ReleaseResult {
   const { cause, command } = explainControlFailure(stateDirectory, error);
   return { yes: false, reason: `Cannot ${action}: ${cause}. Next step: ${command}` };
 }

@@ -1,18 +1,20 @@
 import { getReadingValue } from '../collectors/corosync/daemon.ts';
 import { findAbsentNodes } from '../collectors/corosync/membership.ts';
 import type { Problem } from '../model/problem.ts';
+import type { RebootAnswer } from '../model/reboot.ts';
 import type { ResourceManager } from '../model/service.ts';
 import { formatList } from '../util/text.ts';
 import { evaluateChecks } from './evaluate.ts';
 import { groupIntoMessages } from './messages.ts';
+import { findManualProcedure } from './reboot-procedure.ts';
 import { describeResourceManagers, findNodeAliases } from './resource-managers.ts';
 import type { ClusterState } from './state.ts';
 
 /** Whether a node may reboot, and why. */
-export interface RebootDecision {
-  readonly yes: boolean;
-  readonly reason: string;
-}
+export type RebootDecision = Pick<
+  RebootAnswer,
+  'yes' | 'reason' | 'permanent' | 'procedure'
+>;
 
 /**
  * Decides from one snapshot whether a node can reboot without an outage. Anything unknown
@@ -22,10 +24,16 @@ export interface RebootDecision {
 export function decideReboot(state: ClusterState, node?: string): RebootDecision {
   const manager = describeResourceManagers(state);
   const aliases = findNodeAliases(state, manager, node);
-  const refusal =
-    refuseUnlistedNode(aliases, state, manager, node) ??
-    refuseForProblems(aliases, state) ??
-    refuseDuringTransition(state);
+  const unlisted = refuseUnlistedNode(aliases, state, manager, node);
+  if (unlisted !== undefined)
+    return {
+      yes: false,
+      reason: unlisted,
+      permanent: state.configuration !== undefined,
+    };
+  const blocked = refuseForProblems(aliases, state);
+  if (blocked !== undefined) return blocked;
+  const refusal = refuseDuringTransition(state);
   return refusal === undefined
     ? { yes: true, reason: describeApproval(aliases, manager) }
     : { yes: false, reason: refusal };
@@ -82,11 +90,16 @@ function refuseUnlistedNode(
 function refuseForProblems(
   aliases: readonly string[],
   state: ClusterState,
-): string | undefined {
-  const messages = groupIntoMessages(findRebootBlockers(aliases, state));
+): RebootDecision | undefined {
+  const blockers = findRebootBlockers(aliases, state);
+  const messages = groupIntoMessages(blockers);
   if (messages.length === 0) return undefined;
   const reasons = messages.map(({ text }) => text).join(' ');
-  return `Do not reboot ${aliases[0] ?? 'this node'}. ${reasons}`;
+  const reason = `Do not reboot ${aliases[0] ?? 'this node'}. ${reasons}`;
+  const procedure = findManualProcedure(state, blockers);
+  return procedure
+    ? { yes: false, reason, permanent: true, procedure }
+    : { yes: false, reason };
 }
 
 /** A resource may be moving, and it is not yet known whether it starts on its target. */

@@ -21,6 +21,7 @@ export const createMayRebootHandler =
         yes: false,
         reason: `${reason} ${USE_DRY_RUN}`,
         permanent: true,
+        notChecked: ['the whole cluster'],
       });
     if (request.method === 'HEAD') {
       response.set('Allow', 'GET');

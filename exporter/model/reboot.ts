@@ -25,6 +25,12 @@ export interface RebootAnswer {
   readonly reason: string;
   /** In a refusal: waiting is known not to help. */
   readonly permanent?: boolean | undefined;
+  /** In some permanent refusals: the steps to reboot the node anyway. */
+  readonly procedure?: readonly string[] | undefined;
+  /** How many running Proxmox VE guests outside HA stop with the node. */
+  readonly unmanagedGuests?: number | undefined;
+  /** What the answer says nothing about. Exporters before 0.7.0 omit it. */
+  readonly notChecked?: readonly string[] | undefined;
   /** This is the answer to a dry run, so it comes without the lock. */
   readonly dryRun?: boolean | undefined;
   /** When the lock that was acquired expires, in the format of RFC 3339. */

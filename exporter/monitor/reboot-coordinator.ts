@@ -6,6 +6,7 @@ import {
   findNodeId,
   type RebootDecision,
 } from '../health/reboot-blockers.ts';
+import { countUnmanagedGuests, listUncheckedRisks } from '../health/reboot-scope.ts';
 import type { ClusterState } from '../health/state.ts';
 import type { CephDaemon, CephDecision } from '../model/ceph.ts';
 import type { Node } from '../model/node.ts';
@@ -47,10 +48,17 @@ export class RebootCoordinator {
   async decide(request: RebootRequest): Promise<RebootAnswer> {
     const state = await this.#options.read();
     const decision = await this.#decideWithPeers(state, request);
-    const { expiresAt } = this.#options.lock;
-    if (request.dryRun) return { ...decision, dryRun: true };
-    if (!decision.yes || expiresAt === undefined) return decision;
-    return { ...decision, lockExpiresAt: new Date(expiresAt).toISOString() };
+    const hasAcquired = decision.yes && !request.dryRun;
+    const expiresAt = hasAcquired ? this.#options.lock.expiresAt : undefined;
+    return {
+      ...decision,
+      permanent: decision.yes ? undefined : decision.permanent === true,
+      dryRun: request.dryRun || undefined,
+      lockExpiresAt:
+        expiresAt === undefined ? undefined : new Date(expiresAt).toISOString(),
+      unmanagedGuests: countUnmanagedGuests(state, request.node),
+      notChecked: listUncheckedRisks(state, request),
+    };
   }
 
   /** Releases the lock, whichever node holds it, or only if the named node does. */
@@ -76,7 +84,8 @@ export class RebootCoordinator {
     const refreshFailures = await Promise.all(readers.map(refreshReader));
     const state = await read();
     const decision = decideRebootIfKnown(state, resolveNode(nodeId).name);
-    if (!decision.yes) return { reason: decision.reason };
+    if (!decision.yes)
+      return { reason: decision.reason, permanent: decision.permanent };
     const reason = refreshFailures.filter((each) => each !== '').join(' ');
     return reason === '' ? this.#refuseForCeph(state, nodeId, ceph) : { reason };
   }

@@ -98,6 +98,23 @@ describe('may-reboot', () => {
     ]);
   });
 
+  test('--json tells a temporary refusal from a permanent one', async () => {
+    const directory = serve({
+      'may-reboot': async (node) => ({
+        yes: false,
+        reason: 'No.',
+        ...(node === 'node2' && { permanent: true }),
+      }),
+    });
+    for (const node of ['node1', 'node2']) {
+      const { code, stdout } = await run(directory, 'may-reboot', '--json', node);
+      expect([code, JSON.parse(stdout)]).toEqual([
+        1,
+        { yes: false, reason: 'No.', permanent: node === 'node2' },
+      ]);
+    }
+  });
+
   test('without a socket, refuses and names both possible causes', async () => {
     const directory = createDirectory();
     const { code, stdout } = await run(directory, 'may-reboot');

@@ -5,6 +5,10 @@ import {
   decideReboot,
   findRebootBlockers,
 } from '../../exporter/health/reboot-blockers.ts';
+import {
+  countUnmanagedGuests,
+  listUncheckedRisks,
+} from '../../exporter/health/reboot-scope.ts';
 import type { ClusterState } from '../../exporter/health/state.ts';
 import { ClusterMonitor } from '../../exporter/monitor/cluster-monitor.ts';
 import { VotequorumFlag } from '../../src/index.ts';
@@ -50,12 +54,66 @@ test('a reboot that would lose quorum is refused, with the votes', () => {
   expect(listBlockers(buildCluster({ nodes: 2 }), 'node2')).toEqual([
     'CorosyncOneVoteFromQuorumLoss',
   ]);
-  expect(decideReboot(buildCluster({ nodes: 2 }), 'node2')).toEqual(
+  expect(decideReboot(buildCluster({ nodes: 2 }), 'node2')).toMatchObject(
     refusal(/^Do not reboot node2\. Losing node2 would lose quorum: .*2 votes/),
   );
   const flags = VotequorumFlag.VOTEQUORUM_INFO_TWONODE;
   expect(listBlockers(buildCluster({ nodes: 2, flags, needed: 1 }), 'node2')).toEqual(
     [],
+  );
+});
+
+test('a refusal for quorum is permanent only if no vote can return', () => {
+  expect(decideReboot(buildCluster({ nodes: 2 }))).toMatchObject({
+    permanent: true,
+    procedure: expect.arrayContaining([
+      expect.stringMatching(/shut down cleanly.*corosync-quorumtool -e 1\. Risk: /),
+    ]),
+  });
+  expect(decideReboot(buildCluster({ absent: [3] }))).toEqual(
+    refusal(/would lose quorum/),
+  );
+});
+
+describe('two nodes with no-quorum-policy=ignore', () => {
+  const buildPair = (groupNames: readonly string[], noQuorumPolicy = 'ignore') =>
+    buildCluster({
+      nodes: 2,
+      pacemaker: buildPacemaker(web, {
+        noQuorumPolicy,
+        nodes: [1, 2].map((id) => buildPacemakerNode(id)),
+      }),
+      groups: ['crmd', 'corosync-exporter', ...groupNames].map((name) => ({
+        name,
+        members: { 1: 1, 2: 1 },
+      })),
+    });
+
+  test('may reboot', () => {
+    expect(listBlockers(buildPair([]), 'node1')).toEqual([]);
+    expect(listBlockers(buildPair([], 'stop'), 'node1')).toEqual([
+      'CorosyncOneVoteFromQuorumLoss',
+    ]);
+  });
+
+  test.each(['dlm:controld', 'pve_dcdb_v1', 'sbd:cluster', 'unknown'])(
+    'may not reboot while the CPG group %s is in use',
+    (name) => {
+      expect(listBlockers(buildPair([name]), 'node1')).toContain(
+        'CorosyncOneVoteFromQuorumLoss',
+      );
+    },
+  );
+});
+
+test('an exporter that is too old to be asked is listed as not checked', () => {
+  const current = { quorate: true, stays: [], answersDryRun: true };
+  const state = buildCluster({
+    peerReports: { 1: current, 2: { quorate: true, stays: [] }, 3: { quorate: true } },
+  });
+  expect(listUncheckedRisks(state, {}).at(-1)).toContain('from node3,');
+  expect(listUncheckedRisks(state, { dryRun: true }).at(-1)).toContain(
+    'from node2 and node3,',
   );
 });
 
@@ -265,13 +323,16 @@ describe('node names', () => {
     expect(decideReboot(buildCluster({ absent: [3] }), name)).toEqual({
       yes: false,
       reason: `Unknown node "${name}". The cluster nodes are node1, node2 and node3.`,
+      permanent: true,
     });
   });
 
   test('a removed node is unknown, although Pacemaker still lists it', () => {
     const nodes = [1, 2, 3, 4].map((id) => buildPacemakerNode(id));
     const state = buildCluster({ pacemaker: buildPacemaker([], { nodes }) });
-    expect(decideReboot(state, 'node4')).toEqual(refusal(/^Unknown node "node4"/));
+    expect(decideReboot(state, 'node4')).toMatchObject(
+      refusal(/^Unknown node "node4"/),
+    );
   });
 
   test('a remote node is refused as such, not as unknown', () => {
@@ -280,7 +341,7 @@ describe('node names', () => {
       buildPacemakerNode(4, { id: undefined, name: 'compute1' }),
     ];
     const state = buildCluster({ pacemaker: buildPacemaker([], { nodes }) });
-    expect(decideReboot(state, 'compute1')).toEqual(
+    expect(decideReboot(state, 'compute1')).toMatchObject(
       refusal(/^compute1 is a Pacemaker remote node/),
     );
   });
@@ -342,6 +403,26 @@ describe('on Proxmox VE', () => {
       'node1 may reboot. vm:101 will be down until it returns.',
       expect.stringMatching(/^ha-manager set vm:101 --state stopped {3}# /),
     ]);
+  });
+
+  test('the guests outside HA are counted, or listed as not checked', () => {
+    const state = buildProxmox({ unmanagedGuestCounts: { node1: 4 } });
+    const counts = [undefined, 'node2', 'node9'].map((node) =>
+      countUnmanagedGuests(state, node),
+    );
+    expect(counts).toEqual([4, 0, undefined]);
+    const phrase = 'the number of guests outside HA';
+    expect(listUncheckedRisks(state, {})).not.toContain(phrase);
+    expect(listUncheckedRisks(buildProxmox({}), {})).toContain(phrase);
+  });
+
+  test('two nodes without a quorum device get the procedure, which stops HA before the reboot', () => {
+    const { proxmox } = buildProxmox({ nodes: nodes.slice(0, 2) });
+    const { permanent, procedure } = decideReboot(buildCluster({ nodes: 2, proxmox }));
+    expect(permanent).toBe(true);
+    expect(procedure?.join('\n')).toMatch(
+      /stop pve-ha-lrm.*\nReboot node1.*\n.*shut down cleanly.*pvecm expected 1\. Risk: /,
+    );
   });
 
   test('other nodes in maintenance block a reboot', () => {

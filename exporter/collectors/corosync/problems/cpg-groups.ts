@@ -7,7 +7,8 @@ import { type CpgGroup, PACEMAKER_CONTROLLER_GROUP } from '../cpg-groups.ts';
 import { findMemberNodes } from '../membership.ts';
 import type { CorosyncState } from '../state.ts';
 
-const PACEMAKER_GROUPS: ReadonlySet<string> = new Set([
+/** The CPG groups of Pacemaker's daemons. */
+export const PACEMAKER_GROUPS: ReadonlySet<string> = new Set([
   PACEMAKER_CONTROLLER_GROUP,
   'attrd',
   'cib',

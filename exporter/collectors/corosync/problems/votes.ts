@@ -1,5 +1,6 @@
 import { VotequorumFlag, type VotequorumInfo } from '../../../../src/index.ts';
 import { nodeLabels } from '../../../model/node.ts';
+import { PEER_REPORT_GROUP } from '../../../model/peers.ts';
 import {
   createProblem,
   type Problem,
@@ -21,6 +22,7 @@ import {
   hostsQuorumServer,
   lacksQdeviceVote,
 } from '../votequorum.ts';
+import { PACEMAKER_GROUPS } from './cpg-groups.ts';
 import { wasShutDownCleanly } from './departures.ts';
 
 const SHOW_VOTES = 'corosync-quorumtool -s';
@@ -82,7 +84,10 @@ export function* findLowExpectedVotes(state: CorosyncState): Iterable<Problem> {
 }
 
 /** Finds the members without which the others would, or might, lose quorum. */
-export function* findNodesNeededForQuorum(state: CorosyncState): Iterable<Problem> {
+export function* findNodesNeededForQuorum(
+  state: CorosyncState,
+  manager: ResourceManager,
+): Iterable<Problem> {
   const { votes, quorum } = state;
   // Without a quorum provider, there are neither votes nor quorum.
   if (votes === undefined && quorum === undefined) return;
@@ -112,8 +117,26 @@ export function* findNodesNeededForQuorum(state: CorosyncState): Iterable<Proble
       ...details,
       cause: `${formatNeededVotes(votes.quorum)}, and ${remaining} would remain${qnetd}`,
       forSeconds: canHaveSpareVote ? undefined : Infinity,
+      blocksRebootOf: canRunWithoutQuorum(state, manager) ? [] : [node.name],
     });
   }
+}
+
+/**
+ * Whether this is a two-node cluster in which nothing needs quorum. Pacemaker must ignore
+ * it, and be Corosync's only client: DLM, pmxcfs and sbd need quorum, and so might any other.
+ */
+function canRunWithoutQuorum(
+  { configuration, groups }: CorosyncState,
+  { ignoresQuorum, watchdog }: ResourceManager,
+): boolean {
+  if (!ignoresQuorum || watchdog || configuration?.nodes.length !== 2) return false;
+  const active = groups?.filter(({ members }) => Object.values(members).some(Boolean));
+  return (
+    active?.every(
+      ({ name }) => name === PEER_REPORT_GROUP || PACEMAKER_GROUPS.has(name),
+    ) === true
+  );
 }
 
 function explainUnknownMargin(state: CorosyncState, nodeId: number): string {

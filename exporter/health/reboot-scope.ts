@@ -1,0 +1,47 @@
+import { getReadingValue } from '../collectors/corosync/daemon.ts';
+import { findMemberNodes } from '../collectors/corosync/membership.ts';
+import type { RebootRequest } from '../model/reboot.ts';
+import { supportsRebootLock } from '../peers/legacy-protocol.ts';
+import { formatList } from '../util/text.ts';
+import { describeResourceManagers, findNodeAliases } from './resource-managers.ts';
+import type { ClusterState } from './state.ts';
+
+/**
+ * Counts the running Proxmox VE guests outside HA on a node, which stop when it reboots.
+ * Undefined without Proxmox VE, and if the number is unknown.
+ */
+export function countUnmanagedGuests(
+  state: ClusterState,
+  nodeName: string | undefined,
+): number | undefined {
+  const proxmox = getReadingValue(state.proxmox);
+  if (proxmox?.unmanagedGuestCounts === undefined) return undefined;
+  const aliases = findNodeAliases(state, describeResourceManagers(state), nodeName);
+  const node = proxmox.nodes.find(({ name }) => aliases.includes(name));
+  if (node === undefined) return undefined;
+  return node.online ? (proxmox.unmanagedGuestCounts[node.name] ?? 0) : 0;
+}
+
+/** Lists what an answer of `may-reboot` says nothing about, as noun phrases. */
+export function listUncheckedRisks(
+  state: ClusterState,
+  { node, dryRun }: RebootRequest,
+): readonly string[] {
+  const risks = [
+    'whether the node will boot again',
+    'services that the cluster does not manage',
+    'replication and quorum inside applications',
+    'storage outside the cluster, such as a SAN or an external Ceph',
+  ];
+  if (state.proxmox !== 'absent' && countUnmanagedGuests(state, node) === undefined)
+    risks.push('the number of guests outside HA');
+  const outdated = findMemberNodes(state).filter(({ id }) => {
+    const report = state.peerReports[id];
+    return report && !(dryRun ? report.answersDryRun : supportsRebootLock(report));
+  });
+  if (outdated.length > 0)
+    risks.push(
+      `objections from ${formatList(outdated.map(({ name }) => name))}, where the exporter is too old to be asked`,
+    );
+  return risks;
+}
