@@ -90,12 +90,9 @@ async function checkService(
   const deadline = performance.now() + (isInstalled ? SERVICE_START_TIMEOUT_MS : 0);
   for (;;) {
     try {
-      await sendControlRequest(
-        stateDirectory,
-        'check',
-        undefined,
-        { timeoutMs: SERVICE_START_TIMEOUT_MS },
-      );
+      await sendControlRequest(stateDirectory, 'check', undefined, {
+        timeoutMs: SERVICE_START_TIMEOUT_MS,
+      });
       return { level: 'ok', text: `The ${SERVICE_NAME} service is responding` };
     } catch (error) {
       if (performance.now() >= deadline) {

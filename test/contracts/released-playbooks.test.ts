@@ -1,47 +1,41 @@
-import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { parseCommandLine } from '../../exporter/cli/arguments.ts';
 import { formatRebootAnswer } from '../../exporter/cli/may-reboot.ts';
 
-const PLAYBOOK = 'config/update-cluster.yml';
 const STOP_COMMAND = 'ha-manager set vm:101 --state stopped   # stops the guest';
 
-const readReleased = (commit: string): string =>
-  execFileSync('git', ['show', `${commit}:${PLAYBOOK}`], { encoding: 'utf8' });
-
 test.each([
-  ['0.5.0', () => readReleased('8864284')],
-  ['0.6.0', () => readReleased('7b4678c')],
-  ['this version', () => readFileSync(PLAYBOOK, 'utf8')],
-])(
-  'the playbook of %s takes the lock, and runs only the stop commands of an approval',
-  (_, read) => {
-    const plays: { tasks: { command?: string; loop?: string }[] }[] = parse(read());
-    const tasks = plays.flatMap((play) => play.tasks);
-    const requests = tasks
-      .flatMap(({ command }) => command ?? [])
-      .map((command) => parseCommandLine(command.split(' ').slice(1)))
-      .filter(({ action }) => action === 'may-reboot');
-    expect(requests.length).toBeGreaterThan(0);
-    for (const request of requests)
-      expect(request).toMatchObject({ dryRun: false, release: false, json: false });
+  'test/contracts/released-playbooks/0.5.0.yml',
+  'test/contracts/released-playbooks/0.6.0.yml',
+  'config/update-cluster.yml',
+])('%s takes the lock, and runs only the stop commands of an approval', (path) => {
+  const plays: { tasks: { command?: string; loop?: string }[] }[] = parse(
+    readFileSync(path, 'utf8'),
+  );
+  const tasks = plays.flatMap((play) => play.tasks);
+  const requests = tasks
+    .flatMap(({ command }) => command ?? [])
+    .map((command) => parseCommandLine(command.split(' ').slice(1)))
+    .filter(({ action }) => action === 'may-reboot');
+  expect(requests.length).toBeGreaterThan(0);
+  for (const request of requests)
+    expect(request).toMatchObject({ dryRun: false, release: false, json: false });
 
-    const lines = formatRebootAnswer({
-      yes: true,
-      reason: `node1 may reboot. vm:101 will be down until it returns.\n${STOP_COMMAND}`,
-      lockExpiresAt: '2026-12-26T10:52:07.412Z',
-      unmanagedGuests: 2,
-      notChecked: ['ha-manager', 'a name with\nha-manager in it'],
-    }).split('\n');
-    expect(lines).toContain('2 guests outside HA will stop if the node reboots.');
-    // Apart from these loops, the playbooks read only the exit status. 0.5.0 has none.
-    for (const loop of tasks.flatMap((task) => task.loop ?? [])) {
-      const [, pattern] = /stdout_lines \| select\('match', '(.+)'\)/.exec(loop) ?? [];
-      expect(lines.filter((line) => new RegExp(`^${pattern}`).test(line))).toEqual([
-        STOP_COMMAND,
-      ]);
-    }
-  },
-);
+  const lines = formatRebootAnswer({
+    yes: true,
+    reason: `node1 may reboot. vm:101 will be down until it returns.\n${STOP_COMMAND}`,
+    lockExpiresAt: '2026-12-26T10:52:07.412Z',
+    unmanagedGuests: 2,
+    notChecked: ['ha-manager', 'a name with\nha-manager in it'],
+  }).split('\n');
+  expect(lines).toContain('2 guests outside HA will stop if the node reboots.');
+  // Apart from these loops, the playbooks read only the exit status. 0.5.0 has none.
+  for (const loop of tasks.flatMap((task) => task.loop ?? [])) {
+    const [, pattern] = /stdout_lines \| select\('match', '(.+)'\)/.exec(loop) ?? [];
+    expect(lines.filter((line) => new RegExp(`^${pattern}`).test(line))).toEqual([
+      STOP_COMMAND,
+    ]);
+  }
+});

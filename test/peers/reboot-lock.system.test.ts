@@ -1,3 +1,4 @@
+import { spawnSync } from 'node:child_process';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import {
   createOptionsWithStateDir,
@@ -115,16 +116,22 @@ test('a holder that is shutting down blocks the others even without the lock, an
   await expectHolder(undefined);
 });
 
-test('next to version 0.6.0, a dry run takes no lock, and a release ends it everywhere', async () => {
-  await stopExporter(3);
-  await startExporter(3, '0.6.0');
-  await expectAnswer(1, ['--dry-run'], /^0 node1 may reboot/);
-  expect(await runMayReboot(3, '--dry-run')).toMatch(/^1 .*older than this command/);
-  expect(await Promise.all(NODE_IDS.map(readHolder))).toEqual(
-    NODE_IDS.map(() => undefined),
-  );
-  await expectAnswer(3, [], /^0 node3 may reboot/);
-  await expectHolder('node3');
-  await expectAnswer(1, ['--release'], /^0 node3 no longer holds/);
-  await expectHolder(undefined);
-}, 300_000);
+/** Version 0.6.0 is built from the Git history, which a shallow clone lacks. */
+const hasHistory = spawnSync('git', ['cat-file', '-e', '7b4678c']).status === 0;
+
+test.runIf(hasHistory)(
+  'next to version 0.6.0, a dry run takes no lock, and a release ends it everywhere',
+  async () => {
+    await stopExporter(3);
+    await startExporter(3, '0.6.0');
+    await expectAnswer(1, ['--dry-run'], /^0 node1 may reboot/);
+    expect(await runMayReboot(3, '--dry-run')).toMatch(/^1 .*older than this command/);
+    expect(await Promise.all(NODE_IDS.map(readHolder))).toEqual(
+      NODE_IDS.map(() => undefined),
+    );
+    await expectAnswer(3, [], /^0 node3 may reboot/);
+    await expectHolder('node3');
+    await expectAnswer(1, ['--release'], /^0 node3 no longer holds/);
+    await expectHolder(undefined);
+  },
+);

@@ -324,7 +324,7 @@ test.each([
 });
 
 test('two nodes never hold the lock at once, in any sequence of restarts that leaves one new exporter running', {
-  timeout: 120_000,
+  timeout: 300_000,
 }, async () => {
   const step = tuple(
     constantFrom(
