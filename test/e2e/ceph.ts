@@ -1,0 +1,227 @@
+// npm run test:ceph: reboots the nodes of a real Ceph cluster in turn, under write load, as
+// fast as may-reboot allows. Release 0.6.0, which does not ask Ceph, is the control. The
+// argument `current` or `0.6.0` selects one of the two runs, and writes no report.
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { table, writeReport } from '../../bench/report.ts';
+import { LabCeph } from '../lab/ceph.ts';
+import { CephLoad, type CephLoadResult } from '../lab/ceph-load.ts';
+import { createOptionsWithStateDir, Exporter } from '../lab/exporter.ts';
+import { Lab } from '../lab/lab.ts';
+import { type CommandResult, collectOutput, pollUntil } from '../lab/processes.ts';
+import { buildRelease, type Release } from '../lab/releases.ts';
+
+const DOWNTIME_SECONDS = 15;
+/** A real node first has to activate the OSD's volume, and to open a much larger store. */
+const OSD_START_DELAY_SECONDS = 15;
+/** Every change of the OSD map makes placement groups peer, which normally takes a second or two. */
+const MAX_PEERING_SECONDS = 15;
+const DAEMONS_MODULE = new URL(
+  '../../dist/exporter/monitor/ceph-daemons.js',
+  import.meta.url,
+).href;
+
+/** A lab with Ceph and the exporters of one release. */
+interface Cluster {
+  readonly lab: Lab;
+  readonly ceph: LabCeph;
+  readonly release: Release;
+  /** By node ID minus one. */
+  readonly exporters: Exporter[];
+}
+
+interface RunResult extends CephLoadResult {
+  /** For the second and third node: the time from the previous node's boot to the approval. */
+  readonly waitSeconds: readonly number[];
+}
+
+const log = (text: string): void =>
+  console.log(`${new Date().toISOString().slice(11, 19)} ${text.trim()}`);
+
+function runMayReboot(
+  { lab, ceph, release }: Cluster,
+  nodeid: number,
+  ...args: string[]
+): Promise<CommandResult> {
+  const env = { ...ceph.spawnOptions.env, STATE_DIRECTORY: lab.node(nodeid).stateDir };
+  const { exporter } = buildRelease(release);
+  const options = { ...ceph.spawnOptions, env };
+  return collectOutput(lab.spawn(nodeid, exporter, ['may-reboot', ...args], options));
+}
+
+async function waitForApproval(
+  cluster: Cluster,
+  nodeid: number,
+  ...args: string[]
+): Promise<void> {
+  const isApproved = async (): Promise<boolean> => {
+    const { code, stdout } = await runMayReboot(cluster, nodeid, ...args);
+    log(`node${nodeid}: ${stdout}`);
+    return code === 0;
+  };
+  assert(
+    await pollUntil(isApproved, 300_000, 2_000),
+    `node${nodeid} was never approved`,
+  );
+}
+
+/** Shuts a node down and boots it again, except for its OSD. */
+async function reboot(
+  { lab, ceph, release, exporters }: Cluster,
+  nodeid: number,
+): Promise<void> {
+  const node = lab.node(nodeid);
+  await exporters[nodeid - 1]?.stop('SIGTERM');
+  await ceph.stopNode(nodeid);
+  await node.stop();
+  await sleep(DOWNTIME_SECONDS * 1000);
+  node.reboot();
+  await node.start();
+  ceph.startMonitor(nodeid);
+  const options = createOptionsWithStateDir(lab, nodeid);
+  exporters[nodeid - 1] = new Exporter(lab, nodeid, options, [], release);
+  log(`${node.name} has booted`);
+}
+
+async function rebootAllNodes(cluster: Cluster): Promise<RunResult> {
+  const { lab, ceph } = cluster;
+  await ceph.run('osd', 'set', 'noout');
+  const load = await CephLoad.start(lab, ceph);
+  const waitSeconds: number[] = [];
+  const osdStarts: Promise<void>[] = [];
+  let bootedAt: number | undefined;
+  for (const { nodeid } of lab.nodes) {
+    await waitForApproval(cluster, nodeid);
+    if (bootedAt !== undefined) waitSeconds.push((performance.now() - bootedAt) / 1000);
+    await reboot(cluster, nodeid);
+    bootedAt = performance.now();
+    osdStarts.push(
+      sleep(OSD_START_DELAY_SECONDS * 1000).then(() => ceph.startOsd(nodeid)),
+    );
+  }
+  await Promise.all(osdStarts);
+  await ceph.waitUntilClean();
+  return { ...(await load.stop()), waitSeconds };
+}
+
+/** The exporter's unit has no capabilities, and hides the processes of other users. */
+async function verifyUnprivilegedDetection({ lab }: Cluster): Promise<void> {
+  const script = `const { listLocalCephDaemons } = await import('${DAEMONS_MODULE}');
+    process.setgroups([]); process.setgid(65534); process.setuid(65534);
+    console.log(JSON.stringify(listLocalCephDaemons()));`;
+  const hideProcesses = 'mount -t proc -o hidepid=invisible proc /proc && exec "$@"';
+  const command = [process.execPath, '--input-type=module', '-e', script];
+  const { stdout, stderr } = await lab.exec(1, 'sh', [
+    '-c',
+    hideProcesses,
+    'sh',
+    ...command,
+  ]);
+  assert.equal(stderr, '');
+  assert.deepEqual(JSON.parse(stdout), [
+    { type: 'mon', id: 'node1' },
+    { type: 'osd', id: '1' },
+  ]);
+}
+
+/** Verifies the refusals on a cluster that is otherwise ready for a reboot. */
+async function verifyRefusals(cluster: Cluster): Promise<void> {
+  const { ceph, exporters } = cluster;
+  const assertRefused = ({ code, stdout }: CommandResult, reason: RegExp): void => {
+    log(stdout);
+    assert.equal(code, 1);
+    assert.match(stdout, reason);
+  };
+  await waitForApproval(cluster, 1, '--dry-run');
+  assertRefused(await runMayReboot(cluster, 2, 'node1'), /Run as root on node1/);
+  for (const exporter of exporters.slice(0, 2))
+    for (const route of ['may-reboot', 'reboot-check']) {
+      const { body } = await exporter.scrape(`/api/v1/${route}?node=node1`);
+      const { yes, reason } = JSON.parse(body);
+      assert.equal(yes, false);
+      assert.match(reason, /Run as root on node1/);
+    }
+  ceph.signal('osd.3', 'SIGSTOP');
+  assertRefused(await runMayReboot(cluster, 1), /Ceph/);
+  ceph.signal('osd.3', 'SIGCONT');
+}
+
+async function run(release: Release): Promise<RunResult> {
+  buildRelease(release);
+  const lab = await Lab.up({ nodes: 3 });
+  try {
+    const ceph = await LabCeph.up(lab);
+    const releases = lab.nodes.map(() => release);
+    const exporters = await Exporter.startOnAllNodes(
+      lab,
+      createOptionsWithStateDir,
+      releases,
+    );
+    const cluster = { lab, ceph, release, exporters };
+    const result = await rebootAllNodes(cluster);
+    log(`${release}: ${JSON.stringify(result)}`);
+    if (release === 'current') {
+      assert.equal(result.unavailableGroups, 0, 'placement groups became inactive');
+      assert(
+        result.longestInactiveSeconds < MAX_PEERING_SECONDS,
+        'peering took too long',
+      );
+      await verifyUnprivilegedDetection(cluster);
+      await verifyRefusals(cluster);
+    } else {
+      assert(result.unavailableGroups > 0, 'the test passes without the Ceph check');
+    }
+    return result;
+  } finally {
+    await lab.down();
+  }
+}
+
+function report(results: readonly RunResult[], version: string): void {
+  const formatSeconds = (seconds: number): string => `${seconds.toFixed(1)} s`;
+  const row = (title: string, format: (result: RunResult) => string | number) => [
+    title,
+    ...results.map(format),
+  ];
+  writeReport('ceph', 'Rolling reboot with Ceph', [
+    `\`npm run test:ceph\` reboots three nodes in turn, each as soon as \`may-reboot\` approves. Every node is a network namespace with Corosync, an exporter, and a monitor and an OSD of Ceph ${version}. The pool has 8 placement groups, \`size\` 3 and \`min_size\` 2, and \`noout\` is set.`,
+    `A reboot stops the node's processes with SIGTERM for ${DOWNTIME_SECONDS} s, and changes its boot ID. The monitor stops once the other OSDs have peered. The OSD starts ${OSD_START_DELAY_SECONDS} s after the rest, to imitate the activation of a real disk. Meanwhile, a client writes up to 20 objects of 16 KiB per second, and reads the states of the placement groups twice per second.`,
+    table(
+      ['', 'with the Ceph check', 'without it (0.6.0)'],
+      [
+        row(
+          'placement groups that became inactive, apart from peering',
+          (each) => each.unavailableGroups,
+        ),
+        row('longest time that one was not active, including peering', (each) =>
+          formatSeconds(each.longestInactiveSeconds),
+        ),
+        row('slowest write', (each) => formatSeconds(each.slowestWriteSeconds)),
+        row("from a node's boot to the approval of the next", (each) =>
+          each.waitSeconds.map(formatSeconds).join(', '),
+        ),
+        row('writes', (each) => each.writes),
+        row('samples of the states', (each) => each.samples),
+      ],
+    ),
+    `Ceph briefly peers whenever an OSD stops or starts. The test fails if that takes ${MAX_PEERING_SECONDS} s, or if any sample shows a placement group as \`peered\` (below \`min_size\`), \`down\` or \`incomplete\`.`,
+    'The run with the check also verified that requests over HTTP and from another node are refused, that a reboot is refused right after an OSD of another node has frozen, and that an unprivileged user finds the daemons with `hidepid=invisible`.',
+    'Each column is one run. Not tested: authentication, real disks, metadata servers, a manager on a rebooting node, and Proxmox VE.',
+  ]);
+}
+
+const [selected] = process.argv.slice(2);
+if (selected === undefined) {
+  const results = [await run('current'), await run('0.6.0')];
+  const version = execFileSync('ceph', ['--version'], { encoding: 'utf8' }).split(
+    ' ',
+  )[2];
+  report(results, `${version}`);
+} else {
+  assert(
+    selected === 'current' || selected === '0.6.0',
+    'Usage: ceph.ts [current|0.6.0]',
+  );
+  await run(selected);
+}
