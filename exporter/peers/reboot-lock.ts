@@ -102,15 +102,14 @@ export class RebootLock {
   }
 
   /** Like `acquire()`, but claims nothing. Exporters before 0.7.0 take no part. */
-  dryRun(
+  async dryRun(
     nodeId: number,
     members: readonly number[],
     ceph?: CephDecision,
   ): Promise<Refusal | undefined> {
-    return this.#askAll(
-      { kind: 'dryRun', requestId: randomUUID(), nodeId },
-      members,
-      ceph,
+    const request = { kind: 'dryRun', requestId: randomUUID(), nodeId } as const;
+    return (
+      (await this.#askAll(request, members, ceph)) ?? this.#refuseUnaskedNode(nodeId)
     );
   }
 
@@ -224,6 +223,18 @@ export class RebootLock {
     return kind === 'dryRun'
       ? report.answersDryRun === true
       : supportsRebootLock(report);
+  }
+
+  /** Some blockers are known only on the node itself, and version 0.6.0 ignores a dry run. */
+  #refuseUnaskedNode(nodeId: number): Refusal | undefined {
+    const report = this.#options.getPeerReport(nodeId);
+    if (!report || report.answersDryRun || !supportsRebootLock(report))
+      return undefined;
+    const { name } = this.#options.resolveNode(nodeId);
+    return {
+      reason: `Cannot check the reboot: the exporter on ${name} is too old for a dry run. Upgrade it, or ask without a dry run, which takes the lock.`,
+      permanent: true,
+    };
   }
 
   /** Returns why a request that every exporter has approved is denied anyway, if it is. */

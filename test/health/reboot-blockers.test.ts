@@ -10,6 +10,7 @@ import {
   listUncheckedRisks,
 } from '../../exporter/health/reboot-scope.ts';
 import type { ClusterState } from '../../exporter/health/state.ts';
+import { serializeHistorySync } from '../../exporter/history/legacy-sync-format.ts';
 import { ClusterMonitor } from '../../exporter/monitor/cluster-monitor.ts';
 import { VotequorumFlag } from '../../src/index.ts';
 import {
@@ -107,9 +108,13 @@ describe('two nodes with no-quorum-policy=ignore', () => {
 });
 
 test('an exporter that is too old to be asked is listed as not checked', () => {
-  const current = { quorate: true, stays: [], answersDryRun: true };
+  const withLock = {
+    quorate: true,
+    ...serializeHistorySync({ events: [], records: [], bootId: 'a' }),
+  };
+  const current = { ...withLock, answersDryRun: true };
   const state = buildCluster({
-    peerReports: { 1: current, 2: { quorate: true, stays: [] }, 3: { quorate: true } },
+    peerReports: { 1: current, 2: withLock, 3: { quorate: true } },
   });
   expect(listUncheckedRisks(state, {}).at(-1)).toContain('from node3,');
   expect(listUncheckedRisks(state, { dryRun: true }).at(-1)).toContain(

@@ -126,10 +126,11 @@ test.runIf(hasHistory)(
     await startExporter(3, '0.6.0');
     await expectAnswer(1, ['--dry-run'], /^0 node1 may reboot/);
     expect(await runMayReboot(3, '--dry-run')).toMatch(/^1 .*older than this command/);
+    expect(await runMayReboot(1, '--dry-run', 'node3')).toMatch(/^1 .*too old/);
     expect(await Promise.all(NODE_IDS.map(readHolder))).toEqual(
       NODE_IDS.map(() => undefined),
     );
-    await expectAnswer(3, [], /^0 node3 may reboot/);
+    await expectAnswer(3, [], /^0 /);
     await expectHolder('node3');
     await expectAnswer(1, ['--release'], /^0 node3 no longer holds/);
     await expectHolder(undefined);

@@ -298,6 +298,8 @@ test('a dry run asks every exporter and respects the lock, but never takes it', 
 test('version 0.6.0 ignores a dry run, and follows a release', async () => {
   restartExporter(3, true);
   expect(await dryRun(1)).toBe(GRANTED);
+  const aboutLegacyNode = await settle(getExporter(1).lock.dryRun(3, NODE_IDS));
+  expect(aboutLegacyNode).toMatchObject({ permanent: true });
   expect(getExporter(3).lock.holder).toBeUndefined();
   expect(await acquire(1)).toBe(GRANTED);
   expect(await acquire(1, 3)).toBe(GRANTED);
