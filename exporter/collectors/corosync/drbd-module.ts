@@ -1,14 +1,20 @@
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { release } from 'node:os';
 
+/** The files of `proxmox-boot-tool kernel pin`. The pin for the next boot takes precedence. */
+const KERNEL_PIN_FILES = ['/etc/kernel/next-boot-pin', '/etc/kernel/proxmox-boot-pin'];
+
 /** Whether the DRBD module is loaded now, but would be missing after a reboot. */
 export async function isDrbdMissingAfterReboot(): Promise<boolean> {
   try {
     await stat('/sys/module/drbd');
-    const newest = findNewestKernel(await readdir('/lib/modules'));
-    if (newest === release()) return false;
+    const pins = await Promise.all(
+      KERNEL_PIN_FILES.map((path) => readFile(path, 'utf8').catch(() => '')),
+    );
+    const nextKernel = findNextKernel(await readdir('/lib/modules'), pins);
+    if (nextKernel === release()) return false;
     const [running = '', next = ''] = await Promise.all(
-      [release(), newest].map((kernel) =>
+      [release(), nextKernel].map((kernel) =>
         readFile(`/lib/modules/${kernel}/modules.dep`, 'utf8'),
       ),
     );
@@ -17,6 +23,17 @@ export async function isDrbdMissingAfterReboot(): Promise<boolean> {
     return false;
   }
 }
+
+/**
+ * Returns the kernel that the next boot starts: the first pinned one that is installed, or
+ * else the newest. `pins` are the contents of the pin files.
+ */
+export const findNextKernel = (
+  releases: readonly string[],
+  pins: readonly string[],
+): string | undefined =>
+  pins.map((text) => text.trim()).find((pin) => releases.includes(pin)) ??
+  findNewestKernel(releases);
 
 /** Returns the newest of several kernel releases, such as `6.8.12-4-pve`. */
 export function findNewestKernel(releases: readonly string[]): string | undefined {

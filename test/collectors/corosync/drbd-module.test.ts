@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import {
   findNewestKernel,
+  findNextKernel,
   lacksDrbdModule,
 } from '../../../exporter/collectors/corosync/drbd-module.ts';
 
@@ -30,4 +31,13 @@ test.each([
 ])('kernel %s is older than %s', (older, newer) => {
   expect(findNewestKernel([older, newer])).toBe(newer);
   expect(findNewestKernel([newer, older])).toBe(newer);
+});
+
+test('a pinned kernel boots instead of the newest one, if it is installed', () => {
+  const installed = ['6.8.12-4-pve', '6.8.12-9-pve', '6.14.8-2-pve'];
+  const findNext = (...pins: string[]) => findNextKernel(installed, pins);
+  expect(findNext('', '')).toBe('6.14.8-2-pve');
+  expect(findNext('', '6.8.12-4-pve\n')).toBe('6.8.12-4-pve');
+  expect(findNext('6.8.12-9-pve\n', '6.8.12-4-pve\n')).toBe('6.8.12-9-pve');
+  expect(findNext('', '6.5.13-1-pve\n')).toBe('6.14.8-2-pve');
 });
