@@ -40,12 +40,27 @@ export interface CorosyncClient extends CorosyncFiles {
   ): Promise<boolean>;
 }
 
+/** Stands for a corosync.conf that is too large or unreadable, or whose path is unknown. */
+export const UNKNOWN_FILE: unique symbol = Symbol('unknown file');
+
+/** The text of corosync.conf. Undefined if there is no such file, as in a container. */
+export type ConfigFile = string | undefined | typeof UNKNOWN_FILE;
+
+/** The local end of a UDP socket. */
+export interface UdpSocket {
+  /** The IP address, in its shortest form. */
+  readonly address: string;
+  readonly port: number;
+}
+
 /** Access to the files that the local Corosync depends on. */
 export interface CorosyncFiles {
   /** Whether Corosync can write to its state directory. Undefined if that is unknown. */
   isStateDirWritable(stateDir: string): Promise<boolean | undefined>;
-  /** Reads corosync.conf. Resolves to undefined if the exporter cannot read the file. */
-  readConfigFile(): Promise<string | undefined>;
+  /** Reads the corosync.conf that Corosync was started with. */
+  readConfigFile(): Promise<ConfigFile>;
+  /** Lists the bound UDP sockets. Resolves to undefined if they are unknown. */
+  listUdpSockets(): Promise<readonly UdpSocket[] | undefined>;
   /**
    * Lists what else would change at the next restart: `certificates` of the quorum device,
    * or the `drbd` kernel module.
