@@ -124,7 +124,7 @@ function* findUnknownChecks(state: CorosyncState): Iterable<CheckDefinition> {
     yield checks.CorosyncCannotWrite;
     yield checks.CorosyncConfigNotLoaded;
     yield checks.CorosyncQdeviceCertificatesNotLoaded;
-  }
+  } else if (state.isConfigFileUnknown) yield checks.CorosyncConfigNotLoaded;
 }
 
 /** Lists the link and ring numbers, and the CPG groups. */

@@ -1,56 +1,49 @@
-import { stat } from 'node:fs/promises';
-import { isDrbdMissingAfterReboot } from './drbd-module.ts';
-import type { CmapSettings } from './nodelist.ts';
-import { DRBD_MODULE, QDEVICE_CERTIFICATES } from './pending-changes.ts';
+import { isIPv4 } from 'node:net';
+import {
+  checkAppliedSettings,
+  getDefaultPort,
+  type LiveEvidence,
+} from './applied-settings.ts';
+import type { RunningConfig } from './config.ts';
+import { parseCorosyncConf } from './config-parser.ts';
+import { type CmapSettings, NODELIST_ENTRY_KEYS } from './nodelist.ts';
+import { isMarker, KEYS_NEEDING_RESTART, SYNTAX_ERROR } from './pending-changes.ts';
+
+/** Keeps the report to the peers small, whatever the file contains. */
+const MAX_REPORTED_KEYS = 32;
 
 /**
- * Lists what a restart would change apart from corosync.conf: the certificates of the
- * quorum device, and the DRBD module.
+ * Lists the keys, without their sections, that a restart of Corosync would change. Without
+ * the file, only what a reload has failed to apply is found. See
+ * docs/design/config-drift.md.
  */
-export async function findChangedFiles(): Promise<readonly string[]> {
-  // Only root may open these directories, but any user can read their modification time.
-  const certificatesChangedAt = await readModificationTime(
-    '/etc/corosync/qdevice/net/nssdb',
-  );
-  const qdeviceStartedAt = await readModificationTime('/run/corosync-qdevice');
-  return [
-    ...(certificatesChangedAt > qdeviceStartedAt ? [QDEVICE_CERTIFICATES] : []),
-    ...((await isDrbdMissingAfterReboot()) ? [DRBD_MODULE] : []),
-  ];
-}
-
-/** Resolves to NaN for a missing file, so that every comparison is false. */
-const readModificationTime = (path: string): Promise<number> =>
-  stat(path).then(
-    ({ mtimeMs }) => mtimeMs,
-    () => Number.NaN,
-  );
-
-/** Keys and sections that affect only the local node, or have another name in cmap. */
-const IGNORED_TEXT =
-  /^\s*(bindnetaddr|linknumber|ringnumber|memberaddr|key|ip_dscp|nodeid)\s*:.*|\b(logging|system|uidgid|resources|nozzle)\s*\{([^{}]|\{[^{}]*\})*\}/gm;
-/** The lines of a `node` section that Corosync uses. */
-const NODE_SETTING_LINE = /^\s*(name|quorum_votes|ring\d_addr)\s*:.*/gm;
-/** The cmap keys whose removal from the file would change Corosync after a restart. */
-const KEY_FROM_FILE =
-  /^totem\.(?!key$|ip_dscp|nodeid|interface)|^quorum\.(?!cancel)|\.(name|quorum_votes|ring\d_addr)$/;
-
-/** Lists the keys in which the text of corosync.conf differs from the running settings. */
 export function findConfigDrift(
-  fileText: string,
-  settings: CmapSettings,
+  fileText: string | undefined,
+  running: RunningConfig,
+  evidence: LiveEvidence = {},
 ): readonly string[] {
-  const fileLines = listSettingLines(fileText);
-  const toLine = ([key, value]: [string, string]) => `${stripSection(key)}: ${value}`;
-  const runningLines = [...settings].map(toLine);
-  const expectedLines = [...settings]
-    .filter(([key]) => KEY_FROM_FILE.test(key))
-    .map(toLine);
-  const changedLines = [
-    ...fileLines.filter((line) => !runningLines.includes(line)),
-    ...expectedLines.filter((line) => !fileLines.includes(line)),
+  const file =
+    fileText === undefined
+      ? running.settings
+      : parseCorosyncConf(fileText, running.isCorosync2);
+  if (file === undefined) return [SYNTAX_ERROR];
+  const isApplied = checkAppliedSettings(file, running, evidence);
+  const { settings, startupSettings = settings } = running;
+  const keys = new Set([
+    ...file.keys(),
+    ...settings.keys(),
+    ...startupSettings.keys(),
+    ...isApplied.keys(),
+  ]);
+  const changed = [...keys].filter(
+    (key) => !(isApplied.get(key) ?? isUnchanged(key, file, running)),
+  );
+  const names = [
+    ...new Set([...changed.map(getShortName), ...compareNodelists(file, running)]),
   ];
-  return [...new Set(changedLines.map((line) => line.replace(/:.*/, '')))];
+  if (names.length <= MAX_REPORTED_KEYS) return names;
+  const rank = (name: string) => Number(!KEYS_NEEDING_RESTART.has(name));
+  return names.sort((a, b) => rank(a) - rank(b)).slice(0, MAX_REPORTED_KEYS);
 }
 
 /** Lists the keys, without their sections, in which two sets of running settings differ. */
@@ -61,23 +54,122 @@ export function listChangedKeys(
   const changed = [...before.keys(), ...after.keys()].filter(
     (key) => before.get(key) !== after.get(key),
   );
-  return [...new Set(changed.map(stripSection))];
+  return [...new Set(changed.map(getShortName))];
 }
 
-const stripSection = (key: string): string => key.slice(key.lastIndexOf('.') + 1);
+/** Returns a key as corosync.conf spells it, which is what peers of all releases expect. */
+function getShortName(key: string): string {
+  if (/^totem\.interface\.\d+\.member\./.test(key)) return 'memberaddr';
+  const name = key.slice(key.lastIndexOf('.') + 1);
+  return name === '' || isMarker(name) ? key : name;
+}
 
-/** Returns the relevant settings of corosync.conf as `key: value`, without their sections. */
-function listSettingLines(fileText: string): readonly string[] {
-  const text = fileText
-    .replace(/^\s*#.*/gm, '')
-    .replace(IGNORED_TEXT, '')
-    // Operators can add keys of their own to a node.
-    .replace(
-      /\bnode\s*\{[^}]*\}/g,
-      (section) => `${section.match(NODE_SETTING_LINE)?.join('\n')}`,
+const IGNORED_KEYS: ReadonlySet<string> = new Set([
+  // A secret, which the exporter does not read from cmap.
+  'totem.key',
+  // Corosync 3 has no use for it.
+  'totem.interface.ringnumber',
+  // A command to votequorum, not a setting.
+  'quorum.cancel_wait_for_all',
+]);
+
+/** Keys that Corosync reads only at its start, but that a reload can change or delete in cmap. */
+const STARTUP_KEYS: ReadonlySet<string> = new Set([
+  'totem.version',
+  'totem.transport',
+  'totem.cluster_name',
+  'totem.ip_version',
+  'totem.netmtu',
+  'totem.interface.N.bindnetaddr',
+  'totem.interface.N.broadcast',
+  'totem.interface.N.mcastaddr',
+  'totem.interface.N.ttl',
+  'quorum.provider',
+  'quorum.auto_tie_breaker_node',
+  'quorum.expected_votes_tracking',
+  'quorum.last_man_standing_window',
+]);
+
+/** Whether a key outside the nodelist is the same in the file and in cmap, or has no effect. */
+function isUnchanged(key: string, file: CmapSettings, running: RunningConfig): boolean {
+  const isCompared = key.startsWith('totem.') || key.startsWith('quorum.');
+  if (!isCompared || IGNORED_KEYS.has(key)) return true;
+  const kind = key.replace(/^totem\.interface\.\d+\./, 'totem.interface.N.');
+  const settings =
+    (STARTUP_KEYS.has(kind) && running.startupSettings) || running.settings;
+  const [wanted, actual] = [file.get(key), settings.get(key)];
+  if (wanted === actual) return true;
+  const isKnet = running.value.transport === 'knet';
+  switch (kind) {
+    case 'totem.ip_dscp':
+      return parseDscp(wanted) === parseDscp(actual);
+    case 'totem.interface.N.bindnetaddr':
+      // Corosync overwrites it with the address in the nodelist.
+      return listNodes(running.settings).length > 0;
+    case 'totem.interface.N.mcastaddr':
+      // Without one in the file, Corosync derives it from the cluster name.
+      return isKnet || wanted === undefined;
+    case 'totem.interface.N.ttl':
+      return isKnet;
+    case 'totem.interface.N.mcastport': {
+      const port = String(getDefaultPort(Number(key.split('.')[2]), file, isKnet));
+      return (wanted ?? port) === (actual ?? port);
+    }
+    default:
+      return false;
+  }
+}
+
+/** Converts a DSCP, such as `af41` or `0x22`, to the number that new releases store. */
+function parseDscp(text = '0'): number | string {
+  if (text === 'ef') return 46;
+  const match = /^(?:cs|af)(\d)(\d?)$/.exec(text);
+  if (match) return 8 * Number(match[1]) + 2 * Number(match[2]);
+  const number = /^0\d+$/.test(text) ? Number.parseInt(text, 8) : Number(text);
+  return Number.isNaN(number) ? text : number;
+}
+
+/** The values of one `node` section that Corosync uses, by key. */
+type NodeEntry = ReadonlyMap<string, string>;
+
+function listNodes(settings: CmapSettings): NodeEntry[] {
+  const nodes: NodeEntry[] = [];
+  for (;;) {
+    const node = new Map<string, string>();
+    for (const name of NODELIST_ENTRY_KEYS) {
+      const value = settings.get(`nodelist.node.${nodes.length}.${name}`);
+      if (value !== undefined) node.set(name, value);
+    }
+    if (node.size === 0) return nodes;
+    nodes.push(node);
+  }
+}
+
+/** Lists the keys that differ in the nodelist. The order of the nodes has no effect. */
+function compareNodelists(file: CmapSettings, running: RunningConfig): string[] {
+  const generatesIds = running.value.transport !== 'knet';
+  const compare = (wanted: NodeEntry | undefined, actual: NodeEntry | undefined) =>
+    NODELIST_ENTRY_KEYS.filter(
+      (name) =>
+        wanted?.get(name) !== actual?.get(name) &&
+        !(name === 'nodeid' && generatesIds && hasGeneratedId(wanted, actual)),
     );
-  return Array.from(
-    text.matchAll(/^\s*(\w+)\s*:\s*(.*?)\s*$/gm),
-    ([, key, value]) => `${key}: ${value}`,
-  );
+  const unmatched = listNodes(running.settings);
+  const changed = listNodes(file).filter((wanted) => {
+    const index = unmatched.findIndex((actual) => compare(wanted, actual).length === 0);
+    if (index >= 0) unmatched.splice(index, 1);
+    return index < 0;
+  });
+  const length = Math.max(changed.length, unmatched.length);
+  return Array.from({ length }, (_, i) => compare(changed[i], unmatched[i])).flat();
+}
+
+/** Whether the file has no node ID, and the one in cmap was derived from the address. */
+function hasGeneratedId(wanted?: NodeEntry, actual?: NodeEntry): boolean {
+  if (!wanted || !actual || wanted.has('nodeid')) return false;
+  const address = actual.get('ring0_addr') ?? '';
+  if (!isIPv4(address)) return true;
+  const id = address.split('.').reduce((sum, byte) => 256 * sum + Number(byte), 0);
+  // `clear_node_high_bit` removes the highest bit.
+  return id % 2 ** 31 === Number(actual.get('nodeid')) % 2 ** 31;
 }

@@ -3,7 +3,7 @@ import { type CmapEvent, CmapTrack, CsError } from '../../../src/index.ts';
 import type { CmapConnection } from '../../corosync-client/client.ts';
 import type { ManagedConnection } from '../../corosync-client/connection.ts';
 import type { Node } from '../../model/node.ts';
-import type { Configuration, ConfiguredNode } from './config.ts';
+import type { Configuration, ConfiguredNode, RunningConfig } from './config.ts';
 import { listChangedKeys } from './config-drift.ts';
 import {
   type CmapSettings,
@@ -15,8 +15,7 @@ import {
 } from './nodelist.ts';
 
 /** The raw settings from cmap, and the configuration that was parsed from them. */
-interface LoadedConfiguration {
-  readonly settings: CmapSettings;
+interface LoadedConfiguration extends RunningConfig {
   readonly value: Configuration;
 }
 
@@ -38,8 +37,8 @@ export class ConfigurationReader {
   readonly #names = new Map<number, string>();
 
   /** The raw settings, if they were read on the current connection. */
-  get settings(): CmapSettings | undefined {
-    return this.#loaded?.settings;
+  get running(): RunningConfig | undefined {
+    return this.#loaded;
   }
 
   /** Whether the configuration has been read since it last changed. */
@@ -147,7 +146,10 @@ async function readConfiguration(
     reloadFailed,
     waitingForAll: (await cmap.get('runtime.votequorum.wait_for_all_status')) === 1,
   };
-  return { settings, value };
+  // The first reload creates this key. It is read last, to cover a reload in between.
+  const wasReloaded = (await cmap.get('config.reload_in_progress')) !== undefined;
+  const startupSettings = wasReloaded ? previous?.startupSettings : settings;
+  return { settings, value, isCorosync2, wasReloaded, startupSettings };
 }
 
 function parseOptions(

@@ -13,6 +13,8 @@ export interface ConfigurationState {
    * in `pending-changes.ts`. Undefined if the files could not be checked in time.
    */
   readonly pendingChanges?: readonly string[] | undefined;
+  /** corosync.conf could not be identified or read, so `pendingChanges` can lack keys. */
+  readonly isConfigFileUnknown?: boolean | undefined;
 }
 
 /** The settings of corosync.conf that are in effect. */
@@ -56,6 +58,18 @@ export interface Configuration {
    * last in a partition with another node, as after a restart with an edited file.
    */
   readonly keysChangedSinceLastContact?: readonly string[] | undefined;
+}
+
+/** What cmap tells about the configuration of the running Corosync. */
+export interface RunningConfig {
+  /** The raw settings, by their cmap keys. */
+  readonly settings: ReadonlyMap<string, string>;
+  readonly value: Pick<Configuration, 'transport' | 'nodes'>;
+  readonly isCorosync2: boolean;
+  /** Corosync has reloaded its file, so cmap can hold values that are not in effect. */
+  readonly wasReloaded: boolean;
+  /** The settings before the first reload, if the exporter has seen them. */
+  readonly startupSettings?: ReadonlyMap<string, string> | undefined;
 }
 
 /** A node with its settings from the `nodelist` of corosync.conf. */

@@ -1,13 +1,46 @@
 /** In a node's pending changes: the qdevice certificates are newer than the daemon. */
 export const QDEVICE_CERTIFICATES = 'certificates';
 
-/** In a node's pending changes: the newest installed kernel lacks the DRBD module. */
+/** In a node's pending changes: the kernel of the next boot lacks the DRBD module. */
 export const DRBD_MODULE = 'drbd';
+
+/**
+ * In a node's pending changes: Corosync could not parse corosync.conf. Release 0.6.0 takes
+ * it for a changed key, and so also refuses the reboot.
+ */
+export const SYNTAX_ERROR = 'syntax';
+
+/** Whether an entry of a node's pending changes is a marker, and not a key of corosync.conf. */
+export const isMarker = (name: string): boolean =>
+  name === QDEVICE_CERTIFICATES || name === DRBD_MODULE || name === SYNTAX_ERROR;
 
 /** Returns the keys of corosync.conf among a node's pending changes. */
 export const listPendingConfigKeys = (
   pendingChanges: readonly string[] = [],
-): readonly string[] =>
-  pendingChanges.filter(
-    (name) => name !== QDEVICE_CERTIFICATES && name !== DRBD_MODULE,
-  );
+): readonly string[] => pendingChanges.filter((name) => !isMarker(name));
+
+/** The keys of corosync.conf, without their sections, that a reload does not apply. */
+export const KEYS_NEEDING_RESTART: ReadonlySet<string> = new Set([
+  'version',
+  'transport',
+  'knet_transport',
+  'cluster_name',
+  'ip_version',
+  'ip_dscp',
+  'netmtu',
+  'threads',
+  'rrp_mode',
+  'bindnetaddr',
+  'broadcast',
+  'mcastaddr',
+  'mcastport',
+  'ttl',
+  'provider',
+  'wait_for_all',
+  'auto_tie_breaker',
+  'auto_tie_breaker_node',
+  'last_man_standing',
+  'last_man_standing_window',
+  'allow_downscale',
+  'expected_votes_tracking',
+]);

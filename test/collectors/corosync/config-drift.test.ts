@@ -1,4 +1,6 @@
 import { beforeEach, expect, test } from 'vitest';
+import { corosyncCollector } from '../../../exporter/collectors/corosync/collector.ts';
+import { UNKNOWN_FILE } from '../../../exporter/corosync-client/client.ts';
 import { listProblems } from '../../../exporter/health/evaluate.ts';
 import type { PeerReport } from '../../../exporter/model/peers.ts';
 import { corosync, pass, read } from '../../support/simulation.ts';
@@ -90,7 +92,9 @@ test('a removed node is a change, but logging options and custom node keys are n
   corosync.file = conf.replace('nodeid: 1', 'nodeid: 1\n    rack: 7') + logging;
   expect(await readProblems()).toEqual([]);
   corosync.file = conf.replace(/ {2}node \{\n {4}nodeid: 5[^}]*\}\n/, '');
-  expect(await readProblems()).toEqual(driftInKeys('name, ring0_addr and ring1_addr'));
+  expect(await readProblems()).toEqual(
+    driftInKeys('nodeid, name, ring0_addr and ring1_addr'),
+  );
 });
 
 test("a peer's changed certificates are reported, and its DRBD marker is not a changed key", async () => {
@@ -136,4 +140,38 @@ test('a reload is suggested only if all members have the same changes', () => {
   expect(getCommand([1, 2, 3], 'token')).toMatch(/^corosync-cfgtool -R /);
   expect(getCommand([1, 2, 3], 'knet_link_priority')).toMatch(/^corosync-cfgtool -R /);
   expect(getCommand([1, 2], 'token')).toMatch(/^diff .*ssh node3 /);
+});
+
+test('a syntax error blocks the reboot, and no reload is suggested', async () => {
+  corosync.file = conf.replace('totem {', 'totem { # the protocol');
+  await pass(62);
+  expect(findProblems(await read(), 'CorosyncConfigNotLoaded')).toMatchObject([
+    { command: 'corosync -t', blocksRebootOf: ['node1'] },
+  ]);
+});
+
+test('the check is unknown if the file cannot be read', async () => {
+  const listUnknown = async () => corosyncCollector.findUnknownChecks?.(await read());
+  corosync.file = conf;
+  await pass(62);
+  expect(await listUnknown()).toEqual([]);
+  corosync.file = UNKNOWN_FILE;
+  expect(await readProblems()).toEqual([]);
+  expect(await listUnknown()).toMatchObject([{ id: 'CorosyncConfigNotLoaded' }]);
+});
+
+test.each([
+  ['wait_for_all', 1],
+  ['last_man_standing', 1],
+  ['last_man_standing_window', 20_000],
+])('a reload does not clear a change of %s', async (name, value) => {
+  await read();
+  corosync.file = `${conf}quorum {\n  ${name}: ${value}\n}\n`;
+  corosync.configure({ 'config.reload_in_progress': 0, [`quorum.${name}`]: value });
+  expect(await readProblems()).toEqual(driftInKeys(name));
+  const [problem] = listProblems(await read());
+  expect(problem?.command).toContain('stop Corosync on all nodes');
+  // Undoing the change is enough, although cmap still has the new value.
+  corosync.file = conf;
+  expect(await readProblems()).toEqual([]);
 });

@@ -56,6 +56,12 @@ export const configMetrics: readonly MetricDefinition<CorosyncState>[] = [
     read: (state) => getConfirmedConfig(state)?.reloadFailed,
   },
   {
+    name: 'corosync_config_file_unknown',
+    type: 'gauge',
+    help: '1 if corosync.conf is not checked for changes because it is unreadable, larger than 1 MiB or at an unknown path, else 0.',
+    read: (state) => state.isConfigFileUnknown,
+  },
+  {
     name: 'corosync_votequorum_wait_for_all_status',
     type: 'gauge',
     help: '1 while wait_for_all withholds quorum until all nodes have been seen, else 0.',

@@ -4,22 +4,14 @@ import { formatList } from '../../../util/text.ts';
 import * as checks from '../checks.ts';
 import { findLocalNode, getLocalNodeName } from '../config.ts';
 import { findAbsentNodes, findMemberNodes } from '../membership.ts';
-import { listPendingConfigKeys, QDEVICE_CERTIFICATES } from '../pending-changes.ts';
+import {
+  KEYS_NEEDING_RESTART,
+  listPendingConfigKeys,
+  QDEVICE_CERTIFICATES,
+  SYNTAX_ERROR,
+} from '../pending-changes.ts';
 import type { CorosyncState } from '../state.ts';
 import { COROSYNC_CONF, formatConfigDiffCommand } from './commands.ts';
-
-/** The keys of corosync.conf that a reload does not apply. */
-const KEYS_NEEDING_RESTART: ReadonlySet<string> = new Set([
-  'version',
-  'transport',
-  'knet_transport',
-  'cluster_name',
-  'ip_version',
-  'netmtu',
-  'mcastaddr',
-  'mcastport',
-  'provider',
-]);
 
 /** Checks that the local node, on which Corosync runs, is still in corosync.conf. */
 export function* findRemovedLocalNode(state: CorosyncState): Iterable<Problem> {
@@ -78,7 +70,13 @@ export function* findUnappliedChanges(state: CorosyncState): Iterable<Problem> {
     const labels = { node: node.name };
     const scope = { blocksRebootOf: [node.name], owners: [node.name] };
     const keys = listPendingConfigKeys(pendingChanges);
-    if (keys.length > 0) {
+    if (pendingChanges.includes(SYNTAX_ERROR)) {
+      yield createProblem(checks.CorosyncConfigNotLoaded, labels, {
+        ...scope,
+        cause: 'the file has a syntax error, so Corosync would not start',
+        command: commandOnNode(node, state.localId, 'corosync -t'),
+      });
+    } else if (keys.length > 0) {
       yield createProblem(checks.CorosyncConfigNotLoaded, labels, {
         ...scope,
         cause: `the file differs from the running configuration in ${formatList(keys)}`,
@@ -105,10 +103,12 @@ function chooseReloadStep(
     const show = commandOnNode(node, state.localId, `cat ${COROSYNC_CONF}`);
     return `${show}   # a reload cannot apply this. Undo the change, or stop Corosync on all nodes before you start it again`;
   }
+  // Releases list the keys in different orders.
+  const serialize = (names: readonly string[]) => [...names].sort().join();
   const differing = findMemberNodes(state).find(
     ({ id }) =>
-      listPendingConfigKeys(state.peerReports[id]?.pendingChanges).join() !==
-      keys.join(),
+      serialize(listPendingConfigKeys(state.peerReports[id]?.pendingChanges)) !==
+      serialize(keys),
   );
   if (differing === undefined)
     return 'corosync-cfgtool -R   # reloads the file on all nodes, so it must be the same everywhere';

@@ -1,0 +1,26 @@
+import { stat } from 'node:fs/promises';
+import { isDrbdMissingAfterReboot } from './drbd-module.ts';
+import { DRBD_MODULE, QDEVICE_CERTIFICATES } from './pending-changes.ts';
+
+/**
+ * Lists what a restart would change apart from corosync.conf: the certificates of the
+ * quorum device, and the DRBD module.
+ */
+export async function findChangedFiles(): Promise<readonly string[]> {
+  // Only root may open these directories, but any user can read their modification time.
+  const certificatesChangedAt = await readModificationTime(
+    '/etc/corosync/qdevice/net/nssdb',
+  );
+  const qdeviceStartedAt = await readModificationTime('/run/corosync-qdevice');
+  return [
+    ...(certificatesChangedAt > qdeviceStartedAt ? [QDEVICE_CERTIFICATES] : []),
+    ...((await isDrbdMissingAfterReboot()) ? [DRBD_MODULE] : []),
+  ];
+}
+
+/** Resolves to NaN for a missing file, so that every comparison is false. */
+const readModificationTime = (path: string): Promise<number> =>
+  stat(path).then(
+    ({ mtimeMs }) => mtimeMs,
+    () => Number.NaN,
+  );
