@@ -1,8 +1,9 @@
-import { readFile } from 'node:fs/promises';
 import { Cmap, Cpg, Quorum, Votequorum } from '../../src/index.ts';
 import { pollReadable } from '../../src/libc.ts';
-import { findChangedFiles } from '../collectors/corosync/config-drift.ts';
+import { findChangedFiles } from '../collectors/corosync/changed-files.ts';
+import { createConfigFileReader } from '../collectors/corosync/config-file.ts';
 import { isStateDirWritable } from '../collectors/corosync/state-dir.ts';
+import { listUdpSockets } from '../collectors/corosync/udp-sockets.ts';
 import type { CorosyncClient } from '../corosync-client/client.ts';
 
 /** The client for the real Corosync on this node, through the bindings in src/. */
@@ -14,6 +15,6 @@ export const nativeClient: CorosyncClient = {
   waitUntilReadable: pollReadable,
   isStateDirWritable,
   findChangedFiles,
-  readConfigFile: () =>
-    readFile('/etc/corosync/corosync.conf', 'utf8').catch(() => undefined),
+  readConfigFile: createConfigFileReader(),
+  listUdpSockets,
 };

@@ -4,13 +4,13 @@ import {
   VotequorumFlag,
   type VotequorumInfo,
 } from '../../src/index.ts';
-import { findConfigDrift } from '../collectors/corosync/config-drift.ts';
+import type { RunningConfig } from '../collectors/corosync/config.ts';
 import { ConfigurationReader } from '../collectors/corosync/config-reader.ts';
 import { CpgGroupReader } from '../collectors/corosync/cpg-groups.ts';
 import { LinkReader } from '../collectors/corosync/links.ts';
 import { LivenessTracker } from '../collectors/corosync/liveness.ts';
 import { MembershipTracker } from '../collectors/corosync/membership.ts';
-import type { CmapSettings } from '../collectors/corosync/nodelist.ts';
+import { readPendingChanges } from '../collectors/corosync/pending-changes-reader.ts';
 import type { CorosyncState } from '../collectors/corosync/state.ts';
 import { readSelectedStats, StatsMap } from '../collectors/corosync/stats.ts';
 import { readCorosync2Totem, TotemReader } from '../collectors/corosync/totem.ts';
@@ -112,6 +112,8 @@ export class SnapshotReader {
   #localId: number | undefined;
   /** Whether the quorum device voted for this node at the last probe. */
   #isDeviceVoting: boolean | undefined;
+  /** votequorum's flags at the last probe. */
+  #flags: number | undefined;
   #lastReadAt = Number.NEGATIVE_INFINITY;
 
   readonly #probeLiveness = withDeadline(PROBE_TIMEOUT_MS, () => this.#askQuorum());
@@ -126,13 +128,12 @@ export class SnapshotReader {
     createDetailTask(() => this.#readSelectedStats()),
   ];
   /** Reads the files again after a reload, and whenever `_interval` changes. */
-  readonly #findPendingChanges = memoizeLast(
-    async (settings: CmapSettings, _interval: number): Promise<readonly string[]> => {
-      const { files } = this.#options;
-      const text = await files.readConfigFile();
-      const drift = text ? findConfigDrift(text, settings) : [];
-      return [...drift, ...(await files.findChangedFiles())];
-    },
+  readonly #readPendingChanges = memoizeLast(
+    (running: RunningConfig, flags: number | undefined, _interval: number) =>
+      readPendingChanges(this.#options.files, running, {
+        flags,
+        localId: this.#localId,
+      }),
   );
 
   constructor(options: SnapshotReaderOptions) {
@@ -271,6 +272,7 @@ export class SnapshotReader {
   async #readVotes(votequorum: VotequorumConnection): Promise<ProbeResponse> {
     const votes = await votequorum.getinfo(0);
     this.#localId = votes.nodeid;
+    this.#flags = votes.flags;
     this.#trackDeviceVote(votes);
     const otherId = this.#membership.members?.find((id) => id !== votes.nodeid) ?? 0;
     // A quorum device can vote for some nodes only. The call fails if the other node has
@@ -348,15 +350,16 @@ export class SnapshotReader {
   }
 
   async #readFiles(): Promise<Details | undefined> {
-    const { value: configuration, settings } = this.#config;
-    if (!configuration || !settings) return undefined;
+    const { value: configuration, running } = this.#config;
+    if (!configuration || !running) return undefined;
     const isStateDirWritable = await this.#options.files.isStateDirWritable(
       configuration.stateDir,
     );
     const interval = Math.floor(performance.now() / DRIFT_CHECK_INTERVAL_MS);
+    const flags = this.#membership.hasProvider ? this.#flags : undefined;
     return {
       isStateDirWritable,
-      pendingChanges: await this.#findPendingChanges(settings, interval),
+      ...(await this.#readPendingChanges(running, flags, interval)),
     };
   }
 
