@@ -1,4 +1,5 @@
-import { readdir, readFile, stat } from 'node:fs/promises';
+import { readFileSync, statSync } from 'node:fs';
+import { readdir, readFile } from 'node:fs/promises';
 import { basename, isAbsolute, join } from 'node:path';
 import { COROSYNC_CONF } from './problems/commands.ts';
 
@@ -28,28 +29,31 @@ export class ConfigPathFinder {
   }
 
   async #readProcessArguments(): Promise<readonly string[] | undefined> {
-    if (this.#pid === undefined || !(await this.#isLocalCorosync(this.#pid)))
-      this.#pid = await this.#findProcess();
+    if (this.#pid === undefined || !this.#isLocalCorosync(this.#pid)) {
+      const names = await this.#list('proc');
+      this.#pid = names?.find(
+        (name) => Number(name) > 0 && this.#isLocalCorosync(name),
+      );
+    }
     if (this.#pid === undefined) return undefined;
     return (await this.#read(`proc/${this.#pid}/cmdline`)).split('\0');
   }
 
-  async #findProcess(): Promise<string | undefined> {
-    for (const name of (await this.#list('proc')) ?? [])
-      if (Number(name) > 0 && (await this.#isLocalCorosync(name))) return name;
-    return undefined;
-  }
-
-  /** A container can run a Corosync of its own, in another network namespace. */
-  async #isLocalCorosync(pid: string): Promise<boolean> {
-    if ((await this.#read(`proc/${pid}/comm`)) !== 'corosync\n') return false;
+  /**
+   * A container can run a Corosync of its own, in another network namespace. These files
+   * cannot hang, and synchronous reads are much faster for thousands of processes.
+   */
+  #isLocalCorosync(pid: string): boolean {
+    const proc = join(this.#root, 'proc');
     // Only root can read the link ns/net, but each namespace has its own inodes in net/.
-    const readInode = (name: string) =>
-      stat(join(this.#root, 'proc', name, 'net/unix')).then(
-        ({ ino }) => ino,
-        () => Number.NaN,
-      );
-    return (await readInode(pid)) === (await readInode('self'));
+    const readInode = (name: string) => statSync(`${proc}/${name}/net/unix`).ino;
+    try {
+      const name = readFileSync(`${proc}/${pid}/comm`, 'utf8');
+      return name === 'corosync\n' && readInode(pid) === readInode('self');
+    } catch {
+      // The process has exited.
+      return false;
+    }
   }
 
   /**

@@ -17,12 +17,18 @@ const UPTIME_AT_START_SECONDS = 86_400;
 const REDIRECTED_PATHS = [
   '/run/corosync',
   '/var/lib/corosync',
+  '/run/systemd/units',
   '/etc/corosync',
+  '/etc/default/corosync',
+  '/etc/sysconfig/corosync',
+  '/etc/systemd/system/corosync.service',
+  '/etc/kernel',
   '/proc/drbd',
   '/proc/pressure',
   '/proc/stat',
   '/proc/uptime',
   '/proc/self/mountinfo',
+  '/proc/self/net/udp',
   '/proc/sys/kernel/random/boot_id',
   '/sys/module/drbd',
   '/lib/modules',
@@ -150,7 +156,8 @@ export class FakeMachine {
   #redirectFiles(): void {
     const isRedirected = (path: unknown): path is string =>
       typeof path === 'string' &&
-      REDIRECTED_PATHS.some((each) => path.startsWith(each));
+      // Listing /proc would find the Corosync of a lab.
+      (path === '/proc' || REDIRECTED_PATHS.some((each) => path.startsWith(each)));
     for (const name of FILE_FUNCTIONS.split(' ')) {
       const original = asFunctions(fs)[`${name}Sync`] as AnyFunction;
       const pathCount = name === 'rename' || name === 'copyFile' ? 2 : 1;
