@@ -64,7 +64,7 @@ test('may-reboot approves or refuses a reboot, and gives the reason', () => {
 test.each([
   'may-reboot --force',
   'may-reboot --release --dry-run',
-  'check --release',
+  '--once --release',
   '--dry-run',
 ])('"%s" is a usage error', (args) => {
   expect(run('--demo', ...args.split(' '))).toMatchObject({ status: 2, stdout: '' });
