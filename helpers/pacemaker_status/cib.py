@@ -20,6 +20,11 @@ def is_negative(score: str) -> bool:
     return re.match('-0*[^0]', score) is not None
 
 
+def is_positive(score: str) -> bool:
+    """Returns whether a score, such as "INFINITY", is above zero."""
+    return re.match(r'\+?([1-9]|INF)', score) is not None
+
+
 def add_transient_attribute_set(node_state: Element, set_id: str) -> Element:
     """Adds an empty set of transient attributes to a node_state element, and returns the set."""
     attributes = node_state.find('transient_attributes')

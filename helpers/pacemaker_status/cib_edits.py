@@ -4,7 +4,7 @@ from functools import partial
 from typing import Callable, Dict, List, Set, Tuple
 from xml.etree.ElementTree import Element, SubElement
 
-from .cib import add_transient_attribute_set, is_false, is_negative, is_true, parse_editable_cib
+from .cib import add_transient_attribute_set, is_false, is_negative, is_positive, is_true, parse_editable_cib
 from .placement import ResourcePlacement, strip_instance_number
 
 # A function that modifies a copy of the CIB.
@@ -30,8 +30,21 @@ ROUTINE_EXIT_CODES = ('0', '7', '8', '9', '190', '191')
 HARD_ERROR_EXIT_CODES = ('2', '3', '4', '5', '6')
 NOT_RUNNING_EXIT_CODE = '7'
 
-# These agents choose a new primary only after the old one is lost.
-LATE_PROMOTING_AGENTS = ('mariadb', 'pgsql')
+
+def is_promoted_late(root: Element, primitive: Element, node: str, if_unknown: bool) -> bool:
+    """Returns whether the agent would allow the promotion of a replica once the primary is lost, whatever its score is now.
+
+    The agents mariadb and pgsql choose a new primary only then. pgsql refuses a replica whose data is outdated, which it
+    records in a node attribute. The result is `if_unknown` while that attribute is missing.
+    """
+    if primitive.get('type') != 'pgsql':
+        return primitive.get('type') == 'mariadb'
+    status = root.find(f'.//nodes/node[@uname="{node}"]/*/nvpair[@name="{primitive.get("id")}-data-status"]')
+    if status is None:
+        return if_unknown
+    is_synchronous = primitive.find('*/nvpair[@name="rep_mode"][@value="sync"]') is not None
+    value = status.get('value')
+    return value in ('LATEST', 'STREAMING|SYNC') or value == 'STREAMING|ASYNC' and not is_synchronous
 
 
 class Repair:
@@ -244,10 +257,10 @@ class CibCopy:
             instance_count = len(self.root.findall('.//nodes/node')) if is_true(options.get('globally-unique', '')) else 0
             for primitive in clone.iter('primitive'):
                 resource = primitive.get('id', '')
-                is_scored_later = self.failed_node and primitive.get('type') in LATE_PROMOTING_AGENTS
+                is_scored_later = self.failed_node and is_promoted_late(self.root, primitive, node, if_unknown=True)
                 for name in [f'master-{resource}', *(f'master-{resource}:{number}' for number in range(instance_count))]:
                     score = attributes.get(name)
-                    if score is not None and re.match(r'\+?([1-9]|INF)', score.get('value', '')):
+                    if score is not None and is_positive(score.get('value', '')):
                         continue
                     allow_promotion: Edit = partial(SubElement, assumed, 'nvpair', id=f'{name}-{node}', name=name, value='1')
                     if score is not None:

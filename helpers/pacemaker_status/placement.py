@@ -29,6 +29,19 @@ class ResourcePlacement:
             for bundle in root.iter('bundle')
             for replica in bundle
         }
+        self.bundled = {self.resolve_resource(each.get('id', '')) for each in root.iterfind('.//bundle//resource')}
+        # Resources that serve no clients: fence devices, and the connections and addresses of a bundle's containers.
+        self.auxiliary = {
+            strip_instance_number(each.get('id', ''))
+            for each in root.iter('resource')
+            if each.get('resource_agent', '').startswith('stonith:')
+        }
+        self.auxiliary |= {
+            each.get('id', '')
+            for bundle in root.iter('bundle')
+            for each in bundle.iter('resource')
+            if re.fullmatch(re.escape(bundle.get('id', '')) + r'-(\d+|ip-.*)', each.get('id', ''))
+        }
         # Both hold pairs of node and resource. A resource on a guest node is also active on that node's host.
         self.active: Set[Tuple[str, str]] = set()
         self.unmanaged: Set[Tuple[str, str]] = set()

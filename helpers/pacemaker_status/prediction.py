@@ -7,9 +7,10 @@ from time import monotonic
 from typing import Iterable, Set
 from xml.etree.ElementTree import Element, tostring
 
+from .reboot import RebootSimulation
 from .search import CauseSearch
 from .status import SETTLE_SECONDS, StatusPublisher
-from .system import EXPECTED_ERRORS, kill_process_group, publish_file, read_text, run_tool
+from .system import EXPECTED_ERRORS, kill_process_group, output_path, publish_file, read_text, run_tool
 
 # The longest wait for the cluster to settle, and also the lifetime of a provisional prediction.
 SETTLE_TIMEOUT_SECONDS = 60
@@ -113,7 +114,7 @@ class Predictor:
 
 
 def publish_prediction(status: StatusPublisher) -> None:
-    """Simulates the current cluster and the failure of this node, and writes the results."""
+    """Simulates the current cluster, and the reboot and the failure of this node, and writes the results."""
     local_node = run_tool('crm_node', '--name').decode().strip()
     cib = run_tool('cibadmin', '--query')
     node_ids = read_corosync_node_ids()
@@ -121,8 +122,23 @@ def publish_prediction(status: StatusPublisher) -> None:
     current = CauseSearch(status.report, cib, node_ids)
     after_failure = CauseSearch(status.report, cib, node_ids, local_node)
     findings = [*current.explain(), *after_failure.find_stopped_by_shutdown()]
-    publish_file('reasons.xml', serialize_findings(findings) + status.format_generation())
+    reboot = read_reusable_reboot(status, cib)
+    if not reboot:
+        # explain() may have used up the CPU time of its search.
+        current.cpu_deadline_seconds = float('inf')
+        reboot = serialize_findings([RebootSimulation(cib, node_ids, current, after_failure).run()])
+    publish_file('reasons.xml', serialize_findings(findings) + reboot + status.format_generation())
     publish_file('losses.xml', serialize_findings(after_failure.explain()) + status.format_generation())
+
+
+def read_reusable_reboot(status: StatusPublisher, cib: bytes) -> bytes:
+    """Returns the published `reboot` element if it is still valid, so that an idle cluster does not simulate it again."""
+    if status.provisional_inputs is None and b'<date_expression' not in cib:
+        with suppress(OSError), open(output_path('reasons.xml'), 'rb') as file:
+            lines = file.readlines()
+            if lines[-1:] == [status.format_generation()]:
+                return b''.join(line for line in lines if line.startswith(b'<reboot ') and b'complete="true"' in line)
+    return b''
 
 
 def read_corosync_node_ids() -> Set[str]:

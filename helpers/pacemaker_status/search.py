@@ -32,6 +32,10 @@ class CauseSearch:
         # Guest nodes fail with their host.
         guest_nodes = [guest for guest, hosts in self.placement.hosts_by_guest_node.items() if failed_node in hosts]
         self.lost_nodes = {failed_node, *guest_nodes}
+        # Resources without a promoted instance that run only on the failed node. They survive if they start elsewhere.
+        on_lost_nodes = {resource for node, resource in self.placement.active if node in self.lost_nodes}
+        on_other_nodes = {resource for node, resource in self.placement.active if node not in self.lost_nodes}
+        self.lone_replicas = {each for each in on_lost_nodes - on_other_nodes if not self.placement.serving_nodes[each]}
         self.repairs = self.copy_cib().repairs
         self.cached_transitions: Dict[Tuple[str, ...], List[Action]] = {}
         self.cpu_deadline_seconds = float('inf')
@@ -49,9 +53,20 @@ class CauseSearch:
 
     def simulate(self, cib: CibCopy, *options: str) -> List[Action]:
         """Returns the actions that Pacemaker would execute for a CIB. `options` are passed to crm_simulate."""
+        return parse_transition(self.run_scheduler(cib, *options), self.placement.resolve_resource)
+
+    def run_scheduler(self, cib: CibCopy, *options: str) -> str:
+        """Returns the summary and the graph of the next transition, as crm_simulate prints them."""
         command = ['crm_simulate', '--xml-pipe', *options, '--run', '--save-graph=/dev/stdout']
-        output = run_tool(*command, stdin=tostring(cib.root), timeout_seconds=60).decode()
-        return parse_transition(output, self.placement.resolve_resource)
+        return run_tool(*command, stdin=tostring(cib.root), timeout_seconds=60).decode()
+
+    def copy_cib_for_shutdown(self) -> CibCopy:
+        """Returns a copy of the CIB in which `failed_node` has requested a clean shutdown."""
+        cib = self.copy_cib()
+        for state in cib.root.iterfind(f'status/node_state[@uname="{self.failed_node}"]'):
+            attributes = add_transient_attribute_set(state, 'leaving')
+            SubElement(attributes, 'nvpair', id='leaving', name='shutdown', value=str(int(time())))
+        return cib
 
     def simulate_repairs(self, repairs: Sequence[int], *options: str) -> List[Action]:
         """Like simulate(), after applying repairs. Caches the result. Raises TimeoutError above the CPU limit."""
@@ -74,6 +89,8 @@ class CauseSearch:
     def is_serving_after(self, resource: str, transition: Iterable[Action]) -> bool:
         """Returns whether a resource would be serving on any node after a transition. Unpromoted instances do not count."""
         actions = [action for action in transition if action.subject == resource and action.kind not in FENCING_CAUSES]
+        if resource in self.lone_replicas:
+            return any(action.kind in ('Start', 'Move', 'Promote') for action in actions)
         stops = [action for action in actions if action.kind in ('Stop', 'Demote')]
         if self.placement.serving_nodes[resource] - self.lost_nodes - {action.node for action in stops}:
             return True
@@ -112,7 +129,7 @@ class CauseSearch:
     def find_causes(self) -> Iterator[Element]:
         """Yields why resources are not serving or, with a failed node, why serving resources could not fail over."""
         for resource, serving_nodes in self.placement.serving_nodes.items():
-            if bool(serving_nodes) != bool(self.failed_node):
+            if bool(serving_nodes or resource in self.lone_replicas) != bool(self.failed_node):
                 continue
             try:
                 required = self.find_required_repairs(resource)
@@ -182,11 +199,7 @@ class CauseSearch:
 
         Resources that run on that node and could not fail over after a crash either are left to find_causes().
         """
-        cib = self.copy_cib()
-        for state in cib.root.iterfind(f'status/node_state[@uname="{self.failed_node}"]'):
-            attributes = add_transient_attribute_set(state, 'leaving')
-            SubElement(attributes, 'nvpair', id='leaving', name='shutdown', value=str(int(time())))
-        transition = self.simulate(cib)
+        transition = self.simulate(self.copy_cib_for_shutdown())
         for resource, nodes in self.placement.serving_nodes.items():
             if not nodes or self.is_serving_after(resource, transition):
                 continue

@@ -35,15 +35,19 @@ ACTION_PHRASES = {
     'Unfence': 'unfences *',
 }
 ACTION_LINE = re.compile(rf' +\* ({"|".join(ACTION_PHRASES)}) +(?:\(\w+\) )?(\S+)(?: +\( *(.*?) +\))?')
+GRAPH_XML = re.compile(r'<transition_graph (?:[^>]*/>|.*</transition_graph>)\n?', re.DOTALL)
 
 
 def parse_transition(output: str, resolve: ResourceResolver) -> List[Action]:
     """Returns the executable actions in the output of `crm_simulate --run --save-graph=/dev/stdout`."""
     # The graph can appear in the middle of a line of the summary.
-    graph_xml = ''.join(re.findall(r'<transition_graph (?:[^>]*/>|.*</transition_graph>)\n?', output, re.DOTALL))
+    return remove_blocked_actions(parse_summary(GRAPH_XML.sub('', output), resolve), parse_graph(output), resolve)
+
+
+def parse_graph(output: str) -> Element:
+    """Returns the transition graph in the output of `crm_simulate --save-graph=/dev/stdout`."""
     # Resource parameters become XML attributes, even if their names are not valid in XML.
-    graph = fromstring(re.sub('<attributes .*"', '<attributes', graph_xml))
-    return remove_blocked_actions(parse_summary(output.replace(graph_xml, ''), resolve), graph, resolve)
+    return fromstring(re.sub('<attributes .*"', '<attributes', ''.join(GRAPH_XML.findall(output))))
 
 
 def parse_summary(summary: str, resolve: ResourceResolver) -> List[Action]:
@@ -60,12 +64,8 @@ def parse_summary(summary: str, resolve: ResourceResolver) -> List[Action]:
     return actions
 
 
-def remove_blocked_actions(actions: List[Action], graph: Element, resolve: ResourceResolver) -> List[Action]:
-    """Removes the actions whose prerequisites in the transition graph can never complete.
-
-    The summary lists a start even if it waits for something that never happens, such as the stop of an unmanaged
-    resource. `crm_simulate --simulate` would detect that, but it takes minutes on a large cluster.
-    """
+def split_graph_steps(graph: Element) -> Tuple[List[Element], List[Element]]:
+    """Returns the steps of a transition graph that can complete, and those that would wait forever."""
     pending = {
         step: {trigger.get('id') for trigger in synapse.iterfind('inputs/trigger/*')}
         for synapse in graph
@@ -79,6 +79,16 @@ def remove_blocked_actions(actions: List[Action], graph: Element, resolve: Resou
             if prerequisites <= completed.keys():
                 completed[step.get('id')] = step
                 del pending[step]
+    return [*completed.values()], [*pending]
+
+
+def remove_blocked_actions(actions: List[Action], graph: Element, resolve: ResourceResolver) -> List[Action]:
+    """Removes the actions whose prerequisites in the transition graph can never complete.
+
+    The summary lists a start even if it waits for something that never happens, such as the stop of an unmanaged
+    resource. `crm_simulate --simulate` would detect that, but it takes minutes on a large cluster.
+    """
+    completed, pending = split_graph_steps(graph)
 
     def find_resources_and_nodes(steps: Iterable[Element], *operations: str) -> Set[Tuple[str, str]]:
         return {
@@ -92,7 +102,7 @@ def remove_blocked_actions(actions: List[Action], graph: Element, resolve: Resou
     blocked_resources = {resource for resource, _ in blocked}
     executable = [each for each in actions if each.kind in ('Stop', 'Demote') or (each.subject, each.node) not in blocked]
     # A move whose start is blocked can still stop the resource.
-    stopped = sorted(find_resources_and_nodes(completed.values(), 'stop'))
+    stopped = sorted(find_resources_and_nodes(completed, 'stop'))
     stops = [Action('Stop', resource, node, False) for resource, node in stopped if resource in blocked_resources]
     return executable + stops
 

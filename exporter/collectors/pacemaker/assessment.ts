@@ -4,6 +4,7 @@ import { cachePerSnapshotAndContext } from './cache.ts';
 import { findUnavailableFenceDevices } from './problems/fencing.ts';
 import { findMaintenanceProblems } from './problems/maintenance.ts';
 import { findRecoveryProblems, findShutdownProblems } from './problems/nodes.ts';
+import { createRebootBlockTest, findRebootProblems } from './problems/reboot.ts';
 import {
   findDuplicateResources,
   findMissingMonitors,
@@ -38,18 +39,20 @@ function createAssessment(
     ...service,
     status: determineServiceStatus(service, state, context),
   }));
+  const blocksReboot = createRebootBlockTest(state, context.predictions);
+  const problems = [
+    ...findRecoveryProblems(state, context.removedNodes),
+    ...findDuplicateResources(state, services),
+    ...findUnavailableFenceDevices(state, services),
+    ...findSimulationProblems(state, services),
+    ...findMissingMonitors(state),
+    ...findMaintenanceProblems(state),
+    ...findShutdownProblems(state),
+    ...findServiceProblems(services, blocksReboot),
+  ];
   return {
     manager: describeResourceManager(state, services, context.removedNodes),
-    problems: [
-      ...findRecoveryProblems(state, context.removedNodes),
-      ...findDuplicateResources(state, services),
-      ...findUnavailableFenceDevices(state, services),
-      ...findSimulationProblems(state, services),
-      ...findMissingMonitors(state),
-      ...findMaintenanceProblems(state),
-      ...findShutdownProblems(state),
-      ...findServiceProblems(services),
-    ],
+    problems: [...problems, ...findRebootProblems(state, services, problems)],
   };
 }
 

@@ -241,6 +241,38 @@ export const PacemakerRebootWouldStopResource = defineCheck({
   legacy: ['{resource}', 'would stop'],
 });
 
+/** Fails when a reboot of a node is unsafe for another reason than a temporary outage. */
+export const PacemakerRebootUnsafe = defineCheckVariants(
+  {
+    id: 'PacemakerRebootUnsafe',
+    severity: 'info',
+    labels: ['resource', 'node'],
+    impact: 'The reboot of {node} is refused.',
+    inhibitedBy: WITHOUT_QUORUM,
+  },
+  {
+    hangs: {
+      labels: ['node'],
+      summary: 'The shutdown of {node} would hang',
+    },
+    remainsDown: { summary: '{resource} would remain down after a reboot of {node}' },
+    uncertain: {
+      summary: 'It is unknown whether {resource} would survive a reboot of {node}',
+    },
+    degraded: {
+      summary: 'Rebooting {node} would take a second instance from {resource}',
+      impact:
+        'The application could lose its own quorum, which Pacemaker cannot see, so the reboot is refused.',
+    },
+    unfenceable: {
+      labels: ['node'],
+      summary: '{node} cannot be fenced',
+      impact:
+        'A failed stop during its shutdown could not be recovered, so the reboot is refused.',
+    },
+  },
+);
+
 /** Fails when a node, a resource or the cluster is in standby, in maintenance or unmanaged. */
 export const PacemakerUnattended = defineCheckVariants(
   {

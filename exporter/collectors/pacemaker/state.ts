@@ -44,6 +44,8 @@ export interface PacemakerState {
   readonly resources: readonly Resource[];
   /** Simulation results other than the causes of stopped resources. */
   readonly findings?: readonly Finding[];
+  /** The simulated reboot of the local node. Helpers before 0.7.0 do not provide it. */
+  readonly reboot?: RebootSimulation | undefined;
   readonly failures: readonly FailCount[];
   readonly bans: readonly Ban[];
   /**
@@ -172,6 +174,42 @@ export interface Finding {
   /** Empty if the finding concerns no particular node. */
   readonly node: string;
   /** The node on which a second instance would start. Empty for the other kinds. */
+  readonly otherNode: string;
+}
+
+/** The outcome of simulating the clean shutdown, the absence and the return of a node. */
+export interface RebootSimulation {
+  readonly node: string;
+  /** False if the simulation failed or was too expensive, so that risks can be missing. */
+  readonly isComplete: boolean;
+  readonly risks: readonly RebootRisk[];
+}
+
+/**
+ * The kinds of harm that a reboot can do, spelled as the helper writes them:
+ *
+ * - 'hangs': the shutdown would never finish.
+ * - 'stops': the resource would be down while the node is offline.
+ * - 'pinned': the same, because its own location constraints allow no other node.
+ * - 'uncertain': it would be down if an agent changes a node attribute after the takeover.
+ * - 'remainsDown': it would be down after the node has returned.
+ * - 'degraded': the clone or bundle has already lost an instance on another node.
+ */
+export const REBOOT_RISK_KINDS = [
+  'hangs',
+  'stops',
+  'pinned',
+  'uncertain',
+  'remainsDown',
+  'degraded',
+] as const;
+
+/** One harmful effect of a simulated reboot. */
+export interface RebootRisk {
+  readonly kind: (typeof REBOOT_RISK_KINDS)[number];
+  /** Empty for 'hangs'. */
+  readonly resource: string;
+  /** The node whose instance is lost. Empty for kinds other than 'degraded'. */
   readonly otherNode: string;
 }
 

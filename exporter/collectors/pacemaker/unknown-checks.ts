@@ -30,6 +30,7 @@ const NEED_SIMULATION = listChecks({
   device: checks.PacemakerFenceDeviceUnavailable,
   monitor: checks.PacemakerMonitorMissing,
   wouldDuplicate: checks.PacemakerRebootWouldDuplicateResource,
+  rebootUnsafe: checks.PacemakerRebootUnsafe,
   wouldStop: checks.PacemakerRebootWouldStopResource,
 });
 

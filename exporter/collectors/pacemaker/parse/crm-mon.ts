@@ -33,7 +33,7 @@ import {
   resolveHost,
   stripInstanceNumber,
 } from './resources.ts';
-import { applyCauses, parseCauses, parseFindings } from './simulation.ts';
+import { applyCauses, parseCauses, parseFindings, parseReboot } from './simulation.ts';
 import {
   isCibFalse,
   isCibTrue,
@@ -79,6 +79,7 @@ export function parseStatus(
   return {
     ...state,
     findings: parseFindings(reasonsXml),
+    reboot: parseReboot(reasonsXml),
     attributes: readNodeAttributes(
       findChild(root, 'node_attributes'),
       attributePattern,

@@ -4,6 +4,8 @@ import {
   FINDING_KINDS,
   type Finding,
   type PacemakerState,
+  REBOOT_RISK_KINDS,
+  type RebootSimulation,
   type Resource,
 } from '../state.ts';
 import { listChildren, parseXml, type XmlElement } from './xml.ts';
@@ -33,16 +35,34 @@ const readCause = ({ attributes }: XmlElement): Cause => ({
   effects: attributes.effects ?? undefined,
 });
 
-/** Parses all other elements in the helper's reasons.xml. Their tag is the kind of finding. */
+/** Parses the findings in the helper's reasons.xml. Their tag is the kind of finding. */
 export const parseFindings = (xml: string): Finding[] =>
   parseXml(xml)
-    .filter(({ tagName }) => tagName !== 'reason')
+    .filter(({ tagName }) => tagName !== 'reason' && tagName !== 'reboot')
     .map(({ tagName, attributes: { resource, node, other } }) => ({
       ...readKind(tagName, FINDING_KINDS),
       resource: `${resource}`,
       node: node ?? '',
       otherNode: other ?? '',
     }));
+
+/** Parses the `reboot` element in the helper's reasons.xml, if there is one. */
+export function parseReboot(xml: string): RebootSimulation | undefined {
+  const element = parseXml(xml).find(({ tagName }) => tagName === 'reboot');
+  if (element === undefined) return undefined;
+  const children = listChildren(element);
+  const risks = children.flatMap(({ tagName, attributes: { resource, other } }) => {
+    const kind = REBOOT_RISK_KINDS.find((known) => known === tagName);
+    return kind ? [{ kind, resource: resource ?? '', otherNode: other ?? '' }] : [];
+  });
+  return {
+    node: String(element.attributes.node),
+    // A risk of an unknown kind, from a newer helper, must not count as no risk.
+    isComplete:
+      element.attributes.complete === 'true' && risks.length === children.length,
+    risks,
+  };
+}
 
 /** A newer helper can write kinds that this release does not know. */
 function readKind<Kind extends string>(

@@ -10,6 +10,7 @@ import { SCORE_INFINITY } from '../parse/values.ts';
 import { isFenceDevice, isRemoteConnection } from '../resource-status.ts';
 import { type AssessedService, STATUS_DISPLAY } from '../services.ts';
 import type { Finding, PacemakerState, Resource } from '../state.ts';
+import { getConclusiveReboot, reportStoppedResource } from './reboot.ts';
 
 /**
  * Reports the services that are active or promoted on too many nodes. That happens after a
@@ -92,16 +93,12 @@ function reportFinding(finding: Finding, state: PacemakerState): Problem | undef
           ...onNode,
         },
       );
-    case 'stops':
-      return createProblem(
-        checks.PacemakerRebootWouldStopResource,
-        { resource, node },
-        {
-          cause: `after a shutdown of ${node}, Pacemaker would not run it on any node`,
-          command: sh`crm_resource --constraints --resource ${resource}   # shows its dependencies`,
-          ...onNode,
-        },
-      );
+    case 'stops': {
+      // This finding comes from a single transition, and a later one can start the resource.
+      const risks = getConclusiveReboot(state)?.risks;
+      const isRefuted = risks?.every((risk) => risk.resource !== resource);
+      return isRefuted ? undefined : reportStoppedResource(resource, node);
+    }
     case 'restart': {
       const clone = findResource(state, resource)?.clone;
       return createProblem(

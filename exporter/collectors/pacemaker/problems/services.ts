@@ -8,15 +8,25 @@ import type { AssessedService } from '../services.ts';
 /** How long the operator can work on an unmanaged resource before its alerts fire. */
 const UNMANAGED_DELAY_SECONDS = 4 * HOUR_SECONDS;
 
-/** Reports the services that are down, starting or moving, or that could not fail over. */
-export const findServiceProblems = (services: readonly AssessedService[]): Problem[] =>
-  services.flatMap((service) => findServiceProblem(service) ?? []);
+/** Whether the problem of a service forbids the reboot of one of its nodes. */
+type RebootBlockTest = (service: AssessedService, node: string) => boolean;
 
-function findServiceProblem(service: AssessedService): Problem | undefined {
+/** Reports the services that are down, starting or moving, or that could not fail over. */
+export const findServiceProblems = (
+  services: readonly AssessedService[],
+  blocksReboot: RebootBlockTest,
+): Problem[] =>
+  services.flatMap((service) => findServiceProblem(service, blocksReboot) ?? []);
+
+function findServiceProblem(
+  service: AssessedService,
+  blocksReboot: RebootBlockTest,
+): Problem | undefined {
   const { name: resource, resources, status } = service;
   const { kind, node, reason: cause, command = 'crm_mon --one-shot' } = status;
   const nodes = node === undefined ? listServingNodes(service) : [node];
-  const details = { cause, command, blocksRebootOf: nodes, owners: nodes };
+  const blocksRebootOf = nodes.filter((each) => blocksReboot(service, each));
+  const details = { cause, command, blocksRebootOf, owners: nodes };
   const isUnderMaintenance = resources.some(isUnmanaged) && !status.hasManagedFault;
   const forSeconds = isUnderMaintenance ? UNMANAGED_DELAY_SECONDS : undefined;
   switch (kind) {

@@ -1,0 +1,184 @@
+import { createProblem, type Problem } from '../../../model/problem.ts';
+import { sh } from '../../../util/shell.ts';
+import { explainCause } from '../causes.ts';
+import * as checks from '../checks.ts';
+import { listResourcesOnNode } from '../failover.ts';
+import type { PredictionsByNodeId } from '../failover-status.ts';
+import { findFencingObstacle, listFenceDevices } from '../fencing.ts';
+import { findNode } from '../lookup.ts';
+import { findStopBlocker } from '../resource-status.ts';
+import type { ServiceStatusKind } from '../service-status.ts';
+import type { AssessedService } from '../services.ts';
+import type { PacemakerState, RebootRisk, RebootSimulation } from '../state.ts';
+
+/**
+ * The statuses that say nothing about a clean reboot: the service could not survive a crash,
+ * or a part of it is down already.
+ */
+const OVERRULED_KINDS: ReadonlySet<ServiceStatusKind> = new Set([
+  'notReady',
+  'partial',
+  'unpromoted',
+]);
+
+/** Returns the simulated reboot, if it is current and has covered the whole cycle. */
+export function getConclusiveReboot({
+  reboot,
+  isSimulationPending,
+}: PacemakerState): RebootSimulation | undefined {
+  const hangs = reboot?.risks.some(({ kind }) => kind === 'hangs');
+  return reboot?.isComplete && !isSimulationPending && !hangs ? reboot : undefined;
+}
+
+/**
+ * Returns a test for whether the problem of a service still forbids the reboot of a node.
+ * Without a conclusive simulation of the reboot, it always does.
+ */
+export function createRebootBlockTest(
+  state: PacemakerState,
+  predictions: PredictionsByNodeId,
+): (service: AssessedService, node: string) => boolean {
+  const reboot = getConclusiveReboot(state);
+  if (reboot === undefined) return () => true;
+  const atRisk = new Set(reboot.risks.map(({ resource }) => resource));
+  return ({ status, resources }, node) => {
+    if (!OVERRULED_KINDS.has(status.kind)) return true;
+    const id = findNode(state, node)?.id;
+    const prediction = id === undefined ? undefined : predictions.get(id);
+    const blockers = prediction?.blockedResources && prediction.failoverBlockers;
+    // Only an exporter that sends causes takes part in the reboot lock.
+    if (blockers === undefined) return true;
+    // A failed stop needs fencing, even in a clean shutdown.
+    if (lacksFenceDevice(state) || findFencingObstacle(node, state)) return true;
+    if (blockers.some(({ fenceDevice }) => fenceDevice !== undefined)) return true;
+    // The exporter of another node answers for that node when the lock is requested.
+    return node === reboot.node && resources.some(({ id }) => atRisk.has(id));
+  };
+}
+
+const lacksFenceDevice = (state: PacemakerState): boolean =>
+  state.fencingEnabled &&
+  !state.watchdogFencing &&
+  listFenceDevices(state).length === 0;
+
+/**
+ * Reports what the simulated reboot of the local node would break. A resource is skipped if
+ * one of the `reported` problems already forbids that reboot because of it.
+ */
+export function* findRebootProblems(
+  state: PacemakerState,
+  services: readonly AssessedService[],
+  reported: readonly Problem[],
+): Iterable<Problem> {
+  if (state.reboot === undefined) return;
+  const { node, risks } = state.reboot;
+  const blocking = reported.filter(
+    ({ blocksRebootOf }) =>
+      typeof blocksRebootOf !== 'string' && blocksRebootOf.includes(node),
+  );
+  const covered = new Set(blocking.map(({ labels }) => labels.resource));
+  const serviceByResource = new Map(
+    services.flatMap((service) => service.resources.map(({ id }) => [id, service])),
+  );
+  for (const risk of risks) {
+    const service = serviceByResource.get(risk.resource);
+    if (covered.has(risk.resource) || (service && covered.has(service.name))) continue;
+    // The operator has accepted this outage, and the approval names the service.
+    const isAnnounced =
+      service?.status.kind === 'pinned' && service.nodes.includes(node);
+    if (risk.kind === 'pinned' && isAnnounced) continue;
+    covered.add(risk.resource);
+    yield reportRisk(risk, node, state);
+  }
+  if (blocking.length === 0) yield* findUnfenceableNode(node, state);
+}
+
+/** Reports that a resource would be down while a node reboots. */
+export const reportStoppedResource = (resource: string, node: string): Problem =>
+  createProblem(
+    checks.PacemakerRebootWouldStopResource,
+    { resource, node },
+    {
+      cause: `after a shutdown of ${node}, Pacemaker would not run it on any node`,
+      command: showConstraints(resource),
+      ...blockNode(node),
+    },
+  );
+
+const showConstraints = (resource: string): string =>
+  sh`crm_resource --constraints --resource ${resource}   # shows its dependencies`;
+
+const blockNode = (node: string) => ({ blocksRebootOf: [node], owners: [node] });
+
+function reportRisk(
+  { kind, resource, otherNode }: RebootRisk,
+  node: string,
+  state: PacemakerState,
+): Problem {
+  const variants = checks.PacemakerRebootUnsafe;
+  const report = (
+    variant: 'remainsDown' | 'uncertain' | 'degraded',
+    cause: string,
+    command: string,
+  ): Problem =>
+    createProblem(
+      variants[variant],
+      { resource, node },
+      { cause, command, ...blockNode(node) },
+    );
+  switch (kind) {
+    case 'stops':
+    case 'pinned':
+      return reportStoppedResource(resource, node);
+    case 'hangs':
+      return reportHangingShutdown(node, state);
+    case 'remainsDown':
+      return report(
+        kind,
+        `Pacemaker would not start it again after ${node} has returned, for example because it is unmanaged`,
+        sh`crm_resource --why --resource ${resource}`,
+      );
+    case 'uncertain':
+      return report(
+        kind,
+        'it depends on a rule about a node attribute that a resource agent may change after the takeover',
+        'crm_mon --one-shot --show-node-attributes',
+      );
+    case 'degraded':
+      return report(
+        kind,
+        `it has already lost its instance on ${otherNode}`,
+        'crm_mon --one-shot --inactive --failcounts',
+      );
+  }
+}
+
+function reportHangingShutdown(node: string, state: PacemakerState): Problem {
+  const [blocker] = listResourcesOnNode(state, node).flatMap(
+    (resource) => findStopBlocker(resource, state) ?? [],
+  );
+  const { text, command } = blocker
+    ? explainCause(blocker)
+    : {
+        text: 'a resource on the node cannot stop, because it or a dependent resource is blocked or unmanaged',
+        command: 'crm_mon --one-shot',
+      };
+  return createProblem(
+    checks.PacemakerRebootUnsafe.hangs,
+    { node },
+    { cause: text, command, ...blockNode(node) },
+  );
+}
+
+/** A node without resources has no stop that could fail. */
+function* findUnfenceableNode(node: string, state: PacemakerState): Iterable<Problem> {
+  const obstacle = findFencingObstacle(node, state);
+  if (obstacle === undefined || obstacle.kind === 'unknownTargets') return;
+  if (listResourcesOnNode(state, node).length === 0) return;
+  const { text, command } = explainCause(obstacle);
+  yield createProblem(
+    checks.PacemakerRebootUnsafe.unfenceable,
+    { node },
+    { cause: text, command, ...blockNode(node) },
+  );
+}

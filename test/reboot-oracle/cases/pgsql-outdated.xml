@@ -1,0 +1,35 @@
+<case name="pgsql-outdated" nodes="2" quorum="two_node">
+ <configuration>
+  <crm_config>
+   <cluster_property_set id="x1">
+    <nvpair id="x2" name="stonith-enabled" value="false" />
+   </cluster_property_set>
+  </crm_config>
+  <nodes>
+   <node id="1" uname="node1" />
+   <node id="2" uname="node2" />
+  </nodes>
+  <resources>
+   <clone id="pg-clone">
+    <meta_attributes id="x10">
+     <nvpair id="x11" name="interleave" value="true" />
+     <nvpair id="x12" name="promotable" value="true" />
+    </meta_attributes>
+    <primitive id="pg" class="ocf" provider="lab" type="pgsql">
+     <instance_attributes id="x5">
+      <nvpair id="x6" name="primary" value="1000" />
+      <nvpair id="x7" name="replica" value="100" />
+      <nvpair id="x8" name="bad" value="-INFINITY" />
+      <nvpair id="x9" name="lagging" value="node2" />
+     </instance_attributes>
+     <operations>
+      <op id="x3" name="monitor" interval="10s" />
+      <op id="x4" name="monitor" interval="9s" role="Promoted" />
+     </operations>
+    </primitive>
+   </clone>
+  </resources>
+  <constraints />
+  <rsc_defaults />
+ </configuration>
+</case>

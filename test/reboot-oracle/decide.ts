@@ -1,0 +1,126 @@
+// The exporter's side of the comparison. Each input line has the helper's files of all
+// nodes, and each output line has the answers for all nodes. Only Corosync is simulated.
+import { createInterface } from 'node:readline';
+import type { Configuration } from '../../exporter/collectors/corosync/config.ts';
+import { pacemakerMetrics } from '../../exporter/collectors/pacemaker/metrics.ts';
+import { PacemakerReader } from '../../exporter/collectors/pacemaker/reader.ts';
+import { createDemoCorosync } from '../../exporter/demo/scenario.ts';
+import {
+  decideReboot,
+  findRebootBlockers,
+} from '../../exporter/health/reboot-blockers.ts';
+import type { ClusterState } from '../../exporter/health/state.ts';
+import { ClusterMonitor } from '../../exporter/monitor/cluster-monitor.ts';
+import { VotequorumFlag, type VotequorumInfo } from '../../src/index.ts';
+
+interface Question {
+  readonly quorum: 'majority' | 'two_node' | 'qdevice';
+  /** The helper's files by name, for each node. */
+  readonly files: readonly Readonly<Record<string, string>>[];
+}
+
+const QUORUM_FLAGS = {
+  majority: 0,
+  two_node:
+    VotequorumFlag.VOTEQUORUM_INFO_TWONODE |
+    VotequorumFlag.VOTEQUORUM_INFO_WAIT_FOR_ALL,
+  qdevice:
+    VotequorumFlag.VOTEQUORUM_INFO_QDEVICE_REGISTERED |
+    VotequorumFlag.VOTEQUORUM_INFO_QDEVICE_ALIVE |
+    VotequorumFlag.VOTEQUORUM_INFO_QDEVICE_CAST_VOTE,
+};
+
+const demo = await new ClusterMonitor({
+  corosync: createDemoCorosync(),
+  joinsGroups: false,
+}).read();
+
+/** Builds the snapshot of a healthy Corosync on one node. */
+function buildCorosync({ quorum, files }: Question, localId: number): ClusterState {
+  const members = files.map((_, index) => index + 1);
+  const qdeviceVotes = quorum === 'qdevice' ? 1 : 0;
+  const total = members.length + qdeviceVotes;
+  return {
+    ...demo,
+    localId,
+    members,
+    links: [],
+    events: [],
+    peerReports: {},
+    totalVotesAtPeer: undefined,
+    groups: [
+      { name: 'crmd', members: Object.fromEntries(members.map((id) => [id, 1])) },
+    ],
+    configuration: {
+      ...(demo.configuration as Configuration),
+      nodes: members.map((id) => ({ id, name: `node${id}`, votes: 1, links: [] })),
+      qdevice: quorum === 'qdevice',
+    },
+    votes: {
+      ...(demo.votes as VotequorumInfo),
+      nodeid: localId,
+      nodeExpectedVotes: total,
+      highestExpected: total,
+      totalVotes: total,
+      quorum: quorum === 'two_node' ? 1 : Math.floor(total / 2) + 1,
+      qdeviceVotes,
+      flags: VotequorumFlag.VOTEQUORUM_INFO_QUORATE | QUORUM_FLAGS[quorum],
+    },
+  };
+}
+
+/** Builds the snapshot of each exporter, after all of them have exchanged their reports. */
+async function buildSnapshots(question: Question): Promise<ClusterState[]> {
+  const reports = await Promise.all(
+    question.files.map((files, index) =>
+      new PacemakerReader((name) => ({ text: files[name] ?? '', ageMs: 0 })).report(
+        buildCorosync(question, index + 1),
+      ),
+    ),
+  );
+  const peerReports = Object.fromEntries(
+    reports.map(({ blockedResources, failoverBlockers }, index) => [
+      index + 1,
+      { quorate: true, downLinks: {}, blockedResources, failoverBlockers },
+    ]),
+  );
+  return reports.map(({ state }, index) => ({
+    ...buildCorosync(question, index + 1),
+    ...state,
+    peerReports,
+  }));
+}
+
+function readFailoverReadiness(state: ClusterState): Record<string, unknown> {
+  const metric = pacemakerMetrics.find(
+    ({ name }) => name === 'pacemaker_failover_ready',
+  );
+  const samples = metric?.read(state);
+  return Object.fromEntries(
+    (Array.isArray(samples) ? samples : []).map(([labels, value]) => [
+      labels.resource,
+      value,
+    ]),
+  );
+}
+
+for await (const line of createInterface({ input: process.stdin })) {
+  const states = await buildSnapshots(JSON.parse(line));
+  const answers = states.map((own, index) => {
+    const node = `node${index + 1}`;
+    // The lock needs the approval of every exporter.
+    const refusal = states
+      .map((state) => decideReboot(state, node))
+      .find(({ yes }) => !yes);
+    const checks = findRebootBlockers([node], own).map(({ check }) =>
+      [check.id, check.variant].filter(Boolean).join('/'),
+    );
+    return {
+      ...(refusal ?? decideReboot(own, node)),
+      checks,
+      ready: readFailoverReadiness(own),
+    };
+  });
+  console.log(JSON.stringify(answers));
+}
+process.exit();
