@@ -35,6 +35,7 @@ export function listUncheckedRisks(
   ];
   if (state.proxmox !== 'absent' && countUnmanagedGuests(state, node) === undefined)
     risks.push('the number of guests outside HA');
+  if (state.isConfigFileUnknown) risks.push('unapplied changes in corosync.conf');
   const outdated = findMemberNodes(state).filter(({ id }) => {
     const report = state.peerReports[id];
     return report && !(dryRun ? report.answersDryRun : supportsRebootLock(report));

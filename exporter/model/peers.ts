@@ -35,7 +35,7 @@ export interface PeerReport extends HistorySync {
   /**
    * Pending changes on the node: corosync.conf keys that differ from the running
    * configuration, `certificates` if the qdevice certificates changed, and `drbd` if the
-   * newest kernel lacks the module.
+   * kernel of the next boot lacks the module.
    */
   readonly pendingChanges?: readonly string[] | undefined;
   /** The exporter replies to a dry run of `may-reboot`, as it does since version 0.7.0. */

@@ -136,7 +136,7 @@ export const DrbdSingleReplica = defineCheck({
   legacy: ['{resource}', 'has only one copy'],
 });
 
-/** Fails when the newest installed kernel of a node lacks the DRBD module that is running now. */
+/** Fails when the kernel that a node would boot next lacks the DRBD module that is running now. */
 export const DrbdKernelModuleMissing = defineCheck({
   id: 'DrbdKernelModuleMissing',
   severity: 'warning',

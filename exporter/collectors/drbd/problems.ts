@@ -137,7 +137,7 @@ function* findNextKernelProblems(state: DrbdCluster): Iterable<Problem> {
       checks.DrbdKernelModuleMissing,
       { node: name },
       {
-        cause: 'its newest kernel lacks the DRBD module that is loaded now',
+        cause: 'the kernel of its next boot lacks the DRBD module that is loaded now',
         command: formatCommandForNode(
           name,
           getNodeNames(state).local,
