@@ -13,12 +13,16 @@ import { formatRebootAnswer, requestReboot, requestRelease } from './may-reboot.
 import { getStateDirectory } from './state-directory.ts';
 import { printAndExit } from './terminal.ts';
 
-/** Leaves time to evaluate without the service within the 10 s timeout of NRPE. */
+/**
+ * How long the `check` command waits for the running exporter to reply. It leaves time to
+ * read the cluster directly instead, within the 10 s timeout of NRPE.
+ */
 const CHECK_REQUEST_TIMEOUT_MS = 4_000;
 
 /**
- * One-shot commands do not join the exporters' CPG group, because each join would increase
- * the counters of the running exporters.
+ * The monitor options for commands that read the cluster once and exit. They do not join the
+ * exporters' CPG group, because each join would increase the counters of the running
+ * exporters.
  */
 const ONE_SHOT = { joinsGroups: false } as const;
 
@@ -77,7 +81,11 @@ async function obtainRebootAnswer(
   return requestReboot(getStateDirectory(), { node, dryRun, ceph: await askCeph() });
 }
 
-/** Prefers the running exporter, which has the alert timers, the history and the peer reports. */
+/**
+ * Returns the output and exit status of the `check` command. It asks the running exporter,
+ * which has the alert timers, the history and the reports of other nodes, and reads the
+ * cluster directly if that fails.
+ */
 async function obtainCheckOutput(
   config: Config,
   { demo, node, now }: CommandLine,

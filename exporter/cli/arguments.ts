@@ -6,7 +6,10 @@ import { isSettingName, pathMayExist, settings } from '../config/settings.ts';
 const DEFAULT_CONFIG_FILE = '/etc/corosync-exporter/exporter.yml';
 const SEE_HELP = 'See corosync-exporter --help';
 
-/** The flags that run instead of the server, with their help texts. */
+/**
+ * The command-line flags that perform one action and exit instead of starting the server,
+ * such as `--version`, with their help texts.
+ */
 const ACTION_FLAGS = {
   'config.check': 'Validate the configuration and exit',
   once: 'Print the metrics and exit, with status 1 if Corosync is not responding',

@@ -22,7 +22,10 @@ export interface ControlHandlers {
 /** The exporter has closed the connection without a reply, as it does for an unknown request. */
 class EmptyReplyError extends Error {}
 
-/** For `may-reboot`, the exporter reads the cluster twice and waits for its peers. */
+/**
+ * How long a command waits for a reply on the control socket by default. It must cover
+ * `may-reboot`, for which the exporter reads the cluster twice and waits for the other nodes.
+ */
 const DEFAULT_TIMEOUT_MS = 12_000;
 
 /** Returns the path of the control socket, through which commands reach the exporter. */
@@ -89,7 +92,7 @@ export async function sendControlRequest<Command extends keyof ControlHandlers>(
 
 /** Why a command could not reach the running exporter, and what to do about it. */
 export interface ControlFailure {
-  /** A clause without a final period. */
+  /** Why the running exporter could not be reached, as a clause without a final period. */
   readonly cause: string;
   readonly command: string;
 }

@@ -37,7 +37,10 @@ export async function createMonitor(
   return monitor;
 }
 
-/** The simulated cluster loses a link, a node or its quorum in turn. */
+/**
+ * Creates the cluster monitor for `--demo`, whose simulated cluster loses a link, a node and
+ * its quorum in turn.
+ */
 async function createDemoMonitor(
   options: Omit<MonitorOptions, 'corosync'>,
 ): Promise<ClusterMonitor> {

@@ -19,7 +19,10 @@ const UNIT_DIRECTORIES = [
   '/usr/lib/systemd/system',
   '/lib/systemd/system',
 ];
-/** Operators run `doctor` right after the installation, while the service is starting. */
+/**
+ * How long `doctor` waits for the exporter's systemd service to respond. Operators run
+ * `doctor` right after the installation, while the service is starting.
+ */
 const SERVICE_START_TIMEOUT_MS = 5_000;
 const RETRY_INTERVAL_MS = 250;
 
@@ -50,8 +53,9 @@ const formatFinding = ({ level, text, details = [] }: Finding): readonly string[
 ];
 
 /**
- * Corosync always grants access to root. So if the service user exists, root runs `doctor`
- * again as that user, and exits with its status.
+ * Returns the `doctor` result that says which user the tests run as. Corosync always grants
+ * access to root, so if the service user exists, root instead runs `doctor` again as that
+ * user and exits with its status.
  */
 function checkUser(): Finding {
   const [uid, gid] = [process.getuid?.(), process.getgid?.()];

@@ -19,7 +19,7 @@ export interface SettingValues {
   readonly 'web.telemetry-path': string;
   readonly 'web.config.file': string | undefined;
   readonly 'web.reboot-lock': boolean;
-  /** In milliseconds. */
+  /** The pause after each batch of Corosync events, in milliseconds. It limits CPU usage. */
   readonly 'dispatch.interval': number;
   readonly 'cpg.join': boolean;
   readonly 'collector.stats': RegExp | undefined;
@@ -38,8 +38,8 @@ export interface SettingDefinition<Value> {
   readonly placeholder: string;
   readonly help: string;
   /**
-   * Throws an InvalidValueError if the text is invalid. `directory` is the directory of the
-   * YAML file, and undefined for a flag.
+   * Parses the text of a flag or YAML value, and throws an InvalidValueError if it is
+   * invalid. `directory` is the directory of the YAML file, and undefined for a flag.
    */
   parse(text: string, directory?: string): Value;
 }
@@ -135,7 +135,10 @@ function parseAddress(text: string): ListenAddress {
   return host ? { host, port: Number(port) } : { port: Number(port) };
 }
 
-/** The first segments of the exporter's other routes. */
+/**
+ * The first URL path segments of the exporter's built-in routes, which `web.telemetry-path`
+ * must not start with.
+ */
 const RESERVED_PATH_SEGMENTS: ReadonlySet<string> = new Set(['api', 'http_sd', '-']);
 
 function parseMetricsPath(text: string): string {
@@ -181,7 +184,10 @@ function parseChoice<Choice extends string>(
   );
 }
 
-/** An empty pattern disables the setting, instead of matching everything. */
+/**
+ * Parses the value of a setting as a regular expression. An empty pattern returns undefined,
+ * which disables the setting instead of matching everything.
+ */
 function parseRegExp(text: string): RegExp | undefined {
   if (text === '') return undefined;
   try {

@@ -62,8 +62,9 @@ export interface CorosyncFiles {
   /** Lists the bound UDP sockets. Resolves to undefined if they are unknown. */
   listUdpSockets(): Promise<readonly UdpSocket[] | undefined>;
   /**
-   * Lists what else would change at the next restart: `certificates` of the quorum device,
-   * or the `drbd` kernel module.
+   * Lists two kinds of pending change on this node: `certificates` if those of the quorum
+   * device have changed since it started, and `drbd` if that kernel module would be missing
+   * after a reboot.
    */
   findChangedFiles(): Promise<readonly string[]>;
 }

@@ -102,15 +102,20 @@ function refuseForProblems(
     : { yes: false, reason };
 }
 
-/** A resource may be moving, and it is not yet known whether it starts on its target. */
+/**
+ * Returns a reason to refuse a reboot while the failover simulation after a Pacemaker change
+ * is still running. A resource may be moving, and it is not yet known whether it starts on
+ * its target.
+ */
 const refuseDuringTransition = ({ pacemaker }: ClusterState): string | undefined =>
   getReadingValue(pacemaker)?.isSimulationPending
     ? 'Pacemaker has just changed, and the failover simulation is still running. Try again in 10 s.'
     : undefined;
 
 /**
- * Names the pinned services, which stop with the node. The released playbooks run every
- * line that starts with `ha-manager`, so only the stop commands may have their own line.
+ * Returns the message that approves a reboot, which names the services that are pinned to the
+ * node and stop with it. The released playbooks run every line that starts with `ha-manager`,
+ * so only the stop commands may have their own line.
  */
 function describeApproval(
   aliases: readonly string[],

@@ -21,7 +21,7 @@ export interface PeerReport extends HistorySync {
    * Undefined if that is unknown.
    */
   readonly blockedResources?: readonly string[] | undefined;
-  /** Why those resources could not fail over. */
+  /** Why the resources in `blockedResources` could not fail over. */
   readonly failoverBlockers?: readonly FailoverBlocker[] | undefined;
   /** The uptime of the node, in seconds, when its exporter joined the CPG group. */
   readonly uptimeAtJoinSeconds?: number | undefined;

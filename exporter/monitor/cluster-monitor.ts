@@ -22,10 +22,16 @@ import { CorosyncSession } from './session.ts';
 import { type CorosyncSnapshot, SnapshotReader } from './snapshot-reader.ts';
 
 const DEFAULT_DISPATCH_INTERVAL_MS = 1_000;
-/** Assumed while the token timeout is unknown. */
+/**
+ * The time that Corosync is assumed to need to detect a failed node, while its token timeout
+ * is unknown.
+ */
 const DEFAULT_FAILURE_DETECTION_SECONDS = 60;
 
-/** A component counts as absent, unless a reader reports on it. */
+/**
+ * The default state of Pacemaker, Proxmox VE and DRBD in a snapshot. Each is `absent` unless
+ * its collector reports otherwise.
+ */
 const ABSENT_COMPONENTS = Object.fromEntries(
   collectors.filter((each) => each.createReader).map(({ name }) => [name, 'absent']),
 ) as Record<'pacemaker' | 'proxmox' | 'drbd', 'absent'>;
@@ -196,7 +202,10 @@ export class ClusterMonitor {
     return this.#peers.prepareExit();
   }
 
-  /** Corosync responding at startup is only logged, unless the history ends with an outage. */
+  /**
+   * Records in the history that Corosync has started or stopped responding. A response at the
+   * exporter's startup is only logged, unless the history ends with an outage.
+   */
   #recordLiveness(event: ClusterEvent, isStart: boolean): void {
     const last = this.#history.timeline.find(
       ({ kind }) => kind === 'up' || kind === 'down',
@@ -205,7 +214,10 @@ export class ClusterMonitor {
     else this.#history.record(event);
   }
 
-  /** Brings the history and the peers up to date with a snapshot, and adds their parts. */
+  /**
+   * Updates the event history and the state of the other exporters from a Corosync snapshot.
+   * Returns the snapshot with their events, reports and failure counts added.
+   */
   #addPeersAndHistory(snapshot: CorosyncSnapshot): CorosyncState {
     if (!snapshot.syncing) this.#history.reportDerivedEvents();
     if (snapshot.up && !snapshot.syncing)

@@ -61,7 +61,10 @@ export class PeerNetwork {
     return this.#exchange.getReports(this.#membershipConfirmedAt);
   }
 
-  /** Returns the peers' part of a snapshot. It has no reports while Corosync is down. */
+  /**
+   * Returns what is known from the other exporters: their reports, the reboot lock holder and
+   * duplicate node IDs. It has no reports while Corosync is down.
+   */
   getState(isCorosyncUp: boolean): PeersState & DuplicateNodeState {
     return {
       peerGroupStats: this.#session.joinsGroups ? this.#exchange.stats : undefined,

@@ -32,7 +32,10 @@ const DRIFT_CHECK_INTERVAL_MS = 60_000;
 /** Counts the shutdown announcements (`corosync-cfgtool -H`) that Corosync has received. */
 const SHUTDOWN_COUNT_KEY = 'runtime.services.cfg.2.rx';
 
-/** The outage that a failed connection attempt proves. Other result codes prove none. */
+/**
+ * Why Corosync is unreachable, by the result code of a failed connection attempt. Codes that
+ * are not listed prove no particular reason.
+ */
 const OUTAGE_BY_ERROR_CODE: ReadonlyMap<number | undefined, CorosyncOutage> = new Map([
   [CsError.CS_ERR_ACCESS, 'refused'],
   [CsError.CS_ERR_NOT_EXIST, 'isolated'],
@@ -40,7 +43,10 @@ const OUTAGE_BY_ERROR_CODE: ReadonlyMap<number | undefined, CorosyncOutage> = ne
   [CsError.CS_ERR_NO_MEMORY, 'full'],
 ]);
 
-/** The state of the local Corosync, without the parts from the peers and the history. */
+/**
+ * The state that is read directly from the local Corosync. The reports of other exporters and
+ * the event history are added to it later.
+ */
 export type CorosyncSnapshot = Omit<
   CorosyncState,
   keyof PeersState | keyof DuplicateNodeState | 'historyStartedAt' | 'events'
@@ -49,7 +55,10 @@ export type CorosyncSnapshot = Omit<
 /** The result of one read of Corosync. */
 export interface SnapshotResult {
   readonly snapshot: CorosyncSnapshot;
-  /** The exceptions thrown while details were read. Those details are missing. */
+  /**
+   * The exceptions thrown while parts of the snapshot were read, such as the links or the CPG
+   * groups. Those parts are missing from the snapshot.
+   */
   readonly errors: readonly unknown[];
 }
 
@@ -83,7 +92,10 @@ export interface SnapshotReaderOptions {
 /** Corosync's response to the liveness probe. */
 interface ProbeResponse {
   readonly quorate: boolean;
-  /** Undefined without votequorum. */
+  /**
+   * The votes and flags that votequorum reports for the local node. Undefined without
+   * votequorum.
+   */
   readonly votes?: VotequorumInfo;
   /** The total votes as another member counts them. */
   readonly totalVotesAtPeer?: number;
@@ -119,7 +131,10 @@ export class SnapshotReader {
   readonly #probeLiveness = withDeadline(PROBE_TIMEOUT_MS, () => this.#askQuorum());
   readonly #probeSync = withDeadline(PROBE_TIMEOUT_MS, () => this.#waitForSync());
   readonly #configTask = createDetailTask(() => this.#readConfig());
-  /** Each task has its own deadline, so a slow one does not lose the others' results. */
+  /**
+   * The tasks that read the optional parts of a snapshot, such as links, CPG groups and
+   * files. Each has its own deadline, so a slow one does not lose the others' results.
+   */
   readonly #detailTasks = [
     createDetailTask(() => this.#readLinksAndTotem()),
     createDetailTask(() => this.#joinLockGroup()),
@@ -127,7 +142,11 @@ export class SnapshotReader {
     createDetailTask(() => this.#readFiles()),
     createDetailTask(() => this.#readSelectedStats()),
   ];
-  /** Reads the files again after a reload, and whenever `_interval` changes. */
+  /**
+   * Lists the changes on disk that would take effect at a restart, such as edits to
+   * corosync.conf. The result is cached: the files are read again after a reload, and
+   * whenever `_interval` changes.
+   */
   readonly #readPendingChanges = memoizeLast(
     (running: RunningConfig, flags: number | undefined, _interval: number) =>
       readPendingChanges(this.#options.files, running, {
@@ -339,7 +358,10 @@ export class SnapshotReader {
     return stats.connected ? details : cmap.use(readCorosync2Totem);
   }
 
-  /** Joining is a request too, so it has to wait until no membership change is in progress. */
+  /**
+   * Joins the CPG group of the reboot lock, if `cpg.join` is on. Joining is a request to
+   * Corosync, so it has to wait until no membership change is in progress.
+   */
   async #joinLockGroup(): Promise<undefined> {
     if (this.#session.joinsGroups) await this.#session.lockGroup.connect();
   }
@@ -405,7 +427,10 @@ export class SnapshotReader {
     };
   }
 
-  /** Covers every node that is configured, or has ever been a member. */
+  /**
+   * Returns how often each node has joined and left the local partition. It covers every node
+   * that is configured, or has ever been a member.
+   */
   #countJoinsAndLeaves(): CorosyncSnapshot['membershipStats'] {
     const { countsByNode: moves } = this.#membership;
     const configuredIds = this.#config.value?.nodes.map(({ id }) => id) ?? [];
@@ -416,7 +441,10 @@ export class SnapshotReader {
   }
 }
 
-/** Gives a read its deadline, and turns an exception into a result. */
+/**
+ * Wraps a function that reads one part of a snapshot, so that it has a deadline and returns
+ * an exception as a result instead of throwing it.
+ */
 function createDetailTask(
   read: () => Promise<Details | undefined>,
 ): DeadlineTask<DetailResult> {

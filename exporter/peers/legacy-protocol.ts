@@ -23,10 +23,16 @@ export const MAX_REPORT_BYTES = 16_384;
 /** A message that is valid JSON but not a report, so that every exporter ignores it. */
 export const EMPTY_MESSAGE = '{}';
 
-/** The space that is kept free for `appendSendTime()`. */
+/**
+ * The bytes of a peer report's size limit that are reserved for the timestamp that
+ * `appendSendTime()` adds.
+ */
 const SEND_TIME_BYTES = 32;
 const SEND_TIME_SUFFIX = /,"clock":(\d+)}$/;
-/** Version 0.6.0 ignores a lock message that does not start with this text. */
+/**
+ * The text with which every message of the reboot lock starts. Version 0.6.0 ignores a lock
+ * message that starts differently.
+ */
 const LOCK_MESSAGE_PREFIX = '{"question":';
 
 /** A peer report as it is sent. `PeerReport` documents the meaning of the values. */
@@ -53,7 +59,10 @@ interface WireFailoverBlocker {
 /** One entry of `views` in /api/v1/state: the keys of a peer report that it has always had. */
 export type PeerReportV1 = Omit<WireReport, 'stays' | 'dryRun'>;
 
-/** A message of the reboot lock. Exporters have sent these since version 0.6.0. */
+/**
+ * A request, reply or release that exporters send each other to agree on the cluster-wide
+ * reboot lock. They have sent these since version 0.6.0.
+ */
 export type LockMessage =
   /** Asks every exporter whether a node may reboot. */
   | { readonly kind: 'request'; readonly requestId: string; readonly nodeId: number }
@@ -223,7 +232,10 @@ const toWireBlocker = (blocker: FailoverBlocker): WireFailoverBlocker => ({
   isMeant: blocker.isIntentional,
 });
 
-/** An optional value of the wrong type is dropped, and does not invalidate the report. */
+/**
+ * Converts a failover blocker from the format of peer messages to the internal type. An
+ * optional value of the wrong type is dropped, and does not invalidate the report.
+ */
 const fromWireBlocker = (blocker: WireFailoverBlocker): FailoverBlocker => ({
   resources: blocker.resources,
   cause: blocker.why,
@@ -244,7 +256,10 @@ const isLinksByNodeId: Validator = (value) =>
     ([nodeId, links]) => /^\d+$/.test(nodeId) && isListOf(Number.isInteger)(links),
   );
 
-/** The elements of `news` and `stays` are validated one by one, after the report. */
+/**
+ * The validator for each key of a received peer report. The elements of `news` (events) and
+ * `stays` (membership records) are validated one by one afterwards.
+ */
 const REPORT_VALIDATORS: Readonly<Record<keyof WireReport, Validator>> = {
   quorate: isBoolean,
   down: isLinksByNodeId,

@@ -13,7 +13,10 @@ import {
   type LockGroupMessage,
 } from './lock-messages.ts';
 
-/** Each peer refreshes Pacemaker's status and reads its whole state before it replies. */
+/**
+ * How long a request for the reboot lock waits for the replies of all exporters. Each one
+ * refreshes Pacemaker's status and reads its whole state before it replies.
+ */
 const REPLY_TIMEOUT_MS = 7_000;
 const REPLY_POLL_INTERVAL_MS = 20;
 const SEND_RETRY_DELAY_MS = 100;

@@ -46,7 +46,10 @@ type ProblemFinder = (
   manager: ResourceManager,
 ) => Iterable<Problem>;
 
-/** Problems of equal severity are shown in this order, so likely causes come first. */
+/**
+ * The functions that run Corosync's health checks. Problems of equal severity are shown in
+ * this order, so likely causes come first.
+ */
 const PROBLEM_FINDERS: readonly ProblemFinder[] = [
   findAvailabilityProblems,
   findRemovedLocalNode,
@@ -92,7 +95,11 @@ export const corosyncCollector: Collector = {
   listSubjects,
 };
 
-/** Each part of a snapshot is read separately, and can be missing on its own. */
+/**
+ * Lists the Corosync health checks that cannot be evaluated, because the data that they need
+ * is missing from the snapshot. Each part of a snapshot is read separately, and can be
+ * missing on its own.
+ */
 function* findUnknownChecks(state: CorosyncState): Iterable<CheckDefinition> {
   if (state.votes === undefined) {
     yield checks.CorosyncQdeviceNotVoting;
@@ -127,7 +134,10 @@ function* findUnknownChecks(state: CorosyncState): Iterable<CheckDefinition> {
   } else if (state.isConfigFileUnknown) yield checks.CorosyncConfigNotLoaded;
 }
 
-/** Lists the link and ring numbers, and the CPG groups. */
+/**
+ * Lists the link numbers, ring numbers and CPG group names to which an entry under `checks`
+ * in exporter.yml can refer.
+ */
 function listSubjects({
   configuration,
   groups = [],

@@ -27,9 +27,14 @@ interface LoadedConfiguration extends RunningConfig {
 export class ConfigurationReader {
   /** The last configuration that was read. It is kept while Corosync is down. */
   value: Configuration | undefined;
-  /** The last result on the current connection. */
+  /**
+   * The settings and parsed configuration that were last read on the current cmap connection.
+   */
   #loaded: LoadedConfiguration | undefined;
-  /** The settings from the last time that the local node had another member. */
+  /**
+   * The cmap settings from the last time that the local node was in a membership with another
+   * node.
+   */
   #settingsAtLastContact: CmapSettings | undefined;
   /** Increases whenever the configuration may have changed. */
   #revision = 1;
@@ -127,7 +132,10 @@ export async function trackConfiguration(cmap: CmapConnection): Promise<void> {
   for (const prefix of TRACKED_PREFIXES) await cmap.track(prefix, TRACK_ANY_CHANGE);
 }
 
-/** `previous` is the last result on the same connection. */
+/**
+ * Reads Corosync's running configuration from cmap, and parses it. `previous` is the last
+ * result on the same connection, whose settings are reused after a rejected reload.
+ */
 async function readConfiguration(
   cmap: CmapConnection,
   observed: ObservedNodes,
@@ -218,11 +226,18 @@ async function readSettings(cmap: CmapConnection): Promise<CmapSettings> {
   return settings;
 }
 
-/** Keys that differ between the nodes of a healthy cluster, or that a reload deletes. */
+/**
+ * Matches the cmap keys that the configuration hash excludes: those that differ between the
+ * nodes of a healthy cluster, or that a reload deletes.
+ */
 const UNHASHED_KEY =
   /^(nodelist|runtime|system)|^totem\.(nodeid|interface\.\d+\.(bindnetaddr|mcastaddr|mcastport))$|^quorum\.cancel_wait_for_all$/;
 
-/** Returns 48 bits, which a gauge holds exactly. The order of the nodes has no effect. */
+/**
+ * Hashes the Corosync configuration, so that it can be compared between nodes. The result has
+ * 48 bits, which a Prometheus gauge holds exactly, and does not depend on the order of the
+ * nodes.
+ */
 function hashSettings(
   settings: CmapSettings,
   nodes: readonly ConfiguredNode[],

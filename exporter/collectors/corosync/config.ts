@@ -6,11 +6,15 @@ export interface ConfigurationState {
   readonly localId?: number | undefined;
   /** The last configuration that was read. It is kept while Corosync is down. */
   readonly configuration?: Configuration | undefined;
-  /** The configuration has been read since Corosync last changed it. */
+  /**
+   * Whether `configuration` is known to be up to date: it has been read since Corosync last
+   * changed it.
+   */
   readonly configurationConfirmed: boolean;
   /**
-   * What a restart would change on the local node: keys of corosync.conf, and the markers
-   * in `pending-changes.ts`. Undefined if the files could not be checked in time.
+   * The changes that would take effect at the next restart of the local node: edited keys of
+   * corosync.conf, `certificates` for new qdevice certificates, and `drbd` if the newest
+   * kernel lacks the DRBD module. Undefined if the files could not be checked in time.
    */
   readonly pendingChanges?: readonly string[] | undefined;
   /** corosync.conf could not be identified or read, so `pendingChanges` can lack keys. */
@@ -21,11 +25,17 @@ export interface ConfigurationState {
 export interface Configuration {
   readonly clusterName: string;
   readonly transport: string;
-  /** `default` if it is not configured, because the default depends on the release. */
+  /**
+   * The value of `totem.crypto_cipher`. It is `default` if the key is not set, because the
+   * default cipher depends on the Corosync release.
+   */
   readonly cryptoCipher: string;
   readonly cryptoHash: string;
   readonly nodes: readonly ConfiguredNode[];
-  /** False with multicast and no `nodelist`. `nodes` then has the members seen so far. */
+  /**
+   * Whether corosync.conf has a `nodelist`, which is optional with multicast. Without one,
+   * `nodes` has the members seen so far.
+   */
   readonly hasNodeList: boolean;
   /** The value of `totem.config_version`. */
   readonly version: number;

@@ -1,4 +1,7 @@
-/** In a node's pending changes: the qdevice certificates are newer than the daemon. */
+/**
+ * The entry in a node's `pendingChanges` list which means that the qdevice certificates have
+ * changed since corosync-qdevice started.
+ */
 export const QDEVICE_CERTIFICATES = 'certificates';
 
 /** In a node's pending changes: the kernel of the next boot lacks the DRBD module. */
@@ -14,7 +17,10 @@ export const SYNTAX_ERROR = 'syntax';
 export const isMarker = (name: string): boolean =>
   name === QDEVICE_CERTIFICATES || name === DRBD_MODULE || name === SYNTAX_ERROR;
 
-/** Returns the keys of corosync.conf among a node's pending changes. */
+/**
+ * Returns the edited, but not yet applied, corosync.conf keys in a node's `pendingChanges`
+ * list. It drops the entries for qdevice certificates and the DRBD module.
+ */
 export const listPendingConfigKeys = (
   pendingChanges: readonly string[] = [],
 ): readonly string[] => pendingChanges.filter((name) => !isMarker(name));

@@ -16,15 +16,19 @@ import { type ClusterContext, determineServiceStatus } from './service-status.ts
 import { describeResourceManager } from './services.ts';
 import type { PacemakerCluster, PacemakerState } from './state.ts';
 
-/** The services of one Pacemaker status, and the problems that follow from that status. */
+/**
+ * The result of evaluating one Pacemaker status: the services and nodes for display, and the
+ * problems that the health checks found.
+ */
 export interface PacemakerAssessment {
   readonly manager: ResourceManager;
   readonly problems: readonly Problem[];
 }
 
 /**
- * Determines the status of each Pacemaker service, and the resulting problems. That is slow
- * with many resources, so the result is reused until the status or its context changes.
+ * Determines the status of each Pacemaker service (a group, bundle or single resource), and
+ * the resulting problems. That is slow with many resources, so the result is reused until
+ * Pacemaker's status, the failover predictions or the list of removed nodes changes.
  */
 export const assessPacemaker: (
   state: PacemakerState,

@@ -101,7 +101,10 @@ export const PacemakerResourceDown = defineCheckVariants(
   },
 );
 
-/** Fails when a resource is starting or moving. It fires only if that does not finish. */
+/**
+ * Health check that fails while a resource is starting or moving. Its alert fires only if
+ * that does not finish within the alert delay.
+ */
 export const PacemakerResourceStarting = defineCheckVariants(
   {
     id: 'PacemakerResourceStarting',
@@ -314,7 +317,10 @@ export const PacemakerUnattended = defineCheckVariants(
   },
 );
 
-/** Fails when Pacemaker is shutting down on a node. It fires only if that does not finish. */
+/**
+ * Health check that fails while Pacemaker is shutting down on a node. Its alert fires only if
+ * the shutdown does not finish within the alert delay.
+ */
 export const PacemakerNodeShuttingDown = defineCheck({
   id: 'PacemakerNodeShuttingDown',
   severity: 'warning',
@@ -392,7 +398,10 @@ export const PacemakerSbdDown = defineCheck({
   legacy: ['{node}', 'ignores fencing'],
 });
 
-/** Fails when other nodes run sbd, but a Pacemaker node has never been seen with it. */
+/**
+ * Health check that fails when other nodes run the sbd daemon, but a node that runs Pacemaker
+ * has never been seen running sbd.
+ */
 export const PacemakerSbdMissing = defineCheck({
   id: 'PacemakerSbdMissing',
   severity: 'warning',

@@ -25,9 +25,15 @@ export interface SbdDevice {
  * results of the helper's simulation. Nodes have their Pacemaker names.
  */
 export interface PacemakerState {
-  /** The simulation has not caught up with this status, so a transition may be running. */
+  /**
+   * True if pacemaker-status has not yet run Pacemaker's scheduler simulation for this
+   * status, so a transition may still be in progress.
+   */
   readonly isSimulationPending?: boolean;
-  /** The helper is from a release that publishes no simulation results. */
+  /**
+   * True if the installed pacemaker-status is from an older release that publishes no
+   * simulation results.
+   */
   readonly isHelperOutdated?: boolean;
   /** Fencing is enabled (`stonith-enabled` or `fencing-enabled`). */
   readonly fencingEnabled: boolean;
@@ -40,9 +46,15 @@ export interface PacemakerState {
   /** The option `no-quorum-policy`: stop, ignore, freeze, demote, fence or suicide. */
   readonly noQuorumPolicy: string;
   readonly nodes: readonly PacemakerNode[];
-  /** All instances of a clone, or replicas of a bundle, count as one resource. */
+  /**
+   * The cluster's resources. All instances of a clone, or all replicas of a bundle, are
+   * merged into one entry.
+   */
   readonly resources: readonly Resource[];
-  /** Simulation results other than the causes of stopped resources. */
+  /**
+   * The risks that pacemaker-status found by simulating the cluster: resources that a reboot
+   * would stop or start twice, and clones that are degraded or not interleaved.
+   */
   readonly findings?: readonly Finding[];
   /** The simulated reboot of the local node. Helpers before 0.7.0 do not provide it. */
   readonly reboot?: RebootSimulation | undefined;
@@ -55,7 +67,10 @@ export interface PacemakerState {
   readonly events: readonly ServiceEvent[];
   /** The node attributes that the setting `pacemaker.attributes` selects. */
   readonly attributes: readonly NodeAttribute[];
-  /** The cluster options that it selects. Some SAP HANA agents keep their state there. */
+  /**
+   * The cluster options whose names match the exporter's setting `pacemaker.attributes`. Some
+   * SAP HANA agents keep their state there.
+   */
   readonly clusterAttributes?: readonly Omit<NodeAttribute, 'node'>[];
 }
 
@@ -82,13 +97,16 @@ export interface PacemakerNode {
   readonly pending: boolean;
   /** The node must be fenced before Pacemaker recovers its resources. */
   readonly unclean: boolean;
-  /** Its health attributes keep resources off the node. */
+  /** True if the node's health attributes (`#health-*`) keep resources off it. */
   readonly unhealthy: boolean;
   /** The node is the Designated Controller. */
   readonly dc: boolean;
   /** The fence device that failed to unfence the node, so that nothing can start there. */
   readonly failedUnfencingDevice?: string | undefined;
-  /** Undefined if the placement strategy ignores utilization. */
+  /**
+   * The capacity that the node provides, from its utilization attributes. Undefined if the
+   * cluster's `placement-strategy` ignores utilization.
+   */
   readonly capacity?: Utilization | undefined;
   /** The alternative ways to fence the node. All devices in one inner list must succeed. */
   readonly fencedBy: readonly (readonly string[])[];
@@ -136,9 +154,15 @@ export interface Resource {
   readonly drbdResource?: string | undefined;
   /** The resources and tickets without which this resource cannot run. */
   readonly dependencies: readonly Relation[];
-  /** A clone instance waits only for the instances of its dependencies on the same node. */
+  /**
+   * True if the resource's clone has `interleave=true`, so that each instance waits only for
+   * the instances of its dependencies on the same node.
+   */
   readonly interleaved?: boolean;
-  /** The capacity that it uses. Undefined if the placement strategy ignores utilization. */
+  /**
+   * The node capacity that the resource needs, from its utilization attributes. Undefined if
+   * the cluster's `placement-strategy` ignores utilization.
+   */
   readonly utilization?: Utilization | undefined;
   /** The resources with which it may not share a node. */
   readonly antiColocations?: readonly Relation[];
@@ -148,7 +172,10 @@ export interface Resource {
   readonly active: readonly ResourceInstance[];
   /** The nodes on which it is being started or promoted, and does not serve clients yet. */
   readonly starting: readonly string[];
-  /** The nodes on which it is active, or promoted, although fewer nodes are allowed. */
+  /**
+   * The nodes on which the resource is active, or promoted, if there are more of them than
+   * its configuration allows. Otherwise empty.
+   */
   readonly duplicates?: readonly string[];
 }
 
@@ -164,16 +191,31 @@ export interface Resource {
  */
 export const FINDING_KINDS = ['twin', 'stops', 'restart', 'failed', 'unfit'] as const;
 
-/** A risk or a degraded clone that the helper found by simulating the cluster. */
+/**
+ * A risk to one resource that pacemaker-status found by simulating the cluster, such as a
+ * reboot that would stop it or a degraded clone.
+ */
 export interface Finding {
-  /** `unrecognized` is a kind from a newer helper, which the checks ignore. */
+  /**
+   * The kind of risk, as listed in `FINDING_KINDS`. `unrecognized` stands for a kind from a
+   * newer pacemaker-status, which the health checks ignore.
+   */
   readonly kind: (typeof FINDING_KINDS)[number] | 'unrecognized';
-  /** The helper's name for an unrecognized kind. */
+  /**
+   * The kind as pacemaker-status wrote it. Set only if this release does not know that kind,
+   * so that `kind` is `unrecognized`.
+   */
   readonly helperKind?: string;
   readonly resource: string;
-  /** Empty if the finding concerns no particular node. */
+  /**
+   * The node whose shutdown or clone instance the risk concerns. Empty if it concerns no
+   * particular node.
+   */
   readonly node: string;
-  /** The node on which a second instance would start. Empty for the other kinds. */
+  /**
+   * The node on which Pacemaker would start a second instance of the resource while the
+   * unmanaged first one keeps running. Empty for all other kinds of risk.
+   */
   readonly otherNode: string;
 }
 
@@ -225,7 +267,10 @@ export interface ResourceInstance {
   readonly stopping?: boolean;
 }
 
-/** What a constraint ties a resource to: another resource, or the ticket of a geo cluster. */
+/**
+ * The other end of a resource's constraint: another resource, or the ticket of a geo cluster,
+ * with flags for how the two are related.
+ */
 export interface Relation {
   readonly resource?: string;
   readonly ticket?: string;

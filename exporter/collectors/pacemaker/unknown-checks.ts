@@ -19,9 +19,9 @@ const {
 const NEED_STATUS = listChecks({ ...statusChecks, CorosyncExporterHelperOutdated });
 
 /**
- * The checks that need a simulation of the current status. PacemakerResourceDown is not
- * among them: a running resource passes it, and a stopped one counts as moving, which
- * inhibits the check for that resource alone.
+ * The health checks that cannot be evaluated until pacemaker-status has simulated the current
+ * status. PacemakerResourceDown needs no entry: a running resource passes it, and a stopped
+ * one is reported as moving meanwhile, which suppresses that check for this resource alone.
  */
 const NEED_SIMULATION = listChecks({
   notReady: checks.PacemakerFailoverNotReady,
@@ -34,7 +34,10 @@ const NEED_SIMULATION = listChecks({
   wouldStop: checks.PacemakerRebootWouldStopResource,
 });
 
-/** Lists the Pacemaker checks whose input is stale or missing in a snapshot. */
+/**
+ * Lists the Pacemaker health checks that cannot be evaluated now, because their input is
+ * stale or missing.
+ */
 export function findUnknownChecks(cluster: PacemakerCluster): CheckDefinition[] {
   const { pacemaker, groups, sbd, votes, peerReports, localId = 0 } = cluster;
   if (pacemaker === 'absent') return [];

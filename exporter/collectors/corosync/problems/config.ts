@@ -93,7 +93,10 @@ export function* findUnappliedChanges(state: CorosyncState): Iterable<Problem> {
   }
 }
 
-/** A reload affects all nodes, so it is suggested only if all have the same changes. */
+/**
+ * Returns the shell command to suggest for a node whose corosync.conf has unapplied changes.
+ * A reload affects all nodes, so it is suggested only if all have the same changes.
+ */
 function chooseReloadStep(
   state: CorosyncState,
   node: Node,
@@ -116,7 +119,11 @@ function chooseReloadStep(
   return `${diff}   # make the file the same on all nodes, then reload it: corosync-cfgtool -R`;
 }
 
-/** While a node is offline, quorum can depend on the vote that a restart interrupts. */
+/**
+ * Returns the shell command to suggest when corosync-qdevice has not loaded its new
+ * certificates. It advises against a restart while a node is offline, because quorum can then
+ * depend on the vote that a restart interrupts.
+ */
 const chooseQdeviceStep = (state: CorosyncState): string =>
   findAbsentNodes(state).length > 0
     ? 'corosync-qdevice-tool -s   # restart corosync-qdevice only when all nodes are online'

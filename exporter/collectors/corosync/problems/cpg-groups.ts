@@ -45,7 +45,10 @@ export function* findIncompleteGroups(state: CorosyncState): Iterable<Problem> {
   }
 }
 
-/** The exporter and DLM need not run on every node, and sbd has its own checks. */
+/**
+ * Whether a CPG group should have a process on every node. The exporter and DLM need not run
+ * on every node, and sbd has its own checks.
+ */
 const isExpectedOnAllNodes = ({ name }: CpgGroup): boolean =>
   name !== PEER_REPORT_GROUP && !name.startsWith('dlm:') && !name.startsWith('sbd:');
 

@@ -10,7 +10,11 @@ import { findAbsentNodes } from '../membership.ts';
 import type { CorosyncState } from '../state.ts';
 import { explainAbsence } from './departures.ts';
 
-/** Long enough for two exporters to read their state, which takes each up to 16 s. */
+/**
+ * The alert delay for a node failure while no other exporter has sent its history, which may
+ * show a clean shutdown. It is long enough for two exporters to read their state, which takes
+ * each up to 16 s.
+ */
 const PEER_HISTORY_WAIT_SECONDS = 40;
 
 /**
@@ -83,7 +87,10 @@ export function* findRecentNodeFailures(state: CorosyncState): Iterable<Problem>
   }
 }
 
-/** Whether a node has rebooted is known only after its exporter has reported again. */
+/**
+ * Returns the likely causes of a node's last failure, and a command to investigate it.
+ * Whether the node has rebooted is known only after its exporter has reported again.
+ */
 function explainFailure(
   { events, localId }: CorosyncState,
   node: Node,

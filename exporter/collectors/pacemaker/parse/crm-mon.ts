@@ -125,7 +125,10 @@ function readState(
   };
 }
 
-/** Adds the fields that come from the CIB or from the operation history. */
+/**
+ * Returns a resource from crm_mon's status with the fields added that come from the CIB or
+ * the operation history, such as its fence targets and promotion limit.
+ */
 function completeResource(
   resource: Resource,
   cib: Cib,
@@ -150,7 +153,10 @@ function completeResource(
   };
 }
 
-/** The connection to a guest node depends on the resource that runs its virtual machine. */
+/**
+ * Adds to the connection resource of each Pacemaker guest node a dependency on the resource
+ * that runs its virtual machine.
+ */
 function addGuestDependencies(
   resources: readonly Resource[],
   nodeElements: readonly XmlElement[],
@@ -239,7 +245,11 @@ const readNode = ({ attributes }: XmlElement, cib: Cib): PacemakerNode => ({
   fencedBy: [],
 });
 
-/** Without a `node-health-strategy`, which is the default, crm_mon shows all nodes green. */
+/**
+ * Whether a node's health color keeps resources off it: red always does, and yellow does if
+ * the cluster options say so. Without a `node-health-strategy`, which is the default, crm_mon
+ * shows all nodes green.
+ */
 function isUnhealthy(health: XmlAttribute, { options }: Cib): boolean {
   const avoidsYellow =
     options.get('node-health-strategy') === 'only-green' ||

@@ -16,7 +16,10 @@ import { listChildren, parseXml, type XmlElement } from './xml.ts';
 /** The causes that keep resources from running in a simulation, by resource ID. */
 export type CausesByResource = ReadonlyMap<string, Cause>;
 
-/** Parses the `reason` elements in the helper's reasons.xml or losses.xml. */
+/**
+ * Parses why each resource cannot run or fail over, from the `reason` elements in the
+ * reasons.xml or losses.xml that pacemaker-status writes. The result is keyed by resource ID.
+ */
 export const parseCauses = (xml: string): CausesByResource =>
   new Map(
     parseXml(xml)
@@ -64,7 +67,11 @@ export function parseReboot(xml: string): RebootSimulation | undefined {
   };
 }
 
-/** A newer helper can write kinds that this release does not know. */
+/**
+ * Validates a kind name written by pacemaker-status against `knownKinds`. An unknown name,
+ * which a newer pacemaker-status can write, becomes `unrecognized` and is kept in
+ * `helperKind`.
+ */
 function readKind<Kind extends string>(
   helperKind: string,
   knownKinds: readonly Kind[],
@@ -73,7 +80,10 @@ function readKind<Kind extends string>(
   return kind === undefined ? { kind: 'unrecognized', helperKind } : { kind };
 }
 
-/** The operator has chosen these causes, or has given other resources precedence. */
+/**
+ * The reasons for a stopped resource that are treated as intentional: the operator has
+ * configured the stop, or has given other resources precedence.
+ */
 const INTENTIONAL_KINDS = new Set<CauseKind>([
   'disabled',
   'full',
@@ -84,7 +94,11 @@ const INTENTIONAL_KINDS = new Set<CauseKind>([
   'ticket',
 ]);
 
-/** Attaches causes to the stopped resources, and marks intentional stops as disabled. */
+/**
+ * Returns the Pacemaker status with the simulation's reason attached to each resource that is
+ * not serving clients. A resource that is stopped for an intentional reason is marked as
+ * disabled.
+ */
 export const applyCauses = (
   state: PacemakerState,
   causes: CausesByResource,

@@ -58,7 +58,10 @@ const findLastStartNode = (
     ({ kind }) => kind === 'started' || kind === 'promoted',
   )?.node;
 
-/** Reports the findings of the helper's simulation: reboot risks and degraded clones. */
+/**
+ * Reports the risks that pacemaker-status found by simulating the cluster: resources that a
+ * node's reboot would stop or start twice, and clones that are degraded or not interleaved.
+ */
 export function findSimulationProblems(
   state: PacemakerState,
   services: readonly AssessedService[],
@@ -143,7 +146,10 @@ function reportDegradedClone(
   );
 }
 
-/** Reports the resources without a recurring monitor, whose crash not even crm_mon shows. */
+/**
+ * Reports the resources that have no recurring monitor operation. If such a resource crashes,
+ * Pacemaker does not notice, and crm_mon still shows it as started.
+ */
 export function* findMissingMonitors(state: PacemakerState): Iterable<Problem> {
   // The first monitor runs a moment after the start.
   if (state.isSimulationPending) return;
