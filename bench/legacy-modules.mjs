@@ -10,12 +10,13 @@ export async function loadLegacyModules(load) {
   const { createDemo, nodeKeys, setLink } = await load('demo/demo.js');
   return {
     createDemoCorosync: createDemo,
-    buildNodeKeys: nodeKeys,
-    setLink,
+    buildDemoNodeCmapKeys: nodeKeys,
+    setSimulatedLinkState: setLink,
     ...(await load('web/server.js')),
     createPacemakerReader: (directory) => new Pacemaker(answersIn(directory)),
-    createMonitor: (corosync, sources) =>
+    createClusterMonitor: (corosync, sources) =>
       new Cluster({ corosync, sources, join: true }),
-    createApp: (monitor, { port, ...options }) => createApp(monitor, port, options),
+    createExpressApp: (monitor, { port, ...options }) =>
+      createApp(monitor, port, options),
   };
 }

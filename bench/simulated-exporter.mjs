@@ -24,15 +24,17 @@ modules
 
 async function loadModules() {
   const { ClusterMonitor } = await load('monitor/cluster-monitor.js');
-  const { openHelperOutput } = await load('collectors/pacemaker/helper-client.js');
-  const { PacemakerReader } = await load('collectors/pacemaker/reader.js');
+  const { createStatusFileReader } = await load(
+    'collectors/pacemaker/helper-client.js',
+  );
+  const { PacemakerStatusReader } = await load('collectors/pacemaker/reader.js');
   return {
     ...(await load('demo/scenario.js')),
     ...(await load('http/server.js')),
     ...(await load('http/app.js')),
     createPacemakerReader: (directory) =>
-      new PacemakerReader(openHelperOutput(directory)),
-    createMonitor: (corosync, readers) =>
+      new PacemakerStatusReader(createStatusFileReader(directory)),
+    createClusterMonitor: (corosync, readers) =>
       new ClusterMonitor({ corosync, readers, joinsGroups: true }),
   };
 }
@@ -47,22 +49,22 @@ function createConstantApp() {
 function createExporterApp() {
   const readers =
     resourceCount > 0 ? [modules.createPacemakerReader(writeHelperFiles())] : [];
-  const monitor = modules.createMonitor(simulateCorosync(), readers);
+  const monitor = modules.createClusterMonitor(simulateCorosync(), readers);
   void monitor.watch();
-  return modules.createApp(monitor, { port, users: new Map(), headers: [] });
+  return modules.createExpressApp(monitor, { port, users: new Map(), headers: [] });
 }
 
 function simulateCorosync() {
-  const { createDemoCorosync, buildNodeKeys, setLink } = modules;
+  const { createDemoCorosync, buildDemoNodeCmapKeys, setSimulatedLinkState } = modules;
   const corosync = createDemoCorosync();
   // The demo has five nodes.
   for (const id of [4, 5])
-    for (const key of Object.keys(buildNodeKeys(id)))
+    for (const key of Object.keys(buildDemoNodeCmapKeys(id)))
       corosync.configure({ [key]: undefined });
   corosync.groups.set('corosync-exporter', new Map(nodeIds.map((id) => [id, 1])));
   for (const id of nodeIds.slice(1)) {
-    corosync.configure(buildNodeKeys(id));
-    for (const link of [0, 1]) setLink(corosync, id, link, true);
+    corosync.configure(buildDemoNodeCmapKeys(id));
+    for (const link of [0, 1]) setSimulatedLinkState(corosync, id, link, true);
     // The peers repeat their reports, which would otherwise expire.
     const report = JSON.stringify({ quorate: true, down: {}, notReady: [] });
     corosync.deliver(id, report);

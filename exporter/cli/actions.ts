@@ -1,14 +1,14 @@
-import { type Config, hasOverrideSubjects } from '../config/config.ts';
+import { type ExporterConfig, hasNodeOrResourceOverrides } from '../config/config.ts';
 import type { RebootAnswer } from '../model/reboot.ts';
 import { version } from '../util/version.ts';
 import { type CommandLine, formatUsage } from './arguments.ts';
-import type { CheckOutput } from './check.ts';
+import type { NagiosCheckResult } from './check.ts';
 import {
-  type ControlFailure,
-  explainControlFailure,
+  type ControlSocketFailure,
+  explainControlSocketFailure,
   sendControlRequest,
 } from './control-socket.ts';
-import { createMonitor } from './create-monitor.ts';
+import { createClusterMonitor } from './create-monitor.ts';
 import { formatRebootAnswer, requestReboot, requestRelease } from './may-reboot.ts';
 import { getStateDirectory } from './state-directory.ts';
 import { printAndExit } from './terminal.ts';
@@ -26,18 +26,18 @@ const CHECK_REQUEST_TIMEOUT_MS = 4_000;
  */
 const ONE_SHOT = { joinsGroups: false } as const;
 
-type Action = (config: Config, commandLine: CommandLine) => Promise<void>;
+type Action = (config: ExporterConfig, commandLine: CommandLine) => Promise<void>;
 
 /** The implementation of each command. Each one imports only the modules that it needs. */
-export const actions: Readonly<Record<CommandLine['action'], Action>> = {
+export const commandHandlers: Readonly<Record<CommandLine['action'], Action>> = {
   async serve(config, { demo }) {
-    const { serve } = await import('./serve.ts');
-    await serve(config, demo);
+    const { startExporterDaemon } = await import('./serve.ts');
+    await startExporterDaemon(config, demo);
   },
   async once(config, { demo }) {
-    const { createExposition } = await import('../metrics/exposition.ts');
-    const monitor = await createMonitor(config, demo, ONE_SHOT);
-    const text = (await createExposition(monitor)()).join('');
+    const { createMetricsScrapeFunction } = await import('../metrics/exposition.ts');
+    const monitor = await createClusterMonitor(config, demo, ONE_SHOT);
+    const text = (await createMetricsScrapeFunction(monitor)()).join('');
     printAndExit(text, /^corosync_up 1$/m.test(text) ? 0 : 1);
   },
   async check(config, commandLine) {
@@ -56,10 +56,12 @@ export const actions: Readonly<Record<CommandLine['action'], Action>> = {
     await runDoctor(config);
   },
   async 'config.check'(config) {
-    const { describeAccess, readWebConfig } = await import('../config/web-config.ts');
+    const { describeTlsAndAuthentication, readWebConfig } = await import(
+      '../config/web-config.ts'
+    );
     const web = await readWebConfig(config['web.config.file']);
-    console.log(`The configuration is valid\n${describeAccess(web)}`);
-    if (hasOverrideSubjects(config))
+    console.log(`The configuration is valid\n${describeTlsAndAuthentication(web)}`);
+    if (hasNodeOrResourceOverrides(config))
       console.log(
         'The node and resource names in overrides can only be verified against the running cluster. Run: corosync-exporter doctor',
       );
@@ -69,11 +71,11 @@ export const actions: Readonly<Record<CommandLine['action'], Action>> = {
 };
 
 async function obtainRebootAnswer(
-  config: Config,
+  config: ExporterConfig,
   { demo, node, dryRun, release, force }: CommandLine,
 ): Promise<RebootAnswer> {
   if (demo) {
-    const { reboots } = await createMonitor(config, demo);
+    const { reboots } = await createClusterMonitor(config, demo);
     return release ? reboots.release(node, force) : reboots.decide({ node, dryRun });
   }
   if (release) return requestRelease(getStateDirectory(), node, force);
@@ -87,10 +89,10 @@ async function obtainRebootAnswer(
  * cluster directly if that fails.
  */
 async function obtainCheckOutput(
-  config: Config,
+  config: ExporterConfig,
   { demo, node, now }: CommandLine,
-): Promise<CheckOutput> {
-  let failure: ControlFailure | undefined;
+): Promise<NagiosCheckResult> {
+  let failure: ControlSocketFailure | undefined;
   if (!demo) {
     const directory = getStateDirectory();
     try {
@@ -99,10 +101,10 @@ async function obtainCheckOutput(
         timeoutMs: CHECK_REQUEST_TIMEOUT_MS,
       });
     } catch (error) {
-      failure = explainControlFailure(directory, error);
+      failure = explainControlSocketFailure(directory, error);
     }
   }
-  const { runCheck } = await import('./check.ts');
-  const monitor = await createMonitor(config, demo, ONE_SHOT);
-  return runCheck(await monitor.read(), node, true, failure);
+  const { buildNagiosCheckResult } = await import('./check.ts');
+  const monitor = await createClusterMonitor(config, demo, ONE_SHOT);
+  return buildNagiosCheckResult(await monitor.read(), node, true, failure);
 }

@@ -1,5 +1,5 @@
 import { type ParseArgsConfig, parseArgs } from 'node:util';
-import type { SettingFlags } from '../config/config.ts';
+import type { FlagValuesBySettingName } from '../config/config.ts';
 import { ConfigError } from '../config/config-error.ts';
 import { isSettingName, pathMayExist, settings } from '../config/settings.ts';
 
@@ -51,7 +51,7 @@ export interface CommandLine {
   readonly json: boolean;
   /** The path of exporter.yml, if there is one. */
   readonly configFile: string | undefined;
-  readonly flags: SettingFlags;
+  readonly flags: FlagValuesBySettingName;
 }
 
 /** Parses the program's arguments. Throws a ConfigError for an unknown flag or command. */
@@ -81,7 +81,7 @@ export function parseCommandLine(args: readonly string[]): CommandLine {
       (pathMayExist(DEFAULT_CONFIG_FILE) ? DEFAULT_CONFIG_FILE : undefined),
     flags: Object.fromEntries(
       Object.entries(values).filter(([name]) => isSettingName(name)),
-    ) as SettingFlags,
+    ) as FlagValuesBySettingName,
   };
 }
 

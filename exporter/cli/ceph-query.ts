@@ -6,7 +6,7 @@ import {
   formatCephDaemon,
 } from '../model/ceph.ts';
 import { listLocalCephDaemons } from '../monitor/ceph-daemons.ts';
-import { formatListWithVerb } from '../util/text.ts';
+import { formatListWithIsOrAre } from '../util/text.ts';
 import { isListOf, isString, isStringList, parseJsonObject } from '../util/validate.ts';
 import { type CephRunner, createCephRunner } from './ceph-command.ts';
 
@@ -192,4 +192,4 @@ async function readMonitors(
 
 /** Returns "osd.1 is" or "osd.1 and osd.2 are". */
 const formatSubject = (type: CephDaemonType, ids: readonly string[]): string =>
-  formatListWithVerb(ids.map((id) => formatCephDaemon({ type, id })));
+  formatListWithIsOrAre(ids.map((id) => formatCephDaemon({ type, id })));

@@ -1,27 +1,27 @@
 import { getLocalNodeName } from '../collectors/corosync/config.ts';
-import { groupIntoMessages, type ProblemMessage } from '../health/messages.ts';
-import { selectOwnedProblems } from '../health/ownership.ts';
-import { describeUnknownNode } from '../health/reboot-blockers.ts';
+import { groupProblemsIntoMessages, type ProblemMessage } from '../health/messages.ts';
+import { selectProblemsReportedByThisNode } from '../health/ownership.ts';
+import { formatUnknownNodeError } from '../health/reboot-blockers.ts';
 import {
-  describeResourceManagers,
-  findNodeAliases,
+  getCombinedResourceManagerState,
+  listAllNamesOfNode,
 } from '../health/resource-managers.ts';
 import type { ClusterState } from '../health/state.ts';
 import type { Severity } from '../model/check.ts';
-import { getProblemKey, needsAction, type Problem } from '../model/problem.ts';
+import { getProblemKey, needsOperatorAction, type Problem } from '../model/problem.ts';
 import { formatList } from '../util/text.ts';
 import { HOUR_SECONDS, MINUTE_SECONDS } from '../util/time.ts';
-import type { ControlFailure } from './control-socket.ts';
+import type { ControlSocketFailure } from './control-socket.ts';
 import { listCurrentProblems } from './current-problems.ts';
-import { createNodeFilter } from './node-problems.ts';
+import { createNodeProblemFilter } from './node-problems.ts';
 import {
-  formatPluginOutput,
-  joinWithinLimit,
-  type PluginDetail,
+  formatNagiosOutput,
+  joinListWithinByteLimit,
+  type NagiosDetailLine,
 } from './plugin-output.ts';
 
 /** The result of the `check` command, which is a plugin for Nagios-compatible systems. */
-export interface CheckOutput {
+export interface NagiosCheckResult {
   /** The exit status: 0 is OK, 1 WARNING, 2 CRITICAL and 3 UNKNOWN. */
   readonly status: number;
   /** `STATUS - text | perfdata`, followed by one line per problem. */
@@ -63,21 +63,25 @@ interface SelectedProblems {
  * that node are. `serviceFailure` says why the running exporter could not be asked, if
  * `state` was read directly.
  */
-export function runCheck(
+export function buildNagiosCheckResult(
   state: ClusterState,
   node?: string,
   now = false,
-  serviceFailure?: ControlFailure,
-): CheckOutput {
-  const aliases = findNodeAliases(state, describeResourceManagers(state), node);
+  serviceFailure?: ControlSocketFailure,
+): NagiosCheckResult {
+  const aliases = listAllNamesOfNode(
+    state,
+    getCombinedResourceManagerState(state),
+    node,
+  );
   // While Corosync is down, the node names may be unknown.
   if (state.up && node !== undefined && aliases.length === 0) {
     const known = state.configuration?.nodes.map(({ name }) => name);
-    return createUnknownOutput(describeUnknownNode(known, node));
+    return createUnknownOutput(formatUnknownNodeError(known, node));
   }
   const selected = selectProblems(state, node === undefined ? undefined : aliases, now);
-  const current = groupIntoMessages(selected.current);
-  const held = groupIntoMessages(selected.held);
+  const current = groupProblemsIntoMessages(selected.current);
+  const held = groupProblemsIntoMessages(selected.held);
   const count = (severity: Severity): number =>
     [...current, ...held].filter((message) => message.severity === severity).length;
   const { status, word } = RESULTS.find(({ severity }) => count(severity) > 0) ?? OK;
@@ -87,14 +91,18 @@ export function runCheck(
     ...held.map(({ title, checkId }) => `${title} [${checkId}, not confirmed now]`),
   ];
   const headline =
-    titles.length > 0 ? joinWithinLimit(titles) : describeOk(state, selected, node);
-  const output = formatPluginOutput({
+    titles.length > 0
+      ? joinListWithinByteLimit(titles)
+      : describeOk(state, selected, node);
+  const output = formatNagiosOutput({
     headline: `${word} - ${headline}${serviceFailure ? ' (evaluated without the service)' : ''}`,
     perfdata: formatPerfdata(count('critical'), count('warning')),
     details: [
       ...current.map((message) => toDetail(message, message.severity)),
       ...held.map((each) => toDetail(each, `${each.severity}, not confirmed now`)),
-      ...groupIntoMessages(selected.pending).map((each) => toDetail(each, 'pending')),
+      ...groupProblemsIntoMessages(selected.pending).map((each) =>
+        toDetail(each, 'pending'),
+      ),
     ],
     footer: serviceFailure && {
       text: `check evaluated the cluster alone, without alert delays, the event history or reports from other nodes. Cause: ${serviceFailure.cause}.`,
@@ -107,9 +115,9 @@ export function runCheck(
 const formatPerfdata = (critical: number, warning: number): string =>
   `critical=${critical};;0 warning=${warning};0`;
 
-const createUnknownOutput = (text: string): CheckOutput => ({
+const createUnknownOutput = (text: string): NagiosCheckResult => ({
   status: 3,
-  output: formatPluginOutput({
+  output: formatNagiosOutput({
     headline: `UNKNOWN - ${text}`,
     perfdata: formatPerfdata(0, 0),
     details: [],
@@ -121,9 +129,11 @@ function selectProblems(
   aliases: readonly string[] | undefined,
   now: boolean,
 ): SelectedProblems {
-  const concernsNode = aliases && createNodeFilter(state, aliases);
+  const concernsNode = aliases && createNodeProblemFilter(state, aliases);
   const selectOwn = (problems: readonly Problem[]): readonly Problem[] =>
-    concernsNode ? problems.filter(concernsNode) : selectOwnedProblems(state, problems);
+    concernsNode
+      ? problems.filter(concernsNode)
+      : selectProblemsReportedByThisNode(state, problems);
 
   const firing = state.alerts.filter((alert) => alert.state === 'firing');
   const failing = listCurrentProblems(state).filter(
@@ -131,7 +141,7 @@ function selectProblems(
   );
   const ownFailing = selectOwn(failing);
   const current = now
-    ? ownFailing.filter(needsAction)
+    ? ownFailing.filter(needsOperatorAction)
     : selectOwn(firing.filter(({ isHeld }) => !isHeld));
   return {
     current,
@@ -177,7 +187,7 @@ function describeOk(
   const scope = node ?? (remote.length > 0 ? getLocalNodeName(state) : undefined);
   const title =
     scope === undefined ? 'no firing alerts' : `no firing alerts for ${scope}`;
-  return notes.length === 0 ? title : `${title} (${joinWithinLimit(notes)})`;
+  return notes.length === 0 ? title : `${title} (${joinListWithinByteLimit(notes)})`;
 }
 
 function groupByCheck(problems: readonly Problem[]): readonly (readonly Problem[])[] {
@@ -215,7 +225,7 @@ function formatAge(seconds: number): string {
 const toDetail = (
   { checkId, title, impact, cause, command }: ProblemMessage,
   state: string,
-): PluginDetail => ({
+): NagiosDetailLine => ({
   checkId,
   text: `${checkId} (${state}): ${title}. ${impact}${cause ? ` Cause: ${cause}.` : ''}`,
   command,

@@ -7,12 +7,12 @@ import { type CephDecision, isCephDecision } from '../model/ceph.ts';
 import type { RebootAnswer, ReleaseResult } from '../model/reboot.ts';
 import { log } from '../util/log.ts';
 import { parseJsonObject } from '../util/validate.ts';
-import type { CheckOutput } from './check.ts';
+import type { NagiosCheckResult } from './check.ts';
 
 /** The requests that the running exporter accepts on its control socket, by name. */
-export interface ControlHandlers {
-  check(node?: string): Promise<CheckOutput>;
-  'check-now'(node?: string): Promise<CheckOutput>;
+export interface ControlSocketHandlers {
+  check(node?: string): Promise<NagiosCheckResult>;
+  'check-now'(node?: string): Promise<NagiosCheckResult>;
   'may-reboot'(node?: string, ceph?: CephDecision): Promise<RebootAnswer>;
   'reboot-check'(node?: string, ceph?: CephDecision): Promise<RebootAnswer>;
   'release-lock'(node?: string): Promise<ReleaseResult>;
@@ -40,7 +40,7 @@ export const getControlSocketPath = (stateDirectory: string): string =>
  */
 export function serveControlSocket(
   stateDirectory: string,
-  handlers: ControlHandlers,
+  handlers: ControlSocketHandlers,
 ): void {
   const path = getControlSocketPath(stateDirectory);
   const server = createServer((socket) => {
@@ -53,7 +53,10 @@ export function serveControlSocket(
       const ceph = isCephDecision(parsed) ? parsed : undefined;
       if (!Object.hasOwn(handlers, command)) return void socket.end();
       try {
-        const reply = await handlers[command as keyof ControlHandlers](node, ceph);
+        const reply = await handlers[command as keyof ControlSocketHandlers](
+          node,
+          ceph,
+        );
         socket.end(JSON.stringify(reply));
       } catch (error) {
         log.error('Control request failed', { command, error: `${error}` });
@@ -71,7 +74,7 @@ export function serveControlSocket(
 }
 
 /** Sends a request to the exporter that runs on this node, and resolves to its reply. */
-export async function sendControlRequest<Command extends keyof ControlHandlers>(
+export async function sendControlRequest<Command extends keyof ControlSocketHandlers>(
   stateDirectory: string,
   command: Command,
   node?: string,
@@ -79,7 +82,7 @@ export async function sendControlRequest<Command extends keyof ControlHandlers>(
     timeoutMs = DEFAULT_TIMEOUT_MS,
     ceph,
   }: { timeoutMs?: number; ceph?: CephDecision | undefined } = {},
-): Promise<Awaited<ReturnType<ControlHandlers[Command]>>> {
+): Promise<Awaited<ReturnType<ControlSocketHandlers[Command]>>> {
   const socket = connect(getControlSocketPath(stateDirectory));
   socket.setTimeout(timeoutMs, () => socket.destroy(new Error('timeout')));
   await once(socket, 'connect');
@@ -91,17 +94,17 @@ export async function sendControlRequest<Command extends keyof ControlHandlers>(
 }
 
 /** Why a command could not reach the running exporter, and what to do about it. */
-export interface ControlFailure {
+export interface ControlSocketFailure {
   /** Why the running exporter could not be reached, as a clause without a final period. */
   readonly cause: string;
   readonly command: string;
 }
 
 /** Explains an error of `sendControlRequest()` to the operator. */
-export function explainControlFailure(
+export function explainControlSocketFailure(
   stateDirectory: string,
   error: unknown,
-): ControlFailure {
+): ControlSocketFailure {
   const path = getControlSocketPath(stateDirectory);
   if (error instanceof EmptyReplyError)
     return {

@@ -1,13 +1,13 @@
 import { checkLibraries } from '../../src/index.ts';
-import { createReaders } from '../collectors/index.ts';
-import type { Config } from '../config/config.ts';
+import { createCollectorReaders } from '../collectors/index.ts';
+import type { ExporterConfig } from '../config/config.ts';
 import { listLocalCephDaemons } from '../monitor/ceph-daemons.ts';
 import { ClusterMonitor, type MonitorOptions } from '../monitor/cluster-monitor.ts';
-import { nativeClient } from '../monitor/native-client.ts';
+import { nativeCorosyncClient } from '../monitor/native-client.ts';
 
 /** Creates the monitor for the local cluster, or for the simulated cluster of `--demo`. */
-export async function createMonitor(
-  config: Config,
+export async function createClusterMonitor(
+  config: ExporterConfig,
   demo: boolean,
   extraOptions: Partial<MonitorOptions> = {},
 ): Promise<ClusterMonitor> {
@@ -24,9 +24,9 @@ export async function createMonitor(
   if (demo) return createDemoMonitor(options);
   checkLibraries();
   const monitor: ClusterMonitor = new ClusterMonitor({
-    corosync: nativeClient,
+    corosync: nativeCorosyncClient,
     listCephDaemons: listLocalCephDaemons,
-    readers: createReaders({
+    readers: createCollectorReaders({
       attributes: config['pacemaker.attributes'],
       // Pacemaker deletes a failure as soon as it has fenced the node for it, so every
       // status update is read, even between scrapes.
@@ -44,10 +44,10 @@ export async function createMonitor(
 async function createDemoMonitor(
   options: Omit<MonitorOptions, 'corosync'>,
 ): Promise<ClusterMonitor> {
-  const { createDemoCorosync, playScenario } = await import('../demo/scenario.ts');
-  const { createDemoPacemaker } = await import('../demo/simulated-pacemaker.ts');
+  const { createDemoCorosync, runDemoFaultLoop } = await import('../demo/scenario.ts');
+  const { createDemoPacemakerReader } = await import('../demo/simulated-pacemaker.ts');
   const corosync = createDemoCorosync();
-  void playScenario(corosync);
-  const readers = [createDemoPacemaker(() => corosync.members)];
+  void runDemoFaultLoop(corosync);
+  const readers = [createDemoPacemakerReader(() => corosync.members)];
   return new ClusterMonitor({ corosync, readers, simulated: true, ...options });
 }

@@ -1,10 +1,10 @@
 import { listProblems } from '../health/evaluate.ts';
 import {
-  describeResourceManagers,
-  findNodeAliases,
+  getCombinedResourceManagerState,
+  listAllNamesOfNode,
 } from '../health/resource-managers.ts';
 import type { ClusterState } from '../health/state.ts';
-import { needsAction, type Problem } from '../model/problem.ts';
+import { needsOperatorAction, type Problem } from '../model/problem.ts';
 
 /**
  * Lists the current problems for the `check` and `doctor` commands. If this process has not
@@ -14,11 +14,11 @@ import { needsAction, type Problem } from '../model/problem.ts';
 export function listCurrentProblems(state: ClusterState): readonly Problem[] {
   const problems = listProblems(state);
   if (state.peerGroupStats !== undefined) return problems;
-  const localNames = findNodeAliases(state, describeResourceManagers(state));
+  const localNames = listAllNamesOfNode(state, getCombinedResourceManagerState(state));
   return problems.filter(
     (problem) =>
       problem.check.id !== 'PacemakerFailoverUnknown' ||
-      needsAction(problem) ||
+      needsOperatorAction(problem) ||
       problem.owners?.some((name) => localNames.includes(name)),
   );
 }

@@ -2,16 +2,19 @@ import { spawnSync } from 'node:child_process';
 import { BlockList, isIP, isIPv6 } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { CorosyncExporterUnusedOverride } from '../health/checks.ts';
-import { groupIntoMessages } from '../health/messages.ts';
+import { groupProblemsIntoMessages } from '../health/messages.ts';
 import type { ClusterState } from '../health/state.ts';
-import { COROSYNC_OUTAGES, type CorosyncOutage } from '../model/event.ts';
+import {
+  COROSYNC_UNREACHABLE_DESCRIPTIONS,
+  type CorosyncUnreachableReason,
+} from '../model/event.ts';
 import { listCurrentProblems } from './current-problems.ts';
 
 /** The name of the exporter's systemd unit, user and group. */
-export const SERVICE_NAME = 'corosync-exporter';
+export const EXPORTER_SERVICE_NAME = 'corosync-exporter';
 
 /** One result in the output of `doctor`. A `FAIL` makes the exit status 1. */
-export interface Finding {
+export interface DoctorTestResult {
   readonly level: 'ok' | 'note' | 'FAIL';
   readonly text: string;
   /** Indented lines below the text, such as the cause and the commands to run. */
@@ -28,7 +31,7 @@ const FAILING_CHECK_IDS: ReadonlySet<string> = new Set([
 ]);
 
 /** Lists what `doctor` reports about a snapshot: access to each component, and its problems. */
-export function diagnoseCluster(state: ClusterState): readonly Finding[] {
+export function diagnoseCluster(state: ClusterState): readonly DoctorTestResult[] {
   const failedCalls = listFailedCalls(state);
   if (state.outage !== undefined) {
     const details = [
@@ -36,7 +39,7 @@ export function diagnoseCluster(state: ClusterState): readonly Finding[] {
       ...failedCalls.map(({ text }) => `# ${text}`),
     ];
     const checkId = state.up ? 'CorosyncConnectionFailed' : 'CorosyncDown';
-    const text = `${checkId}: ${COROSYNC_OUTAGES[state.outage].title}`;
+    const text = `${checkId}: ${COROSYNC_UNREACHABLE_DESCRIPTIONS[state.outage].title}`;
     return [{ level: 'FAIL', text, details }];
   }
   const readings = {
@@ -48,13 +51,15 @@ export function diagnoseCluster(state: ClusterState): readonly Finding[] {
   return [
     ...Object.entries(readings)
       .filter(([, reading]) => typeof reading !== 'string')
-      .map(([name]): Finding => ({ level: 'ok', text: `${name} is responding` })),
+      .map(
+        ([name]): DoctorTestResult => ({ level: 'ok', text: `${name} is responding` }),
+      ),
     ...findMissingAddresses(state),
     ...describeProblems(state),
     ...failedCalls
       // Corosync 2 has no stats map.
       .filter(({ code }) => code !== 'CS_ERR_NOT_SUPPORTED')
-      .map(({ text }): Finding => ({ level: 'FAIL', text })),
+      .map(({ text }): DoctorTestResult => ({ level: 'FAIL', text })),
   ];
 }
 
@@ -72,12 +77,12 @@ function listFailedCalls({
  * Returns the `doctor` results for the problems that would raise an alert, and for the
  * entries under `checks` in exporter.yml that name no existing node or resource.
  */
-function describeProblems(state: ClusterState): readonly Finding[] {
+function describeProblems(state: ClusterState): readonly DoctorTestResult[] {
   const problems = listCurrentProblems(state).filter(
     ({ check, forSeconds }) =>
       forSeconds !== Infinity || check === CorosyncExporterUnusedOverride,
   );
-  return groupIntoMessages(problems).map(
+  return groupProblemsIntoMessages(problems).map(
     ({ checkId, title, cause, impact, command }) => ({
       level: FAILING_CHECK_IDS.has(checkId) ? 'FAIL' : 'note',
       text: `${checkId}: ${title}`,
@@ -95,7 +100,7 @@ function describeProblems(state: ClusterState): readonly Finding[] {
  * but that no local interface has. Corosync starts anyway, and then reaches no peer on that
  * link. If that is the only link, the node merely appears to have no quorum.
  */
-function findMissingAddresses(state: ClusterState): readonly Finding[] {
+function findMissingAddresses(state: ClusterState): readonly DoctorTestResult[] {
   const { configuration, localId, links = [] } = state;
   const getFamily = (address: string) => (isIPv6(address) ? 'ipv6' : 'ipv4');
   // A BlockList compares addresses regardless of their notation.
@@ -120,7 +125,7 @@ function findMissingAddresses(state: ClusterState): readonly Finding[] {
     }));
 }
 
-function suggestCommands(outage: CorosyncOutage): readonly string[] {
+function suggestCommands(outage: CorosyncUnreachableReason): readonly string[] {
   switch (outage) {
     case 'refused':
       return suggestGrantingAccess();
@@ -140,7 +145,7 @@ function suggestCommands(outage: CorosyncOutage): readonly string[] {
 
 function suggestGrantingAccess(): readonly string[] {
   const gid = process.getgid?.();
-  const file = `/etc/corosync/uidgid.d/${SERVICE_NAME}`;
+  const file = `/etc/corosync/uidgid.d/${EXPORTER_SERVICE_NAME}`;
   const grantNow = `corosync-cmapctl -s uidgid.gid.${gid} u8 1   # grants access until Corosync restarts`;
   if (spawnSync('grep', ['-qw', `${gid}`, file]).status === 0) return [grantNow];
   return [

@@ -3,12 +3,16 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { exitImmediately } from '../../src/libc.ts';
-import type { Config } from '../config/config.ts';
+import type { ExporterConfig } from '../config/config.ts';
 import { ConfigError } from '../config/config-error.ts';
-import { describeAccess, readWebConfig } from '../config/web-config.ts';
-import { explainControlFailure, sendControlRequest } from './control-socket.ts';
-import { createMonitor } from './create-monitor.ts';
-import { diagnoseCluster, type Finding, SERVICE_NAME } from './doctor-findings.ts';
+import { describeTlsAndAuthentication, readWebConfig } from '../config/web-config.ts';
+import { explainControlSocketFailure, sendControlRequest } from './control-socket.ts';
+import { createClusterMonitor } from './create-monitor.ts';
+import {
+  type DoctorTestResult,
+  diagnoseCluster,
+  EXPORTER_SERVICE_NAME,
+} from './doctor-findings.ts';
 import { getStateDirectory } from './state-directory.ts';
 import { escapeControlCharacters, printAndExit } from './terminal.ts';
 
@@ -30,9 +34,9 @@ const RETRY_INTERVAL_MS = 250;
  * Runs the `doctor` command, which tests what the exporter needs on this node and prints
  * the next step for each finding. It exits with status 1 if a test fails.
  */
-export async function runDoctor(config: Config): Promise<void> {
+export async function runDoctor(config: ExporterConfig): Promise<void> {
   const user = checkUser();
-  const monitor = await createMonitor(config, false, { joinsGroups: false });
+  const monitor = await createClusterMonitor(config, false, { joinsGroups: false });
   const findings = [
     user,
     ...diagnoseCluster(await monitor.read()),
@@ -47,7 +51,11 @@ export async function runDoctor(config: Config): Promise<void> {
   printAndExit(`${lines.map(escapeControlCharacters).join('\n')}\n`, hasFailed ? 1 : 0);
 }
 
-const formatFinding = ({ level, text, details = [] }: Finding): readonly string[] => [
+const formatFinding = ({
+  level,
+  text,
+  details = [],
+}: DoctorTestResult): readonly string[] => [
   `${level.padEnd(4)}  ${text}`,
   ...details.map((line) => `        ${line}`),
 ];
@@ -57,9 +65,11 @@ const formatFinding = ({ level, text, details = [] }: Finding): readonly string[
  * access to root, so if the service user exists, root instead runs `doctor` again as that
  * user and exits with its status.
  */
-function checkUser(): Finding {
+function checkUser(): DoctorTestResult {
   const [uid, gid] = [process.getuid?.(), process.getgid?.()];
-  const serviceGroup = spawnSync('id', ['-g', SERVICE_NAME], { encoding: 'utf8' });
+  const serviceGroup = spawnSync('id', ['-g', EXPORTER_SERVICE_NAME], {
+    encoding: 'utf8',
+  });
   const hasServiceUser = serviceGroup.status === 0;
   if (uid !== 0) {
     // The suggested commands would grant access to the wrong group.
@@ -72,38 +82,45 @@ function checkUser(): Finding {
   if (!hasServiceUser)
     return {
       level: 'note',
-      text: `The user ${SERVICE_NAME} does not exist. Testing as root, which always has access to Corosync`,
+      text: `The user ${EXPORTER_SERVICE_NAME} does not exist. Testing as root, which always has access to Corosync`,
     };
   const command = [process.execPath, ...process.execArgv, ...process.argv.slice(1)];
-  const { status } = spawnSync('runuser', ['-u', SERVICE_NAME, '--', ...command], {
-    stdio: 'inherit',
-  });
+  const { status } = spawnSync(
+    'runuser',
+    ['-u', EXPORTER_SERVICE_NAME, '--', ...command],
+    {
+      stdio: 'inherit',
+    },
+  );
   return exitImmediately(status ?? 1);
 }
 
 const isServiceInstalled = (): boolean =>
   UNIT_DIRECTORIES.some((directory) =>
-    existsSync(join(directory, `${SERVICE_NAME}.service`)),
+    existsSync(join(directory, `${EXPORTER_SERVICE_NAME}.service`)),
   );
 
 /** Tests whether the exporter responds. That is required only if its unit is installed. */
 async function checkService(
   stateDirectory: string,
   isInstalled: boolean,
-): Promise<Finding> {
+): Promise<DoctorTestResult> {
   const deadline = performance.now() + (isInstalled ? SERVICE_START_TIMEOUT_MS : 0);
   for (;;) {
     try {
       await sendControlRequest(stateDirectory, 'check', undefined, {
         timeoutMs: SERVICE_START_TIMEOUT_MS,
       });
-      return { level: 'ok', text: `The ${SERVICE_NAME} service is responding` };
+      return {
+        level: 'ok',
+        text: `The ${EXPORTER_SERVICE_NAME} service is responding`,
+      };
     } catch (error) {
       if (performance.now() >= deadline) {
-        const { cause, command } = explainControlFailure(stateDirectory, error);
+        const { cause, command } = explainControlSocketFailure(stateDirectory, error);
         return {
           level: isInstalled ? 'FAIL' : 'note',
-          text: `Cannot reach the ${SERVICE_NAME} service`,
+          text: `Cannot reach the ${EXPORTER_SERVICE_NAME} service`,
           details: [
             `Cause: ${cause}.`,
             ...(isInstalled ? [`Next step: ${command}`] : []),
@@ -115,12 +132,12 @@ async function checkService(
   }
 }
 
-async function checkWebConfig(config: Config): Promise<Finding> {
+async function checkWebConfig(config: ExporterConfig): Promise<DoctorTestResult> {
   // Relative paths must resolve as in the service, whose working directory is /.
   process.chdir('/');
   try {
     const web = await readWebConfig(config['web.config.file']);
-    return { level: 'ok', text: `Web server: ${describeAccess(web)}` };
+    return { level: 'ok', text: `Web server: ${describeTlsAndAuthentication(web)}` };
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
     return { level: 'FAIL', text: error.message };

@@ -1,6 +1,6 @@
 import type { RebootAnswer, RebootRequest, ReleaseResult } from '../model/reboot.ts';
 import { pluralize } from '../util/text.ts';
-import { explainControlFailure, sendControlRequest } from './control-socket.ts';
+import { explainControlSocketFailure, sendControlRequest } from './control-socket.ts';
 import { escapeControlCharacters } from './terminal.ts';
 
 /**
@@ -77,6 +77,6 @@ function describeFailure(
   stateDirectory: string,
   error: unknown,
 ): ReleaseResult {
-  const { cause, command } = explainControlFailure(stateDirectory, error);
+  const { cause, command } = explainControlSocketFailure(stateDirectory, error);
   return { yes: false, reason: `Cannot ${action}: ${cause}. Next step: ${command}` };
 }

@@ -1,6 +1,6 @@
 import { listNodePairLinks } from '../collectors/corosync/links.ts';
 import { blocksReboot } from '../health/reboot-blockers.ts';
-import { describeResourceManagers } from '../health/resource-managers.ts';
+import { getCombinedResourceManagerState } from '../health/resource-managers.ts';
 import type { ClusterState } from '../health/state.ts';
 import type { Problem } from '../model/problem.ts';
 
@@ -8,7 +8,7 @@ import type { Problem } from '../model/problem.ts';
  * Returns a test for whether a problem concerns the node that has these names. That covers
  * the node itself, its links, the services that run on it, and whatever blocks its reboot.
  */
-export function createNodeFilter(
+export function createNodeProblemFilter(
   state: ClusterState,
   aliases: readonly string[],
 ): (problem: Problem) => boolean {
@@ -42,7 +42,7 @@ function listServiceNames(
   state: ClusterState,
   aliases: readonly string[],
 ): readonly string[] {
-  return describeResourceManagers(state)
+  return getCombinedResourceManagerState(state)
     .services.filter(({ nodes }) => nodes.some((node) => aliases.includes(node)))
     .flatMap(({ names, parts, drbdResources = [] }) => [
       ...names,

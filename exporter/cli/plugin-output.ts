@@ -23,7 +23,7 @@ const COMMAND_POINTER =
  * One line of Nagios plugin output below the headline: the description of a problem and a
  * suggested command.
  */
-export interface PluginDetail {
+export interface NagiosDetailLine {
   readonly checkId?: string;
   readonly text: string;
   /** The suggested shell command, which is printed unchanged or not at all. */
@@ -31,7 +31,7 @@ export interface PluginDetail {
 }
 
 /** The parts of the output of a Nagios-compatible plugin. */
-export interface PluginReport {
+export interface NagiosOutputParts {
   /** The first line up to the performance data: `STATUS - text`. */
   readonly headline: string;
   readonly perfdata: string;
@@ -39,13 +39,13 @@ export interface PluginReport {
    * The lines below the headline, the most important first. Lines that exceed the size limit
    * are replaced by a summary of how many were omitted.
    */
-  readonly details: readonly PluginDetail[];
+  readonly details: readonly NagiosDetailLine[];
   /** A last line that is never omitted. */
-  readonly footer?: PluginDetail | undefined;
+  readonly footer?: NagiosDetailLine | undefined;
 }
 
 /** Formats plugin output that monitoring systems can parse, and do not truncate. */
-export function formatPluginOutput(report: PluginReport): string {
+export function formatNagiosOutput(report: NagiosOutputParts): string {
   const { headline, perfdata, details, footer } = report;
   const lines = [`${truncate(sanitize(headline), MAX_HEADLINE_BYTES)} | ${perfdata}`];
   const lastLines = footer ? [formatDetail(footer)] : [];
@@ -67,7 +67,7 @@ export function formatPluginOutput(report: PluginReport): string {
 }
 
 /** Joins items with commas as far as they fit into a headline, and counts the rest. */
-export function joinWithinLimit(items: readonly string[]): string {
+export function joinListWithinByteLimit(items: readonly string[]): string {
   let text = truncate(items[0] ?? '', MAX_LIST_BYTES);
   for (let index = 1; index < items.length; index += 1) {
     const longer = `${text}, ${items[index]}`;
@@ -78,7 +78,7 @@ export function joinWithinLimit(items: readonly string[]): string {
   return text;
 }
 
-function formatDetail({ text, command }: PluginDetail): string {
+function formatDetail({ text, command }: NagiosDetailLine): string {
   const description = truncate(sanitize(text), MAX_TEXT_BYTES);
   if (command === '') return description;
   // A changed or shortened command could do something else than intended.
@@ -87,11 +87,13 @@ function formatDetail({ text, command }: PluginDetail): string {
   return `${description} Next step: ${isPrintable ? command : COMMAND_POINTER}`;
 }
 
-function summarizeOmitted(details: readonly PluginDetail[]): string {
+function summarizeOmitted(details: readonly NagiosDetailLine[]): string {
   const counts = new Map<string | undefined, number>();
   for (const { checkId } of details)
     counts.set(checkId, (counts.get(checkId) ?? 0) + 1);
-  const list = joinWithinLimit(Array.from(counts, ([id, count]) => `${count} ${id}`));
+  const list = joinListWithinByteLimit(
+    Array.from(counts, ([id, count]) => `${count} ${id}`),
+  );
   return `Not shown: ${list}. See the status page or corosync-exporter doctor.`;
 }
 

@@ -3,22 +3,26 @@ import type { Server } from 'node:http';
 import { isIPv6 } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { exitImmediately, returnLargeBlocks } from '../../src/libc.ts';
-import { type Config, hasOverrideSubjects } from '../config/config.ts';
+import { type ExporterConfig, hasNodeOrResourceOverrides } from '../config/config.ts';
 import type { ListenAddress } from '../config/settings.ts';
-import { describeAccess, readWebConfig, type WebConfig } from '../config/web-config.ts';
-import { AlertStore } from '../health/alert-store.ts';
+import {
+  describeTlsAndAuthentication,
+  readWebConfig,
+  type WebConfig,
+} from '../config/web-config.ts';
+import { AlertTimerStore } from '../health/alert-store.ts';
 import { AlertTracker } from '../health/alert-tracker.ts';
 import { HistoryStore } from '../history/store.ts';
-import { createApp } from '../http/app.ts';
+import { createExpressApp } from '../http/app.ts';
 import { createWebServer } from '../http/server.ts';
 import { logEvent } from '../model/event.ts';
 import { log } from '../util/log.ts';
 import { version } from '../util/version.ts';
-import { runCheck } from './check.ts';
+import { buildNagiosCheckResult } from './check.ts';
 import { serveControlSocket } from './control-socket.ts';
-import { createMonitor } from './create-monitor.ts';
-import { selectStateDirectory } from './state-directory.ts';
-import { logUnusedOverrides } from './unused-overrides.ts';
+import { createClusterMonitor } from './create-monitor.ts';
+import { findUsableStateDirectory } from './state-directory.ts';
+import { logUnmatchedCheckOverrides } from './unused-overrides.ts';
 
 // A hanging disk or a frozen Corosync must not prevent the exporter from starting or stopping.
 const HISTORY_LOAD_TIMEOUT_MS = 2_000;
@@ -27,24 +31,27 @@ const EXIT_TIMEOUT_MS = 1_000;
 type ExitTask = () => unknown;
 
 /** Starts the web server, the control socket and the poll loop. They run until a signal. */
-export async function serve(config: Config, demo: boolean): Promise<void> {
+export async function startExporterDaemon(
+  config: ExporterConfig,
+  demo: boolean,
+): Promise<void> {
   const web = await readWebConfig(config['web.config.file']);
   returnLargeBlocks();
-  const stateDirectory = demo ? undefined : await selectStateDirectory();
+  const stateDirectory = demo ? undefined : await findUsableStateDirectory();
   const history = stateDirectory ? await openHistory(stateDirectory) : undefined;
   const exitTasks: ExitTask[] = history ? [() => history.recordExit()] : [];
   exitOnSignal(exitTasks);
   // The timers are read synchronously, so only from a disk that has just responded.
   const alertStore =
-    history && stateDirectory ? new AlertStore(stateDirectory) : undefined;
-  const monitor = await createMonitor(config, demo, {
+    history && stateDirectory ? new AlertTimerStore(stateDirectory) : undefined;
+  const monitor = await createClusterMonitor(config, demo, {
     onEvent: logEvent,
     historyStore: history,
     alertTracker: new AlertTracker(alertStore),
   });
   exitTasks.push(() => monitor.prepareExit());
   const { reboots } = monitor;
-  const app = createApp(monitor, {
+  const app = createExpressApp(monitor, {
     ...web,
     port: config['web.listen-address'].port,
     metricsPath: config['web.telemetry-path'],
@@ -54,8 +61,9 @@ export async function serve(config: Config, demo: boolean): Promise<void> {
     await listen(createWebServer(app, web.tls), address, web);
   if (stateDirectory)
     serveControlSocket(stateDirectory, {
-      check: async (node) => runCheck(await monitor.read(), node),
-      'check-now': async (node) => runCheck(await monitor.read(), node, true),
+      check: async (node) => buildNagiosCheckResult(await monitor.read(), node),
+      'check-now': async (node) =>
+        buildNagiosCheckResult(await monitor.read(), node, true),
       'may-reboot': (node, ceph) => reboots.decide({ node, ceph }),
       'reboot-check': (node, ceph) => reboots.decide({ node, ceph, dryRun: true }),
       'release-lock': (node) => reboots.release(node, false),
@@ -63,7 +71,7 @@ export async function serve(config: Config, demo: boolean): Promise<void> {
     });
   // Corosync is contacted last, because systemd repeats a failed start every second.
   void monitor.watch();
-  if (hasOverrideSubjects(config)) logUnusedOverrides(monitor);
+  if (hasNodeOrResourceOverrides(config)) logUnmatchedCheckOverrides(monitor);
 }
 
 async function openHistory(directory: string): Promise<HistoryStore | undefined> {
@@ -99,7 +107,7 @@ async function listen(
   const url = `${web.tls ? 'https' : 'http'}://${isIPv6(host) ? `[${host}]` : host}:${port}/`;
   try {
     await once(server.listen(address), 'listening');
-    log.info('Listening', { url, access: describeAccess(web), version });
+    log.info('Listening', { url, access: describeTlsAndAuthentication(web), version });
   } catch (error) {
     log.error(
       'Cannot listen. Stop the program that uses the port, or change web.listen-address',

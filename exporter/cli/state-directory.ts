@@ -15,7 +15,7 @@ export const getStateDirectory = (): string =>
  * it is started by hand, that is the default directory if it is safe to use. Otherwise the
  * reason is logged, and the result is undefined.
  */
-export async function selectStateDirectory(
+export async function findUsableStateDirectory(
   defaultDirectory = DEFAULT_STATE_DIRECTORY,
 ): Promise<string | undefined> {
   if (process.env.STATE_DIRECTORY) return process.env.STATE_DIRECTORY;

@@ -11,7 +11,9 @@ const MAX_DELAY_MS = 600_000;
  * no existing node or resource. It checks again at growing intervals, because the names are
  * unknown while the cluster starts.
  */
-export function logUnusedOverrides(monitor: Pick<ClusterMonitor, 'read'>): void {
+export function logUnmatchedCheckOverrides(
+  monitor: Pick<ClusterMonitor, 'read'>,
+): void {
   const loggedKeys = new Set<string | undefined>();
   const logNewKeys = async (): Promise<void> => {
     const { problems } = evaluateChecks(await monitor.read());

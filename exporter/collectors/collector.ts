@@ -3,8 +3,8 @@ import type { MetricDefinition } from '../model/metric.ts';
 import type { Problem } from '../model/problem.ts';
 import type {
   FailoverBlocker,
-  ResourceManager,
-  ServiceEvent,
+  ResourceManagerEvent,
+  ResourceManagerState,
 } from '../model/service.ts';
 import type { CorosyncState } from './corosync/state.ts';
 
@@ -27,11 +27,11 @@ export interface Collector<State extends CorosyncState = CorosyncState> {
    * Runs this collector's health checks and returns the failures. `manager` has the combined
    * services and nodes of Pacemaker and Proxmox VE HA.
    */
-  findProblems(state: State, manager: ResourceManager): Iterable<Problem>;
+  findProblems(state: State, manager: ResourceManagerState): Iterable<Problem>;
   /** Lists the checks that cannot be evaluated now. Their alerts keep their state. */
   findUnknownChecks?(state: State): readonly CheckDefinition[];
   /** Describes the services and nodes, if the component is a resource manager. */
-  describeServices?(state: State): ResourceManager | undefined;
+  describeServices?(state: State): ResourceManagerState | undefined;
   /**
    * Lists the label values that this collector's health checks can have besides node and
    * service names, such as link numbers. They are used to report a misspelled name in
@@ -60,7 +60,7 @@ export interface CollectorReader<State extends CorosyncState = CorosyncState> {
    */
   report(
     corosync: CorosyncState,
-  ): CollectorReport<State> | Promise<CollectorReport<State>>;
+  ): CollectorReadResult<State> | Promise<CollectorReadResult<State>>;
   /**
    * Brings the component's data up to date before a reboot is approved. Resolves to the
    * reason if that fails, and to an empty string otherwise.
@@ -69,11 +69,11 @@ export interface CollectorReader<State extends CorosyncState = CorosyncState> {
 }
 
 /** The result of reading one component: its snapshot, events and failover prediction. */
-export interface CollectorReport<State> {
+export interface CollectorReadResult<State> {
   /** The collector's part of the cluster snapshot. */
   readonly state?: Partial<State>;
   /** Events for the history, in any order. */
-  readonly events?: readonly ServiceEvent[] | undefined;
+  readonly events?: readonly ResourceManagerEvent[] | undefined;
   /** For each online node, by its Corosync ID: the services that run only there. */
   readonly servicesByNode?: readonly {
     readonly id?: number | undefined;

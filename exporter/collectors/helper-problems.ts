@@ -10,7 +10,7 @@ const HELPER_DIRECTORY = '/run/corosync-exporter';
  * Returns the cause and the next step for a helper whose output cannot be read. To a user
  * without access to the helpers' directory, a running helper looks like a missing one.
  */
-export function explainMissingHelper(
+export function explainMissingStatusHelper(
   unit: string,
   directory = HELPER_DIRECTORY,
 ): Pick<ProblemDetails, 'cause' | 'command'> {
@@ -40,7 +40,7 @@ function isAccessDenied(directory: string): boolean {
  * Creates the problem for a helper from an older release. Operators who run the exporter
  * in a container copy the helpers to the host, and can forget one during an upgrade.
  */
-export const reportOutdatedHelper = (
+export const createOutdatedStatusHelperProblem = (
   program: string,
   unit: string,
   nodeName: string,

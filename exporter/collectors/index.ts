@@ -16,5 +16,7 @@ export const collectors: readonly Collector[] = [
  * Creates the objects that read the local state of Pacemaker, Proxmox VE and DRBD, one per
  * collector.
  */
-export const createReaders = (options: CollectorOptions = {}): CollectorReader[] =>
+export const createCollectorReaders = (
+  options: CollectorOptions = {},
+): CollectorReader[] =>
   collectors.flatMap((collector) => collector.createReader?.(options) ?? []);

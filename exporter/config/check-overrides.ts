@@ -1,6 +1,6 @@
 import { allChecks, PROMETHEUS_ONLY_ALERTS } from '../health/catalog.ts';
-import { parseLegacyKey } from '../health/legacy-phrases.ts';
-import type { CheckOverride, CheckSelector } from '../health/overrides.ts';
+import { parseLegacyOverrideKey } from '../health/legacy-phrases.ts';
+import type { AlertDelayOverride, CheckResultSelector } from '../health/overrides.ts';
 import { parseDurationMs } from './duration.ts';
 import type { YamlSetting } from './yaml.ts';
 
@@ -11,7 +11,7 @@ import type { YamlSetting } from './yaml.ts';
 const SECTIONS: readonly string[] = ['checks', 'problems'];
 
 /** Whether a setting belongs to the section `checks` or `problems`. */
-export const isOverrideSetting = ({ key }: YamlSetting): boolean =>
+export const isCheckOverrideSetting = ({ key }: YamlSetting): boolean =>
   SECTIONS.includes(key.split('.')[0] ?? '');
 
 /**
@@ -20,17 +20,17 @@ export const isOverrideSetting = ({ key }: YamlSetting): boolean =>
  * and the key can be an English problem description of release 0.6.0, such as `node3 is in
  * standby`. Throws a ConfigError if the line is invalid.
  */
-export function parseOverrides({
+export function parseCheckDelayOverrides({
   key: path,
   value,
   error,
-}: YamlSetting): CheckOverride[] {
+}: YamlSetting): AlertDelayOverride[] {
   if (value === undefined) return [];
   const key = path.replace(/^[^.]*\.?/, '');
   const [, checkId = '', subject] = /^(\w+)(?:[ .]\s*(.+))?$/s.exec(key) ?? [];
   const selectors = allChecks.some(({ id }) => id === checkId)
-    ? [{ checkId, subject } satisfies CheckSelector]
-    : parseLegacyKey(key);
+    ? [{ checkId, subject } satisfies CheckResultSelector]
+    : parseLegacyOverrideKey(key);
   if (selectors.length === 0) throw error(explainUnknownCheck(checkId));
   if (subject !== undefined && isClusterWide(checkId))
     throw error(

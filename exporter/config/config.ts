@@ -1,8 +1,8 @@
 import { dirname } from 'node:path';
-import type { CheckOverride } from '../health/overrides.ts';
+import type { AlertDelayOverride } from '../health/overrides.ts';
 import { ConfigError } from './config-error.ts';
 import {
-  InvalidValueError,
+  InvalidSettingValueError,
   isSettingName,
   type ListenAddress,
   type SettingName,
@@ -14,25 +14,30 @@ import type { YamlSetting } from './yaml.ts';
 export { settings } from './settings.ts';
 
 /** The exporter's configuration, merged from the defaults, exporter.yml and the flags. */
-export interface Config extends SettingValues {
+export interface ExporterConfig extends SettingValues {
   /** All values of `web.listen-address`, which is the only setting that can be repeated. */
   readonly listenAddresses: readonly ListenAddress[];
   /**
    * The entries under `checks` in exporter.yml, each of which changes the alert delay of a
    * health check or mutes it.
    */
-  readonly overrides: readonly CheckOverride[];
+  readonly overrides: readonly AlertDelayOverride[];
 }
 
 /** The settings on the command line, by name. A flag that can be repeated has a list. */
-export type SettingFlags = Readonly<Record<string, string | readonly string[]>>;
+export type FlagValuesBySettingName = Readonly<
+  Record<string, string | readonly string[]>
+>;
 
 /**
  * Reads the configuration. Flags take precedence over the file. Throws a ConfigError for
  * an unknown or invalid setting.
  */
-export async function readConfig(flags: SettingFlags, file?: string): Promise<Config> {
-  const overrides: CheckOverride[] = [];
+export async function readConfig(
+  flags: FlagValuesBySettingName,
+  file?: string,
+): Promise<ExporterConfig> {
+  const overrides: AlertDelayOverride[] = [];
   const config: Record<string, unknown> = { overrides };
   const apply = (setting: YamlSetting, directory?: string): void => {
     if (validateKey(setting)) Object.assign(config, parseSetting(setting, directory));
@@ -43,21 +48,24 @@ export async function readConfig(flags: SettingFlags, file?: string): Promise<Co
   }
   if (file !== undefined) {
     const { readYamlSettings } = await import('./yaml.ts');
-    const { isOverrideSetting, parseOverrides } = await import('./check-overrides.ts');
+    const { isCheckOverrideSetting, parseCheckDelayOverrides } = await import(
+      './check-overrides.ts'
+    );
     for (const setting of await readYamlSettings(file)) {
-      if (isOverrideSetting(setting)) overrides.push(...parseOverrides(setting));
+      if (isCheckOverrideSetting(setting))
+        overrides.push(...parseCheckDelayOverrides(setting));
       else apply(setting, dirname(file));
     }
   }
   for (const [name, value] of Object.entries(flags)) apply(toFlagSetting(name, value));
-  return config as unknown as Config;
+  return config as unknown as ExporterConfig;
 }
 
 /**
  * Whether any entry under `checks` in exporter.yml is limited to a named node or resource.
  * Such names can only be verified against the running cluster.
  */
-export const hasOverrideSubjects = ({ overrides }: Config): boolean =>
+export const hasNodeOrResourceOverrides = ({ overrides }: ExporterConfig): boolean =>
   overrides.some(({ selector }) => selector.subject !== undefined);
 
 const toFlagSetting = (key: string, value: YamlSetting['value']): YamlSetting => ({
@@ -88,13 +96,16 @@ function validateKey(setting: YamlSetting): setting is KnownSetting {
 }
 
 /** Returns the fields of the configuration that one setting determines. */
-function parseSetting(setting: KnownSetting, directory?: string): Partial<Config> {
+function parseSetting(
+  setting: KnownSetting,
+  directory?: string,
+): Partial<ExporterConfig> {
   const { key, value = [], error } = setting;
   const parse = <Name extends SettingName>(name: Name, text: string) => {
     try {
       return settings[name].parse(text, directory);
     } catch (reason) {
-      if (!(reason instanceof InvalidValueError)) throw reason;
+      if (!(reason instanceof InvalidSettingValueError)) throw reason;
       throw error(`${reason.message}, not ${JSON.stringify(text)}`);
     }
   };

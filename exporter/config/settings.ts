@@ -38,14 +38,14 @@ export interface SettingDefinition<Value> {
   readonly placeholder: string;
   readonly help: string;
   /**
-   * Parses the text of a flag or YAML value, and throws an InvalidValueError if it is
+   * Parses the text of a flag or YAML value, and throws an InvalidSettingValueError if it is
    * invalid. `directory` is the directory of the YAML file, and undefined for a flag.
    */
   parse(text: string, directory?: string): Value;
 }
 
 /** Thrown by the parser of a setting. The message says what to write instead. */
-export class InvalidValueError extends Error {}
+export class InvalidSettingValueError extends Error {}
 
 /** The definitions of all settings, in the order of `--help` and the documentation. */
 export const settings: {
@@ -131,7 +131,9 @@ function parseAddress(text: string): ListenAddress {
   const [, ipv6, host = ipv6, port] =
     /^(?:\[(.+)\]|([^:]*)):(\d{1,5})$/.exec(text) ?? [];
   if (port === undefined || Number(port) > 65535)
-    throw new InvalidValueError('write HOST:PORT or :PORT, such as 192.0.2.1:15405');
+    throw new InvalidSettingValueError(
+      'write HOST:PORT or :PORT, such as 192.0.2.1:15405',
+    );
   return host ? { host, port: Number(port) } : { port: Number(port) };
 }
 
@@ -145,26 +147,30 @@ function parseMetricsPath(text: string): string {
   // Express would read characters such as ":" and "*" as a pattern.
   const [, firstSegment] = /^\/([\w-][\w.-]*)(?:\/[\w-][\w.-]*)*$/.exec(text) ?? [];
   if (!firstSegment || RESERVED_PATH_SEGMENTS.has(firstSegment.toLowerCase()))
-    throw new InvalidValueError('write a path that is not in use, such as /metrics');
+    throw new InvalidSettingValueError(
+      'write a path that is not in use, such as /metrics',
+    );
   return text;
 }
 
 function parseDispatchIntervalMs(text: string): number {
   const intervalMs = parseDurationMs(text);
   if (!(intervalMs >= 100 && intervalMs <= 15_000))
-    throw new InvalidValueError('write a duration between 100ms and 15s, such as 1s');
+    throw new InvalidSettingValueError(
+      'write a duration between 100ms and 15s, such as 1s',
+    );
   return intervalMs;
 }
 
 function parseFilePath(text: string, directory?: string): string {
-  if (text === '') throw new InvalidValueError('write the path of a file');
+  if (text === '') throw new InvalidSettingValueError('write the path of a file');
   if (directory === undefined) return text;
   // Older releases resolved the path from the working directory, which is / for the service.
   const path = [directory, '', '/']
     .map((base) => resolve(base, text))
     .find(pathMayExist);
   if (path) return path;
-  throw new InvalidValueError(
+  throw new InvalidSettingValueError(
     `there is no file ${resolve(directory, text)}. Write the path of a file`,
   );
 }
@@ -179,7 +185,7 @@ function parseChoice<Choice extends string>(
 ): Choice {
   const choice = choices.find((each) => each === text);
   if (choice !== undefined) return choice;
-  throw new InvalidValueError(
+  throw new InvalidSettingValueError(
     `write ${choices.slice(0, -1).join(', ')} or ${choices.at(-1)}`,
   );
 }
@@ -194,7 +200,7 @@ function parseRegExp(text: string): RegExp | undefined {
     // grep and Markdown tables write an alternation as "\|". No name contains a real "|".
     return new RegExp(text.replaceAll('\\|', '|'));
   } catch (error) {
-    throw new InvalidValueError(
+    throw new InvalidSettingValueError(
       `write a regular expression (${(error as Error).message})`,
     );
   }

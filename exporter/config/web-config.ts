@@ -120,7 +120,7 @@ function readHeaders(settings: ReadonlyMap<string, YamlSetting>): WebConfig['hea
 }
 
 /** Describes the protocol and the required credentials, such as "HTTPS, with a password". */
-export function describeAccess({ tls, users }: WebConfig): string {
+export function describeTlsAndAuthentication({ tls, users }: WebConfig): string {
   const credentials = [
     users.size > 0 && 'a password',
     tls?.requireClientCertificate && 'a client certificate',

@@ -1,31 +1,42 @@
 import type { Cmap, CmapMap, Cpg, Quorum, Votequorum } from '../../src/index.ts';
 
 /** The names of the methods that a connection to any Corosync service has. */
-export type CommonMethods = 'dispatch' | 'endDispatch' | 'close' | 'fdGet';
+export type CommonConnectionMethodName = 'dispatch' | 'endDispatch' | 'close' | 'fdGet';
 
 /** The calls of libquorum that the exporter uses. */
 export type QuorumConnection = Pick<
   Quorum,
-  CommonMethods | 'provider' | 'trackstart' | 'getquorate'
+  CommonConnectionMethodName | 'provider' | 'trackstart' | 'getquorate'
 >;
 
 /** The calls of libvotequorum that the exporter uses. */
-export type VotequorumConnection = Pick<Votequorum, CommonMethods | 'getinfo'>;
+export type VotequorumConnection = Pick<
+  Votequorum,
+  CommonConnectionMethodName | 'getinfo'
+>;
 
 /** The calls of libcpg that the exporter uses. */
 export type CpgConnection = Pick<
   Cpg,
-  CommonMethods | 'join' | 'mcastJoined' | 'localGet' | 'iterate' | 'membershipGet'
+  | CommonConnectionMethodName
+  | 'join'
+  | 'mcastJoined'
+  | 'localGet'
+  | 'iterate'
+  | 'membershipGet'
 >;
 
 /** The calls of libcmap that the exporter uses. */
-export type CmapConnection = Pick<Cmap, CommonMethods | 'get' | 'keys' | 'track'>;
+export type CmapConnection = Pick<
+  Cmap,
+  CommonConnectionMethodName | 'get' | 'keys' | 'track'
+>;
 
 /**
  * The exporter's access to the local Corosync: its IPC services and its files. `--demo`
  * and the unit tests use a simulated implementation.
  */
-export interface CorosyncClient extends CorosyncFiles {
+export interface CorosyncClient extends CorosyncFileAccess {
   quorum(): Promise<QuorumConnection>;
   votequorum(): Promise<VotequorumConnection>;
   cpg(): Promise<CpgConnection>;
@@ -54,7 +65,7 @@ export interface UdpSocket {
 }
 
 /** Access to the files that the local Corosync depends on. */
-export interface CorosyncFiles {
+export interface CorosyncFileAccess {
   /** Whether Corosync can write to its state directory. Undefined if that is unknown. */
   isStateDirWritable(stateDir: string): Promise<boolean | undefined>;
   /** Reads the corosync.conf that Corosync was started with. */

@@ -1,6 +1,6 @@
 import type { Connection } from '../../src/connection.ts';
 import { CorosyncError, CsError, csErrorName, DispatchMode } from '../../src/index.ts';
-import type { CommonMethods } from './client.ts';
+import type { CommonConnectionMethodName } from './client.ts';
 
 /** The values of the label `library`: one for each IPC connection that has metrics. */
 export const connectionNames = [
@@ -15,7 +15,7 @@ export const connectionNames = [
 export type ConnectionName = (typeof connectionNames)[number];
 
 /** The part of a snapshot that describes the exporter's IPC connections to Corosync. */
-export interface ConnectionsState {
+export interface IpcConnectionsState {
   /** The connections that are open now. */
   readonly connected: readonly ConnectionName[];
   readonly connectionStats: Readonly<Record<ConnectionName, ConnectionStats>>;
@@ -32,8 +32,8 @@ export interface ConnectionStats {
   readonly callErrors: Readonly<Record<string, Readonly<Record<string, number>>>>;
 }
 
-/** How a `ManagedConnection` connects to its Corosync service and handles its events. */
-export interface ConnectionOptions<Conn, Event> {
+/** How a `ReconnectingIpcConnection` connects to its Corosync service and handles its events. */
+export interface IpcConnectionCallbacks<Conn, Event> {
   connect(): Promise<Conn>;
   /** Runs once on each new connection, before any task. */
   setUp?(connection: Conn): Promise<void> | void;
@@ -75,12 +75,12 @@ const REFUSAL_CODES: ReadonlySet<number> = new Set([
  * An IPC connection to one Corosync service. It connects on first use, reconnects after a
  * failure, runs one call at a time, and counts calls that fail.
  */
-export class ManagedConnection<
-  Conn extends Pick<Connection<Event>, CommonMethods>,
+export class ReconnectingIpcConnection<
+  Conn extends Pick<Connection<Event>, CommonConnectionMethodName>,
   Event,
 > {
   readonly name: ConnectionName;
-  readonly #options: ConnectionOptions<Conn, Event>;
+  readonly #options: IpcConnectionCallbacks<Conn, Event>;
   #connection: Conn | undefined;
   /** The connection that the running task uses, and when the task started. */
   #activeTask: { readonly connection: Conn; readonly startedAt: number } | undefined;
@@ -97,7 +97,7 @@ export class ManagedConnection<
   readonly #dispatchErrors: Record<string, number> = {};
   readonly #callErrors: Record<string, Record<string, number>> = {};
 
-  constructor(name: ConnectionName, options: ConnectionOptions<Conn, Event>) {
+  constructor(name: ConnectionName, options: IpcConnectionCallbacks<Conn, Event>) {
     this.name = name;
     this.#options = options;
   }

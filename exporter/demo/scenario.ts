@@ -40,7 +40,7 @@ export function createDemoCorosync(): SimulatedCorosync {
     'runtime.config.totem.token': 3000,
     'runtime.config.totem.knet_pmtud_interval': 30,
     'runtime.services.cfg.4.tx': 0,
-    ...Object.assign({}, ...NODE_IDS.map(buildNodeKeys)),
+    ...Object.assign({}, ...NODE_IDS.map(buildDemoNodeCmapKeys)),
   });
   corosync.setStats({
     'stats.srp.operational_token_lost': 0,
@@ -52,13 +52,13 @@ export function createDemoCorosync(): SimulatedCorosync {
   // knet gives each node a single loopback link to itself.
   for (const id of NODE_IDS)
     for (const number of id === LOCAL_NODE_ID ? [0] : LINK_NUMBERS)
-      setLink(corosync, id, number, true);
+      setSimulatedLinkState(corosync, id, number, true);
   applyPhase(corosync, {});
   return corosync;
 }
 
 /** Injects the faults of `--demo` one after the other, in an endless loop. */
-export async function playScenario(corosync: SimulatedCorosync): Promise<never> {
+export async function runDemoFaultLoop(corosync: SimulatedCorosync): Promise<never> {
   for (;;) {
     for (const phase of PHASES) {
       applyPhase(corosync, phase);
@@ -68,7 +68,7 @@ export async function playScenario(corosync: SimulatedCorosync): Promise<never> 
 }
 
 /** Returns the cmap keys that describe a node of the demo cluster. */
-export function buildNodeKeys(id: number): Record<string, string | number> {
+export function buildDemoNodeCmapKeys(id: number): Record<string, string | number> {
   const prefix = `nodelist.node.${id - 1}`;
   const addresses = LINK_NUMBERS.map((number) => `192.0.2.${10 * number + id}`);
   return {
@@ -99,7 +99,7 @@ function applyPhase(corosync: SimulatedCorosync, phase: Phase): void {
   };
   for (const id of NODE_IDS.filter((id) => id !== LOCAL_NODE_ID)) {
     for (const number of LINK_NUMBERS)
-      setLink(
+      setSimulatedLinkState(
         corosync,
         id,
         number,
@@ -115,7 +115,7 @@ function applyPhase(corosync: SimulatedCorosync, phase: Phase): void {
 }
 
 /** Marks a link to a node as up or down in the stats map, and counts each failure. */
-export function setLink(
+export function setSimulatedLinkState(
   corosync: SimulatedCorosync,
   id: number,
   number: number,

@@ -1,17 +1,20 @@
-import type { HelperOutput } from '../collectors/pacemaker/helper-client.ts';
-import { PacemakerReader } from '../collectors/pacemaker/reader.ts';
+import type { PacemakerStatusFileReader } from '../collectors/pacemaker/helper-client.ts';
+import { PacemakerStatusReader } from '../collectors/pacemaker/reader.ts';
 
 /**
  * Creates the Pacemaker reader of `--demo`. An operator has moved the group web to node1,
  * and left bans on all other nodes. Five hours ago, mail failed to stop on node5, so node2
  * fenced node5.
  */
-export const createDemoPacemaker = (
+export const createDemoPacemakerReader = (
   members: () => readonly number[],
-): PacemakerReader => new PacemakerReader(simulateHelperOutput(members));
+): PacemakerStatusReader =>
+  new PacemakerStatusReader(simulatePacemakerStatusFiles(members));
 
 /** Simulates the files of the pacemaker-status helper for the current Corosync members. */
-export function simulateHelperOutput(members: () => readonly number[]): HelperOutput {
+export function simulatePacemakerStatusFiles(
+  members: () => readonly number[],
+): PacemakerStatusFileReader {
   const failureTimeMs = new Date(Date.now() - 5 * 3_600_000).setUTCMinutes(12, 7);
   return (name) => {
     const online = members();

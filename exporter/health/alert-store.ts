@@ -4,11 +4,11 @@ import { join } from 'node:path';
 import type { Problem } from '../model/problem.ts';
 import { log } from '../util/log.ts';
 import {
-  type ActiveProblem,
-  getStoredKey,
-  parseTimerFile,
-  type StoredTimer,
-  serializeTimerFile,
+  getAlertTimerFileKey,
+  type ProblemWithDuration,
+  parseAlertTimerFile,
+  type StoredAlertTimer,
+  serializeAlertTimerFile,
 } from './legacy-timer-file.ts';
 
 const SAVE_INTERVAL_SECONDS = 30;
@@ -34,10 +34,10 @@ const RESTORE_WINDOW_SECONDS = 90;
 const MAX_FILE_BYTES = 8 * 1024 * 1024;
 
 /** Keeps the alert timers in the file `problems`, so that they survive a restart. */
-export class AlertStore {
+export class AlertTimerStore {
   readonly #file: string;
   readonly #loadedAt = getSeconds();
-  readonly #restored: Map<string, StoredTimer>;
+  readonly #restored: Map<string, StoredAlertTimer>;
   #nextSaveAt = SAVE_INTERVAL_SECONDS;
 
   constructor(stateDirectory: string) {
@@ -51,7 +51,7 @@ export class AlertStore {
   /** Returns when a problem began, if it was already active before the restart. */
   findStartTime(problem: Problem): number | undefined {
     if (getSeconds() - this.#loadedAt > RESTORE_WINDOW_SECONDS) this.#restored.clear();
-    const timer = this.#restored.get(getStoredKey(problem));
+    const timer = this.#restored.get(getAlertTimerFileKey(problem));
     if (timer === undefined) return undefined;
     // Time spent pending under a longer delay, as during planned work, does not count.
     const { activeSeconds, forSeconds } = timer;
@@ -60,11 +60,11 @@ export class AlertStore {
   }
 
   /** Writes the timers in the background, at most every 30 seconds. */
-  save(listActive: () => readonly ActiveProblem[]): void {
+  save(listActive: () => readonly ProblemWithDuration[]): void {
     if (getSeconds() < this.#nextSaveAt) return;
     // A disk can hang, so only one write runs at a time.
     this.#nextSaveAt = Infinity;
-    void writeFile(`${this.#file}.new`, serializeTimerFile(listActive()))
+    void writeFile(`${this.#file}.new`, serializeAlertTimerFile(listActive()))
       .then(() => rename(`${this.#file}.new`, this.#file))
       // The event history is on the same disk, and already logs that it is unwritable.
       .catch(() => {})
@@ -76,12 +76,12 @@ export class AlertStore {
 
 const getSeconds = (): number => performance.now() / 1000;
 
-function readTimers(file: string): readonly StoredTimer[] {
+function readTimers(file: string): readonly StoredAlertTimer[] {
   try {
     const { mtimeMs, size } = statSync(file);
     if (Date.now() - mtimeMs >= MAX_DOWNTIME_SECONDS * 1000) return [];
     if (size > MAX_FILE_BYTES) throw new Error(`larger than ${MAX_FILE_BYTES} bytes`);
-    return parseTimerFile(readFileSync(file, 'utf8'));
+    return parseAlertTimerFile(readFileSync(file, 'utf8'));
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'ENOENT')
       log.warn('Cannot read the alert timers; alerts start as pending', {

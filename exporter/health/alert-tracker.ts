@@ -1,7 +1,7 @@
 import { type Alert, getProblemKey, type Problem } from '../model/problem.ts';
-import type { AlertStore } from './alert-store.ts';
-import type { Evaluation } from './evaluate.ts';
-import { getFiringSeverity, sortBySeverity } from './severity.ts';
+import type { AlertTimerStore } from './alert-store.ts';
+import type { HealthCheckResults } from './evaluate.ts';
+import { getDisplayedFiringSeverity, sortBySeverity } from './severity.ts';
 
 /**
  * How long a health check must pass before its alert timer is discarded. A shorter recovery
@@ -37,19 +37,22 @@ interface Timer {
  * elapsed, and a firing alert after that. It resolves as soon as its check passes.
  */
 export class AlertTracker {
-  readonly #store: AlertStore | undefined;
+  readonly #store: AlertTimerStore | undefined;
   readonly #timers = new Map<string, Timer>();
 
   /**
    * Creates a tracker. With a `store`, the time that each problem has lasted survives a
    * restart of the exporter.
    */
-  constructor(store?: AlertStore) {
+  constructor(store?: AlertTimerStore) {
     this.#store = store;
   }
 
   /** Advances the timers, and returns the pending and firing alerts, the most severe first. */
-  update({ problems, isUnknown }: Pick<Evaluation, 'problems' | 'isUnknown'>): Alert[] {
+  update({
+    problems,
+    isUnknown,
+  }: Pick<HealthCheckResults, 'problems' | 'isUnknown'>): Alert[] {
     const now = performance.now() / 1000;
     this.#expireTimers(now);
     const failing = this.#recordFailures(problems, now);
@@ -116,7 +119,7 @@ export class AlertTracker {
   /** Resolves the timers whose check has passed, and returns those whose check is unknown. */
   #holdOrResolve(
     failing: ReadonlyMap<string, Timer>,
-    isUnknown: Evaluation['isUnknown'],
+    isUnknown: HealthCheckResults['isUnknown'],
     now: number,
   ): readonly Timer[] {
     const held: Timer[] = [];
@@ -165,7 +168,8 @@ function toAlert(timer: Timer, now: number, isHeld: boolean): Alert {
   const state = isFiring(timer) ? 'firing' : 'pending';
   return {
     ...problem,
-    severity: state === 'firing' ? getFiringSeverity(problem.check) : problem.severity,
+    severity:
+      state === 'firing' ? getDisplayedFiringSeverity(problem.check) : problem.severity,
     state,
     activeSeconds: now - firstFailedAt,
     isHeld,

@@ -1,18 +1,21 @@
 import * as helperChecks from '../collectors/helper-checks.ts';
 import { collectors } from '../collectors/index.ts';
-import { type CheckDefinition, listChecks } from '../model/check.ts';
+import { type CheckDefinition, listCheckDefinitionsInModule } from '../model/check.ts';
 import * as exporterChecks from './checks.ts';
 
 /** The health checks of one component, which is also the `component` label of their alerts. */
-export interface ComponentChecks {
+export interface ComponentHealthChecks {
   readonly name: string;
   readonly checks: readonly CheckDefinition[];
 }
 
 /** The health checks of each collector, followed by those of the exporter itself. */
-export const checksByComponent: readonly ComponentChecks[] = [
+export const checksByComponent: readonly ComponentHealthChecks[] = [
   ...collectors,
-  { name: 'exporter', checks: listChecks({ ...helperChecks, ...exporterChecks }) },
+  {
+    name: 'exporter',
+    checks: listCheckDefinitionsInModule({ ...helperChecks, ...exporterChecks }),
+  },
 ];
 
 /**

@@ -1,15 +1,18 @@
 import { collectors } from '../collectors/index.ts';
 import { getProblemKey, type Problem } from '../model/problem.ts';
-import type { ResourceManager } from '../model/service.ts';
-import { createInhibitionTest, deferDuringPlannedWork } from './inhibition.ts';
-import { applyOverrides } from './overrides.ts';
+import type { ResourceManagerState } from '../model/service.ts';
+import {
+  createIsInhibitedPredicate,
+  extendAlertDelaysDuringPlannedWork,
+} from './inhibition.ts';
+import { applyAlertDelayOverrides } from './overrides.ts';
 import { findExporterProblems } from './problems.ts';
-import { describeResourceManagers } from './resource-managers.ts';
+import { getCombinedResourceManagerState } from './resource-managers.ts';
 import { sortBySeverity } from './severity.ts';
 import type { ClusterState } from './state.ts';
 
 /** The outcome of running all health checks on one snapshot. */
-export interface Evaluation {
+export interface HealthCheckResults {
   /** The failing checks that are not inhibited, the most severe first. */
   readonly problems: readonly Problem[];
   /**
@@ -25,12 +28,12 @@ export interface Evaluation {
  * Runs the health checks of all collectors. It drops the problems that another failing check
  * inhibits, and applies the alert delays and mutes from exporter.yml.
  */
-export function evaluateChecks(state: ClusterState): Evaluation {
+export function evaluateChecks(state: ClusterState): HealthCheckResults {
   const collectorErrors = { ...state.collectorErrors };
   const recordError = (collector: string, error: unknown): void => {
     collectorErrors[collector] ??= String(error);
   };
-  const manager = describeResourceManagers(state, recordError);
+  const manager = getCombinedResourceManagerState(state, recordError);
   const results = runCollectorChecks(state, manager, recordError);
   const failing = [
     ...results.failing,
@@ -43,11 +46,11 @@ export function evaluateChecks(state: ClusterState): Evaluation {
       .flatMap(({ checks }) => checks.map(({ id }) => id)),
   ]);
 
-  const isInhibited = createInhibitionTest(failing);
+  const isInhibited = createIsInhibitedPredicate(failing);
   const override = (problem: Problem) =>
-    applyOverrides(problem, state.settings.overrides);
+    applyAlertDelayOverrides(problem, state.settings.overrides);
   const reported = failing.filter((problem) => !isInhibited(problem));
-  const problems = deferDuringPlannedWork(reported, override).map(override);
+  const problems = extendAlertDelaysDuringPlannedWork(reported, override).map(override);
   return {
     problems: sortBySeverity(listLikelyCausesFirst(problems)),
     isUnknown: (problem) => unknownIds.has(problem.check.id) || isInhibited(problem),
@@ -74,7 +77,7 @@ export function listProblems(state: ClusterState): readonly Problem[] {
 
 function runCollectorChecks(
   state: ClusterState,
-  manager: ResourceManager,
+  manager: ResourceManagerState,
   onError: (collector: string, error: unknown) => void,
 ): { failing: readonly Problem[]; unknownIds: readonly string[] } {
   const failing: Problem[] = [];

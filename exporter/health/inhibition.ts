@@ -4,7 +4,7 @@ import type { Problem } from '../model/problem.ts';
  * Returns a test for whether one of the failing checks inhibits a problem. The rules are in
  * the `inhibitedBy` field of each check.
  */
-export function createInhibitionTest(
+export function createIsInhibitedPredicate(
   failing: readonly Problem[],
 ): (problem: Problem) => boolean {
   const sources = new Set<string>();
@@ -28,7 +28,7 @@ export function createInhibitionTest(
  * standby, because a lack of failover targets is expected then. A node for which exporter.yml
  * mutes the out-of-service check is taken to be out permanently, and lengthens no delay.
  */
-export function deferDuringPlannedWork(
+export function extendAlertDelaysDuringPlannedWork(
   problems: readonly Problem[],
   applyOverrides: (problem: Problem) => Problem,
 ): readonly Problem[] {

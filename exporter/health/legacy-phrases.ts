@@ -2,13 +2,13 @@ import type { Severity } from '../model/check.ts';
 import type { Alert, Problem } from '../model/problem.ts';
 import { fillTemplate } from '../util/text.ts';
 import { allChecks } from './catalog.ts';
-import { getFiringSeverity } from './severity.ts';
+import { getDisplayedFiringSeverity } from './severity.ts';
 
 // Releases 0.5.0 and 0.6.0 identified a problem by an English phrase and its subject, such
 // as "node3" and "is missing". Metrics, settings and files of those releases still use them.
 
 /** The labels with which releases before 0.7.0 identified a problem. */
-export interface LegacyLabels {
+export interface LegacyProblemLabels {
   readonly about: string;
   readonly problem: string;
 }
@@ -18,7 +18,11 @@ export interface LegacyLabels {
  * problem, such as "node3" and "is missing". A check that has no such old wording uses its ID
  * as `problem`.
  */
-export function getLegacyLabels({ check, labels, legacyAbout }: Problem): LegacyLabels {
+export function getLegacyLabels({
+  check,
+  labels,
+  legacyAbout,
+}: Problem): LegacyProblemLabels {
   const [template, phrase = check.id] = check.legacy ?? [];
   const about =
     template === undefined
@@ -31,7 +35,7 @@ export function getLegacyLabels({ check, labels, legacyAbout }: Problem): Legacy
  * Selects problems by the English wording that release 0.6.0 used as a key in exporter.yml,
  * as in `node3 is in standby`.
  */
-export interface LegacySelector {
+export interface LegacyProblemSelector {
   readonly phrase: string;
   /**
    * The node or resource at the start of the key, such as `node3` in `node3 is in standby`.
@@ -46,7 +50,7 @@ export interface LegacySelector {
  * the key names one.
  */
 export function matchesLegacySelector(
-  { phrase, subject }: LegacySelector,
+  { phrase, subject }: LegacyProblemSelector,
   problem: Problem,
 ): boolean {
   if (problem.check.legacy?.[1] !== phrase) return false;
@@ -57,7 +61,7 @@ export function matchesLegacySelector(
  * Parses a key such as `web and db cannot fail over`, which operators copied from the page
  * of release 0.6.0. The result is empty if the key does not end in a known phrase.
  */
-export function parseLegacyKey(key: string): readonly LegacySelector[] {
+export function parseLegacyOverrideKey(key: string): readonly LegacyProblemSelector[] {
   const phrases = [...new Set(allChecks.flatMap(({ legacy }) => legacy?.[1] ?? []))];
   const ending = phrases
     .flatMap((phrase) => [phrase, toPlural(phrase)])
@@ -88,8 +92,8 @@ const toPlural = (phrase: string): string =>
  * Whether all nodes and resources named in an exporter.yml key in the wording of release
  * 0.6.0, such as `node3 is in standby`, are in `knownNames`.
  */
-export function isKnownLegacySubject(
-  { phrase, subject = '' }: LegacySelector,
+export function legacySelectorNamesKnownObjects(
+  { phrase, subject = '' }: LegacyProblemSelector,
   knownNames: ReadonlySet<string>,
 ): boolean {
   return allChecks.some(({ legacy }) => {
@@ -104,7 +108,7 @@ export function isKnownLegacySubject(
 }
 
 /** A problem in the JSON form of release 0.6.0. */
-export interface LegacyProblem {
+export interface LegacyProblemJson {
   readonly severity: Severity;
   readonly about: string;
   readonly what: string;
@@ -120,7 +124,7 @@ export interface LegacyProblem {
  * Converts a problem to the JSON form of release 0.6.0, in which the file with the alert
  * timers stores it.
  */
-export function serializeLegacyProblem(problem: Problem): LegacyProblem {
+export function serializeLegacyProblem(problem: Problem): LegacyProblemJson {
   const { about, problem: what } = getLegacyLabels(problem);
   const { check, severity, forSeconds } = problem;
   return {
@@ -131,18 +135,18 @@ export function serializeLegacyProblem(problem: Problem): LegacyProblem {
     command: problem.command,
     needed: problem.blocksRebootOf,
     patience: forSeconds,
-    later: check.pendingSeverity && getFiringSeverity(check),
+    later: check.pendingSeverity && getDisplayedFiringSeverity(check),
   };
 }
 
 /** Serializes a firing alert for /api/v1/state. */
-export const serializeLegacyAlert = (alert: Alert): LegacyProblem => ({
+export const serializeLegacyAlert = (alert: Alert): LegacyProblemJson => ({
   ...serializeLegacyProblem(alert),
-  lasted: getLegacyDuration(alert),
+  lasted: getAlertSecondsFlooredToMinute(alert),
 });
 
 /** Returns the duration of an alert in seconds, rounded down to minutes as in 0.6.0. */
-export const getLegacyDuration = ({ activeSeconds }: Alert): number =>
+export const getAlertSecondsFlooredToMinute = ({ activeSeconds }: Alert): number =>
   60 * Math.floor(activeSeconds / 60);
 
 /**

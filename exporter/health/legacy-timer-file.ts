@@ -5,7 +5,7 @@ import { getLegacyLabels, serializeLegacyProblem } from './legacy-phrases.ts';
 // upgrade and a downgrade. See docs/formats/alert-timers.md.
 
 /** A problem and the time since it first failed. */
-export interface ActiveProblem {
+export interface ProblemWithDuration {
   readonly problem: Problem;
   readonly activeSeconds: number;
 }
@@ -14,8 +14,8 @@ export interface ActiveProblem {
  * How long one problem had lasted when the exporter last saved its alert timers, as read back
  * from that file.
  */
-export interface StoredTimer {
-  /** Identifies the problem; see `getStoredKey()`. */
+export interface StoredAlertTimer {
+  /** Identifies the problem; see `getAlertTimerFileKey()`. */
   readonly key: string;
   readonly activeSeconds: number;
   /**
@@ -26,13 +26,15 @@ export interface StoredTimer {
 }
 
 /** Returns the key under which a problem's timer is stored. */
-export function getStoredKey(problem: Problem): string {
+export function getAlertTimerFileKey(problem: Problem): string {
   const { about, problem: phrase } = getLegacyLabels(problem);
   return `${about}\0${phrase}`;
 }
 
 /** Returns the text of the alert timer file. */
-export const serializeTimerFile = (active: readonly ActiveProblem[]): string =>
+export const serializeAlertTimerFile = (
+  active: readonly ProblemWithDuration[],
+): string =>
   JSON.stringify(
     active.map(({ problem, activeSeconds }) => [
       serializeLegacyProblem(problem),
@@ -41,7 +43,7 @@ export const serializeTimerFile = (active: readonly ActiveProblem[]): string =>
   );
 
 /** Parses the alert timer file. Malformed entries are skipped; a malformed file throws. */
-export function parseTimerFile(text: string): readonly StoredTimer[] {
+export function parseAlertTimerFile(text: string): readonly StoredAlertTimer[] {
   const entries: unknown = JSON.parse(text);
   if (!Array.isArray(entries)) throw new Error('not a JSON array');
   return entries.filter(Array.isArray).flatMap(([problem, activeSeconds]) => {

@@ -1,5 +1,9 @@
 import type { Severity } from '../model/check.ts';
-import { formatImpact, formatSummary, type Problem } from '../model/problem.ts';
+import {
+  formatProblemImpact,
+  formatProblemSummary,
+  type Problem,
+} from '../model/problem.ts';
 import { formatList } from '../util/text.ts';
 
 /** The text for one or more problems that have the same check and cause. */
@@ -17,14 +21,14 @@ export interface ProblemMessage {
 }
 
 /** Groups problems into messages, so that one cause is stated once for all it affects. */
-export function groupIntoMessages(
+export function groupProblemsIntoMessages(
   problems: readonly Problem[],
 ): readonly ProblemMessage[] {
   const groups = new Map<string, { first: Problem; subjects: Set<string> }>();
   for (const problem of problems) {
     const { check, labels, severity, cause } = problem;
     const [subjectLabel = ''] = check.labels;
-    const summary = formatSummary({
+    const summary = formatProblemSummary({
       ...problem,
       labels: { ...labels, [subjectLabel]: '' },
     });
@@ -44,8 +48,8 @@ function createMessage(
 ): ProblemMessage {
   const { check, severity, cause, command } = problem;
   const others = otherSubjects.length > 0 ? ` (also ${formatList(otherSubjects)})` : '';
-  const title = formatSummary(problem) + others;
+  const title = formatProblemSummary(problem) + others;
   const text = cause ? `${title}: ${cause}.` : `${title}.`;
-  const impact = formatImpact(problem);
+  const impact = formatProblemImpact(problem);
   return { checkId: check.id, severity, title, text, cause, impact, command };
 }

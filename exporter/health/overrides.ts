@@ -1,8 +1,8 @@
 import type { Problem } from '../model/problem.ts';
-import { type LegacySelector, matchesLegacySelector } from './legacy-phrases.ts';
+import { type LegacyProblemSelector, matchesLegacySelector } from './legacy-phrases.ts';
 
 /** Selects the results of one check, optionally only those for one node or resource. */
-export interface CheckSelector {
+export interface CheckResultSelector {
   readonly checkId: string;
   /**
    * The node, resource or other object to which the selection is limited. It is compared with
@@ -12,10 +12,10 @@ export interface CheckSelector {
 }
 
 /** A line of exporter.yml that changes how long a check must fail before it fires. */
-export interface CheckOverride {
+export interface AlertDelayOverride {
   /** The key as the operator wrote it. */
   readonly key: string;
-  readonly selector: CheckSelector | LegacySelector;
+  readonly selector: CheckResultSelector | LegacyProblemSelector;
   /** The new delay. Infinity mutes the check. */
   readonly forSeconds: number;
 }
@@ -28,9 +28,9 @@ const MUTED = 'muted in exporter.yml';
  * release 0.6.0. A muted problem becomes informational: it remains on the status page, and
  * still blocks reboots.
  */
-export function applyOverrides(
+export function applyAlertDelayOverrides(
   problem: Problem,
-  overrides: readonly CheckOverride[],
+  overrides: readonly AlertDelayOverride[],
 ): Problem {
   const matching = overrides.filter(({ selector }) => matches(selector, problem));
   const [override] = matching.sort((a, b) => getSpecificity(b) - getSpecificity(a));
@@ -47,7 +47,7 @@ export function applyOverrides(
   return { ...problem, forSeconds, severity: 'info', cause };
 }
 
-function matches(selector: CheckOverride['selector'], problem: Problem): boolean {
+function matches(selector: AlertDelayOverride['selector'], problem: Problem): boolean {
   if (!('checkId' in selector)) return matchesLegacySelector(selector, problem);
   const { checkId, subject } = selector;
   if (checkId !== problem.check.id) return false;
@@ -56,5 +56,5 @@ function matches(selector: CheckOverride['selector'], problem: Problem): boolean
   return subject === undefined || Object.values(labels).includes(subject);
 }
 
-const getSpecificity = ({ selector }: CheckOverride): number =>
+const getSpecificity = ({ selector }: AlertDelayOverride): number =>
   (selector.subject === undefined ? 0 : 2) + ('checkId' in selector ? 1 : 0);

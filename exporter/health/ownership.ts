@@ -1,5 +1,5 @@
 import type { Problem } from '../model/problem.ts';
-import { describeResourceManagers } from './resource-managers.ts';
+import { getCombinedResourceManagerState } from './resource-managers.ts';
 import type { ClusterState } from './state.ts';
 
 /**
@@ -7,7 +7,7 @@ import type { ClusterState } from './state.ts';
  * detects the problems of all services, but leaves each one to the nodes in its `owners`
  * field, as long as one of them runs an exporter.
  */
-export function selectOwnedProblems<T extends Problem>(
+export function selectProblemsReportedByThisNode<T extends Problem>(
   state: ClusterState,
   problems: readonly T[],
 ): readonly T[] {
@@ -33,11 +33,11 @@ export function selectOwnedProblems<T extends Problem>(
  * that keeps the `instance` label is not deduplicated across nodes, so only one exporter may
  * raise it.
  */
-export function selectAlertingProblems<T extends Problem>(
+export function selectProblemsAlertedByThisNode<T extends Problem>(
   state: ClusterState,
   problems: readonly T[],
 ): readonly T[] {
-  const owned = selectOwnedProblems(state, problems);
+  const owned = selectProblemsReportedByThisNode(state, problems);
   if (owned.every(({ alertingNode }) => alertingNode === undefined)) return owned;
   const exporterIds = mapNamesToExporters(state);
   const lowestId = Math.min(...exporterIds.values());
@@ -53,7 +53,7 @@ export function selectAlertingProblems<T extends Problem>(
 function mapNamesToExporters(state: ClusterState): ReadonlyMap<string, number> {
   const nodes = [
     ...(state.configuration?.nodes ?? []),
-    ...describeResourceManagers(state).nodes,
+    ...getCombinedResourceManagerState(state).nodes,
   ];
   const exporterIds = new Map<string, number>();
   for (const { id, name } of nodes)

@@ -1,12 +1,12 @@
 import { getLocalNodeName } from '../collectors/corosync/config.ts';
-import { getReadingValue } from '../collectors/corosync/daemon.ts';
+import { getStatusIfAvailable } from '../collectors/corosync/daemon.ts';
 import { collectors } from '../collectors/index.ts';
 import { createProblem, type Problem } from '../model/problem.ts';
-import type { ResourceManager } from '../model/service.ts';
+import type { ResourceManagerState } from '../model/service.ts';
 import { allChecks } from './catalog.ts';
 import * as checks from './checks.ts';
-import { isKnownLegacySubject } from './legacy-phrases.ts';
-import type { CheckOverride, CheckSelector } from './overrides.ts';
+import { legacySelectorNamesKnownObjects } from './legacy-phrases.ts';
+import type { AlertDelayOverride, CheckResultSelector } from './overrides.ts';
 import type { ClusterState } from './state.ts';
 
 /**
@@ -26,16 +26,16 @@ const FIXED_SUBJECTS: readonly string[] = [
 /** Runs the checks that concern the exporter itself: failed collectors and unused settings. */
 export function* findExporterProblems(
   state: ClusterState,
-  manager: ResourceManager,
+  manager: ResourceManagerState,
 ): Iterable<Problem> {
   for (const [collector, cause] of Object.entries(state.collectorErrors))
-    yield reportCollectorFailure(state, collector, cause);
+    yield createCollectorFailureProblem(state, collector, cause);
   yield* findEmptySelections(state);
   yield* findUnusedOverrides(state, manager);
 }
 
 /** Creates the problem for a collector that has thrown an error. */
-export const reportCollectorFailure = (
+export const createCollectorFailureProblem = (
   state: ClusterState,
   collector: string,
   cause: string,
@@ -60,7 +60,7 @@ function* findEmptySelections(state: ClusterState): Iterable<Problem> {
     );
   if (state.stats && Object.keys(state.stats).length === 0)
     yield report('collector.stats', 'corosync-cmapctl -m stats');
-  const pacemaker = getReadingValue(state.pacemaker);
+  const pacemaker = getStatusIfAvailable(state.pacemaker);
   if (!state.settings.selectsAttributes || pacemaker === undefined) return;
   if (pacemaker.attributes.length === 0 && !pacemaker.clusterAttributes?.length)
     yield report('pacemaker.attributes', 'crm_mon --one-shot --show-node-attributes');
@@ -68,15 +68,15 @@ function* findEmptySelections(state: ClusterState): Iterable<Problem> {
 
 function* findUnusedOverrides(
   state: ClusterState,
-  manager: ResourceManager,
+  manager: ResourceManagerState,
 ): Iterable<Problem> {
   const specific = state.settings.overrides.filter(({ selector }) => selector.subject);
   if (specific.length === 0 || !areAllNamesKnown(state)) return;
   const names = listKnownNames(state, manager);
-  const isUsed = ({ selector }: CheckOverride): boolean =>
+  const isUsed = ({ selector }: AlertDelayOverride): boolean =>
     'checkId' in selector
       ? names.has(selector.subject ?? '') && fitsCheck(selector, state, manager)
-      : isKnownLegacySubject(selector, names);
+      : legacySelectorNamesKnownObjects(selector, names);
   const unused = specific.filter((override) => !isUsed(override));
   // One legacy key can list several subjects.
   for (const key of new Set(unused.map((override) => override.key))) {
@@ -94,9 +94,9 @@ function* findUnusedOverrides(
 
 /** Whether the check has a label for the kind of object that an override names. */
 function fitsCheck(
-  { checkId, subject }: CheckSelector,
+  { checkId, subject }: CheckResultSelector,
   { configuration }: ClusterState,
-  { nodes, services }: ResourceManager,
+  { nodes, services }: ResourceManagerState,
 ): boolean {
   const variants = allChecks.filter(({ id }) => id === checkId);
   const isService = services.some(({ names }) =>
@@ -123,7 +123,10 @@ function areAllNamesKnown(state: ClusterState): boolean {
   );
 }
 
-function listKnownNames(state: ClusterState, manager: ResourceManager): Set<string> {
+function listKnownNames(
+  state: ClusterState,
+  manager: ResourceManagerState,
+): Set<string> {
   const nodes = [...(state.configuration?.nodes ?? []), ...manager.nodes];
   return new Set([
     ...nodes.map(({ name }) => name),

@@ -1,13 +1,16 @@
-import { getReadingValue } from '../collectors/corosync/daemon.ts';
-import { findAbsentNodes } from '../collectors/corosync/membership.ts';
+import { getStatusIfAvailable } from '../collectors/corosync/daemon.ts';
+import { findNodesOutsidePartition } from '../collectors/corosync/membership.ts';
 import type { Problem } from '../model/problem.ts';
 import type { RebootAnswer } from '../model/reboot.ts';
-import type { ResourceManager } from '../model/service.ts';
+import type { ResourceManagerState } from '../model/service.ts';
 import { formatList } from '../util/text.ts';
 import { evaluateChecks } from './evaluate.ts';
-import { groupIntoMessages } from './messages.ts';
+import { groupProblemsIntoMessages } from './messages.ts';
 import { findManualProcedure } from './reboot-procedure.ts';
-import { describeResourceManagers, findNodeAliases } from './resource-managers.ts';
+import {
+  getCombinedResourceManagerState,
+  listAllNamesOfNode,
+} from './resource-managers.ts';
 import type { ClusterState } from './state.ts';
 
 /** Whether a node may reboot, and why. */
@@ -22,8 +25,8 @@ export type RebootDecision = Pick<
  * local node.
  */
 export function decideReboot(state: ClusterState, node?: string): RebootDecision {
-  const manager = describeResourceManagers(state);
-  const aliases = findNodeAliases(state, manager, node);
+  const manager = getCombinedResourceManagerState(state);
+  const aliases = listAllNamesOfNode(state, manager, node);
   const unlisted = refuseUnlistedNode(aliases, state, manager, node);
   if (unlisted !== undefined)
     return {
@@ -55,7 +58,9 @@ export function findRebootBlockers(
   state: ClusterState,
 ): readonly Problem[] {
   // A node that is already offline takes no service with it.
-  const isOffline = findAbsentNodes(state).some(({ name }) => aliases.includes(name));
+  const isOffline = findNodesOutsidePartition(state).some(({ name }) =>
+    aliases.includes(name),
+  );
   return evaluateChecks(state)
     .problems.filter((problem) => blocksReboot(aliases, problem))
     .filter(({ blocksRebootOf }) => !isOffline || typeof blocksRebootOf === 'string');
@@ -63,18 +68,25 @@ export function findRebootBlockers(
 
 /** Returns Corosync's ID of the node with this name, or of the local node. */
 export function findNodeId(state: ClusterState, name?: string): number | undefined {
-  const aliases = findNodeAliases(state, describeResourceManagers(state), name);
+  const aliases = listAllNamesOfNode(
+    state,
+    getCombinedResourceManagerState(state),
+    name,
+  );
   return state.configuration?.nodes.find((node) => aliases.includes(node.name))?.id;
 }
 
 /** Returns the error message for a node name that is not in the cluster. */
-export const describeUnknownNode = (nodes: readonly string[] = [], name = ''): string =>
+export const formatUnknownNodeError = (
+  nodes: readonly string[] = [],
+  name = '',
+): string =>
   `Unknown node ${JSON.stringify(name)}. The cluster nodes are ${formatList(nodes)}.`;
 
 function refuseUnlistedNode(
   aliases: readonly string[],
   { up, configuration }: ClusterState,
-  manager: ResourceManager,
+  manager: ResourceManagerState,
   node?: string,
 ): string | undefined {
   // While Corosync is down, the names may be unknown, and CorosyncDown refuses anyway.
@@ -84,7 +96,7 @@ function refuseUnlistedNode(
   if (listed.some((name) => aliases.includes(name))) return undefined;
   return manager.nodes.some(({ id, name }) => name === node && id === undefined)
     ? `${node} is a Pacemaker remote node, and may-reboot covers Corosync nodes only. Put it in standby, and wait until its resources have moved.`
-    : describeUnknownNode(listed, node);
+    : formatUnknownNodeError(listed, node);
 }
 
 function refuseForProblems(
@@ -92,7 +104,7 @@ function refuseForProblems(
   state: ClusterState,
 ): RebootDecision | undefined {
   const blockers = findRebootBlockers(aliases, state);
-  const messages = groupIntoMessages(blockers);
+  const messages = groupProblemsIntoMessages(blockers);
   if (messages.length === 0) return undefined;
   const reasons = messages.map(({ text }) => text).join(' ');
   const reason = `Do not reboot ${aliases[0] ?? 'this node'}. ${reasons}`;
@@ -108,7 +120,7 @@ function refuseForProblems(
  * its target.
  */
 const refuseDuringTransition = ({ pacemaker }: ClusterState): string | undefined =>
-  getReadingValue(pacemaker)?.isSimulationPending
+  getStatusIfAvailable(pacemaker)?.isSimulationPending
     ? 'Pacemaker has just changed, and the failover simulation is still running. Try again in 10 s.'
     : undefined;
 
@@ -119,7 +131,7 @@ const refuseDuringTransition = ({ pacemaker }: ClusterState): string | undefined
  */
 function describeApproval(
   aliases: readonly string[],
-  { services }: ResourceManager,
+  { services }: ResourceManagerState,
 ): string {
   const pinned = services.filter(
     ({ status, nodes }) =>

@@ -1,8 +1,8 @@
 import { CorosyncOneVoteFromQuorumLoss } from '../collectors/corosync/checks.ts';
-import { getReadingValue } from '../collectors/corosync/daemon.ts';
-import { findAbsentNodes } from '../collectors/corosync/membership.ts';
+import { getStatusIfAvailable } from '../collectors/corosync/daemon.ts';
+import { findNodesOutsidePartition } from '../collectors/corosync/membership.ts';
 import {
-  countVotesWithout,
+  countVotesWithoutNode,
   lacksQdeviceVote,
 } from '../collectors/corosync/votequorum.ts';
 import type { Problem } from '../model/problem.ts';
@@ -20,10 +20,11 @@ export function findManualProcedure(
     ({ check }) => check.id === CorosyncOneVoteFromQuorumLoss.id,
   );
   if (blocker === undefined) return undefined;
-  if (findAbsentNodes(state).length > 0 || lacksQdeviceVote(state)) return undefined;
+  if (findNodesOutsidePartition(state).length > 0 || lacksQdeviceVote(state))
+    return undefined;
   const { node = '', node_id: nodeId } = blocker.labels;
-  const remainingVotes = countVotesWithout(state, Number(nodeId));
-  const isProxmox = getReadingValue(state.proxmox) !== undefined;
+  const remainingVotes = countVotesWithoutNode(state, Number(nodeId));
+  const isProxmox = getStatusIfAvailable(state.proxmox) !== undefined;
   const lowerVotes = isProxmox ? 'pvecm expected' : 'corosync-quorumtool -e';
   const lowering = `Only if the rest of the cluster needs quorum meanwhile, and you have confirmed on its console that ${node} has shut down cleanly, run on a remaining node: ${lowerVotes} ${remainingVotes}. Risk: if ${node} is still running, or returns without reaching the others, both sides can run the same services and corrupt their data. Never do this on both sides.`;
   return isProxmox

@@ -1,9 +1,12 @@
-import { getReadingValue } from '../collectors/corosync/daemon.ts';
+import { getStatusIfAvailable } from '../collectors/corosync/daemon.ts';
 import { findMemberNodes } from '../collectors/corosync/membership.ts';
 import type { RebootRequest } from '../model/reboot.ts';
 import { supportsRebootLock } from '../peers/legacy-protocol.ts';
 import { formatList } from '../util/text.ts';
-import { describeResourceManagers, findNodeAliases } from './resource-managers.ts';
+import {
+  getCombinedResourceManagerState,
+  listAllNamesOfNode,
+} from './resource-managers.ts';
 import type { ClusterState } from './state.ts';
 
 /**
@@ -14,9 +17,13 @@ export function countUnmanagedGuests(
   state: ClusterState,
   nodeName: string | undefined,
 ): number | undefined {
-  const proxmox = getReadingValue(state.proxmox);
+  const proxmox = getStatusIfAvailable(state.proxmox);
   if (proxmox?.unmanagedGuestCounts === undefined) return undefined;
-  const aliases = findNodeAliases(state, describeResourceManagers(state), nodeName);
+  const aliases = listAllNamesOfNode(
+    state,
+    getCombinedResourceManagerState(state),
+    nodeName,
+  );
   const node = proxmox.nodes.find(({ name }) => aliases.includes(name));
   if (node === undefined) return undefined;
   return node.online ? (proxmox.unmanagedGuestCounts[node.name] ?? 0) : 0;

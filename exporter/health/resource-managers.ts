@@ -1,17 +1,17 @@
-import { getReadingValue } from '../collectors/corosync/daemon.ts';
-import { applyReplicaState } from '../collectors/drbd/service-data.ts';
+import { getStatusIfAvailable } from '../collectors/corosync/daemon.ts';
+import { addDrbdFailoverWarning } from '../collectors/drbd/service-data.ts';
 import { collectors } from '../collectors/index.ts';
-import type { ResourceManager, Service } from '../model/service.ts';
+import type { HaService, ResourceManagerState } from '../model/service.ts';
 import type { ClusterState } from './state.ts';
 
 /**
  * Combines the resource managers of all collectors, since a Proxmox VE host can also run
  * Pacemaker. A collector that throws is left out, and passed to `onError`.
  */
-export function describeResourceManagers(
+export function getCombinedResourceManagerState(
   state: ClusterState,
   onError: (collector: string, error: unknown) => void = () => {},
-): ResourceManager {
+): ResourceManagerState {
   const attempt = <T>(collector: string, task: () => T): T | undefined => {
     try {
       return task();
@@ -25,11 +25,11 @@ export function describeResourceManagers(
       attempt(collector.name, () => collector.describeServices?.(state)) ?? [],
   );
   // concat() copies a large list much faster than flatMap().
-  const services = ([] as Service[]).concat(...managers.map((each) => each.services));
-  const drbd = getReadingValue(state.drbd);
+  const services = ([] as HaService[]).concat(...managers.map((each) => each.services));
+  const drbd = getStatusIfAvailable(state.drbd);
   const withReplicas =
     drbd &&
-    attempt('drbd', () => services.map((each) => applyReplicaState(each, drbd)));
+    attempt('drbd', () => services.map((each) => addDrbdFailoverWarning(each, drbd)));
   return {
     services: withReplicas ?? services,
     nodes: managers.flatMap(({ nodes }) => nodes),
@@ -44,9 +44,9 @@ export function describeResourceManagers(
  * Returns all names of a node, since Corosync and each resource manager can have their own.
  * Without `name`, the local node is used. The result is empty if no node has that name.
  */
-export function findNodeAliases(
+export function listAllNamesOfNode(
   { configuration, localId }: ClusterState,
-  manager: ResourceManager,
+  manager: ResourceManagerState,
   name?: string,
 ): readonly string[] {
   const nodes = [...(configuration?.nodes ?? []), ...manager.nodes];

@@ -13,9 +13,9 @@ export const sortBySeverity = <T extends Problem>(problems: readonly T[]): T[] =
  * Returns the severity of a check's alert in Prometheus. An informational check fires only
  * if exporter.yml gives it a delay, and is a warning then.
  */
-export const getAlertSeverity = ({ severity }: CheckDefinition): Severity =>
+export const getPrometheusAlertSeverity = ({ severity }: CheckDefinition): Severity =>
   severity === 'info' ? 'warning' : severity;
 
 /** Returns the severity that the page and `check` show once the alert fires. */
-export const getFiringSeverity = (check: CheckDefinition): Severity =>
-  check.statusSeverity ?? getAlertSeverity(check);
+export const getDisplayedFiringSeverity = (check: CheckDefinition): Severity =>
+  check.statusSeverity ?? getPrometheusAlertSeverity(check);

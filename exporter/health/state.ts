@@ -1,14 +1,17 @@
-import type { DrbdCluster } from '../collectors/drbd/state.ts';
-import type { PacemakerCluster } from '../collectors/pacemaker/state.ts';
-import type { ProxmoxCluster } from '../collectors/proxmox/state.ts';
+import type { CorosyncStateWithDrbd } from '../collectors/drbd/state.ts';
+import type { CorosyncStateWithPacemaker } from '../collectors/pacemaker/state.ts';
+import type { CorosyncStateWithProxmox } from '../collectors/proxmox/state.ts';
 import type { Alert } from '../model/problem.ts';
-import type { CheckOverride } from './overrides.ts';
+import type { AlertDelayOverride } from './overrides.ts';
 
 /** A snapshot of the whole cluster as this node sees it, with the state of its alerts. */
-export interface ClusterState extends PacemakerCluster, ProxmoxCluster, DrbdCluster {
+export interface ClusterState
+  extends CorosyncStateWithPacemaker,
+    CorosyncStateWithProxmox,
+    CorosyncStateWithDrbd {
   /** The pending and firing alerts, the most severe first. */
   readonly alerts: readonly Alert[];
-  readonly settings: HealthSettings;
+  readonly settings: HealthCheckSettings;
   /** The error of each collector that has thrown one, by the collector's name. */
   readonly collectorErrors: Readonly<Record<string, string>>;
   /** The time that each collector took to read its component, by the collector's name. */
@@ -16,8 +19,8 @@ export interface ClusterState extends PacemakerCluster, ProxmoxCluster, DrbdClus
 }
 
 /** The settings of exporter.yml that affect the health checks. */
-export interface HealthSettings {
-  readonly overrides: readonly CheckOverride[];
+export interface HealthCheckSettings {
+  readonly overrides: readonly AlertDelayOverride[];
   /**
    * Whether the setting `pacemaker.attributes`, which exports Pacemaker's node attributes as
    * metrics, is set.

@@ -1,8 +1,8 @@
 import { type CpgEvent, CpgReason } from '../../src/index.ts';
-import type { RingEntry, RingListener } from '../model/ring.ts';
-import { type DeadlineTask, TIMED_OUT, withDeadline } from '../util/deadline.ts';
+import type { JoinedRing, RingJoinListener } from '../model/ring.ts';
+import { type TaskWithDeadline, TIMED_OUT, withDeadline } from '../util/deadline.ts';
 import type { EventHistory } from './history.ts';
-import type { DepartureReport } from './membership-record.ts';
+import type { NodeDepartureObservation } from './membership-record.ts';
 
 /**
  * The longest time between an exporter leaving the CPG group and its node leaving the cluster
@@ -20,9 +20,9 @@ const READ_TIMEOUT_MS = 2_000;
  * - When Corosync is stopped, the node's exporter leaves the CPG group before the node
  *   leaves the ring.
  */
-export class CleanShutdownDetector implements RingListener {
+export class CleanShutdownDetector implements RingJoinListener {
   readonly #history: EventHistory;
-  readonly #readShutdownCount: DeadlineTask<number | undefined>;
+  readonly #readShutdownCount: TaskWithDeadline<number | undefined>;
   /** When each exporter left the group while its node was up, on the monotonic clock. */
   readonly #exporterLeftAt = new Map<number, number>();
   /** Settles when the last ring has been recorded. It keeps the rings in order. */
@@ -51,11 +51,11 @@ export class CleanShutdownDetector implements RingListener {
   }
 
   /** Records rings that the local node has entered, once the shutdown count is known. */
-  enter(rings: readonly RingEntry[]): void {
+  enter(rings: readonly JoinedRing[]): void {
     this.#queue = this.#queue.then(() => this.#record(rings));
   }
 
-  async #record(rings: readonly RingEntry[]): Promise<void> {
+  async #record(rings: readonly JoinedRing[]): Promise<void> {
     const result = await this.#readShutdownCount();
     const lastCount = this.#history.currentMembership?.shutdownCount;
     const shutdownCount = (result === TIMED_OUT ? lastCount : result) ?? 0;
@@ -67,9 +67,9 @@ export class CleanShutdownDetector implements RingListener {
 
   /** Describes how each member of the previous ring left, if it is not in the new one. */
   #classifyDepartures(
-    ring: RingEntry,
+    ring: JoinedRing,
     shutdownCount: number,
-  ): Record<number, DepartureReport> {
+  ): Record<number, NodeDepartureObservation> {
     const previous = this.#history.currentMembership;
     const announcements = shutdownCount - (previous?.shutdownCount ?? shutdownCount);
     const gone = previous?.members.filter((id) => !ring.members.includes(id)) ?? [];
@@ -77,7 +77,7 @@ export class CleanShutdownDetector implements RingListener {
     gone.sort(
       (a, b) => Number(this.#hasExporterLeft(b)) - Number(this.#hasExporterLeft(a)),
     );
-    const departures: Record<number, DepartureReport> = {};
+    const departures: Record<number, NodeDepartureObservation> = {};
     for (const [index, id] of gone.entries()) {
       const exporterSignal = this.#hasExporterLeft(id) ? 'exporter' : undefined;
       departures[id] = {

@@ -4,16 +4,19 @@ import type { ClusterEvent } from '../model/event.ts';
  * Two nodes may observe the same event up to this far apart. A larger difference between
  * their timestamps is attributed to their clocks.
  */
-export const CLOCK_TOLERANCE_MS = 30_000;
+export const CLOCK_SKEW_TOLERANCE_MS = 30_000;
 
 /** How many milliseconds each node's clock is ahead of the local one, by boot ID. */
-export type ClockOffsets = ReadonlyMap<string, number>;
+export type ClockOffsetMsByBootId = ReadonlyMap<string, number>;
 
 /**
  * Converts an event's timestamp from the clock of the node that recorded it to the local
  * node's clock.
  */
-export function toLocalTime(event: ClusterEvent, offsets: ClockOffsets): ClusterEvent {
+export function convertEventToLocalClock(
+  event: ClusterEvent,
+  offsets: ClockOffsetMsByBootId,
+): ClusterEvent {
   const offsetMs = event.clock && offsets.get(event.clock);
   return offsetMs ? { ...event, time: event.time - offsetMs } : event;
 }

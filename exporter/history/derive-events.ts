@@ -1,28 +1,33 @@
-import type { ClusterEvent, NodeDeparture } from '../model/event.ts';
+import type { ClusterEvent, NodeDepartureEvent } from '../model/event.ts';
 import { CLEAN_SHUTDOWN_MARKER } from '../model/legacy-event.ts';
 import type { Node } from '../model/node.ts';
-import type { ClockOffsets } from './clock-offset.ts';
+import type { ClockOffsetMsByBootId } from './clock-offset.ts';
 import type { MembershipRecord } from './membership-record.ts';
 import { findNodeOutages, type NodeOutage } from './node-outages.ts';
-import { buildRings, hasMember, haveCommonBoot, type Ring } from './rings.ts';
+import {
+  createRingHasMemberPredicate,
+  type ReconstructedRing,
+  reconstructRingsFromRecords,
+  ringsShareABootId,
+} from './rings.ts';
 
 /** The node and quorum events that follow from the membership records, in local time. */
-export interface DerivedEvents {
-  readonly departures: readonly NodeDeparture[];
+export interface DerivedMembershipEvents {
+  readonly departures: readonly NodeDepartureEvent[];
   readonly joins: readonly ClusterEvent[];
   readonly quorumChanges: readonly ClusterEvent[];
-  readonly clockOffsets: ClockOffsets;
+  readonly clockOffsets: ClockOffsetMsByBootId;
 }
 
 /**
  * Works out from membership records when nodes left and joined, and when quorum was lost.
  * The result does not depend on the order in which the records arrived.
  */
-export function deriveEvents(
+export function deriveMembershipEvents(
   records: readonly MembershipRecord[],
   resolveNode: (id: number) => Node,
-): DerivedEvents {
-  const { rings, clockOffsets } = buildRings(records);
+): DerivedMembershipEvents {
+  const { rings, clockOffsets } = reconstructRingsFromRecords(records);
   const primaryRings = findPrimaryRings(rings);
   const nodeIds = new Set(rings.flatMap(({ members }) => members));
   const outages = [...nodeIds].flatMap((id) =>
@@ -45,16 +50,20 @@ export function deriveEvents(
  * always share a node, but with `two_node` both sides of a split are quorate. The primary
  * side is then the one that lasted until the sides merged again.
  */
-function findPrimaryRings(rings: readonly Ring[]): readonly Ring[] {
-  const shareMember = (a: Ring, b: Ring) =>
+function findPrimaryRings(
+  rings: readonly ReconstructedRing[],
+): readonly ReconstructedRing[] {
+  const shareMember = (a: ReconstructedRing, b: ReconstructedRing) =>
     a.members.some((id) => b.members.includes(id));
-  const survivedUntil = (side: Ring, other: Ring) => {
+  const survivedUntil = (side: ReconstructedRing, other: ReconstructedRing) => {
     const merged = rings
       .slice(Math.max(side.index, other.index) + 1)
       .find((ring) => shareMember(ring, side) && shareMember(ring, other));
-    return merged && haveCommonBoot(side, merged) ? Number.MAX_VALUE : side.lastSeenAt;
+    return merged && ringsShareABootId(side, merged)
+      ? Number.MAX_VALUE
+      : side.lastSeenAt;
   };
-  const prevailsOver = (side: Ring, other: Ring) => {
+  const prevailsOver = (side: ReconstructedRing, other: ReconstructedRing) => {
     const overlapInTime =
       side.startedAt <= other.lastSeenAt && other.startedAt <= side.lastSeenAt;
     if (!overlapInTime || shareMember(side, other)) return false;
@@ -66,7 +75,7 @@ function findPrimaryRings(rings: readonly Ring[]): readonly Ring[] {
   return quorate.filter((ring) => !quorate.some((other) => prevailsOver(other, ring)));
 }
 
-function toDeparture(outage: NodeOutage, { id, name }: Node): NodeDeparture {
+function toDeparture(outage: NodeOutage, { id, name }: Node): NodeDepartureEvent {
   const { kind } = outage;
   const node = { id, name, boot: kind !== 'isolated' && outage.bootId };
   const common = {
@@ -94,12 +103,13 @@ function toDeparture(outage: NodeOutage, { id, name }: Node): NodeDeparture {
 
 /** A node joins when it returns from an outage, or first appears after the history began. */
 function findJoins(
-  primaryRings: readonly Ring[],
+  primaryRings: readonly ReconstructedRing[],
   outages: readonly NodeOutage[],
   resolveNode: (id: number) => Node,
 ): readonly ClusterEvent[] {
   return primaryRings.flatMap((ring, i): ClusterEvent | [] => {
-    const isNew = (id: number) => i > 0 && ring === primaryRings.find(hasMember(id));
+    const isNew = (id: number) =>
+      i > 0 && ring === primaryRings.find(createRingHasMemberPredicate(id));
     const isBack = (id: number) =>
       outages.some(({ nodeId, rejoinRing }) => nodeId === id && rejoinRing === ring);
     const ids = ring.members.filter((id) => isNew(id) || isBack(id));
@@ -119,15 +129,15 @@ function findJoins(
  * lost if no node went directly from the first to the second.
  */
 function findQuorumChanges(
-  ring: Ring,
-  nextRing: Ring | undefined,
-  rings: readonly Ring[],
+  ring: ReconstructedRing,
+  nextRing: ReconstructedRing | undefined,
+  rings: readonly ReconstructedRing[],
 ): readonly ClusterEvent[] {
   const ringsBetween = rings
     .slice(ring.index + 1, nextRing?.index)
-    .filter((other) => haveCommonBoot(ring, other));
+    .filter((other) => ringsShareABootId(ring, other));
   const lostQuorum = ring.records.filter(({ nodeId }) =>
-    ringsBetween.some(hasMember(nodeId)),
+    ringsBetween.some(createRingHasMemberPredicate(nodeId)),
   );
   const keptQuorum = (record: MembershipRecord) =>
     !lostQuorum.includes(record) && nextRing?.bootIds.includes(record.bootId);

@@ -1,9 +1,9 @@
 import { type ClusterEvent, formatDuration } from '../model/event.ts';
-import type { Service, ServicePart } from '../model/service.ts';
+import type { HaService, HaServiceResource } from '../model/service.ts';
 
 /** The cluster data from which service downtime is calculated. */
-export interface DowntimeContext {
-  readonly services: readonly Service[];
+export interface ServiceDowntimeInputs {
+  readonly services: readonly HaService[];
   /** The whole event history, newest first. */
   readonly events: readonly ClusterEvent[];
   /** The current time, in milliseconds since the epoch. */
@@ -37,9 +37,9 @@ const DETECTION_MS_PER_TOKEN_SECOND = 2_200;
  * Says how long services were down because of an incident, such as "web down for 25 s".
  * Returns an empty string if no service was affected.
  */
-export function describeDowntime(
+export function describeServiceDowntime(
   incident: readonly ClusterEvent[],
-  context: DowntimeContext,
+  context: ServiceDowntimeInputs,
 ): string {
   const downtimes = context.services
     .map(({ names: [name], parts }) => {
@@ -57,9 +57,9 @@ export function describeDowntime(
 }
 
 function findDowntime(
-  part: ServicePart,
+  part: HaServiceResource,
   incident: readonly ClusterEvent[],
-  { events, now, tokenTimeoutSeconds }: DowntimeContext,
+  { events, now, tokenTimeoutSeconds }: ServiceDowntimeInputs,
 ): readonly Interval[] {
   // Without a recovery event, the resource has other instances that keep serving.
   if (part.recoveryEvent === undefined) return [];
@@ -94,7 +94,7 @@ function findDowntime(
  */
 function interruptsResource(
   event: ClusterEvent,
-  { id, recoveryEvent }: ServicePart,
+  { id, recoveryEvent }: HaServiceResource,
   recoveries: readonly ClusterEvent[],
 ): boolean {
   const previous = recoveries.find(({ time }) => time <= event.time);

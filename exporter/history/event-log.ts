@@ -5,24 +5,24 @@ import {
   isNodeFailure,
 } from '../model/event.ts';
 import type { Node } from '../model/node.ts';
-import type { ServiceEvent } from '../model/service.ts';
+import type { ResourceManagerEvent } from '../model/service.ts';
 import { bootId } from './clock.ts';
-import { CLOCK_TOLERANCE_MS } from './clock-offset.ts';
-import { isLegacySelfReport } from './legacy-departures.ts';
-import type { PeerHistory } from './legacy-sync-format.ts';
+import { CLOCK_SKEW_TOLERANCE_MS } from './clock-offset.ts';
+import { isLegacyPeerReportingOwnFailure } from './legacy-departures.ts';
+import type { ParsedPeerHistory } from './legacy-sync-format.ts';
 import type { HistoryStore } from './store.ts';
 
 /**
  * How far the send time of a peer's message must lag behind the local clock for the peer's
  * clock to be considered slow. The message itself can be 45 seconds old.
  */
-const SLOW_CLOCK_LAG_MS = 2 * CLOCK_TOLERANCE_MS;
+const SLOW_CLOCK_LAG_MS = 2 * CLOCK_SKEW_TOLERANCE_MS;
 
 /**
  * Records the events that are observed directly instead of being derived from membership
  * records, such as link failures and resource operations. Each is stored once, in local time.
  */
-export class EventLog {
+export class ObservedEventRecorder {
   readonly #store: HistoryStore;
   readonly #onEvent: (event: ClusterEvent) => void;
   /** When a resource manager last reported events. */
@@ -56,14 +56,14 @@ export class EventLog {
    * Their timestamps come from the clocks of other nodes. A new event has happened since the
    * previous report, so it is dated now if its timestamp is implausible.
    */
-  recordServiceEvents(events: readonly ServiceEvent[]): void {
+  recordServiceEvents(events: readonly ResourceManagerEvent[]): void {
     if (events.length === 0) return;
-    const earliest = this.#lastServiceReportAt - CLOCK_TOLERANCE_MS;
+    const earliest = this.#lastServiceReportAt - CLOCK_SKEW_TOLERANCE_MS;
     const now = Date.now();
     this.#lastServiceReportAt = now;
     this.#import(events, (event) => {
       const isPlausible =
-        event.time < now + CLOCK_TOLERANCE_MS &&
+        event.time < now + CLOCK_SKEW_TOLERANCE_MS &&
         (event.time > earliest || this.#nodesWithSlowClock.size === 0);
       const time = isPlausible ? event.time : now;
       const matchesLocalClock = time === now || (earliest > 0 && time > earliest);
@@ -74,15 +74,15 @@ export class EventLog {
   }
 
   /** Records the new events in a peer's message. `now` is the time on the local clock. */
-  merge({ id, name }: Node, message: PeerHistory, now: number): void {
+  merge({ id, name }: Node, message: ParsedPeerHistory, now: number): void {
     const lagMs = now - (message.sentAt ?? now);
     if (lagMs > SLOW_CLOCK_LAG_MS) this.#nodesWithSlowClock.add(id);
     else this.#nodesWithSlowClock.delete(id);
-    const correctionMs = Math.abs(lagMs) > CLOCK_TOLERANCE_MS ? lagMs : 0;
+    const correctionMs = Math.abs(lagMs) > CLOCK_SKEW_TOLERANCE_MS ? lagMs : 0;
     this.#import(message.events, (event) => {
       const isAccepted = isNodeFailure(event)
-        ? isLegacySelfReport(event, id, message)
-        : isSharedWithPeers(event);
+        ? isLegacyPeerReportingOwnFailure(event, id, message)
+        : isEventSentToPeers(event);
       if (!isAccepted) return undefined;
       // Pacemaker reports the same resource events on every node, so they have no observer.
       const isClusterWide = 'resource' in event;
@@ -119,7 +119,7 @@ export class EventLog {
 }
 
 /** Whether exporters send this kind of event to each other. */
-export function isSharedWithPeers(event: ClusterEvent): boolean {
+export function isEventSentToPeers(event: ClusterEvent): boolean {
   switch (event.kind) {
     case 'quorum':
       return !event.quorate;

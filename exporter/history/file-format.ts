@@ -2,8 +2,11 @@
 
 import { type ClusterEvent, isClusterEvent } from '../model/event.ts';
 import { parseJsonObject } from '../util/validate.ts';
-import { convertLastHeartbeat } from './legacy-file-format.ts';
-import { parseRecord, serializeRecord } from './legacy-record-format.ts';
+import { convertV1HeartbeatToMembershipRecord } from './legacy-file-format.ts';
+import {
+  parseMembershipRecord,
+  serializeMembershipRecord,
+} from './legacy-record-format.ts';
 import type { MembershipRecord } from './membership-record.ts';
 
 /** The name of the history file in the exporter's state directory. */
@@ -34,10 +37,10 @@ export interface HistoryFileContents {
 export function parseHistoryFile(text: string): HistoryFileContents {
   const lines = text.split('\n').map(parseJsonObject);
   const events: ClusterEvent[] = [];
-  const records = [convertLastHeartbeat(lines)];
+  const records = [convertV1HeartbeatToMembershipRecord(lines)];
   for (const line of lines) {
     if (isClusterEvent(line)) events.push(line);
-    else records.push(parseRecord(line[RECORD_KEY]));
+    else records.push(parseMembershipRecord(line[RECORD_KEY]));
   }
   return {
     since: lines.map(({ since }) => since).find(Number.isFinite) as number | undefined,
@@ -55,7 +58,7 @@ export function formatHistoryFile({
   return [
     formatLine({ format: FORMAT_VERSION, since }),
     ...events.map(formatEventLine),
-    ...records.map(formatRecordLine),
+    ...records.map(formatMembershipRecordLine),
   ].join('');
 }
 
@@ -63,8 +66,8 @@ export function formatHistoryFile({
 export const formatEventLine = (event: ClusterEvent): string => formatLine(event);
 
 /** Returns the text to append to the history file for one membership record. */
-export const formatRecordLine = (record: MembershipRecord): string =>
-  formatLine({ [RECORD_KEY]: serializeRecord(record) });
+export const formatMembershipRecordLine = (record: MembershipRecord): string =>
+  formatLine({ [RECORD_KEY]: serializeMembershipRecord(record) });
 
 /**
  * Formats a value as one JSON line of the history file. The newline comes first, so a line

@@ -4,17 +4,20 @@ import {
   getEventId,
   isNodeDeparture,
   isNodeFailure,
-  type NodeFailure,
+  type NodeFailureEvent,
 } from '../model/event.ts';
-import type { HistorySync } from '../model/legacy-history-sync.ts';
+import type { WirePeerHistory } from '../model/legacy-history-sync.ts';
 import type { Node } from '../model/node.ts';
-import type { ServiceEvent } from '../model/service.ts';
+import type { ResourceManagerEvent } from '../model/service.ts';
 import { memoizeLast } from '../util/memoize.ts';
 import { bootId } from './clock.ts';
-import { type DerivedEvents, deriveEvents } from './derive-events.ts';
-import { EventLog, isSharedWithPeers } from './event-log.ts';
+import {
+  type DerivedMembershipEvents,
+  deriveMembershipEvents,
+} from './derive-events.ts';
+import { isEventSentToPeers, ObservedEventRecorder } from './event-log.ts';
 import { getEventsForLegacyPeers, isLegacyPeer } from './legacy-departures.ts';
-import { parseHistorySync, serializeHistorySync } from './legacy-sync-format.ts';
+import { parsePeerHistory, serializePeerHistory } from './legacy-sync-format.ts';
 import { type MembershipChange, MembershipLog } from './membership-log.ts';
 import type { MembershipRecord } from './membership-record.ts';
 import { getRingSequence } from './ring-position.ts';
@@ -44,7 +47,7 @@ export interface EventHistoryOptions {
 }
 
 /** The membership that the history last recorded for the local node. */
-export interface RecordedMembership {
+export interface LastRecordedMembership {
   readonly members: readonly number[];
   /**
    * How many shutdown announcements (`corosync-cfgtool -H`) the local Corosync had received
@@ -72,7 +75,7 @@ export class EventHistory {
   readonly resolveNode: (id: number) => Node;
   readonly #onEvent: (event: ClusterEvent) => void;
   readonly #store: HistoryStore;
-  readonly #eventLog: EventLog;
+  readonly #eventLog: ObservedEventRecorder;
   readonly #membershipLog: MembershipLog;
   #localNodeId: number | undefined;
   /** Memberships that were reported before the local node ID was known. */
@@ -95,10 +98,10 @@ export class EventHistory {
    */
   #waitForPeersUntil = performance.now() + PEER_WAIT_MS;
   readonly #deriveCached = memoizeLast((_cacheKey: string) =>
-    deriveEvents(this.#store.records, this.resolveNode),
+    deriveMembershipEvents(this.#store.records, this.resolveNode),
   );
   readonly #buildTimelineCached = memoizeLast(
-    (derived: DerivedEvents, _eventsVersion: number) => {
+    (derived: DerivedMembershipEvents, _eventsVersion: number) => {
       const { events, currentRecord } = this.#store;
       const localNode = currentRecord && this.resolveNode(currentRecord.nodeId);
       return buildTimeline(derived, events, localNode);
@@ -113,7 +116,7 @@ export class EventHistory {
     this.resolveNode = resolveNode;
     this.#onEvent = onEvent;
     this.#store = store;
-    this.#eventLog = new EventLog(store, onEvent);
+    this.#eventLog = new ObservedEventRecorder(store, onEvent);
     this.#membershipLog = new MembershipLog(store);
     const { departures, joins } = this.#derived;
     this.#loggedKeys = new Set([...departures, ...joins].map(getLogKey));
@@ -131,12 +134,12 @@ export class EventHistory {
   }
 
   /** The last membership that was recorded for the local node in this boot. */
-  get currentMembership(): RecordedMembership | undefined {
+  get currentMembership(): LastRecordedMembership | undefined {
     const record = this.#store.currentRecord;
     return record && { members: record.members, shutdownCount: record.shutdownCount };
   }
 
-  get #derived(): DerivedEvents {
+  get #derived(): DerivedMembershipEvents {
     const { recordsVersion, currentRecord } = this.#store;
     // Node names can be read later than the membership, so they are part of the key.
     const names = currentRecord?.members.map((id) => this.resolveNode(id).name);
@@ -161,7 +164,7 @@ export class EventHistory {
   }
 
   /** Records the events in a resource manager's list that are not yet known. */
-  recordServiceEvents(events: readonly ServiceEvent[]): void {
+  recordServiceEvents(events: readonly ResourceManagerEvent[]): void {
     this.#eventLog.recordServiceEvents(events);
   }
 
@@ -235,11 +238,14 @@ export class EventHistory {
    * Merges the latest message of each peer, given by node ID, and returns the history's part
    * of this exporter's next message. `now` is the time on the local clock.
    */
-  exchange(messages: Readonly<Record<number, HistorySync>>, now: number): HistorySync {
+  exchange(
+    messages: Readonly<Record<number, WirePeerHistory>>,
+    now: number,
+  ): WirePeerHistory {
     let hasLegacyPeer = false;
     for (const [id, sync] of Object.entries(messages)) {
       if (Number(id) === this.#localNodeId) continue;
-      const message = parseHistorySync(sync);
+      const message = parsePeerHistory(sync);
       this.#waitForPeersUntil = 0;
       hasLegacyPeer ||= isLegacyPeer(message);
       this.#membershipLog.merge(message.records ?? []);
@@ -248,11 +254,11 @@ export class EventHistory {
     this.reportDerivedEvents();
     const derived = hasLegacyPeer ? getEventsForLegacyPeers(this.#derived) : [];
     const events = sortNewestFirst([...this.#store.events, ...derived])
-      .filter((event) => isSharedWithPeers(event) && !event.from)
+      .filter((event) => isEventSentToPeers(event) && !event.from)
       .slice(0, MAX_SHARED_EVENTS)
       .reverse();
     const records = this.#membershipLog.getRecordsToShare();
-    return serializeHistorySync({ events, records, bootId });
+    return serializePeerHistory({ events, records, bootId });
   }
 
   /**
@@ -277,7 +283,7 @@ export class EventHistory {
   /** Returns how often and how recently a node has failed. */
   getFailureStats(nodeId: number): NodeFailureStats {
     const last = this.timeline.find(
-      (event): event is NodeFailure =>
+      (event): event is NodeFailureEvent =>
         this.#isCountableFailure(event) && event.node.id === nodeId,
     );
     const count = this.#failureCountByNode.get(nodeId) ?? 0;
@@ -286,7 +292,7 @@ export class EventHistory {
     return { failures: count, lastFailureAt: last.time, failureAgeSeconds: ageSeconds };
   }
 
-  #countFailure(failure: NodeFailure): void {
+  #countFailure(failure: NodeFailureEvent): void {
     const id = getEventId(failure);
     // An old failure is not marked as counted: it may only look old while a clock is wrong.
     if (this.#countedIds.has(id) || getAgeMs(failure) > MAX_COUNTED_AGE_MS) return;
@@ -302,7 +308,7 @@ export class EventHistory {
    * Whether an event increases a node's failure counter. Any failure of another node does;
    * for the local node, a crash does, but isolation from the cluster does not.
    */
-  #isCountableFailure(event: ClusterEvent): event is NodeFailure {
+  #isCountableFailure(event: ClusterEvent): event is NodeFailureEvent {
     return (
       isNodeFailure(event) &&
       (event.died === true || event.node.id !== this.#localNodeId)
@@ -311,7 +317,7 @@ export class EventHistory {
 }
 
 /** The time since a failure was detected. */
-const getAgeMs = ({ time, noticed = time }: NodeFailure): number =>
+const getAgeMs = ({ time, noticed = time }: NodeFailureEvent): number =>
   Date.now() - noticed;
 
 /**

@@ -1,19 +1,19 @@
 import {
   type ClusterEvent,
-  type DepartureKind,
-  describeDeparture,
   describeEvent,
-  formatLinks,
+  formatDepartureVerbPhrase,
+  formatLinkNumbers,
   getDepartedNode,
   getDepartureKind,
-  getImportance,
+  getEventImportance,
   isNodeDeparture,
   isNodeFailure,
+  type NodeDepartureKind,
 } from '../model/event.ts';
 import type { Node } from '../model/node.ts';
-import type { Service } from '../model/service.ts';
-import { formatListWithVerb } from '../util/text.ts';
-import { describeDowntime } from './downtime.ts';
+import type { HaService } from '../model/service.ts';
+import { formatListWithIsOrAre } from '../util/text.ts';
+import { describeServiceDowntime } from './downtime.ts';
 
 /** A group of related events: a failure, its consequences and the recovery. */
 export interface Incident {
@@ -26,18 +26,18 @@ export interface Incident {
   /** The impact, such as "web down for 25 s, node2 is still offline". May be empty. */
   readonly impact: string;
   /** The events, oldest first. */
-  readonly lines: readonly IncidentLine[];
+  readonly lines: readonly IncidentTimelineEntry[];
   /** The number of less important lines that were omitted. */
   readonly omittedLineCount: number;
   /**
    * How serious the incident's most important event is, from 0 (routine) to 7 (a node
-   * crashed). See `getImportance`.
+   * crashed). See `getEventImportance`.
    */
   readonly importance: number;
 }
 
 /** One line in the event list of an incident. It may summarize several similar events. */
-export interface IncidentLine {
+export interface IncidentTimelineEntry {
   readonly time: number;
   readonly text: string;
   readonly detail: string | undefined;
@@ -45,7 +45,7 @@ export interface IncidentLine {
 }
 
 /** The part of the cluster state from which incidents are built. */
-export interface IncidentInput {
+export interface ClusterStateForIncidents {
   /** The current time, in milliseconds since the epoch. */
   readonly time: number;
   /** The event history, newest first. */
@@ -92,7 +92,7 @@ const RESOURCE_TRANSITIONS: ReadonlySet<ClusterEvent['kind']> = new Set([
 ]);
 
 /** The order in which a title lists the ways in which nodes left. */
-const TITLE_ORDER: readonly DepartureKind[] = [
+const TITLE_ORDER: readonly NodeDepartureKind[] = [
   'crashed',
   'left',
   'leftUnexpectedly',
@@ -101,9 +101,9 @@ const TITLE_ORDER: readonly DepartureKind[] = [
 ];
 
 /** Groups the event history into incidents, newest first. */
-export function groupIncidents(
-  input: IncidentInput,
-  { services }: { readonly services: readonly Service[] },
+export function groupEventsIntoIncidents(
+  input: ClusterStateForIncidents,
+  { services }: { readonly services: readonly HaService[] },
 ): readonly Incident[] {
   const incidents: ClusterEvent[][] = [];
   for (const event of [...input.events].reverse()) {
@@ -111,7 +111,7 @@ export function groupIncidents(
     const latest = incidents.at(-1);
     if (latest && belongsToIncident(event, latest)) latest.push(event);
     // A resource that starts, or a node that joins, does not open an incident.
-    else if (getImportance(event) > 1) incidents.push([event]);
+    else if (getEventImportance(event) > 1) incidents.push([event]);
   }
   return incidents.reverse().map((events) => summarize(events, input, services));
 }
@@ -135,7 +135,7 @@ export function findWorstIncident(
  * they interrupt a service: when one instance of a clone moves, the others keep serving, and
  * a fence device works without being started.
  */
-function isRelevant(event: ClusterEvent, services: readonly Service[]): boolean {
+function isRelevant(event: ClusterEvent, services: readonly HaService[]): boolean {
   if (!RESOURCE_TRANSITIONS.has(event.kind)) return true;
   const resource = 'resource' in event ? event.resource : undefined;
   return services.some(({ parts }) =>
@@ -181,26 +181,27 @@ function isRecoveryFrom(event: ClusterEvent, earlier: ClusterEvent): boolean {
 
 function summarize(
   events: readonly ClusterEvent[],
-  input: IncidentInput,
-  services: readonly Service[],
+  input: ClusterStateForIncidents,
+  services: readonly HaService[],
 ): Incident {
   const clusterSize = input.configuration?.nodes.length;
   // A cluster that was shut down completely does not need quorum.
   const ignoresQuorum = wasClusterShutDown(events, clusterSize);
-  const allLines = groupSimilarEvents(events).map((group): IncidentLine => {
+  const allLines = groupSimilarEvents(events).map((group): IncidentTimelineEntry => {
     const [first] = group;
     const [, detail] = describeEvent(first);
     return {
       time: first.time,
       text: describeGroup(group, clusterSize),
       detail,
-      importance: ignoresQuorum && first.kind === 'quorum' ? 1 : getImportance(first),
+      importance:
+        ignoresQuorum && first.kind === 'quorum' ? 1 : getEventImportance(first),
     };
   });
   const ranked = collapseRepeats(allLines).sort((a, b) => b.importance - a.importance);
   const lines = allLines.length > MAX_LINES ? ranked : allLines;
   const { text, time, importance } = chooseTitle(ranked, events, clusterSize);
-  const downtime = describeDowntime(events, {
+  const downtime = describeServiceDowntime(events, {
     services,
     events: input.events,
     now: input.time,
@@ -270,7 +271,7 @@ function describeGroup(group: EventGroup, clusterSize: number | undefined): stri
   const [first] = group;
   if (first.kind === 'links') return describeLinkGroup(group, first.connected);
   if (group.length === 1 || !isNodeDeparture(first)) return describeEvent(first)[0];
-  const phrase = describeDeparture(getDepartureKind(first), group.length);
+  const phrase = formatDepartureVerbPhrase(getDepartureKind(first), group.length);
   if (group.length === clusterSize)
     return `${clusterSize === 2 ? 'Both' : `All ${clusterSize}`} nodes ${phrase}`;
   const names = group.filter(isNodeDeparture).map((each) => getDepartedNode(each).name);
@@ -294,16 +295,18 @@ function describeLinkGroup(group: readonly ClusterEvent[], connected: boolean): 
     commonEnds.length === 1
       ? `to ${commonEnds[0]}`
       : `between ${formatAllNames(names)}`;
-  return `${formatLinks(numbers)} ${location} ${connected ? 'up' : 'down'}`;
+  return `${formatLinkNumbers(numbers)} ${location} ${connected ? 'up' : 'down'}`;
 }
 
 /** Replaces lines that read the same with one line that has a count. */
-function collapseRepeats(lines: readonly IncidentLine[]): IncidentLine[] {
+function collapseRepeats(
+  lines: readonly IncidentTimelineEntry[],
+): IncidentTimelineEntry[] {
   return [...new Set(lines.map(({ text }) => text))].map((text) => {
     const repeats = lines.filter((line) => line.text === text);
-    const first = repeats[0] as IncidentLine;
+    const first = repeats[0] as IncidentTimelineEntry;
     if (repeats.length === 1) return first;
-    const last = repeats.at(-1) as IncidentLine;
+    const last = repeats.at(-1) as IncidentTimelineEntry;
     const until = new Date(last.time).toISOString().slice(11, 16);
     return { ...first, text: `${text}, ${repeats.length} times until ${until}` };
   });
@@ -314,15 +317,15 @@ function collapseRepeats(lines: readonly IncidentLine[]): IncidentLine[] {
  * node that left, the title names every such node, with the worst that happened to it.
  */
 function chooseTitle(
-  rankedLines: readonly IncidentLine[],
+  rankedLines: readonly IncidentTimelineEntry[],
   events: readonly ClusterEvent[],
   clusterSize: number | undefined,
-): IncidentLine {
-  const worst = rankedLines[0] as IncidentLine;
+): IncidentTimelineEntry {
+  const worst = rankedLines[0] as IncidentTimelineEntry;
   const departures = events
     .filter(isNodeDeparture)
-    .sort((a, b) => getImportance(a) - getImportance(b));
-  if (!departures.some((each) => getImportance(each) === worst.importance))
+    .sort((a, b) => getEventImportance(a) - getEventImportance(b));
+  if (!departures.some((each) => getEventImportance(each) === worst.importance))
     return worst;
   // If any node failed, the title omits the nodes that were shut down.
   const hasFailure = isNodeFailure(departures.at(-1));
@@ -348,7 +351,7 @@ function chooseTitle(
 /** Names the nodes that left in this incident and have not rejoined. */
 function describeOfflineNodes(
   events: readonly ClusterEvent[],
-  { members, configuration, events: changes }: IncidentInput,
+  { members, configuration, events: changes }: ClusterStateForIncidents,
 ): string {
   const offline = (configuration?.nodes ?? []).filter(({ id }) => {
     const lastDeparture = changes.find(
@@ -359,7 +362,7 @@ function describeOfflineNodes(
     );
   });
   if (offline.length === 0) return '';
-  return `${formatListWithVerb(offline.map(({ name }) => name))} still offline`;
+  return `${formatListWithIsOrAre(offline.map(({ name }) => name))} still offline`;
 }
 
 /**

@@ -9,7 +9,7 @@ const REWRITE_THRESHOLD = 512 * 1024;
  * An append-only file that is synced after every write, so that its contents survive a
  * reset of the node. It is compacted by rewriting it from time to time.
  */
-export class Journal {
+export class DurableAppendOnlyFile {
   readonly #path: string;
   readonly #getFullText: () => string;
   #pendingWrite: Promise<void> | undefined;

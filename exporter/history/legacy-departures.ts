@@ -5,14 +5,14 @@ import {
   type ClusterEvent,
   getDepartedNode,
   getDepartureKind,
-  getImportance,
+  getEventImportance,
   isNodeDeparture,
   isNodeFailure,
-  type NodeDeparture,
-  type NodeFailure,
+  type NodeDepartureEvent,
+  type NodeFailureEvent,
 } from '../model/event.ts';
-import type { DerivedEvents } from './derive-events.ts';
-import type { PeerHistory } from './legacy-sync-format.ts';
+import type { DerivedMembershipEvents } from './derive-events.ts';
+import type { ParsedPeerHistory } from './legacy-sync-format.ts';
 
 /**
  * The time within which two reports of a node leaving are taken as the same departure.
@@ -26,24 +26,24 @@ const SAME_DEPARTURE_WINDOW_MS = 180_000;
 const CLEAN_SHUTDOWN_RANK = 8;
 
 /** Whether a message comes from an exporter older than 0.6.0. */
-export const isLegacyPeer = (message: PeerHistory): boolean =>
+export const isLegacyPeer = (message: ParsedPeerHistory): boolean =>
   message.records === undefined;
 
 /**
  * Whether to accept a node failure that a peer sent as an event. Failures are normally
  * derived from membership records, so only an old exporter's report of its own node counts.
  */
-export const isLegacySelfReport = (
-  failure: NodeFailure,
+export const isLegacyPeerReportingOwnFailure = (
+  failure: NodeFailureEvent,
   peerId: number,
-  message: PeerHistory,
+  message: ParsedPeerHistory,
 ): boolean => isLegacyPeer(message) && failure.node.id === peerId;
 
 /** Returns the derived events that an exporter older than 0.6.0 cannot derive itself. */
 export const getEventsForLegacyPeers = ({
   departures,
   quorumChanges,
-}: DerivedEvents): readonly ClusterEvent[] => [
+}: DerivedMembershipEvents): readonly ClusterEvent[] => [
   ...departures.map(withLegacyCrashId),
   ...quorumChanges,
 ];
@@ -52,7 +52,7 @@ export const getEventsForLegacyPeers = ({
  * Gives a crash event the ID that exporters before 0.6.0 expect. They recognize a crash by
  * the ID of the boot that it ended.
  */
-const withLegacyCrashId = (departure: NodeDeparture): NodeDeparture =>
+const withLegacyCrashId = (departure: NodeDepartureEvent): NodeDepartureEvent =>
   isNodeFailure(departure) && departure.died
     ? { ...departure, id: `loss ${departure.node.boot}` }
     : departure;
@@ -61,9 +61,9 @@ const withLegacyCrashId = (departure: NodeDeparture): NodeDeparture =>
  * Combines stored events with the derived departures, so that each departure appears once.
  * Stored departures come from old versions, or from membership records that were pruned.
  */
-export function mergeStoredDepartures(
+export function mergeStoredAndDerivedDepartures(
   stored: readonly ClusterEvent[],
-  derived: readonly NodeDeparture[],
+  derived: readonly NodeDepartureEvent[],
 ): readonly ClusterEvent[] {
   const departures = [...derived];
   const candidates = stored.filter(isNodeDeparture).sort((a, b) => rank(b) - rank(a));
@@ -87,7 +87,7 @@ export function mergeStoredDepartures(
  * clean shutdown ranks highest, because an exporter that saw the shutdown announcement has
  * the best evidence.
  */
-const rank = (departure: NodeDeparture): number =>
+const rank = (departure: NodeDepartureEvent): number =>
   getDepartureKind(departure) === 'shutDown'
     ? CLEAN_SHUTDOWN_RANK
-    : getImportance(departure);
+    : getEventImportance(departure);

@@ -1,7 +1,7 @@
 // Reads what is specific to format 1 of the history file, written by versions 0.4 and 0.5.
 
 import { bootId } from './clock.ts';
-import { parseRecord } from './legacy-record-format.ts';
+import { parseMembershipRecord } from './legacy-record-format.ts';
 import type { MembershipRecord } from './membership-record.ts';
 
 /**
@@ -10,7 +10,7 @@ import type { MembershipRecord } from './membership-record.ts';
  * upgrade is thus still detected. Returns undefined if there is no heartbeat, or if the node
  * has not rebooted since.
  */
-export function convertLastHeartbeat(
+export function convertV1HeartbeatToMembershipRecord(
   lines: readonly Readonly<Record<string, unknown>>[],
 ): MembershipRecord | undefined {
   const findLast = (key: string) => lines.filter((line) => line[key]).at(-1) ?? {};
@@ -20,7 +20,7 @@ export function convertLastHeartbeat(
   if (lastBootId === bootId) return undefined;
   const { alive, node, resources, pressure } = findLast('alive');
   const nodeId = Object(node).id;
-  return parseRecord({
+  return parseMembershipRecord({
     ring: 0,
     former: nodeId,
     members: [nodeId],

@@ -2,22 +2,27 @@
 // and peer messages share this format: see docs/formats/history-file.md.
 
 import {
-  isSharedMembershipRecord,
-  type SharedMembershipRecord,
+  isWireMembershipRecord,
+  type WireMembershipRecord,
 } from '../model/legacy-history-sync.ts';
-import type { DepartureReport, MembershipRecord } from './membership-record.ts';
+import type {
+  MembershipRecord,
+  NodeDepartureObservation,
+} from './membership-record.ts';
 
 /**
  * A node's record of one Corosync membership, in the JSON form of the history file. It has
  * the keys that are sent to peers, plus the local-only `uptime` and `stops`.
  */
-export interface SerializedRecord extends SharedMembershipRecord {
+export interface SerializedMembershipRecord extends WireMembershipRecord {
   readonly uptime?: number | undefined;
   readonly stops?: number | undefined;
 }
 
 /** Converts a membership record to the form that is stored and sent to peers. */
-export function serializeRecord(record: MembershipRecord): SerializedRecord {
+export function serializeMembershipRecord(
+  record: MembershipRecord,
+): SerializedMembershipRecord {
   return {
     ring: record.position,
     former: record.representative,
@@ -43,7 +48,7 @@ export function serializeRecord(record: MembershipRecord): SerializedRecord {
 }
 
 /** Reads a stored or received membership record. Returns undefined if it is malformed. */
-export function parseRecord(value: unknown): MembershipRecord | undefined {
+export function parseMembershipRecord(value: unknown): MembershipRecord | undefined {
   if (!isSerializedRecord(value)) return undefined;
   return {
     position: value.ring,
@@ -60,7 +65,7 @@ export function parseRecord(value: unknown): MembershipRecord | undefined {
     exitedForShutdown: value.ended,
     departures: mapValues(
       value.left,
-      (departure): DepartureReport => ({
+      (departure): NodeDepartureObservation => ({
         shutdownSignal: departure.goodbye,
         services: departure.services,
       }),
@@ -72,8 +77,8 @@ export function parseRecord(value: unknown): MembershipRecord | undefined {
   };
 }
 
-const isSerializedRecord = (value: unknown): value is SerializedRecord =>
-  isSharedMembershipRecord(value);
+const isSerializedRecord = (value: unknown): value is SerializedMembershipRecord =>
+  isWireMembershipRecord(value);
 
 function mapValues<From, To>(
   byNodeId: Readonly<Record<number, From>> | undefined,

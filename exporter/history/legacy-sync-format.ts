@@ -1,12 +1,15 @@
 // Serializes the history's part of a peer message, with the keys that were released.
 
 import type { ClusterEvent } from '../model/event.ts';
-import type { HistorySync } from '../model/legacy-history-sync.ts';
-import { parseRecord, serializeRecord } from './legacy-record-format.ts';
+import type { WirePeerHistory } from '../model/legacy-history-sync.ts';
+import {
+  parseMembershipRecord,
+  serializeMembershipRecord,
+} from './legacy-record-format.ts';
 import type { MembershipRecord } from './membership-record.ts';
 
 /** The events and membership records in one peer message, after parsing. */
-export interface PeerHistory {
+export interface ParsedPeerHistory {
   readonly events: readonly ClusterEvent[];
   /**
    * The peer's records of Corosync memberships. Undefined if the peer runs a version before
@@ -25,25 +28,25 @@ export interface PeerHistory {
 const parsedRecords = new WeakMap<object, readonly MembershipRecord[]>();
 
 /** Builds the history's part of an outgoing peer message. */
-export function serializeHistorySync({
+export function serializePeerHistory({
   events,
   records,
   bootId,
-}: PeerHistory): HistorySync {
+}: ParsedPeerHistory): WirePeerHistory {
   return {
     news: events.length > 0 ? events : undefined,
-    stays: records?.map(serializeRecord),
+    stays: records?.map(serializeMembershipRecord),
     boot: bootId,
   };
 }
 
 /** Reads the history's part of a peer message. Malformed records are skipped. */
-export function parseHistorySync({
+export function parsePeerHistory({
   news,
   stays,
   clock,
   boot,
-}: HistorySync): PeerHistory {
+}: WirePeerHistory): ParsedPeerHistory {
   return {
     events: news ?? [],
     records: stays && parseRecords(stays),
@@ -55,7 +58,7 @@ export function parseHistorySync({
 function parseRecords(serialized: readonly unknown[]): readonly MembershipRecord[] {
   const records =
     parsedRecords.get(serialized) ??
-    serialized.flatMap((value) => parseRecord(value) ?? []);
+    serialized.flatMap((value) => parseMembershipRecord(value) ?? []);
   parsedRecords.set(serialized, records);
   return records;
 }

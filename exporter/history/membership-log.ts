@@ -1,15 +1,18 @@
 import { uptime } from 'node:os';
-import type { RingEntry as ReportedRing } from '../model/ring.ts';
+import type { JoinedRing } from '../model/ring.ts';
 import { bootId } from './clock.ts';
-import { serializeRecord } from './legacy-record-format.ts';
+import { serializeMembershipRecord } from './legacy-record-format.ts';
 import {
-  type DepartureReport,
-  extendToNow,
-  isLocalRecord,
+  extendRecordDurationToNow,
+  isRecordedByLocalNode,
   type MembershipRecord,
+  type NodeDepartureObservation,
 } from './membership-record.ts';
-import { readPressure } from './psi.ts';
-import { advanceForQuorumChange, getRingSequence } from './ring-position.ts';
+import { readPressureStallPercentages } from './psi.ts';
+import {
+  advanceRingSequenceForQuorumChange,
+  getRingSequence,
+} from './ring-position.ts';
 import type { HistoryStore } from './store.ts';
 
 /**
@@ -25,9 +28,9 @@ const HEARTBEAT_INTERVAL_MS = 44_000;
 const SHARING_PERIOD_MS = 600_000;
 
 /** A ring that the local node has entered, with the evidence of how other nodes left. */
-export interface MembershipChange extends ReportedRing {
+export interface MembershipChange extends JoinedRing {
   /** The members of the previous ring that are missing from this one, by node ID. */
-  readonly departures?: Readonly<Record<number, DepartureReport>> | undefined;
+  readonly departures?: Readonly<Record<number, NodeDepartureObservation>> | undefined;
   /**
    * How many shutdown announcements (`corosync-cfgtool -H`) the local Corosync has received
    * since it started.
@@ -72,12 +75,12 @@ export class MembershipLog {
   getRecordsToShare(): readonly MembershipRecord[] {
     if (performance.now() - this.#sharingStartedAt > SHARING_PERIOD_MS) return [];
     const { records, localRecords } = this.#store;
-    const received = records.filter((record) => !isLocalRecord(record));
+    const received = records.filter((record) => !isRecordedByLocalNode(record));
     const selected: MembershipRecord[] = [];
     let bytes = 0;
     for (const record of [...received, ...localRecords].reverse()) {
       const shared = this.#toSharedRecord(record);
-      bytes += JSON.stringify(serializeRecord(shared)).length;
+      bytes += JSON.stringify(serializeMembershipRecord(shared)).length;
       if (bytes >= MAX_SHARED_BYTES) break;
       selected.push(shared);
     }
@@ -106,7 +109,7 @@ export class MembershipLog {
     // If the exporter missed the start of this ring, the end of the last one is unknown.
     if (previous && !entry.predatesConnection)
       this.#store.putRecord({
-        ...extendToNow(previous),
+        ...extendRecordDurationToNow(previous),
         services: this.servicesByNode.get(localNodeId),
       });
     const record = createRecord(localNodeId, entry, previous);
@@ -115,7 +118,7 @@ export class MembershipLog {
     this.#store.putRecord(
       existing
         ? {
-            ...extendToNow(existing),
+            ...extendRecordDurationToNow(existing),
             shutdownCount: entry.shutdownCount,
             exitedForShutdown: undefined,
           }
@@ -135,12 +138,16 @@ export class MembershipLog {
     const services = this.servicesByNode.get(record.nodeId) ?? [];
     const isUnchanged = services.join() === (record.services ?? []).join();
     if (isUnchanged && performance.now() < this.#nextHeartbeatAt) return;
-    const pressure = readPressure();
+    const pressure = readPressureStallPercentages();
     // A node under pressure may fail soon, so it writes heartbeats twice as often.
     const isUnderPressure = Object.keys(pressure).length > 0;
     this.#nextHeartbeatAt =
       performance.now() + HEARTBEAT_INTERVAL_MS / (isUnderPressure ? 2 : 1);
-    this.#store.putHeartbeat({ ...extendToNow(record), services, pressure });
+    this.#store.putHeartbeat({
+      ...extendRecordDurationToNow(record),
+      services,
+      pressure,
+    });
   }
 
   /**
@@ -175,7 +182,7 @@ function createRecord(
     position =
       previous.quorate === entry.quorate
         ? previous.position
-        : advanceForQuorumChange(previous.position);
+        : advanceRingSequenceForQuorumChange(previous.position);
   return {
     position,
     representative: entry.representative,

@@ -1,18 +1,18 @@
 import { uptime } from 'node:os';
-import type { ShutdownSignal } from '../model/event.ts';
-import type { Pressure } from './psi.ts';
-import type { RingPosition } from './ring-position.ts';
+import type { ShutdownAnnouncer } from '../model/event.ts';
+import type { StallPercentByResource } from './psi.ts';
+import type { FractionalRingSequence } from './ring-position.ts';
 
 /**
  * One node's record of one Corosync membership (ring). It holds observations only. The
- * exporter stores it and sends it to its peers, and `deriveEvents` draws the conclusions.
+ * exporter stores it and sends it to its peers, and `deriveMembershipEvents` draws the conclusions.
  */
 export interface MembershipRecord {
   /**
    * Corosync's ring sequence number, plus a fraction for each quorum change within the ring.
    * With `representative`, this identifies the ring.
    */
-  readonly position: RingPosition;
+  readonly position: FractionalRingSequence;
   /** ID of the node that formed the ring. */
   readonly representative: number;
   readonly members: readonly number[];
@@ -34,14 +34,14 @@ export interface MembershipRecord {
   /** The exporter was stopped cleanly, and the whole node may have been shutting down. */
   readonly exitedForShutdown?: boolean | undefined;
   /** The members of the previous ring that are missing from this one, by node ID. */
-  readonly departures?: Readonly<Record<number, DepartureReport>> | undefined;
+  readonly departures?: Readonly<Record<number, NodeDepartureObservation>> | undefined;
   /** Resources that ran only on the recording node. */
   readonly services?: readonly string[] | undefined;
   /**
    * The recording node's Linux pressure stall (PSI) percentages for CPU, memory and disk,
    * when it last updated this record.
    */
-  readonly pressure?: Pressure | undefined;
+  readonly pressure?: StallPercentByResource | undefined;
   /** The node's uptime when the membership began. Only local records have it. */
   readonly startUptimeSeconds?: number | undefined;
   /**
@@ -52,15 +52,15 @@ export interface MembershipRecord {
 }
 
 /** What a remaining node observed about a node that left the membership. */
-export interface DepartureReport {
+export interface NodeDepartureObservation {
   /** The process that announced the shutdown; undefined if there was no announcement. */
-  readonly shutdownSignal?: ShutdownSignal | undefined;
+  readonly shutdownSignal?: ShutdownAnnouncer | undefined;
   /** Resources that ran only on the node that left. */
   readonly services?: readonly string[] | undefined;
 }
 
 /** Whether this node made the record itself, as opposed to receiving it from a peer. */
-export const isLocalRecord = (record: MembershipRecord): boolean =>
+export const isRecordedByLocalNode = (record: MembershipRecord): boolean =>
   record.startUptimeSeconds !== undefined;
 
 /** Returns the ID of a record's ring, such as "12/1". Event IDs contain it. */
@@ -68,11 +68,11 @@ export const getRingId = ({ position, representative }: MembershipRecord): strin
   `${position}/${representative}`;
 
 /** Returns the key of a record: there is one record for each ring, node and boot. */
-export const getRecordKey = (record: MembershipRecord): string =>
+export const getMembershipRecordKey = (record: MembershipRecord): string =>
   `${getRingId(record)} ${record.nodeId} ${record.bootId}`;
 
 /** Returns a copy of a local record whose duration reaches to the present. */
-export function extendToNow(record: MembershipRecord): MembershipRecord {
+export function extendRecordDurationToNow(record: MembershipRecord): MembershipRecord {
   const elapsedMs = Math.round(1000 * (uptime() - (record.startUptimeSeconds ?? 0)));
   return { ...record, durationMs: Math.max(record.durationMs, elapsedMs) };
 }

@@ -1,31 +1,35 @@
-import type { DepartureKind, ShutdownSignal } from '../model/event.ts';
+import type { NodeDepartureKind, ShutdownAnnouncer } from '../model/event.ts';
 import type { MembershipRecord } from './membership-record.ts';
-import type { Pressure } from './psi.ts';
-import type { RingPosition } from './ring-position.ts';
-import { hasMember, haveCommonBoot, type Ring } from './rings.ts';
+import type { StallPercentByResource } from './psi.ts';
+import type { FractionalRingSequence } from './ring-position.ts';
+import {
+  createRingHasMemberPredicate,
+  type ReconstructedRing,
+  ringsShareABootId,
+} from './rings.ts';
 
 /** A period in which a node was not part of the cluster. */
 export interface NodeOutage {
   readonly nodeId: number;
-  readonly kind: DepartureKind;
+  readonly kind: NodeDepartureKind;
   /**
    * The kernel boot ID that the node had when it left. Undefined if unknown, or if only
    * Corosync exited.
    */
   readonly bootId: string | undefined;
   /** The last ring of the node before the outage. */
-  readonly lastRing: Ring;
+  readonly lastRing: ReconstructedRing;
   /**
    * The first ring of the primary (quorate) partition in which the node was a member again.
    * Undefined if it has not returned.
    */
-  readonly rejoinRing: Ring | undefined;
+  readonly rejoinRing: ReconstructedRing | undefined;
   readonly startedAt: number;
   /**
    * The sequence number of the first ring without the node, with a fraction for quorum
    * changes. Undefined if no node saw it leave.
    */
-  readonly firstPositionWithout: RingPosition | undefined;
+  readonly firstPositionWithout: FractionalRingSequence | undefined;
   /** When the outage became known, which can be hours after it started. */
   readonly detectedAt: number;
   /** Resources that ran only on the node. */
@@ -34,33 +38,33 @@ export interface NodeOutage {
    * The node's Linux pressure stall (PSI) percentages for CPU, memory and disk, as last
    * recorded before the outage.
    */
-  readonly pressure?: Pressure | undefined;
+  readonly pressure?: StallPercentByResource | undefined;
   /** For an isolated node, a sentence that explains the cause. */
   readonly isolationCause?: string | undefined;
 }
 
 /** A ring, with the record that the node in question made of it. */
 interface RecordedRing {
-  readonly ring: Ring;
+  readonly ring: ReconstructedRing;
   readonly record: MembershipRecord;
 }
 
 /** The rings that delimit a period in which the cluster ran without a node. */
 interface Gap {
-  readonly lastRing: Ring;
+  readonly lastRing: ReconstructedRing;
   /**
    * The first ring of the primary (quorate) partition after the node left. Until quorum
    * returns, it is the ring of the remaining nodes.
    */
-  readonly firstRingWithout: Ring;
-  readonly rejoinRing: Ring | undefined;
+  readonly firstRingWithout: ReconstructedRing;
+  readonly rejoinRing: ReconstructedRing | undefined;
 }
 
 /** What the other nodes observed when a node left. */
 interface DepartureEvidence {
   /** The first ring in which another node recorded the departure. */
-  readonly witnessRing: Ring | undefined;
-  readonly signals: readonly ShutdownSignal[];
+  readonly witnessRing: ReconstructedRing | undefined;
+  readonly signals: readonly ShutdownAnnouncer[];
   readonly resources: readonly string[];
 }
 
@@ -81,8 +85,8 @@ const REJOIN_GRACE_MS = 10_000;
  */
 export function findNodeOutages(
   nodeId: number,
-  rings: readonly Ring[],
-  primaryRings: readonly Ring[],
+  rings: readonly ReconstructedRing[],
+  primaryRings: readonly ReconstructedRing[],
 ): readonly NodeOutage[] {
   const recorded = rings.flatMap((ring) =>
     ring.records
@@ -104,15 +108,17 @@ export function findNodeOutages(
 
 function findGaps(
   nodeId: number,
-  rings: readonly Ring[],
-  primaryRings: readonly Ring[],
+  rings: readonly ReconstructedRing[],
+  primaryRings: readonly ReconstructedRing[],
 ): readonly Gap[] {
   // If quorum has not returned, the gap begins with the ring of the nodes that remained.
-  const lastSeen = rings.filter(hasMember(nodeId)).at(-1) as Ring;
+  const lastSeen = rings
+    .filter(createRingHasMemberPredicate(nodeId))
+    .at(-1) as ReconstructedRing;
   const remainder = rings
     .slice(lastSeen.index + 1)
-    .find((ring) => haveCommonBoot(lastSeen, ring));
-  const ringsWithNode = primaryRings.filter(hasMember(nodeId));
+    .find((ring) => ringsShareABootId(lastSeen, ring));
+  const ringsWithNode = primaryRings.filter(createRingHasMemberPredicate(nodeId));
   return ringsWithNode.flatMap((lastRing, i) => {
     const following = primaryRings[primaryRings.indexOf(lastRing) + 1] ?? remainder;
     const rejoinRing = ringsWithNode[i + 1];
@@ -131,7 +137,7 @@ function classifyGap(
   nodeId: number,
   gap: Gap,
   recorded: readonly RecordedRing[],
-  rings: readonly Ring[],
+  rings: readonly ReconstructedRing[],
 ): NodeOutage | undefined {
   const { lastRing, firstRingWithout, rejoinRing } = gap;
   const earlier = recorded.filter(({ ring }) => ring.index <= lastRing.index);
@@ -177,13 +183,13 @@ function classifyGap(
 function findDepartureRing(
   nodeId: number,
   { lastRing, firstRingWithout }: Gap,
-  rings: readonly Ring[],
-): Ring {
+  rings: readonly ReconstructedRing[],
+): ReconstructedRing {
   const ringsSoFar = rings.slice(0, firstRingWithout.index + 1);
   // The node may have come and gone again while there was no quorum.
   const lastContact = ringsSoFar
     .slice(lastRing.index)
-    .filter(hasMember(nodeId))
+    .filter(createRingHasMemberPredicate(nodeId))
     .filter(({ members }) =>
       members.some((id) => firstRingWithout.members.includes(id)),
     )
@@ -198,7 +204,7 @@ function findDepartureRing(
 function explainIsolation(
   recorded: readonly RecordedRing[],
   startedAt: number,
-  rejoinRing: Ring,
+  rejoinRing: ReconstructedRing,
 ): string {
   const wasRestarted = recorded.some(
     ({ ring, record }) => ring.index <= rejoinRing.index && record.corosyncRestarted,
@@ -217,8 +223,8 @@ function explainIsolation(
 function classifyRestart(
   before: RecordedRing,
   after: RecordedRing,
-  rings: readonly Ring[],
-  primaryRings: readonly Ring[],
+  rings: readonly ReconstructedRing[],
+  primaryRings: readonly ReconstructedRing[],
 ): NodeOutage {
   const { nodeId, bootId, pressure } = before.record;
   const hasRebooted = after.record.bootId !== bootId;
@@ -232,7 +238,8 @@ function classifyRestart(
   const wasShutDown =
     signals.includes('corosync') ||
     (before.record.exitedForShutdown && (!witnessRing || signals.length > 0));
-  const { lastSeenAt } = earlierRings.filter(hasMember(nodeId)).at(-1) ?? before.ring;
+  const { lastSeenAt } =
+    earlierRings.filter(createRingHasMemberPredicate(nodeId)).at(-1) ?? before.ring;
   return {
     nodeId,
     kind: wasShutDown ? 'shutDown' : hasRebooted ? 'crashed' : 'left',
@@ -255,12 +262,12 @@ function classifyRestart(
  */
 function collectEvidence(
   nodeId: number,
-  lastRing: Ring,
-  rings: readonly Ring[],
+  lastRing: ReconstructedRing,
+  rings: readonly ReconstructedRing[],
 ): DepartureEvidence {
   const seenBootIds = new Set<string>();
-  const signals: ShutdownSignal[] = [];
-  let witnessRing: Ring | undefined;
+  const signals: ShutdownAnnouncer[] = [];
+  let witnessRing: ReconstructedRing | undefined;
   let resources: readonly string[] | undefined;
   for (const ring of rings.slice(lastRing.index)) {
     for (const { bootId, departures } of ring.records) {

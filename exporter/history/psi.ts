@@ -1,12 +1,12 @@
 import { readFileSync } from 'node:fs';
 
 /** The percentage of time in which tasks stalled, by the resource that they waited for. */
-export type Pressure = Readonly<Record<string, number>>;
+export type StallPercentByResource = Readonly<Record<string, number>>;
 
 const MIN_STALL_PERCENT = 30;
 
 /**
- * The key in `Pressure` for each file in /proc/pressure. The keys are stored, sent to peers
+ * The key in `StallPercentByResource` for each file in /proc/pressure. The keys are stored, sent to peers
  * and served by the API, so they must not change.
  */
 const PRESSURE_KEYS = { cpu: 'the CPU', memory: 'memory', io: 'the disk' };
@@ -15,7 +15,7 @@ const PRESSURE_KEYS = { cpu: 'the CPU', memory: 'memory', io: 'the disk' };
  * Reads Linux's pressure stall information (PSI) for the last ten seconds. Returns only the
  * resources with high pressure, and none if the kernel does not provide PSI.
  */
-export function readPressure(): Pressure {
+export function readPressureStallPercentages(): StallPercentByResource {
   try {
     const entries = Object.entries(PRESSURE_KEYS).flatMap(([file, key]) => {
       const text = readFileSync(`/proc/pressure/${file}`, 'utf8');

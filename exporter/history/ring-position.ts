@@ -4,7 +4,7 @@
  * each such change adds a fraction. Positions are stored, sent to peers and part of event
  * IDs, so the encoding must not change.
  */
-export type RingPosition = number;
+export type FractionalRingSequence = number;
 
 /**
  * The fraction that each quorum change within one ring adds to the ring's sequence number. It
@@ -16,11 +16,13 @@ const QUORUM_CHANGE_STEP = 1 / 64;
  * Returns Corosync's integer ring sequence number, without the fraction that the exporter
  * adds for quorum changes.
  */
-export const getRingSequence = (position: RingPosition): number => Math.floor(position);
+export const getRingSequence = (position: FractionalRingSequence): number =>
+  Math.floor(position);
 
 /**
  * Adds the fraction for one quorum change to a ring sequence number. It orders the records
  * when quorum changes but the ring does not.
  */
-export const advanceForQuorumChange = (position: RingPosition): RingPosition =>
-  position + QUORUM_CHANGE_STEP;
+export const advanceRingSequenceForQuorumChange = (
+  position: FractionalRingSequence,
+): FractionalRingSequence => position + QUORUM_CHANGE_STEP;

@@ -1,16 +1,16 @@
 import { bootId } from './clock.ts';
-import { CLOCK_TOLERANCE_MS, type ClockOffsets } from './clock-offset.ts';
+import { CLOCK_SKEW_TOLERANCE_MS, type ClockOffsetMsByBootId } from './clock-offset.ts';
 import { getRingId, type MembershipRecord } from './membership-record.ts';
-import type { RingPosition } from './ring-position.ts';
+import type { FractionalRingSequence } from './ring-position.ts';
 
 /** One Corosync membership, combined from the records of all nodes that recorded it. */
-export interface Ring {
+export interface ReconstructedRing {
   /**
    * The ID of the ring: its sequence number, with a fraction for quorum changes, and the node
    * ID of its representative, such as "12/1".
    */
   readonly id: string;
-  readonly position: RingPosition;
+  readonly position: FractionalRingSequence;
   /** Its index in the ordered list of all known rings. */
   readonly index: number;
   readonly members: readonly number[];
@@ -25,35 +25,39 @@ export interface Ring {
 }
 
 /** All known rings in order, and the clock offsets that were used to date them. */
-export interface RingSequence {
-  readonly rings: readonly Ring[];
-  readonly clockOffsets: ClockOffsets;
+export interface RingsWithClockOffsets {
+  readonly rings: readonly ReconstructedRing[];
+  readonly clockOffsets: ClockOffsetMsByBootId;
 }
 
 type RingRecords = [MembershipRecord, ...MembershipRecord[]];
 
 /** Returns a predicate that matches the rings of which a node is a member. */
-export const hasMember =
+export const createRingHasMemberPredicate =
   (nodeId: number) =>
-  (ring: Ring): boolean =>
+  (ring: ReconstructedRing): boolean =>
     ring.members.includes(nodeId);
 
 /** Whether some node recorded both rings without rebooting in between. */
-export const haveCommonBoot = (a: Ring, b: Ring): boolean =>
-  a.bootIds.some((id) => b.bootIds.includes(id));
+export const ringsShareABootId = (
+  a: ReconstructedRing,
+  b: ReconstructedRing,
+): boolean => a.bootIds.some((id) => b.bootIds.includes(id));
 
 /**
  * Combines membership records into rings, ordered and dated by the local clock. All members
  * see a ring form at the same moment, so their records also reveal their clock offsets.
  */
-export function buildRings(allRecords: readonly MembershipRecord[]): RingSequence {
+export function reconstructRingsFromRecords(
+  allRecords: readonly MembershipRecord[],
+): RingsWithClockOffsets {
   const recordsByRing = groupByRing(allRecords);
   const clockOffsets = new Map<string, number>();
   const measureOffsets = (records: readonly MembershipRecord[], localTime: number) => {
     for (const record of records) {
       if (record.startMissed) continue;
       const offsetMs = record.startedAt - localTime;
-      const isSignificant = Math.abs(offsetMs) > CLOCK_TOLERANCE_MS;
+      const isSignificant = Math.abs(offsetMs) > CLOCK_SKEW_TOLERANCE_MS;
       clockOffsets.set(record.bootId, isSignificant ? offsetMs : 0);
     }
   };
@@ -64,7 +68,7 @@ export function buildRings(allRecords: readonly MembershipRecord[]): RingSequenc
   }
 
   const previousEndByNode = new Map<number, number>();
-  const rings = Array.from(recordsByRing, ([id, records], index): Ring => {
+  const rings = Array.from(recordsByRing, ([id, records], index): ReconstructedRing => {
     const startedAt = estimateStart(records, clockOffsets, previousEndByNode);
     const unmeasured = records.filter((record) => !clockOffsets.has(record.bootId));
     measureOffsets(unmeasured, startedAt);
@@ -137,7 +141,7 @@ function hasResetSequence(
  */
 function estimateStart(
   records: readonly MembershipRecord[],
-  clockOffsets: ClockOffsets,
+  clockOffsets: ClockOffsetMsByBootId,
   previousEndByNode: ReadonlyMap<number, number>,
 ): number {
   const witnesses = records.filter(({ startMissed }) => !startMissed);
@@ -146,7 +150,7 @@ function estimateStart(
     previousEndByNode.get(nodeId) ?? 0;
   const plausible = sources.flatMap((record) => {
     const time = record.startedAt - (clockOffsets.get(record.bootId) ?? 0);
-    return time > getPreviousEnd(record) - CLOCK_TOLERANCE_MS ? time : [];
+    return time > getPreviousEnd(record) - CLOCK_SKEW_TOLERANCE_MS ? time : [];
   });
   const times = plausible.length > 0 ? plausible : sources.map(getPreviousEnd);
   times.sort((a, b) => a - b);

@@ -1,27 +1,27 @@
 import { readFile } from 'node:fs/promises';
-import { type ClusterEvent, getEventId, getImportance } from '../model/event.ts';
+import { type ClusterEvent, getEventId, getEventImportance } from '../model/event.ts';
 import { log } from '../util/log.ts';
 import { bootId, ClockStepDetector } from './clock.ts';
 import {
   formatEventLine,
   formatHistoryFile,
-  formatRecordLine,
+  formatMembershipRecordLine,
   HISTORY_FILE_NAME,
   parseHistoryFile,
 } from './file-format.ts';
-import { Journal } from './journal.ts';
+import { DurableAppendOnlyFile } from './journal.ts';
 import {
-  extendToNow,
-  getRecordKey,
-  isLocalRecord,
+  extendRecordDurationToNow,
+  getMembershipRecordKey,
+  isRecordedByLocalNode,
   type MembershipRecord,
 } from './membership-record.ts';
 import { mergeLinkEvents } from './merge-links.ts';
-import { isSystemRunning } from './system-state.ts';
+import { isSystemRunningPerSystemd } from './system-state.ts';
 
 const MAX_EVENTS = 200;
 /**
- * The importance, on the scale of `getImportance`, from which an event is evicted from a full
+ * The importance, on the scale of `getEventImportance`, from which an event is evicted from a full
  * history only if no less important event is left.
  */
 const PROTECTED_IMPORTANCE = 4;
@@ -45,7 +45,7 @@ export class HistoryStore {
    * recently seen.
    */
   readonly #seenIds = new Set<string>();
-  readonly #journal: Journal | undefined;
+  readonly #journal: DurableAppendOnlyFile | undefined;
   readonly #clockSteps: ClockStepDetector;
   #currentRecordKey = '';
   #eventsVersion = 0;
@@ -66,7 +66,8 @@ export class HistoryStore {
     this.#clockSteps = new ClockStepDetector(
       previous && previous.startedAt + previous.durationMs,
     );
-    if (path) this.#journal = new Journal(path, () => formatHistoryFile(this));
+    if (path)
+      this.#journal = new DurableAppendOnlyFile(path, () => formatHistoryFile(this));
   }
 
   /**
@@ -106,7 +107,7 @@ export class HistoryStore {
 
   /** The membership records that this node made itself. */
   get localRecords(): readonly MembershipRecord[] {
-    return this.records.filter(isLocalRecord);
+    return this.records.filter(isRecordedByLocalNode);
   }
 
   /** This node's latest membership record in this boot. */
@@ -163,14 +164,14 @@ export class HistoryStore {
   #evictEvent(): void {
     const entries = [...this.#events];
     const oldest =
-      entries.find(([, event]) => getImportance(event) < PROTECTED_IMPORTANCE) ??
+      entries.find(([, event]) => getEventImportance(event) < PROTECTED_IMPORTANCE) ??
       entries[0];
     if (oldest) this.#events.delete(oldest[0]);
   }
 
   /** Returns the stored version of a membership record, if there is one. */
   findStoredRecord(record: MembershipRecord): MembershipRecord | undefined {
-    return this.#records.get(getRecordKey(record));
+    return this.#records.get(getMembershipRecordKey(record));
   }
 
   /** Stores a membership record, replacing any earlier version of it. */
@@ -184,10 +185,10 @@ export class HistoryStore {
    * node departures and joins to be derived from the records again.
    */
   putHeartbeat(record: MembershipRecord): void {
-    const key = getRecordKey(record);
+    const key = getMembershipRecordKey(record);
     this.#records.set(key, record);
     if (record.bootId === bootId) this.#currentRecordKey = key;
-    this.#journal?.append(formatRecordLine(record));
+    this.#journal?.append(formatMembershipRecordLine(record));
   }
 
   /** Deletes the membership records that match a condition. */
@@ -230,12 +231,15 @@ export class HistoryStore {
    * Resolves when that is on disk.
    */
   async recordExit(
-    nodeKeepsRunning: Promise<boolean> = isSystemRunning(),
+    nodeKeepsRunning: Promise<boolean> = isSystemRunningPerSystemd(),
   ): Promise<void> {
     const mayBeShuttingDown = !(await nodeKeepsRunning);
     const record = this.currentRecord;
     if (record)
-      this.putRecord({ ...extendToNow(record), exitedForShutdown: mayBeShuttingDown });
+      this.putRecord({
+        ...extendRecordDurationToNow(record),
+        exitedForShutdown: mayBeShuttingDown,
+      });
     await this.pendingWrite;
   }
 

@@ -11,7 +11,7 @@ const RUNNING_STATES: ReadonlySet<string> = new Set([
  * Asks systemd whether the machine keeps running, as opposed to shutting down. No reply
  * counts as shutting down, because D-Bus can stop before the exporter does.
  */
-export function isSystemRunning(): Promise<boolean> {
+export function isSystemRunningPerSystemd(): Promise<boolean> {
   return new Promise((resolve) => {
     execFile(
       'systemctl',

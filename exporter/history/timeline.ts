@@ -1,8 +1,8 @@
 import type { ClusterEvent } from '../model/event.ts';
 import type { Node } from '../model/node.ts';
-import { CLOCK_TOLERANCE_MS, toLocalTime } from './clock-offset.ts';
-import type { DerivedEvents } from './derive-events.ts';
-import { mergeStoredDepartures } from './legacy-departures.ts';
+import { CLOCK_SKEW_TOLERANCE_MS, convertEventToLocalClock } from './clock-offset.ts';
+import type { DerivedMembershipEvents } from './derive-events.ts';
+import { mergeStoredAndDerivedDepartures } from './legacy-departures.ts';
 
 type ResourceEvent = Extract<ClusterEvent, { readonly resource: string }>;
 
@@ -11,16 +11,18 @@ type ResourceEvent = Extract<ClusterEvent, { readonly resource: string }>;
  * directly recorded events. The list has no duplicates, and is ordered newest first.
  */
 export function buildTimeline(
-  { departures, joins, quorumChanges, clockOffsets }: DerivedEvents,
+  { departures, joins, quorumChanges, clockOffsets }: DerivedMembershipEvents,
   storedEvents: readonly ClusterEvent[],
   localNode: Node | undefined,
 ): readonly ClusterEvent[] {
   const derived = [...joins, ...quorumChanges];
   const stored = storedEvents
-    .map((event) => toLocalTime(withObserver(event, localNode), clockOffsets))
+    .map((event) =>
+      convertEventToLocalClock(withObserver(event, localNode), clockOffsets),
+    )
     .filter((event) => !derived.some((other) => duplicatesDerivedEvent(event, other)));
   return sortNewestFirst([
-    ...mergeStoredDepartures(dropRepeatedResourceEvents(stored), departures),
+    ...mergeStoredAndDerivedDepartures(dropRepeatedResourceEvents(stored), departures),
     ...derived,
   ]);
 }
@@ -41,7 +43,7 @@ function withObserver(event: ClusterEvent, localNode: Node | undefined): Cluster
 }
 
 const areSimultaneous = (a: ClusterEvent, b: ClusterEvent): boolean =>
-  Math.abs(a.time - b.time) < CLOCK_TOLERANCE_MS;
+  Math.abs(a.time - b.time) < CLOCK_SKEW_TOLERANCE_MS;
 
 /** Whether a stored event is the same join or quorum change as a derived one. */
 function duplicatesDerivedEvent(stored: ClusterEvent, derived: ClusterEvent): boolean {

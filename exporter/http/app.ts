@@ -7,9 +7,9 @@ import express, {
 import { DEFAULT_METRICS_PATH } from '../config/settings.ts';
 import type { WebConfig } from '../config/web-config.ts';
 import {
-  createExposition,
-  type ExpositionChunks,
+  createMetricsScrapeFunction,
   METRICS_CONTENT_TYPE,
+  type MetricsResponseChunks,
 } from '../metrics/exposition.ts';
 import type { ClusterMonitor } from '../monitor/cluster-monitor.ts';
 import { log } from '../util/log.ts';
@@ -20,7 +20,7 @@ import { createServiceDiscoveryHandler } from './service-discovery.ts';
 import { contentSecurityPolicy, renderPage } from './status-page/page.ts';
 
 /** The settings of the HTTP routes, in addition to those of `web.config.file`. */
-export interface AppOptions extends WebConfig {
+export interface ExpressAppOptions extends WebConfig {
   /** The port that service discovery announces for all nodes. */
   readonly port: number;
   readonly metricsPath?: string;
@@ -29,7 +29,7 @@ export interface AppOptions extends WebConfig {
 }
 
 /** Creates the Express application with all HTTP routes of the exporter. */
-export function createApp(
+export function createExpressApp(
   monitor: ClusterMonitor,
   {
     port,
@@ -38,7 +38,7 @@ export function createApp(
     tls,
     users,
     headers,
-  }: AppOptions,
+  }: ExpressAppOptions,
 ): Express {
   const app = express()
     .disable('x-powered-by')
@@ -47,7 +47,7 @@ export function createApp(
     .use(setHeaders(headers), allowOnlyGet);
   if (users.size > 0) app.use(requireBasicAuth(users));
 
-  app.get(metricsPath, createMetricsHandler(createExposition(monitor)));
+  app.get(metricsPath, createMetricsHandler(createMetricsScrapeFunction(monitor)));
   app.get('/', async (_, response) => {
     response.set('Content-Security-Policy', contentSecurityPolicy).type('html');
     response.send(renderPage(await monitor.read(), metricsPath));
@@ -99,7 +99,7 @@ const allowOnlyGet: RequestHandler = ({ method }, response, next) => {
 };
 
 const createMetricsHandler =
-  (scrape: () => Promise<ExpositionChunks>): RequestHandler =>
+  (scrape: () => Promise<MetricsResponseChunks>): RequestHandler =>
   async (_, response) => {
     const chunks = await scrape();
     const length = chunks.reduce((sum, chunk) => sum + Buffer.byteLength(chunk), 0);

@@ -1,13 +1,16 @@
-import { getReadingValue, isResponding } from '../collectors/corosync/daemon.ts';
+import {
+  getStatusIfAvailable,
+  isDaemonResponding,
+} from '../collectors/corosync/daemon.ts';
 import { serializeCorosyncStateV1 } from '../collectors/corosync/legacy-state-v1.ts';
-import { serializeDrbdStateV1 } from '../collectors/drbd/legacy-state-v1.ts';
-import { serializePacemakerStateV1 } from '../collectors/pacemaker/legacy-state-v1.ts';
-import { serializeProxmoxStateV1 } from '../collectors/proxmox/legacy-state-v1.ts';
+import { serializeDrbdForApiV1 } from '../collectors/drbd/legacy-state-v1.ts';
+import { serializePacemakerForApiV1 } from '../collectors/pacemaker/legacy-state-v1.ts';
+import { serializeProxmoxForApiV1 } from '../collectors/proxmox/legacy-state-v1.ts';
 import {
   dedupeByLegacyLabels,
   serializeLegacyAlert,
 } from '../health/legacy-phrases.ts';
-import type { ClusterState, HealthSettings } from '../health/state.ts';
+import type { ClusterState, HealthCheckSettings } from '../health/state.ts';
 import { serializePeerReportsV1 } from '../peers/legacy-protocol.ts';
 
 /**
@@ -15,14 +18,14 @@ import { serializePeerReportsV1 } from '../peers/legacy-protocol.ts';
  * explicitly, so a new or renamed field of the snapshot does not change the format.
  */
 export function serializeStateV1(state: ClusterState): object {
-  const proxmox = getReadingValue(state.proxmox) ?? state.lastProxmox;
+  const proxmox = getStatusIfAvailable(state.proxmox) ?? state.lastProxmox;
   const firing = state.alerts.filter((alert) => alert.state === 'firing');
   return {
     ...serializeCorosyncStateV1(state),
-    ...serializePacemakerStateV1(state),
-    ...serializeDrbdStateV1(state),
-    proxmoxUp: isResponding(state.proxmox),
-    proxmox: proxmox && serializeProxmoxStateV1(proxmox),
+    ...serializePacemakerForApiV1(state),
+    ...serializeDrbdForApiV1(state),
+    proxmoxUp: isDaemonResponding(state.proxmox),
+    proxmox: proxmox && serializeProxmoxForApiV1(proxmox),
     // The fields of an event are a released format themselves, in the history file too.
     changes: state.events,
     views: serializePeerReportsV1(state.peerReports),
@@ -39,7 +42,7 @@ export function serializeStateV1(state: ClusterState): object {
 function serializeLegacySettings({
   overrides,
   selectsAttributes,
-}: HealthSettings): object {
+}: HealthCheckSettings): object {
   const entries = overrides.flatMap(({ key, selector, forSeconds }) => {
     const value = forSeconds === Infinity ? 'never' : forSeconds;
     const singular =

@@ -45,7 +45,10 @@ export const createServiceDiscoveryHandler =
       ...(endpoint.customPath && { __metrics_path__: endpoint.customPath }),
     };
     const groups = configuration.nodes.map((node): TargetGroup => {
-      const host = selectTargetHost(node, link === undefined ? link : Number(link));
+      const host = selectScrapeTargetHost(
+        node,
+        link === undefined ? link : Number(link),
+      );
       return {
         targets: [`${isIPv6(host) ? `[${host}]` : host}:${endpoint.port}`],
         labels: { ...labels, instance: node.name },
@@ -58,7 +61,7 @@ export const createServiceDiscoveryHandler =
  * Returns the host name or address at which Prometheus scrapes a node. A name such as
  * "n3 # comment" is replaced by an address, because Prometheus would silently drop it.
  */
-export function selectTargetHost(
+export function selectScrapeTargetHost(
   { name, links }: ConfiguredNode,
   linkNumber?: number,
 ): string {

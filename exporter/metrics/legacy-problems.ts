@@ -1,12 +1,12 @@
 import {
   dedupeByLegacyLabels,
-  getLegacyDuration,
+  getAlertSecondsFlooredToMinute,
   getLegacyLabels,
 } from '../health/legacy-phrases.ts';
-import { selectOwnedProblems } from '../health/ownership.ts';
+import { selectProblemsReportedByThisNode } from '../health/ownership.ts';
 import type { ClusterState } from '../health/state.ts';
 import type { MetricDefinition, Sample } from '../model/metric.ts';
-import { type Alert, needsAction } from '../model/problem.ts';
+import { type Alert, needsOperatorAction } from '../model/problem.ts';
 
 const labelNames = ['about', 'problem', 'severity'];
 
@@ -18,8 +18,8 @@ export const legacyProblemMetrics: readonly MetricDefinition<ClusterState>[] = [
     help: 'A current problem, identified by its legacy phrase. Always 1. Superseded by corosync_health_check.',
     labelNames,
     read: (state) =>
-      selectAlerts(state, (alert) => !alert.isHeld && needsAction(alert)).map((alert) =>
-        toSample(alert, 1),
+      selectAlerts(state, (alert) => !alert.isHeld && needsOperatorAction(alert)).map(
+        (alert) => toSample(alert, 1),
       ),
   },
   {
@@ -29,7 +29,7 @@ export const legacyProblemMetrics: readonly MetricDefinition<ClusterState>[] = [
     labelNames,
     read: (state) =>
       selectAlerts(state, (alert) => alert.state === 'firing').map((alert) =>
-        toSample(alert, getLegacyDuration(alert)),
+        toSample(alert, getAlertSecondsFlooredToMinute(alert)),
       ),
   },
 ];
@@ -38,7 +38,9 @@ const selectAlerts = (
   state: ClusterState,
   isWanted: (alert: Alert) => boolean,
 ): Alert[] =>
-  dedupeByLegacyLabels(selectOwnedProblems(state, state.alerts.filter(isWanted)));
+  dedupeByLegacyLabels(
+    selectProblemsReportedByThisNode(state, state.alerts.filter(isWanted)),
+  );
 
 const toSample = (alert: Alert, value: number): Sample => [
   { ...getLegacyLabels(alert), severity: alert.severity },

@@ -8,7 +8,9 @@ export type Severity = 'critical' | 'warning' | 'unknown' | 'info';
  * A check whose failure suppresses another check: its ID, or its ID and a label that
  * must be equal in both results.
  */
-export type Inhibitor = string | { readonly id: string; readonly equal: string };
+export type InhibitingCheckReference =
+  | string
+  | { readonly id: string; readonly equal: string };
 
 /**
  * Declares a health check. The alert rules, the alert reference and the validation of
@@ -60,7 +62,7 @@ export interface CheckDefinition<Label extends string = string> {
   /** The alert is raised per exporter and keeps `instance`, instead of once per cluster. */
   readonly perInstance?: boolean;
   /** Checks whose failure explains this one, or makes its result unreliable. */
-  readonly inhibitedBy?: readonly Inhibitor[];
+  readonly inhibitedBy?: readonly InhibitingCheckReference[];
   /** The fault often causes others, so it is listed first within its severity. */
   readonly isLikelyCause?: boolean;
   /**
@@ -84,7 +86,7 @@ export const defineCheck = <const Label extends string = never>(
  * The fields of a health check that can differ between the forms of its fault, such as a link
  * that is down for one node pair or for a whole network.
  */
-export type CheckVariant = Pick<CheckDefinition, 'summary'> &
+export type CheckVariantFields = Pick<CheckDefinition, 'summary'> &
   Partial<Omit<CheckDefinition, 'id' | 'variant' | 'severity' | 'perInstance'>>;
 
 /**
@@ -93,7 +95,7 @@ export type CheckVariant = Pick<CheckDefinition, 'summary'> &
  */
 export function defineCheckVariants<
   const Label extends string,
-  const Variants extends Readonly<Record<string, CheckVariant>>,
+  const Variants extends Readonly<Record<string, CheckVariantFields>>,
 >(
   common: Omit<CheckDefinition<Label>, 'summary'>,
   variants: Variants,
@@ -115,7 +117,7 @@ export function defineCheckVariants<
  * Lists the health check definitions that a `checks.ts` module exports. A check that
  * distinguishes several forms of a fault has one entry for each form.
  */
-export function listChecks(
+export function listCheckDefinitionsInModule(
   module: Readonly<
     Record<string, CheckDefinition | Readonly<Record<string, CheckDefinition>>>
   >,

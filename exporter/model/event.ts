@@ -9,19 +9,19 @@ import {
   type Validator,
 } from '../util/validate.ts';
 import {
-  getEventIdText,
+  type CleanShutdownEventField,
+  getLegacyEventIdPrefix,
   hasCleanShutdownMarker,
-  type ShutdownMarker,
 } from './legacy-event.ts';
 import type { Node } from './node.ts';
-import type { ServiceEvent } from './service.ts';
+import type { ResourceManagerEvent } from './service.ts';
 
 /**
  * One entry of the event history, shown in the log and on the status page. Events appear
  * unchanged in /api/v1/state, the history file and peer messages, so their keys and
  * `kind` values must not be renamed.
  */
-export type ClusterEvent = (ServiceEvent | CorosyncEvent) & {
+export type ClusterEvent = (ResourceManagerEvent | CorosyncEvent) & {
   /** When it happened, in milliseconds since the epoch. */
   readonly time: number;
   /** Identifies the event, whichever exporter reports it. See `getEventId`. */
@@ -38,7 +38,7 @@ type CorosyncEvent =
   /** The local Corosync started to respond. */
   | { readonly kind: 'up' }
   /** The exporter can no longer reach Corosync. */
-  | { readonly kind: 'down'; readonly problem: CorosyncOutage }
+  | { readonly kind: 'down'; readonly problem: CorosyncUnreachableReason }
   /** Quorum was lost or gained. */
   | {
       readonly kind: 'quorum';
@@ -47,10 +47,10 @@ type CorosyncEvent =
       readonly resources?: readonly string[];
     }
   /** Nodes joined, or left with no evidence of a failure. */
-  | (ShutdownMarker & {
+  | (CleanShutdownEventField & {
       readonly kind: 'membership';
       readonly joined: readonly Node[];
-      readonly left: readonly NodeBoot[];
+      readonly left: readonly NodeWithBootId[];
       /** Resources that ran only on the node that left. */
       readonly resources?: readonly string[];
       /** When the node that left rejoined, if it has. */
@@ -59,7 +59,7 @@ type CorosyncEvent =
   /** A node left without a clean shutdown of Corosync. */
   | {
       readonly kind: 'loss';
-      readonly node: NodeBoot;
+      readonly node: NodeWithBootId;
       /** When the node rejoined, if it has. */
       readonly until?: number | undefined;
       /** Resources that ran only on that node. */
@@ -94,19 +94,21 @@ type CorosyncEvent =
  * that Corosync was stopped on purpose. `exporter` means that the node's exporter left
  * the CPG group first.
  */
-export type ShutdownSignal = 'corosync' | 'exporter';
+export type ShutdownAnnouncer = 'corosync' | 'exporter';
 
 /**
  * A node that left the cluster, with the ID of the boot that ended. `boot` is false if the
  * node did not reboot, and undefined if its boot ID is unknown.
  */
-export type NodeBoot = Node & { readonly boot?: string | false | undefined };
+export type NodeWithBootId = Node & { readonly boot?: string | false | undefined };
 
 /** An event in which one node left the cluster, cleanly or not. */
-export type NodeDeparture = NodeFailure | Extract<ClusterEvent, { kind: 'membership' }>;
+export type NodeDepartureEvent =
+  | NodeFailureEvent
+  | Extract<ClusterEvent, { kind: 'membership' }>;
 
 /** An event in which a node left the cluster without a clean shutdown. */
-export type NodeFailure = Extract<ClusterEvent, { kind: 'loss' }>;
+export type NodeFailureEvent = Extract<ClusterEvent, { kind: 'loss' }>;
 
 /**
  * How a node left the cluster.
@@ -118,7 +120,7 @@ export type NodeFailure = Extract<ClusterEvent, { kind: 'loss' }>;
  * - `shutDown`: Corosync was stopped cleanly, with or without the rest of the node.
  * - `left`: no quorate partition saw it leave, so it may or may not have failed.
  */
-export type DepartureKind =
+export type NodeDepartureKind =
   | 'crashed'
   | 'isolated'
   | 'leftUnexpectedly'
@@ -126,20 +128,21 @@ export type DepartureKind =
   | 'left';
 
 /** Whether the event says that a node left the cluster without a clean shutdown. */
-export const isNodeFailure = (event: ClusterEvent | undefined): event is NodeFailure =>
-  event?.kind === 'loss';
+export const isNodeFailure = (
+  event: ClusterEvent | undefined,
+): event is NodeFailureEvent => event?.kind === 'loss';
 
 /** Whether the event says that exactly one node left the cluster, cleanly or not. */
-export const isNodeDeparture = (event: ClusterEvent): event is NodeDeparture =>
+export const isNodeDeparture = (event: ClusterEvent): event is NodeDepartureEvent =>
   isNodeFailure(event) ||
   (event.kind === 'membership' && event.left.length === 1 && event.joined.length === 0);
 
 /** Returns the node that left the cluster in a departure event. */
-export const getDepartedNode = (departure: NodeDeparture): NodeBoot =>
-  departure.kind === 'loss' ? departure.node : (departure.left[0] as NodeBoot);
+export const getDepartedNode = (departure: NodeDepartureEvent): NodeWithBootId =>
+  departure.kind === 'loss' ? departure.node : (departure.left[0] as NodeWithBootId);
 
 /** Classifies how a node left the cluster, such as `crashed` or `shutDown`. */
-export function getDepartureKind(departure: NodeDeparture): DepartureKind {
+export function getDepartureKind(departure: NodeDepartureEvent): NodeDepartureKind {
   if (departure.kind === 'membership')
     return hasCleanShutdownMarker(departure) ? 'shutDown' : 'left';
   if (departure.node.boot === false) return 'isolated';
@@ -152,14 +155,16 @@ export function getDepartureKind(departure: NodeDeparture): DepartureKind {
  */
 export function getEventId(event: ClusterEvent): string {
   const { id, from, time } = event;
-  return id ?? `${getEventIdText(event)} ${from?.time ?? time} ${from?.id ?? ''}`;
+  return (
+    id ?? `${getLegacyEventIdPrefix(event)} ${from?.time ?? time} ${from?.id ?? ''}`
+  );
 }
 
 /**
  * Rates an event from 0 (not worth reporting on its own) to 7 (a node crashed). From 2
  * upwards, the event is logged as a warning.
  */
-export function getImportance(event: ClusterEvent): number {
+export function getEventImportance(event: ClusterEvent): number {
   switch (event.kind) {
     case 'up':
     case 'started':
@@ -207,9 +212,12 @@ export const describeEvent = (
 ];
 
 /** Returns the words that follow the node names in a title, such as "were shut down". */
-export function describeDeparture(kind: DepartureKind, nodeCount: number): string {
+export function formatDepartureVerbPhrase(
+  kind: NodeDepartureKind,
+  nodeCount: number,
+): string {
   const was = nodeCount === 1 ? 'was' : 'were';
-  const phrases: Readonly<Record<DepartureKind, string>> = {
+  const phrases: Readonly<Record<NodeDepartureKind, string>> = {
     crashed: 'crashed',
     isolated: `${was} isolated`,
     leftUnexpectedly: 'left unexpectedly',
@@ -227,22 +235,25 @@ function formatTitle(event: ClusterEvent): string {
     case 'down':
       return from
         ? `Corosync on ${from.name} was not responding`
-        : COROSYNC_OUTAGES[event.problem].title;
+        : COROSYNC_UNREACHABLE_DESCRIPTIONS[event.problem].title;
     case 'quorum':
       if (event.quorate) return 'Quorum gained';
       return from ? `${from.name} lost quorum` : 'Quorum lost';
     case 'membership': {
-      const phrase = describeDeparture(getDepartureKind(event), event.left.length);
+      const phrase = formatDepartureVerbPhrase(
+        getDepartureKind(event),
+        event.left.length,
+      );
       const left = `${formatNames(event.left)} ${phrase}`;
       const joined = `${formatNames(event.joined)} joined`;
       if (event.joined.length === 0) return left;
       return event.left.length === 0 ? joined : `${left}, ${joined}`;
     }
     case 'loss':
-      return `${event.node.name} ${describeDeparture(getDepartureKind(event), 1)}`;
+      return `${event.node.name} ${formatDepartureVerbPhrase(getDepartureKind(event), 1)}`;
     case 'links': {
       const nodes = formatNames([event.node, ...event.others]);
-      return `${formatLinks(event.numbers)} to ${nodes} ${event.connected ? 'up' : 'down'}`;
+      return `${formatLinkNumbers(event.numbers)} to ${nodes} ${event.connected ? 'up' : 'down'}`;
     }
     case 'device':
       return `Quorum device ${event.votes ? 'started' : 'stopped'} voting`;
@@ -291,7 +302,7 @@ const formatNames = (nodes: readonly Node[]): string =>
   formatList(nodes.map(({ name }) => name));
 
 /** Formats knet link numbers as "Link 0" or "Links 0 and 1". */
-export const formatLinks = (numbers: readonly number[]): string =>
+export const formatLinkNumbers = (numbers: readonly number[]): string =>
   `${pluralize('Link', numbers.length)} ${formatList(numbers.map(String))}`;
 
 /** Formats a duration as "25 s", "3 min" or "5 h", rounded to one unit. */
@@ -312,7 +323,7 @@ export function logEvent(event: ClusterEvent): void {
     !event.from &&
     ((event.kind === 'quorum' && !event.quorate) ||
       (event.kind === 'down' && event.problem === 'frozen'));
-  const level = getImportance(event) >= 2 ? 'warn' : 'info';
+  const level = getEventImportance(event) >= 2 ? 'warn' : 'info';
   log[expectsReset ? 'critical' : level](message, {
     ...fields,
     reason: formatDetail(event),
@@ -320,7 +331,7 @@ export function logEvent(event: ClusterEvent): void {
   });
 }
 
-const DEPARTURE_LOG_MESSAGES: Readonly<Record<DepartureKind, string>> = {
+const DEPARTURE_LOG_MESSAGES: Readonly<Record<NodeDepartureKind, string>> = {
   crashed: 'Node crashed',
   isolated: 'Node was isolated',
   leftUnexpectedly: 'Node left unexpectedly',
@@ -338,7 +349,7 @@ function toLogEntry(
       return [formatTitle(event), {}];
     case 'down': {
       if (event.from) return ['Corosync was not responding on a peer', {}];
-      const { title, command } = COROSYNC_OUTAGES[event.problem];
+      const { title, command } = COROSYNC_UNREACHABLE_DESCRIPTIONS[event.problem];
       return [title, { run: command }];
     }
     case 'quorum':
@@ -417,7 +428,8 @@ const FIELDS_BY_KIND: Readonly<Record<ClusterEvent['kind'], FieldValidators>> = 
   up: {},
   down: {
     problem: (value) =>
-      typeof value === 'string' && Object.hasOwn(COROSYNC_OUTAGES, value),
+      typeof value === 'string' &&
+      Object.hasOwn(COROSYNC_UNREACHABLE_DESCRIPTIONS, value),
   },
   quorum: { quorate: isBoolean },
   membership: { joined: isNodeList, left: isNodeList },
@@ -472,10 +484,15 @@ export function isClusterEvent(value: unknown): value is ClusterEvent {
  * - `isolated`: Corosync's shared memory is not visible, as in a container.
  * - `full`: no shared memory is left.
  */
-export type CorosyncOutage = 'stopped' | 'refused' | 'frozen' | 'isolated' | 'full';
+export type CorosyncUnreachableReason =
+  | 'stopped'
+  | 'refused'
+  | 'frozen'
+  | 'isolated'
+  | 'full';
 
 /** What the operator is shown when the exporter cannot reach Corosync. */
-export interface OutageDescription {
+export interface CorosyncUnreachableDescription {
   readonly title: string;
   /** The cause and its impact. */
   readonly explanation: string;
@@ -486,7 +503,9 @@ export interface OutageDescription {
 }
 
 /** Title, explanation and suggested command for each reason why Corosync is unreachable. */
-export const COROSYNC_OUTAGES: Readonly<Record<CorosyncOutage, OutageDescription>> = {
+export const COROSYNC_UNREACHABLE_DESCRIPTIONS: Readonly<
+  Record<CorosyncUnreachableReason, CorosyncUnreachableDescription>
+> = {
   stopped: {
     title: 'Cannot connect to Corosync',
     explanation: 'Corosync is stopped, so the node is not a cluster member',

@@ -1,23 +1,27 @@
 // The parts of an event that earlier releases have fixed. Do not reword anything here.
 
-import type { ClusterEvent, CorosyncOutage, ShutdownSignal } from './event.ts';
+import type {
+  ClusterEvent,
+  CorosyncUnreachableReason,
+  ShutdownAnnouncer,
+} from './event.ts';
 
 /**
  * The optional field of a `membership` event that marks it as a clean shutdown. Its key is
  * fixed by the stored and transmitted format of earlier releases.
  */
-export interface ShutdownMarker {
-  readonly goodbye?: ShutdownSignal;
+export interface CleanShutdownEventField {
+  readonly goodbye?: ShutdownAnnouncer;
 }
 
 /** Spread this into a `membership` event if Corosync was stopped cleanly. */
-export const CLEAN_SHUTDOWN_MARKER: ShutdownMarker = { goodbye: 'corosync' };
+export const CLEAN_SHUTDOWN_MARKER: CleanShutdownEventField = { goodbye: 'corosync' };
 
 /** Whether a `membership` event says that Corosync was stopped cleanly. */
-export const hasCleanShutdownMarker = (event: ShutdownMarker): boolean =>
+export const hasCleanShutdownMarker = (event: CleanShutdownEventField): boolean =>
   event.goodbye === 'corosync';
 
-const OUTAGE_ID_TEXTS: Readonly<Record<CorosyncOutage, string>> = {
+const OUTAGE_ID_TEXTS: Readonly<Record<CorosyncUnreachableReason, string>> = {
   stopped: 'Cannot connect to Corosync',
   refused: 'Corosync refuses the exporter',
   frozen: 'Corosync does not answer',
@@ -30,7 +34,7 @@ const OUTAGE_ID_TEXTS: Readonly<Record<CorosyncOutage, string>> = {
  * stored and sent to peers, so a different text would duplicate events during an upgrade.
  * These texts are never displayed.
  */
-export function getEventIdText(event: ClusterEvent): string {
+export function getLegacyEventIdPrefix(event: ClusterEvent): string {
   const { from } = event;
   switch (event.kind) {
     case 'up':

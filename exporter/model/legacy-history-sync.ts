@@ -5,11 +5,11 @@ import type { ClusterEvent } from './event.ts';
  * The part of a peer report that replicates the event history. Its keys are those of the
  * released wire format, which docs/formats/peer-messages.md describes.
  */
-export interface HistorySync {
+export interface WirePeerHistory {
   /** Events that only the sender can observe, such as a scheduling delay of its Corosync. */
   readonly news?: readonly ClusterEvent[] | undefined;
   /** The membership records that the sender holds. Undefined before version 0.6.0. */
-  readonly stays?: readonly SharedMembershipRecord[] | undefined;
+  readonly stays?: readonly WireMembershipRecord[] | undefined;
   /** The sender's wall clock when it sent `news`, in milliseconds since the epoch. */
   readonly clock?: number | undefined;
   /** The boot ID of the sender's node. */
@@ -17,7 +17,7 @@ export interface HistorySync {
 }
 
 /** One node's record of one Corosync ring, as exporters send it to each other. */
-export interface SharedMembershipRecord {
+export interface WireMembershipRecord {
   /** The ring's sequence number. Each change of quorum within the ring adds 1/64. */
   readonly ring: number;
   /** The node ID of the ring's representative. */
@@ -47,7 +47,7 @@ export interface SharedMembershipRecord {
   /** The exporter was stopped cleanly during this ring. */
   readonly ended?: boolean | undefined;
   /** The members of the previous ring that are not in this one, by node ID. */
-  readonly left?: Readonly<Record<number, SharedDeparture>> | undefined;
+  readonly left?: Readonly<Record<number, WireNodeDeparture>> | undefined;
   /** The services that ran only on the recording node. */
   readonly services?: readonly string[] | undefined;
   /** Pressure stall percentages at the last heartbeat, by resource. */
@@ -55,7 +55,7 @@ export interface SharedMembershipRecord {
 }
 
 /** How a node left a ring, as exporters send it to each other. */
-export interface SharedDeparture {
+export interface WireNodeDeparture {
   /** Which program announced a clean shutdown, if any. */
   readonly goodbye?: 'corosync' | 'exporter' | undefined;
   /** The services that ran only on the node that left. */
@@ -63,9 +63,7 @@ export interface SharedDeparture {
 }
 
 /** Whether a value from a peer has the required fields of a membership record. */
-export function isSharedMembershipRecord(
-  value: unknown,
-): value is SharedMembershipRecord {
+export function isWireMembershipRecord(value: unknown): value is WireMembershipRecord {
   const record = Object(value);
   const { ring, former, by, from, lasted } = record;
   const pressure = Object.values(Object(record.pressure));

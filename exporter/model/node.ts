@@ -1,4 +1,4 @@
-import { overSsh } from '../util/shell.ts';
+import { wrapCommandInSsh } from '../util/shell.ts';
 
 /** A cluster node, as Corosync identifies it. */
 export interface Node {
@@ -9,14 +9,17 @@ export interface Node {
 }
 
 /** Returns the labels that identify a node in metrics and health checks. */
-export const nodeLabels = ({ id, name }: Node): { node: string; node_id: number } => ({
+export const getNodeMetricLabels = ({
+  id,
+  name,
+}: Node): { node: string; node_id: number } => ({
   node_id: id,
   node: name,
 });
 
 /** Returns what to type on the local node to run a command on the given node. */
-export const commandOnNode = (
+export const wrapCommandInSshIfRemote = (
   { id, name }: Node,
   localId: number | undefined,
   command: string,
-): string => (id === localId ? command : overSsh(name, command));
+): string => (id === localId ? command : wrapCommandInSsh(name, command));

@@ -1,15 +1,15 @@
-import type { HistorySync } from './legacy-history-sync.ts';
+import type { WirePeerHistory } from './legacy-history-sync.ts';
 import type { Node } from './node.ts';
 import type { FailoverBlocker } from './service.ts';
 
 /** The CPG group in which the exporters send each other their peer reports. */
-export const PEER_REPORT_GROUP = 'corosync-exporter';
+export const PEER_REPORT_CPG_GROUP = 'corosync-exporter';
 
 /** The CPG group in which the exporters request and grant the reboot lock. */
-export const REBOOT_LOCK_GROUP = 'corosync-exporter-questions';
+export const REBOOT_LOCK_CPG_GROUP = 'corosync-exporter-questions';
 
 /** What an exporter sends to the exporters on the other nodes about its own node. */
-export interface PeerReport extends HistorySync {
+export interface PeerExporterReport extends WirePeerHistory {
   readonly quorate: boolean;
   /**
    * The numbers of the links that are down, by the ID of the node at the other end.
@@ -43,7 +43,7 @@ export interface PeerReport extends HistorySync {
 }
 
 /** Counts of the events in the exporters' own CPG group. */
-export interface PeerGroupStats {
+export interface ExporterCpgGroupStats {
   /** Exporters that joined or left the group, by `cpg_reason_t`. */
   readonly confchg: Readonly<Record<number, number>>;
   /** Messages delivered in the group. */
@@ -59,14 +59,14 @@ export interface RebootLockState {
 }
 
 /** The part of a snapshot that comes from the exporters on the other nodes. */
-export interface PeersState extends RebootLockState {
+export interface PeerExportersState extends RebootLockState {
   /** Counts for the exporters' own CPG group. Undefined with `--cpg.join=false`. */
-  readonly peerGroupStats?: PeerGroupStats | undefined;
+  readonly peerGroupStats?: ExporterCpgGroupStats | undefined;
   /**
    * The report of each exporter in this partition, including the local one, by node ID.
    * During a membership change, these are the last reports from before it.
    */
-  readonly peerReports: Readonly<Record<number, PeerReport>>;
+  readonly peerReports: Readonly<Record<number, PeerExporterReport>>;
 }
 
 /** The part of a snapshot that lists node identities used by two machines. */

@@ -91,16 +91,17 @@ export interface Alert extends Problem {
 }
 
 /** Whether the operator needs to act on a problem, as opposed to just knowing about it. */
-export const needsAction = ({ severity }: Problem): boolean => severity !== 'info';
+export const needsOperatorAction = ({ severity }: Problem): boolean =>
+  severity !== 'info';
 
 /** Returns a key that is equal for all results of one check about the same object. */
 export const getProblemKey = ({ check, labels }: Problem): string =>
   [check.id, ...Object.entries(labels).flat()].join('\0');
 
 /** Returns the summary of a problem's check, with the label values filled in. */
-export const formatSummary = ({ check, labels }: Problem): string =>
+export const formatProblemSummary = ({ check, labels }: Problem): string =>
   fillTemplate(check.summary, (name) => labels[name] ?? '');
 
 /** Returns the impact of a problem's check, with the label values filled in. */
-export const formatImpact = ({ check, labels }: Problem): string =>
+export const formatProblemImpact = ({ check, labels }: Problem): string =>
   fillTemplate(check.impact, (name) => labels[name] ?? '');

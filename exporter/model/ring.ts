@@ -1,5 +1,5 @@
 /** A Corosync ring (a membership) that the local node has entered. */
-export interface RingEntry {
+export interface JoinedRing {
   /** The sequence number of the ring ID. */
   readonly sequence: number;
   /** The node ID of the ring's representative. */
@@ -15,6 +15,6 @@ export interface RingEntry {
 }
 
 /** Receives the rings that the local node enters, oldest first. */
-export interface RingListener {
-  enter(rings: readonly RingEntry[]): void;
+export interface RingJoinListener {
+  enter(rings: readonly JoinedRing[]): void;
 }

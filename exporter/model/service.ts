@@ -2,10 +2,10 @@
  * What Pacemaker or the Proxmox VE HA manager runs, and how it behaves without quorum,
  * in a form that is common to both. Nodes have the resource manager's own names.
  */
-export interface ResourceManager {
+export interface ResourceManagerState {
   /** The managed services, in any order. */
-  readonly services: readonly Service[];
-  readonly nodes: readonly ManagedNode[];
+  readonly services: readonly HaService[];
+  readonly nodes: readonly ResourceManagerNode[];
   /** Services keep running, and are recovered, without quorum. */
   readonly ignoresQuorum?: boolean;
   /** Without quorum, running services are left alone, but none is recovered. */
@@ -17,7 +17,7 @@ export interface ResourceManager {
 }
 
 /** A node that a resource manager can run services on. */
-export interface ManagedNode {
+export interface ResourceManagerNode {
   /** Corosync's node ID. A Pacemaker remote node has none. */
   readonly id?: number | undefined;
   readonly name: string;
@@ -26,13 +26,13 @@ export interface ManagedNode {
 }
 
 /** A unit of failover: a Proxmox VE guest, or a Pacemaker group, bundle or resource. */
-export interface Service {
+export interface HaService {
   /**
    * The name of the service. There are several names where the status page merges services
    * that have the same status into one row.
    */
   readonly names: readonly string[];
-  readonly parts: readonly ServicePart[];
+  readonly parts: readonly HaServiceResource[];
   /** The nodes on which the service is active. */
   readonly nodes: readonly string[];
   /** The nodes on which it is promoted. */
@@ -41,11 +41,11 @@ export interface Service {
   readonly everywhere?: boolean;
   /** The DRBD resources that hold its data, as far as they are known. */
   readonly drbdResources?: readonly string[] | undefined;
-  readonly status: ServiceStatus;
+  readonly status: HaServiceStatus;
 }
 
 /** One resource of a service, such as a member of a Pacemaker group. */
-export interface ServicePart {
+export interface HaServiceResource {
   readonly id: string;
   /**
    * The kind of event after which the resource serves clients again, which ends its downtime.
@@ -57,7 +57,7 @@ export interface ServicePart {
 }
 
 /** The health of a service now, and whether it could fail over. */
-export interface ServiceStatus {
+export interface HaServiceStatus {
   /**
    * `bad`: the service is down. `warning`: it is starting, or cannot fail over. `off`: the
    * operator has stopped it, or pinned it to one node.
@@ -89,7 +89,7 @@ export interface FailoverBlocker {
 }
 
 /** An event that a resource manager recorded, or a change between two of its snapshots. */
-export type ServiceEvent = { readonly time: number; readonly node: string } & (
+export type ResourceManagerEvent = { readonly time: number; readonly node: string } & (
   | {
       readonly kind: 'started' | 'promoted' | 'demoted' | 'stopped';
       readonly resource: string;
@@ -113,7 +113,7 @@ export type ServiceEvent = { readonly time: number; readonly node: string } & (
     }
 );
 
-const LEVEL_ORDER: readonly ServiceStatus['level'][] = [
+const LEVEL_ORDER: readonly HaServiceStatus['level'][] = [
   'bad',
   'warning',
   'unknown',
@@ -122,7 +122,9 @@ const LEVEL_ORDER: readonly ServiceStatus['level'][] = [
 ];
 
 /** Sorts services by their status, the worst first. */
-export const sortByStatus = (services: readonly Service[]): readonly Service[] =>
+export const sortServicesWorstFirst = (
+  services: readonly HaService[],
+): readonly HaService[] =>
   [...services].sort(
     (a, b) => LEVEL_ORDER.indexOf(a.status.level) - LEVEL_ORDER.indexOf(b.status.level),
   );

@@ -1,25 +1,28 @@
 import type { CollectorReader } from '../collectors/collector.ts';
 import { getFailureDetectionSeconds } from '../collectors/corosync/config.ts';
-import { listDownLinks } from '../collectors/corosync/links.ts';
+import { listDownLinksByNodeId } from '../collectors/corosync/links.ts';
 import type { CorosyncState } from '../collectors/corosync/state.ts';
 import { collectors } from '../collectors/index.ts';
 import type { CorosyncClient } from '../corosync-client/client.ts';
 import { AlertTracker } from '../health/alert-tracker.ts';
 import { evaluateChecks } from '../health/evaluate.ts';
-import { reportCollectorFailure } from '../health/problems.ts';
-import type { ClusterState, HealthSettings } from '../health/state.ts';
+import { createCollectorFailureProblem } from '../health/problems.ts';
+import type { ClusterState, HealthCheckSettings } from '../health/state.ts';
 import { CleanShutdownDetector } from '../history/clean-shutdown.ts';
 import { EventHistory } from '../history/history.ts';
 import type { HistoryStore } from '../history/store.ts';
 import type { CephDaemon } from '../model/ceph.ts';
 import type { ClusterEvent } from '../model/event.ts';
 import { CollectorErrorLog } from './collector-error-log.ts';
-import { type ReaderResult, runReader } from './collector-runner.ts';
-import { PeerNetwork } from './peer-network.ts';
+import { type CollectorRunOutcome, runCollectorReader } from './collector-runner.ts';
+import { PeerExporterMessaging } from './peer-network.ts';
 import { runPollLoop } from './poll-loop.ts';
 import { RebootCoordinator } from './reboot-coordinator.ts';
 import { CorosyncSession } from './session.ts';
-import { type CorosyncSnapshot, SnapshotReader } from './snapshot-reader.ts';
+import {
+  CorosyncSnapshotReader,
+  type LocalCorosyncSnapshot,
+} from './snapshot-reader.ts';
 
 const DEFAULT_DISPATCH_INTERVAL_MS = 1_000;
 /**
@@ -55,7 +58,7 @@ export interface MonitorOptions {
   readonly historyStore?: HistoryStore | undefined;
   /** Tracks pending and firing alerts. By default, its timers are kept in memory only. */
   readonly alertTracker?: AlertTracker;
-  readonly settings?: HealthSettings;
+  readonly settings?: HealthCheckSettings;
   /** Called once for each new cluster event, normally to log it. */
   readonly onEvent?: (event: ClusterEvent) => void;
 }
@@ -68,13 +71,13 @@ export interface MonitorOptions {
 export class ClusterMonitor {
   readonly reboots: RebootCoordinator;
   readonly #session: CorosyncSession;
-  readonly #corosync: SnapshotReader;
+  readonly #corosync: CorosyncSnapshotReader;
   readonly #readers: readonly CollectorReader[];
   readonly #history: EventHistory;
   readonly #shutdowns: CleanShutdownDetector;
-  readonly #peers: PeerNetwork;
+  readonly #peers: PeerExporterMessaging;
   readonly #alertTracker: AlertTracker;
-  readonly #settings: HealthSettings;
+  readonly #settings: HealthCheckSettings;
   readonly #dispatchIntervalMs: number;
   readonly #errorLog = new CollectorErrorLog();
   #metricErrors: Readonly<Record<string, string>> = {};
@@ -89,7 +92,7 @@ export class ClusterMonitor {
       joinsGroups: options.joinsGroups,
     });
     this.#session = session;
-    this.#corosync = new SnapshotReader({
+    this.#corosync = new CorosyncSnapshotReader({
       session,
       files: options.corosync,
       statsPattern: options.statsPattern,
@@ -112,7 +115,7 @@ export class ClusterMonitor {
     this.#shutdowns = new CleanShutdownDetector(this.#history, () =>
       this.#corosync.readShutdownCount(),
     );
-    this.#peers = new PeerNetwork({
+    this.#peers = new PeerExporterMessaging({
       session,
       resolveNode,
       findRebootBlocker: (id, ceph) => this.reboots.findBlocker(id, ceph),
@@ -155,7 +158,7 @@ export class ClusterMonitor {
     if (corosync.up) this.#history.recordHeartbeat();
 
     const results = await Promise.all(
-      this.#readers.map((reader) => runReader(reader, corosync)),
+      this.#readers.map((reader) => runCollectorReader(reader, corosync)),
     );
     this.#recordServices(results);
     if (corosync.up && !corosync.syncing) this.#exchangeReports(corosync, results);
@@ -218,7 +221,7 @@ export class ClusterMonitor {
    * Updates the event history and the state of the other exporters from a Corosync snapshot.
    * Returns the snapshot with their events, reports and failure counts added.
    */
-  #addPeersAndHistory(snapshot: CorosyncSnapshot): CorosyncState {
+  #addPeersAndHistory(snapshot: LocalCorosyncSnapshot): CorosyncState {
     if (!snapshot.syncing) this.#history.reportDerivedEvents();
     if (snapshot.up && !snapshot.syncing)
       this.#peers.confirmMembership(
@@ -238,7 +241,7 @@ export class ClusterMonitor {
     };
   }
 
-  #recordServices(results: readonly ReaderResult[]): void {
+  #recordServices(results: readonly CollectorRunOutcome[]): void {
     for (const { report } of results) {
       for (const { id, services } of report.servicesByNode ?? [])
         if (id !== undefined) this.#history.setNodeServices(id, services);
@@ -247,14 +250,17 @@ export class ClusterMonitor {
   }
 
   /** Merges the peers' history into the local one, and publishes this node's report. */
-  #exchangeReports(corosync: CorosyncState, results: readonly ReaderResult[]): void {
+  #exchangeReports(
+    corosync: CorosyncState,
+    results: readonly CollectorRunOutcome[],
+  ): void {
     // Not the reports in the snapshot: a node can have left since it was taken.
     const historySync = this.#history.exchange(this.#peers.reports, corosync.time);
     const reports = results.map(({ report }) => report);
     const hasPrediction = reports.some((report) => report.blockedResources);
     this.#peers.publish(corosync.localId, {
       quorate: this.#corosync.isQuorate,
-      downLinks: listDownLinks(corosync),
+      downLinks: listDownLinksByNodeId(corosync),
       blockedResources: hasPrediction
         ? reports.flatMap((report) => report.blockedResources ?? [])
         : undefined,
@@ -274,7 +280,7 @@ export class ClusterMonitor {
       return { ...state, collectorErrors: evaluation.collectorErrors, alerts };
     } catch (error) {
       this.#errorLog.logFailure('health', error);
-      const problem = reportCollectorFailure(state, 'health', String(error));
+      const problem = createCollectorFailureProblem(state, 'health', String(error));
       return {
         ...state,
         collectorErrors: { ...state.collectorErrors, health: String(error) },

@@ -1,12 +1,12 @@
-import type { CollectorReader, CollectorReport } from '../collectors/collector.ts';
+import type { CollectorReader, CollectorReadResult } from '../collectors/collector.ts';
 import type { CorosyncState } from '../collectors/corosync/state.ts';
 import type { ClusterState } from '../health/state.ts';
 
 /** The outcome of running one collector's reader. */
-export interface ReaderResult {
+export interface CollectorRunOutcome {
   /** The name of the collector. */
   readonly name: string;
-  readonly report: CollectorReport<ClusterState>;
+  readonly report: CollectorReadResult<ClusterState>;
   readonly durationSeconds: number;
   /** Present if the reader threw an exception. */
   readonly failure?: { readonly error: unknown };
@@ -16,10 +16,10 @@ export interface ReaderResult {
  * Runs and times a collector's reader, and never rejects. If the reader throws, its part
  * of the snapshot is `outdated`, so that the component is not mistaken for an absent one.
  */
-export async function runReader(
+export async function runCollectorReader(
   reader: CollectorReader,
   corosync: CorosyncState,
-): Promise<ReaderResult> {
+): Promise<CollectorRunOutcome> {
   const { name } = reader;
   const startedAt = performance.now();
   const getElapsedSeconds = (): number => (performance.now() - startedAt) / 1000;
@@ -42,7 +42,9 @@ export async function runReader(
  * Brings a collector's data up to date before a reboot is approved. Resolves to a reason
  * to refuse the reboot if that fails or throws, and to an empty string otherwise.
  */
-export async function refreshReader(reader: CollectorReader): Promise<string> {
+export async function refreshCollectorBeforeReboot(
+  reader: CollectorReader,
+): Promise<string> {
   try {
     return (await reader.refresh?.()) ?? '';
   } catch (error) {

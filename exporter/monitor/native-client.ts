@@ -1,20 +1,20 @@
 import { Cmap, Cpg, Quorum, Votequorum } from '../../src/index.ts';
 import { pollReadable } from '../../src/libc.ts';
-import { findChangedFiles } from '../collectors/corosync/changed-files.ts';
+import { findPendingQdeviceAndDrbdChanges } from '../collectors/corosync/changed-files.ts';
 import { createConfigFileReader } from '../collectors/corosync/config-file.ts';
 import { isStateDirWritable } from '../collectors/corosync/state-dir.ts';
 import { listUdpSockets } from '../collectors/corosync/udp-sockets.ts';
 import type { CorosyncClient } from '../corosync-client/client.ts';
 
 /** The client for the real Corosync on this node, through the bindings in src/. */
-export const nativeClient: CorosyncClient = {
+export const nativeCorosyncClient: CorosyncClient = {
   quorum: () => Quorum.connect(),
   votequorum: () => Votequorum.connect(),
   cpg: () => Cpg.connect(),
   cmap: (map) => Cmap.connect(map),
   waitUntilReadable: pollReadable,
   isStateDirWritable,
-  findChangedFiles,
+  findChangedFiles: findPendingQdeviceAndDrbdChanges,
   readConfigFile: createConfigFileReader(),
   listUdpSockets,
 };

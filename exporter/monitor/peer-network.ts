@@ -1,12 +1,16 @@
 import type { Node } from '../model/node.ts';
-import type { DuplicateNodeState, PeerReport, PeersState } from '../model/peers.ts';
+import type {
+  DuplicateNodeState,
+  PeerExporterReport,
+  PeerExportersState,
+} from '../model/peers.ts';
 import { DuplicateNodeDetector, readUptimeSeconds } from '../peers/duplicate-node.ts';
-import { PeerExchange } from '../peers/exchange.ts';
+import { PeerReportExchange } from '../peers/exchange.ts';
 import { RebootLock, type RebootLockOptions } from '../peers/reboot-lock.ts';
 import type { CorosyncSession } from './session.ts';
 
-/** What a `PeerNetwork` needs from the rest of the exporter. */
-export interface PeerNetworkOptions {
+/** What a `PeerExporterMessaging` needs from the rest of the exporter. */
+export interface PeerExporterMessagingOptions {
   readonly session: CorosyncSession;
   readonly resolveNode: (id: number) => Node;
   readonly findRebootBlocker: RebootLockOptions['findRebootBlocker'];
@@ -16,10 +20,10 @@ export interface PeerNetworkOptions {
  * This exporter's link to the exporters on the other nodes. It connects the peer reports,
  * the reboot lock and the duplicate node detection to the session's CPG groups.
  */
-export class PeerNetwork {
+export class PeerExporterMessaging {
   readonly rebootLock: RebootLock;
   readonly #session: CorosyncSession;
-  readonly #exchange = new PeerExchange();
+  readonly #exchange = new PeerReportExchange();
   readonly #duplicates = new DuplicateNodeDetector();
   #uptimeAtJoinSeconds = 0;
   /** The members in the last quorum event. */
@@ -27,7 +31,11 @@ export class PeerNetwork {
   /** When the membership was last known, on the monotonic clock. */
   #membershipConfirmedAt = performance.now();
 
-  constructor({ session, resolveNode, findRebootBlocker }: PeerNetworkOptions) {
+  constructor({
+    session,
+    resolveNode,
+    findRebootBlocker,
+  }: PeerExporterMessagingOptions) {
     this.#session = session;
     this.rebootLock = new RebootLock({
       send: (text) => this.#sendLockMessage(text),
@@ -57,7 +65,7 @@ export class PeerNetwork {
    * The current report of each exporter, including this one, by node ID. Reports do not
    * expire during a membership change, because no exporter can send one then.
    */
-  get reports(): Readonly<Record<number, PeerReport>> {
+  get reports(): Readonly<Record<number, PeerExporterReport>> {
     return this.#exchange.getReports(this.#membershipConfirmedAt);
   }
 
@@ -65,7 +73,7 @@ export class PeerNetwork {
    * Returns what is known from the other exporters: their reports, the reboot lock holder and
    * duplicate node IDs. It has no reports while Corosync is down.
    */
-  getState(isCorosyncUp: boolean): PeersState & DuplicateNodeState {
+  getState(isCorosyncUp: boolean): PeerExportersState & DuplicateNodeState {
     return {
       peerGroupStats: this.#session.joinsGroups ? this.#exchange.stats : undefined,
       peerReports: isCorosyncUp ? this.reports : {},
@@ -85,8 +93,8 @@ export class PeerNetwork {
   }
 
   /** Stores the local node's report, and sends it to the peers if it has changed. */
-  publish(localId: number | undefined, localReport: PeerReport): void {
-    const report: PeerReport = {
+  publish(localId: number | undefined, localReport: PeerExporterReport): void {
+    const report: PeerExporterReport = {
       ...localReport,
       uptimeAtJoinSeconds: this.#uptimeAtJoinSeconds,
       answersDryRun: true,

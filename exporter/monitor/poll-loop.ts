@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { withDeadline } from '../util/deadline.ts';
 import type { CorosyncSession } from './session.ts';
-import type { SnapshotReader } from './snapshot-reader.ts';
+import type { CorosyncSnapshotReader } from './snapshot-reader.ts';
 
 /**
  * The longest time between two reads. It is just above the usual scrape interval of
@@ -12,7 +12,7 @@ const MAX_READ_INTERVAL_MS = 16_000;
 /** What the poll loop waits on, and what it calls. */
 export interface PollLoopOptions {
   readonly session: CorosyncSession;
-  readonly reader: Pick<SnapshotReader, 'lastReadAt' | 'hasUnreadChanges'>;
+  readonly reader: Pick<CorosyncSnapshotReader, 'lastReadAt' | 'hasUnreadChanges'>;
   /** Reads the whole cluster state, which also reconnects to Corosync. */
   readonly read: () => Promise<unknown>;
   /** The pause after each event, so that an unstable cluster cannot keep the exporter busy. */

@@ -2,8 +2,8 @@ import type { CollectorReader } from '../collectors/collector.ts';
 import { type CephRebootRequest, findCephBlocker } from '../health/ceph-blocker.ts';
 import {
   decideReboot,
-  describeUnknownNode,
   findNodeId,
+  formatUnknownNodeError,
   type RebootDecision,
 } from '../health/reboot-blockers.ts';
 import { countUnmanagedGuests, listUncheckedRisks } from '../health/reboot-scope.ts';
@@ -17,7 +17,7 @@ import type {
   ReleaseResult,
 } from '../model/reboot.ts';
 import type { RebootLock } from '../peers/reboot-lock.ts';
-import { refreshReader } from './collector-runner.ts';
+import { refreshCollectorBeforeReboot } from './collector-runner.ts';
 
 const WITHOUT_GROUPS: Refusal = {
   reason:
@@ -75,13 +75,15 @@ export class RebootCoordinator {
     const nodeId = findNodeId(state, nodeName);
     if (nodeId !== undefined) return lock.release(nodeId, force);
     const names = state.configuration?.nodes.map(({ name }) => name);
-    return { yes: false, reason: describeUnknownNode(names, nodeName) };
+    return { yes: false, reason: formatUnknownNodeError(names, nodeName) };
   }
 
   /** Returns the local node's reason to refuse the reboot of a node, which can be itself. */
   async findBlocker(nodeId: number, ceph?: CephDecision): Promise<Refusal | undefined> {
     const { readers, read, resolveNode } = this.#options;
-    const refreshFailures = await Promise.all(readers.map(refreshReader));
+    const refreshFailures = await Promise.all(
+      readers.map(refreshCollectorBeforeReboot),
+    );
     const state = await read();
     const decision = decideRebootIfKnown(state, resolveNode(nodeId).name);
     if (!decision.yes)

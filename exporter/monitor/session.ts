@@ -5,7 +5,7 @@ import {
   type QuorumEvent,
   TrackFlags,
 } from '../../src/index.ts';
-import { trackConfiguration } from '../collectors/corosync/config-reader.ts';
+import { subscribeToConfigChanges } from '../collectors/corosync/config-reader.ts';
 import type {
   CmapConnection,
   CorosyncClient,
@@ -14,13 +14,13 @@ import type {
   VotequorumConnection,
 } from '../corosync-client/client.ts';
 import {
-  type ConnectionsState,
-  ManagedConnection,
+  type IpcConnectionsState,
+  ReconnectingIpcConnection,
 } from '../corosync-client/connection.ts';
-import { PEER_REPORT_GROUP, REBOOT_LOCK_GROUP } from '../model/peers.ts';
+import { PEER_REPORT_CPG_GROUP, REBOOT_LOCK_CPG_GROUP } from '../model/peers.ts';
 
 /** Receives the events of a `CorosyncSession`. Every method is optional. */
-export interface SessionListener {
+export interface CorosyncSessionListener {
   /**
    * Called when the connection to Corosync's quorum service has been opened, before its first
    * event.
@@ -51,21 +51,21 @@ export interface SessionListener {
  * listeners in a consistent order. See docs/design/corosync-ipc.md.
  */
 export class CorosyncSession {
-  readonly quorum: ManagedConnection<QuorumConnection, QuorumEvent>;
-  readonly votequorum: ManagedConnection<VotequorumConnection, never>;
+  readonly quorum: ReconnectingIpcConnection<QuorumConnection, QuorumEvent>;
+  readonly votequorum: ReconnectingIpcConnection<VotequorumConnection, never>;
   /** Lists the CPG groups, and carries the peer reports. */
-  readonly cpg: ManagedConnection<CpgConnection, CpgEvent>;
-  readonly cmap: ManagedConnection<CmapConnection, CmapEvent>;
-  readonly stats: ManagedConnection<CmapConnection, CmapEvent>;
+  readonly cpg: ReconnectingIpcConnection<CpgConnection, CpgEvent>;
+  readonly cmap: ReconnectingIpcConnection<CmapConnection, CmapEvent>;
+  readonly stats: ReconnectingIpcConnection<CmapConnection, CmapEvent>;
   /**
    * The CPG connection for the messages of the reboot lock. Each message in its group wakes
    * the exporter, so nothing else may use the group.
    */
-  readonly lockGroup: ManagedConnection<CpgConnection, CpgEvent>;
+  readonly lockGroup: ReconnectingIpcConnection<CpgConnection, CpgEvent>;
   /** Whether the exporter joins the exporters' CPG groups: the setting `cpg.join`. */
   readonly joinsGroups: boolean;
   readonly #client: CorosyncClient;
-  readonly #listeners: SessionListener[] = [];
+  readonly #listeners: CorosyncSessionListener[] = [];
 
   /**
    * Creates the session without connecting to Corosync. Each connection is opened when it is
@@ -74,7 +74,7 @@ export class CorosyncSession {
   constructor(client: CorosyncClient, { joinsGroups }: { joinsGroups: boolean }) {
     this.#client = client;
     this.joinsGroups = joinsGroups;
-    this.quorum = new ManagedConnection('quorum', {
+    this.quorum = new ReconnectingIpcConnection('quorum', {
       connect: () => client.quorum(),
       setUp: (quorum) => {
         this.#notify((listener) => listener.onQuorumConnected?.(quorum.provider));
@@ -89,39 +89,39 @@ export class CorosyncSession {
         this.#notify((listener) => listener.onQuorumEvent?.(event));
       },
     });
-    this.votequorum = new ManagedConnection('votequorum', {
+    this.votequorum = new ReconnectingIpcConnection('votequorum', {
       connect: () => client.votequorum(),
     });
-    this.cpg = new ManagedConnection('cpg', {
+    this.cpg = new ReconnectingIpcConnection('cpg', {
       connect: () => client.cpg(),
       setUp: async (cpg) => {
-        if (joinsGroups) await cpg.join(PEER_REPORT_GROUP);
+        if (joinsGroups) await cpg.join(PEER_REPORT_CPG_GROUP);
         this.#notify((listener) => listener.onCpgConnected?.());
       },
       handle: (event) => this.#notify((listener) => listener.onPeerGroupEvent?.(event)),
     });
-    this.cmap = new ManagedConnection('cmap', {
+    this.cmap = new ReconnectingIpcConnection('cmap', {
       connect: () => client.cmap(CmapMap.CMAP_MAP_ICMAP),
       setUp: (cmap) => {
         this.#notify((listener) => listener.onCmapConnected?.());
-        return trackConfiguration(cmap);
+        return subscribeToConfigChanges(cmap);
       },
       handle: () => this.#notify((listener) => listener.onConfigChange?.()),
     });
-    this.stats = new ManagedConnection('cmap_stats', {
+    this.stats = new ReconnectingIpcConnection('cmap_stats', {
       connect: () => client.cmap(CmapMap.CMAP_MAP_STATS),
       setUp: () => this.#notify((listener) => listener.onStatsConnected?.()),
       handle: (event) => this.#notify((listener) => listener.onStatsChange?.(event)),
     });
-    this.lockGroup = new ManagedConnection('cpg', {
+    this.lockGroup = new ReconnectingIpcConnection('cpg', {
       connect: () => client.cpg(),
-      setUp: (cpg) => cpg.join(REBOOT_LOCK_GROUP),
+      setUp: (cpg) => cpg.join(REBOOT_LOCK_CPG_GROUP),
       handle: (event) => this.#notify((listener) => listener.onLockGroupEvent?.(event)),
     });
   }
 
   /** The state and counters of all connections except that of the reboot lock. */
-  get state(): ConnectionsState {
+  get state(): IpcConnectionsState {
     return {
       connected: this.#reported
         .filter((each) => each.connected)
@@ -145,7 +145,7 @@ export class CorosyncSession {
   }
 
   /** Adds a listener. Listeners are called in the order in which they were added. */
-  subscribe(listener: SessionListener): void {
+  subscribe(listener: CorosyncSessionListener): void {
     this.#listeners.push(listener);
   }
 
@@ -182,7 +182,7 @@ export class CorosyncSession {
     return [this.quorum, this.votequorum, this.cpg, this.cmap, this.stats] as const;
   }
 
-  #notify(call: (listener: SessionListener) => void): void {
+  #notify(call: (listener: CorosyncSessionListener) => void): void {
     for (const listener of this.#listeners) call(listener);
   }
 }

@@ -5,24 +5,30 @@ import {
   type VotequorumInfo,
 } from '../../src/index.ts';
 import type { RunningConfig } from '../collectors/corosync/config.ts';
-import { ConfigurationReader } from '../collectors/corosync/config-reader.ts';
+import { CorosyncConfigReader } from '../collectors/corosync/config-reader.ts';
 import { CpgGroupReader } from '../collectors/corosync/cpg-groups.ts';
-import { LinkReader } from '../collectors/corosync/links.ts';
-import { LivenessTracker } from '../collectors/corosync/liveness.ts';
+import { KnetLinkReader } from '../collectors/corosync/links.ts';
+import { CorosyncLivenessTracker } from '../collectors/corosync/liveness.ts';
 import { MembershipTracker } from '../collectors/corosync/membership.ts';
 import { readPendingChanges } from '../collectors/corosync/pending-changes-reader.ts';
 import type { CorosyncState } from '../collectors/corosync/state.ts';
-import { readSelectedStats, StatsMap } from '../collectors/corosync/stats.ts';
-import { readCorosync2Totem, TotemReader } from '../collectors/corosync/totem.ts';
-import { hasFlag } from '../collectors/corosync/votequorum.ts';
-import type { CorosyncFiles, VotequorumConnection } from '../corosync-client/client.ts';
-import type { ClusterEvent, CorosyncOutage } from '../model/event.ts';
+import {
+  CmapStatsReader,
+  readStatsMatchingPattern,
+} from '../collectors/corosync/stats.ts';
+import { readCorosync2Totem, TotemStatsReader } from '../collectors/corosync/totem.ts';
+import { hasVotequorumFlag } from '../collectors/corosync/votequorum.ts';
+import type {
+  CorosyncFileAccess,
+  VotequorumConnection,
+} from '../corosync-client/client.ts';
+import type { ClusterEvent, CorosyncUnreachableReason } from '../model/event.ts';
 import type { Node } from '../model/node.ts';
-import type { DuplicateNodeState, PeersState } from '../model/peers.ts';
-import type { RingEntry } from '../model/ring.ts';
-import { type DeadlineTask, TIMED_OUT, withDeadline } from '../util/deadline.ts';
+import type { DuplicateNodeState, PeerExportersState } from '../model/peers.ts';
+import type { JoinedRing } from '../model/ring.ts';
+import { type TaskWithDeadline, TIMED_OUT, withDeadline } from '../util/deadline.ts';
 import { memoizeLast } from '../util/memoize.ts';
-import type { CorosyncSession, SessionListener } from './session.ts';
+import type { CorosyncSession, CorosyncSessionListener } from './session.ts';
 
 const PROBE_TIMEOUT_MS = 1_000;
 const DETAIL_TIMEOUT_MS = 2_000;
@@ -36,25 +42,26 @@ const SHUTDOWN_COUNT_KEY = 'runtime.services.cfg.2.rx';
  * Why Corosync is unreachable, by the result code of a failed connection attempt. Codes that
  * are not listed prove no particular reason.
  */
-const OUTAGE_BY_ERROR_CODE: ReadonlyMap<number | undefined, CorosyncOutage> = new Map([
-  [CsError.CS_ERR_ACCESS, 'refused'],
-  [CsError.CS_ERR_NOT_EXIST, 'isolated'],
-  [CsError.CS_ERR_NO_SPACE, 'full'],
-  [CsError.CS_ERR_NO_MEMORY, 'full'],
-]);
+const OUTAGE_BY_ERROR_CODE: ReadonlyMap<number | undefined, CorosyncUnreachableReason> =
+  new Map([
+    [CsError.CS_ERR_ACCESS, 'refused'],
+    [CsError.CS_ERR_NOT_EXIST, 'isolated'],
+    [CsError.CS_ERR_NO_SPACE, 'full'],
+    [CsError.CS_ERR_NO_MEMORY, 'full'],
+  ]);
 
 /**
  * The state that is read directly from the local Corosync. The reports of other exporters and
  * the event history are added to it later.
  */
-export type CorosyncSnapshot = Omit<
+export type LocalCorosyncSnapshot = Omit<
   CorosyncState,
-  keyof PeersState | keyof DuplicateNodeState | 'historyStartedAt' | 'events'
+  keyof PeerExportersState | keyof DuplicateNodeState | 'historyStartedAt' | 'events'
 >;
 
 /** The result of one read of Corosync. */
-export interface SnapshotResult {
-  readonly snapshot: CorosyncSnapshot;
+export interface CorosyncSnapshotWithErrors {
+  readonly snapshot: LocalCorosyncSnapshot;
   /**
    * The exceptions thrown while parts of the snapshot were read, such as the links or the CPG
    * groups. Those parts are missing from the snapshot.
@@ -62,8 +69,8 @@ export interface SnapshotResult {
   readonly errors: readonly unknown[];
 }
 
-/** Receives what a `SnapshotReader` observes, both during and between reads. */
-export interface SnapshotListener {
+/** Receives what a `CorosyncSnapshotReader` observes, both during and between reads. */
+export interface CorosyncChangeListener {
   /** A link, the quorum device or Corosync's scheduling has changed. */
   onEvent(event: ClusterEvent): void;
   /** Corosync has started or stopped responding. `isStart`: it answered the first probe. */
@@ -71,14 +78,14 @@ export interface SnapshotListener {
   /** The local node has gained or lost quorum. */
   onQuorumChange(event: ClusterEvent): void;
   /** The local node has entered these rings, oldest first. */
-  onRings(rings: readonly RingEntry[]): void;
+  onRings(rings: readonly JoinedRing[]): void;
 }
 
-/** What a `SnapshotReader` reads, and where its events go. */
-export interface SnapshotReaderOptions {
+/** What a `CorosyncSnapshotReader` reads, and where its events go. */
+export interface CorosyncSnapshotReaderOptions {
   readonly session: CorosyncSession;
-  readonly files: CorosyncFiles;
-  readonly listener: SnapshotListener;
+  readonly files: CorosyncFileAccess;
+  readonly listener: CorosyncChangeListener;
   /**
    * Sends a CPG message, and resolves when Corosync has accepted it. It is called only if
    * the session joins the exporters' groups.
@@ -101,7 +108,7 @@ interface ProbeResponse {
   readonly totalVotesAtPeer?: number;
 }
 
-type Details = Partial<CorosyncSnapshot>;
+type Details = Partial<LocalCorosyncSnapshot>;
 type DetailResult =
   | { readonly details: Details | undefined }
   | { readonly error: unknown };
@@ -110,14 +117,14 @@ type DetailResult =
  * Takes snapshots of the local Corosync. A read has a deadline, and omits whatever Corosync
  * has not confirmed by then. docs/design/corosync-ipc.md explains the order of its steps.
  */
-export class SnapshotReader {
-  readonly #options: SnapshotReaderOptions;
+export class CorosyncSnapshotReader {
+  readonly #options: CorosyncSnapshotReaderOptions;
   readonly #session: CorosyncSession;
-  readonly #liveness: LivenessTracker;
+  readonly #liveness: CorosyncLivenessTracker;
   readonly #membership: MembershipTracker;
-  readonly #links: LinkReader;
-  readonly #totem: TotemReader;
-  readonly #config = new ConfigurationReader();
+  readonly #links: KnetLinkReader;
+  readonly #totem: TotemStatsReader;
+  readonly #config = new CorosyncConfigReader();
   readonly #groups = new CpgGroupReader();
   /** The last values that Corosync has announced for tracked keys of the stats map. */
   readonly #trackedStats = new Map<string, CmapValue | undefined>();
@@ -155,19 +162,19 @@ export class SnapshotReader {
       }),
   );
 
-  constructor(options: SnapshotReaderOptions) {
+  constructor(options: CorosyncSnapshotReaderOptions) {
     const { session, listener } = options;
     this.#options = options;
     this.#session = session;
-    this.#liveness = new LivenessTracker((event, isStart) =>
+    this.#liveness = new CorosyncLivenessTracker((event, isStart) =>
       listener.onLivenessChange(event, isStart),
     );
     this.#membership = new MembershipTracker(
       { enter: (rings) => listener.onRings(rings) },
       (event) => listener.onQuorumChange(event),
     );
-    this.#links = new LinkReader((event) => listener.onEvent(event));
-    this.#totem = new TotemReader((pause) =>
+    this.#links = new KnetLinkReader((event) => listener.onEvent(event));
+    this.#totem = new TotemStatsReader((pause) =>
       listener.onEvent({ kind: 'pause', ...pause }),
     );
     session.subscribe(this.#createSessionListener());
@@ -204,7 +211,7 @@ export class SnapshotReader {
   }
 
   /** Takes a snapshot. Concurrent reads share their calls to Corosync. */
-  async read(): Promise<SnapshotResult> {
+  async read(): Promise<CorosyncSnapshotWithErrors> {
     this.#lastReadAt = performance.now();
     const until = this.#lastReadAt + READ_TIMEOUT_MS;
     const probed = await this.#probeAndDrain();
@@ -226,7 +233,7 @@ export class SnapshotReader {
     return { snapshot: this.#buildSnapshot(response, syncing, details), errors };
   }
 
-  #createSessionListener(): SessionListener {
+  #createSessionListener(): CorosyncSessionListener {
     return {
       onQuorumConnected: (hasProvider) =>
         this.#membership.handleReconnect(this.#localId, hasProvider),
@@ -265,7 +272,7 @@ export class SnapshotReader {
 
   #classifyOutage(
     response: ProbeResponse | undefined | typeof TIMED_OUT,
-  ): CorosyncOutage | undefined {
+  ): CorosyncUnreachableReason | undefined {
     if (response === TIMED_OUT) return 'frozen';
     if (response !== undefined) return undefined;
     return OUTAGE_BY_ERROR_CODE.get(this.#session.quorum.connectErrorCode) ?? 'stopped';
@@ -302,12 +309,15 @@ export class SnapshotReader {
     return {
       votes,
       totalVotesAtPeer: otherVotes.totalVotes,
-      quorate: hasFlag(votes, VotequorumFlag.VOTEQUORUM_INFO_QUORATE),
+      quorate: hasVotequorumFlag(votes, VotequorumFlag.VOTEQUORUM_INFO_QUORATE),
     };
   }
 
   #trackDeviceVote(votes: VotequorumInfo): void {
-    const isVoting = hasFlag(votes, VotequorumFlag.VOTEQUORUM_INFO_QDEVICE_CAST_VOTE);
+    const isVoting = hasVotequorumFlag(
+      votes,
+      VotequorumFlag.VOTEQUORUM_INFO_QDEVICE_CAST_VOTE,
+    );
     const { listener } = this.#options;
     if (this.#isDeviceVoting === !isVoting)
       listener.onEvent({ time: Date.now(), kind: 'device', votes: isVoting });
@@ -350,7 +360,7 @@ export class SnapshotReader {
     const { stats, cmap } = this.#session;
     const others = this.#config.value?.nodes.filter(({ id }) => id !== this.#localId);
     const details = await stats.use(async (connection) => {
-      const map = new StatsMap(connection, this.#trackedStats);
+      const map = new CmapStatsReader(connection, this.#trackedStats);
       const links = await this.#links.read(map, others ?? []);
       return { links, ...(await this.#totem.read(map)) };
     });
@@ -390,7 +400,7 @@ export class SnapshotReader {
     if (!statsPattern) return undefined;
     return {
       stats: await this.#session.stats.use((map) =>
-        readSelectedStats(map, statsPattern),
+        readStatsMatchingPattern(map, statsPattern),
       ),
     };
   }
@@ -399,7 +409,7 @@ export class SnapshotReader {
     response: ProbeResponse | undefined,
     syncing: boolean,
     details: Details,
-  ): CorosyncSnapshot {
+  ): LocalCorosyncSnapshot {
     const up = response !== undefined;
     const isStable = up && !syncing;
     // Corosync can refuse some connections and accept others.
@@ -431,7 +441,7 @@ export class SnapshotReader {
    * Returns how often each node has joined and left the local partition. It covers every node
    * that is configured, or has ever been a member.
    */
-  #countJoinsAndLeaves(): CorosyncSnapshot['membershipStats'] {
+  #countJoinsAndLeaves(): LocalCorosyncSnapshot['membershipStats'] {
     const { countsByNode: moves } = this.#membership;
     const configuredIds = this.#config.value?.nodes.map(({ id }) => id) ?? [];
     return [...new Set([...moves.keys(), ...configuredIds])].map((id) => ({
@@ -447,7 +457,7 @@ export class SnapshotReader {
  */
 function createDetailTask(
   read: () => Promise<Details | undefined>,
-): DeadlineTask<DetailResult> {
+): TaskWithDeadline<DetailResult> {
   return withDeadline<DetailResult>(DETAIL_TIMEOUT_MS, () =>
     read().then(
       (details) => ({ details }),

@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import type { PeerReport } from '../model/peers.ts';
+import type { PeerExporterReport } from '../model/peers.ts';
 
 /** How long a duplicate node is reported after it was detected. */
 const RETENTION_MS = 3_600_000;
@@ -45,7 +45,7 @@ export class DuplicateNodeDetector {
    * `failureDetectionSeconds` after it has failed, until Corosync notices.
    */
   update(
-    reports: Readonly<Record<number, PeerReport>>,
+    reports: Readonly<Record<number, PeerExporterReport>>,
     failureDetectionSeconds: number,
   ): void {
     const now = performance.now();

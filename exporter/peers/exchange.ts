@@ -1,14 +1,14 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { CorosyncError, type CpgEvent, CsError } from '../../src/index.ts';
 import type { CpgConnection } from '../corosync-client/client.ts';
-import type { PeerGroupStats, PeerReport } from '../model/peers.ts';
+import type { ExporterCpgGroupStats, PeerExporterReport } from '../model/peers.ts';
 import {
-  appendSendTime,
+  appendSendTimeToReport,
   decodePeerReport,
-  EMPTY_MESSAGE,
   encodePeerReport,
-  MAX_REPORT_BYTES,
-  splitSendTime,
+  MAX_PEER_REPORT_BYTES,
+  NO_OP_PEER_MESSAGE,
+  splitSendTimeFromReport,
 } from './legacy-protocol.ts';
 
 /** However often the exporter is scraped, it repeats a report at most once in this time. */
@@ -18,7 +18,7 @@ const SEND_RETRY_DELAY_MS = 50;
 const REPORT_TTL_MS = 45_000;
 
 interface CachedReport {
-  readonly report: PeerReport;
+  readonly report: PeerExporterReport;
   /** The text of the CPG message from which the report was decoded, without the send time. */
   readonly content?: string;
   /** When the report was received, on the monotonic clock. */
@@ -29,20 +29,20 @@ interface CachedReport {
  * Sends the local node's report to the other exporters in their CPG group, and caches
  * theirs. This lets each exporter show the whole cluster, such as the links of every node.
  */
-export class PeerExchange {
+export class PeerReportExchange {
   readonly #reports = new Map<number, CachedReport>();
-  #lastMessage = EMPTY_MESSAGE;
+  #lastMessage = NO_OP_PEER_MESSAGE;
   #lastSentAt = Number.NEGATIVE_INFINITY;
   readonly #confchgByReason: Record<number, number> = {};
   #deliveries = 0;
 
-  get stats(): PeerGroupStats {
+  get stats(): ExporterCpgGroupStats {
     return { confchg: { ...this.#confchgByReason }, deliveries: this.#deliveries };
   }
 
   /** Returns the reports that had not expired at a time on the monotonic clock, by node ID. */
-  getReports(time: number): Record<number, PeerReport> {
-    const reports: Record<number, PeerReport> = {};
+  getReports(time: number): Record<number, PeerExporterReport> {
+    const reports: Record<number, PeerExporterReport> = {};
     for (const [nodeId, { report, receivedAt }] of this.#reports)
       if (time - receivedAt < REPORT_TTL_MS) reports[nodeId] = report;
     return reports;
@@ -55,12 +55,12 @@ export class PeerExchange {
   }
 
   /** Caches the local node's report, without waiting for Corosync to deliver it. */
-  storeLocalReport(localId: number, report: PeerReport): void {
+  storeLocalReport(localId: number, report: PeerExporterReport): void {
     this.#reports.set(localId, { report, receivedAt: performance.now() });
   }
 
   /** Sends the local node's report, unless it is the same as the last one sent. */
-  async sendIfChanged(cpg: CpgConnection, report: PeerReport): Promise<void> {
+  async sendIfChanged(cpg: CpgConnection, report: PeerExporterReport): Promise<void> {
     const message = encodePeerReport(report);
     if (message !== undefined && message !== this.#lastMessage)
       await this.#trySend(cpg, message);
@@ -82,7 +82,7 @@ export class PeerExchange {
   handle(event: CpgEvent): void {
     if (event.kind === 'deliver') {
       this.#deliveries += 1;
-      if (event.message.byteLength <= MAX_REPORT_BYTES)
+      if (event.message.byteLength <= MAX_PEER_REPORT_BYTES)
         this.#receive(event.nodeid, Buffer.from(event.message).toString());
     } else if (event.kind === 'confchg') {
       for (const { reason } of [...event.joined, ...event.left])
@@ -92,7 +92,7 @@ export class PeerExchange {
   }
 
   #receive(nodeId: number, text: string): void {
-    const { content, sentAtMs } = splitSendTime(text);
+    const { content, sentAtMs } = splitSendTimeFromReport(text);
     const cached = this.#reports.get(nodeId);
     const report =
       content === cached?.content ? cached.report : decodePeerReport(content);
@@ -110,7 +110,7 @@ export class PeerExchange {
    */
   async #trySend(cpg: CpgConnection, message: string): Promise<boolean> {
     try {
-      await cpg.mcastJoined(Buffer.from(appendSendTime(message, Date.now())));
+      await cpg.mcastJoined(Buffer.from(appendSendTimeToReport(message, Date.now())));
     } catch (error) {
       if (error instanceof CorosyncError && error.code === CsError.CS_ERR_TRY_AGAIN)
         return false;

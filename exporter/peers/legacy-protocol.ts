@@ -3,10 +3,10 @@
 
 import { isClusterEvent } from '../model/event.ts';
 import {
-  type HistorySync,
-  isSharedMembershipRecord,
+  isWireMembershipRecord,
+  type WirePeerHistory,
 } from '../model/legacy-history-sync.ts';
-import type { PeerReport } from '../model/peers.ts';
+import type { PeerExporterReport } from '../model/peers.ts';
 import type { FailoverBlocker } from '../model/service.ts';
 import {
   isBoolean,
@@ -18,14 +18,14 @@ import {
 } from '../util/validate.ts';
 
 /** The size limit of a peer report, in bytes. Exporters ignore larger messages. */
-export const MAX_REPORT_BYTES = 16_384;
+export const MAX_PEER_REPORT_BYTES = 16_384;
 
 /** A message that is valid JSON but not a report, so that every exporter ignores it. */
-export const EMPTY_MESSAGE = '{}';
+export const NO_OP_PEER_MESSAGE = '{}';
 
 /**
  * The bytes of a peer report's size limit that are reserved for the timestamp that
- * `appendSendTime()` adds.
+ * `appendSendTimeToReport()` adds.
  */
 const SEND_TIME_BYTES = 32;
 const SEND_TIME_SUFFIX = /,"clock":(\d+)}$/;
@@ -35,8 +35,8 @@ const SEND_TIME_SUFFIX = /,"clock":(\d+)}$/;
  */
 const LOCK_MESSAGE_PREFIX = '{"question":';
 
-/** A peer report as it is sent. `PeerReport` documents the meaning of the values. */
-interface WireReport extends HistorySync {
+/** A peer report as it is sent. `PeerExporterReport` documents the meaning of the values. */
+interface WireReport extends WirePeerHistory {
   readonly quorate: boolean;
   readonly down?: Readonly<Record<number, readonly number[]>> | undefined;
   readonly notReady?: readonly string[] | undefined;
@@ -63,7 +63,7 @@ export type PeerReportV1 = Omit<WireReport, 'stays' | 'dryRun'>;
  * A request, reply or release that exporters send each other to agree on the cluster-wide
  * reboot lock. They have sent these since version 0.6.0.
  */
-export type LockMessage =
+export type RebootLockMessage =
   /** Asks every exporter whether a node may reboot. */
   | { readonly kind: 'request'; readonly requestId: string; readonly nodeId: number }
   /** One exporter's answer. Without `refusal`, it approves the request. */
@@ -87,7 +87,7 @@ type WireLockMessage =
  * because they matter less than the failover prediction; then the failover blockers; then
  * the resource list and the membership records. Undefined if the report still does not fit.
  */
-export function encodePeerReport(report: PeerReport): string | undefined {
+export function encodePeerReport(report: PeerExporterReport): string | undefined {
   const full: WireReport = { ...toWireReport(report), clock: undefined };
   const withoutEvents = { ...full, news: undefined };
   const withoutBlockers = { ...withoutEvents, losses: undefined };
@@ -95,7 +95,7 @@ export function encodePeerReport(report: PeerReport): string | undefined {
   const minimal = { ...withoutBlockers, notReady: undefined, stays: [] };
   for (const candidate of [full, withoutEvents, withoutBlockers, minimal]) {
     const text = JSON.stringify(candidate);
-    if (Buffer.byteLength(text) < MAX_REPORT_BYTES - SEND_TIME_BYTES) return text;
+    if (Buffer.byteLength(text) < MAX_PEER_REPORT_BYTES - SEND_TIME_BYTES) return text;
   }
   return undefined;
 }
@@ -105,7 +105,7 @@ export function encodePeerReport(report: PeerReport): string | undefined {
  * process that Corosync admits can write to the group. Unknown keys and unknown kinds of
  * events are skipped, because a later version may send them.
  */
-export function decodePeerReport(text: string): PeerReport | undefined {
+export function decodePeerReport(text: string): PeerExporterReport | undefined {
   const message: unknown = parseJsonObject(text);
   if (!isWireReport(message)) return undefined;
   return {
@@ -119,21 +119,21 @@ export function decodePeerReport(text: string): PeerReport | undefined {
     pendingChanges: message.unread,
     answersDryRun: message.dryRun,
     news: message.news?.filter(isClusterEvent),
-    stays: message.stays?.filter(isSharedMembershipRecord),
+    stays: message.stays?.filter(isWireMembershipRecord),
     clock: message.clock,
     boot: message.boot,
   };
 }
 
 /** Adds the sender's wall clock to an encoded report, if it contains events to be dated. */
-export const appendSendTime = (text: string, nowMs: number): string =>
+export const appendSendTimeToReport = (text: string, nowMs: number): string =>
   text.includes('"news":') ? `${text.slice(0, -1)},"clock":${nowMs}}` : text;
 
 /**
- * Reverses `appendSendTime()`. Most messages differ from the previous one only in that
+ * Reverses `appendSendTimeToReport()`. Most messages differ from the previous one only in that
  * time, so a receiver can compare `content` instead of decoding the report again.
  */
-export function splitSendTime(text: string): {
+export function splitSendTimeFromReport(text: string): {
   readonly content: string;
   readonly sentAtMs: number | undefined;
 } {
@@ -144,7 +144,7 @@ export function splitSendTime(text: string): {
 }
 
 /** Whether the sender of a report answers lock requests, as it does since version 0.6.0. */
-export const supportsRebootLock = (report: PeerReport): boolean =>
+export const supportsRebootLock = (report: PeerExporterReport): boolean =>
   report.stays !== undefined;
 
 /**
@@ -152,7 +152,7 @@ export const supportsRebootLock = (report: PeerReport): boolean =>
  * because `changes` has the events that are derived from them.
  */
 export function serializePeerReportsV1(
-  reports: Readonly<Record<number, PeerReport>>,
+  reports: Readonly<Record<number, PeerExporterReport>>,
 ): Record<string, PeerReportV1> {
   return Object.fromEntries(
     Object.entries(reports).map(([nodeId, report]) => {
@@ -163,14 +163,14 @@ export function serializePeerReportsV1(
 }
 
 /** Encodes a message of the reboot lock as JSON. */
-export const encodeLockMessage = (message: LockMessage): string =>
+export const encodeRebootLockMessage = (message: RebootLockMessage): string =>
   JSON.stringify(toWireLockMessage(message));
 
 /**
  * Decodes and validates a message of the reboot lock. Returns undefined for any other text,
  * since every process that Corosync admits can write to the group.
  */
-export function decodeLockMessage(text: string): LockMessage | undefined {
+export function decodeRebootLockMessage(text: string): RebootLockMessage | undefined {
   if (!text.startsWith(LOCK_MESSAGE_PREFIX)) return undefined;
   const {
     question: requestId,
@@ -192,7 +192,7 @@ export function decodeLockMessage(text: string): LockMessage | undefined {
   return over === true ? { kind: 'release', requestId } : undefined;
 }
 
-function toWireLockMessage(message: LockMessage): WireLockMessage {
+function toWireLockMessage(message: RebootLockMessage): WireLockMessage {
   const question = message.requestId;
   switch (message.kind) {
     case 'request':
@@ -208,7 +208,7 @@ function toWireLockMessage(message: LockMessage): WireLockMessage {
   }
 }
 
-const toWireReport = (report: PeerReport): WireReport => ({
+const toWireReport = (report: PeerExporterReport): WireReport => ({
   quorate: report.quorate,
   down: report.downLinks,
   notReady: report.blockedResources,

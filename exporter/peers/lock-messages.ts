@@ -3,9 +3,9 @@
 
 import { parseJsonObject } from '../util/validate.ts';
 import {
-  decodeLockMessage,
-  encodeLockMessage,
-  type LockMessage,
+  decodeRebootLockMessage,
+  encodeRebootLockMessage,
+  type RebootLockMessage,
 } from './legacy-protocol.ts';
 
 /** A claim on the reboot lock, as one exporter hands it to another. */
@@ -20,9 +20,9 @@ export interface SharedClaim {
   readonly wasOffline: boolean;
 }
 
-/** Any message in the lock's group. Version 0.6.0 ignores all but a `LockMessage`. */
+/** Any message in the lock's group. Version 0.6.0 ignores all but a `RebootLockMessage`. */
 export type LockGroupMessage =
-  | LockMessage
+  | RebootLockMessage
   /** Asks every exporter whether a node could reboot, and claims nothing. */
   | { readonly kind: 'dryRun'; readonly requestId: string; readonly nodeId: number }
   /** Tells an exporter that has joined which claims are in force, and which were released. */
@@ -40,13 +40,13 @@ export function encodeLockGroupMessage(message: LockGroupMessage): string {
     case 'handover':
       return JSON.stringify({ claims: message.claims, released: message.releasedIds });
     default:
-      return encodeLockMessage(message);
+      return encodeRebootLockMessage(message);
   }
 }
 
 /** Decodes and validates a message in the lock's group. Returns undefined for any other text. */
 export function decodeLockGroupMessage(text: string): LockGroupMessage | undefined {
-  const legacy = decodeLockMessage(text);
+  const legacy = decodeRebootLockMessage(text);
   if (legacy !== undefined) return legacy;
   const { dryRun, nodeId, claims, released } = parseJsonObject(text);
   if (isString(dryRun) && isInteger(nodeId))

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { CpgEvent } from '../../src/index.ts';
 import type { CephDecision } from '../model/ceph.ts';
 import type { Node } from '../model/node.ts';
-import type { PeerReport } from '../model/peers.ts';
+import type { PeerExporterReport } from '../model/peers.ts';
 import type { Refusal, ReleaseResult } from '../model/reboot.ts';
 import { supportsRebootLock } from './legacy-protocol.ts';
 import { LockClaims } from './lock-claims.ts';
@@ -48,7 +48,7 @@ export interface RebootLockOptions {
   /** Whether a node is known not to be a member of the cluster. */
   isOffline(nodeId: number): boolean;
   /** Returns the current report of the exporter on a node. */
-  getPeerReport(nodeId: number): PeerReport | undefined;
+  getPeerReport(nodeId: number): PeerExporterReport | undefined;
   /**
    * Resolves to the local node's reason to refuse a node's reboot, if it has one. `ceph` is
    * present if this exporter made the request, and was given Ceph's answer for it.

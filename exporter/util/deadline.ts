@@ -5,7 +5,7 @@ export const TIMED_OUT = Symbol('timed out');
  * Starts a task, or joins the run in progress. `until` is an additional deadline for this
  * caller, on the clock of `performance.now()`.
  */
-export type DeadlineTask<T> = (until?: number) => Promise<T | typeof TIMED_OUT>;
+export type TaskWithDeadline<T> = (until?: number) => Promise<T | typeof TIMED_OUT>;
 
 /**
  * Limits the wait for a task that hangs while Corosync is frozen. Callers share the run in
@@ -15,7 +15,7 @@ export type DeadlineTask<T> = (until?: number) => Promise<T | typeof TIMED_OUT>;
 export function withDeadline<T>(
   timeoutMs: number,
   task: () => Promise<T>,
-): DeadlineTask<T> {
+): TaskWithDeadline<T> {
   let running: { readonly startedAt: number; readonly result: Promise<T> } | undefined;
   return async (until = Number.POSITIVE_INFINITY) => {
     running ??= {

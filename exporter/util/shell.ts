@@ -16,5 +16,5 @@ function quote(value = ''): string {
 }
 
 /** Prefixes a command with `ssh HOST`. A leading "-" in the host is not read as an option. */
-export const overSsh = (host: string, command: string): string =>
+export const wrapCommandInSsh = (host: string, command: string): string =>
   `ssh ${host.startsWith('-') ? '-- ' : ''}${quote(host)} ${command}`;

@@ -8,7 +8,7 @@ export function formatList(words: readonly string[]): string {
 }
 
 /** Joins words and appends the matching verb: "node1 is", "node1 and node2 are". */
-export const formatListWithVerb = (words: readonly string[]): string =>
+export const formatListWithIsOrAre = (words: readonly string[]): string =>
   `${formatList(words)} ${words.length === 1 ? 'is' : 'are'}`;
 
 /** Appends an "s" to a noun unless the count is 1. */

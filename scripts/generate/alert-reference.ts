@@ -1,13 +1,16 @@
 import { existsSync, readFileSync } from 'node:fs';
 import {
-  type ComponentChecks,
+  type ComponentHealthChecks,
   checksByComponent,
   PROMETHEUS_ONLY_ALERTS,
 } from '../../exporter/health/catalog.ts';
-import { getAlertSeverity } from '../../exporter/health/severity.ts';
-import type { CheckDefinition, Inhibitor } from '../../exporter/model/check.ts';
+import { getPrometheusAlertSeverity } from '../../exporter/health/severity.ts';
+import type {
+  CheckDefinition,
+  InhibitingCheckReference,
+} from '../../exporter/model/check.ts';
 import { fillTemplate } from '../../exporter/util/text.ts';
-import { formatSeconds } from '../../exporter/util/time.ts';
+import { formatSecondsInLargestExactUnit } from '../../exporter/util/time.ts';
 import { type CheckVariants, groupVariants, listSubjectLabels } from './check-rules.ts';
 import { ruleGroups } from './rule-files.ts';
 
@@ -55,7 +58,7 @@ function renderPrometheusAlerts(): string {
   return ['## Cluster-wide alerts', introduction, ...entries].join('\n\n');
 }
 
-function renderComponent(component: ComponentChecks): string {
+function renderComponent(component: ComponentHealthChecks): string {
   const directory =
     component.name === 'exporter' ? 'health' : `collectors/${component.name}`;
   const texts = readEntries(`exporter/${directory}/reference.md`);
@@ -93,9 +96,9 @@ function listFacts(variants: CheckVariants): readonly string[] {
 
 function describeSeverity([check, ...others]: CheckVariants): string {
   if (check.forSeconds === undefined)
-    return `info. It fires, as a ${getAlertSeverity(check)}, only if exporter.yml gives it a delay`;
+    return `info. It fires, as a ${getPrometheusAlertSeverity(check)}, only if exporter.yml gives it a delay`;
   const describeDelay = (seconds = 0): string =>
-    seconds === 0 ? 'at once' : `after ${formatSeconds(seconds)}`;
+    seconds === 0 ? 'at once' : `after ${formatSecondsInLargestExactUnit(seconds)}`;
   const planned = check.forSecondsDuringPlannedWork;
   return [
     `${check.severity}, ${describeDelay(check.forSeconds)}`,
@@ -106,7 +109,7 @@ function describeSeverity([check, ...others]: CheckVariants): string {
   ].join('; ');
 }
 
-const describeInhibitor = (inhibitor: Inhibitor): string =>
+const describeInhibitor = (inhibitor: InhibitingCheckReference): string =>
   typeof inhibitor === 'string'
     ? linkToAlert(inhibitor)
     : `${linkToAlert(inhibitor.id)} for the same ${inhibitor.equal}`;

@@ -1,5 +1,5 @@
-import type { ComponentChecks } from '../../exporter/health/catalog.ts';
-import { getAlertSeverity } from '../../exporter/health/severity.ts';
+import type { ComponentHealthChecks } from '../../exporter/health/catalog.ts';
+import { getPrometheusAlertSeverity } from '../../exporter/health/severity.ts';
 import type { CheckDefinition } from '../../exporter/model/check.ts';
 import { fillTemplate } from '../../exporter/util/text.ts';
 import { getRunbookUrl, type Rule } from './rule.ts';
@@ -8,7 +8,9 @@ import { getRunbookUrl, type Rule } from './rule.ts';
 export type CheckVariants = readonly [CheckDefinition, ...CheckDefinition[]];
 
 /** Groups the checks of a component by their ID, in alphabetical order. */
-export function groupVariants({ checks }: ComponentChecks): readonly CheckVariants[] {
+export function groupVariants({
+  checks,
+}: ComponentHealthChecks): readonly CheckVariants[] {
   const groups = new Map<string, CheckVariants>();
   for (const check of checks) {
     const known = groups.get(check.id);
@@ -40,7 +42,7 @@ export function createCheckRule(component: string, variants: CheckVariants): Rul
     expr: check.perInstance
       ? `max without (check, state) (${series})`
       : `max by (${kept.join(', ')}) (${series})`,
-    labels: { severity: getAlertSeverity(check), component },
+    labels: { severity: getPrometheusAlertSeverity(check), component },
     annotations: {
       summary: `{{ $labels.cluster }}: ${selectByVariant(variants, 'summary')}`,
       description: `${selectByVariant(variants, 'impact')}\n${createCauseTemplate(check.id, identity)}`,

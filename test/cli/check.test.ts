@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { runCheck } from '../../exporter/cli/check.ts';
-import { formatPluginOutput } from '../../exporter/cli/plugin-output.ts';
+import { buildNagiosCheckResult } from '../../exporter/cli/check.ts';
+import { formatNagiosOutput } from '../../exporter/cli/plugin-output.ts';
 import { listProblems } from '../../exporter/health/evaluate.ts';
 import type { ClusterState } from '../../exporter/health/state.ts';
 import type { Alert } from '../../exporter/model/problem.ts';
@@ -11,7 +11,8 @@ import {
   buildResource,
 } from '../support/states.ts';
 
-const checkNow = (state: ClusterState, node?: string) => runCheck(state, node, true);
+const checkNow = (state: ClusterState, node?: string) =>
+  buildNagiosCheckResult(state, node, true);
 const getFirstLine = ({ output }: { output: string }) => output.split(' | ')[0];
 /** Lists the check IDs that determine the status of `check --now`. */
 const listIds = (state: ClusterState, node?: string) =>
@@ -81,7 +82,7 @@ test('a component that the exporter cannot see is UNKNOWN, and a frozen Corosync
 describe('alert states', () => {
   test('a pending alert is named with its age, and counts only once it fires', () => {
     const state = buildStoppedWeb();
-    const pending = runCheck({
+    const pending = buildNagiosCheckResult({
       ...state,
       alerts: toAlerts(state, { state: 'pending' }),
     });
@@ -90,7 +91,7 @@ describe('alert states', () => {
       'OK - no firing alerts (pending for 40 s: PacemakerResourceDown web)',
     );
     expect(pending.output).toContain('\nPacemakerResourceDown (pending): web is down.');
-    const firing = runCheck({ ...state, alerts: toAlerts(state) });
+    const firing = buildNagiosCheckResult({ ...state, alerts: toAlerts(state) });
     expect(firing.status).toBe(2);
     expect(firing.output).not.toContain('pending');
   });
@@ -115,7 +116,11 @@ describe('alert states', () => {
       ...toAlerts(state),
     ];
     for (const now of [false, true]) {
-      const { status, output } = runCheck({ ...state, alerts }, undefined, now);
+      const { status, output } = buildNagiosCheckResult(
+        { ...state, alerts },
+        undefined,
+        now,
+      );
       expect(status).toBe(2);
       expect(output).toMatch(
         /^CRITICAL - .* \[CorosyncLinkDown\], web is down \[PacemakerResourceDown, not confirmed now\] \|.*\nCorosyncLinkDown .*\nPacemakerResourceDown \(critical, not confirmed now\)/,
@@ -181,9 +186,9 @@ describe('check NODE', () => {
   );
 
   test('names a link fault whose alert is still pending', () => {
-    expect(getFirstLine(runCheck(buildCluster({ broken: [[1, 2]] }), 'node2'))).toBe(
-      'OK - no firing alerts for node2 (pending: CorosyncLinkDown link 0)',
-    );
+    expect(
+      getFirstLine(buildNagiosCheckResult(buildCluster({ broken: [[1, 2]] }), 'node2')),
+    ).toBe('OK - no firing alerts for node2 (pending: CorosyncLinkDown link 0)');
   });
 
   test('names a problem of a service on that node, even without a node label', () => {
@@ -207,7 +212,7 @@ describe('check NODE', () => {
 
 describe('plugin output', () => {
   const formatCommand = (command: string) =>
-    formatPluginOutput({
+    formatNagiosOutput({
       headline: 'WARNING - a',
       perfdata: 'b=1',
       details: [{ text: 'Text.', command }],

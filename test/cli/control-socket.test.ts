@@ -4,11 +4,11 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterEach, describe, expect, test, vi } from 'vitest';
 import {
-  type ControlHandlers,
+  type ControlSocketHandlers,
   sendControlRequest,
   serveControlSocket,
 } from '../../exporter/cli/control-socket.ts';
-import { selectStateDirectory } from '../../exporter/cli/state-directory.ts';
+import { findUsableStateDirectory } from '../../exporter/cli/state-directory.ts';
 import { log } from '../../exporter/util/log.ts';
 import { EXPORTER_PATH } from '../lab/exporter.ts';
 import { tempDir } from '../support/temp-dir.ts';
@@ -16,9 +16,9 @@ import { tempDir } from '../support/temp-dir.ts';
 const createDirectory = () => mkdtempSync(join(tempDir, 'state-'));
 
 /** Opens a control socket in a new state directory, and returns that directory. */
-function serve(handlers: Partial<ControlHandlers>): string {
+function serve(handlers: Partial<ControlSocketHandlers>): string {
   const directory = createDirectory();
-  serveControlSocket(directory, handlers as ControlHandlers);
+  serveControlSocket(directory, handlers as ControlSocketHandlers);
   return directory;
 }
 
@@ -128,13 +128,13 @@ describe('the state directory of the server', () => {
   async function selectWithoutVariable(defaultDirectory: string) {
     vi.stubEnv('STATE_DIRECTORY', undefined);
     const warn = vi.spyOn(log, 'warn').mockReturnValue();
-    const directory = await selectStateDirectory(defaultDirectory);
+    const directory = await findUsableStateDirectory(defaultDirectory);
     return { directory, reason: warn.mock.calls[0]?.[1]?.reason };
   }
 
   test('is STATE_DIRECTORY if that is set', async () => {
     vi.stubEnv('STATE_DIRECTORY', tempDir);
-    expect(await selectStateDirectory(createDirectory())).toBe(tempDir);
+    expect(await findUsableStateDirectory(createDirectory())).toBe(tempDir);
   });
 
   test('is otherwise the default directory', async () => {

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { diagnoseCluster } from '../../exporter/cli/doctor-findings.ts';
 import { listProblems } from '../../exporter/health/evaluate.ts';
 import type { ClusterState } from '../../exporter/health/state.ts';
-import { formatImpact, type Problem } from '../../exporter/model/problem.ts';
+import { formatProblemImpact, type Problem } from '../../exporter/model/problem.ts';
 import { buildCluster } from '../support/states.ts';
 
 const listFailures = (state: ClusterState) =>
@@ -17,7 +17,7 @@ test('a link that is down fails, with its check ID, cause, impact and next step'
       text: 'CorosyncLinkDown: Link 0 between node1 and node2 is down',
       details: [
         `Cause: ${problem.cause}.`,
-        `Impact: ${formatImpact(problem)}`,
+        `Impact: ${formatProblemImpact(problem)}`,
         `Next step: ${problem.command}`,
       ],
     },

@@ -3,9 +3,9 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { parseAst } from 'vitest/node';
 import {
-  DERIVED_CAUSE_KINDS,
-  explainCause,
-  HELPER_CAUSE_KINDS,
+  EXPORTER_DETECTED_OBSTACLE_KINDS,
+  explainObstacleWithNextStep,
+  SIMULATED_OBSTACLE_KINDS,
 } from '../../exporter/collectors/pacemaker/causes.ts';
 
 // These tests read the source, because no single cluster has every problem.
@@ -16,7 +16,7 @@ type Syntax = any;
 /** Stands for a value that is only known at run time. */
 const UNKNOWN = '…';
 
-/** Returns the text of a string expression. A call such as overSsh() ends in the command. */
+/** Returns the text of a string expression. A call such as wrapCommandInSsh() ends in the command. */
 function flatten(node: Syntax): string {
   if (node?.type === 'Literal' && typeof node.value === 'string') return node.value;
   if (node?.type === 'TaggedTemplateExpression') return flatten(node.quasi);
@@ -96,8 +96,12 @@ test('code that suggests a command with side effects also adds a comment to it',
 });
 
 test('the command for each Pacemaker cause is harmless, or has a comment', () => {
-  const uncommented = [...HELPER_CAUSE_KINDS, ...DERIVED_CAUSE_KINDS]
-    .map((kind) => explainCause({ kind, name: 'a', detail: 'b', nodes: ['c'] }).command)
+  const uncommented = [...SIMULATED_OBSTACLE_KINDS, ...EXPORTER_DETECTED_OBSTACLE_KINDS]
+    .map(
+      (kind) =>
+        explainObstacleWithNextStep({ kind, name: 'a', detail: 'b', nodes: ['c'] })
+          .command,
+    )
     .filter((command) => !command.includes('   # '));
   expect(uncommented.filter((command) => !isHarmless(command))).toEqual([]);
 });

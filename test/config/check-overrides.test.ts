@@ -10,15 +10,15 @@ import {
 } from 'fast-check';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { stringify } from 'yaml';
-import { runCheck } from '../../exporter/cli/check.ts';
+import { buildNagiosCheckResult } from '../../exporter/cli/check.ts';
 import { diagnoseCluster } from '../../exporter/cli/doctor-findings.ts';
-import { logUnusedOverrides } from '../../exporter/cli/unused-overrides.ts';
+import { logUnmatchedCheckOverrides } from '../../exporter/cli/unused-overrides.ts';
 import { readConfig } from '../../exporter/config/config.ts';
 import { ConfigError } from '../../exporter/config/config-error.ts';
 import { AlertTracker } from '../../exporter/health/alert-tracker.ts';
 import { allChecks, PROMETHEUS_ONLY_ALERTS } from '../../exporter/health/catalog.ts';
 import { evaluateChecks, listProblems } from '../../exporter/health/evaluate.ts';
-import { applyOverrides } from '../../exporter/health/overrides.ts';
+import { applyAlertDelayOverrides } from '../../exporter/health/overrides.ts';
 import type { ClusterState } from '../../exporter/health/state.ts';
 import { renderPage } from '../../exporter/http/status-page/page.ts';
 import { createProblem } from '../../exporter/model/problem.ts';
@@ -93,7 +93,7 @@ describe('the section checks', () => {
       const state = await configure(buildStopped('web'), text);
       const alerts = new AlertTracker().update(evaluateChecks(state));
       expect(renderPage(state)).toContain('web is down');
-      return [alerts[0]?.state, runCheck({ ...state, alerts }).status];
+      return [alerts[0]?.state, buildNagiosCheckResult({ ...state, alerts }).status];
     };
     expect(await getStatus('0')).toEqual(['firing', 2]);
     expect(await getStatus('1m')).toEqual(['pending', 0]);
@@ -215,7 +215,10 @@ describe('the section problems of release 0.6.0', () => {
         const overrides = await readOverrides(`problems:\n  ${key}: 7s`);
         for (const check of checks) {
           const details = { command: '', legacyAbout: 'b', forSeconds: 1 };
-          const problem = applyOverrides(createProblem(check, {}, details), overrides);
+          const problem = applyAlertDelayOverrides(
+            createProblem(check, {}, details),
+            overrides,
+          );
           expect(problem.forSeconds, key).toBe(seconds);
         }
       }
@@ -280,7 +283,7 @@ describe('an override that matches nothing', () => {
     vi.useFakeTimers();
     onTestFinished(() => void vi.useRealTimers());
     const read = vi.fn(async () => state);
-    logUnusedOverrides({ read });
+    logUnmatchedCheckOverrides({ read });
     await vi.advanceTimersByTimeAsync(3_600_000);
     expect(read.mock.calls.length).toBeGreaterThan(1);
     expect(warn.mock.calls.map(([, fields]) => fields)).toMatchObject([

@@ -3,7 +3,10 @@ import { join } from 'node:path';
 import { assert, asyncProperty, constantFrom, record, string } from 'fast-check';
 import { expect, test } from 'vitest';
 import { ConfigError } from '../../exporter/config/config-error.ts';
-import { describeAccess, readWebConfig } from '../../exporter/config/web-config.ts';
+import {
+  describeTlsAndAuthentication,
+  readWebConfig,
+} from '../../exporter/config/web-config.ts';
 import { tempDir } from '../support/temp-dir.ts';
 
 for (const name of ['server.pem', 'server.key', 'ca.pem', 'client.key']) {
@@ -43,7 +46,9 @@ test.each([
   'describeAccess names the protocol and the credentials: %j',
   async (text, access) => {
     writeFileSync(join(tempDir, 'web.yml'), text);
-    expect(describeAccess(await readWebConfig(join(tempDir, 'web.yml')))).toBe(access);
+    expect(
+      describeTlsAndAuthentication(await readWebConfig(join(tempDir, 'web.yml'))),
+    ).toBe(access);
   },
 );
 

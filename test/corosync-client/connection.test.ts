@@ -1,5 +1,5 @@
 import { afterEach, expect, test, vi } from 'vitest';
-import { ManagedConnection } from '../../exporter/corosync-client/connection.ts';
+import { ReconnectingIpcConnection } from '../../exporter/corosync-client/connection.ts';
 import { CorosyncError, CsError } from '../../src/index.ts';
 
 afterEach(() => vi.useRealTimers());
@@ -14,7 +14,7 @@ function createConnection(dispatchCode: number) {
     fdGet: () => 0,
     endDispatch: () => {},
   };
-  const connection = new ManagedConnection<typeof native, string>('cpg', {
+  const connection = new ReconnectingIpcConnection<typeof native, string>('cpg', {
     connect: async () => native,
     handle: (event) => handled.push(event),
   });

@@ -1,7 +1,10 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { PacemakerReader } from '../../exporter/collectors/pacemaker/reader.ts';
-import { createDemoCorosync, setLink } from '../../exporter/demo/scenario.ts';
+import { PacemakerStatusReader } from '../../exporter/collectors/pacemaker/reader.ts';
+import {
+  createDemoCorosync,
+  setSimulatedLinkState,
+} from '../../exporter/demo/scenario.ts';
 import { ClusterMonitor } from '../../exporter/monitor/cluster-monitor.ts';
 import {
   createHelperOutput,
@@ -31,7 +34,7 @@ const toInputSeries = (text: string, instance: string) =>
  * helper's failover prediction for the node.
  */
 async function exposeSituation(situation: string, instance = 'node1', losses = '') {
-  const pacemaker = new PacemakerReader(
+  const pacemaker = new PacemakerStatusReader(
     createHelperOutput((name) =>
       name === 'losses' ? losses : readRecordedXml(`${situation}-${name}`),
     ),
@@ -147,7 +150,7 @@ test('the first row of the cluster dashboard shows a lost quorum, the offline no
   const expose = createScraper(new ClusterMonitor({ corosync, joinsGroups: false }));
   await expose();
   corosync.join([1, 2]);
-  for (const id of [3, 4, 5]) setLink(corosync, id, 0, false);
+  for (const id of [3, 4, 5]) setSimulatedLinkState(corosync, id, 0, false);
   const text = await expose();
   const series = toInputSeries(text, 'node1');
   const linksDown = text.match(/^corosync_link_connected.* 0$/gm)?.length ?? 0;

@@ -8,9 +8,9 @@ import {
 import { join } from 'node:path';
 import { anything, assert, property } from 'fast-check';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
-import { AlertStore } from '../../exporter/health/alert-store.ts';
+import { AlertTimerStore } from '../../exporter/health/alert-store.ts';
 import { AlertTracker } from '../../exporter/health/alert-tracker.ts';
-import { parseTimerFile } from '../../exporter/health/legacy-timer-file.ts';
+import { parseAlertTimerFile } from '../../exporter/health/legacy-timer-file.ts';
 import { defineCheck } from '../../exporter/model/check.ts';
 import { createProblem, type Problem } from '../../exporter/model/problem.ts';
 import { log } from '../../exporter/util/log.ts';
@@ -142,11 +142,12 @@ describe('after a restart of the exporter', () => {
   async function saveTimers(problem: Problem, seconds: number) {
     const directory = mkdtempSync(join(tempDir, 'timers-'));
     vi.advanceTimersByTime(60_000);
-    new AlertStore(directory).save(() => [{ problem, activeSeconds: seconds }]);
+    new AlertTimerStore(directory).save(() => [{ problem, activeSeconds: seconds }]);
     await expect.poll(() => existsSync(join(directory, 'problems'))).toBe(true);
     return directory;
   }
-  const restart = (directory: string) => new AlertTracker(new AlertStore(directory));
+  const restart = (directory: string) =>
+    new AlertTracker(new AlertTimerStore(directory));
 
   test('the tracker has saved its timers, and continues them', async () => {
     const directory = mkdtempSync(join(tempDir, 'timers-'));
@@ -154,7 +155,7 @@ describe('after a restart of the exporter', () => {
     const readSavedSeconds = () => {
       run(tracker, down, 40);
       const text = readFileSync(join(directory, 'problems'), 'utf8');
-      return parseTimerFile(text)[0]?.activeSeconds;
+      return parseAlertTimerFile(text)[0]?.activeSeconds;
     };
     await expect.poll(readSavedSeconds).toBeGreaterThan(120);
     expect(run(restart(directory), down, 10)).toEqual(['firing']);
@@ -191,7 +192,7 @@ describe('after a restart of the exporter', () => {
 
   test('any JSON array yields only well-formed timers', () => {
     const yieldsNumbers = (problem: unknown, age: unknown) =>
-      parseTimerFile(
+      parseAlertTimerFile(
         JSON.stringify([
           problem,
           [problem, age],

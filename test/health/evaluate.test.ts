@@ -5,13 +5,13 @@ import {
 } from '../../exporter/collectors/pacemaker/checks.ts';
 import { allChecks } from '../../exporter/health/catalog.ts';
 import { evaluateChecks } from '../../exporter/health/evaluate.ts';
-import { createInhibitionTest } from '../../exporter/health/inhibition.ts';
-import { parseLegacyKey } from '../../exporter/health/legacy-phrases.ts';
-import { groupIntoMessages } from '../../exporter/health/messages.ts';
-import type { CheckOverride } from '../../exporter/health/overrides.ts';
+import { createIsInhibitedPredicate } from '../../exporter/health/inhibition.ts';
+import { parseLegacyOverrideKey } from '../../exporter/health/legacy-phrases.ts';
+import { groupProblemsIntoMessages } from '../../exporter/health/messages.ts';
+import type { AlertDelayOverride } from '../../exporter/health/overrides.ts';
 import {
-  selectAlertingProblems,
-  selectOwnedProblems,
+  selectProblemsAlertedByThisNode,
+  selectProblemsReportedByThisNode,
 } from '../../exporter/health/ownership.ts';
 import { decideReboot } from '../../exporter/health/reboot-blockers.ts';
 import type { ClusterState } from '../../exporter/health/state.ts';
@@ -27,13 +27,13 @@ const byId = (
   checkId: string,
   forSeconds: number,
   subject?: string,
-): CheckOverride => ({
+): AlertDelayOverride => ({
   key: `${checkId} ${subject ?? ''}`.trim(),
   selector: { checkId, subject },
   forSeconds,
 });
-const byPhrase = (key: string, forSeconds: number): CheckOverride[] =>
-  parseLegacyKey(key).map((selector) => ({ key, selector, forSeconds }));
+const byPhrase = (key: string, forSeconds: number): AlertDelayOverride[] =>
+  parseLegacyOverrideKey(key).map((selector) => ({ key, selector, forSeconds }));
 
 /** A cluster in which vip runs on node1 and cannot fail over. */
 const buildBannedVip = (options = {}) =>
@@ -62,7 +62,7 @@ describe('inhibition', () => {
     const down = ['web', 'db'].map((name) =>
       createProblem(PacemakerResourceDown.stopped, { resource: name }, details),
     );
-    expect(down.map(createInhibitionTest([starting]))).toEqual([true, false]);
+    expect(down.map(createIsInhibitedPredicate([starting]))).toEqual([true, false]);
   });
 
   test.each([
@@ -79,7 +79,7 @@ describe('inhibition', () => {
   });
 
   test('an offline node defers failover alerts, unless it is muted', () => {
-    const getDelay = (...overrides: CheckOverride[]) =>
+    const getDelay = (...overrides: AlertDelayOverride[]) =>
       findProblem(
         buildBannedVip({ absent: [3], settings: { overrides } }),
         'PacemakerFailoverNotReady',
@@ -91,9 +91,9 @@ describe('inhibition', () => {
 });
 
 describe('overrides', () => {
-  const withOverrides = (...overrides: CheckOverride[]) =>
+  const withOverrides = (...overrides: AlertDelayOverride[]) =>
     buildCluster({ absent: [3], settings: { overrides } });
-  const getDelay = (...overrides: CheckOverride[]) =>
+  const getDelay = (...overrides: AlertDelayOverride[]) =>
     findProblem(withOverrides(...overrides), 'CorosyncNodeMissing').forSeconds;
 
   test('the most specific one wins, in any order', () => {
@@ -119,7 +119,7 @@ describe('overrides', () => {
     expect(decideReboot(state, 'node2').yes).toBe(false);
   });
 
-  const listUnused = (overrides: CheckOverride[], options = {}) =>
+  const listUnused = (overrides: AlertDelayOverride[], options = {}) =>
     evaluateChecks(buildBannedVip({ settings: { overrides }, ...options }))
       .problems.filter(({ check }) => check.id === 'CorosyncExporterUnusedOverride')
       .map(({ labels }) => labels.setting);
@@ -192,7 +192,7 @@ test('a setting that selects nothing is reported', () => {
 describe('ownership', () => {
   /** Lists the nodes that report a problem, when only these run an exporter. */
   function listReporters(
-    select: typeof selectOwnedProblems,
+    select: typeof selectProblemsReportedByThisNode,
     fields: object,
     exporters: number[],
   ) {
@@ -210,30 +210,34 @@ describe('ownership', () => {
 
   test("a service's problem is reported by its node, or by all if that has no exporter", () => {
     expect(
-      listReporters(selectOwnedProblems, { owners: ['node3'] }, [1, 2, 3]),
+      listReporters(selectProblemsReportedByThisNode, { owners: ['node3'] }, [1, 2, 3]),
     ).toEqual([3]);
-    expect(listReporters(selectOwnedProblems, { owners: ['node3'] }, [1, 2])).toEqual([
-      1, 2,
-    ]);
-    expect(listReporters(selectOwnedProblems, { owners: ['remote1'] }, [1, 2])).toEqual(
-      [1, 2],
-    );
+    expect(
+      listReporters(selectProblemsReportedByThisNode, { owners: ['node3'] }, [1, 2]),
+    ).toEqual([1, 2]);
+    expect(
+      listReporters(selectProblemsReportedByThisNode, { owners: ['remote1'] }, [1, 2]),
+    ).toEqual([1, 2]);
   });
 
   test('a node that has lost its peers does not take over their held alerts', () => {
     for (const fields of [{ owners: ['node1'] }, { alertingNode: 'node1' }]) {
       const held = { ...fields, isHeld: true };
-      expect(listReporters(selectOwnedProblems, held, [3])).toEqual([]);
-      expect(listReporters(selectOwnedProblems, held, [1])).toEqual([1]);
+      expect(listReporters(selectProblemsReportedByThisNode, held, [3])).toEqual([]);
+      expect(listReporters(selectProblemsReportedByThisNode, held, [1])).toEqual([1]);
     }
   });
 
   test('a per-instance alert is raised by exactly one exporter', () => {
     expect(
-      listReporters(selectAlertingProblems, { alertingNode: 'node2' }, [1, 2, 3]),
+      listReporters(
+        selectProblemsAlertedByThisNode,
+        { alertingNode: 'node2' },
+        [1, 2, 3],
+      ),
     ).toEqual([2]);
     expect(
-      listReporters(selectAlertingProblems, { alertingNode: 'node1' }, [2, 3]),
+      listReporters(selectProblemsAlertedByThisNode, { alertingNode: 'node1' }, [2, 3]),
     ).toEqual([2]);
   });
 });
@@ -245,7 +249,7 @@ test('problems with the same check and cause become one message', () => {
     labels: { ...vip.labels, resource: name },
     cause,
   });
-  const messages = groupIntoMessages([
+  const messages = groupProblemsIntoMessages([
     about('a', 'x'),
     about('b', 'y'),
     about('c', 'x'),

@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { PacemakerReader } from '../../exporter/collectors/pacemaker/reader.ts';
+import { PacemakerStatusReader } from '../../exporter/collectors/pacemaker/reader.ts';
 import { createDemoCorosync } from '../../exporter/demo/scenario.ts';
 import { AlertTracker } from '../../exporter/health/alert-tracker.ts';
 import { evaluateChecks } from '../../exporter/health/evaluate.ts';
-import { selectOwnedProblems } from '../../exporter/health/ownership.ts';
+import { selectProblemsReportedByThisNode } from '../../exporter/health/ownership.ts';
 import { ClusterMonitor } from '../../exporter/monitor/cluster-monitor.ts';
 
 // Plays hours of Pacemaker's life against the checks and their timers. Faults must raise an
@@ -255,7 +255,7 @@ async function evaluateSituation([
     (node) =>
       `<failure op_key="vip_start_0" node="${node}" task="start" exitstatus="error" last-rc-change="${time}"/>`,
   );
-  const pacemaker = new PacemakerReader((name) => {
+  const pacemaker = new PacemakerStatusReader((name) => {
     if (/configuration|reasons/.test(name)) return { text: '', ageMs: 0 };
     if (name === 'losses')
       return { text: failoverPredictions[recording] ?? '', ageMs: 0 };
@@ -285,5 +285,8 @@ async function evaluateSituation([
     peerReports: { ...local.peerReports, 2: { quorate: true, blockedResources: [] } },
   };
   const evaluation = evaluateChecks(state);
-  return { ...evaluation, problems: selectOwnedProblems(state, evaluation.problems) };
+  return {
+    ...evaluation,
+    problems: selectProblemsReportedByThisNode(state, evaluation.problems),
+  };
 }

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { Guest, ProxmoxState } from '../../exporter/collectors/proxmox/state.ts';
+import type { HaGuest, ProxmoxState } from '../../exporter/collectors/proxmox/state.ts';
 import { createDemoCorosync } from '../../exporter/demo/scenario.ts';
 import {
   decideReboot,
@@ -10,7 +10,7 @@ import {
   listUncheckedRisks,
 } from '../../exporter/health/reboot-scope.ts';
 import type { ClusterState } from '../../exporter/health/state.ts';
-import { serializeHistorySync } from '../../exporter/history/legacy-sync-format.ts';
+import { serializePeerHistory } from '../../exporter/history/legacy-sync-format.ts';
 import { ClusterMonitor } from '../../exporter/monitor/cluster-monitor.ts';
 import { VotequorumFlag } from '../../src/index.ts';
 import {
@@ -110,7 +110,7 @@ describe('two nodes with no-quorum-policy=ignore', () => {
 test('an exporter that is too old to be asked is listed as not checked', () => {
   const withLock = {
     quorate: true,
-    ...serializeHistorySync({ events: [], records: [], bootId: 'a' }),
+    ...serializePeerHistory({ events: [], records: [], bootId: 'a' }),
   };
   const current = { ...withLock, answersDryRun: true };
   const state = buildCluster({
@@ -353,7 +353,7 @@ describe('node names', () => {
 });
 
 describe('on Proxmox VE', () => {
-  const guest: Guest = {
+  const guest: HaGuest = {
     id: 'vm:101',
     node: 'node1',
     state: 'started',

@@ -13,8 +13,8 @@ import {
 import { join } from 'node:path';
 import { afterEach, beforeAll, beforeEach, expect, test, vi } from 'vitest';
 import {
-  openHelperOutput,
-  requestRefresh,
+  createStatusFileReader,
+  requestPacemakerStatusRefresh,
 } from '../../exporter/collectors/pacemaker/helper-client.ts';
 import { parseXml } from '../../exporter/collectors/pacemaker/parse/xml.ts';
 import { tempDir } from '../support/temp-dir.ts';
@@ -225,7 +225,7 @@ test.each([
     const generationWith = async (element: string) => {
       const xml = `<xpath-query>\n<configuration/>\n${element}\n</xpath-query>\n`;
       write('configuration.xml', xml);
-      expect(await requestRefresh(outputDirectory)).toBe(true);
+      expect(await requestPacemakerStatusRefresh(outputDirectory)).toBe(true);
       return readGeneration('status.xml');
     };
     const first = await generationWith(before);
@@ -240,14 +240,14 @@ test('a refresh request publishes a change that crm_mon has not reported yet', a
   // Concurrent requests are all served.
   expect(
     await Promise.all([
-      requestRefresh(outputDirectory),
-      requestRefresh(outputDirectory),
+      requestPacemakerStatusRefresh(outputDirectory),
+      requestPacemakerStatusRefresh(outputDirectory),
     ]),
   ).toEqual([true, true]);
   expect(read('status.xml')).toContain('later');
   rmSync(join(tempDir, 'late'));
   process.kill(Number(helper.pid), 'SIGSTOP');
-  const isRefreshed = await requestRefresh(outputDirectory);
+  const isRefreshed = await requestPacemakerStatusRefresh(outputDirectory);
   process.kill(Number(helper.pid), 'SIGCONT');
   expect(isRefreshed).toBe(false);
 });
@@ -284,7 +284,7 @@ test('reports a hanging SBD device and a lost one as down', async () => {
   const countDistinctResults = () => {
     // Each report wakes the main loop.
     write('status.xml', status);
-    const devices = openHelperOutput(outputDirectory)('status')?.sbd ?? [];
+    const devices = createStatusFileReader(outputDirectory)('status')?.sbd ?? [];
     return found.add(devices.map(({ device, up }) => `${device} ${up}`).join()).size;
   };
   const secondResult = expect.poll(countDistinctResults, { timeout: 60_000 }).toBe(2);
@@ -362,7 +362,7 @@ test('a refresh request invalidates a provisional prediction', async () => {
   const old = readGeneration('losses.xml');
   change();
   await expect
-    .poll(() => requestRefresh(outputDirectory), { timeout: 60_000 })
+    .poll(() => requestPacemakerStatusRefresh(outputDirectory), { timeout: 60_000 })
     .toBe(true);
   expect(readGeneration('status.xml')).not.toBe(old);
 });

@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync, readlinkSync, rmSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { simulateRecovery } from '../../exporter/collectors/proxmox/recovery.ts';
+import { simulateRecoveryAfterNodeFailure } from '../../exporter/collectors/proxmox/recovery.ts';
 import type { ProxmoxState } from '../../exporter/collectors/proxmox/state.ts';
 import { file, seconds, started, status } from '../collectors/proxmox/pve.ts';
 import {
@@ -125,7 +125,7 @@ test('publishes guest states and storages only from recent pvestatd reports', as
   expect(text).toContain('\nvm:102 node1 template\n');
   expect(text).not.toContain('secret');
   const state = proxmox.read([1, 2, 3]) as ProxmoxState;
-  expect(simulateRecovery('node1', state).get('vm:100')?.cause).toMatch(
+  expect(simulateRecoveryAfterNodeFailure('node1', state).get('vm:100')?.cause).toMatch(
     /^scsi0 .*ceph.*node2/,
   );
 });

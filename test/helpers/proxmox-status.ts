@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterEach, expect } from 'vitest';
-import { ProxmoxReader } from '../../exporter/collectors/proxmox/reader.ts';
+import { ProxmoxHaStatusReader } from '../../exporter/collectors/proxmox/reader.ts';
 import { type Files, file, run } from '../collectors/proxmox/pve.ts';
 import { tempDir } from '../support/temp-dir.ts';
 import { FAST_LOOP_ARGUMENTS } from './fast-loop.ts';
@@ -26,7 +26,7 @@ export const writePveFiles = (files: Files) => {
 export function startProxmoxHelper(
   files: Files,
   options = FAST_LOOP_ARGUMENTS,
-): ProxmoxReader {
+): ProxmoxHaStatusReader {
   for (const each of [run, pveDirectory])
     rmSync(each, { recursive: true, force: true });
   mkdirSync(run);
@@ -35,7 +35,7 @@ export function startProxmoxHelper(
   const service = spawn('python3', [...options, ...paths], { stdio: 'inherit' });
   stopProxmoxHelper = () => service.kill();
   pid = service.pid ?? 0;
-  return new ProxmoxReader(file);
+  return new ProxmoxHaStatusReader(file);
 }
 /** Stops the most recently started proxmox-status. */
 export let stopProxmoxHelper = () => true;
@@ -43,7 +43,7 @@ export let stopProxmoxHelper = () => true;
 export let pid = 0;
 afterEach(() => void stopProxmoxHelper());
 /** Starts an assertion that polls the state which the exporter reads. */
-export const expectState = (proxmox: ProxmoxReader) =>
+export const expectState = (proxmox: ProxmoxHaStatusReader) =>
   expect.poll(() => proxmox.read([1, 2, 3]));
 
 /** Storage, mapping and fence configurations. The word "secret" marks private values. */

@@ -1,7 +1,7 @@
-import { serializeHistorySync } from '../../exporter/history/legacy-sync-format.ts';
+import { serializePeerHistory } from '../../exporter/history/legacy-sync-format.ts';
 import type { MembershipChange } from '../../exporter/history/membership-log.ts';
 import type { MembershipRecord } from '../../exporter/history/membership-record.ts';
-import type { HistorySync } from '../../exporter/model/legacy-history-sync.ts';
+import type { WirePeerHistory } from '../../exporter/model/legacy-history-sync.ts';
 
 /** Builds a quorate membership that the local node enters now. */
 export const buildEntry = (
@@ -33,5 +33,5 @@ export const buildPeerRecord = (
 });
 
 /** Builds a peer message that contains only membership records. */
-export const buildSync = (records: readonly MembershipRecord[]): HistorySync =>
-  serializeHistorySync({ events: [], records, bootId: undefined });
+export const buildSync = (records: readonly MembershipRecord[]): WirePeerHistory =>
+  serializePeerHistory({ events: [], records, bootId: undefined });

@@ -3,12 +3,15 @@ import type { uptime } from 'node:os';
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import { vi } from 'vitest';
-import type { HelperFile } from '../../exporter/collectors/pacemaker/helper-client.ts';
-import { PacemakerReader } from '../../exporter/collectors/pacemaker/reader.ts';
-import { buildNodeKeys, setLink } from '../../exporter/demo/scenario.ts';
+import type { StatusFileWithLiveness } from '../../exporter/collectors/pacemaker/helper-client.ts';
+import { PacemakerStatusReader } from '../../exporter/collectors/pacemaker/reader.ts';
+import {
+  buildDemoNodeCmapKeys,
+  setSimulatedLinkState,
+} from '../../exporter/demo/scenario.ts';
 import { SimulatedCorosync } from '../../exporter/demo/simulated-corosync.ts';
 import type { ClusterState } from '../../exporter/health/state.ts';
-import type { Pressure } from '../../exporter/history/psi.ts';
+import type { StallPercentByResource } from '../../exporter/history/psi.ts';
 import { HistoryStore } from '../../exporter/history/store.ts';
 import { renderPage } from '../../exporter/http/status-page/page.ts';
 import { describeEvent } from '../../exporter/model/event.ts';
@@ -146,7 +149,7 @@ export class Machine {
   bootedAt = 0;
   /** How far its wall clock is ahead. */
   clockErrorMs = 0;
-  pressure: Pressure = {};
+  pressure: StallPercentByResource = {};
   /** Machines with the same partition ID can reach each other. */
   partitionId = 0;
   isOn = false;
@@ -317,11 +320,15 @@ export class SimulatedCluster {
       'totem.cluster_name': 'lab',
       'runtime.config.totem.token': 1000,
       'runtime.services.cfg.2.rx': 0,
-      ...Object.assign({}, ...this.machines.map((each) => buildNodeKeys(each.id))),
+      ...Object.assign(
+        {},
+        ...this.machines.map((each) => buildDemoNodeCmapKeys(each.id)),
+      ),
     });
     for (const other of this.machines) {
       const numbers = other === machine ? [0] : [0, 1];
-      for (const number of numbers) setLink(corosync, other.id, number, true);
+      for (const number of numbers)
+        setSimulatedLinkState(corosync, other.id, number, true);
     }
     corosync.multicast = (message) => {
       for (const other of this.#getPartition(machine))
@@ -347,7 +354,7 @@ export class SimulatedCluster {
   }
 
   /** The XML output of crm_mon(8). */
-  get #crmMonOutput(): HelperFile {
+  get #crmMonOutput(): StatusFileWithLiveness {
     const nodes = this.machines.map(
       ({ id, isOn }) =>
         `<node name="node${id}" id="${id}" type="member" online="${isOn}" is_dc="false"/>`,
@@ -384,7 +391,9 @@ export class SimulatedCluster {
       joinsGroups: true,
       historyStore: machine.store,
       readers:
-        this.services.size > 0 ? [new PacemakerReader(() => this.#crmMonOutput)] : [],
+        this.services.size > 0
+          ? [new PacemakerStatusReader(() => this.#crmMonOutput)]
+          : [],
       onEvent: (change) => machine.log.push(describeEvent(change)[0]),
     });
   }
@@ -423,7 +432,7 @@ export class SimulatedCluster {
       [other, id],
     ] as const) {
       const { corosync } = this.machine(from);
-      if (corosync) setLink(corosync, to, number, connected);
+      if (corosync) setSimulatedLinkState(corosync, to, number, connected);
     }
   }
 

@@ -13,7 +13,7 @@ import fc from 'fast-check';
 import { expect, test, vi } from 'vitest';
 import { bootId } from '../../exporter/history/clock.ts';
 import { EventHistory } from '../../exporter/history/history.ts';
-import { parseHistorySync } from '../../exporter/history/legacy-sync-format.ts';
+import { parsePeerHistory } from '../../exporter/history/legacy-sync-format.ts';
 import { HistoryStore } from '../../exporter/history/store.ts';
 import { renderPage } from '../../exporter/http/status-page/page.ts';
 import { describeEvent } from '../../exporter/model/event.ts';
@@ -75,7 +75,7 @@ test('a file of version 0.5.0 is read completely, and an upgrade without a reboo
       ...buildEntry(800, [1, 2, 3]),
       predatesConnection: true,
     });
-    const { records } = parseHistorySync(history.exchange({}, 0));
+    const { records } = parsePeerHistory(history.exchange({}, 0));
     sharedRings.push(records?.map(({ position }) => position));
     const ids = history.timeline.map((event) => ('id' in event ? event.id : ''));
     expect(ids.includes('2 after 0/2')).toBe(last !== bootId);

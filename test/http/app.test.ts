@@ -18,7 +18,7 @@ import { array, assert, asyncProperty, constantFrom, oneof, string } from 'fast-
 import { afterEach, beforeAll, describe, expect, test, vi } from 'vitest';
 import { readWebConfig } from '../../exporter/config/web-config.ts';
 import { createDemoCorosync } from '../../exporter/demo/scenario.ts';
-import { createApp } from '../../exporter/http/app.ts';
+import { createExpressApp } from '../../exporter/http/app.ts';
 import { requireBasicAuth } from '../../exporter/http/basic-auth.ts';
 import { createWebServer } from '../../exporter/http/server.ts';
 import type { TargetGroup } from '../../exporter/http/service-discovery.ts';
@@ -48,7 +48,7 @@ async function serve(
   writeFileSync(file, text);
   const config = await readWebConfig(file);
   const monitor = new ClusterMonitor({ corosync, joinsGroups: true });
-  const app = createApp(monitor, { ...config, port: 15405, metricsPath });
+  const app = createExpressApp(monitor, { ...config, port: 15405, metricsPath });
   const server = createWebServer(app, config.tls);
   servers.push(server);
   await once(server.listen(0, '127.0.0.1'), 'listening');

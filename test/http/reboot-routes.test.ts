@@ -4,7 +4,7 @@ import type { AddressInfo } from 'node:net';
 import { afterEach, expect, test } from 'vitest';
 import { readWebConfig } from '../../exporter/config/web-config.ts';
 import { createDemoCorosync } from '../../exporter/demo/scenario.ts';
-import { createApp } from '../../exporter/http/app.ts';
+import { createExpressApp } from '../../exporter/http/app.ts';
 import { ClusterMonitor } from '../../exporter/monitor/cluster-monitor.ts';
 
 const MAY_REBOOT = '/api/v1/may-reboot?node=node2';
@@ -20,7 +20,7 @@ async function serve(allowsLocking = true) {
     joinsGroups: true,
   });
   const web = await readWebConfig(undefined);
-  server = createApp(monitor, { ...web, port: 0, allowsLocking }).listen(
+  server = createExpressApp(monitor, { ...web, port: 0, allowsLocking }).listen(
     0,
     '127.0.0.1',
   );

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { selectTargetHost } from '../../exporter/http/service-discovery.ts';
+import { selectScrapeTargetHost } from '../../exporter/http/service-discovery.ts';
 
 const host = (name: string) =>
-  selectTargetHost({
+  selectScrapeTargetHost({
     id: 3,
     name,
     votes: 1,

@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test, vi } from 'vitest';
-import { PacemakerReader } from '../../exporter/collectors/pacemaker/reader.ts';
+import { PacemakerStatusReader } from '../../exporter/collectors/pacemaker/reader.ts';
 import { createDemoCorosync } from '../../exporter/demo/scenario.ts';
-import { simulateHelperOutput } from '../../exporter/demo/simulated-pacemaker.ts';
+import { simulatePacemakerStatusFiles } from '../../exporter/demo/simulated-pacemaker.ts';
 import { evaluateChecks } from '../../exporter/health/evaluate.ts';
 import { ClusterMonitor } from '../../exporter/monitor/cluster-monitor.ts';
 import { CorosyncError, CsError } from '../../src/index.ts';
@@ -22,9 +22,9 @@ const METRICS_WITHOUT_SAMPLES = [
 // After a change: npx vitest run --project unit exposition -u
 test('the metrics of --demo match demo.prom, and have values', async () => {
   const corosync = createDemoCorosync();
-  const helperOutput = simulateHelperOutput(() => corosync.members);
+  const helperOutput = simulatePacemakerStatusFiles(() => corosync.members);
   const sbd = [{ device: '/dev/disk/by-id/sbd', up: true }];
-  const pacemaker = new PacemakerReader((name) =>
+  const pacemaker = new PacemakerStatusReader((name) =>
     Object.assign({ text: '', ageMs: 0, sbd }, helperOutput(name)),
   );
   const checkId = 'CorosyncNodeVanished';

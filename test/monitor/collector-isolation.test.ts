@@ -7,7 +7,7 @@ import { pacemakerCollector } from '../../exporter/collectors/pacemaker/collecto
 import { readWebConfig } from '../../exporter/config/web-config.ts';
 import { createDemoCorosync } from '../../exporter/demo/scenario.ts';
 import { AlertTracker } from '../../exporter/health/alert-tracker.ts';
-import { createApp } from '../../exporter/http/app.ts';
+import { createExpressApp } from '../../exporter/http/app.ts';
 import {
   ClusterMonitor,
   type MonitorOptions,
@@ -39,7 +39,10 @@ async function serve(options: Partial<MonitorOptions> = {}) {
     joinsGroups: true,
     ...options,
   });
-  const app = createApp(monitor, { ...(await readWebConfig(undefined)), port: 0 });
+  const app = createExpressApp(monitor, {
+    ...(await readWebConfig(undefined)),
+    port: 0,
+  });
   server = app.listen(0, '127.0.0.1');
   await once(server, 'listening');
   const { port } = server.address() as AddressInfo;

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { createDemoCorosync } from '../../exporter/demo/scenario.ts';
 import type { CephDaemon } from '../../exporter/model/ceph.ts';
-import { REBOOT_LOCK_GROUP } from '../../exporter/model/peers.ts';
+import { REBOOT_LOCK_CPG_GROUP } from '../../exporter/model/peers.ts';
 import { ClusterMonitor } from '../../exporter/monitor/cluster-monitor.ts';
 
 const AGREED = { daemons: ['osd.0'] };
@@ -64,7 +64,7 @@ test("another node's request is refused, even just after Ceph has agreed to a lo
     sent.push(text);
     deliver(nodeId, text, group);
   };
-  deliver(2, '{"question":"a","reboot":1}', REBOOT_LOCK_GROUP);
+  deliver(2, '{"question":"a","reboot":1}', REBOOT_LOCK_CPG_GROUP);
   await monitor.read();
   await expect
     .poll(() => sent.find((text) => text.startsWith('{"question":"a"')))

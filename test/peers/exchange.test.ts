@@ -1,6 +1,6 @@
 import { expect, test, vi } from 'vitest';
 import type { CollectorReader } from '../../exporter/collectors/collector.ts';
-import type { PeerReport } from '../../exporter/model/peers.ts';
+import type { PeerExporterReport } from '../../exporter/model/peers.ts';
 import { ClusterMonitor } from '../../exporter/monitor/cluster-monitor.ts';
 import { CpgReason } from '../../src/index.ts';
 import { corosync, pass, read, scrape } from '../support/simulation.ts';
@@ -13,7 +13,7 @@ test('a peer report arrives as it was sent', async () => {
     2,
     '{"quorate":false,"down":{"3":[1],"12":[0,1]},"notReady":["vip","прокси"]}',
   );
-  const report: PeerReport = {
+  const report: PeerExporterReport = {
     quorate: false,
     downLinks: { 3: [1], 12: [0, 1] },
     blockedResources: ['vip', 'прокси'],

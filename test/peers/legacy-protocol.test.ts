@@ -1,17 +1,17 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import type { PeerReport } from '../../exporter/model/peers.ts';
+import type { PeerExporterReport } from '../../exporter/model/peers.ts';
 import type { FailoverBlocker } from '../../exporter/model/service.ts';
 import {
-  appendSendTime,
-  decodeLockMessage,
+  appendSendTimeToReport,
   decodePeerReport,
-  encodeLockMessage,
+  decodeRebootLockMessage,
   encodePeerReport,
-  type LockMessage,
-  MAX_REPORT_BYTES,
+  encodeRebootLockMessage,
+  MAX_PEER_REPORT_BYTES,
+  type RebootLockMessage,
   serializePeerReportsV1,
-  splitSendTime,
+  splitSendTimeFromReport,
   supportsRebootLock,
 } from '../../exporter/peers/legacy-protocol.ts';
 
@@ -48,7 +48,7 @@ const failoverBlocker = fc.record<FailoverBlocker>({
   fenceDevice: optional(text),
   isIntentional: optional(fc.boolean()),
 });
-const peerReport = fc.record<PeerReport>({
+const peerReport = fc.record<PeerExporterReport>({
   quorate: fc.boolean(),
   downLinks: optional(fc.dictionary(nodeId.map(String), fc.array(fc.nat(7)))),
   blockedResources: optional(texts),
@@ -61,7 +61,7 @@ const peerReport = fc.record<PeerReport>({
   stays: optional(fc.array(membershipRecord, { maxLength: 3 })),
   boot: optional(text),
 });
-const lockMessage: fc.Arbitrary<LockMessage> = fc.oneof(
+const lockMessage: fc.Arbitrary<RebootLockMessage> = fc.oneof(
   fc.record({ kind: fc.constant('request' as const), requestId: text, nodeId }),
   fc.record({
     kind: fc.constant('reply' as const),
@@ -90,9 +90,9 @@ test('the send time is added only to reports with events, and can be split off a
   fc.assert(
     fc.property(peerReport, fc.nat(), (report, now) => {
       const content = encodePeerReport(report) ?? '';
-      const message = appendSendTime(content, now);
+      const message = appendSendTimeToReport(content, now);
       const sentAtMs = report.news ? now : undefined;
-      expect(splitSendTime(message)).toEqual({ content, sentAtMs });
+      expect(splitSendTimeFromReport(message)).toEqual({ content, sentAtMs });
       expect(JSON.parse(message).clock).toBe(sentAtMs);
     }),
     SEEDED,
@@ -128,19 +128,19 @@ test('arbitrary text is neither a report nor a lock message', () => {
   fc.assert(
     fc.property(fc.oneof(text, fc.json()), (message) => {
       expect(decodePeerReport(message)).toBeUndefined();
-      expect(decodeLockMessage(message)).toBeUndefined();
+      expect(decodeRebootLockMessage(message)).toBeUndefined();
     }),
     SEEDED,
   );
 });
 
 test('an oversized report drops its events, then its blockers, then its resources', () => {
-  const large = 'x'.repeat(MAX_REPORT_BYTES);
+  const large = 'x'.repeat(MAX_PEER_REPORT_BYTES);
   const encodeWithLarge = (
     part: 'none' | 'event' | 'blocker' | 'resource' | 'drift',
   ) => {
     const pick = (name: string) => (part === name ? large : 'small');
-    const report: PeerReport = {
+    const report: PeerExporterReport = {
       quorate: true,
       news: [{ kind: 'pause', time: 1, seconds: 1, id: pick('event') }],
       failoverBlockers: [{ resources: [], cause: pick('blocker'), command: '' }],
@@ -178,7 +178,9 @@ test('/api/v1/state shows each report as it was sent, without the membership rec
 test('every lock message survives encoding and decoding', () => {
   fc.assert(
     fc.property(lockMessage, (message) => {
-      expect(decodeLockMessage(encodeLockMessage(message))).toEqual(message);
+      expect(decodeRebootLockMessage(encodeRebootLockMessage(message))).toEqual(
+        message,
+      );
     }),
     SEEDED,
   );
@@ -187,16 +189,20 @@ test('every lock message survives encoding and decoding', () => {
 test('a lock message with values of any type is rejected, or decodes to a valid message', () => {
   fc.assert(
     fc.property(objectWithKeys(['question', 'reboot', 'reason', 'over']), (values) => {
-      const message = decodeLockMessage(JSON.stringify({ question: 'id', ...values }));
+      const message = decodeRebootLockMessage(
+        JSON.stringify({ question: 'id', ...values }),
+      );
       if (message === undefined) return;
       expect(message.requestId).toBeTypeOf('string');
-      expect(decodeLockMessage(encodeLockMessage(message))).toEqual(message);
+      expect(decodeRebootLockMessage(encodeRebootLockMessage(message))).toEqual(
+        message,
+      );
     }),
     SEEDED,
   );
 });
 
-test.each<[LockMessage, string]>([
+test.each<[RebootLockMessage, string]>([
   [{ kind: 'request', requestId: 'a', nodeId: 2 }, '{"question":"a","reboot":2}'],
   [
     { kind: 'reply', requestId: 'a', refusal: undefined },
@@ -208,5 +214,5 @@ test.each<[LockMessage, string]>([
   ],
   [{ kind: 'release', requestId: 'a' }, '{"question":"a","over":true}'],
 ])('the lock message %j has the encoding of version 0.6.0', (message, encoded) => {
-  expect(encodeLockMessage(message)).toBe(encoded);
+  expect(encodeRebootLockMessage(message)).toBe(encoded);
 });

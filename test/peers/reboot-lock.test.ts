@@ -10,8 +10,8 @@ import {
   tuple,
 } from 'fast-check';
 import { afterAll, beforeAll, beforeEach, expect, test, vi } from 'vitest';
-import { serializeHistorySync } from '../../exporter/history/legacy-sync-format.ts';
-import { REBOOT_LOCK_GROUP } from '../../exporter/model/peers.ts';
+import { serializePeerHistory } from '../../exporter/history/legacy-sync-format.ts';
+import { REBOOT_LOCK_CPG_GROUP } from '../../exporter/model/peers.ts';
 import { RebootLock } from '../../exporter/peers/reboot-lock.ts';
 
 // Three exporters on a model of CPG: messages reach all of them in the same order, but each
@@ -54,7 +54,7 @@ class Exporter {
           ? {
               quorate: true,
               answersDryRun: !getExporter(id).isLegacy,
-              ...serializeHistorySync({ events: [], records: [], bootId: bootIds[id] }),
+              ...serializePeerHistory({ events: [], records: [], bootId: bootIds[id] }),
             }
           : undefined,
       findRebootBlocker: async () => {
@@ -67,7 +67,7 @@ class Exporter {
   receive(): void {
     while (this.isRunning && !this.isFrozen && this.#received < messages.length) {
       const { nodeid, text } = messages[this.#received++] as (typeof messages)[number];
-      const group = REBOOT_LOCK_GROUP;
+      const group = REBOOT_LOCK_CPG_GROUP;
       if (text === undefined) {
         const joined = [{ nodeid, pid: 1, reason: 1 }];
         this.lock.handle({ kind: 'confchg', group, members: [], left: [], joined });

@@ -1,9 +1,9 @@
 // The exporter's side of the comparison. Each input line has the helper's files of all
 // nodes, and each output line has the answers for all nodes. Only Corosync is simulated.
 import { createInterface } from 'node:readline';
-import type { Configuration } from '../../exporter/collectors/corosync/config.ts';
+import type { RunningCorosyncConfig } from '../../exporter/collectors/corosync/config.ts';
 import { pacemakerMetrics } from '../../exporter/collectors/pacemaker/metrics.ts';
-import { PacemakerReader } from '../../exporter/collectors/pacemaker/reader.ts';
+import { PacemakerStatusReader } from '../../exporter/collectors/pacemaker/reader.ts';
 import { createDemoCorosync } from '../../exporter/demo/scenario.ts';
 import {
   decideReboot,
@@ -52,7 +52,7 @@ function buildCorosync({ quorum, files }: Question, localId: number): ClusterSta
       { name: 'crmd', members: Object.fromEntries(members.map((id) => [id, 1])) },
     ],
     configuration: {
-      ...(demo.configuration as Configuration),
+      ...(demo.configuration as RunningCorosyncConfig),
       nodes: members.map((id) => ({ id, name: `node${id}`, votes: 1, links: [] })),
       qdevice: quorum === 'qdevice',
     },
@@ -73,9 +73,10 @@ function buildCorosync({ quorum, files }: Question, localId: number): ClusterSta
 async function buildSnapshots(question: Question): Promise<ClusterState[]> {
   const reports = await Promise.all(
     question.files.map((files, index) =>
-      new PacemakerReader((name) => ({ text: files[name] ?? '', ageMs: 0 })).report(
-        buildCorosync(question, index + 1),
-      ),
+      new PacemakerStatusReader((name) => ({
+        text: files[name] ?? '',
+        ageMs: 0,
+      })).report(buildCorosync(question, index + 1)),
     ),
   );
   const peerReports = Object.fromEntries(

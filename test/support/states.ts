@@ -1,14 +1,14 @@
 import { beforeEach } from 'vitest';
-import type { Configuration } from '../../exporter/collectors/corosync/config.ts';
+import type { RunningCorosyncConfig } from '../../exporter/collectors/corosync/config.ts';
 import {
-  type Cause,
-  explainCause,
-  isPinned,
+  explainObstacleWithNextStep,
+  isPinningConstraint,
+  type ResourceObstacle,
 } from '../../exporter/collectors/pacemaker/causes.ts';
 import type {
   PacemakerNode,
+  PacemakerResource,
   PacemakerState,
-  Resource,
 } from '../../exporter/collectors/pacemaker/state.ts';
 import { createDemoCorosync } from '../../exporter/demo/scenario.ts';
 import type { ClusterState } from '../../exporter/health/state.ts';
@@ -37,7 +37,7 @@ interface ClusterOptions extends Partial<ClusterState> {
   /** The resources that could not fail over, by the ID of their node. */
   readonly notReady?: Readonly<Record<number, readonly string[]>>;
   /** Why they could not fail over. By default, the cause is derived from Pacemaker's bans. */
-  readonly cause?: Cause;
+  readonly cause?: ResourceObstacle;
 }
 
 let demo: ClusterState;
@@ -92,7 +92,7 @@ export function buildCluster(options: ClusterOptions = {}): ClusterState {
     groups: undefined,
     totalVotesAtPeer: undefined,
     configuration: {
-      ...(demo.configuration as Configuration),
+      ...(demo.configuration as RunningCorosyncConfig),
       clusterName: 'lab',
       nodes: configured,
       qdevice: device > 0,
@@ -146,22 +146,22 @@ export function buildCluster(options: ClusterOptions = {}): ClusterState {
 
 function buildBlockers(
   resources: readonly string[] = [],
-  cause: Cause,
+  cause: ResourceObstacle,
 ): FailoverBlocker[] {
-  const { text: why, command } = explainCause(cause);
+  const { text: why, command } = explainObstacleWithNextStep(cause);
   return [
     {
       resources,
       cause: why,
       command,
       fenceDevice: cause.device,
-      isIntentional: isPinned(cause),
+      isIntentional: isPinningConstraint(cause),
     },
   ];
 }
 
 /** Assumes that all bans concern the same resource. */
-function deriveCauseFromBans(pacemaker?: unknown): Cause {
+function deriveCauseFromBans(pacemaker?: unknown): ResourceObstacle {
   const { bans = [] } = (pacemaker ?? {}) as Partial<PacemakerState>;
   const [ban] = bans;
   if (ban === undefined) return { kind: 'noNode' };
@@ -172,7 +172,7 @@ function deriveCauseFromBans(pacemaker?: unknown): Cause {
 
 /** Builds the status of a healthy Pacemaker with these resources, a fence device and `nodes` nodes. */
 export function buildPacemaker(
-  resources: readonly Resource[],
+  resources: readonly PacemakerResource[],
   options: Partial<PacemakerState> = {},
   nodes = 3,
 ): PacemakerState {
@@ -221,8 +221,8 @@ export function buildPacemakerNode(
 export function buildResource(
   id: string,
   nodes: readonly string[],
-  options: Partial<Resource> = {},
-): Resource {
+  options: Partial<PacemakerResource> = {},
+): PacemakerResource {
   return {
     id,
     agent: 'ocf:heartbeat:Dummy',

@@ -1,20 +1,23 @@
 import { stat } from 'node:fs/promises';
 import { isDrbdMissingAfterReboot } from './drbd-module.ts';
-import { DRBD_MODULE, QDEVICE_CERTIFICATES } from './pending-changes.ts';
+import {
+  DRBD_MODULE_MISSING_MARKER,
+  QDEVICE_CERTS_CHANGED_MARKER,
+} from './pending-changes.ts';
 
 /**
  * Lists what a restart would change apart from corosync.conf: the certificates of the
  * quorum device, and the DRBD module.
  */
-export async function findChangedFiles(): Promise<readonly string[]> {
+export async function findPendingQdeviceAndDrbdChanges(): Promise<readonly string[]> {
   // Only root may open these directories, but any user can read their modification time.
   const certificatesChangedAt = await readModificationTime(
     '/etc/corosync/qdevice/net/nssdb',
   );
   const qdeviceStartedAt = await readModificationTime('/run/corosync-qdevice');
   return [
-    ...(certificatesChangedAt > qdeviceStartedAt ? [QDEVICE_CERTIFICATES] : []),
-    ...((await isDrbdMissingAfterReboot()) ? [DRBD_MODULE] : []),
+    ...(certificatesChangedAt > qdeviceStartedAt ? [QDEVICE_CERTS_CHANGED_MARKER] : []),
+    ...((await isDrbdMissingAfterReboot()) ? [DRBD_MODULE_MISSING_MARKER] : []),
   ];
 }
 

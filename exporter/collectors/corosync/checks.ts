@@ -1,6 +1,9 @@
 import { defineCheck, defineCheckVariants } from '../../model/check.ts';
 import { MINUTE_SECONDS } from '../../util/time.ts';
-import { WITHOUT_COROSYNC, WITHOUT_QUORUM } from './inhibitors.ts';
+import {
+  COROSYNC_UNAVAILABLE_INHIBITORS,
+  NO_STABLE_QUORUM_INHIBITORS,
+} from './inhibitors.ts';
 
 /** Fails when the exporter cannot reach Corosync on the local node. */
 export const CorosyncDown = defineCheckVariants(
@@ -37,7 +40,7 @@ export const CorosyncConnectionFailed = defineCheck({
   labels: ['node'],
   summary: 'Corosync on {node} refuses some connections',
   impact: 'Some metrics are missing, and the checks that need them do not run.',
-  inhibitedBy: WITHOUT_COROSYNC,
+  inhibitedBy: COROSYNC_UNAVAILABLE_INHIBITORS,
   perInstance: true,
   legacy: ['Corosync', 'does not answer everything'],
 });
@@ -67,7 +70,7 @@ export const CorosyncNodeNotConfigured = defineCheck({
   labels: ['node'],
   summary: '{node} is not in corosync.conf',
   impact: 'The other nodes no longer accept it as a member.',
-  inhibitedBy: WITHOUT_COROSYNC,
+  inhibitedBy: COROSYNC_UNAVAILABLE_INHIBITORS,
   isLikelyCause: true,
   blocksRebootOf: 'all',
   legacy: ['{node}', 'is not in corosync.conf'],
@@ -82,7 +85,7 @@ export const CorosyncNodeWithoutQuorum = defineCheck({
   summary: '{node} has no quorum',
   impact:
     'Services that need quorum are stopped or blocked on {node}, and the node may be fenced.',
-  inhibitedBy: [...WITHOUT_COROSYNC, 'CorosyncNodeNotConfigured'],
+  inhibitedBy: [...COROSYNC_UNAVAILABLE_INHIBITORS, 'CorosyncNodeNotConfigured'],
   perInstance: true,
   isLikelyCause: true,
   blocksRebootOf: 'all',
@@ -101,7 +104,7 @@ export const CorosyncNodeUnresponsive = defineCheck({
   impact:
     'Cluster messages are blocked, and its services are recovered only after Corosync removes it.',
   inhibitedBy: [
-    ...WITHOUT_COROSYNC,
+    ...COROSYNC_UNAVAILABLE_INHIBITORS,
     'CorosyncNodeNotConfigured',
     'CorosyncNodeWithoutQuorum',
   ],
@@ -119,7 +122,7 @@ export const CorosyncSplitBrainRisk = defineCheck({
   summary: 'Possible split brain with {node}',
   impact:
     'If {node} is still running, both partitions can run the same services and corrupt shared data.',
-  inhibitedBy: WITHOUT_QUORUM,
+  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   isLikelyCause: true,
   blocksRebootOf: 'others',
   legacy: ['{node}', 'might run the same services'],
@@ -134,7 +137,7 @@ export const CorosyncCannotWrite = defineCheck({
   summary: 'Corosync on {node} cannot write to its disk',
   impact:
     'Corosync exits there at the next membership change, so one failure costs two nodes.',
-  inhibitedBy: WITHOUT_COROSYNC,
+  inhibitedBy: COROSYNC_UNAVAILABLE_INHIBITORS,
   perInstance: true,
   isLikelyCause: true,
   blocksRebootOf: 'others',
@@ -150,7 +153,7 @@ export const CorosyncNodeMissing = defineCheck({
   labels: ['node', 'node_id'],
   summary: '{node} is offline',
   impact: 'The cluster has fewer votes, and one node less to fail over to.',
-  inhibitedBy: WITHOUT_QUORUM,
+  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   isLikelyCause: true,
   blocksRebootOf: 'others',
   legacy: ['{node}', 'is missing'],
@@ -163,7 +166,7 @@ export const CorosyncMembershipUnknown = defineCheck({
   labels: [],
   summary: 'Corosync does not report its members',
   impact: 'Offline nodes are not detected, and reboots are refused.',
-  inhibitedBy: WITHOUT_QUORUM,
+  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   isLikelyCause: true,
   blocksRebootOf: 'all',
   legacy: ['Corosync', 'does not say which nodes are here'],
@@ -177,7 +180,7 @@ export const CorosyncNodeVanished = defineCheck({
   labels: ['node', 'node_id'],
   summary: '{node} left the cluster unexpectedly',
   impact: 'Its services were interrupted, and the fault can recur.',
-  inhibitedBy: WITHOUT_QUORUM,
+  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   legacy: ['{node}', 'vanished'],
 });
 
@@ -189,7 +192,7 @@ export const CorosyncDuplicateNode = defineCheck({
   labels: ['node', 'node_id'],
   summary: 'Two machines claim to be {node}',
   impact: 'Both can run the same services and write to the same data.',
-  inhibitedBy: WITHOUT_QUORUM,
+  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   blocksRebootOf: 'others',
   legacy: ['{node}', 'is there twice'],
 });
@@ -204,7 +207,7 @@ export const CorosyncRebootLockHeld = defineCheck({
   labels: ['node', 'node_id'],
   summary: '{node} holds the reboot lock',
   impact: 'Other nodes may not reboot until it returns, or for ten minutes.',
-  inhibitedBy: WITHOUT_QUORUM,
+  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   blocksRebootOf: 'others',
   legacy: ['{node}', 'is about to reboot'],
 });
@@ -218,7 +221,7 @@ export const CorosyncOneVoteFromQuorumLoss = defineCheck({
   labels: ['node', 'node_id'],
   summary: 'Losing {node} would lose quorum',
   impact: 'If {node} fails or reboots, services stop in the whole cluster.',
-  inhibitedBy: WITHOUT_QUORUM,
+  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   legacy: ['{node}', 'must not fail'],
 });
 
@@ -229,7 +232,7 @@ export const CorosyncQuorumMarginUnknown = defineCheck({
   labels: ['node', 'node_id'],
   summary: 'Quorum without {node} is uncertain',
   impact: 'A reboot of {node} is refused.',
-  inhibitedBy: WITHOUT_QUORUM,
+  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   legacy: ['{node}', 'might be needed'],
 });
 
@@ -241,7 +244,7 @@ export const CorosyncQdeviceNotVoting = defineCheck({
   labels: ['node'],
   summary: 'The quorum device does not vote for {node}',
   impact: 'The cluster tolerates fewer node failures than it was designed for.',
-  inhibitedBy: WITHOUT_QUORUM,
+  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   perInstance: true,
   legacy: ['{node}', 'has no vote from the quorum device'],
 });
@@ -255,7 +258,7 @@ export const CorosyncExpectedVotesTooLow = defineCheck({
   summary: 'The expected votes are too low',
   impact:
     'Two partitions could have quorum at the same time, and run the same services.',
-  inhibitedBy: WITHOUT_QUORUM,
+  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   legacy: ['Corosync', 'expects too few votes'],
 });
 
@@ -267,7 +270,7 @@ export const CorosyncLinkDown = defineCheckVariants(
     forSeconds: 5 * MINUTE_SECONDS,
     labels: ['link', 'node', 'node_id'],
     impact: 'The cluster works, but has lost network redundancy.',
-    inhibitedBy: WITHOUT_QUORUM,
+    inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
     perInstance: true,
   },
   {
@@ -295,7 +298,7 @@ export const CorosyncRingFaulty = defineCheck({
   labels: ['ring'],
   summary: 'Ring {ring} is faulty',
   impact: 'The cluster works, but has lost network redundancy.',
-  inhibitedBy: WITHOUT_QUORUM,
+  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   perInstance: true,
   legacy: ['Ring {ring}', 'is faulty'],
 });
@@ -308,7 +311,7 @@ export const CorosyncNetworkTrouble = defineCheck({
   labels: ['node'],
   summary: 'Corosync on {node} is losing packets',
   impact: 'If the loss increases, nodes drop out of the cluster and are fenced.',
-  inhibitedBy: WITHOUT_QUORUM,
+  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   perInstance: true,
   legacy: ['Corosync', 'loses packets'],
 });
@@ -321,7 +324,7 @@ export const CorosyncStarved = defineCheck({
   labels: ['node'],
   summary: 'Corosync on {node} was starved of CPU time',
   impact: 'A longer pause takes the node out of the cluster.',
-  inhibitedBy: WITHOUT_COROSYNC,
+  inhibitedBy: COROSYNC_UNAVAILABLE_INHIBITORS,
   perInstance: true,
   legacy: ['{node}', 'had no CPU time for Corosync'],
 });
@@ -334,7 +337,7 @@ export const CorosyncCpgGroupIncomplete = defineCheck({
   labels: ['node', 'node_id', 'group'],
   summary: 'A cluster daemon is missing on {node}',
   impact: 'The node cannot run or take over the services that depend on {group}.',
-  inhibitedBy: WITHOUT_QUORUM,
+  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   blocksRebootOf: 'others',
   legacy: ['{node}', 'lacks a daemon'],
 });
@@ -347,7 +350,7 @@ export const CorosyncConfigDiffers = defineCheck({
   labels: ['node'],
   summary: 'The Corosync configuration of {node} differs',
   impact: 'The node may fail to rejoin the cluster after a restart.',
-  inhibitedBy: WITHOUT_QUORUM,
+  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   legacy: ['{node}', 'has another corosync.conf'],
 });
 
@@ -360,7 +363,7 @@ export const CorosyncConfigNotLoaded = defineCheck({
   summary: 'corosync.conf on {node} has unapplied changes',
   impact:
     'After a restart, the node would use the new settings alone, and could be isolated.',
-  inhibitedBy: WITHOUT_QUORUM,
+  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   legacy: ['{node}', 'has not read corosync.conf'],
 });
 
@@ -372,7 +375,7 @@ export const CorosyncConfigReloadFailed = defineCheck({
   labels: ['node'],
   summary: 'Reloading corosync.conf failed on {node}',
   impact: 'Corosync keeps its old configuration, and may not start with the new one.',
-  inhibitedBy: WITHOUT_COROSYNC,
+  inhibitedBy: COROSYNC_UNAVAILABLE_INHIBITORS,
   perInstance: true,
   legacy: ['Corosync', 'has failed to reload corosync.conf'],
 });
@@ -385,6 +388,6 @@ export const CorosyncQdeviceCertificatesNotLoaded = defineCheck({
   labels: ['node'],
   summary: 'corosync-qdevice on {node} uses old certificates',
   impact: 'The quorum server will refuse its next connection.',
-  inhibitedBy: WITHOUT_QUORUM,
+  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   legacy: ['{node}', 'has not read new certificates'],
 });

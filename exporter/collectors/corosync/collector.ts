@@ -1,33 +1,36 @@
-import { type CheckDefinition, listChecks } from '../../model/check.ts';
+import {
+  type CheckDefinition,
+  listCheckDefinitionsInModule,
+} from '../../model/check.ts';
 import type { Problem } from '../../model/problem.ts';
-import type { ResourceManager } from '../../model/service.ts';
+import type { ResourceManagerState } from '../../model/service.ts';
 import type { Collector } from '../collector.ts';
 import * as checks from './checks.ts';
 import { configMetrics } from './metrics/config.ts';
-import { connectionMetrics } from './metrics/connections.ts';
+import { ipcConnectionMetrics } from './metrics/connections.ts';
 import { cpgMetrics } from './metrics/cpg.ts';
-import { daemonMetrics } from './metrics/daemon.ts';
+import { corosyncDaemonMetrics } from './metrics/daemon.ts';
 import { membershipMetrics } from './metrics/membership.ts';
 import { networkMetrics } from './metrics/network.ts';
 import { rebootLockMetrics } from './metrics/reboot-lock.ts';
-import { discoverStatsMetrics } from './metrics/stats.ts';
+import { defineMetricsForStatsMapKeys } from './metrics/stats.ts';
 import { votequorumMetrics } from './metrics/votequorum.ts';
 import {
-  findDifferingConfigs,
   findFailedReload,
-  findRemovedLocalNode,
-  findUnappliedChanges,
+  findLocalNodeMissingFromNodelist,
+  findNodesWithDifferingConfig,
+  findUnappliedConfigAndCertChanges,
 } from './problems/config.ts';
-import { findIncompleteGroups } from './problems/cpg-groups.ts';
+import { findCpgGroupsMissingAMember } from './problems/cpg-groups.ts';
 import {
-  findAvailabilityProblems,
+  findCorosyncAvailabilityProblems,
   findUnwritableStateDirs,
 } from './problems/daemon.ts';
 import { findDownLinks, findFaultyRings } from './problems/links.ts';
 import {
   findDuplicateNodes,
   findOfflineNodes,
-  findRebootLockHolder,
+  findRebootLockHeldProblem,
   findRecentNodeFailures,
   findUnresponsiveMembers,
 } from './problems/nodes.ts';
@@ -43,7 +46,7 @@ import type { CorosyncState } from './state.ts';
 
 type ProblemFinder = (
   state: CorosyncState,
-  manager: ResourceManager,
+  manager: ResourceManagerState,
 ) => Iterable<Problem>;
 
 /**
@@ -51,8 +54,8 @@ type ProblemFinder = (
  * this order, so likely causes come first.
  */
 const PROBLEM_FINDERS: readonly ProblemFinder[] = [
-  findAvailabilityProblems,
-  findRemovedLocalNode,
+  findCorosyncAvailabilityProblems,
+  findLocalNodeMissingFromNodelist,
   findQuorumLoss,
   findUnresponsiveMembers,
   findSplitBrainRisks,
@@ -65,11 +68,11 @@ const PROBLEM_FINDERS: readonly ProblemFinder[] = [
   findFaultyRings,
   findSchedulingDelays,
   findPacketLoss,
-  findIncompleteGroups,
-  findRebootLockHolder,
+  findCpgGroupsMissingAMember,
+  findRebootLockHeldProblem,
   findFailedReload,
-  findDifferingConfigs,
-  findUnappliedChanges,
+  findNodesWithDifferingConfig,
+  findUnappliedConfigAndCertChanges,
   findDuplicateNodes,
   findRecentNodeFailures,
 ];
@@ -78,8 +81,8 @@ const PROBLEM_FINDERS: readonly ProblemFinder[] = [
 export const corosyncCollector: Collector = {
   name: 'corosync',
   metrics: [
-    ...daemonMetrics,
-    ...connectionMetrics,
+    ...corosyncDaemonMetrics,
+    ...ipcConnectionMetrics,
     ...membershipMetrics,
     ...votequorumMetrics,
     ...networkMetrics,
@@ -87,8 +90,8 @@ export const corosyncCollector: Collector = {
     ...configMetrics,
     ...rebootLockMetrics,
   ],
-  discoverMetrics: discoverStatsMetrics,
-  checks: listChecks(checks),
+  discoverMetrics: defineMetricsForStatsMapKeys,
+  checks: listCheckDefinitionsInModule(checks),
   findProblems: (state, manager) =>
     PROBLEM_FINDERS.flatMap((find) => [...find(state, manager)]),
   findUnknownChecks: (state) => [...findUnknownChecks(state)],

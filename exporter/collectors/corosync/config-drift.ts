@@ -17,7 +17,7 @@ const MAX_REPORTED_KEYS = 32;
  * the file, only what a reload has failed to apply is found. See
  * docs/design/config-drift.md.
  */
-export function findConfigDrift(
+export function findUnappliedConfigKeys(
   fileText: string | undefined,
   running: RunningConfig,
   evidence: LiveEvidence = {},
@@ -47,7 +47,7 @@ export function findConfigDrift(
 }
 
 /** Lists the keys, without their sections, in which two sets of running settings differ. */
-export function listChangedKeys(
+export function listChangedCmapKeys(
   before: CmapSettings,
   after: CmapSettings,
 ): readonly string[] {

@@ -1,7 +1,7 @@
 import { readFileSync, statSync } from 'node:fs';
 import { readdir, readFile } from 'node:fs/promises';
 import { basename, isAbsolute, join } from 'node:path';
-import { COROSYNC_CONF } from './problems/commands.ts';
+import { COROSYNC_CONF_PATH } from './problems/commands.ts';
 
 const UNIT = 'corosync.service';
 /** The files that set COROSYNC_OPTIONS on Debian, and on RHEL and SUSE. */
@@ -23,7 +23,7 @@ export class ConfigPathFinder {
     const args =
       (await this.#readProcessArguments()) ?? (await this.#readUnitArguments());
     if (args === undefined) return undefined;
-    const path = findConfigOption(args) ?? COROSYNC_CONF;
+    const path = findConfigOption(args) ?? COROSYNC_CONF_PATH;
     // Only root can see the working directory of Corosync.
     return isAbsolute(path) ? path : undefined;
   }

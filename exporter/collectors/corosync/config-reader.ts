@@ -1,22 +1,22 @@
 import { createHash } from 'node:crypto';
 import { type CmapEvent, CmapTrack, CsError } from '../../../src/index.ts';
 import type { CmapConnection } from '../../corosync-client/client.ts';
-import type { ManagedConnection } from '../../corosync-client/connection.ts';
+import type { ReconnectingIpcConnection } from '../../corosync-client/connection.ts';
 import type { Node } from '../../model/node.ts';
-import type { Configuration, ConfiguredNode, RunningConfig } from './config.ts';
-import { listChangedKeys } from './config-drift.ts';
+import type { ConfiguredNode, RunningConfig, RunningCorosyncConfig } from './config.ts';
+import { listChangedCmapKeys } from './config-drift.ts';
 import {
+  addResolvedIpsAndUnlistedMembers,
   type CmapSettings,
-  completeNodes,
+  type KnownMemberIdsAndNames,
   NODELIST_ENTRY_KEYS,
-  type ObservedNodes,
   parseNodelist,
   readMemberAddresses,
 } from './nodelist.ts';
 
 /** The raw settings from cmap, and the configuration that was parsed from them. */
 interface LoadedConfiguration extends RunningConfig {
-  readonly value: Configuration;
+  readonly value: RunningCorosyncConfig;
 }
 
 /**
@@ -24,9 +24,9 @@ interface LoadedConfiguration extends RunningConfig {
  * After a rejected reload, cmap differs from what Corosync uses, so the earlier settings
  * are kept.
  */
-export class ConfigurationReader {
+export class CorosyncConfigReader {
   /** The last configuration that was read. It is kept while Corosync is down. */
-  value: Configuration | undefined;
+  value: RunningCorosyncConfig | undefined;
   /**
    * The settings and parsed configuration that were last read on the current cmap connection.
    */
@@ -64,8 +64,8 @@ export class ConfigurationReader {
 
   /** Reads the configuration until it is current, or the connection fails. */
   async read(
-    cmap: ManagedConnection<CmapConnection, CmapEvent>,
-    getObservedNodes: () => Omit<ObservedNodes, 'names'>,
+    cmap: ReconnectingIpcConnection<CmapConnection, CmapEvent>,
+    getObservedNodes: () => Omit<KnownMemberIdsAndNames, 'names'>,
   ): Promise<void> {
     while (!this.isCurrent && cmap.connected) {
       const revision = this.#revision;
@@ -91,7 +91,7 @@ export class ConfigurationReader {
     if (members.length > 1) this.#settingsAtLastContact = settings;
     const keysChangedSinceLastContact =
       this.#settingsAtLastContact &&
-      listChangedKeys(this.#settingsAtLastContact, settings);
+      listChangedCmapKeys(this.#settingsAtLastContact, settings);
     this.value = { ...value, keysChangedSinceLastContact };
     for (const { id, name } of value.nodes) this.#names.set(id, name);
   }
@@ -128,7 +128,7 @@ const TRACK_ANY_CHANGE =
   CmapTrack.CMAP_TRACK_PREFIX;
 
 /** Subscribes a cmap connection to every change of the configuration. */
-export async function trackConfiguration(cmap: CmapConnection): Promise<void> {
+export async function subscribeToConfigChanges(cmap: CmapConnection): Promise<void> {
   for (const prefix of TRACKED_PREFIXES) await cmap.track(prefix, TRACK_ANY_CHANGE);
 }
 
@@ -138,7 +138,7 @@ export async function trackConfiguration(cmap: CmapConnection): Promise<void> {
  */
 async function readConfiguration(
   cmap: CmapConnection,
-  observed: ObservedNodes,
+  observed: KnownMemberIdsAndNames,
   previous: LoadedConfiguration | undefined,
 ): Promise<LoadedConfiguration> {
   const { wasRejected, reloadFailed } = await readReloadStatus(cmap);
@@ -148,7 +148,7 @@ async function readConfiguration(
   const readAddresses = (id: number) => readMemberAddresses(cmap, id, isCorosync2);
   const value = {
     ...parseOptions(settings, previous?.value, isCorosync2),
-    nodes: await completeNodes(listed, observed, readAddresses),
+    nodes: await addResolvedIpsAndUnlistedMembers(listed, observed, readAddresses),
     hasNodeList: listed.length > 0,
     hash: wasRejected ? undefined : hashSettings(settings, listed),
     reloadFailed,
@@ -162,9 +162,9 @@ async function readConfiguration(
 
 function parseOptions(
   settings: CmapSettings,
-  previous: Configuration | undefined,
+  previous: RunningCorosyncConfig | undefined,
   isCorosync2: boolean,
-): Omit<Configuration, 'nodes' | 'hasNodeList' | 'waitingForAll'> {
+): Omit<RunningCorosyncConfig, 'nodes' | 'hasNodeList' | 'waitingForAll'> {
   const get = (key: string) => settings.get(key) || undefined;
   const getNumber = (key: string) => Number(get(key) ?? 0);
   return {

@@ -1,11 +1,11 @@
 import type { Node } from '../../model/node.ts';
 
 /** The part of a snapshot that holds Corosync's running configuration. */
-export interface ConfigurationState {
+export interface CorosyncConfigState {
   /** The ID of the local node. It is kept while Corosync is down. */
   readonly localId?: number | undefined;
   /** The last configuration that was read. It is kept while Corosync is down. */
-  readonly configuration?: Configuration | undefined;
+  readonly configuration?: RunningCorosyncConfig | undefined;
   /**
    * Whether `configuration` is known to be up to date: it has been read since Corosync last
    * changed it.
@@ -22,7 +22,7 @@ export interface ConfigurationState {
 }
 
 /** The settings of corosync.conf that are in effect. */
-export interface Configuration {
+export interface RunningCorosyncConfig {
   readonly clusterName: string;
   readonly transport: string;
   /**
@@ -74,7 +74,7 @@ export interface Configuration {
 export interface RunningConfig {
   /** The raw settings, by their cmap keys. */
   readonly settings: ReadonlyMap<string, string>;
-  readonly value: Pick<Configuration, 'transport' | 'nodes'>;
+  readonly value: Pick<RunningCorosyncConfig, 'transport' | 'nodes'>;
   readonly isCorosync2: boolean;
   /** Corosync has reloaded its file, so cmap can hold values that are not in effect. */
   readonly wasReloaded: boolean;
@@ -97,10 +97,10 @@ export interface LinkAddress {
 }
 
 /** Returns the configuration if it is known to be current, and undefined otherwise. */
-export const getConfirmedConfig = ({
+export const getConfigIfUpToDate = ({
   configuration,
   configurationConfirmed,
-}: ConfigurationState): Configuration | undefined =>
+}: CorosyncConfigState): RunningCorosyncConfig | undefined =>
   configurationConfirmed ? configuration : undefined;
 
 /**
@@ -109,22 +109,22 @@ export const getConfirmedConfig = ({
  */
 export const getFailureDetectionSeconds = ({
   configuration,
-}: Pick<ConfigurationState, 'configuration'>): number | undefined =>
+}: Pick<CorosyncConfigState, 'configuration'>): number | undefined =>
   configuration?.tokenTimeoutSeconds && 2.2 * configuration.tokenTimeoutSeconds;
 
 /** Returns the local node, if the configuration is known. */
 export const findLocalNode = ({
   configuration,
   localId,
-}: ConfigurationState): ConfiguredNode | undefined =>
+}: CorosyncConfigState): ConfiguredNode | undefined =>
   configuration?.nodes.find(({ id }) => id === localId);
 
 /** Returns the name of the local node, or "this node" if the name is unknown. */
-export const getLocalNodeName = (state: ConfigurationState): string =>
+export const getLocalNodeName = (state: CorosyncConfigState): string =>
   findLocalNode(state)?.name ?? 'this node';
 
 /** Lists the nodes in corosync.conf, without members that were removed from the file. */
 export const listConfiguredNodes = ({
   configuration,
-}: ConfigurationState): readonly ConfiguredNode[] =>
+}: CorosyncConfigState): readonly ConfiguredNode[] =>
   configuration?.nodes.filter(({ unlisted }) => !unlisted) ?? [];

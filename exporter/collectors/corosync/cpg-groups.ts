@@ -1,11 +1,11 @@
 import { CpgIterationType } from '../../../src/index.ts';
 import type { CpgConnection } from '../../corosync-client/client.ts';
 import type { Node } from '../../model/node.ts';
-import { REBOOT_LOCK_GROUP } from '../../model/peers.ts';
-import type { ConfigurationState } from './config.ts';
+import { REBOOT_LOCK_CPG_GROUP } from '../../model/peers.ts';
+import type { CorosyncConfigState } from './config.ts';
 
 /** The part of a snapshot that says on which nodes each cluster daemon runs. */
-export interface CpgGroupsState extends ConfigurationState {
+export interface CpgGroupsState extends CorosyncConfigState {
   /** The CPG groups of the cluster's daemons, with their members. */
   readonly groups?: readonly CpgGroup[] | undefined;
   /** The IDs of the nodes in the local partition, including the local node. */
@@ -72,7 +72,7 @@ export class CpgGroupReader {
       // The group of the reboot lock does not stand for a cluster daemon.
       this.#names = entries
         .map(({ group }) => group)
-        .filter((name) => name !== REBOOT_LOCK_GROUP);
+        .filter((name) => name !== REBOOT_LOCK_CPG_GROUP);
     } catch (error) {
       this.invalidateGroupList();
       throw error;

@@ -1,6 +1,6 @@
 import { createProblem, type Problem } from '../../model/problem.ts';
 import { CorosyncExporterHelperMissing } from '../helper-checks.ts';
-import { explainMissingHelper } from '../helper-problems.ts';
+import { explainMissingStatusHelper } from '../helper-problems.ts';
 import { getLocalNodeName } from './config.ts';
 import { type CpgGroupsState, findNodesInGroup } from './cpg-groups.ts';
 
@@ -8,7 +8,7 @@ import { type CpgGroupsState, findNodesInGroup } from './cpg-groups.ts';
  * The names that identify cluster software running on top of Corosync, such as Pacemaker: its
  * product name, CPG group and systemd units.
  */
-export interface Daemon {
+export interface MonitoredDaemonDescriptor {
   /** The product name that messages show. */
   readonly name: string;
   /**
@@ -31,20 +31,27 @@ export interface Daemon {
  * - `outdated`: Corosync does not respond fully, or a membership change is in progress.
  *   The daemon may not have noticed that yet, so its status is stale.
  */
-export type Reading<State> = 'absent' | 'unwatched' | 'silent' | 'outdated' | State;
+export type StatusOrUnavailable<State> =
+  | 'absent'
+  | 'unwatched'
+  | 'silent'
+  | 'outdated'
+  | State;
 
 /**
  * Returns a daemon's status object, or undefined if the value is only a reason why the status
  * is unavailable, such as `absent`.
  */
-export const getReadingValue = <State extends object>(
-  reading: Reading<State>,
+export const getStatusIfAvailable = <State extends object>(
+  reading: StatusOrUnavailable<State>,
 ): State | undefined => (typeof reading === 'string' ? undefined : reading);
 
 /** Whether a daemon responds on the local node. Undefined if that is unknown. */
-export function isResponding(reading: Reading<object>): boolean | undefined {
+export function isDaemonResponding(
+  reading: StatusOrUnavailable<object>,
+): boolean | undefined {
   if (reading === 'silent') return false;
-  return getReadingValue(reading) && true;
+  return getStatusIfAvailable(reading) && true;
 }
 
 /**
@@ -52,8 +59,8 @@ export function isResponding(reading: Reading<object>): boolean | undefined {
  * `unwatched` if the daemon's CPG group shows that it runs in the cluster, and `absent`
  * otherwise.
  */
-export const classifyUnreported = (
-  { group }: Daemon,
+export const classifyDaemonWithoutStatus = (
+  { group }: MonitoredDaemonDescriptor,
   state: CpgGroupsState,
 ): 'unwatched' | 'absent' =>
   findNodesInGroup(state, group).length > 0 ? 'unwatched' : 'absent';
@@ -63,14 +70,17 @@ export const classifyUnreported = (
  * If the daemon runs on other nodes only, the problem is informational, because the
  * exporters on those nodes monitor it.
  */
-export function reportMissingHelper(daemon: Daemon, state: CpgGroupsState): Problem {
+export function createMissingStatusHelperProblem(
+  daemon: MonitoredDaemonDescriptor,
+  state: CpgGroupsState,
+): Problem {
   const nodes = findNodesInGroup(state, daemon.group);
   const runsLocally = nodes.some(({ id }) => id === state.localId);
   return createProblem(
     CorosyncExporterHelperMissing,
     { software: daemon.name, node: getLocalNodeName(state) },
     {
-      ...explainMissingHelper(daemon.helper),
+      ...explainMissingStatusHelper(daemon.helper),
       forSeconds: runsLocally ? undefined : Infinity,
       blocksRebootOf: runsLocally ? nodes.map(({ name }) => name) : [],
     },

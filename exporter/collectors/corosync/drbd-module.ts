@@ -18,7 +18,7 @@ export async function isDrbdMissingAfterReboot(): Promise<boolean> {
         readFile(`/lib/modules/${kernel}/modules.dep`, 'utf8'),
       ),
     );
-    return lacksDrbdModule(running, next);
+    return nextKernelLacksDrbdModule(running, next);
   } catch {
     return false;
   }
@@ -50,7 +50,10 @@ export function findNewestKernel(releases: readonly string[]): string | undefine
  * Whether the next kernel has no DRBD module, or only the old one that is part of Linux,
  * although the running kernel has a separate one. Each argument is a modules.dep file.
  */
-export function lacksDrbdModule(runningModules: string, nextModules: string): boolean {
+export function nextKernelLacksDrbdModule(
+  runningModules: string,
+  nextModules: string,
+): boolean {
   const findPath = (modules: string) => /^[^:\n]*\bdrbd\.ko/m.exec(modules)?.[0];
   const isInTree = (path: string) => path.startsWith('kernel/');
   const [running, next] = [findPath(runningModules), findPath(nextModules)];

@@ -1,10 +1,10 @@
-import type { Inhibitor } from '../../model/check.ts';
+import type { InhibitingCheckReference } from '../../model/check.ts';
 
 /**
  * The `inhibitedBy` list for health checks that need current data from Corosync. It
  * suppresses them while Corosync is down or in a membership change.
  */
-export const WITHOUT_COROSYNC: readonly Inhibitor[] = [
+export const COROSYNC_UNAVAILABLE_INHIBITORS: readonly InhibitingCheckReference[] = [
   'CorosyncDown',
   'CorosyncSyncStuck',
 ];
@@ -13,8 +13,8 @@ export const WITHOUT_COROSYNC: readonly Inhibitor[] = [
  * The `inhibitedBy` list for health checks that are only meaningful in a stable partition
  * with quorum. It suppresses them while the local node is not in such a partition.
  */
-export const WITHOUT_QUORUM: readonly Inhibitor[] = [
-  ...WITHOUT_COROSYNC,
+export const NO_STABLE_QUORUM_INHIBITORS: readonly InhibitingCheckReference[] = [
+  ...COROSYNC_UNAVAILABLE_INHIBITORS,
   'CorosyncNodeNotConfigured',
   'CorosyncNodeUnresponsive',
   'CorosyncNodeWithoutQuorum',

@@ -4,7 +4,7 @@
 import type { VotequorumInfo } from '../../../src/index.ts';
 import type { ConnectionStats } from '../../corosync-client/connection.ts';
 import type { Node } from '../../model/node.ts';
-import type { Configuration } from './config.ts';
+import type { RunningCorosyncConfig } from './config.ts';
 import type { CorosyncState } from './state.ts';
 import type { TotemStats } from './totem.ts';
 
@@ -202,7 +202,7 @@ const serializeConnection = (stats: ConnectionStats): ConnectionV1 => ({
   callErrors: stats.callErrors,
 });
 
-const serializeConfiguration = (config: Configuration): ConfigurationV1 => ({
+const serializeConfiguration = (config: RunningCorosyncConfig): ConfigurationV1 => ({
   clusterName: config.clusterName,
   transport: config.transport,
   version: config.version,

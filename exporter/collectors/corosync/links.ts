@@ -2,10 +2,10 @@ import type { ClusterEvent } from '../../model/event.ts';
 import type { Node } from '../../model/node.ts';
 import type { ConfiguredNode } from './config.ts';
 import type { CorosyncState } from './state.ts';
-import type { StatsMap } from './stats.ts';
+import type { CmapStatsReader } from './stats.ts';
 
 /** One knet link from the local node to another node. */
-export interface Link {
+export interface KnetLinkStatus {
   /** The node at the other end. */
   readonly node: Node;
   readonly number: number;
@@ -17,10 +17,10 @@ export interface Link {
 }
 
 /** Reads the local node's links, and reports their changes. Only knet has links. */
-export class LinkReader {
+export class KnetLinkReader {
   /** Corosync has announced a change of a link that has not been read yet. */
   isStale = true;
-  #previousLinks: readonly Link[] | undefined;
+  #previousLinks: readonly KnetLinkStatus[] | undefined;
   readonly #onChange: (event: ClusterEvent) => void;
 
   constructor(onChange: (event: ClusterEvent) => void) {
@@ -29,11 +29,11 @@ export class LinkReader {
 
   /** Reads the links to the given nodes. */
   async read(
-    stats: StatsMap,
+    stats: CmapStatsReader,
     otherNodes: readonly ConfiguredNode[],
-  ): Promise<readonly Link[]> {
+  ): Promise<readonly KnetLinkStatus[]> {
     this.isStale = false;
-    const links: Link[] = [];
+    const links: KnetLinkStatus[] = [];
     for (const { id, name, links: addresses } of otherNodes) {
       const node = { id, name };
       for (const { number } of addresses) {
@@ -46,8 +46,8 @@ export class LinkReader {
     return links;
   }
 
-  #reportChanges(links: readonly Link[]): void {
-    const findPrevious = (link: Link) =>
+  #reportChanges(links: readonly KnetLinkStatus[]): void {
+    const findPrevious = (link: KnetLinkStatus) =>
       this.#previousLinks?.find(
         ({ node, number }) => node.id === link.node.id && number === link.number,
       );
@@ -64,7 +64,7 @@ export class LinkReader {
     this.#reportPerNode(cameUp, true);
   }
 
-  #reportPerNode(links: readonly Link[], connected: boolean): void {
+  #reportPerNode(links: readonly KnetLinkStatus[], connected: boolean): void {
     for (const node of new Set(links.map((link) => link.node))) {
       const numbers = links
         .filter((link) => link.node === node)
@@ -80,10 +80,10 @@ export class LinkReader {
  * if Corosync has no such link.
  */
 async function readLink(
-  stats: StatsMap,
+  stats: CmapStatsReader,
   node: Node,
   number: number,
-): Promise<Link | undefined> {
+): Promise<KnetLinkStatus | undefined> {
   const prefix = `stats.knet.node${node.id}.link${number}`;
   const status = await stats.getTracked(`${prefix}.connected`);
   if (status === undefined) return undefined;
@@ -100,7 +100,7 @@ async function readLink(
  * Returns the numbers of the local links that are down, by the ID of the other node, for
  * the peer report. Undefined if the links are unknown.
  */
-export function listDownLinks({
+export function listDownLinksByNodeId({
   links = [],
 }: CorosyncState): Record<number, readonly number[]> | undefined {
   if (links.length === 0) return undefined;
@@ -121,7 +121,7 @@ export function isNodeReachable(
 }
 
 /** The state of all links between two nodes. */
-export interface NodePairLinks {
+export interface NodePairLinkStatus {
   readonly from: Node;
   readonly to: Node;
   /** The number of configured links. */
@@ -141,10 +141,10 @@ export function listNodePairLinks({
   members,
   peerReports,
   localId,
-}: CorosyncState): NodePairLinks[] {
+}: CorosyncState): NodePairLinkStatus[] {
   const nodes = members ? (configuration?.nodes ?? []) : [];
   const pairs = nodes.flatMap((from, index) =>
-    nodes.slice(index + 1).map((to): NodePairLinks => {
+    nodes.slice(index + 1).map((to): NodePairLinkStatus => {
       const [downAtFrom, downAtTo] = [
         peerReports[from.id]?.downLinks,
         peerReports[to.id]?.downLinks,

@@ -1,24 +1,27 @@
-import type { ClusterEvent, CorosyncOutage } from '../../model/event.ts';
+import type { ClusterEvent, CorosyncUnreachableReason } from '../../model/event.ts';
 
 /**
  * Receives an event when Corosync starts or stops responding. `isInitialUp` is true if
  * Corosync responded to the exporter's very first probe.
  */
-export type LivenessListener = (event: ClusterEvent, isInitialUp: boolean) => void;
+export type CorosyncUpDownListener = (
+  event: ClusterEvent,
+  isInitialUp: boolean,
+) => void;
 
 /** Tracks whether Corosync responds, and if it does not, why and for how long. */
-export class LivenessTracker {
+export class CorosyncLivenessTracker {
   #hasProbed = false;
-  #outage: CorosyncOutage | undefined;
+  #outage: CorosyncUnreachableReason | undefined;
   #lastAliveAt = performance.now();
-  readonly #onChange: LivenessListener;
+  readonly #onChange: CorosyncUpDownListener;
 
-  constructor(onChange: LivenessListener) {
+  constructor(onChange: CorosyncUpDownListener) {
     this.#onChange = onChange;
   }
 
   /** Why Corosync does not respond. Undefined while it does. */
-  get outage(): CorosyncOutage | undefined {
+  get outage(): CorosyncUnreachableReason | undefined {
     return this.#outage;
   }
 
@@ -28,7 +31,7 @@ export class LivenessTracker {
   }
 
   /** Records the result of a probe: the kind of outage, or undefined for a response. */
-  recordProbe(outage: CorosyncOutage | undefined): void {
+  recordProbe(outage: CorosyncUnreachableReason | undefined): void {
     // An exit is detected at once, so Corosync was alive until now. A freeze is detected
     // late, so it counts from the last response.
     if (!outage || (!this.#outage && outage !== 'frozen'))

@@ -1,7 +1,7 @@
 import type { QuorumEvent } from '../../../src/index.ts';
 import type { ClusterEvent } from '../../model/event.ts';
 import type { Node } from '../../model/node.ts';
-import type { RingEntry, RingListener } from '../../model/ring.ts';
+import type { JoinedRing, RingJoinListener } from '../../model/ring.ts';
 import type { ConfiguredNode } from './config.ts';
 import type { CorosyncState } from './state.ts';
 
@@ -18,7 +18,7 @@ export interface QuorumStatus {
 }
 
 /** How often one node has joined and left the local partition. */
-export interface NodeMembershipStats {
+export interface NodeJoinLeaveStats {
   readonly node: Node;
   readonly joins: number;
   readonly leaves: number;
@@ -59,7 +59,7 @@ export class MembershipTracker {
   #membersRingId: string | undefined;
   #quorumRingId: string | undefined;
   /** Rings whose members are known, but whose quorum Corosync has not reported yet. */
-  readonly #pendingRings: RingEntry[] = [];
+  readonly #pendingRings: JoinedRing[] = [];
   /**
    * Whether a ring has been reported on the current connection. The first event on a
    * connection describes a ring that may have formed long before.
@@ -67,11 +67,11 @@ export class MembershipTracker {
   #hasSeenRing = false;
   /** Corosync has exited since the exporter started. */
   #hasRestarted = false;
-  readonly #ringListener: RingListener;
+  readonly #ringListener: RingJoinListener;
   readonly #onQuorumChange: (event: ClusterEvent) => void;
 
   constructor(
-    ringListener: RingListener,
+    ringListener: RingJoinListener,
     onQuorumChange: (event: ClusterEvent) => void,
   ) {
     this.#ringListener = ringListener;
@@ -166,7 +166,7 @@ export class MembershipTracker {
     const rings = this.#pendingRings.splice(0);
     if (rings.length === 0) return;
     // Corosync never reports quorum for a ring that ended too soon, so that is estimated.
-    const sharesFinalQuorum = (ring: RingEntry) =>
+    const sharesFinalQuorum = (ring: JoinedRing) =>
       ring === rings.at(-1) || 2 * ring.members.length > finalMembers.length;
     this.#ringListener.enter(
       rings.map((ring) => ({
@@ -201,7 +201,7 @@ export class MembershipTracker {
 }
 
 /** Lists the configured nodes that are known to be outside the local partition. */
-export const findAbsentNodes = ({
+export const findNodesOutsidePartition = ({
   configuration,
   members,
 }: CorosyncState): readonly ConfiguredNode[] =>

@@ -9,7 +9,7 @@ export type CmapSettings = ReadonlyMap<string, string>;
  * The node IDs and names that the exporter has learned from membership events and earlier
  * reads. They supplement the `nodelist` of corosync.conf.
  */
-export interface ObservedNodes {
+export interface KnownMemberIdsAndNames {
   /** The IDs of the current members. */
   readonly members: readonly number[];
   /** The IDs of all nodes that have been members since the exporter started. */
@@ -54,9 +54,9 @@ export function parseNodelist(settings: CmapSettings): readonly ConfiguredNode[]
  * Completes the nodes of the `nodelist`: replaces host names with IP addresses, and adds
  * the members that are not listed.
  */
-export async function completeNodes(
+export async function addResolvedIpsAndUnlistedMembers(
   listed: readonly ConfiguredNode[],
-  { members, seen, names }: ObservedNodes,
+  { members, seen, names }: KnownMemberIdsAndNames,
   readAddresses: (id: number) => Promise<readonly LinkAddress[]>,
 ): Promise<readonly ConfiguredNode[]> {
   const nodes: ConfiguredNode[] = [];

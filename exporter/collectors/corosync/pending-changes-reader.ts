@@ -1,20 +1,20 @@
-import { type CorosyncFiles, UNKNOWN_FILE } from '../../corosync-client/client.ts';
+import { type CorosyncFileAccess, UNKNOWN_FILE } from '../../corosync-client/client.ts';
 import type { LiveEvidence } from './applied-settings.ts';
-import type { ConfigurationState, RunningConfig } from './config.ts';
-import { findConfigDrift } from './config-drift.ts';
+import type { CorosyncConfigState, RunningConfig } from './config.ts';
+import { findUnappliedConfigKeys } from './config-drift.ts';
 
 /** Reads the local files, and lists what a restart would change on this node. */
 export async function readPendingChanges(
-  files: CorosyncFiles,
+  files: CorosyncFileAccess,
   running: RunningConfig,
   evidence: Omit<LiveEvidence, 'sockets'>,
-): Promise<Pick<ConfigurationState, 'pendingChanges' | 'isConfigFileUnknown'>> {
+): Promise<Pick<CorosyncConfigState, 'pendingChanges' | 'isConfigFileUnknown'>> {
   const file = await files.readConfigFile();
   const sockets = running.wasReloaded ? await files.listUdpSockets() : undefined;
   const text = file === UNKNOWN_FILE ? undefined : file;
   return {
     pendingChanges: [
-      ...findConfigDrift(text, running, { ...evidence, sockets }),
+      ...findUnappliedConfigKeys(text, running, { ...evidence, sockets }),
       ...(await files.findChangedFiles()),
     ],
     isConfigFileUnknown: file === UNKNOWN_FILE,

@@ -2,10 +2,10 @@
  * The entry in a node's `pendingChanges` list which means that the qdevice certificates have
  * changed since corosync-qdevice started.
  */
-export const QDEVICE_CERTIFICATES = 'certificates';
+export const QDEVICE_CERTS_CHANGED_MARKER = 'certificates';
 
 /** In a node's pending changes: the kernel of the next boot lacks the DRBD module. */
-export const DRBD_MODULE = 'drbd';
+export const DRBD_MODULE_MISSING_MARKER = 'drbd';
 
 /**
  * In a node's pending changes: Corosync could not parse corosync.conf. Release 0.6.0 takes
@@ -15,13 +15,15 @@ export const SYNTAX_ERROR = 'syntax';
 
 /** Whether an entry of a node's pending changes is a marker, and not a key of corosync.conf. */
 export const isMarker = (name: string): boolean =>
-  name === QDEVICE_CERTIFICATES || name === DRBD_MODULE || name === SYNTAX_ERROR;
+  name === QDEVICE_CERTS_CHANGED_MARKER ||
+  name === DRBD_MODULE_MISSING_MARKER ||
+  name === SYNTAX_ERROR;
 
 /**
  * Returns the edited, but not yet applied, corosync.conf keys in a node's `pendingChanges`
  * list. It drops the entries for qdevice certificates and the DRBD module.
  */
-export const listPendingConfigKeys = (
+export const selectUnappliedConfigKeys = (
   pendingChanges: readonly string[] = [],
 ): readonly string[] => pendingChanges.filter((name) => !isMarker(name));
 

@@ -1,11 +1,11 @@
 import type { VotequorumInfo } from '../../../src/index.ts';
-import type { ConnectionsState } from '../../corosync-client/connection.ts';
-import type { ClusterEvent, CorosyncOutage } from '../../model/event.ts';
-import type { DuplicateNodeState, PeersState } from '../../model/peers.ts';
-import type { ConfigurationState } from './config.ts';
+import type { IpcConnectionsState } from '../../corosync-client/connection.ts';
+import type { ClusterEvent, CorosyncUnreachableReason } from '../../model/event.ts';
+import type { DuplicateNodeState, PeerExportersState } from '../../model/peers.ts';
+import type { CorosyncConfigState } from './config.ts';
 import type { CpgGroup } from './cpg-groups.ts';
-import type { Link } from './links.ts';
-import type { NodeMembershipStats, QuorumStatus } from './membership.ts';
+import type { KnetLinkStatus } from './links.ts';
+import type { NodeJoinLeaveStats, QuorumStatus } from './membership.ts';
 import type { RecentTotemErrors, TotemStats } from './totem.ts';
 
 /**
@@ -14,9 +14,9 @@ import type { RecentTotemErrors, TotemStats } from './totem.ts';
  * the exporter's IPC connections, and what the exporters on other nodes report.
  */
 export interface CorosyncState
-  extends ConfigurationState,
-    ConnectionsState,
-    PeersState,
+  extends CorosyncConfigState,
+    IpcConnectionsState,
+    PeerExportersState,
     DuplicateNodeState {
   /** When the snapshot was taken, in milliseconds since the epoch. */
   readonly time: number;
@@ -28,7 +28,7 @@ export interface CorosyncState
   /** Seconds since Corosync stopped responding. 0 while it responds. */
   readonly downSeconds: number;
   /** Why Corosync, or one of its services, cannot be reached. */
-  readonly outage?: CorosyncOutage | undefined;
+  readonly outage?: CorosyncUnreachableReason | undefined;
   /** Corosync responds, but a membership change is still in progress. */
   readonly syncing: boolean;
   /**
@@ -59,12 +59,12 @@ export interface CorosyncState
   /** The node ID in the ring ID. Two different values in one cluster mean a partition. */
   readonly representative?: number | undefined;
   /** How often each node joined and left the local partition. */
-  readonly membershipStats: readonly NodeMembershipStats[];
+  readonly membershipStats: readonly NodeJoinLeaveStats[];
   /** The CPG groups of the cluster's daemons, with their members. */
   readonly groups?: readonly CpgGroup[] | undefined;
 
   /** The knet links from the local node to the other nodes. */
-  readonly links?: readonly Link[] | undefined;
+  readonly links?: readonly KnetLinkStatus[] | undefined;
   /** For Corosync 2: whether each redundant ring is marked as faulty, by ring number. */
   readonly faultyRings?: readonly boolean[] | undefined;
   /** Statistics of the totem protocol. */

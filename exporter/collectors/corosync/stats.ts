@@ -2,7 +2,7 @@ import { CmapTrack, type CmapValue } from '../../../src/index.ts';
 import type { CmapConnection } from '../../corosync-client/client.ts';
 
 /** Reads Corosync's stats map, either directly or from its change notifications. */
-export class StatsMap {
+export class CmapStatsReader {
   readonly #connection: CmapConnection;
   readonly #trackedValues: Map<string, CmapValue | undefined>;
 
@@ -51,7 +51,7 @@ const STABLE_PREFIXES = [
 ];
 
 /** Reads every numeric key of the stats map that matches a pattern. */
-export async function readSelectedStats(
+export async function readStatsMatchingPattern(
   connection: CmapConnection,
   pattern: RegExp,
 ): Promise<Record<string, number>> {

@@ -1,7 +1,7 @@
 import type { CmapValue } from '../../../src/index.ts';
 import type { CmapConnection } from '../../corosync-client/client.ts';
 import type { CorosyncState } from './state.ts';
-import type { StatsMap } from './stats.ts';
+import type { CmapStatsReader } from './stats.ts';
 
 /** The keys below `stats.srp.` that every release of Corosync has. See cmap_keys(7). */
 export interface TotemStats {
@@ -22,9 +22,9 @@ const TOTEM_KEYS: readonly (keyof TotemStats)[] = [
 ];
 
 /** The period that the checks for packet loss and scheduling delays look back on. */
-export const RECENT_WINDOW_MS = 3 * 60_000;
+export const TOTEM_ERROR_LOOKBACK_MS = 3 * 60_000;
 
-/** The increase of the totem error counters within `RECENT_WINDOW_MS`. */
+/** The increase of the totem error counters within `TOTEM_ERROR_LOOKBACK_MS`. */
 export interface RecentTotemErrors {
   readonly tokenLosses: number;
   readonly retransmits: number;
@@ -50,7 +50,7 @@ export type TotemSnapshot = Pick<
 const MIN_SAMPLE_INTERVAL_MS = 5_000;
 
 /** Reads the totem statistics of Corosync 3, and reports new scheduling delays. */
-export class TotemReader {
+export class TotemStatsReader {
   /** The number of scheduling delays since the exporter started. */
   schedulingDelayCount = 0;
   #lastDelay: SchedulingDelay | undefined;
@@ -64,7 +64,7 @@ export class TotemReader {
   }
 
   /** Reads the current statistics. */
-  async read(stats: StatsMap): Promise<TotemSnapshot> {
+  async read(stats: CmapStatsReader): Promise<TotemSnapshot> {
     const delay = await readLastSchedulingDelay(stats, this.#lastDelay);
     if (delay && delay !== this.#lastDelay && !this.#isFirstRead) {
       this.schedulingDelayCount += 1;
@@ -89,7 +89,7 @@ export class TotemReader {
     const lastSampleAt = this.#samples.at(-1)?.at ?? Number.NEGATIVE_INFINITY;
     if (at - lastSampleAt > MIN_SAMPLE_INTERVAL_MS) {
       const recent = this.#samples.filter(
-        (sample) => at - sample.at < RECENT_WINDOW_MS,
+        (sample) => at - sample.at < TOTEM_ERROR_LOOKBACK_MS,
       );
       this.#samples = [...recent, { at, totem }];
     }
@@ -133,7 +133,7 @@ async function readTotemStats(
  * Resolves to `known` if there is no newer one. A restart of Corosync clears the list.
  */
 async function readLastSchedulingDelay(
-  stats: StatsMap,
+  stats: CmapStatsReader,
   known: SchedulingDelay | undefined,
 ): Promise<SchedulingDelay | undefined> {
   const time = await stats.get('stats.schedmiss.0.timestamp');

@@ -13,40 +13,40 @@ const {
 } = VotequorumFlag;
 
 /** Whether votequorum reports a bit of `VotequorumFlag` as set. */
-export const hasFlag = ({ flags }: VotequorumInfo, flag: number): boolean =>
+export const hasVotequorumFlag = ({ flags }: VotequorumInfo, flag: number): boolean =>
   (flags & flag) !== 0;
 
 /** Whether the other nodes would keep quorum if a node failed now. Undefined if unknown. */
-export function hasQuorumWithout(
+export function keepsQuorumWithoutNode(
   state: CorosyncState,
   nodeId: number,
 ): boolean | undefined {
   const { votes, members, configuration } = state;
   if (votes === undefined || members === undefined) return undefined;
-  const isQuorate = hasFlag(votes, QUORATE);
+  const isQuorate = hasVotequorumFlag(votes, QUORATE);
   if (!isQuorate || !members.includes(nodeId)) return isQuorate;
-  const remaining = countVotesWithout(state, nodeId);
+  const remaining = countVotesWithoutNode(state, nodeId);
   if (remaining === undefined) return undefined;
   // A failure never changes the votes that quorum needs: last_man_standing lowers them
   // only later, and allow_downscale only after a clean shutdown.
   if (remaining >= votes.quorum) return true;
   // Votequorum does not report which node the quorum device prefers.
-  if (hasFlag(votes, QDEVICE_MASTER_WINS)) return undefined;
+  if (hasVotequorumFlag(votes, QDEVICE_MASTER_WINS)) return undefined;
   const isHalf = remaining === Math.floor(votes.nodeExpectedVotes / 2);
-  if (!isHalf || !hasFlag(votes, AUTO_TIE_BREAKER)) return false;
+  if (!isHalf || !hasVotequorumFlag(votes, AUTO_TIE_BREAKER)) return false;
   if (configuration === undefined) return undefined;
   const preferredId = findTieBreakerNode(configuration.autoTieBreakerNode, members);
   return preferredId !== undefined && preferredId !== nodeId;
 }
 
 /** Counts the votes that would remain if a member failed. Undefined if that is unknown. */
-export function countVotesWithout(
+export function countVotesWithoutNode(
   state: CorosyncState,
   nodeId: number,
 ): number | undefined {
   const total = countVotesSeenBySurvivors(state, nodeId);
   if (total === undefined || state.votes === undefined) return undefined;
-  const lostDeviceVotes = hostsQuorumServer(state, nodeId)
+  const lostDeviceVotes = isQnetdHostedOnNode(state, nodeId)
     ? countDeviceVotes(state.votes)
     : 0;
   return total - getNodeVotes(state, nodeId) - lostDeviceVotes;
@@ -62,7 +62,9 @@ export function countSpareVotes(state: CorosyncState): number | undefined {
   const canAllWrite = Object.values(peerReports).every(
     ({ isStateDirWritable }) => isStateDirWritable !== false,
   );
-  return canAllWrite && votes && members?.every((id) => hasQuorumWithout(state, id))
+  return canAllWrite &&
+    votes &&
+    members?.every((id) => keepsQuorumWithoutNode(state, id))
     ? votes.totalVotes - votes.quorum
     : undefined;
 }
@@ -77,15 +79,16 @@ export function allowsTwoQuoratePartitions(
   neededVotes?: number,
 ): boolean {
   const { votes } = state;
-  if (votes === undefined || adjustsExpectedVotes(votes)) return false;
+  if (votes === undefined || lowersExpectedVotesAutomatically(votes)) return false;
   const configuredVotes = countConfiguredVotes(state);
-  const isTwoNodeCluster = hasFlag(votes, TWO_NODE) && configuredVotes === 2;
+  const isTwoNodeCluster = hasVotequorumFlag(votes, TWO_NODE) && configuredVotes === 2;
   return !isTwoNodeCluster && 2 * (neededVotes ?? votes.quorum) <= configuredVotes;
 }
 
 /** Whether Corosync lowers the expected votes by itself when nodes leave. */
-export const adjustsExpectedVotes = (votes: VotequorumInfo): boolean =>
-  hasFlag(votes, LAST_MAN_STANDING) || hasFlag(votes, ALLOW_DOWNSCALE);
+export const lowersExpectedVotesAutomatically = (votes: VotequorumInfo): boolean =>
+  hasVotequorumFlag(votes, LAST_MAN_STANDING) ||
+  hasVotequorumFlag(votes, ALLOW_DOWNSCALE);
 
 /** Counts the votes of all nodes in corosync.conf, whether they are members or not. */
 export const countConfiguredVotes = (state: CorosyncState): number =>
@@ -97,13 +100,13 @@ export const countConfiguredVotes = (state: CorosyncState): number =>
 export const lacksQdeviceVote = ({ configuration, votes }: CorosyncState): boolean =>
   configuration?.qdevice === true &&
   votes !== undefined &&
-  !hasFlag(votes, QDEVICE_CAST_VOTE);
+  !hasVotequorumFlag(votes, QDEVICE_CAST_VOTE);
 
 /**
  * Whether corosync-qnetd runs on a cluster node, so that the device's vote fails with that
  * node. It should run outside the cluster.
  */
-export function hostsQuorumServer(
+export function isQnetdHostedOnNode(
   { configuration }: CorosyncState,
   nodeId: number,
 ): boolean {
@@ -115,7 +118,7 @@ export function hostsQuorumServer(
 }
 
 const countDeviceVotes = (votes: VotequorumInfo): number =>
-  hasFlag(votes, QDEVICE_CAST_VOTE) ? votes.qdeviceVotes : 0;
+  hasVotequorumFlag(votes, QDEVICE_CAST_VOTE) ? votes.qdeviceVotes : 0;
 
 /**
  * Returns the number of quorum votes that a node has, or NaN if the node is not in the

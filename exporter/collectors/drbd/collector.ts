@@ -1,23 +1,23 @@
-import { listChecks } from '../../model/check.ts';
+import { listCheckDefinitionsInModule } from '../../model/check.ts';
 import type { Collector } from '../collector.ts';
-import { getReadingValue } from '../corosync/daemon.ts';
+import { getStatusIfAvailable } from '../corosync/daemon.ts';
 import * as checks from './checks.ts';
 import { drbdMetrics } from './metrics.ts';
-import { findDrbdProblems, findUnknownDrbdChecks } from './problems.ts';
-import { DrbdReader } from './reader.ts';
-import { memoizePerSnapshot } from './snapshot-cache.ts';
-import type { DrbdCluster } from './state.ts';
+import { findDrbdProblems, listDrbdChecksLackingData } from './problems.ts';
+import { DrbdStatusReader } from './reader.ts';
+import { memoizePerDrbdState } from './snapshot-cache.ts';
+import type { CorosyncStateWithDrbd } from './state.ts';
 
 /** Monitors the DRBD resources of the local node: their replicas, connections and quorum. */
-export const drbdCollector: Collector<DrbdCluster> = {
+export const drbdCollector: Collector<CorosyncStateWithDrbd> = {
   name: 'drbd',
   metrics: drbdMetrics,
-  checks: listChecks(checks),
-  createReader: () => new DrbdReader(),
+  checks: listCheckDefinitionsInModule(checks),
+  createReader: () => new DrbdStatusReader(),
   findProblems: findDrbdProblems,
-  findUnknownChecks: findUnknownDrbdChecks,
+  findUnknownChecks: listDrbdChecksLackingData,
   listSubjects(state) {
-    const drbd = getReadingValue(state.drbd);
+    const drbd = getStatusIfAvailable(state.drbd);
     return drbd ? listLabelValues(drbd) : [];
   },
 };
@@ -27,7 +27,7 @@ export const drbdCollector: Collector<DrbdCluster> = {
  * DRBD problems. The nodes are included because a DRBD peer need not be a member of the
  * Corosync cluster.
  */
-const listLabelValues = memoizePerSnapshot(({ resources }): readonly string[] => {
+const listLabelValues = memoizePerDrbdState(({ resources }): readonly string[] => {
   const values = new Set<string>();
   for (const { name, replicas } of resources) {
     values.add(name);

@@ -1,7 +1,7 @@
-import type { ServiceEvent } from '../../model/service.ts';
+import type { ResourceManagerEvent } from '../../model/service.ts';
 import { formatList } from '../../util/text.ts';
-import { isDisconnected } from './replicas.ts';
-import { memoizePerSnapshot } from './snapshot-cache.ts';
+import { isReplicaDisconnected } from './replicas.ts';
+import { memoizePerDrbdState } from './snapshot-cache.ts';
 import type { DrbdState } from './state.ts';
 
 // The text of a note is part of its event ID, which is stored and sent to peers. A new
@@ -15,13 +15,13 @@ const formatRecovery = (node: string): string => `${node} has all data of DRBD a
  * resources. The time of the disconnect comes from the helper program drbd-status, so it
  * survives a restart of the exporter.
  */
-export const listDisconnectEvents = memoizePerSnapshot(
-  ({ resources }): readonly ServiceEvent[] => {
+export const listPeerDisconnectEvents = memoizePerDrbdState(
+  ({ resources }): readonly ResourceManagerEvent[] => {
     const outages = new Map<string, { time: number; names: Set<string> }>();
     for (const { name, replicas } of resources) {
       for (const replica of replicas) {
         const { node, staleSinceMs: time } = replica;
-        if (!time || !isDisconnected(replica)) continue;
+        if (!time || !isReplicaDisconnected(replica)) continue;
         const outage = outages.get(node) ?? { time, names: new Set<string>() };
         outage.time = Math.min(outage.time, time);
         outage.names.add(name);
@@ -43,10 +43,10 @@ export const listDisconnectEvents = memoizePerSnapshot(
  * Lists one history event for each node that had a stale or disconnected DRBD replica in
  * `previous`, and has none in `current`.
  */
-export function listRecoveryEvents(
+export function listReplicaRecoveryEvents(
   previous: DrbdState,
   current: DrbdState,
-): readonly ServiceEvent[] {
+): readonly ResourceManagerEvent[] {
   const stillDegraded = findDegradedNodes(current);
   // A node whose replicas were removed is no longer degraded, but has not recovered.
   const hasReplica = (node: string): boolean =>
@@ -65,11 +65,11 @@ export function listRecoveryEvents(
     }));
 }
 
-const findDegradedNodes = memoizePerSnapshot(({ resources }): ReadonlySet<string> => {
+const findDegradedNodes = memoizePerDrbdState(({ resources }): ReadonlySet<string> => {
   const nodes = new Set<string>();
   for (const { replicas } of resources)
     for (const replica of replicas)
-      if (replica.isUpToDate === false || isDisconnected(replica))
+      if (replica.isUpToDate === false || isReplicaDisconnected(replica))
         nodes.add(replica.node);
   return nodes;
 });

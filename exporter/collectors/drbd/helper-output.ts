@@ -1,10 +1,10 @@
-import type { QuorumSettings } from './quorum.ts';
+import type { DrbdQuorumOptions } from './quorum.ts';
 
 /**
  * One resource in the output of `drbdsetup status --json`, with the keys that the helper
  * program drbd-status adds.
  */
-export interface ResourceStatus {
+export interface DrbdsetupResourceJson {
   readonly name: string;
   readonly role: string;
   readonly suspended: boolean;
@@ -14,13 +14,13 @@ export interface ResourceStatus {
    * The resource's DRBD quorum options, or null if DRBD's own quorum is off. Versions of
    * drbd-status before 0.6.0 omit the key.
    */
-  readonly votes?: QuorumSettings | null;
-  readonly devices: readonly DeviceStatus[];
-  readonly connections: readonly ConnectionStatus[];
+  readonly votes?: DrbdQuorumOptions | null;
+  readonly devices: readonly DrbdsetupDeviceJson[];
+  readonly connections: readonly DrbdsetupConnectionJson[];
 }
 
 /** One volume on the local node, in the output of drbd-status. */
-export interface DeviceStatus {
+export interface DrbdsetupDeviceJson {
   readonly volume: number;
   readonly 'disk-state': string;
   /** The node is intentionally diskless. */
@@ -31,16 +31,16 @@ export interface DeviceStatus {
 }
 
 /** The connection of one resource to one peer, in the output of drbd-status. */
-export interface ConnectionStatus {
+export interface DrbdsetupConnectionJson {
   readonly 'peer-node-id'?: number;
   readonly name: string;
   readonly 'connection-state': string;
   readonly 'peer-role': string;
-  readonly peer_devices: readonly PeerDeviceStatus[];
+  readonly peer_devices: readonly DrbdsetupPeerDeviceJson[];
 }
 
 /** One volume on a peer as the local node sees it, in the output of drbd-status. */
-export interface PeerDeviceStatus {
+export interface DrbdsetupPeerDeviceJson {
   readonly volume: number;
   readonly 'replication-state': string;
   readonly 'peer-disk-state': string;
@@ -61,8 +61,8 @@ export interface PeerDeviceStatus {
 }
 
 /** The decoded content of the file that drbd-status writes. */
-export interface HelperOutput {
-  readonly resources: readonly ResourceStatus[];
+export interface DrbdStatusFileContent {
+  readonly resources: readonly DrbdsetupResourceJson[];
   /**
    * True if the file was written by a drbd-status from an older release, so that its content
    * is incomplete.
@@ -74,14 +74,16 @@ export interface HelperOutput {
  * Decodes the file that drbd-status writes. The helper overwrites it in place, with the same
  * timestamp in the first and last line. Returns undefined while those differ.
  */
-export function decodeHelperOutput(text: string): HelperOutput | undefined {
+export function decodeDrbdStatusFile(text: string): DrbdStatusFileContent | undefined {
   const [timestamp = ''] = text.split('\n', 1);
   const end = text.lastIndexOf(`\n==> ${timestamp}\n`);
   if (timestamp === '' || end < 0) return undefined;
   const start = text.indexOf('\n[');
   // Helpers before 0.6.0 wrote JSON for DRBD 9 only, and without the quorum settings.
   if (start < 0) return { resources: [], isHelperOutdated: true };
-  const resources: readonly ResourceStatus[] = JSON.parse(text.slice(start, end));
+  const resources: readonly DrbdsetupResourceJson[] = JSON.parse(
+    text.slice(start, end),
+  );
   return {
     resources,
     isHelperOutdated: resources.some(({ votes }) => votes === undefined),

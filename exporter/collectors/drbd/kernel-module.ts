@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { hostname, release } from 'node:os';
 import { join } from 'node:path';
 import { shortenHostName } from './node-names.ts';
-import type { KernelModuleFault } from './state.ts';
+import type { MissingOrOldKernelModule } from './state.ts';
 
 /**
  * How long the result of the search for a usable DRBD kernel module is cached. Loading or
@@ -33,7 +33,11 @@ export class KernelModuleProbe {
   readonly #procFile: string;
   readonly #root: string;
   #cached:
-    | { fault: KernelModuleFault | undefined; isLoaded: boolean; expiresAtMs: number }
+    | {
+        fault: MissingOrOldKernelModule | undefined;
+        isLoaded: boolean;
+        expiresAtMs: number;
+      }
     | undefined;
 
   constructor({ procFile, root = '/' }: KernelModuleProbeOptions) {
@@ -45,7 +49,7 @@ export class KernelModuleProbe {
    * Returns the details if DRBD resources are configured for this host, but the kernel module
    * is missing or too old for them. `isLoaded` says whether a DRBD module is loaded now.
    */
-  findFault(isLoaded: boolean): KernelModuleFault | undefined {
+  findFault(isLoaded: boolean): MissingOrOldKernelModule | undefined {
     const nowMs = performance.now();
     if (this.#cached?.isLoaded !== isLoaded || nowMs > this.#cached.expiresAtMs) {
       const fault = isLoaded ? this.#findOldModule() : this.#findMissingModule();
@@ -54,7 +58,7 @@ export class KernelModuleProbe {
     return this.#cached.fault;
   }
 
-  #findMissingModule(): KernelModuleFault | undefined {
+  #findMissingModule(): MissingOrOldKernelModule | undefined {
     const files = this.#listResourceFiles();
     if (files.length === 0) return undefined;
     const kernel = release();
@@ -73,7 +77,7 @@ export class KernelModuleProbe {
    * Returns a fault if DRBD 8.4 is loaded, although a resource file for this host needs DRBD
    * 9. A kernel that lacks LINBIT's DRBD 9 module loads the 8.4 module of Linux instead.
    */
-  #findOldModule(): KernelModuleFault | undefined {
+  #findOldModule(): MissingOrOldKernelModule | undefined {
     if (!tryReadFile(this.#procFile)?.startsWith('version: 8')) return undefined;
     const configFile = this.#listResourceFiles().find((file) => {
       const config = tryReadConfig(file) ?? '';

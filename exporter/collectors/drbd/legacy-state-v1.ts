@@ -1,8 +1,13 @@
-import type { Reading } from '../corosync/daemon.ts';
-import type { DrbdCluster, DrbdResource, IoBlocker, Replica } from './state.ts';
+import type { StatusOrUnavailable } from '../corosync/daemon.ts';
+import type {
+  BlockedIoReason,
+  CorosyncStateWithDrbd,
+  DrbdResource,
+  VolumeReplica,
+} from './state.ts';
 
 /** The value of `drbd` in /api/v1/state while DRBD responds. */
-export interface DrbdStateV1 {
+export interface DrbdApiV1Json {
   readonly resources: readonly ResourceV1[];
   readonly isOld: boolean;
 }
@@ -32,17 +37,18 @@ interface ReplicaV1 {
   readonly stuck: boolean | undefined;
 }
 
-const CONNECTIONS_V1: Readonly<Record<Replica['connection'], ReplicaV1['connection']>> =
-  {
-    local: 'local',
-    connected: 'connected',
-    disconnected: 'lost',
-    standAlone: 'refused',
-  };
+const CONNECTIONS_V1: Readonly<
+  Record<VolumeReplica['connection'], ReplicaV1['connection']>
+> = {
+  local: 'local',
+  connected: 'connected',
+  disconnected: 'lost',
+  standAlone: 'refused',
+};
 
 /** Returns the DRBD part of /api/v1/state, with the keys and values of release 0.6.0. */
-export function serializeDrbdStateV1({ drbd }: DrbdCluster): {
-  readonly drbd: Reading<DrbdStateV1>;
+export function serializeDrbdForApiV1({ drbd }: CorosyncStateWithDrbd): {
+  readonly drbd: StatusOrUnavailable<DrbdApiV1Json>;
 } {
   if (typeof drbd === 'string') return { drbd };
   const resources = drbd.resources.map((each) =>
@@ -62,7 +68,7 @@ const serializeResource = (
   quorum: quorum && { needed: quorum.requiredNodes, lost: quorum.disconnectedVoters },
 });
 
-const serializeIoBlocker = (blocker: IoBlocker, node: string): string =>
+const serializeIoBlocker = (blocker: BlockedIoReason, node: string): string =>
   ({
     noQuorum: `DRBD on ${node} has no quorum`,
     forcedIoFailures: `programs on ${node} still use it, and get errors since it had no quorum`,
@@ -70,7 +76,7 @@ const serializeIoBlocker = (blocker: IoBlocker, node: string): string =>
     suspended: `DRBD on ${node} has suspended it`,
   })[blocker];
 
-const serializeReplica = (replica: Replica): ReplicaV1 => ({
+const serializeReplica = (replica: VolumeReplica): ReplicaV1 => ({
   volume: replica.volume,
   node: replica.node,
   disk: replica.diskState,

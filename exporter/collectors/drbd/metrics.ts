@@ -1,15 +1,15 @@
 import type { MetricDefinition, Sample } from '../../model/metric.ts';
-import { getReadingValue, isResponding } from '../corosync/daemon.ts';
-import { memoizePerSnapshot } from './snapshot-cache.ts';
-import type { DrbdCluster, DrbdResource } from './state.ts';
+import { getStatusIfAvailable, isDaemonResponding } from '../corosync/daemon.ts';
+import { memoizePerDrbdState } from './snapshot-cache.ts';
+import type { CorosyncStateWithDrbd, DrbdResource } from './state.ts';
 
 /** The `drbd_*` metrics: whether resources are usable, and replicas are up to date. */
-export const drbdMetrics: readonly MetricDefinition<DrbdCluster>[] = [
+export const drbdMetrics: readonly MetricDefinition<CorosyncStateWithDrbd>[] = [
   {
     name: 'drbd_up',
     type: 'gauge',
     help: 'Whether DRBD on this node is responding (1) or not (0).',
-    read: ({ drbd }) => isResponding(drbd),
+    read: ({ drbd }) => isDaemonResponding(drbd),
   },
   {
     name: 'drbd_resource_usable',
@@ -42,10 +42,12 @@ export const drbdMetrics: readonly MetricDefinition<DrbdCluster>[] = [
 
 function readPerResource(
   listSamples: (resource: DrbdResource) => readonly Sample[],
-): (state: DrbdCluster) => readonly Sample[] | undefined {
-  const listAll = memoizePerSnapshot(({ resources }) => resources.flatMap(listSamples));
+): (state: CorosyncStateWithDrbd) => readonly Sample[] | undefined {
+  const listAll = memoizePerDrbdState(({ resources }) =>
+    resources.flatMap(listSamples),
+  );
   return (state) => {
-    const drbd = getReadingValue(state.drbd);
+    const drbd = getStatusIfAvailable(state.drbd);
     return drbd && listAll(drbd);
   };
 }

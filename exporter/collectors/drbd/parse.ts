@@ -1,20 +1,24 @@
 import {
-  type ConnectionStatus,
-  type DeviceStatus,
-  decodeHelperOutput,
-  type PeerDeviceStatus,
-  type ResourceStatus,
+  type DrbdsetupConnectionJson,
+  type DrbdsetupDeviceJson,
+  type DrbdsetupPeerDeviceJson,
+  type DrbdsetupResourceJson,
+  decodeDrbdStatusFile,
 } from './helper-output.ts';
-import { createPeerResolver, type NodeNames, UNNAMED_PEER } from './node-names.ts';
-import { findNodesRequiredForQuorum, type Voter } from './quorum.ts';
+import {
+  createHostToNodeNameMapper,
+  DRBD8_PEER_PLACEHOLDER_NAME,
+  type LocalAndPeerNodeNames,
+} from './node-names.ts';
+import { type DrbdQuorumVoter, findNodesRequiredForQuorum } from './quorum.ts';
 import { groupByVolume } from './replicas.ts';
 import type {
-  DrbdQuorum,
+  BlockedIoReason,
+  DrbdQuorumMargin,
   DrbdResource,
   DrbdState,
-  IoBlocker,
-  Replica,
-  Resync,
+  ResyncProgress,
+  VolumeReplica,
 } from './state.ts';
 
 /**
@@ -47,8 +51,8 @@ const IDLE_STATES: ReadonlySet<string> = new Set(['Established', 'Connected']);
 interface PeerVolume {
   readonly volume: number;
   readonly node: string;
-  readonly device: PeerDeviceStatus;
-  readonly connection: ConnectionStatus;
+  readonly device: DrbdsetupPeerDeviceJson;
+  readonly connection: DrbdsetupConnectionJson;
 }
 
 /**
@@ -56,7 +60,7 @@ interface PeerVolume {
  * each of its replicas.
  */
 interface ResourceContext {
-  readonly status: ResourceStatus;
+  readonly status: DrbdsetupResourceJson;
   readonly localNode: string;
   readonly peersByVolume: ReadonlyMap<number, readonly PeerVolume[]>;
   /** A disconnected node may have written, so even an UpToDate replica may be stale. */
@@ -67,10 +71,13 @@ interface ResourceContext {
  * Parses the file that drbd-status writes. Returns undefined if the file is incomplete,
  * and throws if it is malformed.
  */
-export function parseDrbdStatus(text: string, names: NodeNames): DrbdState | undefined {
-  const output = decodeHelperOutput(text);
+export function parseDrbdStatus(
+  text: string,
+  names: LocalAndPeerNodeNames,
+): DrbdState | undefined {
+  const output = decodeDrbdStatusFile(text);
   if (output === undefined) return undefined;
-  const resolvePeer = createPeerResolver(names);
+  const resolvePeer = createHostToNodeNameMapper(names);
   return {
     localNode: names.local,
     resources: output.resources.map((status) =>
@@ -81,7 +88,7 @@ export function parseDrbdStatus(text: string, names: NodeNames): DrbdState | und
 }
 
 function parseResource(
-  status: ResourceStatus,
+  status: DrbdsetupResourceJson,
   localNode: string,
   resolvePeer: (host: string) => string,
 ): DrbdResource {
@@ -98,7 +105,7 @@ function parseResource(
     mayHaveMissedWrites: !canRuleOutUnseenWrites(status),
   };
 
-  const replicas: Replica[] = [];
+  const replicas: VolumeReplica[] = [];
   const upToDateVolumes = new Set<number>();
   for (const device of status.devices) {
     if (device.client) continue;
@@ -118,23 +125,23 @@ function parseResource(
   };
 }
 
-const isConnected = (connection: ConnectionStatus): boolean =>
+const isConnected = (connection: DrbdsetupConnectionJson): boolean =>
   connection['connection-state'] === 'Connected';
 
-const isClient = (connection: ConnectionStatus): boolean =>
+const isClient = (connection: DrbdsetupConnectionJson): boolean =>
   connection.peer_devices.every((device) => device['peer-client']);
 
 /** Whether the local node knows that no disconnected node has written to the resource. */
-const canRuleOutUnseenWrites = (status: ResourceStatus): boolean =>
+const canRuleOutUnseenWrites = (status: DrbdsetupResourceJson): boolean =>
   status.role === 'Primary' ||
   status.connections.some((peer) => peer['peer-role'] === 'Primary') ||
   status.connections.every((peer) => isConnected(peer) || isClient(peer)) ||
   (!!status.votes && status.devices.every(({ quorum }) => quorum));
 
 function parseLocalReplica(
-  { volume, 'disk-state': diskState, since }: DeviceStatus,
+  { volume, 'disk-state': diskState, since }: DrbdsetupDeviceJson,
   { localNode, peersByVolume, mayHaveMissedWrites }: ResourceContext,
-): Replica {
+): VolumeReplica {
   const isUpToDate = diskState === 'UpToDate';
   // After a restart, a disk that was UpToDate is Consistent until DRBD has asked the peers.
   const wasUpToDate = isUpToDate || diskState === 'Consistent';
@@ -158,7 +165,7 @@ function parsePeerReplica(
   peer: PeerVolume,
   isLocalUpToDate: boolean,
   { status, localNode, mayHaveMissedWrites }: ResourceContext,
-): Replica {
+): VolumeReplica {
   const { volume, node, device, connection } = peer;
   const { 'peer-disk-state': diskState, 'replication-state': replication } = device;
   // Only the primary's counter is reliable: DRBD 9 does not clear the counter between two
@@ -186,18 +193,21 @@ function parsePeerReplica(
       ? parseResync(peer, localNode)
       : undefined,
     mismatchKiB: hasMismatch ? device['out-of-sync'] : undefined,
-    peerName: connection.name === UNNAMED_PEER ? undefined : connection.name,
+    peerName:
+      connection.name === DRBD8_PEER_PLACEHOLDER_NAME ? undefined : connection.name,
   };
 }
 
-function classifyConnection(connection: ConnectionStatus): Replica['connection'] {
+function classifyConnection(
+  connection: DrbdsetupConnectionJson,
+): VolumeReplica['connection'] {
   if (isConnected(connection)) return 'connected';
   return connection['connection-state'] === 'StandAlone'
     ? 'standAlone'
     : 'disconnected';
 }
 
-function parseResync({ device, node }: PeerVolume, localNode: string): Resync {
+function parseResync({ device, node }: PeerVolume, localNode: string): ResyncProgress {
   // If the resync is suspended for any other reason, DRBD resumes it by itself.
   const reasons = device['resync-suspended'] ?? '';
   const pausedByPeer = reasons === 'peer' ? node : undefined;
@@ -211,7 +221,7 @@ function parseResync({ device, node }: PeerVolume, localNode: string): Resync {
 function findIoBlocker({
   status,
   peersByVolume,
-}: ResourceContext): IoBlocker | undefined {
+}: ResourceContext): BlockedIoReason | undefined {
   if (status.devices.some(({ quorum }) => quorum === false)) return 'noQuorum';
   if (status['force-io-failures']) return 'forcedIoFailures';
   if (status.role !== 'Primary') return undefined;
@@ -229,15 +239,15 @@ function findIoBlocker({
 function assessQuorum(
   { status, localNode, peersByVolume }: ResourceContext,
   resolvePeer: (host: string) => string,
-): DrbdQuorum | undefined {
+): DrbdQuorumMargin | undefined {
   const { votes: settings, devices, connections } = status;
   if (!settings) return undefined;
-  const hasVote = (connection: ConnectionStatus): boolean =>
+  const hasVote = (connection: DrbdsetupConnectionJson): boolean =>
     !settings.without.includes(connection['peer-node-id'] ?? -1);
   const requiredNodes = new Set<string>();
   // The volumes of one resource can have their replicas on different nodes.
   for (const { volume, 'disk-state': diskState, client = false } of devices) {
-    const local: Voter = {
+    const local: DrbdQuorumVoter = {
       node: localNode,
       isClient: client,
       isReachable: true,
@@ -257,7 +267,7 @@ function assessQuorum(
   };
 }
 
-const toVoter = ({ node, device, connection }: PeerVolume): Voter => ({
+const toVoter = ({ node, device, connection }: PeerVolume): DrbdQuorumVoter => ({
   node,
   isClient: device['peer-client'] ?? false,
   isReachable: isConnected(connection),

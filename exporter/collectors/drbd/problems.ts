@@ -1,19 +1,29 @@
-import { type CheckDefinition, listChecks } from '../../model/check.ts';
+import {
+  type CheckDefinition,
+  listCheckDefinitionsInModule,
+} from '../../model/check.ts';
 import { createProblem, type Problem } from '../../model/problem.ts';
 import { memoizeLast } from '../../util/memoize.ts';
-import { getReadingValue } from '../corosync/daemon.ts';
-import { findAbsentNodes } from '../corosync/membership.ts';
-import { DRBD_MODULE } from '../corosync/pending-changes.ts';
+import { getStatusIfAvailable } from '../corosync/daemon.ts';
+import { findNodesOutsidePartition } from '../corosync/membership.ts';
+import { DRBD_MODULE_MISSING_MARKER } from '../corosync/pending-changes.ts';
 import { CorosyncExporterHelperMissing } from '../helper-checks.ts';
-import { explainMissingHelper, reportOutdatedHelper } from '../helper-problems.ts';
+import {
+  createOutdatedStatusHelperProblem,
+  explainMissingStatusHelper,
+} from '../helper-problems.ts';
 import * as checks from './checks.ts';
-import { formatCommandForNode } from './commands.ts';
-import { getNodeNames } from './node-names.ts';
+import { formatCommandToRunOnNode } from './commands.ts';
+import { getLocalAndPeerNodeNames } from './node-names.ts';
 import { findReplicaProblems } from './replica-problems.ts';
 import { groupByVolume } from './replicas.ts';
 import { findResourceProblems } from './resource-problems.ts';
-import { memoizePerSnapshot } from './snapshot-cache.ts';
-import type { DrbdCluster, DrbdState, KernelModuleFault } from './state.ts';
+import { memoizePerDrbdState } from './snapshot-cache.ts';
+import type {
+  CorosyncStateWithDrbd,
+  DrbdState,
+  MissingOrOldKernelModule,
+} from './state.ts';
 
 const HELPER_UNIT = 'corosync-exporter-drbd';
 
@@ -21,7 +31,7 @@ const HELPER_UNIT = 'corosync-exporter-drbd';
  * The health checks that can be evaluated only while the status of the DRBD resources can be
  * read from drbd-status.
  */
-const DATA_CHECKS: readonly CheckDefinition[] = listChecks({
+const DATA_CHECKS: readonly CheckDefinition[] = listCheckDefinitionsInModule({
   noCompleteCopy: checks.DrbdNoCompleteCopy,
   blocked: checks.DrbdBlocked,
   cannotPromote: checks.DrbdCannotPromote,
@@ -36,20 +46,25 @@ const DATA_CHECKS: readonly CheckDefinition[] = listChecks({
  * DrbdKernelModuleMissing, which concerns the kernel that a node would boot next, needs a
  * running Corosync.
  */
-export function* findDrbdProblems(state: DrbdCluster): Iterable<Problem> {
-  const drbd = getReadingValue(state.drbd);
+export function* findDrbdProblems(state: CorosyncStateWithDrbd): Iterable<Problem> {
+  const drbd = getStatusIfAvailable(state.drbd);
   if (drbd) {
-    const offlineNodes = findAbsentNodes(state).map(({ name }) => name);
+    const offlineNodes = findNodesOutsidePartition(state).map(({ name }) => name);
     yield* getDataProblemCache(drbd)(JSON.stringify(offlineNodes));
   }
   yield* findHelperProblems(state);
   if (state.drbdModuleFault)
-    yield reportModuleFault(state.drbdModuleFault, getNodeNames(state).local);
+    yield reportModuleFault(
+      state.drbdModuleFault,
+      getLocalAndPeerNodeNames(state).local,
+    );
   yield* findNextKernelProblems(state);
 }
 
 /** Lists the DRBD checks that cannot be evaluated, because their input is missing. */
-export function findUnknownDrbdChecks(state: DrbdCluster): readonly CheckDefinition[] {
+export function listDrbdChecksLackingData(
+  state: CorosyncStateWithDrbd,
+): readonly CheckDefinition[] {
   const isUnreadable = typeof state.drbd === 'string' && state.drbd !== 'absent';
   return [
     ...(isUnreadable ? DATA_CHECKS : []),
@@ -63,7 +78,7 @@ export function findUnknownDrbdChecks(state: DrbdCluster): readonly CheckDefinit
  * snapshot. Its argument is the names of the offline nodes as a JSON array, because the
  * problems also depend on those.
  */
-const getDataProblemCache = memoizePerSnapshot((drbd) =>
+const getDataProblemCache = memoizePerDrbdState((drbd) =>
   memoizeLast((offlineNodesJson: string) =>
     listDataProblems(drbd, new Set(JSON.parse(offlineNodesJson))),
   ),
@@ -85,10 +100,10 @@ function listDataProblems(
   return problems;
 }
 
-function* findHelperProblems(state: DrbdCluster): Iterable<Problem> {
+function* findHelperProblems(state: CorosyncStateWithDrbd): Iterable<Problem> {
   const { drbd } = state;
   if (drbd === 'absent') return;
-  const node = getNodeNames(state).local;
+  const node = getLocalAndPeerNodeNames(state).local;
   if (drbd === 'silent') {
     yield createProblem(
       checks.DrbdDown,
@@ -103,18 +118,18 @@ function* findHelperProblems(state: DrbdCluster): Iterable<Problem> {
       CorosyncExporterHelperMissing,
       { software: 'DRBD', node },
       {
-        ...explainMissingHelper(HELPER_UNIT),
+        ...explainMissingStatusHelper(HELPER_UNIT),
         blocksRebootOf: 'all',
         legacyAbout: `DRBD on ${node}`,
       },
     );
-  } else if (getReadingValue(drbd)?.isHelperOutdated) {
-    yield reportOutdatedHelper('drbd-status', HELPER_UNIT, node);
+  } else if (getStatusIfAvailable(drbd)?.isHelperOutdated) {
+    yield createOutdatedStatusHelperProblem('drbd-status', HELPER_UNIT, node);
   }
 }
 
 const reportModuleFault = (
-  { kind, kernel, configFile }: KernelModuleFault,
+  { kind, kernel, configFile }: MissingOrOldKernelModule,
   node: string,
 ): Problem =>
   createProblem(
@@ -130,17 +145,18 @@ const reportModuleFault = (
     },
   );
 
-function* findNextKernelProblems(state: DrbdCluster): Iterable<Problem> {
+function* findNextKernelProblems(state: CorosyncStateWithDrbd): Iterable<Problem> {
   for (const { id, name } of state.configuration?.nodes ?? []) {
-    if (!state.peerReports[id]?.pendingChanges?.includes(DRBD_MODULE)) continue;
+    if (!state.peerReports[id]?.pendingChanges?.includes(DRBD_MODULE_MISSING_MARKER))
+      continue;
     yield createProblem(
       checks.DrbdKernelModuleMissing,
       { node: name },
       {
         cause: 'the kernel of its next boot lacks the DRBD module that is loaded now',
-        command: formatCommandForNode(
+        command: formatCommandToRunOnNode(
           name,
-          getNodeNames(state).local,
+          getLocalAndPeerNodeNames(state).local,
           'dkms status',
           'then build or install the module for that kernel',
         ),

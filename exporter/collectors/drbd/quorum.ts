@@ -1,5 +1,5 @@
 /** The quorum options of a DRBD 9 resource, with the keys that drbd-status writes. */
-export interface QuorumSettings {
+export interface DrbdQuorumOptions {
   /** The option `quorum`: how many replicas are needed. `majority`, `all` or a number. */
   readonly needed: string;
   /** The option `quorum-minimum-redundancy`: how many must be UpToDate, or `off`. */
@@ -9,7 +9,7 @@ export interface QuorumSettings {
 }
 
 /** A node that takes part in the DRBD quorum of one volume. */
-export interface Voter {
+export interface DrbdQuorumVoter {
   readonly node: string;
   /**
    * True if the node is intentionally diskless. Such a client only breaks the tie when
@@ -23,8 +23,8 @@ export interface Voter {
 
 /** Lists the nodes whose failure would cost a volume its quorum, by DRBD's own rules. */
 export function findNodesRequiredForQuorum(
-  settings: QuorumSettings,
-  voters: readonly Voter[],
+  settings: DrbdQuorumOptions,
+  voters: readonly DrbdQuorumVoter[],
 ): readonly string[] {
   const clientCount = voters.filter(({ isClient }) => isClient).length;
   const replicaCount = voters.length - clientCount;
@@ -35,7 +35,7 @@ export function findNodesRequiredForQuorum(
   const reachable = voters.filter(({ isReachable }) => isReachable);
   const replicas = reachable.filter(({ isClient }) => !isClient);
   const upToDateCount = replicas.filter(({ isUpToDate }) => isUpToDate).length;
-  const hasQuorumWithout = ({ isClient, isUpToDate }: Voter): boolean => {
+  const hasQuorumWithout = ({ isClient, isUpToDate }: DrbdQuorumVoter): boolean => {
     const votes = replicas.length - Number(!isClient);
     const isTie = votes === votesNeeded - 1 && replicaCount % 2 === 0;
     if (isTie) return reachable.length - 1 - votes >= tiebreakersNeeded;

@@ -1,13 +1,13 @@
 import { existsSync, readFileSync, statSync } from 'node:fs';
-import type { ServiceEvent } from '../../model/service.ts';
-import type { CollectorReader, CollectorReport } from '../collector.ts';
-import type { Reading } from '../corosync/daemon.ts';
+import type { ResourceManagerEvent } from '../../model/service.ts';
+import type { CollectorReader, CollectorReadResult } from '../collector.ts';
+import type { StatusOrUnavailable } from '../corosync/daemon.ts';
 import type { CorosyncState } from '../corosync/state.ts';
-import { listDisconnectEvents, listRecoveryEvents } from './events.ts';
+import { listPeerDisconnectEvents, listReplicaRecoveryEvents } from './events.ts';
 import { KernelModuleProbe } from './kernel-module.ts';
-import { getNodeNames, type NodeNames } from './node-names.ts';
+import { getLocalAndPeerNodeNames, type LocalAndPeerNodeNames } from './node-names.ts';
 import { parseDrbdStatus } from './parse.ts';
-import type { DrbdCluster, DrbdState } from './state.ts';
+import type { CorosyncStateWithDrbd, DrbdState } from './state.ts';
 
 /** The age at which the helper's file is stale. drbd-status writes every ten seconds. */
 const MAX_FILE_AGE_MS = 30_000;
@@ -38,7 +38,7 @@ interface CachedSnapshot {
  * Reads the state of DRBD on the local node from the file that drbd-status writes, so that
  * a DRBD that hangs in the kernel cannot block a scrape. It does not need Corosync.
  */
-export class DrbdReader implements CollectorReader<DrbdCluster> {
+export class DrbdStatusReader implements CollectorReader<CorosyncStateWithDrbd> {
   readonly name = 'drbd';
   readonly #statusFile: string;
   readonly #procFile: string;
@@ -59,16 +59,16 @@ export class DrbdReader implements CollectorReader<DrbdCluster> {
     this.#moduleProbe = moduleProbe;
   }
 
-  report(corosync: CorosyncState): CollectorReport<DrbdCluster> {
+  report(corosync: CorosyncState): CollectorReadResult<CorosyncStateWithDrbd> {
     const isLoaded = existsSync(this.#procFile);
     const previous = this.#cached;
-    const drbd = isLoaded ? this.#read(getNodeNames(corosync)) : 'absent';
+    const drbd = isLoaded ? this.#read(getLocalAndPeerNodeNames(corosync)) : 'absent';
     const state = { drbd, drbdModuleFault: this.#moduleProbe.findFault(isLoaded) };
     if (typeof drbd === 'string') return { state };
     return { state, events: this.#listEvents(previous, drbd) };
   }
 
-  #read(names: NodeNames): Reading<DrbdState> {
+  #read(names: LocalAndPeerNodeNames): StatusOrUnavailable<DrbdState> {
     if (!existsSync(this.#statusFile)) return 'unwatched';
     try {
       return this.#parseIfChanged(names) ?? 'silent';
@@ -77,7 +77,7 @@ export class DrbdReader implements CollectorReader<DrbdCluster> {
     }
   }
 
-  #parseIfChanged(names: NodeNames): DrbdState | undefined {
+  #parseIfChanged(names: LocalAndPeerNodeNames): DrbdState | undefined {
     const { ino, size, mtimeMs, ctimeMs } = statSync(this.#statusFile);
     const ageMs = Date.now() - mtimeMs;
     if (ageMs > MAX_FILE_AGE_MS) return undefined;
@@ -104,11 +104,11 @@ export class DrbdReader implements CollectorReader<DrbdCluster> {
   #listEvents(
     previous: CachedSnapshot | undefined,
     drbd: DrbdState,
-  ): readonly ServiceEvent[] {
-    const disconnects = listDisconnectEvents(drbd);
+  ): readonly ResourceManagerEvent[] {
+    const disconnects = listPeerDisconnectEvents(drbd);
     // When Corosync first responds, nodes can get new names. That is not a recovery.
     return previous && previous.namesKey === this.#cached?.namesKey
-      ? [...disconnects, ...listRecoveryEvents(previous.drbd, drbd)]
+      ? [...disconnects, ...listReplicaRecoveryEvents(previous.drbd, drbd)]
       : disconnects;
   }
 }

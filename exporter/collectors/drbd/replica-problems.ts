@@ -4,23 +4,23 @@ import { sh } from '../../util/shell.ts';
 import { formatList } from '../../util/text.ts';
 import * as checks from './checks.ts';
 import {
-  formatCommandForNode,
-  formatMismatchRepair,
+  formatCommandToRunOnNode,
+  formatDrbdadmStatusCommand,
+  formatOutOfSyncRepairCommand,
   formatReconnectCommand,
-  formatStatusCommand,
 } from './commands.ts';
-import { formatUtcTime, isDisconnected } from './replicas.ts';
-import type { DrbdResource, Replica, Resync } from './state.ts';
+import { formatUtcTime, isReplicaDisconnected } from './replicas.ts';
+import type { DrbdResource, ResyncProgress, VolumeReplica } from './state.ts';
 
 /**
  * One DRBD volume with its resource and replicas, and the local and offline node names that
  * the health checks of those replicas need.
  */
-export interface VolumeContext {
+export interface ReplicatedVolume {
   readonly resource: DrbdResource;
   readonly volume: number;
   /** The replicas of this volume only. */
-  readonly replicas: readonly Replica[];
+  readonly replicas: readonly VolumeReplica[];
   readonly localNode: string;
   /** The nodes that are known not to be Corosync members now. */
   readonly offlineNodes: ReadonlySet<string>;
@@ -46,8 +46,8 @@ const DISKLESS_STATES: ReadonlySet<string> = new Set([
 ]);
 
 /** Runs the checks on the replicas of one volume, including the one for a split brain. */
-export function* findReplicaProblems(context: VolumeContext): Iterable<Problem> {
-  const diverged: Replica[] = [];
+export function* findReplicaProblems(context: ReplicatedVolume): Iterable<Problem> {
+  const diverged: VolumeReplica[] = [];
   for (const replica of context.replicas) {
     if (replica.isUpToDate) continue;
     if (mayHaveDiverged(replica, context.resource)) {
@@ -65,13 +65,16 @@ export function* findReplicaProblems(context: VolumeContext): Iterable<Problem> 
  * its data differs. An Outdated peer is excluded because it cannot have written, and so is a
  * resource with DRBD quorum, where only one side can have.
  */
-const mayHaveDiverged = (replica: Replica, { quorum }: DrbdResource): boolean =>
+const mayHaveDiverged = (replica: VolumeReplica, { quorum }: DrbdResource): boolean =>
   replica.connection === 'standAlone' &&
   replica.isUpToDate === false &&
   replica.diskState !== 'Outdated' &&
   quorum === undefined;
 
-function reportSplitBrain(peers: readonly Replica[], context: VolumeContext): Problem {
+function reportSplitBrain(
+  peers: readonly VolumeReplica[],
+  context: ReplicatedVolume,
+): Problem {
   const { resource, volume, localNode } = context;
   const nodes = formatList(peers.map(({ node }) => node));
   return createProblem(
@@ -79,16 +82,16 @@ function reportSplitBrain(peers: readonly Replica[], context: VolumeContext): Pr
     { resource: resource.name, volume },
     {
       cause: `the connection from ${localNode} to ${nodes} is StandAlone, and their data has differed${formatSince(peers[0])}`,
-      command: `${formatStatusCommand(resource)}   # run it on both nodes before you choose which data to keep`,
+      command: `${formatDrbdadmStatusCommand(resource)}   # run it on both nodes before you choose which data to keep`,
       legacyAbout: formatVolumeName(context),
     },
   );
 }
 
 function reportReplicaFault(
-  replica: Replica,
+  replica: VolumeReplica,
   { check, cause, command, isInformational }: ReplicaFault,
-  context: VolumeContext,
+  context: ReplicatedVolume,
 ): Problem {
   const { node } = replica;
   // An offline node has its own alert.
@@ -110,18 +113,18 @@ function reportReplicaFault(
  * Formats the name of a volume as `RESOURCE/VOLUME`, or as `RESOURCE` alone if the resource
  * has only one volume.
  */
-const formatVolumeName = ({ resource, volume, replicas }: VolumeContext): string =>
+const formatVolumeName = ({ resource, volume, replicas }: ReplicatedVolume): string =>
   replicas.length < resource.replicas.length
     ? `${resource.name}/${volume}`
     : resource.name;
 
 /** Lists the nodes that may hold the only current data while one replica is degraded. */
 function findIndispensableNodes(
-  degraded: Replica,
-  replicas: readonly Replica[],
+  degraded: VolumeReplica,
+  replicas: readonly VolumeReplica[],
 ): readonly string[] {
   // The last writer is unknown, so any replica could have the newest data.
-  if (degraded.isUpToDate === undefined && !isDisconnected(degraded))
+  if (degraded.isUpToDate === undefined && !isReplicaDisconnected(degraded))
     return replicas.map(({ node }) => node);
   const candidates = replicas.filter(
     (replica) => replica !== degraded && replica.isUpToDate !== false,
@@ -132,40 +135,40 @@ function findIndispensableNodes(
 }
 
 function diagnoseReplica(
-  replica: Replica,
-  context: VolumeContext,
+  replica: VolumeReplica,
+  context: ReplicatedVolume,
 ): ReplicaFault | undefined {
   const { resource, replicas, localNode } = context;
   if (replica.mismatchKiB) {
     return {
       check: checks.DrbdReplicaMismatch,
       cause: `DRBD counts blocks that differ from ${localNode} (out-of-sync), although both disks are UpToDate`,
-      command: formatMismatchRepair(resource, replica),
+      command: formatOutOfSyncRepairCommand(resource, replica),
     };
   }
   if (replica.resync) return diagnoseResync(replica, replica.resync, context);
-  if (isDisconnected(replica)) return diagnoseDisconnect(replica, context);
+  if (isReplicaDisconnected(replica)) return diagnoseDisconnect(replica, context);
   if (replica.isUpToDate === undefined) {
     return {
       check: checks.DrbdCopyOld.uncertain,
-      cause: `${describeDisconnect(replicas.find(isDisconnected), localNode)}, and that node may have written`,
-      command: formatStatusCommand(resource),
+      cause: `${describeDisconnect(replicas.find(isReplicaDisconnected), localNode)}, and that node may have written`,
+      command: formatDrbdadmStatusCommand(resource),
     };
   }
   return diagnoseDiskState(replica, context);
 }
 
 function diagnoseResync(
-  replica: Replica,
-  { pausedOn, isStalled }: Resync,
-  { resource, localNode }: VolumeContext,
+  replica: VolumeReplica,
+  { pausedOn, isStalled }: ResyncProgress,
+  { resource, localNode }: ReplicatedVolume,
 ): ReplicaFault {
   const check = checks.DrbdCopyOld.outdated;
   if (pausedOn) {
     return {
       check,
       cause: `the resync is paused on ${pausedOn}`,
-      command: formatCommandForNode(
+      command: formatCommandToRunOnNode(
         pausedOn,
         localNode,
         sh`drbdadm resume-sync ${resource.name}`,
@@ -183,14 +186,14 @@ function diagnoseResync(
   return {
     check,
     cause: 'a resync is in progress',
-    command: formatStatusCommand(resource),
+    command: formatDrbdadmStatusCommand(resource),
     isInformational: true,
   };
 }
 
 function diagnoseDisconnect(
-  replica: Replica,
-  { resource, localNode }: VolumeContext,
+  replica: VolumeReplica,
+  { resource, localNode }: ReplicatedVolume,
 ): ReplicaFault | undefined {
   const isRejected =
     replica.connection === 'standAlone' && resource.quorum !== undefined;
@@ -204,19 +207,19 @@ function diagnoseDisconnect(
     check: isKnownStale ? checks.DrbdCopyOld.outdated : checks.DrbdCopyOld.disconnected,
     cause: describeDisconnect(replica, localNode),
     command: shouldDemotePeer
-      ? formatCommandForNode(
+      ? formatCommandToRunOnNode(
           replica.node,
           localNode,
           sh`drbdadm secondary ${resource.name}`,
           `demotes the former primary. Then, on ${localNode}: ${sh`drbdadm connect ${resource.name}`}`,
         )
-      : formatStatusCommand(resource),
+      : formatDrbdadmStatusCommand(resource),
   };
 }
 
 function diagnoseDiskState(
-  replica: Replica,
-  { resource, localNode }: VolumeContext,
+  replica: VolumeReplica,
+  { resource, localNode }: ReplicatedVolume,
 ): ReplicaFault {
   const { node, diskState, connection } = replica;
   const cause = `its disk state has been ${diskState}${formatSince(replica)}`;
@@ -224,7 +227,7 @@ function diagnoseDiskState(
     return {
       check: checks.DrbdCopyOld.diskless,
       cause,
-      command: formatCommandForNode(
+      command: formatCommandToRunOnNode(
         node,
         localNode,
         'journalctl -k -n 50',
@@ -235,18 +238,21 @@ function diagnoseDiskState(
   return {
     check: checks.DrbdCopyOld.outdated,
     cause,
-    command: formatStatusCommand(resource),
+    command: formatDrbdadmStatusCommand(resource),
     // Only the peer itself knows whether a third node is resyncing it.
     isInformational: connection !== 'local',
   };
 }
 
-function describeDisconnect(peer: Replica | undefined, localNode: string): string {
+function describeDisconnect(
+  peer: VolumeReplica | undefined,
+  localNode: string,
+): string {
   const state = peer?.connection === 'standAlone' ? ' (StandAlone)' : '';
   return `${localNode} has been disconnected from ${peer?.node ?? 'a peer'}${state}${formatSince(peer)}`;
 }
 
-const formatSince = (replica: Replica | undefined): string =>
+const formatSince = (replica: VolumeReplica | undefined): string =>
   replica?.staleSinceMs === undefined
     ? ' for an unknown time'
     : ` since ${formatUtcTime(replica.staleSinceMs)}`;

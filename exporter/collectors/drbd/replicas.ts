@@ -1,7 +1,7 @@
-import type { Replica } from './state.ts';
+import type { VolumeReplica } from './state.ts';
 
 /** Whether a replica is on a peer that the local node has no DRBD connection to. */
-export const isDisconnected = ({ connection }: Replica): boolean =>
+export const isReplicaDisconnected = ({ connection }: VolumeReplica): boolean =>
   connection === 'disconnected' || connection === 'standAlone';
 
 /** Groups replicas or devices by their volume number, keeping their order. */

@@ -2,12 +2,12 @@ import { createProblem, type Problem } from '../../model/problem.ts';
 import { sh } from '../../util/shell.ts';
 import { formatList } from '../../util/text.ts';
 import * as checks from './checks.ts';
-import { formatStatusCommand } from './commands.ts';
-import { isDisconnected } from './replicas.ts';
-import type { DrbdResource, IoBlocker, Replica } from './state.ts';
+import { formatDrbdadmStatusCommand } from './commands.ts';
+import { isReplicaDisconnected } from './replicas.ts';
+import type { BlockedIoReason, DrbdResource, VolumeReplica } from './state.ts';
 
 /** The replicas of one resource, by volume number. */
-export type ReplicasByVolume = ReadonlyMap<number, readonly Replica[]>;
+export type ReplicasByVolumeNumber = ReadonlyMap<number, readonly VolumeReplica[]>;
 
 /**
  * Runs the health checks of one DRBD resource: no up-to-date data, blocked I/O, quorum at
@@ -16,7 +16,7 @@ export type ReplicasByVolume = ReadonlyMap<number, readonly Replica[]>;
  */
 export function* findResourceProblems(
   resource: DrbdResource,
-  volumes: ReplicasByVolume,
+  volumes: ReplicasByVolumeNumber,
   localNode: string,
 ): Iterable<Problem> {
   const { ioBlocker, isPrimary } = resource;
@@ -35,7 +35,7 @@ export function* findResourceProblems(
 function reportNoData(
   resource: DrbdResource,
   volume: number,
-  replicas: readonly Replica[],
+  replicas: readonly VolumeReplica[],
 ): Problem {
   const states = replicas.map(({ node, diskState }) => `${diskState} on ${node}`);
   return createProblem(
@@ -43,16 +43,16 @@ function reportNoData(
     { resource: resource.name, volume },
     {
       cause: `the disk state is ${formatList(states)}`,
-      command: `${formatStatusCommand(resource)}   # ${suggestDataRecovery(resource, replicas)}`,
+      command: `${formatDrbdadmStatusCommand(resource)}   # ${suggestDataRecovery(resource, replicas)}`,
     },
   );
 }
 
 function suggestDataRecovery(
   { name }: DrbdResource,
-  replicas: readonly Replica[],
+  replicas: readonly VolumeReplica[],
 ): string {
-  const disconnected = replicas.filter(isDisconnected).map(({ node }) => node);
+  const disconnected = replicas.filter(isReplicaDisconnected).map(({ node }) => node);
   const firstStep =
     disconnected.length > 0
       ? `first reconnect ${formatList(disconnected)}`
@@ -67,7 +67,7 @@ function suggestDataRecovery(
   return `${firstStep}. Last resort: ${lastResort}`;
 }
 
-const describeIoBlocker = (blocker: IoBlocker, node: string): string =>
+const describeIoBlocker = (blocker: BlockedIoReason, node: string): string =>
   ({
     noQuorum: `${node} has no DRBD quorum`,
     forcedIoFailures: `${node} lost DRBD quorum as a primary, and processes that still have the device open get I/O errors (force-io-failures)`,
@@ -77,7 +77,7 @@ const describeIoBlocker = (blocker: IoBlocker, node: string): string =>
 
 const reportBlockedPrimary = (
   resource: DrbdResource,
-  blocker: IoBlocker,
+  blocker: BlockedIoReason,
   localNode: string,
 ): Problem =>
   createProblem(
@@ -85,13 +85,13 @@ const reportBlockedPrimary = (
     { resource: resource.name },
     {
       cause: describeIoBlocker(blocker, localNode),
-      command: formatStatusCommand(resource),
+      command: formatDrbdadmStatusCommand(resource),
     },
   );
 
 const reportBlockedSecondary = (
   resource: DrbdResource,
-  blocker: IoBlocker,
+  blocker: BlockedIoReason,
   localNode: string,
 ): Problem =>
   createProblem(
@@ -99,7 +99,7 @@ const reportBlockedSecondary = (
     { resource: resource.name, node: localNode },
     {
       cause: describeIoBlocker(blocker, localNode),
-      command: formatStatusCommand(resource),
+      command: formatDrbdadmStatusCommand(resource),
       blocksRebootOf: resource.replicas
         .map(({ node }) => node)
         .filter((node) => node !== localNode),
@@ -117,7 +117,7 @@ function* findQuorumRisk(resource: DrbdResource, localNode: string): Iterable<Pr
         disconnectedVoters.length > 0
           ? `${localNode} has no DRBD connection to ${formatList(disconnectedVoters)}`
           : `its quorum settings require ${formatList(requiredNodes)}`,
-      command: formatStatusCommand(resource),
+      command: formatDrbdadmStatusCommand(resource),
       blocksRebootOf: requiredNodes,
     },
   );
@@ -125,7 +125,7 @@ function* findQuorumRisk(resource: DrbdResource, localNode: string): Iterable<Pr
 
 function* findSingleReplicas(
   resource: DrbdResource,
-  volumes: ReplicasByVolume,
+  volumes: ReplicasByVolumeNumber,
 ): Iterable<Problem> {
   const nodes = new Set<string>();
   for (const replicas of volumes.values())
@@ -136,7 +136,7 @@ function* findSingleReplicas(
       { resource: resource.name, node },
       {
         cause: `its data is on ${node} only`,
-        command: formatStatusCommand(resource),
+        command: formatDrbdadmStatusCommand(resource),
         blocksRebootOf: [node],
       },
     );

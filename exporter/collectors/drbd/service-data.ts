@@ -1,7 +1,7 @@
-import type { Service } from '../../model/service.ts';
+import type { HaService } from '../../model/service.ts';
 import { formatUtcTime, groupByVolume } from './replicas.ts';
-import { memoizePerSnapshot } from './snapshot-cache.ts';
-import type { DrbdResource, DrbdState, Replica } from './state.ts';
+import { memoizePerDrbdState } from './snapshot-cache.ts';
+import type { DrbdResource, DrbdState, VolumeReplica } from './state.ts';
 
 /** The disk states with which DRBD may promote a node. It refuses a known stale disk. */
 const PROMOTABLE_STATES: ReadonlySet<string> = new Set([
@@ -10,7 +10,7 @@ const PROMOTABLE_STATES: ReadonlySet<string> = new Set([
   'DUnknown',
 ]);
 
-const indexResources = memoizePerSnapshot(
+const indexResources = memoizePerDrbdState(
   ({ resources }): ReadonlyMap<string, DrbdResource> =>
     new Map(resources.map((resource) => [resource.name, resource])),
 );
@@ -20,7 +20,7 @@ const indexResources = memoizePerSnapshot(
  * state of its DRBD replicas. The status "can fail over" becomes a warning if the other nodes
  * would have no current data, or no DRBD quorum.
  */
-export function applyReplicaState(service: Service, drbd: DrbdState): Service {
+export function addDrbdFailoverWarning(service: HaService, drbd: DrbdState): HaService {
   const { drbdResources, nodes, promoted = [], status } = service;
   if (status.level !== 'good' || !drbdResources?.length) return service;
   const [host, ...otherHosts] = promoted.length > 0 ? promoted : nodes;
@@ -55,7 +55,7 @@ function predictOutcome(
   return losesQuorum ? 'lose DRBD quorum' : undefined;
 }
 
-function describeStaleData(survivors: readonly Replica[]): string {
+function describeStaleData(survivors: readonly VolumeReplica[]): string {
   const usable = survivors.find(({ diskState }) => PROMOTABLE_STATES.has(diskState));
   if (usable === undefined) return 'have no usable replica';
   if (usable.isUpToDate === undefined) return 'use data that may be outdated';

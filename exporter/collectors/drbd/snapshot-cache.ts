@@ -4,7 +4,7 @@ import type { DrbdState } from './state.ts';
  * Wraps a function so that it runs once per DRBD snapshot. The reader returns the same
  * snapshot object for as long as the state of DRBD is unchanged.
  */
-export function memoizePerSnapshot<Result extends object>(
+export function memoizePerDrbdState<Result extends object>(
   compute: (drbd: DrbdState) => Result,
 ): (drbd: DrbdState) => Result {
   const results = new WeakMap<DrbdState, Result>();

@@ -1,15 +1,15 @@
-import type { Reading } from '../corosync/daemon.ts';
+import type { StatusOrUnavailable } from '../corosync/daemon.ts';
 import type { CorosyncState } from '../corosync/state.ts';
 
 /** A Corosync snapshot, extended with the state of DRBD on the local node. */
-export interface DrbdCluster extends CorosyncState {
-  readonly drbd: Reading<DrbdState>;
+export interface CorosyncStateWithDrbd extends CorosyncState {
+  readonly drbd: StatusOrUnavailable<DrbdState>;
   /** Set if DRBD is configured on the local node, but the running kernel cannot run it. */
-  readonly drbdModuleFault?: KernelModuleFault | undefined;
+  readonly drbdModuleFault?: MissingOrOldKernelModule | undefined;
 }
 
 /** The evidence that the running kernel has no DRBD module for the configured resources. */
-export interface KernelModuleFault {
+export interface MissingOrOldKernelModule {
   /** `tooOld`: DRBD 8.4 is loaded, but the configuration needs DRBD 9. */
   readonly kind: 'missing' | 'tooOld';
   /** The release of the running kernel, as `uname -r` prints it. */
@@ -36,11 +36,11 @@ export interface DrbdResource {
   readonly name: string;
   /** The local node has the role Primary, so it may write to the resource. */
   readonly isPrimary: boolean;
-  readonly ioBlocker?: IoBlocker | undefined;
+  readonly ioBlocker?: BlockedIoReason | undefined;
   /** The replicas of all volumes, the local ones first. */
-  readonly replicas: readonly Replica[];
+  readonly replicas: readonly VolumeReplica[];
   /** Undefined if DRBD's own quorum is not enabled for the resource. */
-  readonly quorum?: DrbdQuorum | undefined;
+  readonly quorum?: DrbdQuorumMargin | undefined;
 }
 
 /**
@@ -51,13 +51,13 @@ export interface DrbdResource {
  * - `noData`: it is primary, but reaches no UpToDate replica of some volume.
  * - `suspended`: it is primary, and I/O is suspended for another reason.
  */
-export type IoBlocker = 'noQuorum' | 'forcedIoFailures' | 'noData' | 'suspended';
+export type BlockedIoReason = 'noQuorum' | 'forcedIoFailures' | 'noData' | 'suspended';
 
 /**
  * The nodes that a resource needs for DRBD's own quorum, and the voters that are already
  * disconnected. This quorum is separate from Corosync's.
  */
-export interface DrbdQuorum {
+export interface DrbdQuorumMargin {
   /** The nodes whose failure would cost the resource its quorum. */
   readonly requiredNodes: readonly string[];
   /** The nodes that have a vote, but are not connected to the local node. */
@@ -65,7 +65,7 @@ export interface DrbdQuorum {
 }
 
 /** The data of one volume on one node. An intentionally diskless client has no replica. */
-export interface Replica {
+export interface VolumeReplica {
   readonly volume: number;
   readonly node: string;
   /**
@@ -81,7 +81,7 @@ export interface Replica {
    */
   readonly connection: 'local' | 'connected' | 'disconnected' | 'standAlone';
   /** Set while the replica is the target of a resync that involves the local node. */
-  readonly resync?: Resync | undefined;
+  readonly resync?: ResyncProgress | undefined;
   /**
    * The amount of data, in KiB, in which this peer's replica differs from the local one
    * although both are UpToDate, as found by an online verification.
@@ -94,7 +94,7 @@ export interface Replica {
 }
 
 /** The progress of a resynchronization, in which DRBD brings a replica up to date. */
-export interface Resync {
+export interface ResyncProgress {
   /** The part of the whole volume that is in sync, from 0 to 100. */
   readonly percentInSync: number;
   /** The node on which the operator has paused the resync. */

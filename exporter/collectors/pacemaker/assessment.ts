@@ -1,27 +1,33 @@
 import type { Problem } from '../../model/problem.ts';
-import type { ResourceManager } from '../../model/service.ts';
-import { cachePerSnapshotAndContext } from './cache.ts';
+import type { ResourceManagerState } from '../../model/service.ts';
+import { memoizeByIdentityAndDeepEquality } from './cache.ts';
 import { findUnavailableFenceDevices } from './problems/fencing.ts';
 import { findMaintenanceProblems } from './problems/maintenance.ts';
-import { findRecoveryProblems, findShutdownProblems } from './problems/nodes.ts';
+import {
+  findDcAndUncleanNodeProblems,
+  findNodeShutdownProblems,
+} from './problems/nodes.ts';
 import { createRebootBlockTest, findRebootProblems } from './problems/reboot.ts';
 import {
-  findDuplicateResources,
-  findMissingMonitors,
-  findSimulationProblems,
+  findMultipleActiveProblems,
+  findRebootRiskAndCloneProblems,
+  findResourcesWithoutMonitor,
 } from './problems/resources.ts';
 import { findServiceProblems } from './problems/services.ts';
-import { groupIntoServices } from './service-groups.ts';
-import { type ClusterContext, determineServiceStatus } from './service-status.ts';
-import { describeResourceManager } from './services.ts';
-import type { PacemakerCluster, PacemakerState } from './state.ts';
+import { groupResourcesIntoServices } from './service-groups.ts';
+import {
+  determineServiceStatus,
+  type PredictionsAndRemovedNodes,
+} from './service-status.ts';
+import { summarizePacemakerServicesAndNodes } from './services.ts';
+import type { CorosyncStateWithPacemaker, PacemakerState } from './state.ts';
 
 /**
  * The result of evaluating one Pacemaker status: the services and nodes for display, and the
  * problems that the health checks found.
  */
-export interface PacemakerAssessment {
-  readonly manager: ResourceManager;
+export interface PacemakerServicesAndProblems {
+  readonly manager: ResourceManagerState;
   readonly problems: readonly Problem[];
 }
 
@@ -30,41 +36,41 @@ export interface PacemakerAssessment {
  * the resulting problems. That is slow with many resources, so the result is reused until
  * Pacemaker's status, the failover predictions or the list of removed nodes changes.
  */
-export const assessPacemaker: (
+export const evaluateServicesAndProblems: (
   state: PacemakerState,
-  context: ClusterContext,
-) => PacemakerAssessment = cachePerSnapshotAndContext(createAssessment);
+  context: PredictionsAndRemovedNodes,
+) => PacemakerServicesAndProblems = memoizeByIdentityAndDeepEquality(createAssessment);
 
 function createAssessment(
   state: PacemakerState,
-  context: ClusterContext,
-): PacemakerAssessment {
-  const services = groupIntoServices(state).map((service) => ({
+  context: PredictionsAndRemovedNodes,
+): PacemakerServicesAndProblems {
+  const services = groupResourcesIntoServices(state).map((service) => ({
     ...service,
     status: determineServiceStatus(service, state, context),
   }));
   const blocksReboot = createRebootBlockTest(state, context.predictions);
   const problems = [
-    ...findRecoveryProblems(state, context.removedNodes),
-    ...findDuplicateResources(state, services),
+    ...findDcAndUncleanNodeProblems(state, context.removedNodes),
+    ...findMultipleActiveProblems(state, services),
     ...findUnavailableFenceDevices(state, services),
-    ...findSimulationProblems(state, services),
-    ...findMissingMonitors(state),
+    ...findRebootRiskAndCloneProblems(state, services),
+    ...findResourcesWithoutMonitor(state),
     ...findMaintenanceProblems(state),
-    ...findShutdownProblems(state),
+    ...findNodeShutdownProblems(state),
     ...findServiceProblems(services, blocksReboot),
   ];
   return {
-    manager: describeResourceManager(state, services, context.removedNodes),
+    manager: summarizePacemakerServicesAndNodes(state, services, context.removedNodes),
     problems: [...problems, ...findRebootProblems(state, services, problems)],
   };
 }
 
 /** Collects the peers' failover predictions, and the nodes removed from corosync.conf. */
-export function createClusterContext(
+export function collectPredictionsAndRemovedNodes(
   state: PacemakerState,
-  { peerReports, configuration }: PacemakerCluster,
-): ClusterContext {
+  { peerReports, configuration }: CorosyncStateWithPacemaker,
+): PredictionsAndRemovedNodes {
   const configuredIds = new Set(configuration?.nodes.map(({ id }) => id));
   const isRemoved = (id: number | undefined): boolean =>
     id !== undefined && configuration?.hasNodeList === true && !configuredIds.has(id);

@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from 'node:util';
  * Memoizes a function by the identity of its argument, so that it runs once per object. The
  * argument is an immutable snapshot of the cluster's state, or a part of one.
  */
-export function cachePerSnapshot<Snapshot extends object, Result>(
+export function memoizeByObjectIdentity<Snapshot extends object, Result>(
   compute: (snapshot: Snapshot) => Result,
 ): (snapshot: Snapshot) => Result {
   const results = new WeakMap<Snapshot, Result>();
@@ -19,7 +19,11 @@ export function cachePerSnapshot<Snapshot extends object, Result>(
  * deep equality with that of the previous call. Identity would not work for the context,
  * because each scrape builds a new object.
  */
-export function cachePerSnapshotAndContext<Snapshot extends object, Context, Result>(
+export function memoizeByIdentityAndDeepEquality<
+  Snapshot extends object,
+  Context,
+  Result,
+>(
   compute: (snapshot: Snapshot, context: Context) => Result,
 ): (snapshot: Snapshot, context: Context) => Result {
   const entries = new WeakMap<Snapshot, { context: Context; result: Result }>();

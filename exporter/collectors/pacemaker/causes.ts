@@ -1,12 +1,12 @@
-import { overSsh, sh } from '../../util/shell.ts';
-import { formatList, formatListWithVerb } from '../../util/text.ts';
+import { sh, wrapCommandInSsh } from '../../util/shell.ts';
+import { formatList, formatListWithIsOrAre } from '../../util/text.ts';
 
 /**
  * The kinds of reasons why a resource cannot run or fail over, as the helper program
  * pacemaker-status writes them to reasons.xml and losses.xml. Their spelling is a released
- * format. `describeCause()` shows what each one means.
+ * format. `describeSingleObstacle()` shows what each one means.
  */
-export const HELPER_CAUSE_KINDS = [
+export const SIMULATED_OBSTACLE_KINDS = [
   'attribute',
   'ban',
   'constraint',
@@ -44,7 +44,7 @@ export const HELPER_CAUSE_KINDS = [
  * itself, without a simulation by pacemaker-status. `unrecognized` stands for a kind from a
  * newer pacemaker-status.
  */
-export const DERIVED_CAUSE_KINDS = [
+export const EXPORTER_DETECTED_OBSTACLE_KINDS = [
   'helperOutdated',
   'hostMaintenance',
   'noDeviceForNode',
@@ -60,13 +60,13 @@ export const DERIVED_CAUSE_KINDS = [
 ] as const;
 
 /** Identifies the kind of obstacle that keeps a resource from running or failing over. */
-export type CauseKind =
-  | (typeof HELPER_CAUSE_KINDS)[number]
-  | (typeof DERIVED_CAUSE_KINDS)[number];
+export type ResourceObstacleKind =
+  | (typeof SIMULATED_OBSTACLE_KINDS)[number]
+  | (typeof EXPORTER_DETECTED_OBSTACLE_KINDS)[number];
 
-/** Why a resource does not run, or could not fail over. `explainCause()` puts it in words. */
-export interface Cause {
-  readonly kind: CauseKind;
+/** Why a resource does not run, or could not fail over. `explainObstacleWithNextStep()` puts it in words. */
+export interface ResourceObstacle {
+  readonly kind: ResourceObstacleKind;
   /**
    * The kind as pacemaker-status wrote it. Set only if this release does not know that kind,
    * so that `kind` is `unrecognized`.
@@ -91,7 +91,7 @@ export interface Cause {
    */
   readonly device?: string | undefined;
   /** Additional obstacles that must also be removed before the resource can run. */
-  readonly others?: readonly Cause[];
+  readonly others?: readonly ResourceObstacle[];
   /**
    * A phrase for what Pacemaker would start, stop or move right after the operator removes
    * this obstacle, according to the simulation.
@@ -103,15 +103,20 @@ export interface Cause {
   readonly isResourceMaintenance?: boolean;
 }
 
-const PINNING_KINDS = new Set<CauseKind>(['constraint', 'optIn', 'schedule']);
+const PINNING_KINDS = new Set<ResourceObstacleKind>([
+  'constraint',
+  'optIn',
+  'schedule',
+]);
 
 /**
  * Whether a resource cannot fail over because the operator's own constraints allow it on no
  * other node.
  */
-export const isPinned = ({ kind }: Cause): boolean => PINNING_KINDS.has(kind);
+export const isPinningConstraint = ({ kind }: ResourceObstacle): boolean =>
+  PINNING_KINDS.has(kind);
 
-const MAINTENANCE_KINDS = new Set<CauseKind>([
+const MAINTENANCE_KINDS = new Set<ResourceObstacleKind>([
   'hostMaintenance',
   'maintenance',
   'maintenanceMode',
@@ -120,13 +125,14 @@ const MAINTENANCE_KINDS = new Set<CauseKind>([
 ]);
 
 /** Whether the cause is that the cluster, a node or a resource is under maintenance. */
-export const isMaintenance = ({ kind }: Cause): boolean => MAINTENANCE_KINDS.has(kind);
+export const isCausedByMaintenance = ({ kind }: ResourceObstacle): boolean =>
+  MAINTENANCE_KINDS.has(kind);
 
 /**
  * The explanation for the operator of why a resource cannot run or fail over, with the
  * command to run next.
  */
-export interface CauseExplanation {
+export interface ObstacleTextAndNextStep {
   /**
    * The reason why the resource cannot run or fail over, as a clause without a final period.
    */
@@ -142,7 +148,7 @@ export interface CauseExplanation {
  * The text for one reason why a resource cannot run, with a command to investigate it and a
  * command to fix it. At least one of the two commands is present.
  */
-export interface CauseDescription {
+export interface ObstacleTextAndCommands {
   readonly text: string;
   /**
    * The shell command that the operator should run first, usually to investigate. It starts,
@@ -163,10 +169,12 @@ const UNKNOWN_EFFECTS = 'can stop, move or restart resources';
  * Returns the text that tells the operator why a resource cannot run or fail over, and the
  * command to run next. Both cover the additional obstacles in `cause.others`.
  */
-export function explainCause(cause: Cause): CauseExplanation {
+export function explainObstacleWithNextStep(
+  cause: ResourceObstacle,
+): ObstacleTextAndNextStep {
   const { waitsFor, device, others = [] } = cause;
   const causes = [cause, ...others];
-  const reason = causes.map((each) => describeCause(each).text).join(', and ');
+  const reason = causes.map((each) => describeSingleObstacle(each).text).join(', and ');
   const text =
     device === undefined ? reason : `its fence device is unusable because ${reason}`;
   return {
@@ -180,8 +188,8 @@ export function explainCause(cause: Cause): CauseExplanation {
  * obstacles. `effects` says what Pacemaker would do after the fixes, and is empty if the
  * simulation shows that they change no placement.
  */
-function chooseCommand(causes: readonly Cause[], effects: string): string {
-  const descriptions = causes.map(describeCause);
+function chooseCommand(causes: readonly ResourceObstacle[], effects: string): string {
+  const descriptions = causes.map(describeSingleObstacle);
   // If one cause has no fix, fixing the others does not help.
   const withoutFix = descriptions.find(({ fix }) => fix === undefined);
   if (withoutFix) return withoutFix.firstStep ?? SHOW_STATUS;
@@ -190,9 +198,9 @@ function chooseCommand(causes: readonly Cause[], effects: string): string {
   // During maintenance, resources can start, stop or change roles without Pacemaker. Unless
   // it probes them again first, it stops or demotes whatever it does not expect. The
   // simulation knows no more than Pacemaker, so its effects are not quoted.
-  const maintenance = causes.find(isMaintenance);
+  const maintenance = causes.find(isCausedByMaintenance);
   if (maintenance)
-    return `${describeCause(maintenance).firstStep}   # only probes. When the work is done and crm_mon shows the true state, run "${fixes}", which ${UNKNOWN_EFFECTS}`;
+    return `${describeSingleObstacle(maintenance).firstStep}   # only probes. When the work is done and crm_mon shows the true state, run "${fixes}", which ${UNKNOWN_EFFECTS}`;
 
   // Nothing shows whether the operator has already removed the cause of a failure.
   const diagnosis = descriptions.find(({ firstStep }) => firstStep)?.firstStep;
@@ -206,7 +214,9 @@ function chooseCommand(causes: readonly Cause[], effects: string): string {
  * run, ignoring `cause.others`. test/collectors/pacemaker/commands.system.test.ts runs the
  * fixes against Pacemaker's scheduler.
  */
-export function describeCause(cause: Cause): CauseDescription {
+export function describeSingleObstacle(
+  cause: ResourceObstacle,
+): ObstacleTextAndCommands {
   const { kind, name = '', detail = '', nodes = [] } = cause;
   const nodeList = formatList(nodes);
   const showConstraints = sh`crm_resource --constraints --resource ${name}`;
@@ -223,7 +233,7 @@ export function describeCause(cause: Cause): CauseDescription {
       };
     case 'maintenance':
       return {
-        text: `${formatListWithVerb(nodes)} in maintenance`,
+        text: `${formatListWithIsOrAre(nodes)} in maintenance`,
         ...endNodeMaintenance(nodes[0]),
       };
     case 'hostMaintenance':
@@ -245,15 +255,15 @@ export function describeCause(cause: Cause): CauseDescription {
     // Nodes
     case 'standby':
       return {
-        text: `${formatListWithVerb(nodes)} in standby`,
+        text: `${formatListWithIsOrAre(nodes)} in standby`,
         fix: sh`crm_standby --node ${nodes[0]} --delete`,
       };
     case 'offline':
-      return readOnly(`${formatListWithVerb(nodes)} offline`, SHOW_STATUS);
+      return readOnly(`${formatListWithIsOrAre(nodes)} offline`, SHOW_STATUS);
     case 'shutdown':
-      return readOnly(`${formatListWithVerb(nodes)} shutting down`, SHOW_STATUS);
+      return readOnly(`${formatListWithIsOrAre(nodes)} shutting down`, SHOW_STATUS);
     case 'unhealthy':
-      return readOnly(`${formatListWithVerb(nodes)} unhealthy`, SHOW_ATTRIBUTES);
+      return readOnly(`${formatListWithIsOrAre(nodes)} unhealthy`, SHOW_ATTRIBUTES);
     case 'noOtherNode':
       return readOnly('no other node is online', SHOW_STATUS);
     case 'quorum':
@@ -407,31 +417,31 @@ export function describeCause(cause: Cause): CauseDescription {
  * agent's exit reason, and the command shows the log or service status with more detail.
  */
 function describeFailure(
-  { name = '', detail = '', nodes = [], isRemoteConnection }: Cause,
+  { name = '', detail = '', nodes = [], isRemoteConnection }: ResourceObstacle,
   verb: 'failed' | 'cannot run',
 ): { text: string; firstStep: string } {
   const evidence = `on ${formatList(nodes)}${detail && ` (${detail})`}`;
   if (isRemoteConnection) {
     return {
       text: `the connection to remote node ${name} failed ${evidence}`,
-      firstStep: overSsh(name, 'systemctl status pacemaker_remote'),
+      firstStep: wrapCommandInSsh(name, 'systemctl status pacemaker_remote'),
     };
   }
   const [node] = nodes;
   return {
     text: `${name} ${verb} ${evidence}`,
-    firstStep: node === undefined ? SHOW_LOG : overSsh(node, SHOW_LOG),
+    firstStep: node === undefined ? SHOW_LOG : wrapCommandInSsh(node, SHOW_LOG),
   };
 }
 
-type Commands = Omit<CauseDescription, 'text'>;
+type Commands = Omit<ObstacleTextAndCommands, 'text'>;
 
 const endNodeMaintenance = (node: string | undefined): Commands => ({
   firstStep: sh`crm_resource --refresh --node ${node}`,
   fix: sh`crm_attribute --node ${node} --name maintenance --delete`,
 });
 
-function manageResource({ name, isResourceMaintenance }: Cause): Commands {
+function manageResource({ name, isResourceMaintenance }: ResourceObstacle): Commands {
   if (!name) {
     return {
       firstStep: 'crm_resource --refresh',
@@ -453,7 +463,7 @@ function manageResource({ name, isResourceMaintenance }: Cause): Commands {
  * but Pacemaker still waits to fence. The fix, removing the node from Pacemaker, takes the
  * place of fencing, so its command carries a warning.
  */
-export const createRemovedNodeCause = (name: string): Cause => ({
+export const createRemovedNodeObstacle = (name: string): ResourceObstacle => ({
   kind: 'removedNode',
   name,
   effects: `only if ${name} is powered off: starts the resources that wait for its fencing`,

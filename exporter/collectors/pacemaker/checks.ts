@@ -1,6 +1,9 @@
 import { defineCheck, defineCheckVariants } from '../../model/check.ts';
 import { HOUR_SECONDS, MINUTE_SECONDS } from '../../util/time.ts';
-import { WITHOUT_COROSYNC, WITHOUT_QUORUM } from '../corosync/inhibitors.ts';
+import {
+  COROSYNC_UNAVAILABLE_INHIBITORS,
+  NO_STABLE_QUORUM_INHIBITORS,
+} from '../corosync/inhibitors.ts';
 
 /** Fails when Corosync runs on the local node, but Pacemaker does not respond there. */
 export const PacemakerDown = defineCheck({
@@ -10,7 +13,7 @@ export const PacemakerDown = defineCheck({
   labels: ['node'],
   summary: 'Pacemaker on {node} is not responding',
   impact: 'The node cannot run or take over resources.',
-  inhibitedBy: WITHOUT_QUORUM,
+  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   perInstance: true,
   blocksRebootOf: 'all',
   legacy: ['Pacemaker on {node}', 'does not answer'],
@@ -24,7 +27,7 @@ export const PacemakerNoDc = defineCheck({
   labels: [],
   summary: 'Pacemaker has no Designated Controller',
   impact: 'Running resources continue, but none is started or recovered.',
-  inhibitedBy: WITHOUT_QUORUM,
+  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   // Equal to 'all' without a `node` label, but /api/v1/state has published this value.
   blocksRebootOf: 'others',
   legacy: ['Pacemaker', 'recovers nothing'],
@@ -38,7 +41,7 @@ export const PacemakerNodeUnclean = defineCheckVariants(
     forSeconds: 2 * MINUTE_SECONDS,
     labels: ['node'],
     impact: 'Pacemaker does not recover the resources that might still run on {node}.',
-    inhibitedBy: WITHOUT_QUORUM,
+    inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
     blocksRebootOf: 'all',
   },
   {
@@ -70,7 +73,7 @@ export const PacemakerResourceDown = defineCheckVariants(
     concernsService: true,
     impact: 'Clients cannot use {resource}.',
     inhibitedBy: [
-      ...WITHOUT_QUORUM,
+      ...NO_STABLE_QUORUM_INHIBITORS,
       { id: 'PacemakerResourceStarting', equal: 'resource' },
     ],
   },
@@ -114,7 +117,7 @@ export const PacemakerResourceStarting = defineCheckVariants(
     labels: ['resource'],
     concernsService: true,
     impact: 'Clients cannot use {resource} until it has started.',
-    inhibitedBy: WITHOUT_QUORUM,
+    inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
     blocksRebootOf: 'all',
   },
   {
@@ -138,7 +141,7 @@ export const PacemakerResourceDuplicate = defineCheckVariants(
     labels: ['resource'],
     concernsService: true,
     impact: 'The instances can write to the same data and corrupt it.',
-    inhibitedBy: WITHOUT_QUORUM,
+    inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
     // Equal to 'all' without a `node` label, but /api/v1/state has published this value.
     blocksRebootOf: 'others',
   },
@@ -163,7 +166,7 @@ export const PacemakerResourceFailing = defineCheck({
   summary: '{resource} keeps failing on {node}',
   impact:
     'Each failure interrupts {resource}. If it has a migration-threshold, Pacemaker then moves it off {node}.',
-  inhibitedBy: WITHOUT_QUORUM,
+  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   legacy: ['{resource} on {node}', 'keeps failing'],
 });
 
@@ -175,7 +178,7 @@ export const PacemakerCloneDegraded = defineCheckVariants(
     forSeconds: 5 * MINUTE_SECONDS,
     labels: ['resource', 'node'],
     impact: 'The other instances continue, with less redundancy.',
-    inhibitedBy: WITHOUT_QUORUM,
+    inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   },
   {
     stopped: {
@@ -200,7 +203,7 @@ export const PacemakerFailoverNotReady = defineCheck({
   summary: '{resource} cannot fail over',
   impact: 'The resource would stay down if {node} failed.',
   inhibitedBy: [
-    ...WITHOUT_QUORUM,
+    ...NO_STABLE_QUORUM_INHIBITORS,
     { id: 'PacemakerFailoverUnknown', equal: 'resource' },
   ],
   legacy: ['{resource}', 'cannot fail over'],
@@ -217,7 +220,7 @@ export const PacemakerFailoverUnknown = defineCheck({
   summary: 'Failover of {resource} is uncertain',
   impact:
     'The resource might stay down if its node failed, and a reboot of that node is refused.',
-  inhibitedBy: WITHOUT_QUORUM,
+  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   legacy: ['{resource}', 'might not fail over'],
 });
 
@@ -228,7 +231,7 @@ export const PacemakerRebootWouldDuplicateResource = defineCheck({
   labels: ['resource', 'node'],
   summary: 'Rebooting {node} would run {resource} twice',
   impact: 'Both instances could write to the same data, so the reboot is refused.',
-  inhibitedBy: WITHOUT_QUORUM,
+  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   legacy: ['{resource}', 'would run twice'],
 });
 
@@ -240,7 +243,7 @@ export const PacemakerRebootWouldStopResource = defineCheck({
   summary: 'Rebooting {node} would stop {resource}',
   impact:
     'The resource would be down until the node returns, so the reboot is refused.',
-  inhibitedBy: WITHOUT_QUORUM,
+  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   legacy: ['{resource}', 'would stop'],
 });
 
@@ -251,7 +254,7 @@ export const PacemakerRebootUnsafe = defineCheckVariants(
     severity: 'info',
     labels: ['resource', 'node'],
     impact: 'The reboot of {node} is refused.',
-    inhibitedBy: WITHOUT_QUORUM,
+    inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   },
   {
     hangs: {
@@ -285,7 +288,7 @@ export const PacemakerUnattended = defineCheckVariants(
     forSeconds: 4 * HOUR_SECONDS,
     labels: ['node'],
     impact: 'Pacemaker does not recover the affected resources after a failure.',
-    inhibitedBy: WITHOUT_QUORUM,
+    inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   },
   {
     standby: {
@@ -329,7 +332,7 @@ export const PacemakerNodeShuttingDown = defineCheck({
   labels: ['node'],
   summary: 'Pacemaker on {node} is still shutting down',
   impact: 'The node cannot reboot until its resources have stopped.',
-  inhibitedBy: WITHOUT_QUORUM,
+  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   blocksRebootOf: 'others',
   legacy: ['{node}', 'is shutting down'],
 });
@@ -343,7 +346,7 @@ export const PacemakerStaleNode = defineCheck({
   summary: 'Pacemaker still lists the removed node {node}',
   impact: 'Pacemaker may try to fence it before it starts resources.',
   isLikelyCause: true,
-  inhibitedBy: WITHOUT_QUORUM,
+  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   legacy: ['{node}', 'is still listed by Pacemaker'],
 });
 
@@ -356,7 +359,7 @@ export const PacemakerFencingDisabled = defineCheck({
   labels: [],
   summary: 'Fencing is disabled',
   impact: 'After a failure, two nodes can run the same resource and corrupt its data.',
-  inhibitedBy: WITHOUT_QUORUM,
+  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   legacy: ['Pacemaker', 'does not fence'],
 });
 
@@ -369,7 +372,7 @@ export const PacemakerFenceRace = defineCheck({
   labels: [],
   summary: 'Both nodes could fence each other',
   impact: 'A network failure can power off both nodes at the same time.',
-  inhibitedBy: WITHOUT_QUORUM,
+  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   legacy: ['Pacemaker', 'could switch off both nodes'],
 });
 
@@ -381,7 +384,7 @@ export const PacemakerFenceDeviceUnavailable = defineCheck({
   labels: ['resource'],
   summary: 'Fence device {resource} is unavailable',
   impact: 'If a node cannot be fenced, Pacemaker does not recover its resources.',
-  inhibitedBy: WITHOUT_QUORUM,
+  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   legacy: ['{resource}', 'is not ready to fence'],
 });
 
@@ -394,7 +397,7 @@ export const PacemakerSbdDown = defineCheck({
   summary: 'sbd has stopped on {node}',
   impact:
     'Fencing {node} would appear to succeed while it keeps running, so resources could run twice.',
-  inhibitedBy: WITHOUT_QUORUM,
+  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   legacy: ['{node}', 'ignores fencing'],
 });
 
@@ -409,7 +412,7 @@ export const PacemakerSbdMissing = defineCheck({
   labels: ['node', 'node_id', 'group'],
   summary: '{node} runs Pacemaker without sbd',
   impact: 'The node would ignore a fencing request through SBD.',
-  inhibitedBy: WITHOUT_QUORUM,
+  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   legacy: ['{node}', 'ignores fencing'],
 });
 
@@ -422,7 +425,7 @@ export const PacemakerSbdCannotFence = defineCheck({
   summary: '{node} cannot fence: SBD device {device} is lost',
   impact:
     'A fencing message must reach more than half of the SBD devices, so {node} can fence no other node.',
-  inhibitedBy: WITHOUT_COROSYNC,
+  inhibitedBy: COROSYNC_UNAVAILABLE_INHIBITORS,
   perInstance: true,
   legacy: ['{device}', 'does not answer sbd'],
 });
@@ -435,7 +438,7 @@ export const PacemakerSbdDeviceDown = defineCheck({
   labels: ['device', 'node'],
   summary: 'SBD device {device} is lost on {node}',
   impact: 'Fencing has lost redundancy, and may wait for the device.',
-  inhibitedBy: WITHOUT_COROSYNC,
+  inhibitedBy: COROSYNC_UNAVAILABLE_INHIBITORS,
   perInstance: true,
   legacy: ['{device}', 'does not answer sbd'],
 });
@@ -447,7 +450,7 @@ export const PacemakerMonitorMissing = defineCheck({
   labels: ['resource'],
   summary: '{resource} has no recurring monitor',
   impact: 'Pacemaker does not notice if it crashes.',
-  inhibitedBy: WITHOUT_QUORUM,
+  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   legacy: ['{resource}', 'has no recurring monitor'],
 });
 
@@ -458,6 +461,6 @@ export const PacemakerCloneNotInterleaved = defineCheck({
   labels: ['resource'],
   summary: 'The clone of {resource} is not interleaved',
   impact: 'It restarts on all nodes whenever one node rejoins.',
-  inhibitedBy: WITHOUT_QUORUM,
+  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   legacy: ['{resource}', 'restarts on all nodes when a node comes back'],
 });

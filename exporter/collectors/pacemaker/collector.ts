@@ -1,74 +1,98 @@
-import { listChecks } from '../../model/check.ts';
+import { listCheckDefinitionsInModule } from '../../model/check.ts';
 import { createProblem, type Problem } from '../../model/problem.ts';
-import type { ResourceManager } from '../../model/service.ts';
+import type { ResourceManagerState } from '../../model/service.ts';
 import type { Collector } from '../collector.ts';
 import { getLocalNodeName } from '../corosync/config.ts';
-import { getReadingValue, reportMissingHelper } from '../corosync/daemon.ts';
-import { reportOutdatedHelper } from '../helper-problems.ts';
-import { assessPacemaker, createClusterContext } from './assessment.ts';
+import {
+  createMissingStatusHelperProblem,
+  getStatusIfAvailable,
+} from '../corosync/daemon.ts';
+import { createOutdatedStatusHelperProblem } from '../helper-problems.ts';
+import {
+  collectPredictionsAndRemovedNodes,
+  evaluateServicesAndProblems,
+} from './assessment.ts';
 import * as checks from './checks.ts';
-import { openHelperOutput, requestRefresh } from './helper-client.ts';
-import { listResourceNames } from './lookup.ts';
+import {
+  createStatusFileReader,
+  requestPacemakerStatusRefresh,
+} from './helper-client.ts';
+import { listResourceAndParentIds } from './lookup.ts';
 import { pacemakerMetrics } from './metrics.ts';
 import { findFenceRace } from './problems/fencing.ts';
-import { findJoiningNodes } from './problems/nodes.ts';
+import { findJoiningNodeProblems } from './problems/nodes.ts';
 import { findRepeatedFailures } from './problems/resources.ts';
 import { findLostSbdDevices, findNodesWithoutSbd } from './problems/sbd.ts';
-import { PACEMAKER_DAEMON, PacemakerReader } from './reader.ts';
-import type { PacemakerCluster } from './state.ts';
-import { findUnknownChecks } from './unknown-checks.ts';
+import { PACEMAKER_DAEMON_IDENTIFIERS, PacemakerStatusReader } from './reader.ts';
+import type { CorosyncStateWithPacemaker } from './state.ts';
+import { listPacemakerChecksLackingData } from './unknown-checks.ts';
 
 /** Monitors Pacemaker and SBD through the files of the helper pacemaker-status. */
-export const pacemakerCollector: Collector<PacemakerCluster> = {
+export const pacemakerCollector: Collector<CorosyncStateWithPacemaker> = {
   name: 'pacemaker',
   metrics: pacemakerMetrics,
-  checks: listChecks(checks),
+  checks: listCheckDefinitionsInModule(checks),
   createReader: ({ attributes, onChange }) =>
-    new PacemakerReader(
-      openHelperOutput(undefined, onChange),
+    new PacemakerStatusReader(
+      createStatusFileReader(undefined, onChange),
       attributes,
-      requestRefresh,
+      requestPacemakerStatusRefresh,
     ),
   findProblems,
-  findUnknownChecks,
+  findUnknownChecks: listPacemakerChecksLackingData,
   describeServices,
   listSubjects,
 };
 
-function* findProblems(cluster: PacemakerCluster): Iterable<Problem> {
+function* findProblems(cluster: CorosyncStateWithPacemaker): Iterable<Problem> {
   yield* findNodesWithoutSbd(cluster);
   yield* findLostSbdDevices(cluster);
   if (cluster.pacemaker === 'silent') yield reportUnresponsive(cluster);
   if (cluster.pacemaker === 'unwatched')
-    yield reportMissingHelper(PACEMAKER_DAEMON, cluster);
+    yield createMissingStatusHelperProblem(PACEMAKER_DAEMON_IDENTIFIERS, cluster);
 
-  const state = getReadingValue(cluster.pacemaker);
+  const state = getStatusIfAvailable(cluster.pacemaker);
   if (state === undefined) return;
   if (state.isHelperOutdated) {
     const node = getLocalNodeName(cluster);
-    yield reportOutdatedHelper('pacemaker-status', PACEMAKER_DAEMON.helper, node);
+    yield createOutdatedStatusHelperProblem(
+      'pacemaker-status',
+      PACEMAKER_DAEMON_IDENTIFIERS.helper,
+      node,
+    );
   }
   // These three also depend on Corosync or on the time, so the assessment cannot cache them.
-  yield* findJoiningNodes(state, cluster);
+  yield* findJoiningNodeProblems(state, cluster);
   yield* findFenceRace(state, cluster);
   yield* findRepeatedFailures(state, cluster.time);
-  yield* assessPacemaker(state, createClusterContext(state, cluster)).problems;
+  yield* evaluateServicesAndProblems(
+    state,
+    collectPredictionsAndRemovedNodes(state, cluster),
+  ).problems;
 }
 
-const reportUnresponsive = (cluster: PacemakerCluster): Problem =>
+const reportUnresponsive = (cluster: CorosyncStateWithPacemaker): Problem =>
   createProblem(
     checks.PacemakerDown,
     { node: getLocalNodeName(cluster) },
     {
       cause:
         'there is no current status, so Pacemaker or its helper is stopped, starting or frozen',
-      command: `systemctl status ${PACEMAKER_DAEMON.service} ${PACEMAKER_DAEMON.helper}`,
+      command: `systemctl status ${PACEMAKER_DAEMON_IDENTIFIERS.service} ${PACEMAKER_DAEMON_IDENTIFIERS.helper}`,
     },
   );
 
-function describeServices(cluster: PacemakerCluster): ResourceManager | undefined {
-  const state = getReadingValue(cluster.pacemaker);
-  return state && assessPacemaker(state, createClusterContext(state, cluster)).manager;
+function describeServices(
+  cluster: CorosyncStateWithPacemaker,
+): ResourceManagerState | undefined {
+  const state = getStatusIfAvailable(cluster.pacemaker);
+  return (
+    state &&
+    evaluateServicesAndProblems(
+      state,
+      collectPredictionsAndRemovedNodes(state, cluster),
+    ).manager
+  );
 }
 
 /**
@@ -76,12 +100,12 @@ function describeServices(cluster: PacemakerCluster): ResourceManager | undefine
  * SBD devices, Pacemaker itself and its helper program. Unlike `describeServices()`, it
  * includes fence devices and nodes removed from corosync.conf.
  */
-function listSubjects({ pacemaker, sbd = [] }: PacemakerCluster): string[] {
-  const { resources = [], nodes = [] } = getReadingValue(pacemaker) ?? {};
+function listSubjects({ pacemaker, sbd = [] }: CorosyncStateWithPacemaker): string[] {
+  const { resources = [], nodes = [] } = getStatusIfAvailable(pacemaker) ?? {};
   return [
-    PACEMAKER_DAEMON.name,
+    PACEMAKER_DAEMON_IDENTIFIERS.name,
     'pacemaker-status',
-    ...resources.flatMap(listResourceNames),
+    ...resources.flatMap(listResourceAndParentIds),
     ...nodes.map(({ name }) => name),
     ...sbd.map(({ device }) => device),
   ];

@@ -1,36 +1,36 @@
 import type { FailoverBlocker } from '../../model/service.ts';
-import { overSsh } from '../../util/shell.ts';
+import { wrapCommandInSsh } from '../../util/shell.ts';
 import { formatList } from '../../util/text.ts';
-import type { CollectorReport } from '../collector.ts';
-import { cachePerSnapshot } from './cache.ts';
-import { explainCause } from './causes.ts';
-import { isServedElsewhere } from './failover.ts';
+import type { CollectorReadResult } from '../collector.ts';
+import { memoizeByObjectIdentity } from './cache.ts';
+import { explainObstacleWithNextStep } from './causes.ts';
+import { isResourceServedByOtherNode } from './failover.ts';
 import { findFencingObstacle } from './fencing.ts';
-import { findNode } from './lookup.ts';
-import { listServingNodes, type ServiceGroup } from './service-groups.ts';
+import { findNodeByName } from './lookup.ts';
+import { listNodesServingClients, type ResourcesOfService } from './service-groups.ts';
 import type { PacemakerServiceStatus } from './service-status.ts';
-import type { PacemakerState, Resource } from './state.ts';
+import type { PacemakerResource, PacemakerState } from './state.ts';
 
 /**
  * The resources that could not fail over if one node failed, and the reasons, as predicted by
  * the exporter on that node.
  */
-export type FailoverPrediction = Pick<
-  CollectorReport<never>,
+export type NodeFailoverPrediction = Pick<
+  CollectorReadResult<never>,
   'blockedResources' | 'failoverBlockers'
 >;
 
 /** The failover predictions by Corosync node ID. A node without an exporter has no entry. */
-export type PredictionsByNodeId = ReadonlyMap<number, FailoverPrediction>;
+export type FailoverPredictionsByNodeId = ReadonlyMap<number, NodeFailoverPrediction>;
 
 /** Determines whether a running service would survive the failure of any one of its nodes. */
 export function determineFailoverStatus(
-  service: ServiceGroup,
+  service: ResourcesOfService,
   state: PacemakerState,
-  predictions: PredictionsByNodeId,
+  predictions: FailoverPredictionsByNodeId,
 ): PacemakerServiceStatus {
-  const getPrediction = (nodeName: string): FailoverPrediction | undefined => {
-    const id = findNode(state, nodeName)?.id;
+  const getPrediction = (nodeName: string): NodeFailoverPrediction | undefined => {
+    const id = findNodeByName(state, nodeName)?.id;
     return id === undefined ? undefined : predictions.get(id);
   };
   const risks = service.nodes.flatMap((node) =>
@@ -42,7 +42,7 @@ export function determineFailoverStatus(
   );
   const risk = risks.find(({ kind }) => kind !== 'failoverUnknown') ?? risks[0];
   if (risk) return risk;
-  const nodes = listServingNodes(service);
+  const nodes = listNodesServingClients(service);
   if (nodes.some((node) => getPrediction(node)?.blockedResources))
     return { kind: 'ready' };
   const withoutExporter = nodes.filter((node) => !getPrediction(node));
@@ -58,7 +58,7 @@ function explainMissingPrediction(
   state: PacemakerState,
 ): { reason: string; command: string } {
   const isRemote = (name: string): boolean => {
-    const node = findNode(state, name);
+    const node = findNodeByName(state, name);
     return node !== undefined && node.id === undefined;
   };
   if (nodes.every(isRemote)) {
@@ -71,7 +71,7 @@ function explainMissingPrediction(
   if (node !== undefined) {
     return {
       reason: `no exporter reports from ${formatList(withoutExporter)}`,
-      command: overSsh(node, 'systemctl status corosync-exporter'),
+      command: wrapCommandInSsh(node, 'systemctl status corosync-exporter'),
     };
   }
   return {
@@ -86,17 +86,17 @@ function explainMissingPrediction(
  * failover is known.
  */
 export function findFailoverRisk(
-  resource: Resource,
+  resource: PacemakerResource,
   node: string,
   state: PacemakerState,
-  prediction: FailoverPrediction | undefined,
+  prediction: NodeFailoverPrediction | undefined,
 ): PacemakerServiceStatus | undefined {
   const blockers = prediction && indexBlockers(prediction);
   if (!blockers?.has(resource.id)) {
     const cause = findFencingObstacle(node, state);
-    if (cause?.kind !== 'unknownTargets' || isServedElsewhere(resource, node))
+    if (cause?.kind !== 'unknownTargets' || isResourceServedByOtherNode(resource, node))
       return undefined;
-    const { text: reason, command } = explainCause(cause);
+    const { text: reason, command } = explainObstacleWithNextStep(cause);
     return { kind: 'failoverUnknown', node, reason, command };
   }
   // A peer omits the causes if its report would otherwise be too large.
@@ -115,8 +115,8 @@ export function findFailoverRisk(
  * Maps the ID of each resource that could not fail over to the reason, or to undefined if the
  * prediction omits the reason.
  */
-const indexBlockers = cachePerSnapshot(
-  ({ blockedResources = [], failoverBlockers = [] }: FailoverPrediction) => {
+const indexBlockers = memoizeByObjectIdentity(
+  ({ blockedResources = [], failoverBlockers = [] }: NodeFailoverPrediction) => {
     const blockers = new Map<string, FailoverBlocker | undefined>(
       blockedResources.map((id) => [id, undefined]),
     );

@@ -1,20 +1,24 @@
 import type { FailoverBlocker } from '../../model/service.ts';
-import { type Cause, explainCause, isPinned } from './causes.ts';
-import { findFencingObstacle } from './fencing.ts';
-import type { CausesByResource } from './parse/simulation.ts';
 import {
-  completeCause,
+  explainObstacleWithNextStep,
+  isPinningConstraint,
+  type ResourceObstacle,
+} from './causes.ts';
+import { findFencingObstacle } from './fencing.ts';
+import type { ObstaclesByResourceId } from './parse/simulation.ts';
+import {
+  addStatusDetailsToObstacle,
   isFenceDevice,
-  listServingInstances,
+  listInstancesServingClients,
 } from './resource-status.ts';
-import type { PacemakerState, Resource } from './state.ts';
+import type { PacemakerResource, PacemakerState } from './state.ts';
 
 /** The result of simulating the failure of one node. */
-export interface FailureSimulation {
+export interface NodeFailureSimulationResult {
   /** The name of the node that fails. */
   readonly node: string;
   /** Why resources would not start on the remaining nodes. */
-  readonly causes: CausesByResource;
+  readonly causes: ObstaclesByResourceId;
   /** The remaining nodes would keep quorum. */
   readonly quorate: boolean;
 }
@@ -26,19 +30,19 @@ export interface FailureSimulation {
 export const listResourcesOnNode = (
   { resources }: PacemakerState,
   nodeName: string,
-): Resource[] =>
+): PacemakerResource[] =>
   resources.filter(
     (each) => !isFenceDevice(each) && each.active.some(({ node }) => node === nodeName),
   );
 
 /** Lists the IDs of the resources that serve clients from this node, and from no other. */
-export const listResourcesServedOnlyBy = (
+export const listResourceIdsServedOnlyByNode = (
   { resources }: PacemakerState,
   nodeName: string,
 ): string[] =>
   resources
     .filter((resource) => {
-      const serving = listServingInstances(resource);
+      const serving = listInstancesServingClients(resource);
       return serving.length > 0 && serving.every(({ node }) => node === nodeName);
     })
     .map(({ id }) => id);
@@ -47,7 +51,10 @@ export const listResourcesServedOnlyBy = (
  * Whether a resource also has an active instance on a node other than `nodeName`. If the
  * instance on `nodeName` is promoted, the other one must be promoted too.
  */
-export function isServedElsewhere({ active }: Resource, nodeName: string): boolean {
+export function isResourceServedByOtherNode(
+  { active }: PacemakerResource,
+  nodeName: string,
+): boolean {
   const isPromotedHere = active.some(
     ({ node, promoted }) => node === nodeName && promoted,
   );
@@ -59,7 +66,7 @@ export function isServedElsewhere({ active }: Resource, nodeName: string): boole
 /** Lists why resources of the simulated node could not fail over, with one entry per cause. */
 export function findFailoverBlockers(
   state: PacemakerState,
-  simulation: FailureSimulation,
+  simulation: NodeFailureSimulationResult,
 ): FailoverBlocker[] {
   const fencingObstacle = findFencingObstacle(
     simulation.node,
@@ -70,7 +77,7 @@ export function findFailoverBlockers(
   for (const resource of listResourcesOnNode(state, simulation.node)) {
     const cause = findFailoverCause(resource, state, simulation, fencingObstacle);
     if (cause === undefined) continue;
-    const { text, command } = explainCause(cause);
+    const { text, command } = explainObstacleWithNextStep(cause);
     const resources = blockers.get(text)?.resources ?? [];
     resources.push(resource.id);
     blockers.set(text, {
@@ -78,7 +85,7 @@ export function findFailoverBlockers(
       cause: text,
       command,
       fenceDevice: cause.device,
-      isIntentional: (isPinned(cause) && !cause.device) || undefined,
+      isIntentional: (isPinningConstraint(cause) && !cause.device) || undefined,
     });
   }
   return [...blockers.values()];
@@ -90,15 +97,15 @@ export function findFailoverBlockers(
  * simulation assumes that both work.
  */
 function findFailoverCause(
-  resource: Resource,
+  resource: PacemakerResource,
   state: PacemakerState,
-  { node: failedNode, causes, quorate }: FailureSimulation,
-  fencingObstacle: Cause | undefined,
-): Cause | undefined {
+  { node: failedNode, causes, quorate }: NodeFailureSimulationResult,
+  fencingObstacle: ResourceObstacle | undefined,
+): ResourceObstacle | undefined {
   const lacksQuorum = !quorate && state.noQuorumPolicy !== 'ignore';
   const cause = causes.get(resource.id);
   // A clone has a cause if it depends on a resource that runs only on the failed node.
-  if (isServedElsewhere(resource, failedNode) && !cause)
+  if (isResourceServedByOtherNode(resource, failedNode) && !cause)
     return lacksQuorum && state.noQuorumPolicy !== 'freeze'
       ? { kind: 'quorum' }
       : undefined;
@@ -112,7 +119,7 @@ function findFailoverCause(
     return fencingObstacle;
   if (cause?.kind === 'maintenance' && cause.name === failedNode)
     return { kind: 'hostMaintenance', name: failedNode };
-  return cause && completeCause(cause, resource, state);
+  return cause && addStatusDetailsToObstacle(cause, resource, state);
 }
 
 /**
@@ -120,6 +127,9 @@ function findFailoverCause(
  * `ownCause`. It should not if it is uncertain, or if the same obstacle, such as a node in
  * standby, also stops the resource itself and is not a constraint that pins it.
  */
-const takesPrecedence = ({ kind, name }: Cause, ownCause: Cause | undefined): boolean =>
+const takesPrecedence = (
+  { kind, name }: ResourceObstacle,
+  ownCause: ResourceObstacle | undefined,
+): boolean =>
   kind !== 'unknownTargets' &&
-  (kind !== ownCause?.kind || name !== ownCause.name || isPinned(ownCause));
+  (kind !== ownCause?.kind || name !== ownCause.name || isPinningConstraint(ownCause));

@@ -1,13 +1,13 @@
-import { cachePerSnapshot } from './cache.ts';
-import type { Cause } from './causes.ts';
-import { findNode, findResource } from './lookup.ts';
-import type { CausesByResource } from './parse/simulation.ts';
+import { memoizeByObjectIdentity } from './cache.ts';
+import type { ResourceObstacle } from './causes.ts';
+import { findNodeByName, findResourceById } from './lookup.ts';
+import type { ObstaclesByResourceId } from './parse/simulation.ts';
 import { isFenceDevice } from './resource-status.ts';
-import type { PacemakerState, Resource } from './state.ts';
+import type { PacemakerResource, PacemakerState } from './state.ts';
 
 /** Lists the resources of a snapshot that are fence devices. */
-export const listFenceDevices = cachePerSnapshot(
-  ({ resources }: PacemakerState): readonly Resource[] =>
+export const listFenceDevices = memoizeByObjectIdentity(
+  ({ resources }: PacemakerState): readonly PacemakerResource[] =>
     resources.filter(isFenceDevice),
 );
 
@@ -20,15 +20,15 @@ export const listFenceDevices = cachePerSnapshot(
 export function findFencingObstacle(
   nodeName: string,
   state: PacemakerState,
-  causesAfterFailure?: CausesByResource,
-): Cause | undefined {
-  const node = findNode(state, nodeName);
+  causesAfterFailure?: ObstaclesByResourceId,
+): ResourceObstacle | undefined {
+  const node = findNodeByName(state, nodeName);
   if (!state.fencingEnabled || state.watchdogFencing || !node) return undefined;
   // The simulation itself reports a cluster without any fence device.
   if (listFenceDevices(state).length === 0) return undefined;
   const obstaclePerLevel = node.fencedBy.map((deviceIds) => {
     const obstacles = deviceIds
-      .flatMap((id) => findResource(state, id) ?? [])
+      .flatMap((id) => findResourceById(state, id) ?? [])
       .flatMap((each) => findDeviceObstacle(each, nodeName, causesAfterFailure) ?? []);
     return obstacles.find(isCertain) ?? obstacles[0];
   });
@@ -40,14 +40,14 @@ export function findFencingObstacle(
   );
 }
 
-const isCertain = ({ kind }: Cause): boolean => kind !== 'unknownTargets';
+const isCertain = ({ kind }: ResourceObstacle): boolean => kind !== 'unknownTargets';
 
 /** Pacemaker also uses a stopped device, as long as the device could run somewhere. */
 function findDeviceObstacle(
-  { id: device, targets, disabledBy, cause }: Resource,
+  { id: device, targets, disabledBy, cause }: PacemakerResource,
   nodeName: string,
-  causesAfterFailure?: CausesByResource,
-): Cause | undefined {
+  causesAfterFailure?: ObstaclesByResourceId,
+): ResourceObstacle | undefined {
   const obstacle = disabledBy ?? cause ?? causesAfterFailure?.get(device);
   if (obstacle && obstacle.kind !== 'soon') return { ...obstacle, device };
   return targets === 'unknown'

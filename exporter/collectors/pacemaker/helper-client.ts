@@ -27,15 +27,15 @@ const REFRESH_TIMEOUT_MS = 4_000;
  * - `reasons`: why resources do not run, and the other findings of the simulation.
  * - `losses`: why resources could not fail over if the local node failed now.
  */
-export type HelperOutput = (
+export type PacemakerStatusFileReader = (
   name: 'status' | 'configuration' | 'reasons' | 'losses',
-) => HelperFile | undefined;
+) => StatusFileWithLiveness | undefined;
 
 /**
  * The content of one XML file written by pacemaker-status, with that program's latest report
  * on whether Pacemaker's daemons and the SBD devices respond.
  */
-export interface HelperFile {
+export interface StatusFileWithLiveness {
   readonly text: string;
   /** Milliseconds since the helper last confirmed that no Pacemaker daemon is frozen. */
   readonly ageMs: number;
@@ -55,10 +55,10 @@ export interface HelperFile {
  * Returns a function that reads the files of the helper pacemaker-status. After each read
  * of the status, `onChange` is called once when the status next changes.
  */
-export function openHelperOutput(
+export function createStatusFileReader(
   directory = HELPER_DIRECTORY,
   onChange?: () => void,
-): HelperOutput {
+): PacemakerStatusFileReader {
   const watchStatus =
     onChange && createOneShotWatcher(join(directory, 'status.xml'), onChange);
   const open = (file: string) => createCachedReader(join(directory, file));
@@ -91,7 +91,9 @@ export function openHelperOutput(
  * Makes the helper query Pacemaker again, because a running crm_mon can report a change
  * twenty seconds late. Resolves to false if the helper's files may still be stale.
  */
-export async function requestRefresh(directory = HELPER_DIRECTORY): Promise<boolean> {
+export async function requestPacemakerStatusRefresh(
+  directory = HELPER_DIRECTORY,
+): Promise<boolean> {
   const socket = connect(join(directory, 'questions'));
   socket.setTimeout(REFRESH_TIMEOUT_MS, () => socket.destroy(new Error('timeout')));
   return readStream(socket).then(
@@ -104,7 +106,9 @@ export async function requestRefresh(directory = HELPER_DIRECTORY): Promise<bool
  * Parses the file `alive`: the controller's PID, then a line such as `1 /dev/sdb` for each
  * SBD device. The file can be empty for a moment while it is written.
  */
-function parseLiveness(text: string): Pick<HelperFile, 'controllerPid' | 'sbd'> {
+function parseLiveness(
+  text: string,
+): Pick<StatusFileWithLiveness, 'controllerPid' | 'sbd'> {
   const [controller, ...devices] = text.trim().split('\n');
   const sbd = devices.map((line) => ({
     device: line.slice(2),

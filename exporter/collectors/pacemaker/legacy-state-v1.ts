@@ -1,19 +1,19 @@
-import type { ServiceEvent } from '../../model/service.ts';
-import { getReadingValue, isResponding } from '../corosync/daemon.ts';
-import type { Cause } from './causes.ts';
+import type { ResourceManagerEvent } from '../../model/service.ts';
+import { getStatusIfAvailable, isDaemonResponding } from '../corosync/daemon.ts';
+import type { ResourceObstacle } from './causes.ts';
 import type {
-  Finding,
-  PacemakerCluster,
+  ConstraintTarget,
+  CorosyncStateWithPacemaker,
   PacemakerNode,
+  PacemakerResource,
   PacemakerState,
-  Relation,
-  Resource,
+  SimulatedResourceRisk,
 } from './state.ts';
 
 // The types below are the frozen JSON of /api/v1/state. An undefined value omits its key.
 
 /** The keys that the Pacemaker collector contributes to /api/v1/state. */
-export interface PacemakerKeysV1 {
+export interface PacemakerApiV1Json {
   readonly pacemakerUp: boolean | undefined;
   readonly pacemaker: StateV1 | undefined;
   readonly sbd: readonly { device: string; up: boolean }[] | undefined;
@@ -139,13 +139,13 @@ interface EventV1 {
 }
 
 /** Maps the Pacemaker part of a snapshot to its released keys in /api/v1/state. */
-export function serializePacemakerStateV1({
+export function serializePacemakerForApiV1({
   pacemaker,
   sbd,
-}: Pick<PacemakerCluster, 'pacemaker' | 'sbd'>): PacemakerKeysV1 {
-  const state = getReadingValue(pacemaker);
+}: Pick<CorosyncStateWithPacemaker, 'pacemaker' | 'sbd'>): PacemakerApiV1Json {
+  const state = getStatusIfAvailable(pacemaker);
   return {
-    pacemakerUp: isResponding(pacemaker),
+    pacemakerUp: isDaemonResponding(pacemaker),
     pacemaker: state && serializeState(state),
     sbd: sbd?.map(({ device, up }) => ({ device, up })),
   };
@@ -201,7 +201,7 @@ const serializeNode = (node: PacemakerNode): NodeV1 => ({
   fencedBy: node.fencedBy,
 });
 
-const serializeResource = (resource: Resource): ResourceV1 => ({
+const serializeResource = (resource: PacemakerResource): ResourceV1 => ({
   id: resource.id,
   agent: resource.agent,
   group: resource.group,
@@ -237,7 +237,7 @@ const serializeResource = (resource: Resource): ResourceV1 => ({
   duplicates: resource.duplicates,
 });
 
-const serializeCause = (cause: Cause): CauseV1 => ({
+const serializeCause = (cause: ResourceObstacle): CauseV1 => ({
   kind: cause.helperKind ?? cause.kind,
   name: cause.name,
   detail: cause.detail,
@@ -247,7 +247,7 @@ const serializeCause = (cause: Cause): CauseV1 => ({
   waitsFor: cause.waitsFor,
 });
 
-const serializeRelation = (relation: Relation): RelationV1 => ({
+const serializeRelation = (relation: ConstraintTarget): RelationV1 => ({
   resource: relation.resource,
   ticket: relation.ticket,
   promoted: relation.promoted,
@@ -260,14 +260,14 @@ const serializeRelation = (relation: Relation): RelationV1 => ({
  * Converts a risk found by the simulation to its JSON form in /api/v1/state. A missing node
  * becomes the string "undefined", as in release 0.6.0.
  */
-const serializeFinding = (finding: Finding): FindingV1 => ({
+const serializeFinding = (finding: SimulatedResourceRisk): FindingV1 => ({
   kind: finding.helperKind ?? finding.kind,
   resource: finding.resource,
   node: finding.node || 'undefined',
   other: finding.otherNode || 'undefined',
 });
 
-const serializeEvent = (event: ServiceEvent): EventV1 => ({
+const serializeEvent = (event: ResourceManagerEvent): EventV1 => ({
   time: event.time,
   kind: event.kind,
   resource: 'resource' in event ? event.resource : undefined,

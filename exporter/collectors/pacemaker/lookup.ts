@@ -1,6 +1,6 @@
-import type { ServiceEvent } from '../../model/service.ts';
-import { cachePerSnapshot } from './cache.ts';
-import type { PacemakerNode, PacemakerState, Resource } from './state.ts';
+import type { ResourceManagerEvent } from '../../model/service.ts';
+import { memoizeByObjectIdentity } from './cache.ts';
+import type { PacemakerNode, PacemakerResource, PacemakerState } from './state.ts';
 
 // Indexed lookups in a snapshot. A cluster can have thousands of resources and events, so
 // a linear search inside a loop over the resources would be too slow.
@@ -26,25 +26,33 @@ export function groupByKeys<Item>(
 }
 
 /** Lists the ID of a resource, and those of the group, clone and bundle that contain it. */
-export const listResourceNames = ({ id, group, clone, bundle }: Resource): string[] =>
+export const listResourceAndParentIds = ({
+  id,
+  group,
+  clone,
+  bundle,
+}: PacemakerResource): string[] =>
   [id, group, clone, bundle].filter((name) => name !== undefined);
 
-const indexResources = cachePerSnapshot((resources: readonly Resource[]) => ({
-  byId: new Map(resources.map((resource) => [resource.id, resource])),
-  byName: groupByKeys(resources, listResourceNames),
-}));
-
-const indexDependents = cachePerSnapshot((resources: readonly Resource[]) =>
-  groupByKeys(resources, ({ dependencies }) =>
-    dependencies.map(({ resource, colocated }) => (colocated ? undefined : resource)),
-  ),
+const indexResources = memoizeByObjectIdentity(
+  (resources: readonly PacemakerResource[]) => ({
+    byId: new Map(resources.map((resource) => [resource.id, resource])),
+    byName: groupByKeys(resources, listResourceAndParentIds),
+  }),
 );
 
-const indexNodes = cachePerSnapshot(
+const indexDependents = memoizeByObjectIdentity(
+  (resources: readonly PacemakerResource[]) =>
+    groupByKeys(resources, ({ dependencies }) =>
+      dependencies.map(({ resource, colocated }) => (colocated ? undefined : resource)),
+    ),
+);
+
+const indexNodes = memoizeByObjectIdentity(
   (nodes: readonly PacemakerNode[]) => new Map(nodes.map((node) => [node.name, node])),
 );
 
-const indexEvents = cachePerSnapshot((events: readonly ServiceEvent[]) =>
+const indexEvents = memoizeByObjectIdentity((events: readonly ResourceManagerEvent[]) =>
   groupByKeys(events, (event) => ('resource' in event ? [event.resource] : [])),
 );
 
@@ -52,22 +60,29 @@ type WithResources = Pick<PacemakerState, 'resources'>;
 type WithEvents = Pick<PacemakerState, 'events'>;
 
 /** Finds a resource by its ID. */
-export const findResource = (state: WithResources, id: string): Resource | undefined =>
-  indexResources(state.resources).byId.get(id);
+export const findResourceById = (
+  state: WithResources,
+  id: string,
+): PacemakerResource | undefined => indexResources(state.resources).byId.get(id);
 
 /**
  * Lists the primitive resource with the ID `name`, or all resources in the group, clone or
  * bundle with that ID.
  */
-export const listMembers = (state: WithResources, name: string): readonly Resource[] =>
+export const listPrimitivesByOwnOrParentId = (
+  state: WithResources,
+  name: string,
+): readonly PacemakerResource[] =>
   indexResources(state.resources).byName.get(name) ?? [];
 
 /** Lists the resources that a group or an order constraint starts directly after this one. */
-export const listDependents = (state: WithResources, id: string): readonly Resource[] =>
-  indexDependents(state.resources).get(id) ?? [];
+export const listResourcesOrderedAfter = (
+  state: WithResources,
+  id: string,
+): readonly PacemakerResource[] => indexDependents(state.resources).get(id) ?? [];
 
 /** Finds a node by its Pacemaker name. */
-export const findNode = (
+export const findNodeByName = (
   { nodes }: PacemakerState,
   name: string,
 ): PacemakerNode | undefined => indexNodes(nodes).get(name);
@@ -76,14 +91,14 @@ export const findNode = (
 export const listResourceEvents = (
   { events }: WithEvents,
   resource: string,
-): readonly ServiceEvent[] => indexEvents(events).get(resource) ?? [];
+): readonly ResourceManagerEvent[] => indexEvents(events).get(resource) ?? [];
 
 /** Finds the latest start, promotion or failure of a resource, on one node or on any. */
 export const findLastStartOrFailure = (
   state: WithEvents,
   resource: string,
   onNode?: string,
-): ServiceEvent | undefined =>
+): ResourceManagerEvent | undefined =>
   listResourceEvents(state, resource).find(
     ({ kind, node }) =>
       (kind === 'started' || kind === 'promoted' || kind === 'failed') &&
@@ -91,15 +106,15 @@ export const findLastStartOrFailure = (
   );
 
 /** A failed operation of a resource, with the exit reason of its agent. */
-export type FailureEvent = Extract<ServiceEvent, { kind: 'failed' }>;
+export type ResourceFailureEvent = Extract<ResourceManagerEvent, { kind: 'failed' }>;
 
 /** Finds the latest failure of a resource on any of the given nodes. */
 export const findLastFailure = (
   state: WithEvents,
   resource: string,
   nodes: readonly string[],
-): FailureEvent | undefined =>
+): ResourceFailureEvent | undefined =>
   listResourceEvents(state, resource).find(
-    (event): event is FailureEvent =>
+    (event): event is ResourceFailureEvent =>
       event.kind === 'failed' && nodes.includes(event.node),
   );

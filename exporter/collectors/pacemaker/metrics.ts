@@ -1,127 +1,130 @@
 import type { MetricDefinition, Sample } from '../../model/metric.ts';
-import type { ServiceEvent } from '../../model/service.ts';
-import { getReadingValue, isResponding } from '../corosync/daemon.ts';
-import { cachePerSnapshot, cachePerSnapshotAndContext } from './cache.ts';
+import type { ResourceManagerEvent } from '../../model/service.ts';
+import { getStatusIfAvailable, isDaemonResponding } from '../corosync/daemon.ts';
+import { memoizeByIdentityAndDeepEquality, memoizeByObjectIdentity } from './cache.ts';
 import { listResourcesOnNode } from './failover.ts';
-import { type FailoverPrediction, findFailoverRisk } from './failover-status.ts';
-import { isJoining } from './problems/nodes.ts';
-import { isDown, isStarting } from './resource-status.ts';
+import { findFailoverRisk, type NodeFailoverPrediction } from './failover-status.ts';
+import { isNodeJoiningPacemaker } from './problems/nodes.ts';
+import { isResourceConfirmedDown, isResourceStarting } from './resource-status.ts';
 import type {
-  PacemakerCluster,
+  CorosyncStateWithPacemaker,
   PacemakerNode,
+  PacemakerResource,
   PacemakerState,
-  Resource,
 } from './state.ts';
 
 /** The Prometheus metrics for Pacemaker and SBD. */
-export const pacemakerMetrics: readonly MetricDefinition<PacemakerCluster>[] = [
-  {
-    name: 'pacemaker_up',
-    type: 'gauge',
-    help: 'Whether Pacemaker on this node has provided a complete, current status (1) or not (0).',
-    read: ({ pacemaker }) => isResponding(pacemaker),
-  },
-  {
-    name: 'pacemaker_fencing_enabled',
-    type: 'gauge',
-    help: 'Whether fencing is enabled in the cluster options (1) or not (0).',
-    read: ({ pacemaker }) => getReadingValue(pacemaker)?.fencingEnabled,
-  },
-  {
-    name: 'pacemaker_maintenance_mode',
-    type: 'gauge',
-    help: 'Whether the whole cluster is in maintenance mode (1) or not (0).',
-    read: ({ pacemaker }) => getReadingValue(pacemaker)?.maintenance,
-  },
-  {
-    name: 'pacemaker_node_condition',
-    type: 'gauge',
-    help: 'Whether a condition, such as online, standby or unclean, applies to the node (1) or not (0).',
-    labelNames: ['node', 'condition'],
-    read: (cluster) =>
-      getReadingValue(cluster.pacemaker)?.nodes.flatMap((node) =>
-        sampleNodeConditions(node, cluster),
+export const pacemakerMetrics: readonly MetricDefinition<CorosyncStateWithPacemaker>[] =
+  [
+    {
+      name: 'pacemaker_up',
+      type: 'gauge',
+      help: 'Whether Pacemaker on this node has provided a complete, current status (1) or not (0).',
+      read: ({ pacemaker }) => isDaemonResponding(pacemaker),
+    },
+    {
+      name: 'pacemaker_fencing_enabled',
+      type: 'gauge',
+      help: 'Whether fencing is enabled in the cluster options (1) or not (0).',
+      read: ({ pacemaker }) => getStatusIfAvailable(pacemaker)?.fencingEnabled,
+    },
+    {
+      name: 'pacemaker_maintenance_mode',
+      type: 'gauge',
+      help: 'Whether the whole cluster is in maintenance mode (1) or not (0).',
+      read: ({ pacemaker }) => getStatusIfAvailable(pacemaker)?.maintenance,
+    },
+    {
+      name: 'pacemaker_node_condition',
+      type: 'gauge',
+      help: 'Whether a condition, such as online, standby or unclean, applies to the node (1) or not (0).',
+      labelNames: ['node', 'condition'],
+      read: (cluster) =>
+        getStatusIfAvailable(cluster.pacemaker)?.nodes.flatMap((node) =>
+          sampleNodeConditions(node, cluster),
+        ),
+    },
+    {
+      name: 'pacemaker_resource_running',
+      type: 'gauge',
+      help: 'An active instance of the resource, with its node and role; always 1.',
+      labelNames: ['resource', 'node', 'role'],
+      read: readOncePerStatus(sampleInstances),
+    },
+    {
+      name: 'pacemaker_resource_condition',
+      type: 'gauge',
+      help: 'Whether a condition, such as down, failed or unmanaged, applies to the resource (1) or not (0).',
+      labelNames: ['resource', 'condition'],
+      read: readOncePerStatus((state) =>
+        state.resources.flatMap((resource) =>
+          sampleResourceConditions(resource, state),
+        ),
       ),
-  },
-  {
-    name: 'pacemaker_resource_running',
-    type: 'gauge',
-    help: 'An active instance of the resource, with its node and role; always 1.',
-    labelNames: ['resource', 'node', 'role'],
-    read: readOncePerStatus(sampleInstances),
-  },
-  {
-    name: 'pacemaker_resource_condition',
-    type: 'gauge',
-    help: 'Whether a condition, such as down, failed or unmanaged, applies to the resource (1) or not (0).',
-    labelNames: ['resource', 'condition'],
-    read: readOncePerStatus((state) =>
-      state.resources.flatMap((resource) => sampleResourceConditions(resource, state)),
-    ),
-  },
-  {
-    name: 'pacemaker_resource_fail_count',
-    type: 'gauge',
-    help: "Pacemaker's fail count for the resource on the node, where 1000000 means INFINITY.",
-    labelNames: ['resource', 'node'],
-    read: readOncePerStatus(sampleFailCounts),
-  },
-  {
-    name: 'pacemaker_resource_last_start_timestamp_seconds',
-    type: 'gauge',
-    help: 'Unix time of the last start or promotion of the resource on the node, in seconds.',
-    labelNames: ['resource', 'node'],
-    read: readOncePerStatus((state) =>
-      sampleLastEvents(state, ['started', 'promoted']),
-    ),
-  },
-  {
-    name: 'pacemaker_resource_last_failure_timestamp_seconds',
-    type: 'gauge',
-    help: "Unix time of the last failure of the resource on the node, in seconds, with the agent's exit reason.",
-    labelNames: ['resource', 'node', 'reason'],
-    read: readOncePerStatus((state) => sampleLastEvents(state, ['failed'])),
-  },
-  {
-    name: 'pacemaker_node_last_fencing_timestamp_seconds',
-    type: 'gauge',
-    help: 'Unix time at which the node was last fenced, in seconds.',
-    labelNames: ['node', 'by'],
-    read: readOncePerStatus((state) => sampleLastEvents(state, ['fenced'])),
-  },
-  {
-    name: 'pacemaker_failover_ready',
-    type: 'gauge',
-    help: 'Whether the resource on this node would run elsewhere if the node failed now (1) or not (0).',
-    labelNames: ['resource', 'node'],
-    read: readFailoverReadiness,
-  },
-  {
-    name: 'pacemaker_node_attribute',
-    type: 'gauge',
-    help: 'A node attribute that the setting pacemaker.attributes selects; always 1.',
-    labelNames: ['node', 'name', 'value'],
-    read: readOncePerStatus(({ attributes }) =>
-      attributes.map(({ node, name, value }) => [{ node, name, value }, 1]),
-    ),
-  },
-  {
-    name: 'pacemaker_cluster_attribute',
-    type: 'gauge',
-    help: 'A cluster option that the setting pacemaker.attributes selects; always 1.',
-    labelNames: ['name', 'value'],
-    read: readOncePerStatus(({ clusterAttributes = [] }) =>
-      clusterAttributes.map(({ name, value }) => [{ name, value }, 1]),
-    ),
-  },
-  {
-    name: 'sbd_device_up',
-    type: 'gauge',
-    help: 'Whether sbd on this node watches the device and the device responds (1) or not (0).',
-    labelNames: ['device'],
-    read: ({ sbd }) => sbd?.map(({ device, up }) => [{ device }, up]),
-  },
-];
+    },
+    {
+      name: 'pacemaker_resource_fail_count',
+      type: 'gauge',
+      help: "Pacemaker's fail count for the resource on the node, where 1000000 means INFINITY.",
+      labelNames: ['resource', 'node'],
+      read: readOncePerStatus(sampleFailCounts),
+    },
+    {
+      name: 'pacemaker_resource_last_start_timestamp_seconds',
+      type: 'gauge',
+      help: 'Unix time of the last start or promotion of the resource on the node, in seconds.',
+      labelNames: ['resource', 'node'],
+      read: readOncePerStatus((state) =>
+        sampleLastEvents(state, ['started', 'promoted']),
+      ),
+    },
+    {
+      name: 'pacemaker_resource_last_failure_timestamp_seconds',
+      type: 'gauge',
+      help: "Unix time of the last failure of the resource on the node, in seconds, with the agent's exit reason.",
+      labelNames: ['resource', 'node', 'reason'],
+      read: readOncePerStatus((state) => sampleLastEvents(state, ['failed'])),
+    },
+    {
+      name: 'pacemaker_node_last_fencing_timestamp_seconds',
+      type: 'gauge',
+      help: 'Unix time at which the node was last fenced, in seconds.',
+      labelNames: ['node', 'by'],
+      read: readOncePerStatus((state) => sampleLastEvents(state, ['fenced'])),
+    },
+    {
+      name: 'pacemaker_failover_ready',
+      type: 'gauge',
+      help: 'Whether the resource on this node would run elsewhere if the node failed now (1) or not (0).',
+      labelNames: ['resource', 'node'],
+      read: readFailoverReadiness,
+    },
+    {
+      name: 'pacemaker_node_attribute',
+      type: 'gauge',
+      help: 'A node attribute that the setting pacemaker.attributes selects; always 1.',
+      labelNames: ['node', 'name', 'value'],
+      read: readOncePerStatus(({ attributes }) =>
+        attributes.map(({ node, name, value }) => [{ node, name, value }, 1]),
+      ),
+    },
+    {
+      name: 'pacemaker_cluster_attribute',
+      type: 'gauge',
+      help: 'A cluster option that the setting pacemaker.attributes selects; always 1.',
+      labelNames: ['name', 'value'],
+      read: readOncePerStatus(({ clusterAttributes = [] }) =>
+        clusterAttributes.map(({ name, value }) => [{ name, value }, 1]),
+      ),
+    },
+    {
+      name: 'sbd_device_up',
+      type: 'gauge',
+      help: 'Whether sbd on this node watches the device and the device responds (1) or not (0).',
+      labelNames: ['device'],
+      read: ({ sbd }) => sbd?.map(({ device, up }) => [{ device }, up]),
+    },
+  ];
 
 /**
  * Wraps a function that computes a metric's samples, so that it runs once per Pacemaker
@@ -130,17 +133,17 @@ export const pacemakerMetrics: readonly MetricDefinition<PacemakerCluster>[] = [
  */
 function readOncePerStatus(
   sample: (state: PacemakerState) => readonly Sample[],
-): (cluster: PacemakerCluster) => readonly Sample[] | undefined {
-  const getSamples = cachePerSnapshot(sample);
+): (cluster: CorosyncStateWithPacemaker) => readonly Sample[] | undefined {
+  const getSamples = memoizeByObjectIdentity(sample);
   return ({ pacemaker }) => {
-    const state = getReadingValue(pacemaker);
+    const state = getStatusIfAvailable(pacemaker);
     return state && getSamples(state);
   };
 }
 
 function sampleNodeConditions(
   node: PacemakerNode,
-  cluster: PacemakerCluster,
+  cluster: CorosyncStateWithPacemaker,
 ): Sample[] {
   const { name, id, online, standby, maintenance, pending, unclean, unhealthy, dc } =
     node;
@@ -153,15 +156,18 @@ function sampleNodeConditions(
     unhealthy,
     dc,
     remote: id === undefined,
-    joining: cluster.groups && isJoining(node, cluster),
+    joining: cluster.groups && isNodeJoiningPacemaker(node, cluster),
   }).map(([condition, value]) => [{ node: name, condition }, value]);
 }
 
-function sampleResourceConditions(resource: Resource, state: PacemakerState): Sample[] {
+function sampleResourceConditions(
+  resource: PacemakerResource,
+  state: PacemakerState,
+): Sample[] {
   const { id, blocked, failed, managed, disabled, duplicates = [] } = resource;
   return Object.entries({
-    down: isDown(resource, state),
-    starting: isStarting(resource),
+    down: isResourceConfirmedDown(resource, state),
+    starting: isResourceStarting(resource),
     blocked,
     failed,
     unmanaged: !managed,
@@ -197,7 +203,7 @@ function sampleFailCounts({ resources, failures }: PacemakerState): Sample[] {
  */
 function sampleLastEvents(
   { events }: PacemakerState,
-  kinds: readonly ServiceEvent['kind'][],
+  kinds: readonly ResourceManagerEvent['kind'][],
 ): Sample[] {
   const oldestFirst = events.filter(({ kind }) => kinds.includes(kind)).reverse();
   const latest = new Map(
@@ -213,10 +219,10 @@ function sampleLastEvents(
 }
 
 function readFailoverReadiness(
-  cluster: PacemakerCluster,
+  cluster: CorosyncStateWithPacemaker,
 ): readonly Sample[] | undefined {
   const { pacemaker, peerReports, localId = 0 } = cluster;
-  const state = getReadingValue(pacemaker);
+  const state = getStatusIfAvailable(pacemaker);
   const { blockedResources, failoverBlockers } = peerReports[localId] ?? {};
   return (
     state &&
@@ -228,7 +234,7 @@ function readFailoverReadiness(
   );
 }
 
-const getReadinessSamples = cachePerSnapshotAndContext(sampleReadiness);
+const getReadinessSamples = memoizeByIdentityAndDeepEquality(sampleReadiness);
 
 /**
  * Returns the samples of `pacemaker_failover_ready`: whether each resource on the local node
@@ -237,7 +243,7 @@ const getReadinessSamples = cachePerSnapshotAndContext(sampleReadiness);
  */
 function sampleReadiness(
   state: PacemakerState,
-  { localId, prediction }: { localId: number; prediction: FailoverPrediction },
+  { localId, prediction }: { localId: number; prediction: NodeFailoverPrediction },
 ): Sample[] | undefined {
   const node = state.nodes.find(({ id }) => id === localId)?.name;
   if (node === undefined) return undefined;

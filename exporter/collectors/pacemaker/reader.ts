@@ -1,22 +1,26 @@
 import { memoizeLast } from '../../util/memoize.ts';
-import type { CollectorReader, CollectorReport } from '../collector.ts';
-import { classifyUnreported, type Daemon, type Reading } from '../corosync/daemon.ts';
-import type { CorosyncState } from '../corosync/state.ts';
-import { hasQuorumWithout } from '../corosync/votequorum.ts';
-import { findFailoverBlockers, listResourcesServedOnlyBy } from './failover.ts';
-import type { FailoverPrediction } from './failover-status.ts';
+import type { CollectorReader, CollectorReadResult } from '../collector.ts';
 import {
-  type HelperFile,
-  type HelperOutput,
-  openHelperOutput,
+  classifyDaemonWithoutStatus,
+  type MonitoredDaemonDescriptor,
+  type StatusOrUnavailable,
+} from '../corosync/daemon.ts';
+import type { CorosyncState } from '../corosync/state.ts';
+import { keepsQuorumWithoutNode } from '../corosync/votequorum.ts';
+import { findFailoverBlockers, listResourceIdsServedOnlyByNode } from './failover.ts';
+import type { NodeFailoverPrediction } from './failover-status.ts';
+import {
+  createStatusFileReader,
+  type PacemakerStatusFileReader,
+  type StatusFileWithLiveness,
 } from './helper-client.ts';
-import { parseStatus } from './parse/crm-mon.ts';
-import { parseCauses } from './parse/simulation.ts';
-import { addRetainedEvents } from './retained-events.ts';
-import type { PacemakerCluster, PacemakerState } from './state.ts';
+import { parsePacemakerStatus } from './parse/crm-mon.ts';
+import { parseSimulatedObstacles } from './parse/simulation.ts';
+import { addEventsMissingFromCrmMon } from './retained-events.ts';
+import type { CorosyncStateWithPacemaker, PacemakerState } from './state.ts';
 
 /** Pacemaker's name, the CPG group of its controller, and its systemd units. */
-export const PACEMAKER_DAEMON: Daemon = {
+export const PACEMAKER_DAEMON_IDENTIFIERS: MonitoredDaemonDescriptor = {
   name: 'Pacemaker',
   group: 'crmd',
   service: 'pacemaker',
@@ -34,9 +38,11 @@ const MAX_STATUS_AGE_MS = 45_000;
  * that the exporter never waits for Pacemaker and needs no access to it. The files are
  * parsed only when they change.
  */
-export class PacemakerReader implements CollectorReader<PacemakerCluster> {
+export class PacemakerStatusReader
+  implements CollectorReader<CorosyncStateWithPacemaker>
+{
   readonly name = 'pacemaker';
-  readonly #readFile: HelperOutput;
+  readonly #readFile: PacemakerStatusFileReader;
   readonly #attributePattern: RegExp | undefined;
   readonly #requestRefresh: () => Promise<boolean>;
   readonly #parse = memoizeLast(this.#parseFiles.bind(this));
@@ -51,7 +57,7 @@ export class PacemakerReader implements CollectorReader<PacemakerCluster> {
    * has done so.
    */
   constructor(
-    readFile: HelperOutput = openHelperOutput(),
+    readFile: PacemakerStatusFileReader = createStatusFileReader(),
     attributePattern?: RegExp,
     requestRefresh = async (): Promise<boolean> => true,
   ) {
@@ -60,12 +66,14 @@ export class PacemakerReader implements CollectorReader<PacemakerCluster> {
     this.#requestRefresh = requestRefresh;
   }
 
-  async report(corosync: CorosyncState): Promise<CollectorReport<PacemakerCluster>> {
+  async report(
+    corosync: CorosyncState,
+  ): Promise<CollectorReadResult<CorosyncStateWithPacemaker>> {
     if (!corosync.up) return { state: { pacemaker: 'outdated' } };
     const status = this.#readFile('status');
     const reading = status
       ? this.#readState(status, corosync)
-      : classifyUnreported(PACEMAKER_DAEMON, corosync);
+      : classifyDaemonWithoutStatus(PACEMAKER_DAEMON_IDENTIFIERS, corosync);
     const history =
       typeof reading === 'string' ? {} : this.#summarizeForHistory(reading);
     // During a membership change, Pacemaker reports stale data. Without the CPG groups, it
@@ -90,13 +98,13 @@ export class PacemakerReader implements CollectorReader<PacemakerCluster> {
   }
 
   #readState(
-    status: HelperFile,
+    status: StatusFileWithLiveness,
     { localId, groups }: CorosyncState,
-  ): Reading<PacemakerState> {
+  ): StatusOrUnavailable<PacemakerState> {
     // A status is valid only while its controller runs. Corosync or the helper may be
     // unable to name that process.
     const controllerPid = groups?.find(
-      ({ name }) => name === PACEMAKER_DAEMON.group,
+      ({ name }) => name === PACEMAKER_DAEMON_IDENTIFIERS.group,
     )?.pid;
     const isSameController =
       !groups || !status.controllerPid || controllerPid === status.controllerPid;
@@ -121,8 +129,13 @@ export class PacemakerReader implements CollectorReader<PacemakerCluster> {
     configuration: string | undefined,
     reasons: string | undefined,
   ): PacemakerState | undefined {
-    const parsed = parseStatus(status, configuration, this.#attributePattern, reasons);
-    const state = parsed && addRetainedEvents(parsed, this.#previousState);
+    const parsed = parsePacemakerStatus(
+      status,
+      configuration,
+      this.#attributePattern,
+      reasons,
+    );
+    const state = parsed && addEventsMissingFromCrmMon(parsed, this.#previousState);
     this.#previousState = state;
     if (!state || haveSameGeneration(status, reasons ?? '')) return state;
     return {
@@ -133,12 +146,12 @@ export class PacemakerReader implements CollectorReader<PacemakerCluster> {
   }
 
   #readPrediction(
-    status: HelperFile,
+    status: StatusFileWithLiveness,
     state: PacemakerState,
     corosync: CorosyncState,
-  ): FailoverPrediction {
+  ): NodeFailoverPrediction {
     const { localId = 0 } = corosync;
-    const quorate = hasQuorumWithout(corosync, localId);
+    const quorate = keepsQuorumWithoutNode(corosync, localId);
     const simulation = this.#readFile('losses');
     if (!simulation || quorate === undefined) return {};
     // After a change, the simulation follows a few seconds later.
@@ -153,8 +166,8 @@ function predictFailover(
   simulationXml: string,
   node: string,
   quorate: boolean,
-): FailoverPrediction {
-  const causes = parseCauses(simulationXml);
+): NodeFailoverPrediction {
+  const causes = parseSimulatedObstacles(simulationXml);
   const blockers = findFailoverBlockers(state, { node, causes, quorate });
   return {
     blockedResources: blockers.flatMap(({ resources }) => resources),
@@ -168,11 +181,14 @@ function predictFailover(
  */
 const summarizeForHistory = (
   state: PacemakerState,
-): Pick<CollectorReport<never>, 'events' | 'servicesByNode'> => ({
+): Pick<CollectorReadResult<never>, 'events' | 'servicesByNode'> => ({
   events: state.events,
   servicesByNode: state.nodes
     .filter(({ online }) => online)
-    .map(({ id, name }) => ({ id, services: listResourcesServedOnlyBy(state, name) })),
+    .map(({ id, name }) => ({
+      id,
+      services: listResourceIdsServedOnlyByNode(state, name),
+    })),
 });
 
 /**

@@ -1,52 +1,52 @@
-import type { Cause } from './causes.ts';
+import type { ResourceObstacle } from './causes.ts';
 import {
   findLastFailure,
   findLastStartOrFailure,
-  listDependents,
-  listMembers,
-  listResourceNames,
+  listPrimitivesByOwnOrParentId,
+  listResourceAndParentIds,
+  listResourcesOrderedAfter,
 } from './lookup.ts';
 import { isMonitorFailure } from './parse/operations.ts';
-import type { PacemakerState, Resource, ResourceInstance } from './state.ts';
+import type { PacemakerResource, PacemakerState, ResourceInstance } from './state.ts';
 
 /** Whether a resource is a fence device. */
-export const isFenceDevice = ({ agent }: Pick<Resource, 'agent'>): boolean =>
+export const isFenceDevice = ({ agent }: Pick<PacemakerResource, 'agent'>): boolean =>
   agent.startsWith('stonith:');
 
 /** Whether a resource is the connection to a Pacemaker remote node or guest node. */
-export const isRemoteConnection = ({ agent, bundle }: Resource): boolean =>
+export const isRemoteNodeConnection = ({ agent, bundle }: PacemakerResource): boolean =>
   agent === 'ocf:pacemaker:remote' && bundle === undefined;
 
 /**
  * Whether the operator has made a resource unmanaged. Blocked resources are excluded,
  * although crm_mon also shows them as unmanaged.
  */
-export const isUnmanaged = ({ managed, blocked }: Resource): boolean =>
+export const isUnmanaged = ({ managed, blocked }: PacemakerResource): boolean =>
   !managed && !blocked;
 
 /**
  * Lists the instances of a resource that serve clients: the promoted ones if the resource is
  * promotable, and otherwise all active ones.
  */
-export const listServingInstances = ({
+export const listInstancesServingClients = ({
   active,
   promotable,
-}: Resource): readonly ResourceInstance[] =>
+}: PacemakerResource): readonly ResourceInstance[] =>
   active.filter(({ promoted }) => promoted || !promotable);
 
 /**
  * Whether a resource should serve clients, but does not. The role of an unmanaged resource
  * is ignored: after a restart, Pacemaker has only probed whether it runs.
  */
-export function isUnavailable(resource: Resource): boolean {
+export function isWantedButNotServing(resource: PacemakerResource): boolean {
   const { disabled, disabledBy, managed, promotable, active } = resource;
   const mustBePromoted = promotable && managed && !disabledBy;
   return !disabled && !active.some(({ promoted }) => promoted || !mustBePromoted);
 }
 
 /** Whether a resource is being started or promoted, or waits for another one that is. */
-export const isStarting = (resource: Resource): boolean =>
-  isUnavailable(resource) &&
+export const isResourceStarting = (resource: PacemakerResource): boolean =>
+  isWantedButNotServing(resource) &&
   (resource.starting.length > 0 || resource.cause?.kind === 'soon');
 
 /**
@@ -54,22 +54,28 @@ export const isStarting = (resource: Resource): boolean =>
  * nor stopped intentionally. The result is false for a few seconds after each change, until
  * the simulation has determined the reason.
  */
-export function isDown(resource: Resource, state: PacemakerState): boolean {
-  if (!isUnavailable(resource) || isStarting(resource)) return false;
+export function isResourceConfirmedDown(
+  resource: PacemakerResource,
+  state: PacemakerState,
+): boolean {
+  if (!isWantedButNotServing(resource) || isResourceStarting(resource)) return false;
   // Pacemaker also uses a stopped fence device, unless the device cannot run anywhere.
   if (isFenceDevice(resource)) return resource.cause !== undefined;
-  return !isUndetermined(findDownCause(resource, state));
+  return !isAwaitingSimulationResult(findWhyResourceIsDown(resource, state));
 }
 
 /**
  * Whether the reason for a stopped resource is only a placeholder, because the simulation is
  * still running or pacemaker-status is too old to provide one.
  */
-export const isUndetermined = ({ kind }: Cause): boolean =>
+export const isAwaitingSimulationResult = ({ kind }: ResourceObstacle): boolean =>
   kind === 'simulationPending' || kind === 'helperOutdated';
 
 /** Returns the reason why a resource is unavailable, blocked or failed. */
-export function findDownCause(resource: Resource, state: PacemakerState): Cause {
+export function findWhyResourceIsDown(
+  resource: PacemakerResource,
+  state: PacemakerState,
+): ResourceObstacle {
   const { id, starting, cause } = resource;
   const failure = findCurrentFailure(resource, state);
   if (starting.length > 0 || cause?.kind === 'soon') {
@@ -83,7 +89,9 @@ export function findDownCause(resource: Resource, state: PacemakerState): Cause 
   const known =
     cause ??
     failure ??
-    (resource.blocked ? findStopBlocker(resource, state) : undefined);
+    (resource.blocked
+      ? findUnmanagedDependentBlockingStop(resource, state)
+      : undefined);
   if (known) return known;
   if (state.isHelperOutdated) return { kind: 'helperOutdated' };
   return { kind: state.isSimulationPending ? 'simulationPending' : 'noNode' };
@@ -94,9 +102,9 @@ export function findDownCause(resource: Resource, state: PacemakerState): Cause 
  * node with a failed instance, or else the last failure if no start has followed it.
  */
 function findCurrentFailure(
-  resource: Resource,
+  resource: PacemakerResource,
   state: PacemakerState,
-): Cause | undefined {
+): ResourceObstacle | undefined {
   const { id, active } = resource;
   const failedNodes = active.filter(({ failed }) => failed).map(({ node }) => node);
   const event =
@@ -109,7 +117,7 @@ function findCurrentFailure(
     name: id,
     nodes: [event.node],
     detail: event.reason,
-    isRemoteConnection: isRemoteConnection(resource),
+    isRemoteConnection: isRemoteNodeConnection(resource),
   };
 }
 
@@ -117,19 +125,20 @@ function findCurrentFailure(
  * Finds an active, unmanaged resource that must stop before the given one. Pacemaker never
  * stops an unmanaged resource, so it cannot stop the given one either.
  */
-export function findStopBlocker(
-  resource: Resource,
+export function findUnmanagedDependentBlockingStop(
+  resource: PacemakerResource,
   state: PacemakerState,
-): Cause | undefined {
-  const dependents = new Set(listDependents(state, resource.id));
+): ResourceObstacle | undefined {
+  const dependents = new Set(listResourcesOrderedAfter(state, resource.id));
   // The loop also visits the entries that it adds.
   for (const dependent of dependents) {
     if (dependent.active.length === 0) continue;
     if (isUnmanaged(dependent)) {
-      const cause = createUnmanagedCause(dependent);
+      const cause = createUnmanagedResourceObstacle(dependent);
       return { ...cause, kind: 'unmanagedDependent', detail: resource.id };
     }
-    for (const next of listDependents(state, dependent.id)) dependents.add(next);
+    for (const next of listResourcesOrderedAfter(state, dependent.id))
+      dependents.add(next);
   }
   return undefined;
 }
@@ -138,7 +147,10 @@ export function findStopBlocker(
  * Returns the obstacle which states that a resource is unmanaged. It names the resource, or
  * the enclosing group, clone or bundle, on which the meta attribute is set.
  */
-export const createUnmanagedCause = ({ id, unmanagedBy }: Resource): Cause => ({
+export const createUnmanagedResourceObstacle = ({
+  id,
+  unmanagedBy,
+}: PacemakerResource): ResourceObstacle => ({
   kind: 'unmanaged',
   name: unmanagedBy?.name ?? id,
   isResourceMaintenance: unmanagedBy?.detail === 'maintenance',
@@ -149,25 +161,27 @@ export const createUnmanagedCause = ({ id, unmanagedBy }: Resource): Cause => ({
  * These are the agent's exit reason, and whether the reason applies to another resource that
  * this one waits for.
  */
-export function completeCause(
-  cause: Cause,
-  resource: Resource,
+export function addStatusDetailsToObstacle(
+  cause: ResourceObstacle,
+  resource: PacemakerResource,
   state: PacemakerState,
-): Cause {
+): ResourceObstacle {
   const { kind, name = '', nodes = [] } = cause;
   const detail =
     kind === 'failed' || kind === 'refused'
       ? (findLastFailure(state, name, nodes)?.reason ?? '')
       : (cause.detail ?? '');
-  const [subject] = listMembers(state, name);
+  const [subject] = listPrimitivesByOwnOrParentId(state, name);
   if (subject === undefined) return { ...cause, detail };
   const related = [name, detail, subject.group];
-  const isOwn = listResourceNames(resource).some((each) => related.includes(each));
+  const isOwn = listResourceAndParentIds(resource).some((each) =>
+    related.includes(each),
+  );
   return {
     ...cause,
     detail,
     waitsFor: isOwn ? undefined : name,
-    isRemoteConnection: isRemoteConnection(subject),
+    isRemoteConnection: isRemoteNodeConnection(subject),
     isResourceMaintenance: subject.unmanagedBy?.detail === 'maintenance',
   };
 }

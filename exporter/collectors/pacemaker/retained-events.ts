@@ -1,7 +1,7 @@
-import type { ServiceEvent } from '../../model/service.ts';
-import { findLastFailure, findResource, listResourceEvents } from './lookup.ts';
+import type { ResourceManagerEvent } from '../../model/service.ts';
+import { findLastFailure, findResourceById, listResourceEvents } from './lookup.ts';
 import { sortNewestFirst } from './parse/operations.ts';
-import { isUnavailable } from './resource-status.ts';
+import { isWantedButNotServing } from './resource-status.ts';
 import type { PacemakerState } from './state.ts';
 
 /**
@@ -9,7 +9,7 @@ import type { PacemakerState } from './state.ts';
  * resources active on too many nodes, which Pacemaker never records, and failures that have
  * expired since the previous status.
  */
-export const addRetainedEvents = (
+export const addEventsMissingFromCrmMon = (
   state: PacemakerState,
   previous: PacemakerState | undefined,
 ): PacemakerState => ({
@@ -28,11 +28,11 @@ export const addRetainedEvents = (
 function listDuplicateEvents(
   { resources }: PacemakerState,
   previous: PacemakerState | undefined,
-): ServiceEvent[] {
+): ResourceManagerEvent[] {
   const time = Date.now();
   return resources.flatMap(({ id: resource, duplicates = [] }) => {
     const [node = '', ...otherNodes] = [...new Set(duplicates)].sort();
-    return otherNodes.map((other): ServiceEvent => {
+    return otherNodes.map((other): ResourceManagerEvent => {
       const earlier = (previous ? listResourceEvents(previous, resource) : []).find(
         (event) => event.kind === 'duplicate' && event.other === other,
       );
@@ -49,13 +49,13 @@ function listDuplicateEvents(
 const listExpiredFailures = (
   state: PacemakerState,
   previous: PacemakerState | undefined,
-): ServiceEvent[] =>
+): ResourceManagerEvent[] =>
   (previous?.events ?? []).filter((event) => {
     if (event.kind !== 'failed') return false;
-    const resource = findResource(state, event.resource);
+    const resource = findResourceById(state, event.resource);
     return (
       resource !== undefined &&
-      isUnavailable(resource) &&
+      isWantedButNotServing(resource) &&
       !findLastFailure(state, resource.id, [event.node])
     );
   });

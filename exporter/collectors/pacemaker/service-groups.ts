@@ -1,14 +1,14 @@
 import { groupByKeys } from './lookup.ts';
 import { isFenceDevice } from './resource-status.ts';
-import type { PacemakerState, Resource, ResourceInstance } from './state.ts';
+import type { PacemakerResource, PacemakerState, ResourceInstance } from './state.ts';
 
 /**
  * The Pacemaker resources that are reported together as one service: a group, a bundle or a
  * single resource.
  */
-export interface ServiceGroup {
+export interface ResourcesOfService {
   readonly name: string;
-  readonly resources: readonly Resource[];
+  readonly resources: readonly PacemakerResource[];
   /** The nodes on which at least one of the resources is active. */
   readonly nodes: readonly string[];
   /** The nodes on which at least one of the resources is promoted. */
@@ -19,7 +19,9 @@ export interface ServiceGroup {
  * Groups Pacemaker's resources into services: one for each bundle, each group, and each
  * resource outside of those. Fence devices are left out.
  */
-export function groupIntoServices(state: PacemakerState): ServiceGroup[] {
+export function groupResourcesIntoServices(
+  state: PacemakerState,
+): ResourcesOfService[] {
   const groups = groupByKeys(
     state.resources.filter((resource) => !isFenceDevice(resource)),
     ({ bundle, group, id }) => [bundle ?? group ?? id],
@@ -35,10 +37,10 @@ export function groupIntoServices(state: PacemakerState): ServiceGroup[] {
  * Lists the nodes that serve the clients of a service: those with a promoted instance if
  * there are any, and otherwise all on which it is active.
  */
-export const listServingNodes = ({
+export const listNodesServingClients = ({
   nodes,
   promoted,
-}: ServiceGroup): readonly string[] => (promoted.length > 0 ? promoted : nodes);
+}: ResourcesOfService): readonly string[] => (promoted.length > 0 ? promoted : nodes);
 
 const listNodes = (instances: readonly ResourceInstance[]): string[] => [
   ...new Set(instances.map(({ node }) => node)),

@@ -1,24 +1,24 @@
 import {
-  type Cause,
-  createRemovedNodeCause,
-  explainCause,
-  isMaintenance,
+  createRemovedNodeObstacle,
+  explainObstacleWithNextStep,
+  isCausedByMaintenance,
+  type ResourceObstacle,
 } from './causes.ts';
 import {
   determineFailoverStatus,
-  type PredictionsByNodeId,
+  type FailoverPredictionsByNodeId,
 } from './failover-status.ts';
-import { findNode } from './lookup.ts';
+import { findNodeByName } from './lookup.ts';
 import {
-  findDownCause,
-  isStarting,
-  isUnavailable,
-  isUndetermined,
+  findWhyResourceIsDown,
+  isAwaitingSimulationResult,
+  isResourceStarting,
   isUnmanaged,
-  listServingInstances,
+  isWantedButNotServing,
+  listInstancesServingClients,
 } from './resource-status.ts';
-import type { ServiceGroup } from './service-groups.ts';
-import type { PacemakerState, Resource } from './state.ts';
+import type { ResourcesOfService } from './service-groups.ts';
+import type { PacemakerResource, PacemakerState } from './state.ts';
 
 /**
  * The possible conditions of a Pacemaker service, such as stopped, starting or ready to fail
@@ -70,17 +70,17 @@ export interface PacemakerServiceStatus {
  * The inputs that the status of a service needs besides crm_mon's output: each node's
  * failover prediction, and the nodes that were removed from corosync.conf.
  */
-export interface ClusterContext {
-  readonly predictions: PredictionsByNodeId;
+export interface PredictionsAndRemovedNodes {
+  readonly predictions: FailoverPredictionsByNodeId;
   /** The nodes that Pacemaker still lists, although corosync.conf does not. */
   readonly removedNodes: readonly string[];
 }
 
 /** Determines whether a service is running and, if so, whether it could fail over. */
 export const determineServiceStatus = (
-  service: ServiceGroup,
+  service: ResourcesOfService,
   state: PacemakerState,
-  { predictions, removedNodes }: ClusterContext,
+  { predictions, removedNodes }: PredictionsAndRemovedNodes,
 ): PacemakerServiceStatus =>
   findFault(service, state) ??
   findRunningStop(service) ??
@@ -88,21 +88,27 @@ export const determineServiceStatus = (
   findIntentionalStop(service) ??
   determineFailoverStatus(service, state, predictions);
 
-function createStatus(kind: ServiceStatusKind, cause?: Cause): PacemakerServiceStatus {
+function createStatus(
+  kind: ServiceStatusKind,
+  cause?: ResourceObstacle,
+): PacemakerServiceStatus {
   if (cause === undefined) return { kind };
-  const { text: reason, command } = explainCause(cause);
+  const { text: reason, command } = explainObstacleWithNextStep(cause);
   return { kind, reason, command };
 }
 
 function findFault(
-  service: ServiceGroup,
+  service: ResourcesOfService,
   state: PacemakerState,
 ): PacemakerServiceStatus | undefined {
   const { resources, nodes } = service;
   if (resources.some(({ duplicates = [] }) => duplicates.length > 0))
     return { kind: 'duplicate' };
   const faulty = resources.filter(
-    (each) => each.blocked || each.failed || (isUnavailable(each) && !isStarting(each)),
+    (each) =>
+      each.blocked ||
+      each.failed ||
+      (isWantedButNotServing(each) && !isResourceStarting(each)),
   );
   const unmanagedIds = new Set(resources.filter(isUnmanaged).map(({ id }) => id));
   // The fault of an unmanaged member is expected, and must not hide that of a managed one.
@@ -113,7 +119,7 @@ function findFault(
   const resource = managedFault ?? faulty[0];
   if (resource === undefined) return undefined;
 
-  const cause = findDownCause(resource, state);
+  const cause = findWhyResourceIsDown(resource, state);
   // The service may be between its stop on one node and its start on another.
   if (cause.kind === 'simulationPending')
     return findRunningStop(service) ?? createStatus('moving', cause);
@@ -125,19 +131,24 @@ function findFault(
 }
 
 function isManagedFault(
-  resource: Resource,
+  resource: PacemakerResource,
   unmanagedIds: ReadonlySet<string>,
   state: PacemakerState,
 ): boolean {
   if (unmanagedIds.has(resource.id)) return false;
-  const cause = findDownCause(resource, state);
-  if (isUndetermined(cause)) return false;
+  const cause = findWhyResourceIsDown(resource, state);
+  if (isAwaitingSimulationResult(cause)) return false;
   return (
-    resource.failed || !(isMaintenance(cause) || unmanagedIds.has(cause.name ?? ''))
+    resource.failed ||
+    !(isCausedByMaintenance(cause) || unmanagedIds.has(cause.name ?? ''))
   );
 }
 
-function classifyFault({ blocked, failed, promotable }: Resource): ServiceStatusKind {
+function classifyFault({
+  blocked,
+  failed,
+  promotable,
+}: PacemakerResource): ServiceStatusKind {
   if (blocked) return 'blocked';
   if (failed) return 'failed';
   return promotable ? 'unpromoted' : 'partial';
@@ -150,9 +161,9 @@ function classifyFault({ blocked, failed, promotable }: Resource): ServiceStatus
  */
 function findRunningStop({
   resources,
-}: ServiceGroup): PacemakerServiceStatus | undefined {
+}: ResourcesOfService): PacemakerServiceStatus | undefined {
   for (const resource of resources) {
-    const serving = listServingInstances(resource);
+    const serving = listInstancesServingClients(resource);
     if (resource.disabledBy || serving.length === 0) continue;
     if (!serving.every(({ stopping }) => stopping)) continue;
     const nodes = serving.map(({ node }) => node);
@@ -162,28 +173,31 @@ function findRunningStop({
 }
 
 function findRunningStart(
-  { resources }: ServiceGroup,
+  { resources }: ResourcesOfService,
   state: PacemakerState,
   removedNodes: readonly string[],
 ): PacemakerServiceStatus | undefined {
-  const resource = resources.find(isStarting);
+  const resource = resources.find(isResourceStarting);
   if (resource === undefined) return undefined;
-  const cause = findDownCause(resource, state);
+  const cause = findWhyResourceIsDown(resource, state);
   if (cause.kind === 'retrying') return createStatus('stopped', cause);
   // The simulation leaves removed nodes out, and so predicts a start that the real
   // scheduler holds back until it has fenced them.
   const unfenced =
     state.fencingEnabled && cause.kind === 'simulationPending'
-      ? removedNodes.find((name) => findNode(state, name)?.unclean)
+      ? removedNodes.find((name) => findNodeByName(state, name)?.unclean)
       : undefined;
-  return createStatus('starting', unfenced ? createRemovedNodeCause(unfenced) : cause);
+  return createStatus(
+    'starting',
+    unfenced ? createRemovedNodeObstacle(unfenced) : cause,
+  );
 }
 
 function findIntentionalStop({
   resources,
   nodes,
   promoted,
-}: ServiceGroup): PacemakerServiceStatus | undefined {
+}: ResourcesOfService): PacemakerServiceStatus | undefined {
   const resource = resources.find(({ disabledBy }) => disabledBy);
   const cause = resource?.disabledBy;
   if (nodes.length > 0)

@@ -1,18 +1,18 @@
 import type {
-  ManagedNode,
-  ResourceManager,
-  Service,
-  ServicePart,
-  ServiceStatus,
+  HaService,
+  HaServiceResource,
+  HaServiceStatus,
+  ResourceManagerNode,
+  ResourceManagerState,
 } from '../../model/service.ts';
-import { findResource } from './lookup.ts';
-import { isUnavailable } from './resource-status.ts';
-import type { ServiceGroup } from './service-groups.ts';
+import { findResourceById } from './lookup.ts';
+import { isWantedButNotServing } from './resource-status.ts';
+import type { ResourcesOfService } from './service-groups.ts';
 import type { PacemakerServiceStatus, ServiceStatusKind } from './service-status.ts';
-import type { PacemakerNode, PacemakerState, Resource } from './state.ts';
+import type { PacemakerNode, PacemakerResource, PacemakerState } from './state.ts';
 
 /** The resources of one service, together with the status determined for them. */
-export interface AssessedService extends ServiceGroup {
+export interface ServiceWithStatus extends ResourcesOfService {
   readonly status: PacemakerServiceStatus;
 }
 
@@ -20,8 +20,8 @@ export interface AssessedService extends ServiceGroup {
  * Maps each condition of a Pacemaker service to the severity level and the text with which
  * the status page shows it.
  */
-export const STATUS_DISPLAY: Readonly<
-  Record<ServiceStatusKind, Pick<ServiceStatus, 'level' | 'text'>>
+export const LEVEL_AND_TEXT_BY_STATUS_KIND: Readonly<
+  Record<ServiceStatusKind, Pick<HaServiceStatus, 'level' | 'text'>>
 > = {
   duplicate: { level: 'bad', text: 'running on several nodes' },
   stopped: { level: 'bad', text: 'down' },
@@ -42,14 +42,14 @@ export const STATUS_DISPLAY: Readonly<
 };
 
 /**
- * Converts Pacemaker's services, nodes and quorum policy to a `ResourceManager`, the summary
+ * Converts Pacemaker's services, nodes and quorum policy to a `ResourceManagerState`, the summary
  * format that is common to Pacemaker and Proxmox VE.
  */
-export function describeResourceManager(
+export function summarizePacemakerServicesAndNodes(
   state: PacemakerState,
-  services: readonly AssessedService[],
+  services: readonly ServiceWithStatus[],
   removedNodes: readonly string[],
-): ResourceManager {
+): ResourceManagerState {
   const availableNodes = state.nodes.filter(
     ({ online, standby }) => online && !standby,
   );
@@ -65,10 +65,10 @@ export function describeResourceManager(
 }
 
 function describeService(
-  { name, resources, nodes, promoted, status }: AssessedService,
+  { name, resources, nodes, promoted, status }: ServiceWithStatus,
   availableNodes: readonly PacemakerNode[],
   state: PacemakerState,
-): Service {
+): HaService {
   const { kind, node, reason, command } = status;
   return {
     names: [name],
@@ -81,7 +81,7 @@ function describeService(
       availableNodes.every((each) => nodes.includes(each.name)),
     drbdResources: listDrbdResources(resources, state),
     status: {
-      ...STATUS_DISPLAY[kind],
+      ...LEVEL_AND_TEXT_BY_STATUS_KIND[kind],
       ...(node !== undefined && { node }),
       reason,
       command,
@@ -91,27 +91,27 @@ function describeService(
 
 /** Lists the DRBD resources that the given resources manage, or depend on indirectly. */
 function listDrbdResources(
-  resources: readonly Resource[],
+  resources: readonly PacemakerResource[],
   state: PacemakerState,
 ): string[] {
   const reachable = new Set(resources);
   // The loop also visits the entries that it adds.
   for (const { dependencies } of reachable) {
     for (const { resource: id } of dependencies) {
-      const dependency = id === undefined ? undefined : findResource(state, id);
+      const dependency = id === undefined ? undefined : findResourceById(state, id);
       if (dependency) reachable.add(dependency);
     }
   }
   return [...reachable].flatMap(({ drbdResource }) => drbdResource ?? []);
 }
 
-function describePart(resource: Resource): ServicePart {
+function describePart(resource: PacemakerResource): HaServiceResource {
   const { id, clone, promotable } = resource;
   const recoveryEvent = promotable ? 'promoted' : clone ? undefined : 'started';
-  return { id, isUnavailable: isUnavailable(resource), recoveryEvent };
+  return { id, isUnavailable: isWantedButNotServing(resource), recoveryEvent };
 }
 
-const describeNode = ({ id, name, standby }: PacemakerNode): ManagedNode => ({
+const describeNode = ({ id, name, standby }: PacemakerNode): ResourceManagerNode => ({
   id,
   name,
   ...(standby && { note: 'standby' }),

@@ -1,11 +1,11 @@
-import type { ServiceEvent } from '../../model/service.ts';
-import type { Reading } from '../corosync/daemon.ts';
+import type { ResourceManagerEvent } from '../../model/service.ts';
+import type { StatusOrUnavailable } from '../corosync/daemon.ts';
 import type { CorosyncState } from '../corosync/state.ts';
-import type { Cause } from './causes.ts';
+import type { ResourceObstacle } from './causes.ts';
 
 /** A Corosync snapshot, extended with the status of Pacemaker and SBD on the local node. */
-export interface PacemakerCluster extends CorosyncState {
-  readonly pacemaker: Reading<PacemakerState>;
+export interface CorosyncStateWithPacemaker extends CorosyncState {
+  readonly pacemaker: StatusOrUnavailable<PacemakerState>;
   /**
    * The SBD devices configured on this node. Empty if sbd does not run here, and undefined
    * if the helper has no current status.
@@ -50,21 +50,21 @@ export interface PacemakerState {
    * The cluster's resources. All instances of a clone, or all replicas of a bundle, are
    * merged into one entry.
    */
-  readonly resources: readonly Resource[];
+  readonly resources: readonly PacemakerResource[];
   /**
    * The risks that pacemaker-status found by simulating the cluster: resources that a reboot
    * would stop or start twice, and clones that are degraded or not interleaved.
    */
-  readonly findings?: readonly Finding[];
+  readonly findings?: readonly SimulatedResourceRisk[];
   /** The simulated reboot of the local node. Helpers before 0.7.0 do not provide it. */
   readonly reboot?: RebootSimulation | undefined;
   readonly failures: readonly FailCount[];
-  readonly bans: readonly Ban[];
+  readonly bans: readonly LocationBan[];
   /**
    * Pacemaker's operation and fencing history, the newest event first. Pacemaker keeps only
    * the latest event of each kind.
    */
-  readonly events: readonly ServiceEvent[];
+  readonly events: readonly ResourceManagerEvent[];
   /** The node attributes that the setting `pacemaker.attributes` selects. */
   readonly attributes: readonly NodeAttribute[];
   /**
@@ -107,16 +107,16 @@ export interface PacemakerNode {
    * The capacity that the node provides, from its utilization attributes. Undefined if the
    * cluster's `placement-strategy` ignores utilization.
    */
-  readonly capacity?: Utilization | undefined;
+  readonly capacity?: UtilizationByAttributeName | undefined;
   /** The alternative ways to fence the node. All devices in one inner list must succeed. */
   readonly fencedBy: readonly (readonly string[])[];
 }
 
 /** Utilization attributes of a node or resource, by names such as `memory` or `cpu`. */
-export type Utilization = Readonly<Record<string, number>>;
+export type UtilizationByAttributeName = Readonly<Record<string, number>>;
 
 /** A primitive resource with all its instances, or the containers of a bundle. */
-export interface Resource {
+export interface PacemakerResource {
   readonly id: string;
   /** The resource agent, such as `ocf:heartbeat:IPaddr2` or `stonith:fence_ipmilan`. */
   readonly agent: string;
@@ -137,12 +137,12 @@ export interface Resource {
   /** The resource is stopped intentionally. */
   readonly disabled: boolean;
   /** Why the resource is intentionally stopped or unpromoted. */
-  readonly disabledBy?: Cause | undefined;
+  readonly disabledBy?: ResourceObstacle | undefined;
   readonly managed: boolean;
   /** The meta attribute that makes the resource unmanaged, and where it is set. */
-  readonly unmanagedBy?: Cause | undefined;
+  readonly unmanagedBy?: ResourceObstacle | undefined;
   /** Why the resource does not run although it should, according to the simulation. */
-  readonly cause?: Cause | undefined;
+  readonly cause?: ResourceObstacle | undefined;
   readonly blocked: boolean;
   readonly failed: boolean;
   /**
@@ -153,7 +153,7 @@ export interface Resource {
   /** The DRBD resource that this resource manages. */
   readonly drbdResource?: string | undefined;
   /** The resources and tickets without which this resource cannot run. */
-  readonly dependencies: readonly Relation[];
+  readonly dependencies: readonly ConstraintTarget[];
   /**
    * True if the resource's clone has `interleave=true`, so that each instance waits only for
    * the instances of its dependencies on the same node.
@@ -163,9 +163,9 @@ export interface Resource {
    * The node capacity that the resource needs, from its utilization attributes. Undefined if
    * the cluster's `placement-strategy` ignores utilization.
    */
-  readonly utilization?: Utilization | undefined;
+  readonly utilization?: UtilizationByAttributeName | undefined;
   /** The resources with which it may not share a node. */
-  readonly antiColocations?: readonly Relation[];
+  readonly antiColocations?: readonly ConstraintTarget[];
   /** An active instance has no recurring monitor, so Pacemaker would not notice a crash. */
   readonly lacksMonitor?: boolean;
   /** The active instances, at most one per node. */
@@ -189,18 +189,24 @@ export interface Resource {
  * - 'failed': only an earlier failure keeps a clone instance off the node.
  * - 'unfit': only its agent prevents the promotion of the instance on the node.
  */
-export const FINDING_KINDS = ['twin', 'stops', 'restart', 'failed', 'unfit'] as const;
+export const SIMULATED_RESOURCE_RISK_KINDS = [
+  'twin',
+  'stops',
+  'restart',
+  'failed',
+  'unfit',
+] as const;
 
 /**
  * A risk to one resource that pacemaker-status found by simulating the cluster, such as a
  * reboot that would stop it or a degraded clone.
  */
-export interface Finding {
+export interface SimulatedResourceRisk {
   /**
-   * The kind of risk, as listed in `FINDING_KINDS`. `unrecognized` stands for a kind from a
+   * The kind of risk, as listed in `SIMULATED_RESOURCE_RISK_KINDS`. `unrecognized` stands for a kind from a
    * newer pacemaker-status, which the health checks ignore.
    */
-  readonly kind: (typeof FINDING_KINDS)[number] | 'unrecognized';
+  readonly kind: (typeof SIMULATED_RESOURCE_RISK_KINDS)[number] | 'unrecognized';
   /**
    * The kind as pacemaker-status wrote it. Set only if this release does not know that kind,
    * so that `kind` is `unrecognized`.
@@ -271,7 +277,7 @@ export interface ResourceInstance {
  * The other end of a resource's constraint: another resource, or the ticket of a geo cluster,
  * with flags for how the two are related.
  */
-export interface Relation {
+export interface ConstraintTarget {
   readonly resource?: string;
   readonly ticket?: string;
   /** The constraint refers to the promoted instance of the other resource. */
@@ -302,7 +308,7 @@ export interface FailCount {
  * A location constraint that keeps a resource off a node, such as the ones that
  * `crm_resource --ban` and `--move` leave behind.
  */
-export interface Ban {
+export interface LocationBan {
   readonly id: string;
   readonly resource: string;
   readonly node: string;

@@ -1,10 +1,13 @@
-import { type CheckDefinition, listChecks } from '../../model/check.ts';
+import {
+  type CheckDefinition,
+  listCheckDefinitionsInModule,
+} from '../../model/check.ts';
 import {
   CorosyncExporterHelperMissing,
   CorosyncExporterHelperOutdated,
 } from '../helper-checks.ts';
 import * as checks from './checks.ts';
-import type { PacemakerCluster } from './state.ts';
+import type { CorosyncStateWithPacemaker } from './state.ts';
 
 const {
   PacemakerDown,
@@ -16,14 +19,17 @@ const {
 } = checks;
 
 /** The checks that need a current status from crm_mon. */
-const NEED_STATUS = listChecks({ ...statusChecks, CorosyncExporterHelperOutdated });
+const NEED_STATUS = listCheckDefinitionsInModule({
+  ...statusChecks,
+  CorosyncExporterHelperOutdated,
+});
 
 /**
  * The health checks that cannot be evaluated until pacemaker-status has simulated the current
  * status. PacemakerResourceDown needs no entry: a running resource passes it, and a stopped
  * one is reported as moving meanwhile, which suppresses that check for this resource alone.
  */
-const NEED_SIMULATION = listChecks({
+const NEED_SIMULATION = listCheckDefinitionsInModule({
   notReady: checks.PacemakerFailoverNotReady,
   degraded: checks.PacemakerCloneDegraded,
   notInterleaved: checks.PacemakerCloneNotInterleaved,
@@ -38,7 +44,9 @@ const NEED_SIMULATION = listChecks({
  * Lists the Pacemaker health checks that cannot be evaluated now, because their input is
  * stale or missing.
  */
-export function findUnknownChecks(cluster: PacemakerCluster): CheckDefinition[] {
+export function listPacemakerChecksLackingData(
+  cluster: CorosyncStateWithPacemaker,
+): CheckDefinition[] {
   const { pacemaker, groups, sbd, votes, peerReports, localId = 0 } = cluster;
   if (pacemaker === 'absent') return [];
   const unknown: CheckDefinition[] = [];

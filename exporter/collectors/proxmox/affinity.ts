@@ -6,17 +6,17 @@ import type { AffinityRule } from './state.ts';
  * and applies the other rules of each member to all of them. A guest with only negative
  * affinity forms a group by itself.
  */
-export interface AffinityGroup {
+export interface ColocatedGuestGroup {
   readonly guests: readonly string[];
   /**
    * One list for each negative affinity rule that names a guest of this group. The list holds
    * the groups that the rule keeps on different nodes, including this one.
    */
-  readonly separations: readonly (readonly AffinityGroup[])[];
+  readonly separations: readonly (readonly ColocatedGuestGroup[])[];
 }
 
 /** The effective affinity rules, by guest ID. */
-export interface AffinityIndex {
+export interface AffinityRulesByGuestId {
   /**
    * Maps a guest ID to the node affinity rule that applies to it: its own, or else that of a
    * guest with which it must share a node.
@@ -26,12 +26,12 @@ export interface AffinityIndex {
    * Maps a guest ID to the group of guests with which it must share a node. A guest that is
    * in no resource affinity rule has no entry.
    */
-  readonly groups: ReadonlyMap<string, AffinityGroup>;
+  readonly groups: ReadonlyMap<string, ColocatedGuestGroup>;
 }
 
-interface MutableGroup extends AffinityGroup {
+interface MutableGroup extends ColocatedGuestGroup {
   readonly guests: string[];
-  readonly separations: (readonly AffinityGroup[])[];
+  readonly separations: (readonly ColocatedGuestGroup[])[];
 }
 
 /**
@@ -39,7 +39,9 @@ interface MutableGroup extends AffinityGroup {
  * guests, in time linear in the size of the rules. It assumes that the rules do not
  * contradict each other, because Proxmox VE rejects such rules.
  */
-export function indexAffinityRules(rules: readonly AffinityRule[]): AffinityIndex {
+export function indexAffinityRulesByGuestId(
+  rules: readonly AffinityRule[],
+): AffinityRulesByGuestId {
   const byKind = groupBy(rules, ({ kind }) => kind);
   const groups = mergePositiveRules(byKind.get('positive') ?? []);
   for (const { guests } of byKind.get('negative') ?? []) {
@@ -53,7 +55,9 @@ export function indexAffinityRules(rules: readonly AffinityRule[]): AffinityInde
 }
 
 /** Lists the groups whose guests may not share a node with those of the given group. */
-export const listSeparatedGroups = (group: AffinityGroup): readonly AffinityGroup[] =>
+export const listAntiAffinityGroups = (
+  group: ColocatedGuestGroup,
+): readonly ColocatedGuestGroup[] =>
   [...new Set(group.separations.flat())].filter((other) => other !== group);
 
 function ensureGroup(groups: Map<string, MutableGroup>, id: string): MutableGroup {
@@ -96,10 +100,10 @@ function mergePositiveRules(rules: readonly AffinityRule[]): Map<string, Mutable
  */
 function assignNodeRules(
   rules: readonly AffinityRule[],
-  groups: AffinityIndex['groups'],
-): AffinityIndex['nodeRules'] {
+  groups: AffinityRulesByGuestId['groups'],
+): AffinityRulesByGuestId['nodeRules'] {
   const byGuest = new Map<string, AffinityRule>();
-  const byGroup = new Map<AffinityGroup, AffinityRule>();
+  const byGroup = new Map<ColocatedGuestGroup, AffinityRule>();
   for (const rule of rules)
     for (const id of rule.guests) {
       const group = groups.get(id);

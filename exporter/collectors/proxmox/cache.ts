@@ -5,7 +5,7 @@ import { isDeepStrictEqual } from 'node:util';
  * guest list, is compared by identity, and `inputs` by deep equality with that of the
  * previous call. A cached result is garbage-collected together with its `source`.
  */
-export function memoizePerSource<Source extends object, Inputs, Result>(
+export function memoizeByIdentityAndDeepEquality<Source extends object, Inputs, Result>(
   compute: (source: Source, inputs: Inputs) => Result,
 ): (source: Source, inputs: Inputs) => Result {
   const entries = new WeakMap<Source, { inputs: Inputs; result: Result }>();

@@ -1,6 +1,6 @@
 import { defineCheck, defineCheckVariants } from '../../model/check.ts';
 import { HOUR_SECONDS, MINUTE_SECONDS } from '../../util/time.ts';
-import { WITHOUT_QUORUM } from '../corosync/inhibitors.ts';
+import { NO_STABLE_QUORUM_INHIBITORS } from '../corosync/inhibitors.ts';
 
 /** Fails when the HA manager or a node's local resource manager (LRM) is not working. */
 export const ProxmoxHaDown = defineCheckVariants(
@@ -10,7 +10,7 @@ export const ProxmoxHaDown = defineCheckVariants(
     forSeconds: 5 * MINUTE_SECONDS,
     labels: ['node'],
     impact: 'Guests are not recovered after a failure.',
-    inhibitedBy: WITHOUT_QUORUM,
+    inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
     perInstance: true,
   },
   {
@@ -44,7 +44,7 @@ export const ProxmoxGuestDown = defineCheckVariants(
     forSeconds: 5 * MINUTE_SECONDS,
     labels: ['guest'],
     impact: 'Clients cannot use {guest}.',
-    inhibitedBy: WITHOUT_QUORUM,
+    inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   },
   {
     stopped: {
@@ -83,7 +83,10 @@ export const ProxmoxFailoverNotReady = defineCheck({
   labels: ['guest', 'node'],
   summary: '{guest} cannot fail over',
   impact: 'The guest would stay down if {node} failed.',
-  inhibitedBy: [...WITHOUT_QUORUM, { id: 'ProxmoxFailoverUnknown', equal: 'guest' }],
+  inhibitedBy: [
+    ...NO_STABLE_QUORUM_INHIBITORS,
+    { id: 'ProxmoxFailoverUnknown', equal: 'guest' },
+  ],
   legacy: ['{guest}', 'cannot fail over'],
 });
 
@@ -97,7 +100,7 @@ export const ProxmoxFailoverUnknown = defineCheck({
   summary: 'Failover of {guest} is uncertain',
   impact:
     'The guest might stay down if its node failed, and a reboot of that node is refused.',
-  inhibitedBy: WITHOUT_QUORUM,
+  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   legacy: ['{guest}', 'might not fail over'],
 });
 
@@ -111,7 +114,7 @@ export const ProxmoxMaintenance = defineCheck({
   labels: ['node'],
   summary: '{node} is in maintenance',
   impact: 'The node runs no HA guests, and cannot take over any.',
-  inhibitedBy: WITHOUT_QUORUM,
+  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   perInstance: true,
   blocksRebootOf: 'others',
   legacy: ['{node}', 'is in maintenance'],
@@ -129,7 +132,7 @@ export const ProxmoxNodeShuttingDown = defineCheck({
   labels: ['node'],
   summary: '{node} is still shutting down',
   impact: 'The node cannot take over guests.',
-  inhibitedBy: WITHOUT_QUORUM,
+  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   blocksRebootOf: 'others',
   legacy: ['{node}', 'is shutting down'],
 });
@@ -142,7 +145,7 @@ export const ProxmoxNoQuorumMargin = defineCheck({
   labels: [],
   summary: 'HA cannot survive another node failure',
   impact: 'Quorum would be lost, and every node with HA guests would reset itself.',
-  inhibitedBy: WITHOUT_QUORUM,
+  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   legacy: ['HA', 'is not ready for a failure'],
 });
 
@@ -154,7 +157,7 @@ export const ProxmoxQdeviceInCluster = defineCheck({
   labels: ['node'],
   summary: 'The quorum server runs on {node}',
   impact: 'If {node} fails, the cluster loses two votes and its quorum.',
-  inhibitedBy: WITHOUT_QUORUM,
+  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   legacy: ['{node}', 'must not fail'],
 });
 
@@ -167,7 +170,7 @@ export const ProxmoxClusterFilesystemStale = defineCheck({
   summary: '/etc/pve on {node} is out of date',
   impact:
     'The node cannot change or start guests, and may reset itself if it runs HA guests.',
-  inhibitedBy: WITHOUT_QUORUM,
+  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   blocksRebootOf: 'all',
   legacy: ['{node}', 'has an old copy of /etc/pve'],
 });
@@ -180,7 +183,7 @@ export const ProxmoxGuestQueued = defineCheckVariants(
     forSeconds: 5 * MINUTE_SECONDS,
     labels: ['guest'],
     impact: 'The guest is not yet protected by HA.',
-    inhibitedBy: WITHOUT_QUORUM,
+    inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
     legacy: ['{guest}', 'waits for the HA manager'],
   },
   {
@@ -204,7 +207,7 @@ export const ProxmoxGuestLocked = defineCheck({
   summary: '{guest} is locked',
   impact:
     'Proxmox VE does not migrate, stop or start it, so a reboot of {node} is refused.',
-  inhibitedBy: WITHOUT_QUORUM,
+  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   legacy: ['{guest}', 'is locked'],
 });
 
@@ -215,6 +218,6 @@ export const ProxmoxGuestsOutsideHa = defineCheck({
   labels: ['node'],
   summary: '{node} runs guests outside HA',
   impact: 'These guests stay down if {node} fails.',
-  inhibitedBy: WITHOUT_QUORUM,
+  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   legacy: ['{node}', 'is in HA'],
 });

@@ -1,44 +1,51 @@
-import { type CheckDefinition, listChecks } from '../../model/check.ts';
+import {
+  type CheckDefinition,
+  listCheckDefinitionsInModule,
+} from '../../model/check.ts';
 import { createProblem, type Problem } from '../../model/problem.ts';
-import type { ResourceManager } from '../../model/service.ts';
+import type { ResourceManagerState } from '../../model/service.ts';
 import type { Collector } from '../collector.ts';
 import { getLocalNodeName } from '../corosync/config.ts';
-import { getReadingValue, reportMissingHelper } from '../corosync/daemon.ts';
+import {
+  createMissingStatusHelperProblem,
+  getStatusIfAvailable,
+} from '../corosync/daemon.ts';
 import { CorosyncExporterHelperMissing } from '../helper-checks.ts';
 import * as checks from './checks.ts';
-import { isClusterFilesystemStale, PROXMOX_DAEMON } from './daemon.ts';
-import { createFailoverContext } from './failover-context.ts';
+import { isClusterFilesystemStale, PMXCFS_DAEMON_IDENTIFIERS } from './daemon.ts';
+import { collectQuorumAndPeerReports } from './failover-context.ts';
 import { proxmoxMetrics } from './metrics.ts';
 import { findHaProblems } from './problems.ts';
-import { ProxmoxReader } from './reader.ts';
-import { describeHaManager } from './services.ts';
-import type { ProxmoxCluster } from './state.ts';
-import { describeWatchdog } from './watchdog.ts';
+import { ProxmoxHaStatusReader } from './reader.ts';
+import { summarizeHaGuestsAndNodes } from './services.ts';
+import type { CorosyncStateWithProxmox } from './state.ts';
+import { explainWhetherWatchdogResetsNode } from './watchdog.ts';
 
-const allChecks = listChecks(checks);
+const allChecks = listCheckDefinitionsInModule(checks);
 
 /** Monitors Proxmox VE's HA manager and predicts the failover of its guests. */
-export const proxmoxCollector: Collector<ProxmoxCluster> = {
+export const proxmoxCollector: Collector<CorosyncStateWithProxmox> = {
   name: 'proxmox',
   metrics: proxmoxMetrics,
   checks: allChecks,
-  createReader: () => new ProxmoxReader(),
+  createReader: () => new ProxmoxHaStatusReader(),
   findProblems,
   findUnknownChecks,
   describeServices,
   // A queued guest is not a service yet.
-  listSubjects: ({ proxmox }) => getReadingValue(proxmox)?.queuedGuests ?? [],
+  listSubjects: ({ proxmox }) => getStatusIfAvailable(proxmox)?.queuedGuests ?? [],
 };
 
-function findProblems(cluster: ProxmoxCluster): Iterable<Problem> {
+function findProblems(cluster: CorosyncStateWithProxmox): Iterable<Problem> {
   const { proxmox } = cluster;
   if (typeof proxmox !== 'string')
-    return findHaProblems(proxmox, createFailoverContext(cluster, proxmox));
-  if (proxmox === 'unwatched') return [reportMissingHelper(PROXMOX_DAEMON, cluster)];
+    return findHaProblems(proxmox, collectQuorumAndPeerReports(cluster, proxmox));
+  if (proxmox === 'unwatched')
+    return [createMissingStatusHelperProblem(PMXCFS_DAEMON_IDENTIFIERS, cluster)];
   return proxmox === 'silent' ? [reportUnreadableStatus(cluster)] : [];
 }
 
-function reportUnreadableStatus(cluster: ProxmoxCluster): Problem {
+function reportUnreadableStatus(cluster: CorosyncStateWithProxmox): Problem {
   const labels = { node: getLocalNodeName(cluster) };
   if (isClusterFilesystemStale(cluster))
     return createProblem(checks.ProxmoxClusterFilesystemStale, labels, {
@@ -47,21 +54,23 @@ function reportUnreadableStatus(cluster: ProxmoxCluster): Problem {
       command:
         'df -h /var/lib/pve-cluster   # free some space, then: systemctl restart pve-cluster. Guests keep running',
     });
-  const { service, helper } = PROXMOX_DAEMON;
+  const { service, helper } = PMXCFS_DAEMON_IDENTIFIERS;
   return createProblem(checks.ProxmoxHaDown.unresponsive, labels, {
     cause: `${service} or ${helper} is stopped, starting or frozen`,
     command: `systemctl status ${service} ${helper}`,
   });
 }
 
-function findUnknownChecks(cluster: ProxmoxCluster): readonly CheckDefinition[] {
+function findUnknownChecks(
+  cluster: CorosyncStateWithProxmox,
+): readonly CheckDefinition[] {
   const { proxmox } = cluster;
   if (proxmox === 'absent') return [];
   if (proxmox === 'outdated') return [...allChecks, CorosyncExporterHelperMissing];
   // Corosync alone shows whether /etc/pve is stale.
   if (typeof proxmox === 'string')
     return allChecks.filter((check) => check !== checks.ProxmoxClusterFilesystemStale);
-  const { keepsQuorumWithout } = createFailoverContext(cluster, proxmox);
+  const { keepsQuorumWithout } = collectQuorumAndPeerReports(cluster, proxmox);
   const areVotesKnown = proxmox.nodes.every(
     ({ name, online }) => !online || keepsQuorumWithout.get(name) !== undefined,
   );
@@ -70,12 +79,15 @@ function findUnknownChecks(cluster: ProxmoxCluster): readonly CheckDefinition[] 
     : [checks.ProxmoxNoQuorumMargin, checks.ProxmoxQdeviceInCluster];
 }
 
-function describeServices(cluster: ProxmoxCluster): ResourceManager {
-  const state = getReadingValue(cluster.proxmox);
-  const watchdog = describeWatchdog(state ?? cluster.lastProxmox, cluster.localId);
+function describeServices(cluster: CorosyncStateWithProxmox): ResourceManagerState {
+  const state = getStatusIfAvailable(cluster.proxmox);
+  const watchdog = explainWhetherWatchdogResetsNode(
+    state ?? cluster.lastProxmox,
+    cluster.localId,
+  );
   if (state === undefined) return { services: [], nodes: [], watchdog };
   return {
-    ...describeHaManager(state, createFailoverContext(cluster, state)),
+    ...summarizeHaGuestsAndNodes(state, collectQuorumAndPeerReports(cluster, state)),
     watchdog,
   };
 }

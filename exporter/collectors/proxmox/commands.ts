@@ -1,4 +1,4 @@
-import { overSsh, sh } from '../../util/shell.ts';
+import { sh, wrapCommandInSsh } from '../../util/shell.ts';
 
 /** The command that lists the state of all HA guests, LRMs and the HA manager. */
 export const HA_STATUS_COMMAND = 'ha-manager status';
@@ -16,18 +16,18 @@ export const ARM_HA_COMMAND =
  * from the output of `may-reboot` and run it as root, so only its trailing shell comment may
  * change.
  */
-export const formatStopCommand = (id: string): string =>
+export const formatStopGuestCommand = (id: string): string =>
   sh`ha-manager set ${id} --state stopped   # stops the guest, so that its node can reboot. Afterwards: --state started`;
 
 /** Returns the command that clears the error state of an HA guest. */
-export const formatClearErrorCommand = (id: string): string =>
+export const formatClearGuestErrorCommand = (id: string): string =>
   sh`ha-manager set ${id} --state disabled   # stops the guest and clears the error. After 30 s: --state started`;
 
 /** Returns the command that removes the lock of a guest, such as `vm:100`, on its node. */
-export function formatUnlockCommand(id: string, node: string): string {
+export function formatUnlockGuestCommand(id: string, node: string): string {
   const [type, vmid] = id.split(':');
   const command = sh`${type === 'ct' ? 'pct' : 'qm'} unlock ${vmid}`;
-  return `${overSsh(node, command)}   # only if no task is running for this guest`;
+  return `${wrapCommandInSsh(node, command)}   # only if no task is running for this guest`;
 }
 
 /**
@@ -35,14 +35,14 @@ export function formatUnlockCommand(id: string, node: string): string {
  * (pve-ha-lrm) on a node.
  */
 export const formatLrmStatusCommand = (node: string): string =>
-  overSsh(node, 'systemctl status pve-ha-lrm');
+  wrapCommandInSsh(node, 'systemctl status pve-ha-lrm');
 
 /**
  * Returns the command that shows the systemd status of the HA manager (pve-ha-crm) on a node.
  */
-export const formatManagerStatusCommand = (node: string): string =>
-  overSsh(node, 'systemctl status pve-ha-crm');
+export const formatCrmStatusCommand = (node: string): string =>
+  wrapCommandInSsh(node, 'systemctl status pve-ha-crm');
 
 /** Returns the command that shows the replication jobs of the guests on a node. */
 export const formatReplicationStatusCommand = (node: string): string =>
-  overSsh(node, 'pvesr status');
+  wrapCommandInSsh(node, 'pvesr status');

@@ -1,8 +1,8 @@
 import { type CpgGroupsState, findNodesInGroup } from '../corosync/cpg-groups.ts';
-import type { Daemon } from '../corosync/daemon.ts';
+import type { MonitoredDaemonDescriptor } from '../corosync/daemon.ts';
 
 /** Identifies pmxcfs, the daemon behind /etc/pve, in Corosync and in systemd. */
-export const PROXMOX_DAEMON: Daemon = {
+export const PMXCFS_DAEMON_IDENTIFIERS: MonitoredDaemonDescriptor = {
   name: 'Proxmox VE',
   group: 'pve_dcdb_v1',
   service: 'pve-cluster',
@@ -14,6 +14,6 @@ export const PROXMOX_DAEMON: Daemon = {
  * on other nodes, but not on this one.
  */
 export function isClusterFilesystemStale(cluster: CpgGroupsState): boolean {
-  const nodes = findNodesInGroup(cluster, PROXMOX_DAEMON.group);
+  const nodes = findNodesInGroup(cluster, PMXCFS_DAEMON_IDENTIFIERS.group);
   return nodes.length > 0 && !nodes.some(({ id }) => id === cluster.localId);
 }

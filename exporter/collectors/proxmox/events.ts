@@ -1,6 +1,6 @@
-import type { ServiceEvent } from '../../model/service.ts';
-import { diagnoseErrorState } from './recovery.ts';
-import type { Guest, ProxmoxState } from './state.ts';
+import type { ResourceManagerEvent } from '../../model/service.ts';
+import { diagnoseGuestInErrorState } from './recovery.ts';
+import type { HaGuest, ProxmoxState } from './state.ts';
 
 type Snapshot = Pick<ProxmoxState, 'guests' | 'timestampMs'>;
 
@@ -11,7 +11,7 @@ type Snapshot = Pick<ProxmoxState, 'guests' | 'timestampMs'>;
 export function deriveGuestEvents(
   previous: Snapshot | undefined,
   current: Snapshot,
-): readonly ServiceEvent[] {
+): readonly ResourceManagerEvent[] {
   if (previous === undefined || current.guests === previous.guests) return [];
   const previousById = new Map(previous.guests.map((guest) => [guest.id, guest]));
   return current.guests.flatMap((guest) => {
@@ -21,10 +21,10 @@ export function deriveGuestEvents(
 }
 
 function deriveEvent(
-  before: Guest,
-  guest: Guest,
+  before: HaGuest,
+  guest: HaGuest,
   time: number,
-): ServiceEvent | undefined {
+): ResourceManagerEvent | undefined {
   const { id: resource, node, state, failedNodes } = guest;
   if (guest.running && !(before.running && before.node === node))
     return { kind: 'started', time, node, resource };
@@ -33,7 +33,7 @@ function deriveEvent(
   if (!hasEnteredError && !hasFailedToStart) return undefined;
   const reason =
     state === 'error'
-      ? diagnoseErrorState(resource).cause
+      ? diagnoseGuestInErrorState(resource).cause
       : 'the guest failed to start';
   return { kind: 'failed', time, node: failedNodes.at(-1) ?? node, resource, reason };
 }

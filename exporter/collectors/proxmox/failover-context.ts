@@ -1,6 +1,6 @@
 import { VotequorumFlag } from '../../../src/index.ts';
 import type { CorosyncState } from '../corosync/state.ts';
-import { hasQuorumWithout } from '../corosync/votequorum.ts';
+import { keepsQuorumWithoutNode } from '../corosync/votequorum.ts';
 import type { ProxmoxState } from './state.ts';
 
 /**
@@ -8,7 +8,7 @@ import type { ProxmoxState } from './state.ts';
  * each node, they say whether quorum survives its failure, and which of its guests its
  * exporter reports as unable to fail over.
  */
-export interface FailoverContext {
+export interface QuorumAndPeerReportsByNode {
   /**
    * Maps each node name to whether the other nodes would keep quorum if that node failed, or
    * to undefined if that is unknown.
@@ -25,17 +25,17 @@ export interface FailoverContext {
  * Collects two inputs of the failover prediction for each node: whether the cluster would
  * keep quorum without it, and which guests its exporter reports as unable to fail over.
  */
-export function createFailoverContext(
+export function collectQuorumAndPeerReports(
   cluster: CorosyncState,
   state: ProxmoxState,
-): FailoverContext {
+): QuorumAndPeerReportsByNode {
   const { localId, peerReports } = cluster;
   return {
     keepsQuorumWithout: new Map(
       state.nodes.map(({ id, name }) => {
         const hostsQdevice = state.qdeviceServer?.node === name;
         const votes = hostsQdevice ? removeQdeviceVotes(cluster) : cluster;
-        return [name, hasQuorumWithout(votes, id)];
+        return [name, keepsQuorumWithoutNode(votes, id)];
       }),
     ),
     // The local replication results are already among the restrictions of each guest.

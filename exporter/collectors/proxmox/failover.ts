@@ -1,22 +1,25 @@
-import { memoizePerSource } from './cache.ts';
+import { memoizeByIdentityAndDeepEquality } from './cache.ts';
 import { formatReplicationStatusCommand } from './commands.ts';
-import type { FailoverContext } from './failover-context.ts';
-import { type RecoveryInput, simulateRecovery } from './recovery.ts';
-import type { Guest, ProxmoxState, RecoveryBlocker } from './state.ts';
+import type { QuorumAndPeerReportsByNode } from './failover-context.ts';
+import {
+  type HaStateForRecoverySimulation,
+  simulateRecoveryAfterNodeFailure,
+} from './recovery.ts';
+import type { GuestRecoveryBlocker, HaGuest, ProxmoxState } from './state.ts';
 
 /** The predicted result of each node's failure, for every HA guest. */
-export interface FailoverPrediction {
+export interface GuestFailoverPredictions {
   /** The guests and nodes for which the prediction was made. */
-  readonly input: RecoveryInput;
+  readonly input: HaStateForRecoverySimulation;
   /**
    * By guest ID: why the guest would not start elsewhere, or undefined if it would. Guests
    * that should not run, or whose node is not in the cluster, have no entry.
    */
-  readonly blockers: ReadonlyMap<string, RecoveryBlocker | undefined>;
+  readonly blockers: ReadonlyMap<string, GuestRecoveryBlocker | undefined>;
 }
 
 /** Whether one guest could fail over now. */
-export interface GuestReadiness {
+export interface GuestFailoverReadiness {
   readonly guest: string;
   readonly isReady: boolean;
 }
@@ -25,10 +28,10 @@ export interface GuestReadiness {
  * Predicts the failover of every guest. That takes long with a thousand guests, so the same
  * object is returned until a guest, node, rule, vote or peer report changes.
  */
-export const predictFailover = (
+export const predictGuestFailovers = (
   state: ProxmoxState,
-  context: FailoverContext,
-): FailoverPrediction =>
+  context: QuorumAndPeerReportsByNode,
+): GuestFailoverPredictions =>
   applyPeerReports(simulateFailures(state, context), context.reportedNotReady);
 
 /**
@@ -36,44 +39,49 @@ export const predictFailover = (
  * result is unknown, or if an HA rule restricts it to this node on purpose. The same array is
  * returned while nothing has changed.
  */
-export function listLocalReadiness(
+export function listLocalGuestFailoverReadiness(
   state: ProxmoxState,
-  context: FailoverContext,
+  context: QuorumAndPeerReportsByNode,
   localId: number | undefined,
-): readonly GuestReadiness[] {
+): readonly GuestFailoverReadiness[] {
   const localNode = state.nodes.find(({ id }) => id === localId);
   return listReadiness(simulateFailures(state, context), localNode?.name);
 }
 
 function simulateFailures(
   { guests, nodes, rules, master, isManagerActive, disarmed }: ProxmoxState,
-  { keepsQuorumWithout }: FailoverContext,
-): FailoverPrediction {
+  { keepsQuorumWithout }: QuorumAndPeerReportsByNode,
+): GuestFailoverPredictions {
   const cluster = { nodes, rules, master, isManagerActive, disarmed };
   return simulateEachNode(guests, { cluster, keepsQuorumWithout });
 }
 
-interface SimulationInputs extends Pick<FailoverContext, 'keepsQuorumWithout'> {
-  readonly cluster: Omit<RecoveryInput, 'guests'>;
+interface SimulationInputs
+  extends Pick<QuorumAndPeerReportsByNode, 'keepsQuorumWithout'> {
+  readonly cluster: Omit<HaStateForRecoverySimulation, 'guests'>;
 }
 
-const UNKNOWN_QUORUM: RecoveryBlocker = {
+const UNKNOWN_QUORUM: GuestRecoveryBlocker = {
   kind: 'unknown',
   cause: 'the vote counts do not show whether the remaining nodes would keep quorum',
   command: 'corosync-quorumtool -s',
 };
 
-const simulateEachNode = memoizePerSource(
+const simulateEachNode = memoizeByIdentityAndDeepEquality(
   (
-    guests: readonly Guest[],
+    guests: readonly HaGuest[],
     { cluster, keepsQuorumWithout }: SimulationInputs,
-  ): FailoverPrediction => {
+  ): GuestFailoverPredictions => {
     const input = { ...cluster, guests };
-    const blockers = new Map<string, RecoveryBlocker | undefined>();
+    const blockers = new Map<string, GuestRecoveryBlocker | undefined>();
     for (const { name } of cluster.nodes) {
       const keepsQuorum = keepsQuorumWithout.get(name);
       const fallback = keepsQuorum === undefined ? UNKNOWN_QUORUM : undefined;
-      for (const [id, blocker] of simulateRecovery(name, input, keepsQuorum !== false))
+      for (const [id, blocker] of simulateRecoveryAfterNodeFailure(
+        name,
+        input,
+        keepsQuorum !== false,
+      ))
         blockers.set(id, blocker ?? fallback);
     }
     return { input, blockers };
@@ -85,11 +93,11 @@ const simulateEachNode = memoizePerSource(
  * report of the exporter on the guest's node. Only that node knows whether the replication
  * works.
  */
-const applyPeerReports = memoizePerSource(
+const applyPeerReports = memoizeByIdentityAndDeepEquality(
   (
-    { input, blockers: simulated }: FailoverPrediction,
-    reportedNotReady: FailoverContext['reportedNotReady'],
-  ): FailoverPrediction => {
+    { input, blockers: simulated }: GuestFailoverPredictions,
+    reportedNotReady: QuorumAndPeerReportsByNode['reportedNotReady'],
+  ): GuestFailoverPredictions => {
     const blockers = new Map(simulated);
     const reports = new Map(
       Array.from(reportedNotReady, ([node, ids]) => [node, ids && new Set(ids)]),
@@ -104,9 +112,9 @@ const applyPeerReports = memoizePerSource(
 );
 
 function checkReplication(
-  { id, node }: Guest,
+  { id, node }: HaGuest,
   blockedGuests: ReadonlySet<string> | undefined,
-): RecoveryBlocker | undefined {
+): GuestRecoveryBlocker | undefined {
   const command = formatReplicationStatusCommand(node);
   if (blockedGuests === undefined) {
     const cause = `only ${node} knows whether replication works, and no exporter reports from there`;
@@ -116,11 +124,11 @@ function checkReplication(
   return { cause: `${node} reports a missing or outdated replica`, command };
 }
 
-const listReadiness = memoizePerSource(
+const listReadiness = memoizeByIdentityAndDeepEquality(
   (
-    { input, blockers }: FailoverPrediction,
+    { input, blockers }: GuestFailoverPredictions,
     node: string | undefined,
-  ): readonly GuestReadiness[] =>
+  ): readonly GuestFailoverReadiness[] =>
     input.guests
       .filter((guest) => guest.node === node && blockers.has(guest.id))
       .filter(({ id }) => blockers.get(id)?.kind === undefined)

@@ -1,23 +1,30 @@
-import { overSsh, sh } from '../../util/shell.ts';
+import { sh, wrapCommandInSsh } from '../../util/shell.ts';
 import { HA_STATUS_COMMAND } from './commands.ts';
-import type { FailoverPrediction } from './failover.ts';
-import { shouldRun } from './queries.ts';
-import { diagnoseErrorState, diagnoseInactiveLrm } from './recovery.ts';
-import type { Diagnosis, Guest, ProxmoxNode, RecoveryBlocker } from './state.ts';
+import type { GuestFailoverPredictions } from './failover.ts';
+import { isGuestRequestedToRun } from './queries.ts';
+import { diagnoseGuestInErrorState, diagnoseInactiveLrm } from './recovery.ts';
+import type {
+  CauseAndSuggestedCommand,
+  GuestRecoveryBlocker,
+  HaGuest,
+  ProxmoxNode,
+} from './state.ts';
 
 /** The health of an HA guest now, and whether it could fail over. */
 export type GuestStatus =
   /** `ready`: it runs and can fail over. `off`: the operator has stopped or disabled it. */
   | { readonly kind: 'ready' | 'off' }
   /** It runs, but cannot fail over, is pinned to its node, or has an unknown prediction. */
-  | (Diagnosis & { readonly kind: 'notReady' | 'pinned' | 'unknown' })
+  | (CauseAndSuggestedCommand & { readonly kind: 'notReady' | 'pinned' | 'unknown' })
   /** It should run, but does not. These are the variants of ProxmoxGuestDown. */
-  | (Diagnosis & { readonly kind: 'stopped' | 'error' | 'starting' | 'relocating' });
+  | (CauseAndSuggestedCommand & {
+      readonly kind: 'stopped' | 'error' | 'starting' | 'relocating';
+    });
 
 /** Determines the status of a guest from its HA state and the failover prediction. */
-export function classifyGuest(
-  guest: Guest,
-  { input, blockers }: FailoverPrediction,
+export function determineGuestStatus(
+  guest: HaGuest,
+  { input, blockers }: GuestFailoverPredictions,
 ): GuestStatus {
   const host = input.nodes.find(({ name }) => name === guest.node);
   const blocker = blockers.get(guest.id);
@@ -30,7 +37,7 @@ export function classifyGuest(
         "the guest's configuration file is missing, which can block the HA manager",
       command: sh`ha-manager remove ${guest.id}   # only if the guest is no longer needed`,
     };
-  if (!shouldRun(guest)) return { kind: 'off' };
+  if (!isGuestRequestedToRun(guest)) return { kind: 'off' };
   if (guest.state === 'error' && !guest.running)
     return { ...diagnoseFailedGuest(guest), kind: 'error' };
   if (!host?.online || guest.state === 'fence')
@@ -46,10 +53,10 @@ export function classifyGuest(
 }
 
 function diagnoseNodeFailure(
-  { node }: Guest,
+  { node }: HaGuest,
   host: ProxmoxNode | undefined,
-  blocker: RecoveryBlocker | undefined,
-): Diagnosis {
+  blocker: GuestRecoveryBlocker | undefined,
+): CauseAndSuggestedCommand {
   const failure = `${node} is ${host?.online ? 'being fenced' : 'offline'}`;
   if (blocker)
     return { cause: `${failure}, and ${blocker.cause}`, command: blocker.command };
@@ -60,7 +67,7 @@ function diagnoseNodeFailure(
 }
 
 /** Classifies a guest that is not running although its node is online. */
-function classifyOutage(guest: Guest, host: ProxmoxNode): GuestStatus {
+function classifyOutage(guest: HaGuest, host: ProxmoxNode): GuestStatus {
   const { state, node, target } = guest;
   const command = HA_STATUS_COMMAND;
   const halt = diagnoseHaltedVm(guest);
@@ -79,18 +86,22 @@ function classifyOutage(guest: Guest, host: ProxmoxNode): GuestStatus {
 }
 
 /** Diagnoses a virtual machine that is halted while its QEMU process still runs. */
-function diagnoseHaltedVm({ id, node, condition }: Guest): Diagnosis | undefined {
+function diagnoseHaltedVm({
+  id,
+  node,
+  condition,
+}: HaGuest): CauseAndSuggestedCommand | undefined {
   const vmid = id.replace('vm:', '');
   if (condition === 'io-error')
     return {
       cause:
         'the guest is paused (io-error), because its storage has failed or is full',
-      command: `${overSsh(node, sh`qm resume ${vmid}`)}   # resumes the guest. Repair its storage first`,
+      command: `${wrapCommandInSsh(node, sh`qm resume ${vmid}`)}   # resumes the guest. Repair its storage first`,
     };
   if (condition === 'internal-error' || condition === 'guest-panicked')
     return {
       cause: `the guest has crashed (${condition})`,
-      command: `${overSsh(node, sh`qm reset ${vmid}`)}   # restarts the guest`,
+      command: `${wrapCommandInSsh(node, sh`qm reset ${vmid}`)}   # restarts the guest`,
     };
   return undefined;
 }
@@ -99,8 +110,12 @@ function diagnoseHaltedVm({ id, node, condition }: Guest): Diagnosis | undefined
  * Diagnoses a guest in the error state. It may have been recovered to a node that lacks its
  * disk, and clearing the error would only make it fail there again.
  */
-function diagnoseFailedGuest({ id, node, restrictions }: Guest): Diagnosis {
-  const error = diagnoseErrorState(id);
+function diagnoseFailedGuest({
+  id,
+  node,
+  restrictions,
+}: HaGuest): CauseAndSuggestedCommand {
+  const error = diagnoseGuestInErrorState(id);
   const fatal = restrictions.find(({ affectsAllNodes }) => affectsAllNodes);
   if (fatal)
     return { cause: `${error.cause}, and ${fatal.cause}`, command: fatal.command };
@@ -110,6 +125,6 @@ function diagnoseFailedGuest({ id, node, restrictions }: Guest): Diagnosis {
   if (!mayLackDependency) return error;
   return {
     cause: `${error.cause}. If ${node} lacks its local disks or devices, the guest must be moved back to its previous node`,
-    command: overSsh(node, 'journalctl -u pve-ha-lrm --since -1h'),
+    command: wrapCommandInSsh(node, 'journalctl -u pve-ha-lrm --since -1h'),
   };
 }

@@ -1,14 +1,14 @@
-import type { ServiceEvent } from '../../model/service.ts';
+import type { ResourceManagerEvent } from '../../model/service.ts';
 import type {
   AffinityRule,
-  Guest,
+  HaGuest,
   PlacementRestriction,
   ProxmoxNode,
   ProxmoxState,
 } from './state.ts';
 
 /** The key `proxmox` of /api/v1/state, as released in 0.6.0. */
-export interface ProxmoxStateV1 {
+export interface ProxmoxApiV1Json {
   readonly time: number;
   readonly master: string;
   readonly alive: boolean;
@@ -76,7 +76,7 @@ interface EventV1 {
 }
 
 /** Converts a Proxmox VE snapshot to its frozen JSON form in /api/v1/state. */
-export function serializeProxmoxStateV1(state: ProxmoxState): ProxmoxStateV1 {
+export function serializeProxmoxForApiV1(state: ProxmoxState): ProxmoxApiV1Json {
   const server = state.qdeviceServer;
   return {
     time: state.timestampMs,
@@ -104,7 +104,7 @@ const serializeNode = (node: ProxmoxNode): NodeV1 => ({
   atStake: node.guestsUnderWatchdog,
 });
 
-const serializeGuest = (guest: Guest): GuestV1 => ({
+const serializeGuest = (guest: HaGuest): GuestV1 => ({
   id: guest.id,
   node: guest.node,
   target: guest.target,
@@ -144,7 +144,7 @@ const serializeRule = (rule: AffinityRule): RuleV1 => ({
   strict: rule.strict,
 });
 
-const serializeEvent = (event: ServiceEvent): EventV1 => ({
+const serializeEvent = (event: ResourceManagerEvent): EventV1 => ({
   kind: event.kind,
   time: event.time,
   node: event.node,

@@ -1,18 +1,30 @@
 import type { MetricDefinition, Sample } from '../../model/metric.ts';
-import { getReadingValue, isResponding } from '../corosync/daemon.ts';
-import { memoizePerSource } from './cache.ts';
-import { type GuestReadiness, listLocalReadiness } from './failover.ts';
-import { createFailoverContext } from './failover-context.ts';
-import { isHaInUse, isServing, shouldRun } from './queries.ts';
-import type { Guest, ProxmoxCluster, ProxmoxNode, ProxmoxState } from './state.ts';
+import { getStatusIfAvailable, isDaemonResponding } from '../corosync/daemon.ts';
+import { memoizeByIdentityAndDeepEquality } from './cache.ts';
+import {
+  type GuestFailoverReadiness,
+  listLocalGuestFailoverReadiness,
+} from './failover.ts';
+import { collectQuorumAndPeerReports } from './failover-context.ts';
+import {
+  isGuestRequestedToRun,
+  isGuestRunningOnOnlineNode,
+  isHaInUse,
+} from './queries.ts';
+import type {
+  CorosyncStateWithProxmox,
+  HaGuest,
+  ProxmoxNode,
+  ProxmoxState,
+} from './state.ts';
 
 /** The metrics of the Proxmox VE HA manager and of the guests on the local node. */
-export const proxmoxMetrics: readonly MetricDefinition<ProxmoxCluster>[] = [
+export const proxmoxMetrics: readonly MetricDefinition<CorosyncStateWithProxmox>[] = [
   {
     name: 'proxmox_ha_up',
     type: 'gauge',
     help: '1 if the HA status in /etc/pve can be read on this node, else 0.',
-    read: ({ proxmox }) => isResponding(proxmox),
+    read: ({ proxmox }) => isDaemonResponding(proxmox),
   },
   {
     name: 'proxmox_ha_armed',
@@ -45,7 +57,7 @@ export const proxmoxMetrics: readonly MetricDefinition<ProxmoxCluster>[] = [
     help: '1 if the HA guest runs on this node, 0 if it should be running but runs on no node.',
     labelNames: ['guest', 'node'],
     read: (cluster) => {
-      const state = getReadingValue(cluster.proxmox);
+      const state = getStatusIfAvailable(cluster.proxmox);
       const localName = findLocalNode(cluster)?.name;
       return (
         state && listRunningSamples(state.guests, { nodes: state.nodes, localName })
@@ -58,22 +70,31 @@ export const proxmoxMetrics: readonly MetricDefinition<ProxmoxCluster>[] = [
     help: '1 if the HA guest would start on another node if this node failed now, else 0.',
     labelNames: ['guest', 'node'],
     read: (cluster) => {
-      const state = getReadingValue(cluster.proxmox);
+      const state = getStatusIfAvailable(cluster.proxmox);
       if (state === undefined) return undefined;
-      const context = createFailoverContext(cluster, state);
-      const readiness = listLocalReadiness(state, context, cluster.localId);
+      const context = collectQuorumAndPeerReports(cluster, state);
+      const readiness = listLocalGuestFailoverReadiness(
+        state,
+        context,
+        cluster.localId,
+      );
       return listReadinessSamples(readiness, findLocalNode(cluster)?.name ?? '');
     },
   },
 ];
 
-function getStateIfHaInUse({ proxmox }: ProxmoxCluster): ProxmoxState | undefined {
-  const state = getReadingValue(proxmox);
+function getStateIfHaInUse({
+  proxmox,
+}: CorosyncStateWithProxmox): ProxmoxState | undefined {
+  const state = getStatusIfAvailable(proxmox);
   return state && isHaInUse(state) ? state : undefined;
 }
 
-const findLocalNode = ({ proxmox, localId }: ProxmoxCluster): ProxmoxNode | undefined =>
-  getReadingValue(proxmox)?.nodes.find(({ id }) => id === localId);
+const findLocalNode = ({
+  proxmox,
+  localId,
+}: CorosyncStateWithProxmox): ProxmoxNode | undefined =>
+  getStatusIfAvailable(proxmox)?.nodes.find(({ id }) => id === localId);
 
 interface LocalView {
   readonly nodes: readonly ProxmoxNode[];
@@ -84,15 +105,21 @@ interface LocalView {
  * Returns the samples of `proxmox_ha_guest_running` for the guests that should run. A guest
  * of another node is included only while it is down, which saves most series.
  */
-const listRunningSamples = memoizePerSource(
-  (guests: readonly Guest[], { nodes, localName }: LocalView): readonly Sample[] =>
+const listRunningSamples = memoizeByIdentityAndDeepEquality(
+  (guests: readonly HaGuest[], { nodes, localName }: LocalView): readonly Sample[] =>
     guests
-      .filter(shouldRun)
-      .filter((guest) => guest.node === localName || !isServing(guest, nodes))
-      .map((guest) => [{ guest: guest.id, node: guest.node }, isServing(guest, nodes)]),
+      .filter(isGuestRequestedToRun)
+      .filter(
+        (guest) =>
+          guest.node === localName || !isGuestRunningOnOnlineNode(guest, nodes),
+      )
+      .map((guest) => [
+        { guest: guest.id, node: guest.node },
+        isGuestRunningOnOnlineNode(guest, nodes),
+      ]),
 );
 
-const listReadinessSamples = memoizePerSource(
-  (readiness: readonly GuestReadiness[], node: string): readonly Sample[] =>
+const listReadinessSamples = memoizeByIdentityAndDeepEquality(
+  (readiness: readonly GuestFailoverReadiness[], node: string): readonly Sample[] =>
     readiness.map(({ guest, isReady }) => [{ guest, node }, isReady]),
 );

@@ -1,25 +1,25 @@
-import type { AffinityGroup } from './affinity.ts';
-import type { Guest } from './state.ts';
+import type { ColocatedGuestGroup } from './affinity.ts';
+import type { HaGuest } from './state.ts';
 
 /**
  * Counts how many guests of each affinity group are on each node. A failover simulation works
  * on a copy-on-write instance that stores only its own changes, so it does not have to copy
  * the counts of all guests.
  */
-export class GroupOccupancy {
-  readonly #base: GroupOccupancy | undefined;
-  readonly #counts = new Map<AffinityGroup, Map<string, number>>();
+export class AffinityGroupGuestCountsByNode {
+  readonly #base: AffinityGroupGuestCountsByNode | undefined;
+  readonly #counts = new Map<ColocatedGuestGroup, Map<string, number>>();
 
   /**
    * Creates empty counts or, with `base`, a copy-on-write view of those counts. Changes to
    * the view do not affect `base`.
    */
-  constructor(base?: GroupOccupancy) {
+  constructor(base?: AffinityGroupGuestCountsByNode) {
     this.#base = base;
   }
 
   /** Returns the number of a group's members by node name. Nodes without any are omitted. */
-  getCounts(group: AffinityGroup): ReadonlyMap<string, number> {
+  getCounts(group: ColocatedGuestGroup): ReadonlyMap<string, number> {
     return this.#counts.get(group) ?? this.#base?.getCounts(group) ?? new Map();
   }
 
@@ -27,7 +27,7 @@ export class GroupOccupancy {
    * Increments the count of a guest's affinity group on each node that the guest occupies:
    * none while it is stopped, and both source and target while it migrates.
    */
-  add(group: AffinityGroup, guest: Guest): void {
+  add(group: ColocatedGuestGroup, guest: HaGuest): void {
     for (const node of listOccupiedNodes(guest)) this.#change(group, node, 1);
   }
 
@@ -35,7 +35,7 @@ export class GroupOccupancy {
    * Decrements the count of a guest's affinity group on each node that the guest occupies,
    * which undoes `add()`.
    */
-  remove(group: AffinityGroup, guest: Guest): void {
+  remove(group: ColocatedGuestGroup, guest: HaGuest): void {
     for (const node of listOccupiedNodes(guest)) this.#change(group, node, -1);
   }
 
@@ -43,11 +43,11 @@ export class GroupOccupancy {
    * Increments an affinity group's count on `node`, after the simulation has recovered one of
    * the group's guests there.
    */
-  addRecovered(group: AffinityGroup, node: string): void {
+  addRecovered(group: ColocatedGuestGroup, node: string): void {
     this.#change(group, node, 1);
   }
 
-  #change(group: AffinityGroup, node: string, delta: number): void {
+  #change(group: ColocatedGuestGroup, node: string, delta: number): void {
     const counts = this.#counts.get(group) ?? new Map(this.getCounts(group));
     const count = (counts.get(node) ?? 0) + delta;
     if (count > 0) counts.set(node, count);
@@ -57,7 +57,7 @@ export class GroupOccupancy {
 }
 
 /** Lists the nodes on which the HA manager counts a guest when it applies affinity rules. */
-function listOccupiedNodes({ node, target, state }: Guest): readonly string[] {
+function listOccupiedNodes({ node, target, state }: HaGuest): readonly string[] {
   if (state === 'stopped' || state === 'request_start') return [];
   if (target === undefined || target === node) return [node];
   return state === 'request_start_balance' ? [target] : [node, target];

@@ -1,30 +1,33 @@
-import { overSsh, sh } from '../../util/shell.ts';
+import { sh, wrapCommandInSsh } from '../../util/shell.ts';
 import { formatList, pluralize } from '../../util/text.ts';
-import { formatReplicationStatusCommand, formatUnlockCommand } from './commands.ts';
-import type { GuestDependency } from './parse/guest-config.ts';
-import type { MappingKind, ResourceMappings } from './parse/mappings.ts';
-import type { ReplicationLookup } from './parse/replication.ts';
-import type { Storage } from './parse/storage.ts';
+import {
+  formatReplicationStatusCommand,
+  formatUnlockGuestCommand,
+} from './commands.ts';
+import type { NodeDependentGuestOption } from './parse/guest-config.ts';
+import type { NodesByResourceMapping, ResourceMappingKind } from './parse/mappings.ts';
+import type { GuestReplicationStatusLookup } from './parse/replication.ts';
+import type { ProxmoxStorage } from './parse/storage.ts';
 import type { PlacementRestriction } from './state.ts';
 
 /**
  * The inputs for deciding where a guest can start: its ID and current node, and the cluster's
  * storages, resource mappings and replication jobs.
  */
-export interface PlacementContext {
+export interface GuestWithStorageAndMappings {
   /** The type of the guest: `vm` for a virtual machine, or `ct` for a container. */
   readonly type: string;
   readonly vmid: string;
   readonly node: string;
-  readonly mappings: ResourceMappings;
-  readonly storages: ReadonlyMap<string, Storage>;
-  readonly getReplication: ReplicationLookup;
+  readonly mappings: NodesByResourceMapping;
+  readonly storages: ReadonlyMap<string, ProxmoxStorage>;
+  readonly getReplication: GuestReplicationStatusLookup;
 }
 
 /** Lists the disks, devices and locks of a guest that limit where it can start. */
-export const findRestrictions = (
-  dependencies: readonly GuestDependency[],
-  context: PlacementContext,
+export const findPlacementRestrictions = (
+  dependencies: readonly NodeDependentGuestOption[],
+  context: GuestWithStorageAndMappings,
 ): readonly PlacementRestriction[] =>
   dependencies.flatMap((dependency) => checkDependency(dependency, context));
 
@@ -42,8 +45,8 @@ export function findViolatedRestriction(
 }
 
 function checkDependency(
-  dependency: GuestDependency,
-  context: PlacementContext,
+  dependency: NodeDependentGuestOption,
+  context: GuestWithStorageAndMappings,
 ): readonly PlacementRestriction[] {
   const { kind, values, mapping, shared } = dependency;
   if (kind === 'lock') return values.flatMap((lock) => checkLock(lock, context));
@@ -60,9 +63,9 @@ function checkDependency(
 }
 
 function checkPath(
-  dependency: GuestDependency,
+  dependency: NodeDependentGuestOption,
   path: string,
-  context: PlacementContext,
+  context: GuestWithStorageAndMappings,
 ): readonly PlacementRestriction[] {
   const [, storageId = ''] = /^\/mnt\/pve\/([^/]+)/.exec(path) ?? [];
   if (context.storages.get(storageId)?.isMounted)
@@ -73,9 +76,9 @@ function checkPath(
 }
 
 function restrictToHost(
-  { name }: GuestDependency,
+  { name }: NodeDependentGuestOption,
   noun: 'device' | 'directory',
-  { type, vmid, node }: PlacementContext,
+  { type, vmid, node }: GuestWithStorageAndMappings,
 ): PlacementRestriction {
   const directory = type === 'ct' ? 'lxc' : 'qemu-server';
   return {
@@ -85,7 +88,7 @@ function restrictToHost(
   };
 }
 
-const MAPPING_KINDS: Readonly<Record<string, MappingKind>> = {
+const MAPPING_KINDS: Readonly<Record<string, ResourceMappingKind>> = {
   hostpci: 'pci',
   usb: 'usb',
 };
@@ -96,9 +99,9 @@ const MAPPING_KINDS: Readonly<Record<string, MappingKind>> = {
  * node.
  */
 function checkMapping(
-  { name, kind }: GuestDependency,
+  { name, kind }: NodeDependentGuestOption,
   mapping: string,
-  mappings: ResourceMappings,
+  mappings: NodesByResourceMapping,
 ): PlacementRestriction {
   const mappingKind = MAPPING_KINDS[kind] ?? 'directory';
   const nodes = mappings[mappingKind].get(mapping) ?? [];
@@ -112,9 +115,9 @@ function checkMapping(
 }
 
 function checkVolume(
-  dependency: GuestDependency,
+  dependency: NodeDependentGuestOption,
   volumeId: string,
-  context: PlacementContext,
+  context: GuestWithStorageAndMappings,
 ): readonly PlacementRestriction[] {
   const [storageId = '', volume] = volumeId.split(':');
   // An empty drive has the value `none`.
@@ -147,7 +150,7 @@ function checkVolume(
   if (unreachableFrom[0] !== undefined)
     restrictions.push({
       ...restrict(`which ${formatList(unreachableFrom)} cannot reach`),
-      command: overSsh(unreachableFrom[0], 'pvesm status'),
+      command: wrapCommandInSsh(unreachableFrom[0], 'pvesm status'),
       excludedNodes: unreachableFrom,
     });
   return restrictions;
@@ -158,8 +161,8 @@ function checkVolume(
  * have a current replica. Undefined if the guest has no replication job.
  */
 function checkReplicas(
-  { name }: GuestDependency,
-  { vmid, node, getReplication }: PlacementContext,
+  { name }: NodeDependentGuestOption,
+  { vmid, node, getReplication }: GuestWithStorageAndMappings,
 ): readonly PlacementRestriction[] | undefined {
   const { targets, staleReplicas, hasNeverSucceeded } = getReplication(vmid, node);
   const command = formatReplicationStatusCommand(node);
@@ -198,13 +201,13 @@ const LOCKS_REMOVED_ON_RECOVERY: ReadonlySet<string> = new Set([
 
 function checkLock(
   lock: string,
-  { type, vmid, node }: PlacementContext,
+  { type, vmid, node }: GuestWithStorageAndMappings,
 ): readonly PlacementRestriction[] {
   if (LOCKS_REMOVED_ON_RECOVERY.has(lock)) return [];
   return [
     {
       cause: `the guest is locked (lock: ${lock})`,
-      command: formatUnlockCommand(`${type}:${vmid}`, node),
+      command: formatUnlockGuestCommand(`${type}:${vmid}`, node),
       allowedNodes: [],
       affectsAllNodes: true,
     },

@@ -1,21 +1,31 @@
 import { createProblem, type Problem } from '../../model/problem.ts';
 import { formatList, pluralize } from '../../util/text.ts';
 import { MINUTE_SECONDS } from '../../util/time.ts';
-import { memoizePerSource } from './cache.ts';
+import { memoizeByIdentityAndDeepEquality } from './cache.ts';
 import * as checks from './checks.ts';
 import {
   ARM_HA_COMMAND,
+  formatCrmStatusCommand,
   formatLrmStatusCommand,
-  formatManagerStatusCommand,
-  formatStopCommand,
-  formatUnlockCommand,
+  formatStopGuestCommand,
+  formatUnlockGuestCommand,
   HA_STATUS_COMMAND,
 } from './commands.ts';
-import { type FailoverPrediction, predictFailover } from './failover.ts';
-import type { FailoverContext } from './failover-context.ts';
-import { classifyGuest, type GuestStatus } from './guest-status.ts';
-import { countByNode, isHaInUse, isOutOfService, shouldRun } from './queries.ts';
-import type { Diagnosis, Guest, ProxmoxNode, ProxmoxState } from './state.ts';
+import { type GuestFailoverPredictions, predictGuestFailovers } from './failover.ts';
+import type { QuorumAndPeerReportsByNode } from './failover-context.ts';
+import { determineGuestStatus, type GuestStatus } from './guest-status.ts';
+import {
+  countGuestsByNodeName,
+  isGuestRequestedToRun,
+  isHaInUse,
+  isMaintenanceOrShutdownState,
+} from './queries.ts';
+import type {
+  CauseAndSuggestedCommand,
+  HaGuest,
+  ProxmoxNode,
+  ProxmoxState,
+} from './state.ts';
 
 /**
  * The alert delay for a node's maintenance or shutdown while it waits for a guest that cannot
@@ -26,9 +36,9 @@ const BLOCKED_EVACUATION_SECONDS = 15 * MINUTE_SECONDS;
 /** Runs the checks of the HA manager, its nodes and its guests on a current snapshot. */
 export function* findHaProblems(
   state: ProxmoxState,
-  context: FailoverContext,
+  context: QuorumAndPeerReportsByNode,
 ): Iterable<Problem> {
-  const prediction = predictFailover(state, context);
+  const prediction = predictGuestFailovers(state, context);
   yield* checkQdeviceServer(state, context);
   if (isHaInUse(state)) {
     yield* checkManager(state);
@@ -39,7 +49,8 @@ export function* findHaProblems(
     yield* findUnmanagedGuests(state);
   }
   for (const node of state.nodes)
-    if (isOutOfService(node.state)) yield reportOutOfService(node, prediction);
+    if (isMaintenanceOrShutdownState(node.state))
+      yield reportOutOfService(node, prediction);
   yield* findGuestProblems(prediction);
 }
 
@@ -50,7 +61,7 @@ export function* findHaProblems(
  */
 function* checkQdeviceServer(
   { qdeviceServer }: ProxmoxState,
-  { keepsQuorumWithout }: FailoverContext,
+  { keepsQuorumWithout }: QuorumAndPeerReportsByNode,
 ): Iterable<Problem> {
   if (qdeviceServer === undefined) return;
   const { guest, node } = qdeviceServer;
@@ -74,12 +85,16 @@ function* checkManager(state: ProxmoxState): Iterable<Problem> {
   yield createProblem(checks.ProxmoxHaDown.manager, {}, details);
 }
 
-function diagnoseInactiveManager({ master, disarmed, nodes }: ProxmoxState): Diagnosis {
+function diagnoseInactiveManager({
+  master,
+  disarmed,
+  nodes,
+}: ProxmoxState): CauseAndSuggestedCommand {
   if (disarmed) return { cause: 'HA is disarmed', command: ARM_HA_COMMAND };
   if (nodes.some(({ name, online }) => name === master && online))
     return {
       cause: `pve-ha-crm on ${master} has not updated its status for more than 30 s`,
-      command: formatManagerStatusCommand(master),
+      command: formatCrmStatusCommand(master),
     };
   return {
     cause: 'pve-ha-crm has not become the master on any online node',
@@ -89,7 +104,7 @@ function diagnoseInactiveManager({ master, disarmed, nodes }: ProxmoxState): Dia
 
 function* checkQuorumMargin(
   { nodes }: ProxmoxState,
-  { keepsQuorumWithout }: FailoverContext,
+  { keepsQuorumWithout }: QuorumAndPeerReportsByNode,
 ): Iterable<Problem> {
   const names = nodes.filter(({ online }) => online).map(({ name }) => name);
   const isEveryNodeNeeded = names.every(
@@ -126,22 +141,25 @@ function* checkLrms({ nodes }: ProxmoxState): Iterable<Problem> {
   }
 }
 
-const findLockedGuests = memoizePerSource<readonly Guest[], void, readonly Problem[]>(
-  (guests) =>
-    guests
-      .filter(({ lock, running }) => lock && running)
-      .map(({ id, node, lock }) =>
-        createProblem(
-          checks.ProxmoxGuestLocked,
-          { guest: id, node },
-          {
-            cause: `a task holds a lock, or has left it behind (lock: ${lock})`,
-            command: formatUnlockCommand(id, node),
-            blocksRebootOf: [node],
-            owners: [node],
-          },
-        ),
+const findLockedGuests = memoizeByIdentityAndDeepEquality<
+  readonly HaGuest[],
+  void,
+  readonly Problem[]
+>((guests) =>
+  guests
+    .filter(({ lock, running }) => lock && running)
+    .map(({ id, node, lock }) =>
+      createProblem(
+        checks.ProxmoxGuestLocked,
+        { guest: id, node },
+        {
+          cause: `a task holds a lock, or has left it behind (lock: ${lock})`,
+          command: formatUnlockGuestCommand(id, node),
+          blocksRebootOf: [node],
+          owners: [node],
+        },
       ),
+    ),
 );
 
 function findQueuedGuests(state: ProxmoxState): readonly Problem[] {
@@ -155,11 +173,11 @@ function findQueuedGuests(state: ProxmoxState): readonly Problem[] {
   return queuedGuests.map((guest) => createProblem(check, { guest }, details));
 }
 
-const countManagedGuests = memoizePerSource<
-  readonly Guest[],
+const countManagedGuests = memoizeByIdentityAndDeepEquality<
+  readonly HaGuest[],
   void,
   Readonly<Record<string, number>>
->((guests) => countByNode(guests.filter(shouldRun)));
+>((guests) => countGuestsByNodeName(guests.filter(isGuestRequestedToRun)));
 
 function* findUnmanagedGuests(state: ProxmoxState): Iterable<Problem> {
   for (const { name, online } of state.nodes) {
@@ -186,7 +204,7 @@ function* findUnmanagedGuests(state: ProxmoxState): Iterable<Problem> {
  */
 function reportOutOfService(
   { name, state }: ProxmoxNode,
-  { input, blockers }: FailoverPrediction,
+  { input, blockers }: GuestFailoverPredictions,
 ): Problem {
   const stuck = input.guests
     .filter(({ id, node, running }) => running && node === name && blockers.get(id))
@@ -196,7 +214,7 @@ function reportOutOfService(
       ? { cause: `the HA mode of the node is ${state}`, command: HA_STATUS_COMMAND }
       : {
           cause: `the node is waiting for ${formatList(stuck)}, which cannot move`,
-          command: formatStopCommand(stuck[0]),
+          command: formatStopGuestCommand(stuck[0]),
           forSeconds: BLOCKED_EVACUATION_SECONDS,
         };
   const labels = { node: name };
@@ -208,21 +226,21 @@ function reportOutOfService(
     : createProblem(checks.ProxmoxNodeShuttingDown, labels, details);
 }
 
-const findGuestProblems = memoizePerSource<
-  FailoverPrediction,
+const findGuestProblems = memoizeByIdentityAndDeepEquality<
+  GuestFailoverPredictions,
   void,
   readonly Problem[]
 >((prediction) =>
   prediction.input.guests.flatMap(
-    (guest) => reportGuest(guest, classifyGuest(guest, prediction)) ?? [],
+    (guest) => reportGuest(guest, determineGuestStatus(guest, prediction)) ?? [],
   ),
 );
 
-function reportGuest(guest: Guest, status: GuestStatus): Problem | undefined {
+function reportGuest(guest: HaGuest, status: GuestStatus): Problem | undefined {
   if (!('cause' in status)) return undefined;
   const { kind, cause, command } = status;
   const labels = { guest: guest.id, node: guest.node };
-  const nodes = shouldRun(guest) ? [guest.node] : [];
+  const nodes = isGuestRequestedToRun(guest) ? [guest.node] : [];
   const details = { cause, command, blocksRebootOf: nodes, owners: nodes };
   switch (kind) {
     case 'pinned':

@@ -1,4 +1,4 @@
-import type { Guest, ProxmoxNode, ProxmoxState } from './state.ts';
+import type { HaGuest, ProxmoxNode, ProxmoxState } from './state.ts';
 
 /**
  * Whether any guest is managed by Proxmox VE HA, or is queued to be. Many clusters without
@@ -8,13 +8,17 @@ export const isHaInUse = ({ guests, queuedGuests = [] }: ProxmoxState): boolean 
   guests.length > 0 || queuedGuests.length > 0;
 
 /** Whether the HA configuration asks for the guest to be started. */
-export const shouldRun = (guest: Guest): boolean => guest.requestedState === 'started';
+export const isGuestRequestedToRun = (guest: HaGuest): boolean =>
+  guest.requestedState === 'started';
 
 /**
  * Whether a guest is running on a node that is online. The HA manager still lists it as
  * running for a minute after its node has failed.
  */
-export const isServing = (guest: Guest, nodes: readonly ProxmoxNode[]): boolean =>
+export const isGuestRunningOnOnlineNode = (
+  guest: HaGuest,
+  nodes: readonly ProxmoxNode[],
+): boolean =>
   guest.running && nodes.some(({ name, online }) => online && name === guest.node);
 
 const OUT_OF_SERVICE_STATES: ReadonlySet<string> = new Set([
@@ -24,12 +28,12 @@ const OUT_OF_SERVICE_STATES: ReadonlySet<string> = new Set([
 ]);
 
 /** Whether a node state or LRM mode means maintenance, shutdown or restart. */
-export const isOutOfService = (state: string): boolean =>
+export const isMaintenanceOrShutdownState = (state: string): boolean =>
   OUT_OF_SERVICE_STATES.has(state);
 
 /** Counts guests by the name of their node. */
-export function countByNode(
-  guests: readonly Pick<Guest, 'node'>[],
+export function countGuestsByNodeName(
+  guests: readonly Pick<HaGuest, 'node'>[],
 ): Readonly<Record<string, number>> {
   const counts: Record<string, number> = {};
   for (const { node } of guests) counts[node] = (counts[node] ?? 0) + 1;

@@ -1,18 +1,21 @@
 import { readFileSync, statSync } from 'node:fs';
 import { memoizeLast } from '../../util/memoize.ts';
-import type { CollectorReader, CollectorReport } from '../collector.ts';
-import { classifyUnreported, type Reading } from '../corosync/daemon.ts';
+import type { CollectorReader, CollectorReadResult } from '../collector.ts';
+import {
+  classifyDaemonWithoutStatus,
+  type StatusOrUnavailable,
+} from '../corosync/daemon.ts';
 import type { CorosyncState } from '../corosync/state.ts';
-import { isClusterFilesystemStale, PROXMOX_DAEMON } from './daemon.ts';
+import { isClusterFilesystemStale, PMXCFS_DAEMON_IDENTIFIERS } from './daemon.ts';
 import { deriveGuestEvents } from './events.ts';
-import { listLocalReadiness } from './failover.ts';
-import { createFailoverContext } from './failover-context.ts';
+import { listLocalGuestFailoverReadiness } from './failover.ts';
+import { collectQuorumAndPeerReports } from './failover-context.ts';
 import { groupBy } from './group-by.ts';
-import { createGuestParser } from './parse/guests.ts';
+import { createHaGuestListParser } from './parse/guests.ts';
 import { parseHaConfig } from './parse/ha-config.ts';
-import { splitHelperOutput } from './parse/helper-output.ts';
-import { parseManagerStatus } from './parse/manager-status.ts';
-import type { Guest, ProxmoxCluster, ProxmoxState } from './state.ts';
+import { splitOutputIntoPveFiles } from './parse/helper-output.ts';
+import { parseHaManagerAndLrmStatus } from './parse/manager-status.ts';
+import type { CorosyncStateWithProxmox, HaGuest, ProxmoxState } from './state.ts';
 
 /**
  * The age at which the file of proxmox-status is stale. That program writes every ten
@@ -30,19 +33,21 @@ const CONFIG_HEADER = '==> ha/resources.cfg\n';
  * Reads the state of Proxmox VE HA from the file that the helper proxmox-status publishes.
  * The exporter thus needs no access to /etc/pve, and never waits for it.
  */
-export class ProxmoxReader implements CollectorReader<ProxmoxCluster> {
+export class ProxmoxHaStatusReader
+  implements CollectorReader<CorosyncStateWithProxmox>
+{
   readonly name = 'proxmox';
   readonly #path: string;
   /** The last completely written content of the file. */
   #text = '';
   #lastState: ProxmoxState | undefined;
-  #parseGuests = createGuestParser();
+  #parseGuests = createHaGuestListParser();
   /**
    * Parses the configuration part of the status file, and reuses the result while that text
    * is unchanged. The configuration changes far less often than the status.
    */
   readonly #parseConfig = memoizeLast((text: string) =>
-    parseHaConfig(splitHelperOutput(text)),
+    parseHaConfig(splitOutputIntoPveFiles(text)),
   );
   readonly #groupRunningGuests = memoizeLast(groupRunningGuests);
 
@@ -50,7 +55,7 @@ export class ProxmoxReader implements CollectorReader<ProxmoxCluster> {
     this.#path = path;
   }
 
-  report(cluster: CorosyncState): CollectorReport<ProxmoxCluster> {
+  report(cluster: CorosyncState): CollectorReadResult<CorosyncStateWithProxmox> {
     const proxmox = this.#takeReading(cluster);
     const state = { proxmox, lastProxmox: this.last };
     if (typeof proxmox === 'string') return { state };
@@ -58,8 +63,8 @@ export class ProxmoxReader implements CollectorReader<ProxmoxCluster> {
     const places = proxmox.nodes
       .filter((node) => node.online)
       .map(({ id, name }) => ({ id, services: running.get(name) ?? [] }));
-    const context = createFailoverContext(cluster, proxmox);
-    const unready = listLocalReadiness(proxmox, context, cluster.localId)
+    const context = collectQuorumAndPeerReports(cluster, proxmox);
+    const unready = listLocalGuestFailoverReadiness(proxmox, context, cluster.localId)
       .filter(({ isReady }) => !isReady)
       .map(({ guest }) => guest);
     // Without HA guests, this is left to Pacemaker, which can run on the same node.
@@ -97,18 +102,20 @@ export class ProxmoxReader implements CollectorReader<ProxmoxCluster> {
       const { code } = error as NodeJS.ErrnoException;
       if (code !== 'ENOENT' && code !== 'EACCES') return 'silent';
       this.#lastState = undefined;
-      this.#parseGuests = createGuestParser();
+      this.#parseGuests = createHaGuestListParser();
       return 'absent';
     }
   }
 
-  #takeReading(cluster: CorosyncState): Reading<ProxmoxState> {
+  #takeReading(cluster: CorosyncState): StatusOrUnavailable<ProxmoxState> {
     const { quorum, syncing, members } = cluster;
     // /etc/pve accepts no writes without quorum, or during a membership change.
     if (!quorum?.quorate || syncing) return 'outdated';
     if (isClusterFilesystemStale(cluster)) return 'silent';
     const reading = this.read(members);
-    return reading === 'absent' ? classifyUnreported(PROXMOX_DAEMON, cluster) : reading;
+    return reading === 'absent'
+      ? classifyDaemonWithoutStatus(PMXCFS_DAEMON_IDENTIFIERS, cluster)
+      : reading;
   }
 
   /**
@@ -119,8 +126,8 @@ export class ProxmoxReader implements CollectorReader<ProxmoxCluster> {
   readonly #parse = memoizeLast(
     (text: string, memberIds: string): ProxmoxState | 'silent' => {
       const configStart = text.indexOf(CONFIG_HEADER);
-      const state = parseManagerStatus(
-        splitHelperOutput(text.slice(0, configStart)),
+      const state = parseHaManagerAndLrmStatus(
+        splitOutputIntoPveFiles(text.slice(0, configStart)),
         Number(getTimestamp(text)),
         memberIds.split(',').map(Number),
         this.#parseConfig(text.slice(configStart, text.lastIndexOf('\n'))),
@@ -138,7 +145,7 @@ const getTimestamp = (text: string): string => text.slice(0, text.indexOf('\n'))
 
 /** Maps each node name to the IDs of the guests that run there. */
 function groupRunningGuests(
-  guests: readonly Guest[],
+  guests: readonly HaGuest[],
 ): ReadonlyMap<string, readonly string[]> {
   const byNode = groupBy(
     guests.filter(({ running }) => running),

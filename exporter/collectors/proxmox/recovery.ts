@@ -1,34 +1,34 @@
 import { sh } from '../../util/shell.ts';
-import { formatList, formatListWithVerb } from '../../util/text.ts';
+import { formatList, formatListWithIsOrAre } from '../../util/text.ts';
 import {
-  type AffinityIndex,
-  indexAffinityRules,
-  listSeparatedGroups,
+  type AffinityRulesByGuestId,
+  indexAffinityRulesByGuestId,
+  listAntiAffinityGroups,
 } from './affinity.ts';
-import { memoizePerSource } from './cache.ts';
+import { memoizeByIdentityAndDeepEquality } from './cache.ts';
 import {
   ARM_HA_COMMAND,
-  formatClearErrorCommand,
+  formatClearGuestErrorCommand,
+  formatCrmStatusCommand,
   formatLrmStatusCommand,
-  formatManagerStatusCommand,
   HA_STATUS_COMMAND,
 } from './commands.ts';
 import { groupBy } from './group-by.ts';
-import { GroupOccupancy } from './occupancy.ts';
+import { AffinityGroupGuestCountsByNode } from './occupancy.ts';
 import { findViolatedRestriction } from './placement.ts';
-import { isOutOfService, shouldRun } from './queries.ts';
+import { isGuestRequestedToRun, isMaintenanceOrShutdownState } from './queries.ts';
 import type {
   AffinityRule,
-  Diagnosis,
-  Guest,
+  CauseAndSuggestedCommand,
+  GuestRecoveryBlocker,
+  HaGuest,
   PlacementRestriction,
   ProxmoxNode,
   ProxmoxState,
-  RecoveryBlocker,
 } from './state.ts';
 
 /** The parts of a snapshot that determine how the HA manager recovers guests. */
-export type RecoveryInput = Pick<
+export type HaStateForRecoverySimulation = Pick<
   ProxmoxState,
   'guests' | 'nodes' | 'rules' | 'master' | 'isManagerActive' | 'disarmed'
 >;
@@ -37,28 +37,31 @@ export type RecoveryInput = Pick<
  * The result of one node's failure. It maps each guest that should run on that node to what
  * blocks its recovery, or to undefined if it would start on another node.
  */
-export type RecoveryOutcome = ReadonlyMap<string, RecoveryBlocker | undefined>;
+export type RecoveryBlockersByGuestId = ReadonlyMap<
+  string,
+  GuestRecoveryBlocker | undefined
+>;
 
 /**
  * Simulates how the HA manager recovers the guests of a node that fails now, or has already
  * failed. `keepsQuorum` says whether the remaining nodes are quorate.
  */
-export function simulateRecovery(
+export function simulateRecoveryAfterNodeFailure(
   failedNode: string,
-  state: RecoveryInput,
+  state: HaStateForRecoverySimulation,
   keepsQuorum = true,
-): RecoveryOutcome {
+): RecoveryBlockersByGuestId {
   const survivors = state.nodes.filter(
     ({ online, name }) => online && name !== failedNode,
   );
   const candidates = survivors.filter(
-    (node) => !isOutOfService(node.state) && node.state !== 'fence',
+    (node) => !isMaintenanceOrShutdownState(node.state) && node.state !== 'fence',
   );
   const index = indexGuests(state.guests, state.rules);
-  const occupancy = new GroupOccupancy(index.occupancy);
+  const occupancy = new AffinityGroupGuestCountsByNode(index.occupancy);
   const clusterBlocker = findClusterBlocker(state, survivors, candidates, keepsQuorum);
-  const recover = (guest: Guest): RecoveryBlocker | undefined => {
-    if (guest.state === 'error') return diagnoseErrorState(guest.id);
+  const recover = (guest: HaGuest): GuestRecoveryBlocker | undefined => {
+    if (guest.state === 'error') return diagnoseGuestInErrorState(guest.id);
     if (clusterBlocker) return clusterBlocker;
     if (guest.state === 'freeze')
       return {
@@ -72,10 +75,10 @@ export function simulateRecovery(
   const survivorNames = new Set(survivors.map(({ name }) => name));
   for (const guest of index.groupedGuests)
     if (guest.node !== failedNode && !survivorNames.has(guest.node)) recover(guest);
-  const outcome = new Map<string, RecoveryBlocker | undefined>();
+  const outcome = new Map<string, GuestRecoveryBlocker | undefined>();
   for (const guest of index.guestsByNode.get(failedNode) ?? []) {
     const blocker = recover(guest);
-    if (shouldRun(guest)) outcome.set(guest.id, blocker);
+    if (isGuestRequestedToRun(guest)) outcome.set(guest.id, blocker);
   }
   return outcome;
 }
@@ -84,18 +87,18 @@ export function simulateRecovery(
  * Lookup tables of the guests by node and by affinity rule. They are built once, and shared
  * by the failure simulations of all nodes.
  */
-interface GuestIndex extends AffinityIndex {
-  readonly guestsByNode: ReadonlyMap<string, readonly Guest[]>;
+interface GuestIndex extends AffinityRulesByGuestId {
+  readonly guestsByNode: ReadonlyMap<string, readonly HaGuest[]>;
   /** The guests with resource affinity. Only their location can affect other guests. */
-  readonly groupedGuests: readonly Guest[];
+  readonly groupedGuests: readonly HaGuest[];
   /** The number of guests of each affinity group on each node, before the simulated failure. */
-  readonly occupancy: GroupOccupancy;
+  readonly occupancy: AffinityGroupGuestCountsByNode;
 }
 
-const indexGuests = memoizePerSource(
-  (guests: readonly Guest[], rules: readonly AffinityRule[]): GuestIndex => {
-    const affinity = indexAffinityRules(rules);
-    const occupancy = new GroupOccupancy();
+const indexGuests = memoizeByIdentityAndDeepEquality(
+  (guests: readonly HaGuest[], rules: readonly AffinityRule[]): GuestIndex => {
+    const affinity = indexAffinityRulesByGuestId(rules);
+    const occupancy = new AffinityGroupGuestCountsByNode();
     for (const guest of guests) {
       const group = affinity.groups.get(guest.id);
       if (group) occupancy.add(group, guest);
@@ -110,25 +113,25 @@ const indexGuests = memoizePerSource(
 );
 
 /** Returns the cause and the remedy for a guest that is in the HA manager's error state. */
-export const diagnoseErrorState = (id: string): Diagnosis => ({
+export const diagnoseGuestInErrorState = (id: string): CauseAndSuggestedCommand => ({
   cause: 'the HA manager has stopped managing the guest after a failure (state error)',
-  command: formatClearErrorCommand(id),
+  command: formatClearGuestErrorCommand(id),
 });
 
 /** Finds a reason why the HA manager would recover no guest at all. */
 function findClusterBlocker(
-  { disarmed, isManagerActive, master }: RecoveryInput,
+  { disarmed, isManagerActive, master }: HaStateForRecoverySimulation,
   survivors: readonly ProxmoxNode[],
   candidates: readonly ProxmoxNode[],
   keepsQuorum: boolean,
-): RecoveryBlocker | undefined {
+): GuestRecoveryBlocker | undefined {
   const names = survivors.map(({ name }) => name);
   const [node] = names;
   if (disarmed) return { cause: 'HA is disarmed', command: ARM_HA_COMMAND };
   if (!isManagerActive && names.includes(master))
     return {
       cause: `the HA manager on ${master} is not active`,
-      command: formatManagerStatusCommand(master),
+      command: formatCrmStatusCommand(master),
     };
   if (node === undefined)
     return { cause: 'no other node is online', command: 'pvecm nodes' };
@@ -136,7 +139,7 @@ function findClusterBlocker(
     return { cause: 'the remaining nodes would lose quorum', command: 'pvecm status' };
   if (candidates.length > 0) return undefined;
   return {
-    cause: `${formatListWithVerb(names)} in maintenance`,
+    cause: `${formatListWithIsOrAre(names)} in maintenance`,
     command: sh`ha-manager crm-command node-maintenance disable ${node}   # can move guests to that node, which restarts containers`,
   };
 }
@@ -147,11 +150,11 @@ function findClusterBlocker(
  * run there, or undefined if it would.
  */
 function placeGuest(
-  guest: Guest,
+  guest: HaGuest,
   candidates: readonly ProxmoxNode[],
-  { nodeRules, groups }: AffinityIndex,
-  occupancy: GroupOccupancy,
-): RecoveryBlocker | undefined {
+  { nodeRules, groups }: AffinityRulesByGuestId,
+  occupancy: AffinityGroupGuestCountsByNode,
+): GuestRecoveryBlocker | undefined {
   const nodeRule = nodeRules.get(guest.id);
   const preferred = nodeRule ? selectPreferredNodes(nodeRule, candidates) : candidates;
   if (nodeRule && preferred.length === 0) return diagnoseStrictRule(nodeRule, guest);
@@ -160,7 +163,7 @@ function placeGuest(
 
   // The HA manager does not fall back to a lower priority if negative affinity excludes
   // all nodes of the highest one.
-  const separated = listSeparatedGroups(group);
+  const separated = listAntiAffinityGroups(group);
   const taken = new Set(
     separated.flatMap((other) => [...occupancy.getCounts(other).keys()]),
   );
@@ -199,11 +202,14 @@ function selectPreferredNodes(
  * depends on all guests and their load.
  */
 function findStartFailure(
-  guest: Guest,
+  guest: HaGuest,
   targets: readonly ProxmoxNode[],
-): Diagnosis | undefined {
+): CauseAndSuggestedCommand | undefined {
   const failures = targets.flatMap(
-    ({ name, isLrmActive }): (Diagnosis & Partial<PlacementRestriction>) | [] =>
+    ({
+      name,
+      isLrmActive,
+    }): (CauseAndSuggestedCommand & Partial<PlacementRestriction>) | [] =>
       findViolatedRestriction(guest.restrictions, name) ??
       (isLrmActive ? [] : diagnoseInactiveLrm(name)),
   );
@@ -216,7 +222,7 @@ function findStartFailure(
 }
 
 /** Returns the cause and the next step for a guest that a node's dead LRM cannot start. */
-export const diagnoseInactiveLrm = (node: string): Diagnosis => ({
+export const diagnoseInactiveLrm = (node: string): CauseAndSuggestedCommand => ({
   cause: `pve-ha-lrm is not running on ${node}`,
   command: formatLrmStatusCommand(node),
 });
@@ -234,7 +240,7 @@ function selectHighest<T>(
  * allows only the guest's current node, the result has the kind `pinned`, because the
  * operator intends that.
  */
-function diagnoseStrictRule(rule: AffinityRule, guest: Guest): RecoveryBlocker {
+function diagnoseStrictRule(rule: AffinityRule, guest: HaGuest): GuestRecoveryBlocker {
   const allowed = Object.keys(rule.nodes);
   const where = allowed.length > 0 ? `only on ${formatList(allowed)}` : 'on no node';
   const blocker = {

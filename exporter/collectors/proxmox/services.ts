@@ -1,22 +1,26 @@
-import type { ResourceManager, Service, ServiceStatus } from '../../model/service.ts';
-import { memoizePerSource } from './cache.ts';
-import { formatStopCommand } from './commands.ts';
-import { type FailoverPrediction, predictFailover } from './failover.ts';
-import type { FailoverContext } from './failover-context.ts';
-import { classifyGuest, type GuestStatus } from './guest-status.ts';
-import { isServing, shouldRun } from './queries.ts';
-import type { Guest, ProxmoxState } from './state.ts';
+import type {
+  HaService,
+  HaServiceStatus,
+  ResourceManagerState,
+} from '../../model/service.ts';
+import { memoizeByIdentityAndDeepEquality } from './cache.ts';
+import { formatStopGuestCommand } from './commands.ts';
+import { type GuestFailoverPredictions, predictGuestFailovers } from './failover.ts';
+import type { QuorumAndPeerReportsByNode } from './failover-context.ts';
+import { determineGuestStatus, type GuestStatus } from './guest-status.ts';
+import { isGuestRequestedToRun, isGuestRunningOnOnlineNode } from './queries.ts';
+import type { HaGuest, ProxmoxState } from './state.ts';
 
 /**
- * Converts the HA guests and nodes to a `ResourceManager`, the summary format that is common
+ * Converts the HA guests and nodes to a `ResourceManagerState`, the summary format that is common
  * to Proxmox VE and Pacemaker.
  */
-export function describeHaManager(
+export function summarizeHaGuestsAndNodes(
   state: ProxmoxState,
-  context: FailoverContext,
-): ResourceManager {
+  context: QuorumAndPeerReportsByNode,
+): ResourceManagerState {
   return {
-    services: listServices(predictFailover(state, context)),
+    services: listServices(predictGuestFailovers(state, context)),
     nodes: state.nodes.map((node) => ({
       id: node.id,
       name: node.name,
@@ -25,22 +29,26 @@ export function describeHaManager(
   };
 }
 
-const listServices = memoizePerSource<FailoverPrediction, void, readonly Service[]>(
-  (prediction) =>
-    prediction.input.guests.map((guest) => {
-      const isUnavailable =
-        shouldRun(guest) && !isServing(guest, prediction.input.nodes);
-      return {
-        names: [guest.id],
-        parts: [{ id: guest.id, recoveryEvent: 'started', isUnavailable }],
-        nodes: shouldRun(guest) ? [guest.node] : [],
-        drbdResources: guest.drbdResources,
-        status: toServiceStatus(guest, classifyGuest(guest, prediction)),
-      };
-    }),
+const listServices = memoizeByIdentityAndDeepEquality<
+  GuestFailoverPredictions,
+  void,
+  readonly HaService[]
+>((prediction) =>
+  prediction.input.guests.map((guest) => {
+    const isUnavailable =
+      isGuestRequestedToRun(guest) &&
+      !isGuestRunningOnOnlineNode(guest, prediction.input.nodes);
+    return {
+      names: [guest.id],
+      parts: [{ id: guest.id, recoveryEvent: 'started', isUnavailable }],
+      nodes: isGuestRequestedToRun(guest) ? [guest.node] : [],
+      drbdResources: guest.drbdResources,
+      status: toServiceStatus(guest, determineGuestStatus(guest, prediction)),
+    };
+  }),
 );
 
-function toServiceStatus(guest: Guest, status: GuestStatus): ServiceStatus {
+function toServiceStatus(guest: HaGuest, status: GuestStatus): HaServiceStatus {
   const details = 'cause' in status && {
     reason: status.cause,
     command: status.command,
@@ -51,7 +59,7 @@ function toServiceStatus(guest: Guest, status: GuestStatus): ServiceStatus {
     case 'off':
       return { level: 'off', text: guest.requestedState };
     case 'pinned': {
-      const command = formatStopCommand(guest.id);
+      const command = formatStopGuestCommand(guest.id);
       const text = 'pinned to its node';
       return {
         level: 'off',

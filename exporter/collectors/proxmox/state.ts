@@ -1,10 +1,10 @@
-import type { ServiceEvent } from '../../model/service.ts';
-import type { Reading } from '../corosync/daemon.ts';
+import type { ResourceManagerEvent } from '../../model/service.ts';
+import type { StatusOrUnavailable } from '../corosync/daemon.ts';
 import type { CorosyncState } from '../corosync/state.ts';
 
 /** A cluster snapshot that includes the state of Proxmox VE. */
-export interface ProxmoxCluster extends CorosyncState {
-  readonly proxmox: Reading<ProxmoxState>;
+export interface CorosyncStateWithProxmox extends CorosyncState {
+  readonly proxmox: StatusOrUnavailable<ProxmoxState>;
   /**
    * The last state that could be read, without its guests, which may have moved since. It
    * shows whether the watchdog is armed, which does not change when quorum is lost.
@@ -29,7 +29,7 @@ export interface ProxmoxState {
   readonly isManagerWatchdogReleased?: boolean;
   readonly nodes: readonly ProxmoxNode[];
   /** The guests that the HA manager manages. */
-  readonly guests: readonly Guest[];
+  readonly guests: readonly HaGuest[];
   /** IDs of guests that HA should start, but that the HA manager has not picked up yet. */
   readonly queuedGuests?: readonly string[];
   /** The number of running guests outside HA, by node name. */
@@ -45,7 +45,7 @@ export interface ProxmoxState {
    * The guest starts and failures since the previous snapshot. They are derived by
    * comparison, because the HA manager keeps no history.
    */
-  readonly events: readonly ServiceEvent[];
+  readonly events: readonly ResourceManagerEvent[];
 }
 
 /** A cluster node, as the HA manager sees it. */
@@ -70,7 +70,7 @@ export interface ProxmoxNode {
 }
 
 /** A virtual machine or container that the HA manager manages. */
-export interface Guest {
+export interface HaGuest {
   /** The HA resource ID, such as `vm:100` or `ct:101`. */
   readonly id: string;
   readonly node: string;
@@ -105,7 +105,7 @@ export interface Guest {
  * The cause of a guest's or node's fault in words, with a suggested shell command for the
  * operator.
  */
-export interface Diagnosis {
+export interface CauseAndSuggestedCommand {
   /** The cause of the fault, as a clause without a final period. */
   readonly cause: string;
   /**
@@ -116,7 +116,7 @@ export interface Diagnosis {
 }
 
 /** The reason why a guest would not start on another node if its own node failed. */
-export interface RecoveryBlocker extends Diagnosis {
+export interface GuestRecoveryBlocker extends CauseAndSuggestedCommand {
   /**
    * `pinned`: the operator allows the guest only on its current node. `unknown`: the guest
    * might start, but this exporter cannot determine that. Omitted for an ordinary fault.
@@ -128,7 +128,7 @@ export interface RecoveryBlocker extends Diagnosis {
  * A dependency, such as a local disk, that limits where a guest can start. The HA manager
  * ignores it when choosing a recovery node: it moves the guest, and the start fails.
  */
-export interface PlacementRestriction extends Diagnosis {
+export interface PlacementRestriction extends CauseAndSuggestedCommand {
   /** The nodes that satisfy the dependency. Empty if no other node does. */
   readonly allowedNodes: readonly string[];
   /**

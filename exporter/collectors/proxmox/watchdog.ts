@@ -6,7 +6,7 @@ import type { ProxmoxNode, ProxmoxState } from './state.ts';
  * resets the local node when it loses quorum. A node without quorum cannot know whether its
  * guests already run elsewhere.
  */
-export function describeWatchdog(
+export function explainWhetherWatchdogResetsNode(
   state: ProxmoxState | undefined,
   localId: number | undefined,
 ): string | undefined {

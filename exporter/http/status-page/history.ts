@@ -1,24 +1,27 @@
-import { getReadingValue } from '../../collectors/corosync/daemon.ts';
+import { getStatusIfAvailable } from '../../collectors/corosync/daemon.ts';
 import type { ClusterState } from '../../health/state.ts';
 import {
   findWorstIncident,
-  groupIncidents,
+  groupEventsIntoIncidents,
   type Incident,
 } from '../../history/incidents.ts';
-import type { ResourceManager } from '../../model/service.ts';
+import type { ResourceManagerState } from '../../model/service.ts';
 import { type Html, html } from './html.ts';
 
 const MAX_INCIDENTS = 10;
 
 /** Renders the most recent incidents. Only the worst one is expanded. */
-export function renderHistory(state: ClusterState, manager: ResourceManager): Html {
+export function renderHistory(
+  state: ClusterState,
+  manager: ResourceManagerState,
+): Html {
   const { time, historyStartedAt, pacemaker } = state;
-  const incidents = groupIncidents(state, manager).slice(0, MAX_INCIDENTS);
+  const incidents = groupEventsIntoIncidents(state, manager).slice(0, MAX_INCIDENTS);
   const worst = findWorstIncident(incidents, time);
   return html`<section id="history"><h2>History</h2>
 ${incidents.map((incident) => renderIncident(incident, incident === worst, time))}
 <p><small>Recorded since ${formatShortTime(historyStartedAt, time)} UTC.${
-    getReadingValue(pacemaker) &&
+    getStatusIfAvailable(pacemaker) &&
     ' Older events come from Pacemaker, which keeps only a few.'
   }</small></p></section>`;
 }

@@ -1,6 +1,6 @@
 import { isIP } from 'node:net';
 import type { ClusterState } from '../../health/state.ts';
-import type { ResourceManager } from '../../model/service.ts';
+import type { ResourceManagerState } from '../../model/service.ts';
 
 /**
  * The most characters of service names that the topology diagram shows below a node. A longer
@@ -9,7 +9,7 @@ import type { ResourceManager } from '../../model/service.ts';
 const MAX_NOTE_LENGTH = 20;
 
 /** A node as the topology on the status page shows it. */
-export interface PageNode {
+export interface TopologyDiagramNode {
   readonly id: number;
   /** The node's name, without the domain if all nodes share it. */
   readonly label: string;
@@ -26,10 +26,10 @@ export interface PageNode {
 }
 
 /** Lists the nodes in corosync.conf, with the state and the texts that the page shows. */
-export function listPageNodes(
+export function listTopologyDiagramNodes(
   state: ClusterState,
-  { services, nodes: managedNodes }: ResourceManager,
-): PageNode[] {
+  { services, nodes: managedNodes }: ResourceManagerState,
+): TopologyDiagramNode[] {
   const nodes = state.configuration?.nodes ?? [];
   const domain = findCommonDomain(nodes.map(({ name }) => name));
   return nodes.map(({ id, name }) => {
@@ -69,7 +69,7 @@ function abbreviate(serviceNames: readonly string[]): string {
 function getNodeState(
   id: number,
   { up, localId, members, quorum, peerReports }: ClusterState,
-): PageNode['state'] {
+): TopologyDiagramNode['state'] {
   if (members === undefined) return id === localId && !up ? 'bad' : 'unknown';
   if (!members.includes(id)) return 'offline';
   return (peerReports[id]?.quorate ?? quorum?.quorate ?? true) ? 'good' : 'bad';

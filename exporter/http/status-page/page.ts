@@ -2,19 +2,19 @@ import { createHash } from 'node:crypto';
 import { getLocalNodeName } from '../../collectors/corosync/config.ts';
 import { listNodePairLinks } from '../../collectors/corosync/links.ts';
 import { DEFAULT_METRICS_PATH } from '../../config/settings.ts';
-import { describeResourceManagers } from '../../health/resource-managers.ts';
+import { getCombinedResourceManagerState } from '../../health/resource-managers.ts';
 import type { ClusterState } from '../../health/state.ts';
 import {
-  type ResourceManager,
-  type Service,
-  type ServiceStatus,
-  sortByStatus,
+  type HaService,
+  type HaServiceStatus,
+  type ResourceManagerState,
+  sortServicesWorstFirst,
 } from '../../model/service.ts';
 import { REFRESH_SCRIPT, STYLE_SHEET } from './assets.ts';
 import { formatTimeOfDay, renderHistory } from './history.ts';
 import { Html, html } from './html.ts';
-import { listPageNodes } from './nodes.ts';
-import { renderSummary } from './problems.ts';
+import { listTopologyDiagramNodes } from './nodes.ts';
+import { renderHealthSummary } from './problems.ts';
 import { renderServices } from './services.ts';
 import { summarizeHealth } from './summary.ts';
 import { renderTopology } from './topology.ts';
@@ -39,9 +39,9 @@ export function renderPage(
   state: ClusterState,
   metricsPath = DEFAULT_METRICS_PATH,
 ): string {
-  const reported = describeResourceManagers(state);
+  const reported = getCombinedResourceManagerState(state);
   const lacksQuorum = state.quorum?.quorate === false && !reported.ignoresQuorum;
-  const services = sortByStatus(
+  const services = sortServicesWorstFirst(
     lacksQuorum ? reported.services.map(limitToPartition) : reported.services,
   );
   const manager = { ...reported, services };
@@ -60,7 +60,7 @@ export function renderPage(
 <body>
 <main>
 ${renderHeader(clusterName, state)}
-${renderSummary(summary)}
+${renderHealthSummary(summary)}
 ${renderCluster(state, manager, summary.title)}
 ${renderDetails(state, manager)}
 ${renderHistory(state, reported)}
@@ -77,9 +77,9 @@ ${renderHistory(state, reported)}
  * partition does not know what runs elsewhere. Nor does an active resource necessarily work
  * there: DLM, for example, blocks GFS2 until quorum returns.
  */
-function limitToPartition(service: Service): Service {
+function limitToPartition(service: HaService): HaService {
   if (service.status.level === 'off') return service;
-  const status: ServiceStatus =
+  const status: HaServiceStatus =
     service.nodes.length > 0
       ? { level: 'unknown', text: 'may be blocked without quorum' }
       : { level: 'bad', text: 'not running in this partition' };
@@ -95,10 +95,10 @@ function renderHeader(clusterName: string, state: ClusterState): Html {
 
 function renderCluster(
   state: ClusterState,
-  manager: ResourceManager,
+  manager: ResourceManagerState,
   title: string,
 ): Html {
-  const nodes = listPageNodes(state, manager);
+  const nodes = listTopologyDiagramNodes(state, manager);
   const altText = `${nodes.length} nodes. ${title}`;
   return html`<div id="cluster">${nodes.length > 0 && renderTopology(nodes, listNodePairLinks(state), altText)}
 ${manager.services.length > 0 && renderServices(manager.services)}</div>`;
@@ -106,7 +106,7 @@ ${manager.services.length > 0 && renderServices(manager.services)}</div>`;
 
 function renderDetails(
   { votes, links = [] }: ClusterState,
-  { watchdog }: ResourceManager,
+  { watchdog }: ResourceManagerState,
 ): Html {
   const connectedCount = links.filter(({ connected }) => connected).length;
   const maxLatencyMs =

@@ -14,7 +14,7 @@ const { homepage } = createRequire(import.meta.url)(
 ) as { homepage: string };
 
 /** Renders the box at the top of the status page, with every problem and its next step. */
-export function renderSummary({
+export function renderHealthSummary({
   level,
   title,
   text,

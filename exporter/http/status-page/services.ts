@@ -1,4 +1,4 @@
-import type { Service, ServiceStatus } from '../../model/service.ts';
+import type { HaService, HaServiceStatus } from '../../model/service.ts';
 import { formatList } from '../../util/text.ts';
 import { type Html, html } from './html.ts';
 
@@ -9,7 +9,7 @@ import { type Html, html } from './html.ts';
 const MAX_EXPANDED_SERVICES = 10;
 
 /** Renders the list of services, with where each one runs and whether it can fail over. */
-export function renderServices(services: readonly Service[]): Html {
+export function renderServices(services: readonly HaService[]): Html {
   const healthy = services.filter(({ status }) => isHealthy(status));
   const unhealthy = services.filter(({ status }) => !isHealthy(status));
   const list =
@@ -20,10 +20,10 @@ export function renderServices(services: readonly Service[]): Html {
   return html`<section id="services"><h2>Services</h2>${list}</section>`;
 }
 
-const isHealthy = ({ level }: ServiceStatus): boolean =>
+const isHealthy = ({ level }: HaServiceStatus): boolean =>
   level === 'good' || level === 'off';
 
-function renderRow(service: Service): Html {
+function renderRow(service: HaService): Html {
   const { names, parts, status } = service;
   const members = parts.map(({ id }) => id);
   const isGroup = names.length === 1 && members.join() !== names[0];
@@ -43,7 +43,7 @@ function describeLocation({
   promoted = [],
   everywhere,
   status,
-}: Service): string {
+}: HaService): string {
   // Pacemaker also counts a failed, blocked or stopping instance as active.
   const isRunning =
     isHealthy(status) || (status.node !== undefined && status.level !== 'bad');
@@ -56,7 +56,7 @@ function describeLocation({
   return `promoted on ${formatList(promoted)}${unpromoted}`;
 }
 
-function describeStatus({ nodes, everywhere, status }: Service): string {
+function describeStatus({ nodes, everywhere, status }: HaService): string {
   // A clone that runs on every node has no need to fail over.
   if (everywhere && status.level === 'good') return '';
   return status.node !== undefined && nodes.length > 1
@@ -65,8 +65,8 @@ function describeStatus({ nodes, everywhere, status }: Service): string {
 }
 
 /** Merges services that have the same status, so that a common cause is shown once. */
-function mergeByStatus(services: readonly Service[]): readonly Service[] {
-  const merged = new Map<string, Service>();
+function mergeByStatus(services: readonly HaService[]): readonly HaService[] {
+  const merged = new Map<string, HaService>();
   for (const service of services) {
     const { node, ...commonStatus } = service.status;
     const key = JSON.stringify(commonStatus);

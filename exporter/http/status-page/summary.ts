@@ -1,10 +1,13 @@
-import { findAbsentNodes } from '../../collectors/corosync/membership.ts';
+import { findNodesOutsidePartition } from '../../collectors/corosync/membership.ts';
 import { countSpareVotes } from '../../collectors/corosync/votequorum.ts';
 import { listProblems } from '../../health/evaluate.ts';
-import { groupIntoMessages, type ProblemMessage } from '../../health/messages.ts';
+import {
+  groupProblemsIntoMessages,
+  type ProblemMessage,
+} from '../../health/messages.ts';
 import type { ClusterState } from '../../health/state.ts';
 import type { Severity } from '../../model/check.ts';
-import type { ResourceManager } from '../../model/service.ts';
+import type { ResourceManagerState } from '../../model/service.ts';
 import { pluralize } from '../../util/text.ts';
 
 /** The content of the box at the top of the status page. */
@@ -30,13 +33,15 @@ const LEVELS: Readonly<Record<Severity, HealthSummary['level']>> = {
 /** Summarizes the current problems and the quorum for the top of the status page. */
 export function summarizeHealth(
   state: ClusterState,
-  manager: ResourceManager,
+  manager: ResourceManagerState,
 ): HealthSummary {
-  const messages = groupIntoMessages(listProblems(state));
+  const messages = groupProblemsIntoMessages(listProblems(state));
   const [worst, ...others] = messages;
   if (worst === undefined || worst.severity === 'info') {
     const sentences = [
-      state.members && findAbsentNodes(state).length === 0 && 'All nodes are online.',
+      state.members &&
+        findNodesOutsidePartition(state).length === 0 &&
+        'All nodes are online.',
       describeQuorum(state),
       // An informational problem can qualify this, such as guests that are not in HA.
       messages.length === 0 && canAllFailOver(manager) && 'All services can fail over.',
@@ -68,7 +73,7 @@ function describeQuorum(state: ClusterState): string {
     : `The cluster is quorate, and can lose ${votes} ${pluralize('vote', votes)}.`;
 }
 
-function canAllFailOver({ services }: ResourceManager): boolean {
+function canAllFailOver({ services }: ResourceManagerState): boolean {
   const enabled = services.filter(
     ({ nodes, status }) => nodes.length > 0 || status.level !== 'off',
   );

@@ -1,6 +1,6 @@
-import type { NodePairLinks } from '../../collectors/corosync/links.ts';
+import type { NodePairLinkStatus } from '../../collectors/corosync/links.ts';
 import { type Html, html } from './html.ts';
-import type { PageNode } from './nodes.ts';
+import type { TopologyDiagramNode } from './nodes.ts';
 
 const WIDTH = 720;
 const RADIUS = 21;
@@ -15,8 +15,8 @@ type Point = readonly [x: number, y: number];
 
 /** Renders the nodes and the links between each pair as SVG, or as a list in a large cluster. */
 export function renderTopology(
-  nodes: readonly PageNode[],
-  pairs: readonly NodePairLinks[],
+  nodes: readonly TopologyDiagramNode[],
+  pairs: readonly NodePairLinkStatus[],
   altText: string,
 ): Html {
   if (
@@ -39,7 +39,9 @@ ${nodes.map((node) => drawNode(node, locate(node)))}</svg>`;
 }
 
 /** Returns each node's position by its ID. Two nodes are side by side, and more start at the top. */
-function placeOnEllipse(nodes: readonly PageNode[]): ReadonlyMap<number, Point> {
+function placeOnEllipse(
+  nodes: readonly TopologyDiagramNode[],
+): ReadonlyMap<number, Point> {
   const count = nodes.length;
   const [rx, ry] = count <= 2 ? [190, 0] : count === 3 ? [190, 95] : [230, 130];
   const start = count === 2 ? Math.PI : -Math.PI / 2;
@@ -52,13 +54,13 @@ function placeOnEllipse(nodes: readonly PageNode[]): ReadonlyMap<number, Point> 
   );
 }
 
-const renderListItem = (node: PageNode): Html =>
+const renderListItem = (node: TopologyDiagramNode): Html =>
   html`<li class="${getNodeClasses(node)}"><svg viewBox="-24 -24 48 48" aria-hidden="true">${drawCircle(node, [0, 0])}</svg>
 <div><b>${node.label}</b><small>${node.note}</small></div></li>`;
 
 /** Draws one line for all links of a node pair, with a cross if all of them are down. */
 function drawLinks(
-  { linkCount, downLinks }: NodePairLinks,
+  { linkCount, downLinks }: NodePairLinkStatus,
   [x1, y1]: Point,
   [x2, y2]: Point,
 ): Html {
@@ -72,15 +74,22 @@ function drawLinks(
   }`;
 }
 
-function drawNode(node: PageNode, [x, y]: Point): Html {
+function drawNode(node: TopologyDiagramNode, [x, y]: Point): Html {
   return html`<g class="${getNodeClasses(node)}">${drawCircle(node, [x, y])}
 <text x="${x}" y="${y + RADIUS + 6}">${node.label}</text><text class="note" x="${x}" y="${y + RADIUS + 6}" dy="1.5em">${node.note}</text></g>`;
 }
 
-const getNodeClasses = ({ isLocal, state, isSinglePointOfFailure }: PageNode): string =>
+const getNodeClasses = ({
+  isLocal,
+  state,
+  isSinglePointOfFailure,
+}: TopologyDiagramNode): string =>
   `node ${isSinglePointOfFailure && state === 'good' ? 'at-risk' : state}${isLocal ? ' local' : ''}`;
 
-function drawCircle({ state, isSinglePointOfFailure }: PageNode, [x, y]: Point): Html {
+function drawCircle(
+  { state, isSinglePointOfFailure }: TopologyDiagramNode,
+  [x, y]: Point,
+): Html {
   const exclamation = `M${x} ${y - 9}v10m0 7v.1`;
   const mark = {
     good: isSinglePointOfFailure ? exclamation : `M${x - 7} ${y}l5 6l10-11`,

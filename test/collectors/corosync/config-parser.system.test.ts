@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { findConfigDrift } from '../../../exporter/collectors/corosync/config-drift.ts';
+import { findUnappliedConfigKeys } from '../../../exporter/collectors/corosync/config-drift.ts';
 import { parseCorosyncConf } from '../../../exporter/collectors/corosync/config-parser.ts';
 import type { CmapSettings } from '../../../exporter/collectors/corosync/nodelist.ts';
 import { Lab } from '../../lab/lab.ts';
@@ -64,10 +64,10 @@ test('the drift between two files is the difference between their cmaps', {
       const oldCmap = await loadInCorosync(oldText);
       const newKeys = selectFileKeys(await loadInCorosync(newText));
       expect(selectFileKeys(parseCorosyncConf(newText, false))).toEqual(newKeys);
-      expect(findConfigDrift(oldText, describeRunning(oldCmap))).toEqual([]);
-      expect([...findConfigDrift(newText, describeRunning(oldCmap))].sort()).toEqual(
-        listDifferences(selectFileKeys(oldCmap), newKeys),
-      );
+      expect(findUnappliedConfigKeys(oldText, describeRunning(oldCmap))).toEqual([]);
+      expect(
+        [...findUnappliedConfigKeys(newText, describeRunning(oldCmap))].sort(),
+      ).toEqual(listDifferences(selectFileKeys(oldCmap), newKeys));
     },
   );
   await fc.assert(property, { seed, numRuns, endOnFailure: true });
@@ -149,9 +149,8 @@ nodelist {
 }
 `;
   const running = describeRunning(await loadInCorosync(text));
-  expect(findConfigDrift(text, running)).toEqual([]);
-  expect(findConfigDrift(text.replace('ttl: 1', 'mcastport: 5500'), running)).toEqual([
-    'mcastport',
-    'ttl',
-  ]);
+  expect(findUnappliedConfigKeys(text, running)).toEqual([]);
+  expect(
+    findUnappliedConfigKeys(text.replace('ttl: 1', 'mcastport: 5500'), running),
+  ).toEqual(['mcastport', 'ttl']);
 });

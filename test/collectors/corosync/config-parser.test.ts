@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { findConfigDrift } from '../../../exporter/collectors/corosync/config-drift.ts';
+import { findUnappliedConfigKeys } from '../../../exporter/collectors/corosync/config-drift.ts';
 import { parseCorosyncConf } from '../../../exporter/collectors/corosync/config-parser.ts';
 import { VotequorumFlag } from '../../../src/index.ts';
 import {
@@ -16,7 +16,7 @@ import {
 } from './config-generator.ts';
 
 const findDrift = (text: string, settings: Settings) =>
-  findConfigDrift(text, describeRunning(toCmap(settings)));
+  findUnappliedConfigKeys(text, describeRunning(toCmap(settings)));
 /** Formats a section. Commas separate its lines. */
 const section = (name: string, ...parts: string[]) =>
   `${name} {\n${parts.join('\n').replaceAll(', ', '\n')}\n}\n`;
@@ -71,7 +71,7 @@ test('any text gives a short list of names', () => {
   const lines = fc.array(fc.oneof(fc.constantFrom(...words), fc.string()));
   const property = fc.property(lines, fc.boolean(), (parts, isCorosync2) => {
     const running = { ...describeRunning(toCmap(TWO_NODES)), isCorosync2 };
-    expect(findConfigDrift(parts.join('\n'), running)).not.toContain('');
+    expect(findUnappliedConfigKeys(parts.join('\n'), running)).not.toContain('');
   });
   fc.assert(property, { seed: 64, numRuns: 500 });
   const many = Array.from({ length: 1000 }, (_, i) => `key${i}: 1`);
@@ -92,7 +92,7 @@ test.each([
   const file = `${text.repeat(200_000 / text.length)}#`;
   for (const isCorosync2 of [false, true]) {
     const running = { ...describeRunning(toCmap(TWO_NODES)), isCorosync2 };
-    expect(findConfigDrift(file, running)).not.toEqual([]);
+    expect(findUnappliedConfigKeys(file, running)).not.toEqual([]);
   }
 });
 
@@ -154,7 +154,7 @@ describe('after a reload', () => {
       { address: '198.51.100.1', port: 5500 },
     ];
     const running = { ...describeRunning(settings), wasReloaded: true };
-    return findConfigDrift(text, running, { flags, localId: 1, sockets });
+    return findUnappliedConfigKeys(text, running, { flags, localId: 1, sockets });
   };
 
   test('a port is applied only if it is bound to the address of the link', () => {

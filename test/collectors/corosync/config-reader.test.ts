@@ -1,6 +1,9 @@
 import { expect, test, vi } from 'vitest';
-import type { Configuration } from '../../../exporter/collectors/corosync/config.ts';
-import { buildNodeKeys, setLink } from '../../../exporter/demo/scenario.ts';
+import type { RunningCorosyncConfig } from '../../../exporter/collectors/corosync/config.ts';
+import {
+  buildDemoNodeCmapKeys,
+  setSimulatedLinkState,
+} from '../../../exporter/demo/scenario.ts';
 import { ClusterMonitor } from '../../../exporter/monitor/cluster-monitor.ts';
 import { CsError } from '../../../src/index.ts';
 import { corosync, member, pass, read, scrape } from '../../support/simulation.ts';
@@ -9,7 +12,7 @@ import { findProblems, listCheckIds } from './find-problems.ts';
 
 /** Lists the cmap changes that remove a node from corosync.conf. */
 const removeFromNodelist = (id: number) =>
-  Object.keys(buildNodeKeys(id)).flatMap((key) =>
+  Object.keys(buildDemoNodeCmapKeys(id)).flatMap((key) =>
     key.startsWith('nodelist.') ? [[key, undefined]] : [],
   );
 
@@ -94,7 +97,7 @@ test('a node that rejoins with a new address is listed with that address', async
 
 test('a node that was removed from corosync.conf is shown as long as it is a member', async () => {
   corosync.configure(Object.fromEntries(removeFromNodelist(5)));
-  for (const number of [0, 1]) setLink(corosync, 5, number, false);
+  for (const number of [0, 1]) setSimulatedLinkState(corosync, 5, number, false);
   await pass(1);
   expect((await scrape())(member(5))).toBe(1);
   // Its links are down because it was removed, which is not a fault.
@@ -119,7 +122,7 @@ test('cipher and hash are "default" if they are not configured', async () => {
 test('the order of the nodes in corosync.conf does not change the hash', async () => {
   const before = (await read()).configuration?.hash;
   const moved = (id: number, position: number) =>
-    Object.entries(buildNodeKeys(id)).map(([key, value]) => [
+    Object.entries(buildDemoNodeCmapKeys(id)).map(([key, value]) => [
       key.replace(/^nodelist.node.\d/, `nodelist.node.${position}`),
       value,
     ]);
@@ -203,7 +206,7 @@ test('a node that was removed from corosync.conf reports that, and not its dead 
     ...node,
     unlisted: node.id === 1,
   }));
-  const configuration = { ...state.configuration, nodes } as Configuration;
+  const configuration = { ...state.configuration, nodes } as RunningCorosyncConfig;
   const links = state.links?.map((link) => ({ ...link, connected: false }));
   const removed = { ...state, configuration, links };
   expect(listCheckIds(removed)).toEqual(['CorosyncNodeNotConfigured']);

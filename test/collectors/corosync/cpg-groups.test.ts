@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { groupIntoMessages } from '../../../exporter/health/messages.ts';
+import { groupProblemsIntoMessages } from '../../../exporter/health/messages.ts';
 import { ClusterMonitor } from '../../../exporter/monitor/cluster-monitor.ts';
 import { CorosyncError, CsError } from '../../../src/index.ts';
 import { corosync, pass, read, scrape } from '../../support/simulation.ts';
@@ -102,5 +102,5 @@ test('each incomplete group is a problem, whose command names only the unit of t
     ['node2', 'pve_dcdb_v1', 'ssh node2 systemctl status pve-cluster'],
     ['node2', 'custom', 'ssh node2 systemctl --failed'],
   ]);
-  expect(groupIntoMessages(problems)).toHaveLength(3);
+  expect(groupProblemsIntoMessages(problems)).toHaveLength(3);
 });

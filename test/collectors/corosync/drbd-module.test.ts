@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import {
   findNewestKernel,
   findNextKernel,
-  lacksDrbdModule,
+  nextKernelLacksDrbdModule,
 } from '../../../exporter/collectors/corosync/drbd-module.ts';
 
 test('a kernel lacks the DRBD module if it has none, or only the in-tree one instead of DRBD 9', () => {
@@ -10,14 +10,16 @@ test('a kernel lacks the DRBD module if it has none, or only the in-tree one ins
   const dkms = `${other}updates/dkms/drbd.ko: kernel/lib/libcrc32c.ko\n`;
   const inTree = `${other}kernel/drivers/block/drbd/drbd.ko: kernel/lib/lru_cache.ko\n`;
   const redHat = `${other}weak-updates/drbd9x/drbd.ko.xz: kernel/lib/libcrc32c.ko.xz\n`;
-  expect(lacksDrbdModule(dkms, dkms)).toBe(false);
-  expect(lacksDrbdModule(inTree, inTree)).toBe(false);
-  expect(lacksDrbdModule(dkms, redHat)).toBe(false);
-  expect(lacksDrbdModule(dkms, other)).toBe(true);
-  expect(lacksDrbdModule(dkms, inTree)).toBe(true);
+  expect(nextKernelLacksDrbdModule(dkms, dkms)).toBe(false);
+  expect(nextKernelLacksDrbdModule(inTree, inTree)).toBe(false);
+  expect(nextKernelLacksDrbdModule(dkms, redHat)).toBe(false);
+  expect(nextKernelLacksDrbdModule(dkms, other)).toBe(true);
+  expect(nextKernelLacksDrbdModule(dkms, inTree)).toBe(true);
   // The running kernel has no DRBD either.
-  expect(lacksDrbdModule(other, other)).toBe(false);
-  expect(lacksDrbdModule(dkms, `${other}updates/drbd_transport_tcp.ko:\n`)).toBe(true);
+  expect(nextKernelLacksDrbdModule(other, other)).toBe(false);
+  expect(
+    nextKernelLacksDrbdModule(dkms, `${other}updates/drbd_transport_tcp.ko:\n`),
+  ).toBe(true);
 });
 
 test.each([

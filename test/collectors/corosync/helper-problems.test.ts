@@ -1,6 +1,6 @@
 import { accessSync } from 'node:fs';
 import { expect, test, vi } from 'vitest';
-import { reportMissingHelper } from '../../../exporter/collectors/corosync/daemon.ts';
+import { createMissingStatusHelperProblem } from '../../../exporter/collectors/corosync/daemon.ts';
 import { buildCluster } from '../../support/states.ts';
 
 // The tests run as root, which may read any directory.
@@ -18,7 +18,7 @@ function report(code: string, members: Record<number, number> = { 1: 1, 2: 1 }) 
   vi.mocked(accessSync).mockImplementationOnce(() => {
     throw Object.assign(new Error(code), { code });
   });
-  return reportMissingHelper(
+  return createMissingStatusHelperProblem(
     daemon,
     buildCluster({ groups: [{ name: 'crmd', members }] }),
   );

@@ -1,16 +1,16 @@
 import { expect, test } from 'vitest';
-import { setLink } from '../../../exporter/demo/scenario.ts';
+import { setSimulatedLinkState } from '../../../exporter/demo/scenario.ts';
 import { getLegacyLabels } from '../../../exporter/health/legacy-phrases.ts';
-import { selectAlertingProblems } from '../../../exporter/health/ownership.ts';
+import { selectProblemsAlertedByThisNode } from '../../../exporter/health/ownership.ts';
 import type { ClusterState } from '../../../exporter/health/state.ts';
-import type { PeerReport } from '../../../exporter/model/peers.ts';
+import type { PeerExporterReport } from '../../../exporter/model/peers.ts';
 import { CsError } from '../../../src/index.ts';
 import { corosync, pass, read } from '../../support/simulation.ts';
 import { buildCluster } from '../../support/states.ts';
 import { findProblems, listCheckIds } from './find-problems.ts';
 
 test('links that cannot be read are omitted from the peer report', async () => {
-  setLink(corosync, 2, 0, false);
+  setSimulatedLinkState(corosync, 2, 0, false);
   await pass(3);
   expect((await read()).peerReports[1]?.downLinks).toEqual({ 2: [0] });
   corosync.condition = 'stopped';
@@ -22,7 +22,7 @@ test('links that cannot be read are omitted from the peer report', async () => {
 
 test('links that fail again between two reads are listed once', async () => {
   for (const connected of [false, true, false]) {
-    for (const id of [2, 3]) setLink(corosync, id, 0, connected);
+    for (const id of [2, 3]) setSimulatedLinkState(corosync, id, 0, connected);
     if (!connected) await pass(3);
   }
   const [change] = (await read()).events;
@@ -36,7 +36,7 @@ test('links that fail again between two reads are listed once', async () => {
 
 test('the newest event of a flapping link shows its current state', async () => {
   for (const connected of [false, true, false]) {
-    setLink(corosync, 2, 0, connected);
+    setSimulatedLinkState(corosync, 2, 0, connected);
     await pass(2);
   }
   expect((await read()).events[0]).toMatchObject({ kind: 'links', connected: false });
@@ -44,7 +44,7 @@ test('the newest event of a flapping link shows its current state', async () => 
 
 test('links that go down together are one event, so that they do not displace more important ones', async () => {
   for (const id of [2, 3, 4, 5]) {
-    for (const number of [0, 1]) setLink(corosync, id, number, false);
+    for (const number of [0, 1]) setSimulatedLinkState(corosync, id, number, false);
     await pass(1);
   }
   const { events } = await read();
@@ -110,7 +110,9 @@ test.each<[string, number, [number, number][], object]>([
     expect(problems.map((problem) => getLegacyLabels(problem).about)).toEqual([about]);
     const alertingIds = state.members?.filter((localId) => {
       const seenThere = { ...state, localId };
-      return selectAlertingProblems(seenThere, findDownLinks(seenThere)).length > 0;
+      return (
+        selectProblemsAlertedByThisNode(seenThere, findDownLinks(seenThere)).length > 0
+      );
     });
     expect(alertingIds).toHaveLength(1);
     const down = state.peerReports[alertingIds?.[0] ?? 0]?.downLinks;
@@ -128,7 +130,7 @@ test('the observer of a link does not depend on the order of the nodelist', () =
 });
 
 test('links to a member that no link reaches are not reported as lost redundancy', () => {
-  const views: Record<number, PeerReport> = {
+  const views: Record<number, PeerExporterReport> = {
     1: { quorate: true, downLinks: {} },
     2: { quorate: true, downLinks: { 3: [0, 1] } },
     3: { quorate: true, downLinks: {} },
@@ -142,7 +144,7 @@ test('a member that no local link reaches is unresponsive', () => {
     ...link,
     connected: link.node.id !== 3,
   }));
-  const views: Record<number, PeerReport> = {
+  const views: Record<number, PeerExporterReport> = {
     1: { quorate: true, downLinks: { 3: [0, 1] } },
   };
   expect(listCheckIds({ ...state, links, peerReports: views })).toEqual([

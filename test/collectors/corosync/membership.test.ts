@@ -1,5 +1,5 @@
 import { expect, test, vi } from 'vitest';
-import { buildNodeKeys } from '../../../exporter/demo/scenario.ts';
+import { buildDemoNodeCmapKeys } from '../../../exporter/demo/scenario.ts';
 import { ClusterMonitor } from '../../../exporter/monitor/cluster-monitor.ts';
 import { type QuorumEvent, VotequorumFlag } from '../../../src/index.ts';
 import {
@@ -250,7 +250,7 @@ test('a node that restarts within one membership change counts as leaving and jo
 });
 
 test('a node that joins right after the reload that added it is counted and logged under its name', async () => {
-  corosync.configure(buildNodeKeys(6));
+  corosync.configure(buildDemoNodeCmapKeys(6));
   corosync.join([1, 2, 3, 4, 5, 6]);
   await pass(1);
   expect(

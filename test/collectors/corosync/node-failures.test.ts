@@ -1,9 +1,9 @@
 import { expect, test, vi } from 'vitest';
-import type { NodeMembershipStats } from '../../../exporter/collectors/corosync/membership.ts';
+import type { NodeJoinLeaveStats } from '../../../exporter/collectors/corosync/membership.ts';
 import { createDemoCorosync } from '../../../exporter/demo/scenario.ts';
 import type { SimulatedCorosync } from '../../../exporter/demo/simulated-corosync.ts';
-import { createDemoPacemaker } from '../../../exporter/demo/simulated-pacemaker.ts';
-import type { PeerReport } from '../../../exporter/model/peers.ts';
+import { createDemoPacemakerReader } from '../../../exporter/demo/simulated-pacemaker.ts';
+import type { PeerExporterReport } from '../../../exporter/model/peers.ts';
 import { ClusterMonitor } from '../../../exporter/monitor/cluster-monitor.ts';
 import { createScraper } from '../../support/expose-text.ts';
 import { buildCluster } from '../../support/states.ts';
@@ -38,7 +38,7 @@ test('a node that leaves unexpectedly is one event', async () => {
 test('a failure lists the resources of the node, even if Pacemaker detected it first', async () => {
   const corosync = createDemoCorosync();
   let online = all;
-  const readers = [createDemoPacemaker(() => online)];
+  const readers = [createDemoPacemakerReader(() => online)];
   const cluster = new ClusterMonitor({ corosync, joinsGroups: true, readers });
   await cluster.read();
   online = [1, 2, 3, 5];
@@ -132,11 +132,11 @@ test('with --cpg.join=false, failures are not counted', async () => {
 
 test('a failure alert has a longer delay until a peer has sent its history', () => {
   const node = { id: 2, name: 'node2' };
-  const moves: NodeMembershipStats[] = [
+  const moves: NodeJoinLeaveStats[] = [
     { node, joins: 0, leaves: 0, lastFailureAt: 0, failureAgeSeconds: 1 },
   ];
   const report = { quorate: true };
-  const getDelay = (views: Record<number, PeerReport>) =>
+  const getDelay = (views: Record<number, PeerExporterReport>) =>
     findProblems(
       buildCluster({ absent: [2], membershipStats: moves, peerReports: views }),
       'CorosyncNodeVanished',
@@ -148,7 +148,7 @@ test('a failure alert has a longer delay until a peer has sent its history', () 
 
 test('the log of the previous boot is suggested only if the node is known to have rebooted', () => {
   const node = { id: 2, name: 'node2' };
-  const moves: NodeMembershipStats[] = [
+  const moves: NodeJoinLeaveStats[] = [
     { node, joins: 1, leaves: 1, lastFailureAt: 0, failureAgeSeconds: 1 },
   ];
   const getCommand = (boot: string | false, died = false) => {

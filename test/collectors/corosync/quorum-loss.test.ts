@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
 import { corosyncCollector } from '../../../exporter/collectors/corosync/collector.ts';
-import type { Configuration } from '../../../exporter/collectors/corosync/config.ts';
+import type { RunningCorosyncConfig } from '../../../exporter/collectors/corosync/config.ts';
 import type { ClusterState } from '../../../exporter/health/state.ts';
 import type { ClusterEvent } from '../../../exporter/model/event.ts';
 import { CLEAN_SHUTDOWN_MARKER } from '../../../exporter/model/legacy-event.ts';
-import type { ResourceManager } from '../../../exporter/model/service.ts';
+import type { ResourceManagerState } from '../../../exporter/model/service.ts';
 import { VotequorumFlag } from '../../../src/index.ts';
 import { buildCluster } from '../../support/states.ts';
 import { listCheckIds } from './find-problems.ts';
@@ -12,7 +12,7 @@ import { listCheckIds } from './find-problems.ts';
 /** Returns the cause and the next step of `CorosyncNodeWithoutQuorum`. */
 function explain(
   state: ClusterState,
-  manager: Partial<ResourceManager> = {},
+  manager: Partial<ResourceManagerState> = {},
 ): { cause: string; command: string } {
   const problems = corosyncCollector.findProblems(state, {
     services: [],
@@ -26,10 +26,10 @@ function explain(
 
 const withConfig = (
   state: ClusterState,
-  changes: Partial<Configuration>,
+  changes: Partial<RunningCorosyncConfig>,
 ): ClusterState => ({
   ...state,
-  configuration: { ...(state.configuration as Configuration), ...changes },
+  configuration: { ...(state.configuration as RunningCorosyncConfig), ...changes },
 });
 
 const shutDown = (id: number): ClusterEvent => ({

@@ -1,10 +1,10 @@
 import { expect, test, vi } from 'vitest';
 import {
-  readSelectedStats,
-  StatsMap,
+  CmapStatsReader,
+  readStatsMatchingPattern,
 } from '../../../exporter/collectors/corosync/stats.ts';
-import { ManagedConnection } from '../../../exporter/corosync-client/connection.ts';
-import { createDemoPacemaker } from '../../../exporter/demo/simulated-pacemaker.ts';
+import { ReconnectingIpcConnection } from '../../../exporter/corosync-client/connection.ts';
+import { createDemoPacemakerReader } from '../../../exporter/demo/simulated-pacemaker.ts';
 import { ClusterMonitor } from '../../../exporter/monitor/cluster-monitor.ts';
 import { CorosyncError, CsError } from '../../../src/index.ts';
 import { corosync, pass, read } from '../../support/simulation.ts';
@@ -21,13 +21,13 @@ test('a notification that arrives during the first read of a key takes precedenc
       tracked = true;
     },
   };
-  const statistics = new StatsMap(map as never, announced as never);
+  const statistics = new CmapStatsReader(map as never, announced as never);
   expect(await statistics.getTracked('a')).toBe(2);
 });
 
 test('per-client keys are never listed, because that can crash Corosync before 3.1.4', async () => {
   const keys = vi.fn(async (_: string) => [] as string[]);
-  await readSelectedStats({ keys } as never, /./);
+  await readStatsMatchingPattern({ keys } as never, /./);
   expect(keys).toHaveBeenCalled();
   expect(
     keys.mock.calls.filter(([prefix]) => 'stats.ipcs.service0.1'.startsWith(prefix)),
@@ -59,7 +59,9 @@ test('CS_ERR_BAD_HANDLE closes the connection', async () => {
     fdGet: () => 0,
     endDispatch: () => {},
   };
-  const channel = new ManagedConnection('cpg', { connect: async () => connection });
+  const channel = new ReconnectingIpcConnection('cpg', {
+    connect: async () => connection,
+  });
   await channel.use(() =>
     Promise.reject(new CorosyncError('cpg_join', CsError.CS_ERR_BAD_HANDLE)),
   );
@@ -75,7 +77,7 @@ test('quorum is shown only if the last event and a direct query agree', async ()
 test('the status of Pacemaker is stale during a membership change', async () => {
   // The parser is loaded on first use, which takes too long for the fake timers.
   await import('../../../exporter/collectors/pacemaker/parse/crm-mon.ts');
-  const readers = [createDemoPacemaker(() => corosync.members)];
+  const readers = [createDemoPacemakerReader(() => corosync.members)];
   const other = new ClusterMonitor({ corosync, joinsGroups: true, readers });
   expect((await read(other)).pacemaker).toBeTypeOf('object');
   corosync.condition = 'syncing';

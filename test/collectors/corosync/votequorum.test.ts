@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
 import { corosyncCollector } from '../../../exporter/collectors/corosync/collector.ts';
-import type { Configuration } from '../../../exporter/collectors/corosync/config.ts';
+import type { RunningCorosyncConfig } from '../../../exporter/collectors/corosync/config.ts';
 import {
   allowsTwoQuoratePartitions,
-  hasQuorumWithout,
+  keepsQuorumWithoutNode,
 } from '../../../exporter/collectors/corosync/votequorum.ts';
-import { describeResourceManagers } from '../../../exporter/health/resource-managers.ts';
+import { getCombinedResourceManagerState } from '../../../exporter/health/resource-managers.ts';
 import { CLEAN_SHUTDOWN_MARKER } from '../../../exporter/model/legacy-event.ts';
 import { VotequorumFlag as Flag } from '../../../src/index.ts';
 import { buildCluster, buildPacemaker, buildResource } from '../../support/states.ts';
@@ -14,7 +14,7 @@ import { findProblems, listCheckIds } from './find-problems.ts';
 /** Returns, for each node, whether the others would keep quorum without it. */
 const predictQuorum = (...options: Parameters<typeof buildCluster>) => {
   const state = buildCluster(...options);
-  return state.configuration?.nodes.map(({ id }) => hasQuorumWithout(state, id));
+  return state.configuration?.nodes.map(({ id }) => keepsQuorumWithoutNode(state, id));
 };
 
 test('quorum survives a failure only if a majority of the votes remains', () => {
@@ -70,9 +70,9 @@ test.each(['node2', '192.0.2.0'])(
       ...state.configuration,
       nodes,
       qnetdHost: deviceHost,
-    } as Configuration;
+    } as RunningCorosyncConfig;
     const own = { ...state, configuration };
-    expect([1, 2].map((id) => hasQuorumWithout(own, id))).toEqual([true, false]);
+    expect([1, 2].map((id) => keepsQuorumWithoutNode(own, id))).toEqual([true, false]);
   },
 );
 
@@ -94,11 +94,13 @@ test('with auto_tie_breaker, half of the votes is enough for the side that has t
   const flags = Flag.VOTEQUORUM_INFO_AUTO_TIE_BREAKER;
   const without = (nodes: number[], tieBreaker: string, absent: number[] = []) => {
     const state = buildCluster({ nodes, flags, absent });
-    const configuration: Configuration = {
-      ...(state.configuration as Configuration),
+    const configuration: RunningCorosyncConfig = {
+      ...(state.configuration as RunningCorosyncConfig),
       autoTieBreakerNode: tieBreaker,
     };
-    return nodes.map((_, i) => hasQuorumWithout({ ...state, configuration }, i + 1));
+    return nodes.map((_, i) =>
+      keepsQuorumWithoutNode({ ...state, configuration }, i + 1),
+    );
   };
   expect(predictQuorum({ nodes: [1, 1], flags })).toEqual([false, true]);
   expect(without([1, 1], 'highest')).toEqual([true, false]);
@@ -113,7 +115,9 @@ test('the result is unknown if the current votes differ from corosync.conf', () 
     undefined,
     undefined,
   ]);
-  expect(hasQuorumWithout({ ...buildCluster(), votes: undefined }, 1)).toBeUndefined();
+  expect(
+    keepsQuorumWithoutNode({ ...buildCluster(), votes: undefined }, 1),
+  ).toBeUndefined();
 });
 
 test('expected votes are too low if two partitions could have quorum', () => {
@@ -133,7 +137,10 @@ test('expected votes are too low if two partitions could have quorum', () => {
 test('a low expected_votes in corosync.conf is reported, because it applies again after a restart', () => {
   const listCauses = (nodes: number, expectedVotes: number, options = {}) => {
     const state = buildCluster({ nodes, ...options });
-    const configuration = { ...(state.configuration as Configuration), expectedVotes };
+    const configuration = {
+      ...(state.configuration as RunningCorosyncConfig),
+      expectedVotes,
+    };
     return findProblems({ ...state, configuration }, 'CorosyncExpectedVotesTooLow').map(
       ({ cause }) => cause,
     );
@@ -160,7 +167,7 @@ test('without a nodelist, a replaced node does not count as a third node for two
   const flags = Flag.VOTEQUORUM_INFO_TWONODE;
   const state = buildCluster({ nodes: 3, absent: [3], flags, needed: 1 });
   const configuration = {
-    ...(state.configuration as Configuration),
+    ...(state.configuration as RunningCorosyncConfig),
     hasNodeList: false,
     expectedVotes: 2,
   };
@@ -200,7 +207,7 @@ test('a watchdog does not prevent a split brain after the expected votes were lo
   const pacemaker = buildPacemaker([buildResource('vm:100', ['node1'])]);
   const state = buildCluster({ absent: [2, 3], needed: 1, pacemaker });
   const manager = {
-    ...describeResourceManagers(state),
+    ...getCombinedResourceManagerState(state),
     watchdog: 'It resets this node.',
   };
   const listIds = (services: typeof manager.services) =>

@@ -1,8 +1,8 @@
 import { hostname } from 'node:os';
 import { describe, expect, test } from 'vitest';
-import { DrbdReader } from '../../../exporter/collectors/drbd/reader.ts';
+import { DrbdStatusReader } from '../../../exporter/collectors/drbd/reader.ts';
 import { createDemoCorosync } from '../../../exporter/demo/scenario.ts';
-import { selectAlertingProblems } from '../../../exporter/health/ownership.ts';
+import { selectProblemsAlertedByThisNode } from '../../../exporter/health/ownership.ts';
 import type { ClusterState } from '../../../exporter/health/state.ts';
 import { ClusterMonitor } from '../../../exporter/monitor/cluster-monitor.ts';
 import { CsError } from '../../../src/index.ts';
@@ -37,7 +37,7 @@ function createMonitor(corosync: Corosync): ClusterMonitor {
   ].map((checkId) => ({ key: checkId, selector: { checkId }, forSeconds: 0 }));
   return new ClusterMonitor({
     corosync,
-    readers: [new DrbdReader(helperOutputFile, procDrbdFile)],
+    readers: [new DrbdStatusReader(helperOutputFile, procDrbdFile)],
     settings: { overrides },
     joinsGroups: false,
   });
@@ -45,7 +45,7 @@ function createMonitor(corosync: Corosync): ClusterMonitor {
 
 /** Lists the DRBD alerts that this node exports as firing. */
 const listFiringAlerts = (state: ClusterState): readonly string[] =>
-  selectAlertingProblems(state, state.alerts)
+  selectProblemsAlertedByThisNode(state, state.alerts)
     .filter((alert) => alert.state === 'firing' && alert.check.id.startsWith('Drbd'))
     .map(identifyProblem);
 

@@ -2,7 +2,10 @@ import { writeFileSync } from 'node:fs';
 import { beforeAll, expect, test } from 'vitest';
 import { drbdMetrics } from '../../../exporter/collectors/drbd/metrics.ts';
 import type { ClusterState } from '../../../exporter/health/state.ts';
-import { formatSummary, needsAction } from '../../../exporter/model/problem.ts';
+import {
+  formatProblemSummary,
+  needsOperatorAction,
+} from '../../../exporter/model/problem.ts';
 import { VotequorumFlag } from '../../../src/index.ts';
 import {
   setDrbdsetupScript,
@@ -190,9 +193,9 @@ test.each<
 ])('%s', async (_, states, outOfSyncKiB, status, mayReboot, ...summaries) => {
   writeProcDrbd(states, outOfSyncKiB);
   const state = await waitForNextState(twoNodeCluster);
-  expect(listDrbdProblems(state).filter(needsAction).map(formatSummary)).toEqual(
-    summaries,
-  );
+  expect(
+    listDrbdProblems(state).filter(needsOperatorAction).map(formatProblemSummary),
+  ).toEqual(summaries);
   expect(runCheckNow(state).status).toBe(status);
   expect(formatRebootableNodes(state)).toBe(mayReboot);
 });

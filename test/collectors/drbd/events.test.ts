@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { DrbdReader } from '../../../exporter/collectors/drbd/reader.ts';
+import { DrbdStatusReader } from '../../../exporter/collectors/drbd/reader.ts';
 import { createDemoCorosync } from '../../../exporter/demo/scenario.ts';
 import { ClusterMonitor } from '../../../exporter/monitor/cluster-monitor.ts';
 import { buildCluster } from '../../support/states.ts';
@@ -18,7 +18,7 @@ const disconnected = { connection: 'Connecting', outOfSync: 8, since };
 test('the history shows a disconnect, and the recovery of the last replica', async () => {
   const monitor = new ClusterMonitor({
     corosync: createDemoCorosync(),
-    readers: [new DrbdReader(helperOutputFile, procDrbdFile)],
+    readers: [new DrbdStatusReader(helperOutputFile, procDrbdFile)],
     joinsGroups: false,
   });
   const renderWith = async (db: PeerOptions, web: PeerOptions) => {
@@ -42,7 +42,7 @@ test('the history shows a disconnect, and the recovery of the last replica', asy
 
 test('a disconnected peer is not reported as recovered when its resource is taken down', () => {
   writeHelperOutput([buildDrbdResource({ node2: disconnected })]);
-  const reader = new DrbdReader(helperOutputFile, procDrbdFile);
+  const reader = new DrbdStatusReader(helperOutputFile, procDrbdFile);
   expect(reader.report(buildCluster()).events).toHaveLength(1);
   writeHelperOutput([]);
   expect(reader.report(buildCluster()).events).toEqual([]);
@@ -50,7 +50,7 @@ test('a disconnected peer is not reported as recovered when its resource is take
 
 test('a peer that gets its Corosync name is not reported as recovered', () => {
   writeHelperOutput([buildDrbdResource({ node2: disconnected })]);
-  const reader = new DrbdReader(helperOutputFile, procDrbdFile);
+  const reader = new DrbdStatusReader(helperOutputFile, procDrbdFile);
   reader.report(buildCluster({ configuration: undefined }));
   const { events } = reader.report(
     buildCluster({ name: (id) => `node${id}.example.org` }),

@@ -3,8 +3,8 @@ import { hostname, release } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterEach, expect, test, vi } from 'vitest';
 import { KernelModuleProbe } from '../../../exporter/collectors/drbd/kernel-module.ts';
-import { DrbdReader } from '../../../exporter/collectors/drbd/reader.ts';
-import { selectOwnedProblems } from '../../../exporter/health/ownership.ts';
+import { DrbdStatusReader } from '../../../exporter/collectors/drbd/reader.ts';
+import { selectProblemsReportedByThisNode } from '../../../exporter/health/ownership.ts';
 import { buildCluster } from '../../support/states.ts';
 import { tempDir } from '../../support/temp-dir.ts';
 import {
@@ -48,7 +48,7 @@ function createHost(files: Files, loadedVersion?: string) {
   writeHelperOutput([]);
   if (loadedVersion) writeFileSync(procDrbdFile, `version: ${loadedVersion}\n`);
   else rmSync(procDrbdFile);
-  const reader = new DrbdReader(
+  const reader = new DrbdStatusReader(
     helperOutputFile,
     procDrbdFile,
     new KernelModuleProbe({ procFile: procDrbdFile, root }),
@@ -159,6 +159,8 @@ test('DrbdKernelModuleMissing blocks the reboot of that node only, and that node
     },
   ]);
   expect(formatRebootableNodes(state)).toBe('node1 node3');
-  expect(selectOwnedProblems(state, problems)).toEqual([]);
-  expect(selectOwnedProblems({ ...state, localId: 2 }, problems)).toEqual(problems);
+  expect(selectProblemsReportedByThisNode(state, problems)).toEqual([]);
+  expect(selectProblemsReportedByThisNode({ ...state, localId: 2 }, problems)).toEqual(
+    problems,
+  );
 });

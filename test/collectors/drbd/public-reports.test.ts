@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { groupIntoMessages } from '../../../exporter/health/messages.ts';
+import { groupProblemsIntoMessages } from '../../../exporter/health/messages.ts';
 import {
   buildDrbdCluster,
   buildDrbdResource,
@@ -118,7 +118,7 @@ test('ganeti/ganeti#673: many outdated volumes on one lost node are one message'
   );
   const problems = listDrbdProblems(readClusterState());
   expect(problems).toHaveLength(15);
-  expect(groupIntoMessages(problems)).toMatchObject([
+  expect(groupProblemsIntoMessages(problems)).toMatchObject([
     { checkId: 'DrbdCopyOld', severity: 'warning' },
   ]);
 });

@@ -2,7 +2,7 @@ import { readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { expect, test, vi } from 'vitest';
 import { drbdMetrics } from '../../../exporter/collectors/drbd/metrics.ts';
 import { findDrbdProblems } from '../../../exporter/collectors/drbd/problems.ts';
-import { DrbdReader } from '../../../exporter/collectors/drbd/reader.ts';
+import { DrbdStatusReader } from '../../../exporter/collectors/drbd/reader.ts';
 import type { ClusterState } from '../../../exporter/health/state.ts';
 import { buildCluster } from '../../support/states.ts';
 import {
@@ -18,7 +18,7 @@ vi.mock('node:fs', { spy: true });
 const behind = { connection: 'Connecting', outOfSync: 8 };
 
 function createScraper(): (cluster?: ClusterState) => ClusterState {
-  const reader = new DrbdReader(helperOutputFile, procDrbdFile);
+  const reader = new DrbdStatusReader(helperOutputFile, procDrbdFile);
   return (cluster = buildCluster()) => ({
     ...cluster,
     ...reader.report(cluster).state,

@@ -1,8 +1,11 @@
 import { expect, test } from 'vitest';
 import { drbdCollector } from '../../../exporter/collectors/drbd/collector.ts';
 import { getLegacyLabels } from '../../../exporter/health/legacy-phrases.ts';
-import { groupIntoMessages } from '../../../exporter/health/messages.ts';
-import { formatSummary, needsAction } from '../../../exporter/model/problem.ts';
+import { groupProblemsIntoMessages } from '../../../exporter/health/messages.ts';
+import {
+  formatProblemSummary,
+  needsOperatorAction,
+} from '../../../exporter/model/problem.ts';
 import {
   buildDrbdCluster,
   buildDrbdResource,
@@ -206,8 +209,8 @@ test.each<DrbdScenario>([
   const state = buildDrbdCluster(resource);
   expect(listFailingChecks(state)).toEqual(failingChecks);
   expect(runCheckNow(state).status).toBe(exitStatus);
-  for (const { title } of groupIntoMessages(
-    listDrbdProblems(state).filter(needsAction),
+  for (const { title } of groupProblemsIntoMessages(
+    listDrbdProblems(state).filter(needsOperatorAction),
   ))
     expect(renderPageText(state)).toContain(title);
 });
@@ -414,7 +417,7 @@ test('legacy labels number the volumes if there are several, and one cause is on
     'db/1 on node2',
     'web on node2',
   ]);
-  expect(groupIntoMessages(problems)).toHaveLength(1);
+  expect(groupProblemsIntoMessages(problems)).toHaveLength(1);
 });
 
 test('overrides can name DRBD resources, volumes and peers outside of the cluster', () => {
@@ -429,7 +432,7 @@ test("DRBD's short host names are mapped to Corosync's fully qualified names", (
   const problems = listDrbdProblems(
     buildDrbdCluster(buildDrbdResource({ node2: behind }), { name }),
   );
-  expect(problems.map(formatSummary)).toEqual([
+  expect(problems.map(formatProblemSummary)).toEqual([
     'db on node2.example.org is not up to date',
   ]);
   expect(problems[0]?.blocksRebootOf).toEqual([name(1)]);

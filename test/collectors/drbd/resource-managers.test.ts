@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { parseStatus } from '../../../exporter/collectors/pacemaker/parse/crm-mon.ts';
-import { describeResourceManagers } from '../../../exporter/health/resource-managers.ts';
+import { parsePacemakerStatus } from '../../../exporter/collectors/pacemaker/parse/crm-mon.ts';
+import { getCombinedResourceManagerState } from '../../../exporter/health/resource-managers.ts';
 import {
   expectState as readFrom,
   startProxmoxHelper,
@@ -28,7 +28,7 @@ test('a Pacemaker service lists its DRBD resources, and the page shows the age o
     'test/collectors/pacemaker/situations/healthy-status.xml',
     'utf8',
   );
-  const pacemaker = parseStatus(xml, configuration);
+  const pacemaker = parsePacemakerStatus(xml, configuration);
   if (pacemaker === undefined) throw new Error('The status could not be parsed');
   // db is promoted on node2.
   const behind = { connection: 'Connecting', outOfSync: 8, since };
@@ -37,7 +37,7 @@ test('a Pacemaker service lists its DRBD resources, and the page shows the age o
     return { ...buildDrbdCluster(resource, { localId: 2 }), pacemaker };
   };
   const state = stateWith(behind);
-  const found = describeResourceManagers(state).services.map(
+  const found = getCombinedResourceManagerState(state).services.map(
     ({ names: [name], drbdResources }) => [name, drbdResources],
   );
   expect(Object.fromEntries(found)).toEqual({ web: ['r0'], ping: [], db: ['r0'] });

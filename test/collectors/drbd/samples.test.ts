@@ -2,9 +2,9 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { beforeAll, expect, test } from 'vitest';
-import { groupIntoMessages } from '../../../exporter/health/messages.ts';
+import { groupProblemsIntoMessages } from '../../../exporter/health/messages.ts';
 import type { ClusterState } from '../../../exporter/health/state.ts';
-import { needsAction } from '../../../exporter/model/problem.ts';
+import { needsOperatorAction } from '../../../exporter/model/problem.ts';
 import { VotequorumFlag } from '../../../src/index.ts';
 import {
   setDrbdsetupScript,
@@ -75,7 +75,9 @@ test.each([
         await waitForNextState({ ...options, localId: node }),
       );
       const [result] = runCheckNow(state).output.split(' ');
-      const messages = groupIntoMessages(listDrbdProblems(state).filter(needsAction));
+      const messages = groupProblemsIntoMessages(
+        listDrbdProblems(state).filter(needsOperatorAction),
+      );
       lines.push(
         `${situation} on node${node}: ${result}, may reboot: ${formatRebootableNodes(state) || 'none'}`,
         ...messages.map(

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import { applyReplicaState } from '../../../exporter/collectors/drbd/service-data.ts';
-import type { Service, ServiceStatus } from '../../../exporter/model/service.ts';
+import { addDrbdFailoverWarning } from '../../../exporter/collectors/drbd/service-data.ts';
+import type { HaService, HaServiceStatus } from '../../../exporter/model/service.ts';
 import { buildDrbdCluster, buildDrbdResource, STALE_SINCE as since } from './states.ts';
 
 const behind = { connection: 'Connecting', outOfSync: 8 };
-const web: Service = {
+const web: HaService = {
   names: ['web'],
   parts: [],
   nodes: ['node1'],
@@ -13,10 +13,10 @@ const web: Service = {
   status: { level: 'good', text: 'can fail over' },
 };
 
-function predictStatus(resource: object, service = web, localId = 1): ServiceStatus {
+function predictStatus(resource: object, service = web, localId = 1): HaServiceStatus {
   const { drbd } = buildDrbdCluster(resource, { localId });
   if (typeof drbd === 'string') throw new Error(`DRBD is ${drbd}`);
-  return applyReplicaState(service, drbd).status;
+  return addDrbdFailoverWarning(service, drbd).status;
 }
 
 test('a service can fail over while one other replica is up to date', () => {

@@ -1,14 +1,14 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach } from 'vitest';
-import { runCheck } from '../../../exporter/cli/check.ts';
+import { buildNagiosCheckResult } from '../../../exporter/cli/check.ts';
 import { drbdCollector } from '../../../exporter/collectors/drbd/collector.ts';
-import { DrbdReader } from '../../../exporter/collectors/drbd/reader.ts';
+import { DrbdStatusReader } from '../../../exporter/collectors/drbd/reader.ts';
 import { listProblems } from '../../../exporter/health/evaluate.ts';
 import { decideReboot } from '../../../exporter/health/reboot-blockers.ts';
 import type { ClusterState } from '../../../exporter/health/state.ts';
 import { renderPage } from '../../../exporter/http/status-page/page.ts';
-import { needsAction, type Problem } from '../../../exporter/model/problem.ts';
+import { needsOperatorAction, type Problem } from '../../../exporter/model/problem.ts';
 import { buildCluster } from '../../support/states.ts';
 import { tempDir } from '../../support/temp-dir.ts';
 
@@ -28,7 +28,7 @@ export function readClusterState(options: ClusterOptions = {}): ClusterState {
   const cluster = buildCluster(options);
   return {
     ...cluster,
-    ...new DrbdReader(helperOutputFile, procDrbdFile).report(cluster).state,
+    ...new DrbdStatusReader(helperOutputFile, procDrbdFile).report(cluster).state,
   };
 }
 
@@ -51,7 +51,8 @@ export function buildDrbdCluster(
 }
 
 /** Runs `check --now`, which includes pending alerts. */
-export const runCheckNow = (state: ClusterState) => runCheck(state, undefined, true);
+export const runCheckNow = (state: ClusterState) =>
+  buildNagiosCheckResult(state, undefined, true);
 
 /** Lists the failing DRBD checks, including informational ones, the most severe first. */
 export const listDrbdProblems = (state: ClusterState): readonly Problem[] =>
@@ -65,7 +66,7 @@ export function identifyProblem({ check: { id, variant }, labels }: Problem): st
 
 /** Identifies all problems that need action, as `identifyProblem()` does. */
 export const listFailingChecks = (state: ClusterState): readonly string[] =>
-  listProblems(state).filter(needsAction).map(identifyProblem);
+  listProblems(state).filter(needsOperatorAction).map(identifyProblem);
 
 /** Returns the names of the nodes that may reboot, separated by spaces. */
 export const formatRebootableNodes = (state: ClusterState): string =>

@@ -1,18 +1,18 @@
-import { assessPacemaker } from '../../../exporter/collectors/pacemaker/assessment.ts';
+import { evaluateServicesAndProblems } from '../../../exporter/collectors/pacemaker/assessment.ts';
 import {
-  type Cause,
-  explainCause,
+  explainObstacleWithNextStep,
+  type ResourceObstacle,
 } from '../../../exporter/collectors/pacemaker/causes.ts';
-import type { FailoverPrediction } from '../../../exporter/collectors/pacemaker/failover-status.ts';
+import type { NodeFailoverPrediction } from '../../../exporter/collectors/pacemaker/failover-status.ts';
 import type { ServiceStatusKind } from '../../../exporter/collectors/pacemaker/service-status.ts';
-import { STATUS_DISPLAY } from '../../../exporter/collectors/pacemaker/services.ts';
+import { LEVEL_AND_TEXT_BY_STATUS_KIND } from '../../../exporter/collectors/pacemaker/services.ts';
 import type { PacemakerState } from '../../../exporter/collectors/pacemaker/state.ts';
 import type { Problem } from '../../../exporter/model/problem.ts';
-import type { Service, ServiceStatus } from '../../../exporter/model/service.ts';
+import type { HaService, HaServiceStatus } from '../../../exporter/model/service.ts';
 
 /** The services and problems that the exporter derives from one Pacemaker status. */
 export interface Assessment {
-  readonly services: readonly Service[];
+  readonly services: readonly HaService[];
   readonly problems: readonly Problem[];
 }
 
@@ -22,16 +22,16 @@ export interface Assessment {
  */
 export function assess(
   state: PacemakerState,
-  predict: (node: string) => FailoverPrediction | undefined = () => ({
+  predict: (node: string) => NodeFailoverPrediction | undefined = () => ({
     blockedResources: [],
   }),
 ): Assessment {
-  const predictions = new Map<number, FailoverPrediction>();
+  const predictions = new Map<number, NodeFailoverPrediction>();
   for (const { id, name } of state.nodes) {
     const prediction = id === undefined ? undefined : predict(name);
     if (id !== undefined && prediction) predictions.set(id, prediction);
   }
-  const { manager, problems } = assessPacemaker(state, {
+  const { manager, problems } = evaluateServicesAndProblems(state, {
     predictions,
     removedNodes: [],
   });
@@ -42,16 +42,19 @@ export function assess(
 export const findStatus = (
   { services }: Assessment,
   name: string,
-): ServiceStatus | undefined =>
+): HaServiceStatus | undefined =>
   services.find(({ names }) => names.includes(name))?.status;
 
 /**
  * Returns the fields that a service status has for this kind and cause, so that a test can
  * compare them without repeating their wording.
  */
-export const expectedStatus = (kind: ServiceStatusKind, cause?: Cause): object => ({
-  ...STATUS_DISPLAY[kind],
-  reason: cause && explainCause(cause).text,
+export const expectedStatus = (
+  kind: ServiceStatusKind,
+  cause?: ResourceObstacle,
+): object => ({
+  ...LEVEL_AND_TEXT_BY_STATUS_KIND[kind],
+  reason: cause && explainObstacleWithNextStep(cause).text,
 });
 
 /** Formats the identity of a problem, such as `PacemakerResourceDown/blocked web`. */

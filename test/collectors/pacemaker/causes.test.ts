@@ -1,15 +1,20 @@
 import { expect, test } from 'vitest';
 import {
-  type Cause,
-  DERIVED_CAUSE_KINDS,
-  describeCause,
-  explainCause,
-  HELPER_CAUSE_KINDS,
+  describeSingleObstacle,
+  EXPORTER_DETECTED_OBSTACLE_KINDS,
+  explainObstacleWithNextStep,
+  type ResourceObstacle,
+  SIMULATED_OBSTACLE_KINDS,
 } from '../../../exporter/collectors/pacemaker/causes.ts';
 import { extractFix } from './assess.ts';
 
-const causes = [...HELPER_CAUSE_KINDS, ...DERIVED_CAUSE_KINDS].map(
-  (kind): Cause => ({ kind, name: 'vip', detail: 'other', nodes: ['node1'] }),
+const causes = [...SIMULATED_OBSTACLE_KINDS, ...EXPORTER_DETECTED_OBSTACLE_KINDS].map(
+  (kind): ResourceObstacle => ({
+    kind,
+    name: 'vip',
+    detail: 'other',
+    nodes: ['node1'],
+  }),
 );
 
 const READ_ONLY =
@@ -20,8 +25,8 @@ const PROBE = /^crm_resource --refresh.* {3}# only probes/;
 test.each(causes)(
   'the command for $kind is read-only, or states its effects',
   (cause) => {
-    const { command } = explainCause(cause);
-    const { firstStep, fix } = describeCause(cause);
+    const { command } = explainObstacleWithNextStep(cause);
+    const { firstStep, fix } = describeSingleObstacle(cause);
     expect(command).not.toMatch(/[|\n]/);
     if (firstStep)
       expect(READ_ONLY.test(command) || PROBE.test(command), command).toBe(true);
@@ -34,7 +39,13 @@ test('the advice for a failure quotes the agent, starts with its log, and says t
   const detail = 'start: error. My data may be inconsistent';
   const effects = 'starts db on node2';
   expect(
-    explainCause({ kind: 'failed', name: 'db', nodes: ['node2'], detail, effects }),
+    explainObstacleWithNextStep({
+      kind: 'failed',
+      name: 'db',
+      nodes: ['node2'],
+      detail,
+      effects,
+    }),
   ).toEqual({
     text: `db failed on node2 (${detail})`,
     command:
@@ -42,7 +53,7 @@ test('the advice for a failure quotes the agent, starts with its log, and says t
   });
 });
 
-test.each<[Cause, string]>([
+test.each<[ResourceObstacle, string]>([
   [{ kind: 'maintenanceMode' }, 'crm_attribute --name maintenance-mode --delete'],
   [
     { kind: 'maintenance', nodes: ['node2'] },
@@ -63,7 +74,7 @@ test.each<[Cause, string]>([
 ])(
   'the advice for %o gives both the probe and the command that ends the maintenance',
   (cause, fix) => {
-    const { command } = explainCause(cause);
+    const { command } = explainObstacleWithNextStep(cause);
     expect(command).toMatch(PROBE);
     expect(extractFix(command)).toBe(fix);
   },
@@ -71,7 +82,7 @@ test.each<[Cause, string]>([
 
 test('no fix is suggested if a further cause has none', () => {
   const others = [{ kind: 'offline', nodes: ['node2'] }] as const;
-  expect(explainCause({ kind: 'ban', name: 'vip', others }).command).toBe(
-    'crm_mon --one-shot',
-  );
+  expect(
+    explainObstacleWithNextStep({ kind: 'ban', name: 'vip', others }).command,
+  ).toBe('crm_mon --one-shot');
 });

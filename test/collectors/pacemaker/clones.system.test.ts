@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { explainCause } from '../../../exporter/collectors/pacemaker/causes.ts';
+import { explainObstacleWithNextStep } from '../../../exporter/collectors/pacemaker/causes.ts';
 import { expectedStatus } from './assess.ts';
 import { clone, primitive, Scheduler } from './scheduler.ts';
 
@@ -126,7 +126,9 @@ test.each([
 ])('the suggested command enables a resource if %s', (cause, resources, defaults) => {
   const cluster = new Scheduler({ nodes: 1, resources, defaults });
   const { disabledBy } = cluster.readState().resources[0] ?? {};
-  const { text, command } = explainCause(disabledBy ?? { kind: 'noNode' });
+  const { text, command } = explainObstacleWithNextStep(
+    disabledBy ?? { kind: 'noNode' },
+  );
   expect(text).toBe(cause);
   cluster.runCommand(command);
   expect(cluster.listNextActions()).toEqual(['Start web ( node1 )']);

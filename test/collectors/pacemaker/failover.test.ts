@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import {
-  type FailureSimulation,
   findFailoverBlockers,
+  type NodeFailureSimulationResult,
 } from '../../../exporter/collectors/pacemaker/failover.ts';
-import { parseCauses } from '../../../exporter/collectors/pacemaker/parse/simulation.ts';
+import { parseSimulatedObstacles } from '../../../exporter/collectors/pacemaker/parse/simulation.ts';
 import type { PacemakerState } from '../../../exporter/collectors/pacemaker/state.ts';
 import {
   buildPacemaker,
@@ -11,14 +11,14 @@ import {
   buildResource,
 } from '../../support/states.ts';
 
-const listNotReady = (state: PacemakerState, simulation: FailureSimulation) =>
+const listNotReady = (state: PacemakerState, simulation: NodeFailureSimulationResult) =>
   findFailoverBlockers(state, simulation).flatMap(({ resources }) => resources);
 const now = buildPacemaker([
   buildResource('db', ['node1']),
   buildResource('vip', ['node1']),
 ]);
 const describeBlockers = (reason: string, more = {}) => {
-  const causes = parseCauses(
+  const causes = parseSimulatedObstacles(
     `<reason resource="db" ${reason}/><reason resource="vip" ${reason}/>`,
   );
   const simulation = { node: 'node1', causes, quorate: true, ...more };
@@ -70,7 +70,9 @@ test('a database fails over only if it can be promoted on another node', () => {
   const state = buildPacemaker([
     buildResource('db', ['node1*', 'node2'], { promotable: true }),
   ]);
-  const causes = parseCauses('<reason resource="db" kind="unfit" name="db"/>');
+  const causes = parseSimulatedObstacles(
+    '<reason resource="db" kind="unfit" name="db"/>',
+  );
   expect(listNotReady(state, { node: 'node1', causes, quorate: true })).toEqual(['db']);
 });
 
@@ -91,7 +93,7 @@ test.each([
         nodes: [buildPacemakerNode(1, { fencedBy: [['ipmi']] }), buildPacemakerNode(2)],
       },
     );
-    const causes = parseCauses(
+    const causes = parseSimulatedObstacles(
       `<reason resource="vip" ${reason}/><reason resource="ipmi" ${reason}/>`,
     );
     const [blocker] = findFailoverBlockers(state, {

@@ -1,16 +1,16 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import {
-  type CauseKind,
-  explainCause,
+  explainObstacleWithNextStep,
+  type ResourceObstacleKind,
 } from '../../../exporter/collectors/pacemaker/causes.ts';
 import { findFailoverBlockers } from '../../../exporter/collectors/pacemaker/failover.ts';
 import { findFencingObstacle } from '../../../exporter/collectors/pacemaker/fencing.ts';
-import { parseStatus } from '../../../exporter/collectors/pacemaker/parse/crm-mon.ts';
-import { isDown } from '../../../exporter/collectors/pacemaker/resource-status.ts';
+import { parsePacemakerStatus } from '../../../exporter/collectors/pacemaker/parse/crm-mon.ts';
+import { isResourceConfirmedDown } from '../../../exporter/collectors/pacemaker/resource-status.ts';
 import type {
+  PacemakerResource,
   PacemakerState,
-  Resource,
 } from '../../../exporter/collectors/pacemaker/state.ts';
 import {
   buildPacemaker,
@@ -35,7 +35,7 @@ function parseFencing(
 ) {
   const nodes = [1, 2, 3].map((id) => `<node id="${id}" uname="node${id}"/>`).join('');
   const device = `<primitive id="fence"><instance_attributes>${nvpairs(parameters)}</instance_attributes></primitive>`;
-  const state = parseStatus(
+  const state = parsePacemakerStatus(
     status.replace(/stonith:\w+/, `stonith:${agent}`),
     `<configuration><crm_config><set>${nvpairs(options)}</set></crm_config><nodes>${nodes}</nodes>
     <resources>${device}</resources><fencing-topology>${topology}</fencing-topology></configuration>`,
@@ -104,7 +104,7 @@ describe('the targets of a fence device', () => {
     const { uncertainty } = parseFencing(parameters as Record<string, string>, {
       agent,
     });
-    expect(uncertainty && explainCause(uncertainty)).toEqual({
+    expect(uncertainty && explainObstacleWithNextStep(uncertainty)).toEqual({
       text: 'fence device fence has no static host list, so it is unknown whether it can fence node1',
       command: 'stonith_admin --list node1',
     });
@@ -160,9 +160,9 @@ describe('the targets of a fence device', () => {
 
 describe('a failover needs working fencing', () => {
   const vip = buildResource('vip', ['node1']);
-  const device = (id: string, options: Partial<Resource> = {}) =>
+  const device = (id: string, options: Partial<PacemakerResource> = {}) =>
     buildResource(id, ['node2'], { agent: 'stonith:fence_ipmilan', ...options });
-  const withStoppedDevice = (kind: CauseKind, ...nodes: string[]) => ({
+  const withStoppedDevice = (kind: ResourceObstacleKind, ...nodes: string[]) => ({
     resources: [
       device('a'),
       device('b', { active: [], cause: { kind, name: 'b', nodes } }),
@@ -234,7 +234,7 @@ describe('a failover needs working fencing', () => {
 
   test('it is uncertain if only the device knows its targets', () => {
     const unknown = device('b', { targets: 'unknown' });
-    const getStatus = (fencedBy: string[][], ...services: Resource[]) => {
+    const getStatus = (fencedBy: string[][], ...services: PacemakerResource[]) => {
       const nodes = [buildPacemakerNode(1, { fencedBy }), buildPacemakerNode(2)];
       const state = buildPacemaker([], {
         nodes,
@@ -255,8 +255,10 @@ describe('a failover needs working fencing', () => {
   test('a stopped device is down only if it cannot run, because Pacemaker still uses it', () => {
     const cause = { kind: 'failed', name: 'b' } as const;
     const state = buildPacemaker([]);
-    expect(isDown(device('b', { active: [], cause }), state)).toBe(true);
-    expect(isDown(device('b', { active: [] }), state)).toBe(false);
+    expect(isResourceConfirmedDown(device('b', { active: [], cause }), state)).toBe(
+      true,
+    );
+    expect(isResourceConfirmedDown(device('b', { active: [] }), state)).toBe(false);
   });
 
   test('a failed device is reported even while a node is unclean', () => {
@@ -279,7 +281,7 @@ describe('a failover needs working fencing', () => {
 
   test('fence_kdump alone cannot fence a node', () => {
     const xml = status.replace(/stonith:\w+/, 'stonith:fence_kdump');
-    expect(parseStatus(xml, '')?.nodes[0]?.fencedBy).toEqual([]);
+    expect(parsePacemakerStatus(xml, '')?.nodes[0]?.fencedBy).toEqual([]);
   });
 });
 

@@ -1,18 +1,18 @@
 import { renameSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
-import { isResponding } from '../../../exporter/collectors/corosync/daemon.ts';
-import { openHelperOutput } from '../../../exporter/collectors/pacemaker/helper-client.ts';
-import { PacemakerReader } from '../../../exporter/collectors/pacemaker/reader.ts';
+import { isDaemonResponding } from '../../../exporter/collectors/corosync/daemon.ts';
+import { createStatusFileReader } from '../../../exporter/collectors/pacemaker/helper-client.ts';
+import { PacemakerStatusReader } from '../../../exporter/collectors/pacemaker/reader.ts';
 import { buildCluster } from '../../support/states.ts';
 import { tempDir } from '../../support/temp-dir.ts';
 import { readRecordedXml } from './situation.ts';
 
 test('a status that is stale, truncated or oversized is rejected, even if the clock jumps', async () => {
-  const pacemaker = new PacemakerReader(openHelperOutput(tempDir));
+  const pacemaker = new PacemakerStatusReader(createStatusFileReader(tempDir));
   const up = async () => {
     const { state } = await pacemaker.report(buildCluster());
-    return isResponding(state?.pacemaker ?? 'absent');
+    return isDaemonResponding(state?.pacemaker ?? 'absent');
   };
   const write = (text: string, age: number) => {
     for (const [name, content] of [
@@ -41,7 +41,7 @@ test('a status that is stale, truncated or oversized is rejected, even if the cl
 
 test('each new status triggers exactly one change notification', async () => {
   const changed = vi.fn();
-  const read = openHelperOutput(tempDir, changed);
+  const read = createStatusFileReader(tempDir, changed);
   for (const number of [1, 2, 3]) {
     read('status');
     writeFileSync(join(tempDir, 'next'), `${number}`);

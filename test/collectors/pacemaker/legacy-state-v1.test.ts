@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { serializePacemakerStateV1 } from '../../../exporter/collectors/pacemaker/legacy-state-v1.ts';
-import { parseStatus } from '../../../exporter/collectors/pacemaker/parse/crm-mon.ts';
+import { serializePacemakerForApiV1 } from '../../../exporter/collectors/pacemaker/legacy-state-v1.ts';
+import { parsePacemakerStatus } from '../../../exporter/collectors/pacemaker/parse/crm-mon.ts';
 import type { PacemakerState } from '../../../exporter/collectors/pacemaker/state.ts';
 import { loadState } from './situation.ts';
 
@@ -44,11 +44,11 @@ const status = `<pacemaker-result>
 </pacemaker-result>`;
 
 function serialize(pacemaker: PacemakerState | undefined) {
-  const keys = serializePacemakerStateV1({ pacemaker: pacemaker ?? 'absent' });
+  const keys = serializePacemakerForApiV1({ pacemaker: pacemaker ?? 'absent' });
   if (keys.pacemaker === undefined) throw new Error('The status has no nodes');
   return keys.pacemaker;
 }
-const state = serialize(parseStatus(status, configuration));
+const state = serialize(parsePacemakerStatus(status, configuration));
 const getResource = ({ resources }: typeof state, id: string) =>
   resources.find((each) => each.id === id);
 
@@ -103,7 +103,9 @@ test('tags and templates that refer to each other do not cause an endless loop',
 test('causes and findings from a newer helper keep their kind', () => {
   const reasons =
     '<reason resource="db" kind="future" name="db"/><novel resource="vip"/>';
-  const released = serialize(parseStatus(status, configuration, undefined, reasons));
+  const released = serialize(
+    parsePacemakerStatus(status, configuration, undefined, reasons),
+  );
   expect(getResource(released, 'db')?.cause?.kind).toBe('future');
   expect(released.findings).toEqual([
     { kind: 'novel', resource: 'vip', node: 'undefined', other: 'undefined' },

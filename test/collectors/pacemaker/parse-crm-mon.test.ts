@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { parseStatus } from '../../../exporter/collectors/pacemaker/parse/crm-mon.ts';
+import { parsePacemakerStatus } from '../../../exporter/collectors/pacemaker/parse/crm-mon.ts';
 import { loadState, readRecordedXml } from './situation.ts';
 
 test('fail counts and bans are parsed', () => {
@@ -17,7 +17,7 @@ test('fail counts and bans are parsed', () => {
 test('the failures of a removed resource are not attributed to another one', () => {
   const countFailures = (id: string) => {
     const history = `<node_history><node name="node1"><resource_history id="${id}" fail-count="1"/></node></node_history>`;
-    return parseStatus(
+    return parsePacemakerStatus(
       readRecordedXml('bundle-status').replace('</resources>', `$&${history}`),
       '',
     )?.failures.length;
@@ -43,8 +43,8 @@ test('the names of Pacemaker 2.0 and 3.0 give the same result', () => {
       .replaceAll('orphaned=', 'removed=')
       .replaceAll('stonith-enabled', 'fencing-enabled')
       .replace('"complete"', '"Done"');
-    expect(parseStatus(old, '')).toEqual(parseStatus(xml, ''));
-    expect(parseStatus(recent, '')).toEqual(parseStatus(xml, ''));
+    expect(parsePacemakerStatus(old, '')).toEqual(parsePacemakerStatus(xml, ''));
+    expect(parsePacemakerStatus(recent, '')).toEqual(parsePacemakerStatus(xml, ''));
   }
 });
 
@@ -52,7 +52,11 @@ test('cluster options can be selected, because SAPHanaSR-angi keeps its state th
   const option = (name: string) => `<nvpair name="${name}" value="SOK"/>`;
   const xml = `<configuration><crm_config><cluster_property_set id="SAPHanaSR">${option('hana_ha1_site_srHook_S2')}
     ${option('hana_ha1_glob_sec')}</cluster_property_set></crm_config></configuration>`;
-  const state = parseStatus(readRecordedXml('healthy-status'), xml, /^hana_.*_srHook/);
+  const state = parsePacemakerStatus(
+    readRecordedXml('healthy-status'),
+    xml,
+    /^hana_.*_srHook/,
+  );
   expect(state?.clusterAttributes).toEqual([
     { name: 'hana_ha1_site_srHook_S2', value: 'SOK' },
   ]);
@@ -65,8 +69,8 @@ test('only the selected node attributes are kept', () => {
     '<resources>',
     `<node_attributes>${node}</node_attributes><resources>`,
   );
-  expect(parseStatus(xml, '')?.attributes).toEqual([]);
-  expect(parseStatus(xml, '', /^hana_/)?.attributes).toEqual([
+  expect(parsePacemakerStatus(xml, '')?.attributes).toEqual([]);
+  expect(parsePacemakerStatus(xml, '', /^hana_/)?.attributes).toEqual([
     { node: 'node1', name: 'hana_sync_state', value: 'SOK' },
   ]);
 });
@@ -94,7 +98,7 @@ test('damaged XML yields a state with nodes, or no state, but never an exception
   const property = fc.property(
     fc.oneof(fc.string({ unit: 'binary' }), damaged, pieces),
     (xml) => {
-      const state = parseStatus(xml, '');
+      const state = parsePacemakerStatus(xml, '');
       expect(state === undefined || state.nodes.length > 0).toBe(true);
     },
   );
@@ -108,7 +112,7 @@ test('an anti-colocation records the roles that it applies to, in both direction
     '<resources><clone id="db-clone"><primitive id="db"/></clone></resources>';
   const configuration = `<configuration>${clone}<constraints>${apart}</constraints></configuration>`;
   const { resources = [] } =
-    parseStatus(readRecordedXml('healthy-status'), configuration) ?? {};
+    parsePacemakerStatus(readRecordedXml('healthy-status'), configuration) ?? {};
   expect(resources.flatMap(({ antiColocations }) => antiColocations)).toEqual([
     { resource: 'db', promoted: true, forPromotion: false },
     { resource: 'vip', promoted: false, forPromotion: true },

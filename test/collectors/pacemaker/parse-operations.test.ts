@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { readEvents } from '../../../exporter/collectors/pacemaker/parse/operations.ts';
+import { readResourceAndFencingEvents } from '../../../exporter/collectors/pacemaker/parse/operations.ts';
 import { parseXml } from '../../../exporter/collectors/pacemaker/parse/xml.ts';
 
 const parseEvents = (xml: string) =>
-  readEvents(parseXml(`<r>${xml}</r>`)[0], {
+  readResourceAndFencingEvents(parseXml(`<r>${xml}</r>`)[0], {
     resolveResource: String,
     resolveNode: String,
   });

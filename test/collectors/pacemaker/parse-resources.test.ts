@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { parseStatus } from '../../../exporter/collectors/pacemaker/parse/crm-mon.ts';
+import { parsePacemakerStatus } from '../../../exporter/collectors/pacemaker/parse/crm-mon.ts';
 import { loadState, readRecordedXml } from './situation.ts';
 
 test('each member of a group, clone or bundle is one resource, with one instance per node', () => {
@@ -36,7 +36,7 @@ test('a resource that is listed on two nodes is a duplicate only if it has faile
       .replace(/(id="vip".*)failed="false"/, '$1failed="true"')
       .replace(/<node name="node1" id="1" cached="true".>/, both)
       .replace('</resources>', `$&<failures>${failures.join('')}</failures>`);
-    const vip = parseStatus(xml, '')?.resources.find(({ id }) => id === 'vip');
+    const vip = parsePacemakerStatus(xml, '')?.resources.find(({ id }) => id === 'vip');
     return [vip?.active.map(({ node }) => node), vip?.duplicates];
   };
   expect(places('node1', 'node3')).toEqual([[], []]);
@@ -62,7 +62,8 @@ test('a failed instance that crm_mon shows as promoted is a duplicate only if it
         'role="Promoted"$1 failed="true"',
       )
       .replace('</resources>', `$&<node_history>${histories.join('')}</node_history>`);
-    return parseStatus(xml)?.resources.find(({ id }) => id === 'db')?.duplicates;
+    return parsePacemakerStatus(xml)?.resources.find(({ id }) => id === 'db')
+      ?.duplicates;
   };
   expect(listDuplicates(['start', 1])).toEqual([]);
   expect(listDuplicates(['promote', 0], ['start', 1])).toEqual([]);

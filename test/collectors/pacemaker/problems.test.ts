@@ -1,14 +1,14 @@
 import { afterEach, describe, expect, test, vi } from 'vitest';
 import { pacemakerCollector } from '../../../exporter/collectors/pacemaker/collector.ts';
-import { parseStatus } from '../../../exporter/collectors/pacemaker/parse/crm-mon.ts';
-import { parseFindings } from '../../../exporter/collectors/pacemaker/parse/simulation.ts';
+import { parsePacemakerStatus } from '../../../exporter/collectors/pacemaker/parse/crm-mon.ts';
+import { parseSimulatedResourceRisks } from '../../../exporter/collectors/pacemaker/parse/simulation.ts';
 import type {
+  PacemakerResource,
   PacemakerState,
-  Resource,
 } from '../../../exporter/collectors/pacemaker/state.ts';
 import { AlertTracker } from '../../../exporter/health/alert-tracker.ts';
 import { evaluateChecks, listProblems } from '../../../exporter/health/evaluate.ts';
-import { selectOwnedProblems } from '../../../exporter/health/ownership.ts';
+import { selectProblemsReportedByThisNode } from '../../../exporter/health/ownership.ts';
 import type { ClusterState } from '../../../exporter/health/state.ts';
 import type { Problem } from '../../../exporter/model/problem.ts';
 import { HOUR_SECONDS } from '../../../exporter/util/time.ts';
@@ -36,7 +36,7 @@ const healthyXml = readRecordedXml('healthy-status').replace(
 const addHistory = (xml: string, history: string): string =>
   xml.replace('</resources>', `$&<node_history>${history}</node_history>`);
 const assessXml = (xml: string, configuration = ''): readonly Problem[] =>
-  assess(parseStatus(xml, configuration) as PacemakerState).problems;
+  assess(parsePacemakerStatus(xml, configuration) as PacemakerState).problems;
 const failure = (id: string, node: string, reason: string, time = 1) =>
   ({ kind: 'failed', resource: id, node, time, reason }) as const;
 
@@ -95,9 +95,11 @@ test('a fence device whose failed start is being retried is unavailable', () => 
 });
 
 describe('findings of the simulation', () => {
-  const list = (finding: string, ...resources: Resource[]) =>
+  const list = (finding: string, ...resources: PacemakerResource[]) =>
     listIdentities(
-      buildPacemaker(resources, { findings: parseFindings(`<${finding}/>`) }),
+      buildPacemaker(resources, {
+        findings: parseSimulatedResourceRisks(`<${finding}/>`),
+      }),
     );
 
   test('a degraded clone is reported until the status shows that it has recovered', () => {
@@ -121,7 +123,7 @@ describe('findings of the simulation', () => {
     ['stops', 'PacemakerRebootWouldStopResource'],
     ['twin', 'PacemakerRebootWouldDuplicateResource'],
   ])('the finding %s blocks the reboot of its node', (kind, id) => {
-    const findings = parseFindings(
+    const findings = parseSimulatedResourceRisks(
       `<${kind} resource="reader" node="node1" other="node2"/>`,
     );
     expect(findProblems(buildPacemaker([], { findings }))).toMatchObject([
@@ -219,9 +221,12 @@ describe('repeated failures', () => {
 });
 
 describe('a group with an unmanaged member', () => {
-  const member = (id: string, nodes: string[], options: Partial<Resource> = {}) =>
-    buildResource(id, nodes, { group: 'web', ...options });
-  const findDown = (...members: Resource[]) =>
+  const member = (
+    id: string,
+    nodes: string[],
+    options: Partial<PacemakerResource> = {},
+  ) => buildResource(id, nodes, { group: 'web', ...options });
+  const findDown = (...members: PacemakerResource[]) =>
     findProblems(buildPacemaker(members)).find(
       ({ check }) => check.id === 'PacemakerResourceDown',
     );
@@ -362,10 +367,9 @@ test('uncertain failover on a remote node, or on a node without an exporter, is 
   const problems = listPacemakerProblems(cluster);
   expect(problems).toHaveLength(3);
   // The exporter on node2 reports mail itself.
-  expect(selectOwnedProblems(cluster, problems).map(formatIdentity)).toEqual([
-    'PacemakerFailoverUnknown app',
-    'PacemakerFailoverUnknown db',
-  ]);
+  expect(
+    selectProblemsReportedByThisNode(cluster, problems).map(formatIdentity),
+  ).toEqual(['PacemakerFailoverUnknown app', 'PacemakerFailoverUnknown db']);
 });
 
 describe('SBD', () => {

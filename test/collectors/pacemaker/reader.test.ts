@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { PacemakerReader } from '../../../exporter/collectors/pacemaker/reader.ts';
+import { PacemakerStatusReader } from '../../../exporter/collectors/pacemaker/reader.ts';
 import { createDemoCorosync } from '../../../exporter/demo/scenario.ts';
 import { describeEvent } from '../../../exporter/model/event.ts';
 import { ClusterMonitor } from '../../../exporter/monitor/cluster-monitor.ts';
@@ -13,7 +13,7 @@ test('a failover prediction is used only with the status that it was made for', 
       status: `${readRecordedXml('banned-status')}<!-- ${status} -->\n`,
       losses: `${reasons.join('\n')}<!-- ${failover} -->\n`,
     };
-    return new PacemakerReader(
+    return new PacemakerStatusReader(
       createHelperOutput((name) => texts[name as 'status']),
     ).report(buildCluster());
   };
@@ -27,7 +27,9 @@ test('a brief duplicate is recorded in the history exactly once', async () => {
   const both = '<node name="node1" cached="true"/><node name="node3" cached="true"/>';
   const twice = healthy.replace(/<node name="node1" id="1" cached="true".>/, both);
   const texts = [healthy, twice, `${twice}\n`, healthy];
-  const pacemaker = new PacemakerReader(createHelperOutput(() => texts[0] ?? healthy));
+  const pacemaker = new PacemakerStatusReader(
+    createHelperOutput(() => texts[0] ?? healthy),
+  );
   const cluster = new ClusterMonitor({
     corosync: createDemoCorosync(),
     joinsGroups: false,
@@ -43,7 +45,7 @@ test('a brief duplicate is recorded in the history exactly once', async () => {
 });
 
 test('a running Pacemaker without a helper is unmonitored, not absent', async () => {
-  const pacemaker = new PacemakerReader(() => undefined);
+  const pacemaker = new PacemakerStatusReader(() => undefined);
   const groups = [{ name: 'crmd', members: { 2: 1 } }];
   expect((await pacemaker.report(buildCluster({ groups }))).state?.pacemaker).toBe(
     'unwatched',
@@ -56,9 +58,9 @@ test('Pacemaker does not count as up until it has joined the cluster', async () 
     'online="true"',
     'online="false"',
   );
-  const { state } = await new PacemakerReader(createHelperOutput(() => text)).report(
-    buildCluster(),
-  );
+  const { state } = await new PacemakerStatusReader(
+    createHelperOutput(() => text),
+  ).report(buildCluster());
   expect(state?.pacemaker).toBe('silent');
 });
 
@@ -68,7 +70,11 @@ test.each([
 ])('the SBD devices of a status that is %i ms old are %j', async (ageMs, expected) => {
   const readFile = createHelperOutput(() => readRecordedXml('healthy-status'));
   const sbd = [{ device: '/dev/sdb', up: true }];
-  const pacemaker = new PacemakerReader((name) => ({ ...readFile(name), ageMs, sbd }));
+  const pacemaker = new PacemakerStatusReader((name) => ({
+    ...readFile(name),
+    ageMs,
+    sbd,
+  }));
   expect((await pacemaker.report(buildCluster())).state?.sbd).toEqual(expected);
 });
 
@@ -82,7 +88,7 @@ test.each([
   ['is rejected if no controller is left in the cluster', [], 'silent'],
 ])('the status of a controller %s', async (_, groups, expected) => {
   const readFile = createHelperOutput(() => readRecordedXml('healthy-status'));
-  const pacemaker = new PacemakerReader((name) => ({
+  const pacemaker = new PacemakerStatusReader((name) => ({
     ...readFile(name),
     controllerPid: 7,
   }));
@@ -96,7 +102,7 @@ test.each([
 ])(
   'unchanged files yield the same snapshot while the simulation %s',
   async (_, comment) => {
-    const reader = new PacemakerReader(
+    const reader = new PacemakerStatusReader(
       createHelperOutput(() => readRecordedXml('healthy-status') + comment),
     );
     const read = async () => (await reader.report(buildCluster())).state?.pacemaker;

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import type { FailoverPrediction } from '../../../exporter/collectors/pacemaker/failover-status.ts';
+import type { NodeFailoverPrediction } from '../../../exporter/collectors/pacemaker/failover-status.ts';
 import {
-  parseFindings,
   parseReboot,
+  parseSimulatedResourceRisks,
 } from '../../../exporter/collectors/pacemaker/parse/simulation.ts';
 import type { PacemakerState } from '../../../exporter/collectors/pacemaker/state.ts';
 import {
@@ -21,10 +21,10 @@ const noCapacity = { blockedResources: ['vm'], failoverBlockers: [blocker] };
 function listRefusals(
   reasonsXml: string,
   changes: Partial<PacemakerState> = {},
-  prediction: FailoverPrediction = noCapacity,
+  prediction: NodeFailoverPrediction = noCapacity,
 ): string[] {
   const state = buildPacemaker([buildResource('vm', ['node1'])], {
-    findings: parseFindings(reasonsXml),
+    findings: parseSimulatedResourceRisks(reasonsXml),
     reboot: parseReboot(reasonsXml),
     ...changes,
   });

@@ -1,22 +1,27 @@
 import { expect, test } from 'vitest';
-import { explainCause } from '../../../exporter/collectors/pacemaker/causes.ts';
+import { explainObstacleWithNextStep } from '../../../exporter/collectors/pacemaker/causes.ts';
 import {
-  applyCauses,
-  parseCauses,
+  attachObstaclesToResources,
+  parseSimulatedObstacles,
 } from '../../../exporter/collectors/pacemaker/parse/simulation.ts';
 import {
-  findDownCause,
-  isDown,
-  isStarting,
+  findWhyResourceIsDown,
+  isResourceConfirmedDown,
+  isResourceStarting,
 } from '../../../exporter/collectors/pacemaker/resource-status.ts';
 import type { PacemakerState } from '../../../exporter/collectors/pacemaker/state.ts';
 import { buildPacemaker, buildResource } from '../../support/states.ts';
 import { getResource } from './situation.ts';
 
 const listDown = (state: PacemakerState) =>
-  state.resources.filter((each) => isDown(each, state)).map(({ id }) => id);
+  state.resources
+    .filter((each) => isResourceConfirmedDown(each, state))
+    .map(({ id }) => id);
 const simulate = (state: PacemakerState, ...reasons: string[]) =>
-  applyCauses(state, parseCauses(reasons.map((each) => `<reason ${each}/>`).join('')));
+  attachObstaclesToResources(
+    state,
+    parseSimulatedObstacles(reasons.map((each) => `<reason ${each}/>`).join('')),
+  );
 
 test('a simulated cause is explained with its fix and the effects of that fix', () => {
   const state = simulate(
@@ -24,14 +29,17 @@ test('a simulated cause is explained with its fix and the effects of that fix', 
     'resource="db" kind="ban" name="db" nodes="node2 node1" effects="starts db and app on node1, stops test"',
     'resource="app" kind="ban" name="db" nodes="node1 node2"',
   );
-  expect(explainCause(findDownCause(getResource(state, 'db'), state))).toEqual({
+  expect(
+    explainObstacleWithNextStep(findWhyResourceIsDown(getResource(state, 'db'), state)),
+  ).toEqual({
     text: 'db is banned from node1 and node2',
     command:
       'crm_resource --clear --resource db   # starts db and app on node1, stops test',
   });
-  expect(explainCause(findDownCause(getResource(state, 'app'), state)).text).toMatch(
-    /^waiting for db \(db is banned/,
-  );
+  expect(
+    explainObstacleWithNextStep(findWhyResourceIsDown(getResource(state, 'app'), state))
+      .text,
+  ).toMatch(/^waiting for db \(db is banned/);
 });
 
 test('a resource that is stopped intentionally, or is starting, is not down', () => {
@@ -48,7 +56,7 @@ test('a resource that is stopped intentionally, or is starting, is not down', ()
   expect(
     state.resources.filter(({ disabled }) => disabled).map(({ id }) => id),
   ).toEqual(['base', 'app']);
-  expect(isStarting(getResource(state, 'hana'))).toBe(true);
+  expect(isResourceStarting(getResource(state, 'hana'))).toBe(true);
   expect(listDown({ ...state, isSimulationPending: true })).toEqual([]);
 });
 
@@ -66,11 +74,13 @@ test('without a simulated cause, the last failure is the cause, unless a start h
     { ...event, kind: 'failed', time: 2, reason: 'promote: error' },
     { ...event, kind: 'started', time: 1 },
   ] as const;
-  expect(explainCause(findDownCause(db, buildPacemaker([db], { events }))).text).toBe(
-    'db failed on node1 (promote: error)',
-  );
+  expect(
+    explainObstacleWithNextStep(
+      findWhyResourceIsDown(db, buildPacemaker([db], { events })),
+    ).text,
+  ).toBe('db failed on node1 (promote: error)');
   const later = [{ ...event, kind: 'started', time: 3 } as const, ...events];
-  expect(findDownCause(db, buildPacemaker([db], { events: later })).kind).toBe(
+  expect(findWhyResourceIsDown(db, buildPacemaker([db], { events: later })).kind).toBe(
     'noNode',
   );
 });
@@ -81,9 +91,9 @@ test('a resource with a kind of cause from a newer helper is down, with a read-o
     'resource="db" kind="future"',
   );
   expect(listDown(state)).toEqual(['db']);
-  expect(explainCause(findDownCause(getResource(state, 'db'), state))).toEqual(
-    explainCause({ kind: 'noNode' }),
-  );
+  expect(
+    explainObstacleWithNextStep(findWhyResourceIsDown(getResource(state, 'db'), state)),
+  ).toEqual(explainObstacleWithNextStep({ kind: 'noNode' }));
 });
 
 test('a failed remote connection is named as such, and the next step is on the remote node', () => {
@@ -101,7 +111,11 @@ test('a failed remote connection is named as such, and the next step is on the r
     'resource="compute1" kind="failed" name="compute1" nodes="node1"',
   );
   for (const state of [unsimulated, simulated]) {
-    expect(explainCause(findDownCause(getResource(state, 'compute1'), state))).toEqual({
+    expect(
+      explainObstacleWithNextStep(
+        findWhyResourceIsDown(getResource(state, 'compute1'), state),
+      ),
+    ).toEqual({
       text: 'the connection to remote node compute1 failed on node1 (start: Timed Out)',
       command: expect.stringMatching(
         /^ssh compute1 systemctl status pacemaker_remote {3}#/,

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { addRetainedEvents } from '../../../exporter/collectors/pacemaker/retained-events.ts';
+import { addEventsMissingFromCrmMon } from '../../../exporter/collectors/pacemaker/retained-events.ts';
 import type { PacemakerState } from '../../../exporter/collectors/pacemaker/state.ts';
 import { buildPacemaker, buildResource } from '../../support/states.ts';
 import { assess } from './assess.ts';
@@ -23,7 +23,7 @@ test('a service whose failed start Pacemaker retries is down until it runs', () 
   ];
   let previous: PacemakerState | undefined;
   const texts = snapshots.map((state) => {
-    previous = addRetainedEvents(state, previous);
+    previous = addEventsMissingFromCrmMon(state, previous);
     const status = assess(previous).services[0]?.status;
     return `${status?.text}: ${status?.reason}`;
   });

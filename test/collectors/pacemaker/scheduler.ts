@@ -2,13 +2,13 @@ import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { findFailoverBlockers } from '../../../exporter/collectors/pacemaker/failover.ts';
-import { parseStatus } from '../../../exporter/collectors/pacemaker/parse/crm-mon.ts';
+import { parsePacemakerStatus } from '../../../exporter/collectors/pacemaker/parse/crm-mon.ts';
 import {
-  parseCauses,
-  parseFindings,
+  parseSimulatedObstacles,
+  parseSimulatedResourceRisks,
 } from '../../../exporter/collectors/pacemaker/parse/simulation.ts';
 import type { PacemakerState } from '../../../exporter/collectors/pacemaker/state.ts';
-import type { ServiceStatus } from '../../../exporter/model/service.ts';
+import type { HaServiceStatus } from '../../../exporter/model/service.ts';
 import { adaptToInstalledPacemaker } from '../../lab/pacemaker-release.ts';
 import { tempDir } from '../../support/temp-dir.ts';
 import { type Assessment, assess, findStatus } from './assess.ts';
@@ -153,7 +153,7 @@ export class Scheduler {
     const state = this.readState();
     const { services, problems } = assess(state, (node) => {
       if (!state.nodes.some(({ name, online }) => name === node && online)) return {};
-      const causes = parseCauses(this.#search('explain', node));
+      const causes = parseSimulatedObstacles(this.#search('explain', node));
       const losses = findFailoverBlockers(state, { node, causes, quorate: true });
       return {
         blockedResources: losses.flatMap(({ resources }) => resources),
@@ -168,7 +168,7 @@ export class Scheduler {
   }
 
   /** Returns the status of one service. */
-  getStatus(service: string): ServiceStatus | undefined {
+  getStatus(service: string): HaServiceStatus | undefined {
     return findStatus(this.assess(), service);
   }
 
@@ -177,12 +177,14 @@ export class Scheduler {
     const reasons = this.#search('explain');
     const status = readFileSync(join(this.#directory, 'status.xml'), 'utf8');
     const filtered = this.#runHelper('configuration');
-    return parseStatus(status, filtered, undefined, reasons) as PacemakerState;
+    return parsePacemakerStatus(status, filtered, undefined, reasons) as PacemakerState;
   }
 
   /** Lists the resources that a clean shutdown of the node would stop, unlike its failure. */
   listStoppedByShutdown(node: string): string[] {
-    return parseFindings(this.#search('stops', node)).map(({ resource }) => resource);
+    return parseSimulatedResourceRisks(this.#search('stops', node)).map(
+      ({ resource }) => resource,
+    );
   }
 
   /** Runs the helper's search, optionally for the failure of a node. */

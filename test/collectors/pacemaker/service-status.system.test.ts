@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { serializePacemakerStateV1 } from '../../../exporter/collectors/pacemaker/legacy-state-v1.ts';
+import { serializePacemakerForApiV1 } from '../../../exporter/collectors/pacemaker/legacy-state-v1.ts';
 import { expectedStatus, formatIdentity } from './assess.ts';
 import { type Attributes, clone, group, primitive, Scheduler } from './scheduler.ts';
 
@@ -493,7 +493,7 @@ test('/api/v1/state shows capacities, tickets and why a resource is unmanaged', 
     constraints: '<rsc_ticket id="needs" rsc="db" ticket="site"/>',
   });
   expect(
-    serializePacemakerStateV1({ pacemaker: cluster.readState() }).pacemaker,
+    serializePacemakerForApiV1({ pacemaker: cluster.readState() }).pacemaker,
   ).toMatchObject({
     nodes: [{ capacity: { memory: 64 } }, { capacity: { memory: 64 } }],
     resources: [

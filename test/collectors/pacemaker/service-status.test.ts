@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { parseStatus } from '../../../exporter/collectors/pacemaker/parse/crm-mon.ts';
+import { parsePacemakerStatus } from '../../../exporter/collectors/pacemaker/parse/crm-mon.ts';
 import {
-  applyCauses,
-  parseCauses,
+  attachObstaclesToResources,
+  parseSimulatedObstacles,
 } from '../../../exporter/collectors/pacemaker/parse/simulation.ts';
 import type { PacemakerState } from '../../../exporter/collectors/pacemaker/state.ts';
 import { buildPacemaker, buildResource } from '../../support/states.ts';
@@ -11,9 +11,9 @@ import { loadState, loadStateWithConfiguration, readRecordedXml } from './situat
 
 test('a service that is stopped intentionally names the resource that it waits for', () => {
   const reason = '<reason resource="app" kind="disabled" name="base"/>';
-  const state = applyCauses(
+  const state = attachObstaclesToResources(
     loadStateWithConfiguration('needs-disabled'),
-    parseCauses(reason),
+    parseSimulatedObstacles(reason),
   );
   const { services } = assess(state);
   expect(
@@ -48,7 +48,7 @@ test('between the steps of a failover, a service is moving, not down', () => {
 
 test('a service whose stop hangs is moving', () => {
   const describeAfter = (change: (xml: string) => string) => {
-    const state = parseStatus(
+    const state = parsePacemakerStatus(
       change(readRecordedXml('healthy-status')),
     ) as PacemakerState;
     const { services } = assess(state);
@@ -74,7 +74,7 @@ test('with on-fail=ignore, a service is failed until its monitor succeeds again'
     const xml = readRecordedXml('healthy-status')
       .replace(/(id="vip" .*failure_ignored=)"false"/, '$1"true"')
       .replace('</resources>', `$&<node_history>${history}</node_history>`);
-    const state = parseStatus(xml) as PacemakerState;
+    const state = parsePacemakerStatus(xml) as PacemakerState;
     return findStatus(assess(state), 'web')?.text;
   };
   expect(getTextAfter(monitor(7, 0), monitor(7, 7))).toBe('failed');

@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs';
-import type { HelperFile } from '../../../exporter/collectors/pacemaker/helper-client.ts';
-import { parseStatus } from '../../../exporter/collectors/pacemaker/parse/crm-mon.ts';
-import { PacemakerReader } from '../../../exporter/collectors/pacemaker/reader.ts';
+import type { StatusFileWithLiveness } from '../../../exporter/collectors/pacemaker/helper-client.ts';
+import { parsePacemakerStatus } from '../../../exporter/collectors/pacemaker/parse/crm-mon.ts';
+import { PacemakerStatusReader } from '../../../exporter/collectors/pacemaker/reader.ts';
 import type {
+  PacemakerResource,
   PacemakerState,
-  Resource,
 } from '../../../exporter/collectors/pacemaker/state.ts';
 
 /** Reads XML that was recorded on a real cluster, such as `healthy-status`. */
@@ -13,7 +13,7 @@ export const readRecordedXml = (name: string): string =>
 
 /** Parses the recorded status of a situation, such as `healthy`. */
 export const loadState = (situation: string, configurationXml = ''): PacemakerState =>
-  parseStatus(
+  parsePacemakerStatus(
     readRecordedXml(`${situation}-status`),
     configurationXml,
   ) as PacemakerState;
@@ -23,7 +23,10 @@ export const loadStateWithConfiguration = (situation: string): PacemakerState =>
   loadState(situation, readRecordedXml(`${situation}-configuration`));
 
 /** Returns the resource with this ID, and throws if there is none. */
-export function getResource({ resources }: PacemakerState, id: string): Resource {
+export function getResource(
+  { resources }: PacemakerState,
+  id: string,
+): PacemakerResource {
   const resource = resources.find((each) => each.id === id);
   if (resource === undefined) throw new Error(`Unknown resource ${id}`);
   return resource;
@@ -35,14 +38,14 @@ export function getResource({ resources }: PacemakerState, id: string): Resource
  */
 export const createHelperOutput =
   (read: (name: string) => string) =>
-  (name: string): HelperFile => ({
+  (name: string): StatusFileWithLiveness => ({
     text: name === 'configuration' || name === 'reasons' ? '' : read(name),
     ageMs: 0,
   });
 
 /** Creates a reader that always reports the recorded status of a situation. */
-export const createRecordedReader = (situation: string): PacemakerReader =>
-  new PacemakerReader(
+export const createRecordedReader = (situation: string): PacemakerStatusReader =>
+  new PacemakerStatusReader(
     createHelperOutput((name) =>
       name === 'losses' ? '' : readRecordedXml(`${situation}-${name}`),
     ),

@@ -1,8 +1,8 @@
 import { writeFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { proxmoxCollector } from '../../../exporter/collectors/proxmox/collector.ts';
-import { ProxmoxReader } from '../../../exporter/collectors/proxmox/reader.ts';
-import type { ProxmoxCluster } from '../../../exporter/collectors/proxmox/state.ts';
+import { ProxmoxHaStatusReader } from '../../../exporter/collectors/proxmox/reader.ts';
+import type { CorosyncStateWithProxmox } from '../../../exporter/collectors/proxmox/state.ts';
 import { buildCluster } from '../../support/states.ts';
 import {
   type Files,
@@ -18,22 +18,22 @@ function takeSnapshot(
   pmxcfsNodes: readonly number[],
   files: Files,
   views = {},
-): ProxmoxCluster {
+): CorosyncStateWithProxmox {
   writeFileSync(file, formatHelperOutput(files));
   const members = Object.fromEntries(pmxcfsNodes.map((id) => [id, 1]));
   const cluster = buildCluster({ groups: [{ name: 'pve_dcdb_v1', members }] });
-  const { state } = new ProxmoxReader(file).report(cluster);
+  const { state } = new ProxmoxHaStatusReader(file).report(cluster);
   return { ...cluster, ...state, peerReports: { ...cluster.peerReports, ...views } };
 }
 
-const listServices = (cluster: ProxmoxCluster) =>
+const listServices = (cluster: CorosyncStateWithProxmox) =>
   proxmoxCollector.describeServices?.(cluster)?.services;
-const listProblemIds = (cluster: ProxmoxCluster): readonly string[] =>
+const listProblemIds = (cluster: CorosyncStateWithProxmox): readonly string[] =>
   Array.from(
     proxmoxCollector.findProblems(cluster, { services: [], nodes: [] }),
     identifyProblem,
   );
-const listUnknownIds = (cluster: ProxmoxCluster) =>
+const listUnknownIds = (cluster: CorosyncStateWithProxmox) =>
   proxmoxCollector.findUnknownChecks?.(cluster).map(({ id }) => id);
 
 const oneGuest = status({ 'vm:100': started('node2') });
@@ -99,7 +99,7 @@ test("the exporter on a guest's own node decides whether its replication works",
 test('the report for the peers lists the local guests that cannot fail over', () => {
   const findNotReady = (files: Files) => {
     writeFileSync(file, formatHelperOutput(files));
-    return new ProxmoxReader(file).report(buildCluster()).blockedResources;
+    return new ProxmoxHaStatusReader(file).report(buildCluster()).blockedResources;
   };
   expect(findNotReady(status({}))).toBeUndefined();
   const withLocalDisk = {
@@ -117,7 +117,7 @@ test('an unchanged scrape reuses the services, problems and samples of 1,000 gue
   ]);
   const files = { ...status(Object.fromEntries(guests)), '100.conf': 'scsi0: local:a' };
   writeFileSync(file, formatHelperOutput(files));
-  const reader = new ProxmoxReader(file);
+  const reader = new ProxmoxHaStatusReader(file);
   const scrape = (): readonly unknown[] => {
     const corosync = buildCluster();
     const cluster = { ...corosync, ...reader.report(corosync).state };

@@ -1,11 +1,11 @@
 import { writeFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { ProxmoxReader } from '../../../exporter/collectors/proxmox/reader.ts';
+import { ProxmoxHaStatusReader } from '../../../exporter/collectors/proxmox/reader.ts';
 import type { ProxmoxState } from '../../../exporter/collectors/proxmox/state.ts';
 import { file, formatHelperOutput, seconds, started, status } from './pve.ts';
 
 test('a start or a failed start between two snapshots becomes an event', () => {
-  const reader = new ProxmoxReader(file);
+  const reader = new ProxmoxHaStatusReader(file);
   let time = seconds();
   const eventsAfter = (service: object) => {
     time += 10;

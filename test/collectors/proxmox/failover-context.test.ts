@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { createFailoverContext } from '../../../exporter/collectors/proxmox/failover-context.ts';
+import { collectQuorumAndPeerReports } from '../../../exporter/collectors/proxmox/failover-context.ts';
 import { VotequorumFlag } from '../../../src/index.ts';
 import { buildCluster } from '../../support/states.ts';
 import { type Files, readState, status, THREE_GUESTS } from './pve.ts';
@@ -9,7 +9,7 @@ test("the failure of the quorum server's node also removes the qdevice vote", ()
   const cluster = buildCluster({ nodes: 2, device: 1, flags });
   const keepsQuorum = (files: Files) => {
     const state = readState({ ...status(THREE_GUESTS), ...files }, [1, 2]);
-    const { keepsQuorumWithout } = createFailoverContext(cluster, state);
+    const { keepsQuorumWithout } = collectQuorumAndPeerReports(cluster, state);
     return ['node1', 'node2'].map((name) => keepsQuorumWithout.get(name));
   };
   expect(keepsQuorum({})).toEqual([true, true]);

@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { predictFailover } from '../../../exporter/collectors/proxmox/failover.ts';
-import { ProxmoxReader } from '../../../exporter/collectors/proxmox/reader.ts';
+import { predictGuestFailovers } from '../../../exporter/collectors/proxmox/failover.ts';
+import { ProxmoxHaStatusReader } from '../../../exporter/collectors/proxmox/reader.ts';
 import type { ProxmoxState } from '../../../exporter/collectors/proxmox/state.ts';
 import {
   buildContext,
@@ -15,13 +15,13 @@ import {
 } from './pve.ts';
 
 test('the prediction is reused while only timestamps change, and follows other changes', () => {
-  const reader = new ProxmoxReader(file);
+  const reader = new ProxmoxHaStatusReader(file);
   let now = seconds();
   const predict = (files: Files, keepsQuorum = true) => {
     now += 1;
     writeFileSync(file, formatHelperOutput(files, now));
     const state = reader.read([1, 2, 3]) as ProxmoxState;
-    return predictFailover(state, buildContext(state, keepsQuorum));
+    return predictGuestFailovers(state, buildContext(state, keepsQuorum));
   };
   const buildStatus = (overrides = {}) =>
     status(THREE_GUESTS, { timestamp: now, ...overrides });

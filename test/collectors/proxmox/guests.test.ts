@@ -1,6 +1,6 @@
 import { writeFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { ProxmoxReader } from '../../../exporter/collectors/proxmox/reader.ts';
+import { ProxmoxHaStatusReader } from '../../../exporter/collectors/proxmox/reader.ts';
 import type { ProxmoxState } from '../../../exporter/collectors/proxmox/state.ts';
 import {
   file,
@@ -35,7 +35,7 @@ test('a guest is running if the HA manager says so and its node reports nothing 
 });
 
 test('a live-migrated guest is running before the HA manager has confirmed it', () => {
-  const reader = new ProxmoxReader(file);
+  const reader = new ProxmoxHaStatusReader(file);
   let time = seconds();
   const isRunningAfter = (service: object) => {
     time += 1;

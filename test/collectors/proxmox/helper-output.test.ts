@@ -2,14 +2,14 @@ import { copyFileSync, writeFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { findHaProblems } from '../../../exporter/collectors/proxmox/problems.ts';
-import { ProxmoxReader } from '../../../exporter/collectors/proxmox/reader.ts';
-import { describeHaManager } from '../../../exporter/collectors/proxmox/services.ts';
+import { ProxmoxHaStatusReader } from '../../../exporter/collectors/proxmox/reader.ts';
+import { summarizeHaGuestsAndNodes } from '../../../exporter/collectors/proxmox/services.ts';
 import type { ProxmoxState } from '../../../exporter/collectors/proxmox/state.ts';
 import { buildContext, file, formatHelperOutput, started, status } from './pve.ts';
 
 function evaluate(state: ProxmoxState) {
   const context = buildContext(state, true);
-  const { services } = describeHaManager(state, context);
+  const { services } = summarizeHaGuestsAndNodes(state, context);
   return { services, problems: [...findHaProblems(state, context)] };
 }
 
@@ -37,7 +37,7 @@ test('malformed files are either parsed or reported as unresponsive, and never t
         file,
         formatHelperOutput({ ...valid, ...Object.fromEntries(parts) }),
       );
-      const state = new ProxmoxReader(file).read([1, 2]);
+      const state = new ProxmoxHaStatusReader(file).read([1, 2]);
       if (typeof state === 'object') evaluate(state);
       else expect(state).toBe('silent');
     },
@@ -49,7 +49,7 @@ test('malformed files are either parsed or reported as unresponsive, and never t
 test('the output of the helper of release 0.4.0 is understood', () => {
   copyFileSync('test/collectors/proxmox/proxmox-0.4.0', file);
   const { services, problems } = evaluate(
-    new ProxmoxReader(file).read([1, 2, 3]) as ProxmoxState,
+    new ProxmoxHaStatusReader(file).read([1, 2, 3]) as ProxmoxState,
   );
   expect(
     services.map(({ names, status }) => [names[0], status.text, status.reason]),

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { simulateRecovery } from '../../../exporter/collectors/proxmox/recovery.ts';
+import { simulateRecoveryAfterNodeFailure } from '../../../exporter/collectors/proxmox/recovery.ts';
 import type { ProxmoxState } from '../../../exporter/collectors/proxmox/state.ts';
 import {
   configsWithSecrets,
@@ -123,7 +123,10 @@ test('the helper publishes what restricts a guest to its node, but no secret', a
   });
   await expectState(proxmox).toBeTypeOf('object');
   expect(readFileSync(file, 'utf8')).not.toContain('secret');
-  const outcome = simulateRecovery('node3', proxmox.read([1, 2, 3]) as ProxmoxState);
+  const outcome = simulateRecoveryAfterNodeFailure(
+    'node3',
+    proxmox.read([1, 2, 3]) as ProxmoxState,
+  );
   expect(guests.map(({ id, text }) => [text, outcome.get(id)?.cause])).toEqual(
     guests.map(({ text, cause }) => [text, cause]),
   );

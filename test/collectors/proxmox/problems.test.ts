@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { getLegacyLabels } from '../../../exporter/health/legacy-phrases.ts';
-import { needsAction } from '../../../exporter/model/problem.ts';
+import { needsOperatorAction } from '../../../exporter/model/problem.ts';
 import {
   assess,
   buildPinRule,
@@ -109,7 +109,7 @@ test.each<Case>([
     },
   },
 ])('$title', ({ files, members, expected }) => {
-  const problems = assess(files, { members }).problems.filter(needsAction);
+  const problems = assess(files, { members }).problems.filter(needsOperatorAction);
   expect(problems.map((problem) => [identifyProblem(problem), problem.cause])).toEqual(
     Object.entries(expected).map(([id, cause]) => [id, expect.stringContaining(cause)]),
   );

@@ -1,12 +1,12 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { FailoverContext } from '../../../exporter/collectors/proxmox/failover-context.ts';
+import type { QuorumAndPeerReportsByNode } from '../../../exporter/collectors/proxmox/failover-context.ts';
 import { findHaProblems } from '../../../exporter/collectors/proxmox/problems.ts';
-import { ProxmoxReader } from '../../../exporter/collectors/proxmox/reader.ts';
-import { describeHaManager } from '../../../exporter/collectors/proxmox/services.ts';
+import { ProxmoxHaStatusReader } from '../../../exporter/collectors/proxmox/reader.ts';
+import { summarizeHaGuestsAndNodes } from '../../../exporter/collectors/proxmox/services.ts';
 import type { ProxmoxState } from '../../../exporter/collectors/proxmox/state.ts';
 import type { Problem } from '../../../exporter/model/problem.ts';
-import type { Service } from '../../../exporter/model/service.ts';
+import type { HaService } from '../../../exporter/model/service.ts';
 import { tempDir } from '../../support/temp-dir.ts';
 
 /** File contents by their path in /etc/pve, or by the name of a table of the helper. */
@@ -94,7 +94,7 @@ export function readState(
   members: readonly number[] = [1, 2, 3],
 ): ProxmoxState {
   writeFileSync(file, formatHelperOutput(files));
-  return new ProxmoxReader(file).read(members) as ProxmoxState;
+  return new ProxmoxHaStatusReader(file).read(members) as ProxmoxState;
 }
 
 /**
@@ -104,7 +104,7 @@ export function readState(
 export function buildContext(
   { nodes }: ProxmoxState,
   keepsQuorum?: boolean,
-): FailoverContext {
+): QuorumAndPeerReportsByNode {
   const onlineCount = nodes.filter(({ online }) => online).length;
   return {
     keepsQuorumWithout: new Map(
@@ -127,12 +127,12 @@ export interface Membership {
 export function assess(
   files: Files,
   { members, keepsQuorum }: Membership = {},
-): { problems: readonly Problem[]; services: readonly Service[] } {
+): { problems: readonly Problem[]; services: readonly HaService[] } {
   const state = readState(files, members);
   const context = buildContext(state, keepsQuorum);
   return {
     problems: [...findHaProblems(state, context)],
-    services: describeHaManager(state, context).services,
+    services: summarizeHaGuestsAndNodes(state, context).services,
   };
 }
 

@@ -1,12 +1,12 @@
 import { readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
-import { createGuestParser } from '../../../exporter/collectors/proxmox/parse/guests.ts';
+import { createHaGuestListParser } from '../../../exporter/collectors/proxmox/parse/guests.ts';
 import { parseHaConfig } from '../../../exporter/collectors/proxmox/parse/ha-config.ts';
-import { parseManagerStatus } from '../../../exporter/collectors/proxmox/parse/manager-status.ts';
-import { simulateRecovery } from '../../../exporter/collectors/proxmox/recovery.ts';
+import { parseHaManagerAndLrmStatus } from '../../../exporter/collectors/proxmox/parse/manager-status.ts';
+import { simulateRecoveryAfterNodeFailure } from '../../../exporter/collectors/proxmox/recovery.ts';
 import type {
-  Guest,
+  HaGuest,
   ProxmoxState,
 } from '../../../exporter/collectors/proxmox/state.ts';
 import type { Files } from './pve.ts';
@@ -41,12 +41,12 @@ function* listRecordedFailures() {
     );
     const members = nodes.filter(({ online }) => online).map(({ id }) => id);
     const keepsQuorum = members.length - 1 > nodes.length / 2;
-    const state = parseManagerStatus(
+    const state = parseHaManagerAndLrmStatus(
       helperFiles,
       Number(files['.now']),
       members,
       parseHaConfig(helperFiles),
-      createGuestParser(),
+      createHaGuestListParser(),
     ) as ProxmoxState;
     for (const [node, recovered] of Object.entries(after))
       yield { name, node, recovered, keepsQuorum, state };
@@ -57,7 +57,11 @@ test("the simulation recovers the same guests as Proxmox's own HA manager", () =
   const mismatches: string[] = [];
   let matches = 0;
   for (const { name, node, recovered, keepsQuorum, state } of listRecordedFailures()) {
-    for (const [id, blocker] of simulateRecovery(node, state, keepsQuorum)) {
+    for (const [id, blocker] of simulateRecoveryAfterNodeFailure(
+      node,
+      state,
+      keepsQuorum,
+    )) {
       if (id in recovered === (blocker === undefined)) matches++;
       else mismatches.push(`${name} ${node} ${id}: ${blocker?.cause ?? 'recovered'}`);
     }
@@ -67,7 +71,7 @@ test("the simulation recovers the same guests as Proxmox's own HA manager", () =
 });
 
 test('a guest that can fail over can do so whatever the load on the other nodes', () => {
-  const buildLoad = (node: string): Guest[] =>
+  const buildLoad = (node: string): HaGuest[] =>
     ['vm:1', 'vm:2', 'vm:3'].map((id) => ({
       id,
       node,
@@ -80,12 +84,16 @@ test('a guest that can fail over can do so whatever the load on the other nodes'
     }));
   const blockedByLoad: string[] = [];
   for (const { name, node, keepsQuorum, state } of listRecordedFailures()) {
-    const ready = [...simulateRecovery(node, state, keepsQuorum)].filter(
-      ([, blocker]) => !blocker,
-    );
+    const ready = [
+      ...simulateRecoveryAfterNodeFailure(node, state, keepsQuorum),
+    ].filter(([, blocker]) => !blocker);
     for (const { name: busyNode } of state.nodes.filter((each) => each.name !== node)) {
       const guests = [...state.guests, ...buildLoad(busyNode)];
-      const outcome = simulateRecovery(node, { ...state, guests }, keepsQuorum);
+      const outcome = simulateRecoveryAfterNodeFailure(
+        node,
+        { ...state, guests },
+        keepsQuorum,
+      );
       for (const [id] of ready)
         if (outcome.get(id)) blockedByLoad.push(`${name} ${node} ${id}`);
     }

@@ -1,6 +1,6 @@
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { simulateRecovery } from '../../../exporter/collectors/proxmox/recovery.ts';
+import { simulateRecoveryAfterNodeFailure } from '../../../exporter/collectors/proxmox/recovery.ts';
 import type { ProxmoxState } from '../../../exporter/collectors/proxmox/state.ts';
 import {
   configsWithSecrets,
@@ -62,7 +62,10 @@ test('a replica allows failover if it exists and is kept up to date', async () =
       'scsi0: tank:vm-1-disk-0\nscsi1: thin:vm-1-disk-1',
   });
   await expectState(proxmox).toBeTypeOf('object');
-  const outcome = simulateRecovery('node1', proxmox.read([1, 2, 3]) as ProxmoxState);
+  const outcome = simulateRecoveryAfterNodeFailure(
+    'node1',
+    proxmox.read([1, 2, 3]) as ProxmoxState,
+  );
   rmSync(replicationStateFile);
   expect([...outcome].map(([, blocker]) => blocker?.cause)).toEqual([
     undefined,

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { describeHaManager } from '../../../exporter/collectors/proxmox/services.ts';
+import { summarizeHaGuestsAndNodes } from '../../../exporter/collectors/proxmox/services.ts';
 import { assess, buildContext, readState, started, status } from './pve.ts';
 
 test('a guest is unavailable if it should run, but does not run on an online node', () => {
@@ -21,6 +21,6 @@ test('a guest is unavailable if it should run, but does not run on an online nod
 
 test('a node in maintenance has a note', () => {
   const state = readState(status({}, {}, { node2: { mode: 'maintenance' } }));
-  const { nodes } = describeHaManager(state, buildContext(state));
+  const { nodes } = summarizeHaGuestsAndNodes(state, buildContext(state));
   expect(nodes.map(({ note }) => note)).toEqual([undefined, 'maintenance', undefined]);
 });

@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { ProxmoxReader } from '../../../exporter/collectors/proxmox/reader.ts';
-import { describeWatchdog } from '../../../exporter/collectors/proxmox/watchdog.ts';
+import { ProxmoxHaStatusReader } from '../../../exporter/collectors/proxmox/reader.ts';
+import { explainWhetherWatchdogResetsNode } from '../../../exporter/collectors/proxmox/watchdog.ts';
 import { file, formatHelperOutput, IDLE_LRM, status, THREE_GUESTS } from './pve.ts';
 
 /** Describes node1's watchdog from the state that remains after a loss of quorum. */
@@ -9,13 +9,13 @@ function describeAfterQuorumLoss(
   lrm: object,
   manager: object = {},
 ): string | undefined {
-  const reader = new ProxmoxReader(file);
+  const reader = new ProxmoxHaStatusReader(file);
   writeFileSync(
     file,
     formatHelperOutput(status(THREE_GUESTS, manager, { node1: lrm })),
   );
   reader.read([1, 2, 3]);
-  return describeWatchdog(reader.last, 1);
+  return explainWhetherWatchdogResetsNode(reader.last, 1);
 }
 
 test('an active LRM or the HA manager arms the watchdog', () => {

@@ -3,12 +3,12 @@ import { expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { allChecks, checksByComponent } from '../../../exporter/health/catalog.ts';
 import { getLegacyLabels } from '../../../exporter/health/legacy-phrases.ts';
-import { getAlertSeverity } from '../../../exporter/health/severity.ts';
+import { getPrometheusAlertSeverity } from '../../../exporter/health/severity.ts';
 import type { CheckDefinition } from '../../../exporter/model/check.ts';
 import {
   createProblem,
-  formatImpact,
-  formatSummary,
+  formatProblemImpact,
+  formatProblemSummary,
   type Problem,
 } from '../../../exporter/model/problem.ts';
 import { createScraper } from '../../support/expose-text.ts';
@@ -70,7 +70,7 @@ test('each check raises one alert, with its summary, impact, cause, next step an
       const alert = {
         exp_labels: {
           cluster: 'lab',
-          severity: getAlertSeverity(check),
+          severity: getPrometheusAlertSeverity(check),
           component,
           ...(check.perInstance && { job: 'corosync', instance: 'node1' }),
           ...(check.variant && { variant: check.variant }),
@@ -78,8 +78,8 @@ test('each check raises one alert, with its summary, impact, cause, next step an
           ...getLegacyLabels(problem),
         },
         exp_annotations: {
-          summary: `lab: ${formatSummary(problem)}`,
-          description: `${preface}${formatImpact(problem)} Cause: the "cause". Next step, on node1: true   # comment`,
+          summary: `lab: ${formatProblemSummary(problem)}`,
+          description: `${preface}${formatProblemImpact(problem)} Cause: the "cause". Next step, on node1: true   # comment`,
           runbook_url: `${DOCS}/alerts.md#${check.id.toLowerCase()}`,
         },
       };

@@ -1,6 +1,6 @@
 import { test, vi } from 'vitest';
 import { createDemoCorosync } from '../../../exporter/demo/scenario.ts';
-import { createDemoPacemaker } from '../../../exporter/demo/simulated-pacemaker.ts';
+import { createDemoPacemakerReader } from '../../../exporter/demo/simulated-pacemaker.ts';
 import { ClusterMonitor } from '../../../exporter/monitor/cluster-monitor.ts';
 import { createScraper } from '../../support/expose-text.ts';
 import { alertingFiles } from '../../support/rule-files.ts';
@@ -10,7 +10,7 @@ import { expectFiring, parseExposition, type Series } from './promtool.ts';
 async function exposeDemo(...members: number[]): Promise<Series> {
   vi.useFakeTimers({ toFake: ['performance'] });
   const corosync = createDemoCorosync();
-  const readers = [createDemoPacemaker(() => corosync.members)];
+  const readers = [createDemoPacemakerReader(() => corosync.members)];
   const monitor = new ClusterMonitor({ corosync, readers, joinsGroups: true });
   await monitor.read();
   corosync.join(members);

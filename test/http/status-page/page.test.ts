@@ -1,10 +1,13 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
-import type { Configuration } from '../../../exporter/collectors/corosync/config.ts';
+import type { RunningCorosyncConfig } from '../../../exporter/collectors/corosync/config.ts';
 import { listProblems } from '../../../exporter/health/evaluate.ts';
 import type { ClusterState } from '../../../exporter/health/state.ts';
 import { renderPage } from '../../../exporter/http/status-page/page.ts';
-import { formatImpact, formatSummary } from '../../../exporter/model/problem.ts';
+import {
+  formatProblemImpact,
+  formatProblemSummary,
+} from '../../../exporter/model/problem.ts';
 import { readState, started, status } from '../../collectors/proxmox/pve.ts';
 import {
   buildCluster,
@@ -30,7 +33,7 @@ const many = Array.from({ length: 60 }, (_, i) => buildResource(`app-${i}`, ['no
 
 const reconfigure = (
   state: ClusterState,
-  changes: Partial<Configuration>,
+  changes: Partial<RunningCorosyncConfig>,
 ): ClusterState => ({
   ...state,
   configuration: state.configuration && { ...state.configuration, ...changes },
@@ -44,7 +47,7 @@ describe('problems', () => {
     expect(problems).toHaveLength(2);
     for (const problem of problems)
       expect(readPage(state).summary).toContain(
-        `${formatSummary(problem)} ${problem.check.id} ${formatImpact(problem)} Cause: ${problem.cause}. Next step: ${problem.command.replace(/ +/g, ' ')}`,
+        `${formatProblemSummary(problem)} ${problem.check.id} ${formatProblemImpact(problem)} Cause: ${problem.cause}. Next step: ${problem.command.replace(/ +/g, ' ')}`,
       );
   });
 

@@ -1,6 +1,6 @@
 import type { MetricDefinition, Sample } from '../../../model/metric.ts';
-import { nodeLabels } from '../../../model/node.ts';
-import { getConfirmedConfig } from '../config.ts';
+import { getNodeMetricLabels } from '../../../model/node.ts';
+import { getConfigIfUpToDate } from '../config.ts';
 import type { CorosyncState } from '../state.ts';
 
 /** The metrics about Corosync's running configuration. */
@@ -18,8 +18,8 @@ export const configMetrics: readonly MetricDefinition<CorosyncState>[] = [
     help: 'A node in the configuration. Always 1.',
     labelNames: ['node_id', 'node', 'local'],
     read: (state) =>
-      getConfirmedConfig(state)?.nodes.map((node) => [
-        { ...nodeLabels(node), local: String(node.id === state.localId) },
+      getConfigIfUpToDate(state)?.nodes.map((node) => [
+        { ...getNodeMetricLabels(node), local: String(node.id === state.localId) },
         1,
       ]),
   },
@@ -29,31 +29,34 @@ export const configMetrics: readonly MetricDefinition<CorosyncState>[] = [
     help: 'Number of votes that the node has in the configuration.',
     labelNames: ['node_id', 'node'],
     read: (state) =>
-      getConfirmedConfig(state)?.nodes.map((node) => [nodeLabels(node), node.votes]),
+      getConfigIfUpToDate(state)?.nodes.map((node) => [
+        getNodeMetricLabels(node),
+        node.votes,
+      ]),
   },
   {
     name: 'corosync_config_version',
     type: 'gauge',
     help: 'The config_version of the running configuration.',
-    read: (state) => getConfirmedConfig(state)?.version,
+    read: (state) => getConfigIfUpToDate(state)?.version,
   },
   {
     name: 'corosync_config_hash',
     type: 'gauge',
     help: 'A hash of the running configuration, which is equal on nodes with the same corosync.conf.',
-    read: (state) => getConfirmedConfig(state)?.hash,
+    read: (state) => getConfigIfUpToDate(state)?.hash,
   },
   {
     name: 'corosync_config_token_timeout_seconds',
     type: 'gauge',
     help: 'Time after which Corosync declares the token lost, in seconds.',
-    read: (state) => getConfirmedConfig(state)?.tokenTimeoutSeconds,
+    read: (state) => getConfigIfUpToDate(state)?.tokenTimeoutSeconds,
   },
   {
     name: 'corosync_config_reload_failed',
     type: 'gauge',
     help: '1 if the last reload of corosync.conf failed, else 0.',
-    read: (state) => getConfirmedConfig(state)?.reloadFailed,
+    read: (state) => getConfigIfUpToDate(state)?.reloadFailed,
   },
   {
     name: 'corosync_config_file_unknown',
@@ -65,12 +68,12 @@ export const configMetrics: readonly MetricDefinition<CorosyncState>[] = [
     name: 'corosync_votequorum_wait_for_all_status',
     type: 'gauge',
     help: '1 while wait_for_all withholds quorum until all nodes have been seen, else 0.',
-    read: (state) => getConfirmedConfig(state)?.waitingForAll,
+    read: (state) => getConfigIfUpToDate(state)?.waitingForAll,
   },
 ];
 
 function readClusterInfo(state: CorosyncState): readonly Sample[] {
-  const config = getConfirmedConfig(state);
+  const config = getConfigIfUpToDate(state);
   if (config === undefined) return [];
   const labels = {
     cluster_name: config.clusterName,

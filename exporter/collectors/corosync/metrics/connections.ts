@@ -28,7 +28,7 @@ const readPerConnection =
     connectionNames.flatMap((library) => toSamples(library, connectionStats[library]));
 
 /** The metrics about the exporter's IPC connections to Corosync. */
-export const connectionMetrics: readonly MetricDefinition<CorosyncState>[] = [
+export const ipcConnectionMetrics: readonly MetricDefinition<CorosyncState>[] = [
   {
     name: 'corosync_library_connected',
     type: 'gauge',

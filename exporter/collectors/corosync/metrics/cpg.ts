@@ -1,6 +1,6 @@
 import { CpgReason } from '../../../../src/index.ts';
 import type { MetricDefinition, Sample } from '../../../model/metric.ts';
-import { nodeLabels } from '../../../model/node.ts';
+import { getNodeMetricLabels } from '../../../model/node.ts';
 import { findMemberNodes } from '../membership.ts';
 import type { CorosyncState } from '../state.ts';
 
@@ -43,6 +43,8 @@ export const cpgMetrics: readonly MetricDefinition<CorosyncState>[] = [
 function listGroupMembers(state: CorosyncState): readonly Sample[] {
   const nodes = findMemberNodes(state);
   return (state.groups ?? []).flatMap(({ name: group, members }) =>
-    nodes.map((node): Sample => [{ group, ...nodeLabels(node) }, members[node.id]]),
+    nodes.map(
+      (node): Sample => [{ group, ...getNodeMetricLabels(node) }, members[node.id]],
+    ),
   );
 }

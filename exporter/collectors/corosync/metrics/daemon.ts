@@ -2,7 +2,7 @@ import type { MetricDefinition } from '../../../model/metric.ts';
 import type { CorosyncState } from '../state.ts';
 
 /** The metrics about the health of the local Corosync process. */
-export const daemonMetrics: readonly MetricDefinition<CorosyncState>[] = [
+export const corosyncDaemonMetrics: readonly MetricDefinition<CorosyncState>[] = [
   {
     name: 'corosync_up',
     type: 'gauge',

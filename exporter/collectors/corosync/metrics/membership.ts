@@ -1,5 +1,5 @@
 import type { MetricDefinition } from '../../../model/metric.ts';
-import { nodeLabels } from '../../../model/node.ts';
+import { getNodeMetricLabels } from '../../../model/node.ts';
 import type { CorosyncState } from '../state.ts';
 
 /** The metrics about quorum and the members of the local partition. */
@@ -45,7 +45,7 @@ export const membershipMetrics: readonly MetricDefinition<CorosyncState>[] = [
     labelNames: ['node_id', 'node'],
     read: ({ configuration, members }) =>
       configuration?.nodes.map((node) => [
-        nodeLabels(node),
+        getNodeMetricLabels(node),
         members?.includes(node.id),
       ]),
   },
@@ -61,7 +61,7 @@ export const membershipMetrics: readonly MetricDefinition<CorosyncState>[] = [
     help: "Number of times that the node joined this node's partition.",
     labelNames: ['node_id', 'node'],
     read: ({ membershipStats }) =>
-      membershipStats.map(({ node, joins }) => [nodeLabels(node), joins]),
+      membershipStats.map(({ node, joins }) => [getNodeMetricLabels(node), joins]),
   },
   {
     name: 'corosync_membership_node_leaves_total',
@@ -69,7 +69,7 @@ export const membershipMetrics: readonly MetricDefinition<CorosyncState>[] = [
     help: "Number of times that the node left this node's partition.",
     labelNames: ['node_id', 'node'],
     read: ({ membershipStats }) =>
-      membershipStats.map(({ node, leaves }) => [nodeLabels(node), leaves]),
+      membershipStats.map(({ node, leaves }) => [getNodeMetricLabels(node), leaves]),
   },
   {
     name: 'corosync_membership_node_losses_total',
@@ -77,7 +77,10 @@ export const membershipMetrics: readonly MetricDefinition<CorosyncState>[] = [
     help: 'Number of times that the node left without a clean shutdown of Corosync.',
     labelNames: ['node_id', 'node'],
     read: ({ membershipStats }) =>
-      membershipStats.map(({ node, failures }) => [nodeLabels(node), failures]),
+      membershipStats.map(({ node, failures }) => [
+        getNodeMetricLabels(node),
+        failures,
+      ]),
   },
   {
     name: 'corosync_membership_node_last_loss_timestamp_seconds',
@@ -86,7 +89,7 @@ export const membershipMetrics: readonly MetricDefinition<CorosyncState>[] = [
     labelNames: ['node_id', 'node'],
     read: ({ membershipStats }) =>
       membershipStats.map(({ node, lastFailureAt }) => [
-        nodeLabels(node),
+        getNodeMetricLabels(node),
         lastFailureAt && Math.floor(lastFailureAt / 1000),
       ]),
   },
@@ -97,7 +100,7 @@ export const membershipMetrics: readonly MetricDefinition<CorosyncState>[] = [
     labelNames: ['node_id', 'node'],
     read: ({ membershipStats }) =>
       membershipStats.map(({ node, failureAgeSeconds }) => [
-        nodeLabels(node),
+        getNodeMetricLabels(node),
         failureAgeSeconds,
       ]),
   },

@@ -1,10 +1,10 @@
 import type { MetricDefinition, Sample } from '../../../model/metric.ts';
-import { nodeLabels } from '../../../model/node.ts';
-import type { Link } from '../links.ts';
+import { getNodeMetricLabels } from '../../../model/node.ts';
+import type { KnetLinkStatus } from '../links.ts';
 import type { CorosyncState } from '../state.ts';
 
-const getLinkLabels = ({ node, number }: Link): Sample[0] => ({
-  ...nodeLabels(node),
+const getLinkLabels = ({ node, number }: KnetLinkStatus): Sample[0] => ({
+  ...getNodeMetricLabels(node),
   link: number,
 });
 

@@ -1,5 +1,5 @@
 import type { MetricDefinition } from '../../../model/metric.ts';
-import { nodeLabels } from '../../../model/node.ts';
+import { getNodeMetricLabels } from '../../../model/node.ts';
 import type { CorosyncState } from '../state.ts';
 
 /** The metrics about the cluster-wide reboot lock. */
@@ -12,6 +12,6 @@ export const rebootLockMetrics: readonly MetricDefinition<CorosyncState>[] = [
     read: ({ rebootLockHolder: holder, rebootLockExpiresAt: expiresAt }) =>
       holder === undefined || expiresAt === undefined
         ? []
-        : [[nodeLabels(holder), Math.floor(expiresAt / 1000)]],
+        : [[getNodeMetricLabels(holder), Math.floor(expiresAt / 1000)]],
   },
 ];

@@ -8,7 +8,7 @@ const LINK_IN_KEY = /\.node(\d+)\.link(\d+)\./;
  * `stats.knet.node2.link1.tx_data_bytes` becomes
  * `corosync_stats_knet_tx_data_bytes{node_id="2",link="1"}`.
  */
-export function discoverStatsMetrics({
+export function defineMetricsForStatsMapKeys({
   stats = {},
 }: CorosyncState): readonly MetricDefinition<CorosyncState>[] {
   const samplesByName = new Map<string, Sample[]>();

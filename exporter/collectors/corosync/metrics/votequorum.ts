@@ -1,8 +1,8 @@
 import { VotequorumFlag } from '../../../../src/index.ts';
 import type { MetricDefinition } from '../../../model/metric.ts';
-import { getConfirmedConfig } from '../config.ts';
+import { getConfigIfUpToDate } from '../config.ts';
 import type { CorosyncState } from '../state.ts';
-import { hasFlag } from '../votequorum.ts';
+import { hasVotequorumFlag } from '../votequorum.ts';
 
 const FLAGS_BY_OPTION: Readonly<Record<string, number>> = {
   two_node: VotequorumFlag.VOTEQUORUM_INFO_TWONODE,
@@ -46,14 +46,14 @@ export const votequorumMetrics: readonly MetricDefinition<CorosyncState>[] = [
     read: ({ votes }) =>
       Object.entries(FLAGS_BY_OPTION).map(([flag, bit]) => [
         { flag },
-        votes && hasFlag(votes, bit),
+        votes && hasVotequorumFlag(votes, bit),
       ]),
   },
   {
     name: 'corosync_qdevice_configured',
     type: 'gauge',
     help: '1 if a quorum device is configured on this node, else 0.',
-    read: (state) => state.votes && getConfirmedConfig(state)?.qdevice,
+    read: (state) => state.votes && getConfigIfUpToDate(state)?.qdevice,
   },
   {
     name: 'corosync_qdevice_registered',
@@ -83,6 +83,6 @@ export const votequorumMetrics: readonly MetricDefinition<CorosyncState>[] = [
  * device is configured.
  */
 function readQdeviceFlag(state: CorosyncState, flag: number): boolean | undefined {
-  if (!state.votes || !getConfirmedConfig(state)?.qdevice) return undefined;
-  return hasFlag(state.votes, flag);
+  if (!state.votes || !getConfigIfUpToDate(state)?.qdevice) return undefined;
+  return hasVotequorumFlag(state.votes, flag);
 }

@@ -1,20 +1,22 @@
-import { commandOnNode, type Node } from '../../../model/node.ts';
+import { type Node, wrapCommandInSshIfRemote } from '../../../model/node.ts';
 import { createProblem, type Problem } from '../../../model/problem.ts';
 import { formatList } from '../../../util/text.ts';
 import * as checks from '../checks.ts';
 import { findLocalNode, getLocalNodeName } from '../config.ts';
-import { findAbsentNodes, findMemberNodes } from '../membership.ts';
+import { findMemberNodes, findNodesOutsidePartition } from '../membership.ts';
 import {
   KEYS_NEEDING_RESTART,
-  listPendingConfigKeys,
-  QDEVICE_CERTIFICATES,
+  QDEVICE_CERTS_CHANGED_MARKER,
   SYNTAX_ERROR,
+  selectUnappliedConfigKeys,
 } from '../pending-changes.ts';
 import type { CorosyncState } from '../state.ts';
-import { COROSYNC_CONF, formatConfigDiffCommand } from './commands.ts';
+import { COROSYNC_CONF_PATH, formatConfigDiffCommand } from './commands.ts';
 
 /** Checks that the local node, on which Corosync runs, is still in corosync.conf. */
-export function* findRemovedLocalNode(state: CorosyncState): Iterable<Problem> {
+export function* findLocalNodeMissingFromNodelist(
+  state: CorosyncState,
+): Iterable<Problem> {
   const localNode = findLocalNode(state);
   if (!localNode?.unlisted) return;
   yield createProblem(
@@ -23,7 +25,7 @@ export function* findRemovedLocalNode(state: CorosyncState): Iterable<Problem> {
     {
       cause:
         'the node was removed from the nodelist, but Corosync still runs there. Stop Corosync, or add the node again',
-      command: `less ${COROSYNC_CONF}`,
+      command: `less ${COROSYNC_CONF_PATH}`,
     },
   );
 }
@@ -42,7 +44,7 @@ export function* findFailedReload(state: CorosyncState): Iterable<Problem> {
 }
 
 /** Finds the nodes whose running configuration differs from the most common one. */
-export function* findDifferingConfigs(state: CorosyncState): Iterable<Problem> {
+export function* findNodesWithDifferingConfig(state: CorosyncState): Iterable<Problem> {
   const getHash = ({ id }: Node) => state.peerReports[id]?.configHash;
   const nodes = state.configuration?.nodes.filter(getHash) ?? [];
   if (new Set(nodes.map(getHash)).size < 2) return;
@@ -64,17 +66,19 @@ export function* findDifferingConfigs(state: CorosyncState): Iterable<Problem> {
 }
 
 /** Finds the nodes on which corosync.conf or the qdevice certificates were not loaded. */
-export function* findUnappliedChanges(state: CorosyncState): Iterable<Problem> {
+export function* findUnappliedConfigAndCertChanges(
+  state: CorosyncState,
+): Iterable<Problem> {
   for (const node of state.configuration?.nodes ?? []) {
     const pendingChanges = state.peerReports[node.id]?.pendingChanges ?? [];
     const labels = { node: node.name };
     const scope = { blocksRebootOf: [node.name], owners: [node.name] };
-    const keys = listPendingConfigKeys(pendingChanges);
+    const keys = selectUnappliedConfigKeys(pendingChanges);
     if (pendingChanges.includes(SYNTAX_ERROR)) {
       yield createProblem(checks.CorosyncConfigNotLoaded, labels, {
         ...scope,
         cause: 'the file has a syntax error, so Corosync would not start',
-        command: commandOnNode(node, state.localId, 'corosync -t'),
+        command: wrapCommandInSshIfRemote(node, state.localId, 'corosync -t'),
       });
     } else if (keys.length > 0) {
       yield createProblem(checks.CorosyncConfigNotLoaded, labels, {
@@ -83,11 +87,15 @@ export function* findUnappliedChanges(state: CorosyncState): Iterable<Problem> {
         command: chooseReloadStep(state, node, keys),
       });
     }
-    if (pendingChanges.includes(QDEVICE_CERTIFICATES)) {
+    if (pendingChanges.includes(QDEVICE_CERTS_CHANGED_MARKER)) {
       yield createProblem(checks.CorosyncQdeviceCertificatesNotLoaded, labels, {
         ...scope,
         cause: 'its certificates have changed, and it reads them only when it starts',
-        command: commandOnNode(node, state.localId, chooseQdeviceStep(state)),
+        command: wrapCommandInSshIfRemote(
+          node,
+          state.localId,
+          chooseQdeviceStep(state),
+        ),
       });
     }
   }
@@ -103,14 +111,18 @@ function chooseReloadStep(
   keys: readonly string[],
 ): string {
   if (keys.some((key) => KEYS_NEEDING_RESTART.has(key))) {
-    const show = commandOnNode(node, state.localId, `cat ${COROSYNC_CONF}`);
+    const show = wrapCommandInSshIfRemote(
+      node,
+      state.localId,
+      `cat ${COROSYNC_CONF_PATH}`,
+    );
     return `${show}   # a reload cannot apply this. Undo the change, or stop Corosync on all nodes before you start it again`;
   }
   // Releases list the keys in different orders.
   const serialize = (names: readonly string[]) => [...names].sort().join();
   const differing = findMemberNodes(state).find(
     ({ id }) =>
-      serialize(listPendingConfigKeys(state.peerReports[id]?.pendingChanges)) !==
+      serialize(selectUnappliedConfigKeys(state.peerReports[id]?.pendingChanges)) !==
       serialize(keys),
   );
   if (differing === undefined)
@@ -125,6 +137,6 @@ function chooseReloadStep(
  * depend on the vote that a restart interrupts.
  */
 const chooseQdeviceStep = (state: CorosyncState): string =>
-  findAbsentNodes(state).length > 0
+  findNodesOutsidePartition(state).length > 0
     ? 'corosync-qdevice-tool -s   # restart corosync-qdevice only when all nodes are online'
     : "systemctl restart corosync-qdevice   # interrupts the device's vote, so restart one node at a time";

@@ -1,5 +1,5 @@
-import { commandOnNode, nodeLabels } from '../../../model/node.ts';
-import { PEER_REPORT_GROUP } from '../../../model/peers.ts';
+import { getNodeMetricLabels, wrapCommandInSshIfRemote } from '../../../model/node.ts';
+import { PEER_REPORT_CPG_GROUP } from '../../../model/peers.ts';
 import { createProblem, type Problem } from '../../../model/problem.ts';
 import { formatList, pluralize } from '../../../util/text.ts';
 import * as checks from '../checks.ts';
@@ -20,7 +20,7 @@ export const PACEMAKER_GROUPS: ReadonlySet<string> = new Set([
  * Finds daemons that have left their CPG group on one member, but still run on others.
  * That node may be about to leave, so other nodes may not reboot meanwhile.
  */
-export function* findIncompleteGroups(state: CorosyncState): Iterable<Problem> {
+export function* findCpgGroupsMissingAMember(state: CorosyncState): Iterable<Problem> {
   const { groups = [], members = [], localId } = state;
   const active = groups.filter(
     (group) => isExpectedOnAllNodes(group) && members.some((id) => group.members[id]),
@@ -35,10 +35,10 @@ export function* findIncompleteGroups(state: CorosyncState): Iterable<Problem> {
       const related = names.filter((name) => chooseStatusCommand(name) === command);
       yield createProblem(
         checks.CorosyncCpgGroupIncomplete,
-        { ...nodeLabels(node), group },
+        { ...getNodeMetricLabels(node), group },
         {
           cause: `the node has left the CPG ${pluralize('group', related.length)} ${formatList(related)}, in which other nodes remain`,
-          command: commandOnNode(node, localId, command),
+          command: wrapCommandInSshIfRemote(node, localId, command),
         },
       );
     }
@@ -50,7 +50,9 @@ export function* findIncompleteGroups(state: CorosyncState): Iterable<Problem> {
  * on every node, and sbd has its own checks.
  */
 const isExpectedOnAllNodes = ({ name }: CpgGroup): boolean =>
-  name !== PEER_REPORT_GROUP && !name.startsWith('dlm:') && !name.startsWith('sbd:');
+  name !== PEER_REPORT_CPG_GROUP &&
+  !name.startsWith('dlm:') &&
+  !name.startsWith('sbd:');
 
 function chooseStatusCommand(group: string): string {
   if (PACEMAKER_GROUPS.has(group)) return 'systemctl status pacemaker';

@@ -1,5 +1,5 @@
-import { COROSYNC_OUTAGES } from '../../../model/event.ts';
-import { commandOnNode } from '../../../model/node.ts';
+import { COROSYNC_UNREACHABLE_DESCRIPTIONS } from '../../../model/event.ts';
+import { wrapCommandInSshIfRemote } from '../../../model/node.ts';
 import { createProblem, type Problem } from '../../../model/problem.ts';
 import { sh } from '../../../util/shell.ts';
 import * as checks from '../checks.ts';
@@ -7,14 +7,16 @@ import { getLocalNodeName } from '../config.ts';
 import type { CorosyncState } from '../state.ts';
 
 /** Checks that the local Corosync responds, and is not in a membership change. */
-export function* findAvailabilityProblems(state: CorosyncState): Iterable<Problem> {
+export function* findCorosyncAvailabilityProblems(
+  state: CorosyncState,
+): Iterable<Problem> {
   const labels = { node: getLocalNodeName(state) };
   if (!state.up) {
     const {
       explanation: cause,
       command,
       corosyncMayBeHealthy,
-    } = COROSYNC_OUTAGES[state.outage ?? 'stopped'];
+    } = COROSYNC_UNREACHABLE_DESCRIPTIONS[state.outage ?? 'stopped'];
     const { inaccessible, unresponsive } = checks.CorosyncDown;
     const check = corosyncMayBeHealthy ? inaccessible : unresponsive;
     yield createProblem(check, labels, { cause, command });
@@ -29,7 +31,8 @@ export function* findAvailabilityProblems(state: CorosyncState): Iterable<Proble
     });
   }
   if (state.outage !== undefined) {
-    const { explanation: cause, command } = COROSYNC_OUTAGES[state.outage];
+    const { explanation: cause, command } =
+      COROSYNC_UNREACHABLE_DESCRIPTIONS[state.outage];
     yield createProblem(checks.CorosyncConnectionFailed, labels, { cause, command });
   }
 }
@@ -50,7 +53,7 @@ export function* findUnwritableStateDirs({
       { node: node.name },
       {
         cause: `the file system of ${stateDir} is full, read-only or has failed`,
-        command: commandOnNode(node, localId, command),
+        command: wrapCommandInSshIfRemote(node, localId, command),
         alertingNode: node.name,
       },
     );

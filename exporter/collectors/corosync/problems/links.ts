@@ -1,8 +1,12 @@
-import { commandOnNode, type Node, nodeLabels } from '../../../model/node.ts';
+import {
+  getNodeMetricLabels,
+  type Node,
+  wrapCommandInSshIfRemote,
+} from '../../../model/node.ts';
 import { createProblem, type Problem } from '../../../model/problem.ts';
 import { formatList } from '../../../util/text.ts';
 import * as checks from '../checks.ts';
-import { listNodePairLinks, type NodePairLinks } from '../links.ts';
+import { listNodePairLinks, type NodePairLinkStatus } from '../links.ts';
 import type { CorosyncState } from '../state.ts';
 
 const SHOW_LINKS = 'corosync-cfgtool -n';
@@ -39,7 +43,7 @@ export function* findDownLinks(state: CorosyncState): Iterable<Problem> {
  */
 const isDisconnected = (
   state: CorosyncState,
-  { from, to, linkCount }: NodePairLinks,
+  { from, to, linkCount }: NodePairLinkStatus,
 ): boolean =>
   listReportedLinks(state, { observer: from, target: to }).length >= linkCount ||
   listReportedLinks(state, { observer: to, target: from }).length >= linkCount;
@@ -52,7 +56,7 @@ const listReportedLinks = (
 function* reportDownLink(
   state: CorosyncState,
   link: number,
-  pairs: readonly NodePairLinks[],
+  pairs: readonly NodePairLinkStatus[],
 ): Iterable<Problem> {
   const observations = listObservations(state, link, pairs);
   const [[pair], [first]] = [pairs, observations];
@@ -63,10 +67,14 @@ function* reportDownLink(
     const isToLocal = to.id === state.localId;
     yield createProblem(
       checks.CorosyncLinkDown.pair,
-      { link, ...nodeLabels(target), peer: observer.name },
+      { link, ...getNodeMetricLabels(target), peer: observer.name },
       {
         cause: 'knet gets no replies on it, and no other pair of nodes is affected',
-        command: commandOnNode(isToLocal ? to : from, state.localId, SHOW_LINKS),
+        command: wrapCommandInSshIfRemote(
+          isToLocal ? to : from,
+          state.localId,
+          SHOW_LINKS,
+        ),
         alertingNode: observer.name,
         legacyAbout: `Link ${link} between ${from.name} and ${to.name}`,
       },
@@ -80,7 +88,7 @@ function* reportDownLink(
   if (suspect === undefined) {
     yield createProblem(
       checks.CorosyncLinkDown.network,
-      { link, ...nodeLabels(target) },
+      { link, ...getNodeMetricLabels(target) },
       {
         cause:
           'no single node is common to the failures, so check the switch of this link',
@@ -96,10 +104,10 @@ function* reportDownLink(
   );
   yield createProblem(
     checks.CorosyncLinkDown.node,
-    { link, ...nodeLabels(suspect) },
+    { link, ...getNodeMetricLabels(suspect) },
     {
       cause: `${formatList(others)} cannot reach it on this link`,
-      command: commandOnNode(suspect, state.localId, 'ip -statistics link'),
+      command: wrapCommandInSshIfRemote(suspect, state.localId, 'ip -statistics link'),
       alertingNode: witness.observer.name,
     },
   );
@@ -113,7 +121,7 @@ function* reportDownLink(
 const listObservations = (
   state: CorosyncState,
   link: number,
-  pairs: readonly NodePairLinks[],
+  pairs: readonly NodePairLinkStatus[],
 ): readonly Observation[] =>
   pairs
     .flatMap(({ from, to }) => [

@@ -1,12 +1,16 @@
 import { getDepartureKind, isNodeFailure } from '../../../model/event.ts';
-import { commandOnNode, type Node, nodeLabels } from '../../../model/node.ts';
+import {
+  getNodeMetricLabels,
+  type Node,
+  wrapCommandInSshIfRemote,
+} from '../../../model/node.ts';
 import { createProblem, type Problem } from '../../../model/problem.ts';
 import { sh } from '../../../util/shell.ts';
 import { HOUR_SECONDS } from '../../../util/time.ts';
 import * as checks from '../checks.ts';
 import { getFailureDetectionSeconds, listConfiguredNodes } from '../config.ts';
 import { isNodeReachable } from '../links.ts';
-import { findAbsentNodes } from '../membership.ts';
+import { findNodesOutsidePartition } from '../membership.ts';
 import type { CorosyncState } from '../state.ts';
 import { explainAbsence } from './departures.ts';
 
@@ -36,7 +40,7 @@ export function* findUnresponsiveMembers(state: CorosyncState): Iterable<Problem
     ? `${evidence}. Corosync removes an unresponsive node after about ${Math.ceil(timeoutSeconds)} s`
     : evidence;
   for (const node of unresponsive) {
-    yield createProblem(checks.CorosyncNodeUnresponsive, nodeLabels(node), {
+    yield createProblem(checks.CorosyncNodeUnresponsive, getNodeMetricLabels(node), {
       cause,
       command: sh`ping ${node.links[0]?.address ?? node.name}`,
     });
@@ -55,8 +59,8 @@ export function* findOfflineNodes(state: CorosyncState): Iterable<Problem> {
       },
     );
   }
-  for (const node of findAbsentNodes(state)) {
-    yield createProblem(checks.CorosyncNodeMissing, nodeLabels(node), {
+  for (const node of findNodesOutsidePartition(state)) {
+    yield createProblem(checks.CorosyncNodeMissing, getNodeMetricLabels(node), {
       cause: explainAbsence(node.id, state.events),
       command: sh`ping ${node.name}`,
     });
@@ -79,7 +83,7 @@ export function* findRecentNodeFailures(state: CorosyncState): Iterable<Problem>
     const time = new Date(lastFailureAt).toISOString().slice(11, 16);
     const status = members.includes(node.id) ? '. It has rejoined' : '';
     const { event, command } = explainFailure(state, node);
-    yield createProblem(checks.CorosyncNodeVanished, nodeLabels(node), {
+    yield createProblem(checks.CorosyncNodeVanished, getNodeMetricLabels(node), {
       cause: `${event} at ${time} UTC${status}`,
       command,
       forSeconds: awaitsPeers ? PEER_HISTORY_WAIT_SECONDS : undefined,
@@ -101,12 +105,12 @@ function explainFailure(
   if (kind === 'crashed')
     return {
       event: 'a crash, a reset or a power failure',
-      command: `${commandOnNode(node, localId, 'journalctl --boot=-1 --lines=100')}   # the end of its previous boot`,
+      command: `${wrapCommandInSshIfRemote(node, localId, 'journalctl --boot=-1 --lines=100')}   # the end of its previous boot`,
     };
   if (kind === 'isolated')
     return {
       event: 'a network failure, a pause or an exit of Corosync, without a reboot,',
-      command: commandOnNode(node, localId, corosyncLog),
+      command: wrapCommandInSshIfRemote(node, localId, corosyncLog),
     };
   return {
     event: 'a crash, a pause, fencing or a network failure',
@@ -118,7 +122,7 @@ function explainFailure(
 export function* findDuplicateNodes(state: CorosyncState): Iterable<Problem> {
   for (const node of state.configuration?.nodes ?? []) {
     if (!state.duplicateNodeIds.includes(node.id)) continue;
-    yield createProblem(checks.CorosyncDuplicateNode, nodeLabels(node), {
+    yield createProblem(checks.CorosyncDuplicateNode, getNodeMetricLabels(node), {
       cause:
         'a second machine, such as a copy from a backup, has joined with its name and address. Power off one of the two',
       command: sh`ip neighbour show ${node.links[0]?.address}   # shows the MAC address that responds`,
@@ -127,15 +131,15 @@ export function* findDuplicateNodes(state: CorosyncState): Iterable<Problem> {
 }
 
 /** Reports the node that holds the reboot lock, if there is one. */
-export function* findRebootLockHolder(state: CorosyncState): Iterable<Problem> {
+export function* findRebootLockHeldProblem(state: CorosyncState): Iterable<Problem> {
   const { rebootLockHolder: holder, rebootLockExpiresAt: expiresAt } = state;
   if (holder === undefined) return;
   const expiry =
     expiresAt === undefined
       ? ''
       : `. The lock expires at ${new Date(expiresAt).toISOString().slice(11, 19)} UTC`;
-  yield createProblem(checks.CorosyncRebootLockHeld, nodeLabels(holder), {
+  yield createProblem(checks.CorosyncRebootLockHeld, getNodeMetricLabels(holder), {
     cause: `may-reboot has approved its reboot, and it has not rebooted yet${expiry}`,
-    command: commandOnNode(holder, state.localId, 'uptime'),
+    command: wrapCommandInSshIfRemote(holder, state.localId, 'uptime'),
   });
 }

@@ -1,13 +1,13 @@
 import type { Node } from '../../../model/node.ts';
 import { createProblem, type Problem } from '../../../model/problem.ts';
-import type { ResourceManager } from '../../../model/service.ts';
-import { overSsh, sh } from '../../../util/shell.ts';
-import { formatList, formatListWithVerb, pluralize } from '../../../util/text.ts';
+import type { ResourceManagerState } from '../../../model/service.ts';
+import { sh, wrapCommandInSsh } from '../../../util/shell.ts';
+import { formatList, formatListWithIsOrAre, pluralize } from '../../../util/text.ts';
 import * as checks from '../checks.ts';
 import { type ConfiguredNode, getLocalNodeName } from '../config.ts';
 import { PACEMAKER_CONTROLLER_GROUP } from '../cpg-groups.ts';
 import { isNodeReachable } from '../links.ts';
-import { findAbsentNodes, findMemberNodes } from '../membership.ts';
+import { findMemberNodes, findNodesOutsidePartition } from '../membership.ts';
 import type { CorosyncState } from '../state.ts';
 import { lacksQdeviceVote } from '../votequorum.ts';
 import { formatConfigDiffCommand } from './commands.ts';
@@ -53,10 +53,10 @@ const CONNECTION_KEYS: ReadonlySet<string> = new Set([
  */
 export function* findQuorumLoss(
   state: CorosyncState,
-  manager: ResourceManager,
+  manager: ResourceManagerState,
 ): Iterable<Problem> {
   if (state.quorum?.quorate !== false) return;
-  const all = findAbsentNodes(state);
+  const all = findNodesOutsidePartition(state);
   const shutDown = all.filter(({ id }) => wasShutDownCleanly(id, state.events));
   const unexplained = all.filter((node) => !shutDown.includes(node));
   const missing = { all, shutDown, unexplained };
@@ -154,7 +154,7 @@ function diagnoseConnectedNonMember(
   const connected = unexplained.filter(({ id }) => isNodeReachable(state, id));
   if (connected.length === 0) return undefined;
   return {
-    evidence: `${formatListWithVerb(connected.map(({ name }) => name))} connected, but not in the membership`,
+    evidence: `${formatListWithIsOrAre(connected.map(({ name }) => name))} connected, but not in the membership`,
     command: 'journalctl -u corosync -n 30',
   };
 }
@@ -174,7 +174,7 @@ function diagnoseShutdown(
   // Starting Pacemaker also starts Corosync.
   const unit = hasPacemaker(state) ? 'pacemaker' : 'corosync';
   return {
-    command: `${overSsh(first.name, `systemctl start ${unit}`)}   # services can start or move once quorum returns. If the node is off, power it on`,
+    command: `${wrapCommandInSsh(first.name, `systemctl start ${unit}`)}   # services can start or move once quorum returns. If the node is off, power it on`,
   };
 }
 
@@ -233,7 +233,7 @@ function wouldRegainQuorum(
 /** Returns sentences on what the loss of quorum does to the services of the local node. */
 function describeEffects(
   state: CorosyncState,
-  manager: ResourceManager,
+  manager: ResourceManagerState,
 ): readonly string[] {
   const effects = [describePacemakerPolicy(state, manager), manager.watchdog];
   return effects.filter((effect) => effect !== undefined);
@@ -241,7 +241,7 @@ function describeEffects(
 
 function describePacemakerPolicy(
   state: CorosyncState,
-  { ignoresQuorum, freezesWithoutQuorum }: ResourceManager,
+  { ignoresQuorum, freezesWithoutQuorum }: ResourceManagerState,
 ): string | undefined {
   if (ignoresQuorum)
     return 'Pacemaker keeps running services (no-quorum-policy=ignore)';

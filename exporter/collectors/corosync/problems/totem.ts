@@ -1,11 +1,11 @@
 import type { ClusterEvent } from '../../../model/event.ts';
-import { commandOnNode } from '../../../model/node.ts';
+import { wrapCommandInSshIfRemote } from '../../../model/node.ts';
 import { createProblem, type Problem } from '../../../model/problem.ts';
 import { formatList } from '../../../util/text.ts';
 import * as checks from '../checks.ts';
 import { getLocalNodeName } from '../config.ts';
 import type { CorosyncState } from '../state.ts';
-import { RECENT_WINDOW_MS } from '../totem.ts';
+import { TOTEM_ERROR_LOOKBACK_MS } from '../totem.ts';
 
 /**
  * The most retransmits in three minutes that are not reported as packet loss. A healthy
@@ -29,7 +29,7 @@ const MEMBERSHIP_EVENT_KINDS: ReadonlySet<ClusterEvent['kind']> = new Set([
 ]);
 
 const listRecentEvents = ({ events, time }: CorosyncState): readonly ClusterEvent[] =>
-  events.filter((event) => time - event.time < RECENT_WINDOW_MS);
+  events.filter((event) => time - event.time < TOTEM_ERROR_LOOKBACK_MS);
 
 /** Finds the nodes on which Corosync has recently gone without CPU time for too long. */
 export function* findSchedulingDelays(state: CorosyncState): Iterable<Problem> {
@@ -50,7 +50,7 @@ export function* findSchedulingDelays(state: CorosyncState): Iterable<Problem> {
       { node: node.name },
       {
         cause: `it was not scheduled for ${Math.max(...lengths).toFixed(1)} s${timeout}`,
-        command: commandOnNode(node, localId, 'vmstat 1 5'),
+        command: wrapCommandInSshIfRemote(node, localId, 'vmstat 1 5'),
         alertingNode: node.name,
       },
     );

@@ -1,26 +1,26 @@
 import { VotequorumFlag, type VotequorumInfo } from '../../../../src/index.ts';
-import { nodeLabels } from '../../../model/node.ts';
-import { PEER_REPORT_GROUP } from '../../../model/peers.ts';
+import { getNodeMetricLabels } from '../../../model/node.ts';
+import { PEER_REPORT_CPG_GROUP } from '../../../model/peers.ts';
 import {
   createProblem,
   type Problem,
   type ProblemDetails,
 } from '../../../model/problem.ts';
-import type { ResourceManager } from '../../../model/service.ts';
+import type { ResourceManagerState } from '../../../model/service.ts';
 import { sh } from '../../../util/shell.ts';
 import * as checks from '../checks.ts';
 import { getLocalNodeName } from '../config.ts';
-import { findAbsentNodes, findMemberNodes } from '../membership.ts';
+import { findMemberNodes, findNodesOutsidePartition } from '../membership.ts';
 import type { CorosyncState } from '../state.ts';
 import {
-  adjustsExpectedVotes,
   allowsTwoQuoratePartitions,
   countConfiguredVotes,
-  countVotesWithout,
-  hasFlag,
-  hasQuorumWithout,
-  hostsQuorumServer,
+  countVotesWithoutNode,
+  hasVotequorumFlag,
+  isQnetdHostedOnNode,
+  keepsQuorumWithoutNode,
   lacksQdeviceVote,
+  lowersExpectedVotesAutomatically,
 } from '../votequorum.ts';
 import { PACEMAKER_GROUPS } from './cpg-groups.ts';
 import { wasShutDownCleanly } from './departures.ts';
@@ -45,14 +45,14 @@ export function* findQdeviceProblems(state: CorosyncState): Iterable<Problem> {
 export function explainMissingQdeviceVote(
   votes: VotequorumInfo,
 ): Pick<ProblemDetails, 'command'> & { readonly cause: string } {
-  if (!hasFlag(votes, VotequorumFlag.VOTEQUORUM_INFO_QDEVICE_REGISTERED)) {
+  if (!hasVotequorumFlag(votes, VotequorumFlag.VOTEQUORUM_INFO_QDEVICE_REGISTERED)) {
     return {
       cause: 'corosync-qdevice is not registered with Corosync',
       command: 'systemctl status corosync-qdevice',
     };
   }
   return {
-    cause: hasFlag(votes, VotequorumFlag.VOTEQUORUM_INFO_QDEVICE_ALIVE)
+    cause: hasVotequorumFlag(votes, VotequorumFlag.VOTEQUORUM_INFO_QDEVICE_ALIVE)
       ? 'corosync-qdevice runs, but its server is unreachable or votes for another partition'
       : 'corosync-qdevice is registered, but sends no heartbeat',
     command: 'timeout 5 corosync-qdevice-tool -sv',
@@ -86,14 +86,14 @@ export function* findLowExpectedVotes(state: CorosyncState): Iterable<Problem> {
 /** Finds the members without which the others would, or might, lose quorum. */
 export function* findNodesNeededForQuorum(
   state: CorosyncState,
-  manager: ResourceManager,
+  manager: ResourceManagerState,
 ): Iterable<Problem> {
   const { votes, quorum } = state;
   // Without a quorum provider, there are neither votes nor quorum.
   if (votes === undefined && quorum === undefined) return;
   if (quorum?.quorate === false) return;
   for (const node of findMemberNodes(state)) {
-    const keepsQuorum = hasQuorumWithout(state, node.id);
+    const keepsQuorum = keepsQuorumWithoutNode(state, node.id);
     if (keepsQuorum) continue;
     const details = {
       command: SHOW_VOTES,
@@ -102,23 +102,31 @@ export function* findNodesNeededForQuorum(
     };
     if (keepsQuorum === undefined || votes === undefined) {
       const cause = explainUnknownMargin(state, node.id);
-      yield createProblem(checks.CorosyncQuorumMarginUnknown, nodeLabels(node), {
-        ...details,
-        cause,
-      });
+      yield createProblem(
+        checks.CorosyncQuorumMarginUnknown,
+        getNodeMetricLabels(node),
+        {
+          ...details,
+          cause,
+        },
+      );
       continue;
     }
-    const remaining = countVotesWithout(state, node.id);
-    const qnetd = hostsQuorumServer(state, node.id)
+    const remaining = countVotesWithoutNode(state, node.id);
+    const qnetd = isQnetdHostedOnNode(state, node.id)
       ? '. The server of the quorum device runs on that node'
       : '';
     const canHaveSpareVote = votes.nodeExpectedVotes > votes.quorum;
-    yield createProblem(checks.CorosyncOneVoteFromQuorumLoss, nodeLabels(node), {
-      ...details,
-      cause: `${formatNeededVotes(votes.quorum)}, and ${remaining} would remain${qnetd}`,
-      forSeconds: canHaveSpareVote ? undefined : Infinity,
-      blocksRebootOf: canRunWithoutQuorum(state, manager) ? [] : [node.name],
-    });
+    yield createProblem(
+      checks.CorosyncOneVoteFromQuorumLoss,
+      getNodeMetricLabels(node),
+      {
+        ...details,
+        cause: `${formatNeededVotes(votes.quorum)}, and ${remaining} would remain${qnetd}`,
+        forSeconds: canHaveSpareVote ? undefined : Infinity,
+        blocksRebootOf: canRunWithoutQuorum(state, manager) ? [] : [node.name],
+      },
+    );
   }
 }
 
@@ -128,20 +136,20 @@ export function* findNodesNeededForQuorum(
  */
 function canRunWithoutQuorum(
   { configuration, groups }: CorosyncState,
-  { ignoresQuorum, watchdog }: ResourceManager,
+  { ignoresQuorum, watchdog }: ResourceManagerState,
 ): boolean {
   if (!ignoresQuorum || watchdog || configuration?.nodes.length !== 2) return false;
   const active = groups?.filter(({ members }) => Object.values(members).some(Boolean));
   return (
     active?.every(
-      ({ name }) => name === PEER_REPORT_GROUP || PACEMAKER_GROUPS.has(name),
+      ({ name }) => name === PEER_REPORT_CPG_GROUP || PACEMAKER_GROUPS.has(name),
     ) === true
   );
 }
 
 function explainUnknownMargin(state: CorosyncState, nodeId: number): string {
   if (state.votes === undefined) return 'votequorum does not report the votes';
-  return countVotesWithout(state, nodeId) === undefined
+  return countVotesWithoutNode(state, nodeId) === undefined
     ? 'the current votes differ from those in corosync.conf'
     : 'the quorum device uses master_wins, and does not report which node it prefers';
 }
@@ -152,18 +160,20 @@ function explainUnknownMargin(state: CorosyncState, nodeId: number): string {
  */
 export function* findSplitBrainRisks(
   state: CorosyncState,
-  { fencingDisabled, ignoresQuorum, watchdog, services }: ResourceManager,
+  { fencingDisabled, ignoresQuorum, watchdog, services }: ResourceManagerState,
 ): Iterable<Problem> {
   // A watchdog fences a node only if that node has lost quorum.
   const reliesOnWatchdog = Boolean(watchdog) && services.length > 0;
   if (!fencingDisabled && !reliesOnWatchdog) return;
   const { votes, events } = state;
-  const unreachable = findAbsentNodes(state).filter(
+  const unreachable = findNodesOutsidePartition(state).filter(
     ({ id }) => !wasShutDownCleanly(id, events),
   );
   const theirVotes = unreachable.reduce((sum, node) => sum + node.votes, 0);
   const canBeQuorate =
-    votes !== undefined && !adjustsExpectedVotes(votes) && theirVotes >= votes.quorum;
+    votes !== undefined &&
+    !lowersExpectedVotesAutomatically(votes) &&
+    theirVotes >= votes.quorum;
   if (!canBeQuorate && !ignoresQuorum) return;
   const independence = canBeQuorate
     ? `can keep quorum without this partition (${describeLowQuorum(votes)})`
@@ -172,7 +182,7 @@ export function* findSplitBrainRisks(
     ? 'fencing is disabled'
     : 'its watchdog does not reset it while it has quorum';
   for (const node of unreachable) {
-    yield createProblem(checks.CorosyncSplitBrainRisk, nodeLabels(node), {
+    yield createProblem(checks.CorosyncSplitBrainRisk, getNodeMetricLabels(node), {
       cause: `it is unreachable, ${independence}, and ${fencing}`,
       command: sh`ping ${node.name}   # if it is running, stop the services on one side before you repair the network`,
     });
@@ -180,6 +190,6 @@ export function* findSplitBrainRisks(
 }
 
 const describeLowQuorum = (votes: VotequorumInfo): string =>
-  hasFlag(votes, VotequorumFlag.VOTEQUORUM_INFO_TWONODE)
+  hasVotequorumFlag(votes, VotequorumFlag.VOTEQUORUM_INFO_TWONODE)
     ? 'two_node'
     : `only ${formatNeededVotes(votes.quorum)}`;

@@ -1,11 +1,11 @@
 import { groupByKeys } from '../lookup.ts';
-import type { Relation, Resource } from '../state.ts';
+import type { ConstraintTarget, PacemakerResource } from '../state.ts';
 import type { Cib } from './cib.ts';
 import { isPromotedRole, parseScore, SCORE_INFINITY } from './values.ts';
 import {
   getElementId,
   listChildren,
-  type XmlAttribute,
+  type XmlAttributeValue,
   type XmlElement,
 } from './xml.ts';
 
@@ -13,7 +13,7 @@ import {
  * An edge in the graph of constraints: the ID of a resource, group, clone, bundle or tag, and
  * the resource or ticket that it depends on or must avoid.
  */
-type Edge = readonly [id: string, relation: Relation];
+type Edge = readonly [id: string, relation: ConstraintTarget];
 
 /** A `resource_set`, or one side of a constraint between two resources. */
 interface ResourceSet {
@@ -27,7 +27,10 @@ interface ResourceSet {
 }
 
 /** Adds the dependencies and anti-colocations that groups and mandatory constraints define. */
-export function addRelations(resources: readonly Resource[], cib: Cib): Resource[] {
+export function addDependenciesAndAntiColocations(
+  resources: readonly PacemakerResource[],
+  cib: Cib,
+): PacemakerResource[] {
   const getDependencies = indexByPrimitive(cib, [
     ...cib.groups.flatMap((members) => chainMembers(members)),
     ...cib.constraints.flatMap(readDependencies),
@@ -51,7 +54,7 @@ export function addRelations(resources: readonly Resource[], cib: Cib): Resource
 function indexByPrimitive(
   cib: Cib,
   edges: readonly Edge[],
-): (id: string) => Relation[] {
+): (id: string) => ConstraintTarget[] {
   const expanded = edges.map(([id, relation]) => ({
     ids: cib.listPrimitives(id),
     relations: relation.resource
@@ -68,7 +71,10 @@ function indexByPrimitive(
  * Returns the dependency edges that make each resource in `members` depend on the one before
  * it, as in a Pacemaker group.
  */
-const chainMembers = (members: readonly string[], relation: Relation = {}): Edge[] =>
+const chainMembers = (
+  members: readonly string[],
+  relation: ConstraintTarget = {},
+): Edge[] =>
   members
     .slice(1)
     .map((member, index) => [member, { resource: `${members[index]}`, ...relation }]);
@@ -133,7 +139,10 @@ function readAntiColocations({ tagName, attributes }: XmlElement): Edge[] {
   ];
 }
 
-const createSide = (id: XmlAttribute, roleOrAction?: XmlAttribute): ResourceSet => ({
+const createSide = (
+  id: XmlAttributeValue,
+  roleOrAction?: XmlAttributeValue,
+): ResourceSet => ({
   members: [`${id}`],
   promoted: isPromotedRole(roleOrAction),
 });
@@ -150,7 +159,7 @@ const readResourceSet = (set: XmlElement): ResourceSet => ({
  * set depend on those of the previous set, unless that set has `require-all=false`. In a
  * sequential set, each member also depends on the one before it.
  */
-const chainSets = (sets: readonly ResourceSet[], base: Relation): Edge[] =>
+const chainSets = (sets: readonly ResourceSet[], base: ConstraintTarget): Edge[] =>
   sets.flatMap(({ members, promoted: forPromotion, sequential }, index) => {
     const previous = sets[index - 1];
     const relations =

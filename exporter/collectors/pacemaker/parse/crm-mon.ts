@@ -1,51 +1,60 @@
-import type { Cause } from '../causes.ts';
-import { findNode } from '../lookup.ts';
+import type { ResourceObstacle } from '../causes.ts';
+import { findNodeByName } from '../lookup.ts';
 import { isFenceDevice } from '../resource-status.ts';
 import type {
-  Ban,
+  LocationBan,
   NodeAttribute,
   PacemakerNode,
+  PacemakerResource,
   PacemakerState,
-  Resource,
 } from '../state.ts';
 import { Cib } from './cib.ts';
-import { addRelations } from './constraints.ts';
+import { addDependenciesAndAntiColocations } from './constraints.ts';
 import {
   hasFencingDelay,
-  listFencingMethods,
+  listFenceDeviceSetsForNode,
   readFenceTargets,
 } from './fence-devices.ts';
-import { addStateV1Details } from './legacy-details.ts';
+import { addApiV1OnlyFields } from './legacy-details.ts';
 import {
-  dropFailedDuplicates,
-  indexOperations,
+  dropFailedDuplicateInstances,
+  indexOperationsByResourceAndNode,
   lacksRecurringMonitor,
   listFailCounts,
   listPromotedNodes,
-  markIgnoredFailures,
-  type OperationLookup,
+  markFailuresIgnoredByOnFail,
+  type OperationsByResourceAndNode,
 } from './operation-results.ts';
-import { type NameResolver, readEvents, readResourceHistories } from './operations.ts';
 import {
-  type ContainerHosts,
-  readContainerHosts,
+  type ResourceAndNodeNameResolver,
+  readResourceAndFencingEvents,
+  readResourceHistories,
+} from './operations.ts';
+import {
+  type HostNodeByBundleContainer,
+  readBundleContainerHosts,
   readResources,
-  resolveHost,
-  stripInstanceNumber,
+  resolveBundleContainerToHost,
+  stripCloneInstanceNumber,
 } from './resources.ts';
-import { applyCauses, parseCauses, parseFindings, parseReboot } from './simulation.ts';
+import {
+  attachObstaclesToResources,
+  parseReboot,
+  parseSimulatedObstacles,
+  parseSimulatedResourceRisks,
+} from './simulation.ts';
 import {
   isCibFalse,
   isCibTrue,
+  isCrmMonTrue,
   isNonZeroDuration,
-  isTrue,
   SCORE_INFINITY,
 } from './values.ts';
 import {
   findChild,
   listChildren,
   parseXml,
-  type XmlAttribute,
+  type XmlAttributeValue,
   type XmlElement,
 } from './xml.ts';
 
@@ -55,7 +64,7 @@ import {
  * that Pacemaker is stopped, starting or frozen. `attributePattern` selects the node
  * attributes and cluster options to keep.
  */
-export function parseStatus(
+export function parsePacemakerStatus(
   statusXml: string,
   configurationXml = '',
   attributePattern?: RegExp,
@@ -64,7 +73,7 @@ export function parseStatus(
   const root = parseXml(statusXml).find(
     ({ tagName }) => tagName === 'pacemaker-result',
   );
-  const hosts = readContainerHosts(findChild(root, 'resources'));
+  const hosts = readBundleContainerHosts(findChild(root, 'resources'));
   const nodeElements = listChildren(findChild(root, 'nodes'), 'node').filter(
     ({ attributes }) => !hosts.has(String(attributes.name)),
   );
@@ -74,11 +83,11 @@ export function parseStatus(
   let state = readState(root, nodeElements, hosts, cib);
   state = addFencing(state, cib);
   state = addUnmanagedCauses(state, cib);
-  state = addStateV1Details(state, cib, root, hosts);
-  state = applyCauses(state, parseCauses(reasonsXml));
+  state = addApiV1OnlyFields(state, cib, root, hosts);
+  state = attachObstaclesToResources(state, parseSimulatedObstacles(reasonsXml));
   return {
     ...state,
-    findings: parseFindings(reasonsXml),
+    findings: parseSimulatedResourceRisks(reasonsXml),
     reboot: parseReboot(reasonsXml),
     attributes: readNodeAttributes(
       findChild(root, 'node_attributes'),
@@ -93,7 +102,7 @@ export function parseStatus(
 function readState(
   root: XmlElement | undefined,
   nodeElements: readonly XmlElement[],
-  hosts: ContainerHosts,
+  hosts: HostNodeByBundleContainer,
   cib: Cib,
 ): PacemakerState {
   const options =
@@ -101,23 +110,26 @@ function readState(
   const listed = readResources(
     findChild(root, 'resources'),
     hosts,
-    isTrue(options['stop-all-resources']),
+    isCrmMonTrue(options['stop-all-resources']),
   );
-  const names: NameResolver = {
-    resolveResource: (id) => listed.ownerIds.get(stripInstanceNumber(id)),
-    resolveNode: (name) => resolveHost(name, hosts),
+  const names: ResourceAndNodeNameResolver = {
+    resolveResource: (id) => listed.ownerIds.get(stripCloneInstanceNumber(id)),
+    resolveNode: (name) => resolveBundleContainerToHost(name, hosts),
   };
   const histories = readResourceHistories(root, names);
-  const events = readEvents(root, names, histories);
-  const getOperations = indexOperations(histories);
+  const events = readResourceAndFencingEvents(root, names, histories);
+  const getOperations = indexOperationsByResourceAndNode(histories);
   const resources = listed.resources
-    .map((resource) => dropFailedDuplicates(resource, { events }))
-    .map((resource) => markIgnoredFailures(resource, getOperations))
+    .map((resource) => dropFailedDuplicateInstances(resource, { events }))
+    .map((resource) => markFailuresIgnoredByOnFail(resource, getOperations))
     .map((resource) => completeResource(resource, cib, getOperations));
   return {
     ...readClusterOptions(options, cib),
     nodes: nodeElements.map((element) => readNode(element, cib)),
-    resources: addGuestDependencies(addRelations(resources, cib), nodeElements),
+    resources: addGuestDependencies(
+      addDependenciesAndAntiColocations(resources, cib),
+      nodeElements,
+    ),
     failures: listFailCounts(histories),
     events,
     bans: listChildren(findChild(root, 'bans'), 'ban').flatMap(readBan),
@@ -130,10 +142,10 @@ function readState(
  * the operation history, such as its fence targets and promotion limit.
  */
 function completeResource(
-  resource: Resource,
+  resource: PacemakerResource,
   cib: Cib,
-  getOperations: OperationLookup,
-): Resource {
+  getOperations: OperationsByResourceAndNode,
+): PacemakerResource {
   const { id, bundle, duplicates = [] } = resource;
   const [setting] = ['promoted-max', 'master-max'].flatMap((name) =>
     cib.findMetaAttribute(id, name),
@@ -158,9 +170,9 @@ function completeResource(
  * that runs its virtual machine.
  */
 function addGuestDependencies(
-  resources: readonly Resource[],
+  resources: readonly PacemakerResource[],
   nodeElements: readonly XmlElement[],
-): Resource[] {
+): PacemakerResource[] {
   const machineByGuest = new Map(
     nodeElements.map(({ attributes }) => [attributes.name, attributes.id_as_resource]),
   );
@@ -180,7 +192,7 @@ function addFencing(state: PacemakerState, cib: Cib): PacemakerState {
     hasFencingDelay: hasFencingDelay(devices, cib),
     nodes: state.nodes.map((node) => ({
       ...node,
-      fencedBy: listFencingMethods(node.name, devicesById, cib),
+      fencedBy: listFenceDeviceSetsForNode(node.name, devicesById, cib),
     })),
   };
 }
@@ -195,17 +207,17 @@ const addUnmanagedCauses = (state: PacemakerState, cib: Cib): PacemakerState => 
 });
 
 function findUnmanagedCause(
-  { id, active, blocked }: Resource,
+  { id, active, blocked }: PacemakerResource,
   state: PacemakerState,
   cib: Cib,
-): Cause | undefined {
+): ResourceObstacle | undefined {
   const settings = { maintenance: isCibTrue, 'is-managed': isCibFalse };
   for (const [attribute, makesUnmanaged] of Object.entries(settings))
     for (const { owner, value } of cib.findMetaAttribute(id, attribute))
       if (makesUnmanaged(value))
         return { kind: 'unmanaged', name: owner, detail: attribute };
   const isNodeInMaintenance = active.some(
-    ({ node }) => findNode(state, node)?.maintenance,
+    ({ node }) => findNodeByName(state, node)?.maintenance,
   );
   if (blocked || state.maintenance || isNodeInMaintenance) return undefined;
   // Only the resource defaults are left as an explanation.
@@ -223,9 +235,11 @@ function readClusterOptions(
   const watchdogTimeout =
     options.get('fencing-watchdog-timeout') ?? options.get('stonith-watchdog-timeout');
   return {
-    fencingEnabled: isTrue(summary['fencing-enabled'] ?? summary['stonith-enabled']),
+    fencingEnabled: isCrmMonTrue(
+      summary['fencing-enabled'] ?? summary['stonith-enabled'],
+    ),
     watchdogFencing: isNonZeroDuration(watchdogTimeout),
-    maintenance: isTrue(summary['maintenance-mode']),
+    maintenance: isCrmMonTrue(summary['maintenance-mode']),
     noQuorumPolicy: String(summary['no-quorum-policy']),
   };
 }
@@ -233,15 +247,15 @@ function readClusterOptions(
 const readNode = ({ attributes }: XmlElement, cib: Cib): PacemakerNode => ({
   name: String(attributes.name),
   id: attributes.type === 'member' ? Number(attributes.id) : undefined,
-  online: isTrue(attributes.online),
-  standby: isTrue(attributes.standby),
-  standbyOnFail: isTrue(attributes.standby_onfail),
-  shutdown: isTrue(attributes.shutdown),
-  maintenance: isTrue(attributes.maintenance),
-  pending: isTrue(attributes.pending),
-  unclean: isTrue(attributes.unclean),
+  online: isCrmMonTrue(attributes.online),
+  standby: isCrmMonTrue(attributes.standby),
+  standbyOnFail: isCrmMonTrue(attributes.standby_onfail),
+  shutdown: isCrmMonTrue(attributes.shutdown),
+  maintenance: isCrmMonTrue(attributes.maintenance),
+  pending: isCrmMonTrue(attributes.pending),
+  unclean: isCrmMonTrue(attributes.unclean),
   unhealthy: isUnhealthy(attributes.health, cib),
-  dc: isTrue(attributes.is_dc),
+  dc: isCrmMonTrue(attributes.is_dc),
   fencedBy: [],
 });
 
@@ -250,14 +264,14 @@ const readNode = ({ attributes }: XmlElement, cib: Cib): PacemakerNode => ({
  * the cluster options say so. Without a `node-health-strategy`, which is the default, crm_mon
  * shows all nodes green.
  */
-function isUnhealthy(health: XmlAttribute, { options }: Cib): boolean {
+function isUnhealthy(health: XmlAttributeValue, { options }: Cib): boolean {
   const avoidsYellow =
     options.get('node-health-strategy') === 'only-green' ||
     options.get('node-health-yellow')?.toUpperCase() === '-INFINITY';
   return health === 'red' || (health === 'yellow' && avoidsYellow);
 }
 
-function readBan({ attributes }: XmlElement): Ban[] {
+function readBan({ attributes }: XmlElement): LocationBan[] {
   // crm_mon also lists constraints that only prefer other nodes.
   if (Number(attributes.weight) > -SCORE_INFINITY) return [];
   return [
@@ -265,7 +279,7 @@ function readBan({ attributes }: XmlElement): Ban[] {
       id: String(attributes.id),
       resource: String(attributes.resource),
       node: String(attributes.node),
-      promotedOnly: isTrue(attributes['promoted-only'] ?? attributes.master_only),
+      promotedOnly: isCrmMonTrue(attributes['promoted-only'] ?? attributes.master_only),
     },
   ];
 }

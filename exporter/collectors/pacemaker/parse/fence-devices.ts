@@ -1,5 +1,5 @@
 import { isFenceDevice } from '../resource-status.ts';
-import type { Resource } from '../state.ts';
+import type { PacemakerResource } from '../state.ts';
 import type { Cib, NameValuePairs } from './cib.ts';
 import { isNonZeroDuration } from './values.ts';
 
@@ -13,7 +13,10 @@ const DELAY_PARAMETERS = ['pcmk_delay_base', 'pcmk_delay_max', 'delay'];
 const AUXILIARY_AGENT_SUFFIXES = ['_kdump', '_heuristics_ping'];
 
 /** Whether Pacemaker, or one of the given fence devices, waits before it fences a node. */
-export const hasFencingDelay = (devices: readonly Resource[], cib: Cib): boolean =>
+export const hasFencingDelay = (
+  devices: readonly PacemakerResource[],
+  cib: Cib,
+): boolean =>
   isNonZeroDuration(cib.options.get('priority-fencing-delay')) ||
   devices.some(({ id }) => {
     const parameters = cib.getParameters(id);
@@ -22,9 +25,9 @@ export const hasFencingDelay = (devices: readonly Resource[], cib: Cib): boolean
 
 /** Determines from its parameters which nodes a fence device can fence. */
 export function readFenceTargets(
-  { id, agent }: Resource,
+  { id, agent }: PacemakerResource,
   cib: Cib,
-): Resource['targets'] {
+): PacemakerResource['targets'] {
   if (!isFenceDevice({ agent }) || !cib.hasResource(id)) return undefined;
   const parameters = cib.getParameters(id);
   const hostList = parameters.get('pcmk_host_list');
@@ -65,9 +68,9 @@ function listNodesInParameters(parameters: NameValuePairs, { nodes }: Cib): stri
  * Lists the alternative ways to fence a node. Each one is a list of device IDs, all of
  * which must succeed. `devices` holds all fence devices by ID.
  */
-export function listFencingMethods(
+export function listFenceDeviceSetsForNode(
   nodeName: string,
-  devices: ReadonlyMap<string, Resource>,
+  devices: ReadonlyMap<string, PacemakerResource>,
   { fencingLevels }: Cib,
 ): string[][] {
   const name = nodeName.toLowerCase();

@@ -1,6 +1,13 @@
-import type { PacemakerState, Resource, Utilization } from '../state.ts';
+import type {
+  PacemakerResource,
+  PacemakerState,
+  UtilizationByAttributeName,
+} from '../state.ts';
 import { type Cib, type NameValuePairs, readAttributeSets } from './cib.ts';
-import { type ContainerHosts, resolveHost } from './resources.ts';
+import {
+  type HostNodeByBundleContainer,
+  resolveBundleContainerToHost,
+} from './resources.ts';
 import { isCibTrue } from './values.ts';
 import { findChild, getElementId, listChildren, type XmlElement } from './xml.ts';
 
@@ -9,11 +16,11 @@ import { findChild, getElementId, listChildren, type XmlElement } from './xml.ts
  * such as utilization and failed unfencing. No health check uses them. `root` is the root
  * element of crm_mon's output.
  */
-export function addStateV1Details(
+export function addApiV1OnlyFields(
   state: PacemakerState,
   cib: Cib,
   root: XmlElement | undefined,
-  hosts: ContainerHosts,
+  hosts: HostNodeByBundleContainer,
 ): PacemakerState {
   const promotable = readPromotableInstances(findChild(root, 'node_attributes'), hosts);
   const attributeByRuleId = new Map(
@@ -57,7 +64,7 @@ export function addStateV1Details(
 function toUtilization(
   values: NameValuePairs,
   { options }: Cib,
-): Utilization | undefined {
+): UtilizationByAttributeName | undefined {
   if ((options.get('placement-strategy') ?? 'default') === 'default') return undefined;
   return Object.fromEntries([...values].map(([name, value]) => [name, Number(value)]));
 }
@@ -68,20 +75,20 @@ function toUtilization(
  */
 const readPromotableInstances = (
   section: XmlElement | undefined,
-  hosts: ContainerHosts,
+  hosts: HostNodeByBundleContainer,
 ): ReadonlySet<string> =>
   new Set(
     listChildren(section, 'node').flatMap((node) =>
       listChildren(node, 'attribute').flatMap(({ attributes: { name, value } }) =>
         name?.startsWith('master-') && /^\+?(\d+|INFINITY)$/i.test(`${value}`)
-          ? `${name.replace('master-', '')} ${resolveHost(node.attributes.name, hosts)}`
+          ? `${name.replace('master-', '')} ${resolveBundleContainerToHost(node.attributes.name, hosts)}`
           : [],
       ),
     ),
   );
 
 const listUnpromotableNodes = (
-  { id, promotable, active }: Resource,
+  { id, promotable, active }: PacemakerResource,
   promotableInstances: ReadonlySet<string>,
 ): string[] =>
   active
@@ -110,7 +117,7 @@ const hasUnfencingFailed = (
       action === 'on' && status !== 'pending' && target === node,
   )?.attributes.status === 'failed';
 
-const isInterleaved = ({ clone }: Resource, cib: Cib): boolean =>
+const isInterleaved = ({ clone }: PacemakerResource, cib: Cib): boolean =>
   isCibTrue(
     cib.findMetaAttribute(clone, 'interleave')[0]?.value ??
       cib.resourceDefaults.get('interleave'),

@@ -1,11 +1,14 @@
 import { findLastStartOrFailure, groupByKeys } from '../lookup.ts';
 import type {
   FailCount,
+  PacemakerResource,
   PacemakerState,
-  Resource,
   ResourceInstance,
 } from '../state.ts';
-import type { Operation, ResourceHistory } from './operations.ts';
+import type {
+  OperationHistoryAttributes,
+  ResourceOperationHistory,
+} from './operations.ts';
 import { isNonZeroDuration } from './values.ts';
 
 // Corrects crm_mon's summary of a resource with the results of its operations.
@@ -25,16 +28,19 @@ const OCF_DEGRADED = 190;
 const OCF_HARD_ERRORS = new Set([2, OCF_ERR_UNIMPLEMENTED, 4, 5]);
 
 /** Returns the operations of a resource on a node, the oldest first. */
-export type OperationLookup = (resource: string, node: string) => readonly Operation[];
+export type OperationsByResourceAndNode = (
+  resource: string,
+  node: string,
+) => readonly OperationHistoryAttributes[];
 
 /**
  * Returns a function that looks up the recorded operations of a resource on a node. It joins
  * several histories, because clone instances and the parts of a bundle can each have their
  * own.
  */
-export function indexOperations(
-  histories: readonly ResourceHistory[],
-): OperationLookup {
+export function indexOperationsByResourceAndNode(
+  histories: readonly ResourceOperationHistory[],
+): OperationsByResourceAndNode {
   const index = groupByKeys(histories, ({ resource, node }) => [`${resource} ${node}`]);
   return (resource, node) =>
     index.get(`${resource} ${node}`)?.flatMap(({ operations }) => operations) ?? [];
@@ -44,10 +50,10 @@ export function indexOperations(
  * Removes failed instances from a resource that seems to run twice. crm_mon also lists a
  * resource as active on the nodes where its probe has failed.
  */
-export function dropFailedDuplicates(
-  resource: Resource,
+export function dropFailedDuplicateInstances(
+  resource: PacemakerResource,
   history: Pick<PacemakerState, 'events'>,
-): Resource {
+): PacemakerResource {
   const { id, failed, active, duplicates = [] } = resource;
   if (!failed || duplicates.length === 0) return resource;
   const isRunning = (node: string): boolean =>
@@ -64,10 +70,10 @@ export function dropFailedDuplicates(
  * Marks each instance of a resource as failed if one of its monitors is failing, but
  * `on-fail=ignore` applies. crm_mon shows such an instance as started.
  */
-export function markIgnoredFailures(
-  resource: Resource,
-  getOperations: OperationLookup,
-): Resource {
+export function markFailuresIgnoredByOnFail(
+  resource: PacemakerResource,
+  getOperations: OperationsByResourceAndNode,
+): PacemakerResource {
   const isFailing = ({ node, failureIgnored }: ResourceInstance): boolean => {
     if (!failureIgnored) return false;
     const operations = getOperations(resource.id, node);
@@ -89,8 +95,8 @@ export function markIgnoredFailures(
  * the role.
  */
 export function listPromotedNodes(
-  { id, active }: Resource,
-  getOperations: OperationLookup,
+  { id, active }: PacemakerResource,
+  getOperations: OperationsByResourceAndNode,
 ): string[] {
   const hasReachedRole = (node: string): boolean => {
     const operations = getOperations(id, node);
@@ -111,8 +117,8 @@ export function listPromotedNodes(
 
 /** Whether Pacemaker has started a resource on a node, but runs no recurring monitor there. */
 export const lacksRecurringMonitor = (
-  { id, managed, active }: Resource,
-  getOperations: OperationLookup,
+  { id, managed, active }: PacemakerResource,
+  getOperations: OperationsByResourceAndNode,
 ): boolean =>
   // Pacemaker cancels all monitors during maintenance.
   managed &&
@@ -125,7 +131,9 @@ export const lacksRecurringMonitor = (
  * Lists Pacemaker's fail count for each resource and node that has failures. If several
  * instances of a resource on one node have a count, the highest is used.
  */
-export function listFailCounts(histories: readonly ResourceHistory[]): FailCount[] {
+export function listFailCounts(
+  histories: readonly ResourceOperationHistory[],
+): FailCount[] {
   const failCounts = new Map<string, FailCount>();
   for (const history of histories) {
     const { resource, node, failCount: count, migrationThreshold: threshold } = history;
@@ -142,6 +150,6 @@ export function listFailCounts(histories: readonly ResourceHistory[]): FailCount
  * resource on that node. An unimplemented recurring monitor is an exception: Pacemaker only
  * restarts the resource.
  */
-const isHardError = ({ rc, interval }: Operation): boolean =>
+const isHardError = ({ rc, interval }: OperationHistoryAttributes): boolean =>
   OCF_HARD_ERRORS.has(Number(rc)) &&
   !(Number(rc) === OCF_ERR_UNIMPLEMENTED && isNonZeroDuration(interval));

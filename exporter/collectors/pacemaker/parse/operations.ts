@@ -1,5 +1,10 @@
-import type { ServiceEvent } from '../../../model/service.ts';
-import { findChild, listChildren, type XmlAttribute, type XmlElement } from './xml.ts';
+import type { ResourceManagerEvent } from '../../../model/service.ts';
+import {
+  findChild,
+  listChildren,
+  type XmlAttributeValue,
+  type XmlElement,
+} from './xml.ts';
 
 /** A failure reason is cut off after this many characters. */
 const MAX_REASON_LENGTH = 200;
@@ -9,16 +14,16 @@ const MAX_REASON_LENGTH = 200;
  * uses: a part of a bundle becomes the bundle, and a bundle container becomes its host node.
  * The result is undefined if the resource or node no longer exists.
  */
-export interface NameResolver {
-  resolveResource(id: XmlAttribute): string | undefined;
-  resolveNode(name: XmlAttribute): string | undefined;
+export interface ResourceAndNodeNameResolver {
+  resolveResource(id: XmlAttributeValue): string | undefined;
+  resolveNode(name: XmlAttributeValue): string | undefined;
 }
 
 /** The attributes of one `operation_history` element, such as `task`, `rc` and `interval`. */
-export type Operation = XmlElement['attributes'];
+export type OperationHistoryAttributes = XmlElement['attributes'];
 
 /** The operations and the fail count that Pacemaker keeps for one resource on one node. */
-export interface ResourceHistory {
+export interface ResourceOperationHistory {
   readonly resource: string;
   readonly node: string;
   readonly failCount: number;
@@ -27,18 +32,19 @@ export interface ResourceHistory {
    * The operations that Pacemaker has recorded for the resource on the node, the oldest
    * first.
    */
-  readonly operations: readonly Operation[];
+  readonly operations: readonly OperationHistoryAttributes[];
 }
 
 /** Returns a copy of the events, sorted from the newest to the oldest. */
-export const sortNewestFirst = (events: readonly ServiceEvent[]): ServiceEvent[] =>
-  [...events].sort((a, b) => b.time - a.time);
+export const sortNewestFirst = (
+  events: readonly ResourceManagerEvent[],
+): ResourceManagerEvent[] => [...events].sort((a, b) => b.time - a.time);
 
 /** Reads the section `node_history` of crm_mon's root element. */
 export const readResourceHistories = (
   root: XmlElement | undefined,
-  names: NameResolver,
-): ResourceHistory[] =>
+  names: ResourceAndNodeNameResolver,
+): ResourceOperationHistory[] =>
   listChildren(findChild(root, 'node_history'), 'node').flatMap((nodeElement) => {
     const node = names.resolveNode(nodeElement.attributes.name);
     return listChildren(nodeElement).flatMap((element) => {
@@ -56,11 +62,11 @@ export const readResourceHistories = (
   });
 
 /** Reads the starts, stops, failures and fencing actions that crm_mon lists, newest first. */
-export function readEvents(
+export function readResourceAndFencingEvents(
   root: XmlElement | undefined,
-  names: NameResolver,
-  histories: readonly ResourceHistory[] = readResourceHistories(root, names),
-): ServiceEvent[] {
+  names: ResourceAndNodeNameResolver,
+  histories: readonly ResourceOperationHistory[] = readResourceHistories(root, names),
+): ResourceManagerEvent[] {
   const readSection = (name: string) => listChildren(findChild(root, name));
   const events = [
     ...histories.flatMap((history) =>
@@ -80,9 +86,9 @@ const EVENT_KIND_BY_TASK = new Map([
 ] as const);
 
 function readOperation(
-  operation: Operation,
-  { resource, node }: ResourceHistory,
-): ServiceEvent[] {
+  operation: OperationHistoryAttributes,
+  { resource, node }: ResourceOperationHistory,
+): ResourceManagerEvent[] {
   const kind = EVENT_KIND_BY_TASK.get(operation.task as 'start');
   if (kind === undefined || operation.rc !== '0') return [];
   // An outage lasts from the beginning of the stop to the end of the start.
@@ -94,7 +100,10 @@ function readOperation(
   return [{ time, kind, resource, node }];
 }
 
-function readFailure({ attributes }: XmlElement, names: NameResolver): ServiceEvent[] {
+function readFailure(
+  { attributes }: XmlElement,
+  names: ResourceAndNodeNameResolver,
+): ResourceManagerEvent[] {
   // The key has the form RESOURCE_TASK_INTERVAL.
   const key = `${attributes.op_key}`;
   const resource = names.resolveResource(
@@ -111,7 +120,12 @@ function readFailure({ attributes }: XmlElement, names: NameResolver): ServiceEv
  * reason if there is one. The text is a metric label and is stored in the event history, so
  * its format must not change.
  */
-function formatReason({ task, status, exitstatus, exitreason }: Operation): string {
+function formatReason({
+  task,
+  status,
+  exitstatus,
+  exitreason,
+}: OperationHistoryAttributes): string {
   // Pacemaker 3 calls a completed operation "Done".
   const result = status === 'complete' || status === 'Done' ? exitstatus : status;
   const reason = exitreason
@@ -124,7 +138,7 @@ function formatReason({ task, status, exitstatus, exitreason }: Operation): stri
 export const isMonitorFailure = (reason: string): boolean =>
   reason.startsWith('monitor:');
 
-function readFencing({ attributes }: XmlElement): ServiceEvent[] {
+function readFencing({ attributes }: XmlElement): ResourceManagerEvent[] {
   const { status, action, target, delegate, origin, completed } = attributes;
   // The action "on" is unfencing.
   if (status === 'pending' || action === 'on') return [];
@@ -137,11 +151,11 @@ function readFencing({ attributes }: XmlElement): ServiceEvent[] {
  * Parses `Mon Dec 21 18:36:07 2026` or `2026-12-21 18:35:39Z` to milliseconds since 1970,
  * and anything else to 0. The helper runs crm_mon in UTC.
  */
-function parseTime(text: XmlAttribute): number {
+function parseTime(text: XmlAttributeValue): number {
   const hasTimeZone = /Z$|[+-]\d\d:?\d\d$/.test(`${text}`);
   return Date.parse(hasTimeZone ? `${text}` : `${text} UTC`) || 0;
 }
 
 /** Parses a duration such as `38ms`. */
-const parseDurationMs = (text: XmlAttribute): number =>
+const parseDurationMs = (text: XmlAttributeValue): number =>
   Number.parseInt(`${text}`, 10) || 0;

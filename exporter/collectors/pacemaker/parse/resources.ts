@@ -1,11 +1,16 @@
 import { isFenceDevice } from '../resource-status.ts';
-import type { Resource, ResourceInstance } from '../state.ts';
-import { isPromotedRole, isTrue, isUnpromotedRole } from './values.ts';
-import { findChild, listChildren, type XmlAttribute, type XmlElement } from './xml.ts';
+import type { PacemakerResource, ResourceInstance } from '../state.ts';
+import { isCrmMonTrue, isPromotedRole, isUnpromotedRole } from './values.ts';
+import {
+  findChild,
+  listChildren,
+  type XmlAttributeValue,
+  type XmlElement,
+} from './xml.ts';
 
 /** What a resource inherits from the groups, clones and bundles that contain it. */
 type Inherited = Pick<
-  Resource,
+  PacemakerResource,
   'group' | 'clone' | 'bundle' | 'promotable' | 'disabled'
 >;
 
@@ -16,10 +21,12 @@ const BUNDLE_AGENT_TYPES = new Set(['docker', 'podman', 'rkt', 'remote', 'IPaddr
  * Maps each bundle container, which Pacemaker treats as a node, to the node that hosts it.
  * The value is undefined while the container is stopped.
  */
-export type ContainerHosts = ReadonlyMap<string, string | undefined>;
+export type HostNodeByBundleContainer = ReadonlyMap<string, string | undefined>;
 
 /** Reads the hosts of all bundle containers from crm_mon's `resources` section. */
-export function readContainerHosts(section: XmlElement | undefined): ContainerHosts {
+export function readBundleContainerHosts(
+  section: XmlElement | undefined,
+): HostNodeByBundleContainer {
   const hosts = new Map<string, string | undefined>();
   for (const bundle of listChildren(section, 'bundle')) {
     const { id, type } = bundle.attributes;
@@ -36,14 +43,14 @@ export function readContainerHosts(section: XmlElement | undefined): ContainerHo
 }
 
 /** Returns the host of a bundle container, and any other node name unchanged. */
-export const resolveHost = (
-  node: XmlAttribute,
-  hosts: ContainerHosts,
+export const resolveBundleContainerToHost = (
+  node: XmlAttributeValue,
+  hosts: HostNodeByBundleContainer,
 ): string | undefined =>
   hosts.has(String(node)) ? hosts.get(String(node)) : String(node);
 
 /** Removes the number from the ID of a clone instance: `db:1` becomes `db`. */
-export const stripInstanceNumber = (id: XmlAttribute): string =>
+export const stripCloneInstanceNumber = (id: XmlAttributeValue): string =>
   String(id).replace(/:\d+$/, '');
 
 /**
@@ -52,20 +59,20 @@ export const stripInstanceNumber = (id: XmlAttribute): string =>
  */
 export function readResources(
   section: XmlElement | undefined,
-  hosts: ContainerHosts,
+  hosts: HostNodeByBundleContainer,
   areAllDisabled: boolean,
 ): {
-  readonly resources: readonly Resource[];
+  readonly resources: readonly PacemakerResource[];
   readonly ownerIds: ReadonlyMap<string, string>;
 } {
-  const resources = new Map<string, Resource>();
+  const resources = new Map<string, PacemakerResource>();
   const ownerIds = new Map<string, string>();
   const topLevel = { promotable: false, disabled: areAllDisabled };
   for (const [element, inherited] of walkResources(section, topLevel)) {
     const resource = readResource(element, inherited, hosts);
     const earlier = resources.get(resource.id);
     resources.set(resource.id, earlier ? mergeInstances(earlier, resource) : resource);
-    ownerIds.set(stripInstanceNumber(element.attributes.id), resource.id);
+    ownerIds.set(stripCloneInstanceNumber(element.attributes.id), resource.id);
   }
   return { resources: [...resources.values()], ownerIds };
 }
@@ -80,7 +87,7 @@ function* walkResources(
     if (tagName === 'replica') yield* walkResources(element, inherited);
     else if (tagName !== 'resource')
       yield* walkResources(element, inheritFrom(element, inherited));
-    else if (!isTrue(attributes.removed ?? attributes.orphaned))
+    else if (!isCrmMonTrue(attributes.removed ?? attributes.orphaned))
       yield [element, inherited];
   }
 }
@@ -94,16 +101,16 @@ const inheritFrom = (
   outer: Inherited,
 ): Inherited => ({
   ...outer,
-  [tagName]: stripInstanceNumber(attributes.id),
-  promotable: outer.promotable || isTrue(attributes.multi_state),
-  disabled: outer.disabled || isTrue(attributes.disabled),
+  [tagName]: stripCloneInstanceNumber(attributes.id),
+  promotable: outer.promotable || isCrmMonTrue(attributes.multi_state),
+  disabled: outer.disabled || isCrmMonTrue(attributes.disabled),
 });
 
 function readResource(
   element: XmlElement,
   inherited: Inherited,
-  hosts: ContainerHosts,
-): Resource {
+  hosts: HostNodeByBundleContainer,
+): PacemakerResource {
   const { attributes } = element;
   const { bundle } = inherited;
   // Pacemaker 2.0 writes ocf::heartbeat:pgsql.
@@ -111,7 +118,9 @@ function readResource(
   // The containers of a bundle, their connections and their addresses count as the bundle.
   const isImplicit = BUNDLE_AGENT_TYPES.has(agent.slice(agent.lastIndexOf(':') + 1));
   const id =
-    bundle !== undefined && isImplicit ? bundle : stripInstanceNumber(attributes.id);
+    bundle !== undefined && isImplicit
+      ? bundle
+      : stripCloneInstanceNumber(attributes.id);
   const hasRole = isPromotedRole(attributes.role) || isUnpromotedRole(attributes.role);
   return {
     ...inherited,
@@ -119,9 +128,10 @@ function readResource(
     agent,
     promotable: inherited.promotable || hasRole,
     ...readTargetRole(id, attributes, inherited.disabled),
-    managed: isTrue(attributes.managed),
-    blocked: isTrue(attributes.blocked),
-    failed: isTrue(attributes.failed) && !isTrue(attributes.failure_ignored),
+    managed: isCrmMonTrue(attributes.managed),
+    blocked: isCrmMonTrue(attributes.blocked),
+    failed:
+      isCrmMonTrue(attributes.failed) && !isCrmMonTrue(attributes.failure_ignored),
     dependencies: [],
     ...readPlacement(element, agent, hosts),
   };
@@ -131,7 +141,7 @@ function readTargetRole(
   id: string,
   { target_role: targetRole, locked_to: lockedTo }: XmlElement['attributes'],
   isParentDisabled: boolean,
-): Pick<Resource, 'disabled' | 'disabledBy'> {
+): Pick<PacemakerResource, 'disabled' | 'disabledBy'> {
   if (lockedTo)
     return { disabled: true, disabledBy: { kind: 'locked', name: lockedTo } };
   const disabled = isParentDisabled || targetRole?.toLowerCase() === 'stopped';
@@ -145,18 +155,20 @@ function readTargetRole(
 function readPlacement(
   element: XmlElement,
   agent: string,
-  hosts: ContainerHosts,
-): Pick<Resource, 'active' | 'duplicates' | 'starting'> {
+  hosts: HostNodeByBundleContainer,
+): Pick<PacemakerResource, 'active' | 'duplicates' | 'starting'> {
   const { role, active, failed, failure_ignored: failureIgnored } = element.attributes;
   // "cached" means that the node is online. Otherwise the resource's state is unknown.
   const nodes = listChildren(element, 'node')
-    .filter(({ attributes }) => isTrue(active) && isTrue(attributes.cached))
-    .flatMap(({ attributes }) => resolveHost(attributes.name, hosts) ?? []);
+    .filter(({ attributes }) => isCrmMonTrue(active) && isCrmMonTrue(attributes.cached))
+    .flatMap(
+      ({ attributes }) => resolveBundleContainerToHost(attributes.name, hosts) ?? [],
+    );
   const createInstance = (node: string): ResourceInstance => ({
     node,
     promoted: isPromotedRole(role) || role === 'Demoting',
-    failed: isTrue(failed),
-    ...(isTrue(failureIgnored) && { failureIgnored: true }),
+    failed: isCrmMonTrue(failed),
+    ...(isCrmMonTrue(failureIgnored) && { failureIgnored: true }),
     ...((role === 'Stopping' || role === 'Demoting') && { stopping: true }),
   });
   // A live migration involves two nodes, and a second copy of a fence device is harmless.
@@ -168,7 +180,10 @@ function readPlacement(
   };
 }
 
-function mergeInstances(first: Resource, second: Resource): Resource {
+function mergeInstances(
+  first: PacemakerResource,
+  second: PacemakerResource,
+): PacemakerResource {
   const activeByNode = new Map<string, ResourceInstance>();
   for (const instance of [...first.active, ...second.active]) {
     if (instance.promoted || !activeByNode.has(instance.node))

@@ -1,12 +1,19 @@
-import { type Cause, type CauseKind, HELPER_CAUSE_KINDS } from '../causes.ts';
-import { completeCause, listServingInstances } from '../resource-status.ts';
 import {
-  FINDING_KINDS,
-  type Finding,
+  type ResourceObstacle,
+  type ResourceObstacleKind,
+  SIMULATED_OBSTACLE_KINDS,
+} from '../causes.ts';
+import {
+  addStatusDetailsToObstacle,
+  listInstancesServingClients,
+} from '../resource-status.ts';
+import {
+  type PacemakerResource,
   type PacemakerState,
   REBOOT_RISK_KINDS,
   type RebootSimulation,
-  type Resource,
+  SIMULATED_RESOURCE_RISK_KINDS,
+  type SimulatedResourceRisk,
 } from '../state.ts';
 import { listChildren, parseXml, type XmlElement } from './xml.ts';
 
@@ -14,13 +21,13 @@ import { listChildren, parseXml, type XmlElement } from './xml.ts';
 // resource is the repair after which Pacemaker's scheduler would start it.
 
 /** The causes that keep resources from running in a simulation, by resource ID. */
-export type CausesByResource = ReadonlyMap<string, Cause>;
+export type ObstaclesByResourceId = ReadonlyMap<string, ResourceObstacle>;
 
 /**
  * Parses why each resource cannot run or fail over, from the `reason` elements in the
  * reasons.xml or losses.xml that pacemaker-status writes. The result is keyed by resource ID.
  */
-export const parseCauses = (xml: string): CausesByResource =>
+export const parseSimulatedObstacles = (xml: string): ObstaclesByResourceId =>
   new Map(
     parseXml(xml)
       .filter(({ tagName }) => tagName === 'reason')
@@ -30,8 +37,8 @@ export const parseCauses = (xml: string): CausesByResource =>
       ]),
   );
 
-const readCause = ({ attributes }: XmlElement): Cause => ({
-  ...readKind(String(attributes.kind), HELPER_CAUSE_KINDS),
+const readCause = ({ attributes }: XmlElement): ResourceObstacle => ({
+  ...readKind(String(attributes.kind), SIMULATED_OBSTACLE_KINDS),
   name: attributes.name ?? '',
   detail: attributes.detail ?? '',
   nodes: attributes.nodes?.split(' ').filter(Boolean).sort() ?? [],
@@ -39,11 +46,11 @@ const readCause = ({ attributes }: XmlElement): Cause => ({
 });
 
 /** Parses the findings in the helper's reasons.xml. Their tag is the kind of finding. */
-export const parseFindings = (xml: string): Finding[] =>
+export const parseSimulatedResourceRisks = (xml: string): SimulatedResourceRisk[] =>
   parseXml(xml)
     .filter(({ tagName }) => tagName !== 'reason' && tagName !== 'reboot')
     .map(({ tagName, attributes: { resource, node, other } }) => ({
-      ...readKind(tagName, FINDING_KINDS),
+      ...readKind(tagName, SIMULATED_RESOURCE_RISK_KINDS),
       resource: `${resource}`,
       node: node ?? '',
       otherNode: other ?? '',
@@ -84,7 +91,7 @@ function readKind<Kind extends string>(
  * The reasons for a stopped resource that are treated as intentional: the operator has
  * configured the stop, or has given other resources precedence.
  */
-const INTENTIONAL_KINDS = new Set<CauseKind>([
+const INTENTIONAL_KINDS = new Set<ResourceObstacleKind>([
   'disabled',
   'full',
   'locked',
@@ -99,9 +106,9 @@ const INTENTIONAL_KINDS = new Set<CauseKind>([
  * not serving clients. A resource that is stopped for an intentional reason is marked as
  * disabled.
  */
-export const applyCauses = (
+export const attachObstaclesToResources = (
   state: PacemakerState,
-  causes: CausesByResource,
+  causes: ObstaclesByResourceId,
 ): PacemakerState => ({
   ...state,
   resources: state.resources.map((resource) =>
@@ -110,14 +117,14 @@ export const applyCauses = (
 });
 
 function applyCause(
-  resource: Resource,
-  simulated: Cause | undefined,
+  resource: PacemakerResource,
+  simulated: ResourceObstacle | undefined,
   state: PacemakerState,
-): Resource {
+): PacemakerResource {
   const { active, disabled, blocked } = resource;
   // The status can be newer than the simulation.
-  if (!simulated || listServingInstances(resource).length > 0) return resource;
-  const cause = completeCause(simulated, resource, state);
+  if (!simulated || listInstancesServingClients(resource).length > 0) return resource;
+  const cause = addStatusDetailsToObstacle(simulated, resource, state);
   if (!INTENTIONAL_KINDS.has(cause.kind))
     return disabled ? resource : { ...resource, cause };
   return {

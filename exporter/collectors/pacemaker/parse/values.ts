@@ -1,4 +1,4 @@
-import type { XmlAttribute } from './xml.ts';
+import type { XmlAttributeValue } from './xml.ts';
 
 // The spellings of booleans, roles and scores in Pacemaker's XML.
 
@@ -6,17 +6,19 @@ import type { XmlAttribute } from './xml.ts';
 export const SCORE_INFINITY = 1_000_000;
 
 /** Converts a Pacemaker score, such as `100` or `-INFINITY`, to a number. */
-export const parseScore = (score: XmlAttribute): number =>
+export const parseScore = (score: XmlAttributeValue): number =>
   Number(`${score}`.replace(/infinity/i, `${SCORE_INFINITY}`));
 
 /** Whether a boolean attribute in crm_mon's output is true. */
-export const isTrue = (value: XmlAttribute): boolean => value === 'true';
+export const isCrmMonTrue = (value: XmlAttributeValue): boolean => value === 'true';
 
 /** Whether a duration such as `15s` or `0` is set, and is not zero. */
-export const isNonZeroDuration = (value: XmlAttribute): boolean =>
+export const isNonZeroDuration = (value: XmlAttributeValue): boolean =>
   /[1-9]/.test(value ?? '');
 
-function createKeywordTest(...keywords: string[]): (value: XmlAttribute) => boolean {
+function createKeywordTest(
+  ...keywords: string[]
+): (value: XmlAttributeValue) => boolean {
   const accepted = new Set(keywords);
   return (value) => accepted.has(value?.toLowerCase() ?? '');
 }

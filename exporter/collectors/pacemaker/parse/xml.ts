@@ -4,7 +4,7 @@ import { parse, type TNode } from 'txml/txml';
 export type XmlElement = TNode;
 
 /** The value of an XML attribute: undefined if it is missing, and null if it has no value. */
-export type XmlAttribute = string | null | undefined;
+export type XmlAttributeValue = string | null | undefined;
 
 /** Parses a document and returns its top-level elements, or none if it is not XML. */
 export function parseXml(xml: string): readonly XmlElement[] {

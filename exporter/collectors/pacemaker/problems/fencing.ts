@@ -2,12 +2,12 @@ import { VotequorumFlag } from '../../../../src/index.ts';
 import { createProblem, type Problem } from '../../../model/problem.ts';
 import { sh } from '../../../util/shell.ts';
 import type { CorosyncState } from '../../corosync/state.ts';
-import { hasFlag } from '../../corosync/votequorum.ts';
-import { explainCause } from '../causes.ts';
+import { hasVotequorumFlag } from '../../corosync/votequorum.ts';
+import { explainObstacleWithNextStep } from '../causes.ts';
 import * as checks from '../checks.ts';
 import { listFenceDevices } from '../fencing.ts';
-import { findDownCause, isDown } from '../resource-status.ts';
-import type { AssessedService } from '../services.ts';
+import { findWhyResourceIsDown, isResourceConfirmedDown } from '../resource-status.ts';
+import type { ServiceWithStatus } from '../services.ts';
 import type { PacemakerState } from '../state.ts';
 
 /**
@@ -16,16 +16,20 @@ import type { PacemakerState } from '../state.ts';
  */
 export function* findUnavailableFenceDevices(
   state: PacemakerState,
-  services: readonly AssessedService[],
+  services: readonly ServiceWithStatus[],
 ): Iterable<Problem> {
   if (!state.fencingEnabled || state.maintenance) return;
   const alreadyReported = new Set(services.map(({ status }) => status.device));
   for (const device of listFenceDevices(state)) {
     if (alreadyReported.has(device.id)) continue;
-    const cause = device.disabledBy ?? findDownCause(device, state);
-    if (!device.disabled && !isDown(device, state) && cause.kind !== 'retrying')
+    const cause = device.disabledBy ?? findWhyResourceIsDown(device, state);
+    if (
+      !device.disabled &&
+      !isResourceConfirmedDown(device, state) &&
+      cause.kind !== 'retrying'
+    )
       continue;
-    const { text, command } = explainCause(cause);
+    const { text, command } = explainObstacleWithNextStep(cause);
     yield createProblem(
       checks.PacemakerFenceDeviceUnavailable,
       { resource: device.id },
@@ -45,7 +49,7 @@ export function* findFenceRace(
   // With auto_tie_breaker only one node keeps quorum, and the other one does not fence
   // unless Pacemaker ignores quorum.
   const hasTieBreaker =
-    votes && hasFlag(votes, VotequorumFlag.VOTEQUORUM_INFO_AUTO_TIE_BREAKER);
+    votes && hasVotequorumFlag(votes, VotequorumFlag.VOTEQUORUM_INFO_AUTO_TIE_BREAKER);
   if (hasTieBreaker && state.noQuorumPolicy !== 'ignore') return;
   yield createProblem(
     checks.PacemakerFenceRace,

@@ -1,10 +1,10 @@
 import { createProblem, type Problem } from '../../../model/problem.ts';
 import { sh } from '../../../util/shell.ts';
-import { explainCause } from '../causes.ts';
+import { explainObstacleWithNextStep } from '../causes.ts';
 import * as checks from '../checks.ts';
-import { findNode } from '../lookup.ts';
-import { createUnmanagedCause, isUnmanaged } from '../resource-status.ts';
-import type { PacemakerNode, PacemakerState, Resource } from '../state.ts';
+import { findNodeByName } from '../lookup.ts';
+import { createUnmanagedResourceObstacle, isUnmanaged } from '../resource-status.ts';
+import type { PacemakerNode, PacemakerResource, PacemakerState } from '../state.ts';
 
 /**
  * Reports what the operator has turned off, usually for a short time: nodes in standby or
@@ -15,7 +15,7 @@ export function* findMaintenanceProblems(state: PacemakerState): Iterable<Proble
     if (node.standby || node.maintenance) yield reportInactiveNode(node);
 
   if (state.maintenance) {
-    const { command } = explainCause({ kind: 'maintenanceMode' });
+    const { command } = explainObstacleWithNextStep({ kind: 'maintenanceMode' });
     const cause = 'the cluster option maintenance-mode is true';
     yield createProblem(checks.PacemakerUnattended.cluster, {}, { cause, command });
   } else {
@@ -51,7 +51,7 @@ function reportInactiveNode(node: PacemakerNode): Problem {
         ? 'a resource with on-fail=standby failed there'
         : `its node attribute ${variant} is set`,
       command: maintenance
-        ? explainCause({ kind: 'maintenance', nodes: [name] }).command
+        ? explainObstacleWithNextStep({ kind: 'maintenance', nodes: [name] }).command
         : standbyCommand,
       // A node that only votes, and never runs Pacemaker, is in standby permanently.
       forSeconds: pending ? Infinity : undefined,
@@ -64,22 +64,22 @@ function reportInactiveNode(node: PacemakerNode): Problem {
  * node in maintenance. Such a connection resource has the name of its node.
  */
 const isOnNodeInMaintenance = (
-  { id, active }: Resource,
+  { id, active }: PacemakerResource,
   state: PacemakerState,
 ): boolean =>
   [id, ...active.map(({ node }) => node)].some(
-    (name) => findNode(state, name)?.maintenance,
+    (name) => findNodeByName(state, name)?.maintenance,
   );
 
-function reportUnmanagedResource(resource: Resource): Problem {
-  const cause = createUnmanagedCause(resource);
+function reportUnmanagedResource(resource: PacemakerResource): Problem {
+  const cause = createUnmanagedResourceObstacle(resource);
   const setting = cause.isResourceMaintenance ? 'maintenance=true' : 'is-managed=false';
   return createProblem(
     checks.PacemakerUnattended.unmanaged,
     { resource: resource.id },
     {
       cause: `${setting} applies to ${cause.name}`,
-      command: explainCause(cause).command,
+      command: explainObstacleWithNextStep(cause).command,
       owners: resource.active.map(({ node }) => node),
     },
   );

@@ -1,18 +1,26 @@
 import { createProblem, type Problem } from '../../../model/problem.ts';
-import { overSsh, sh } from '../../../util/shell.ts';
+import { sh, wrapCommandInSsh } from '../../../util/shell.ts';
 import { formatList } from '../../../util/text.ts';
-import { type Cause, createRemovedNodeCause, explainCause } from '../causes.ts';
+import {
+  createRemovedNodeObstacle,
+  explainObstacleWithNextStep,
+  type ResourceObstacle,
+} from '../causes.ts';
 import * as checks from '../checks.ts';
 import { listResourcesOnNode } from '../failover.ts';
 import { listFenceDevices } from '../fencing.ts';
-import { findLastFailure, findNode } from '../lookup.ts';
-import { findStopBlocker, isUnmanaged } from '../resource-status.ts';
-import type { PacemakerCluster, PacemakerNode, PacemakerState } from '../state.ts';
+import { findLastFailure, findNodeByName } from '../lookup.ts';
+import { findUnmanagedDependentBlockingStop, isUnmanaged } from '../resource-status.ts';
+import type {
+  CorosyncStateWithPacemaker,
+  PacemakerNode,
+  PacemakerState,
+} from '../state.ts';
 
 type Advice = { readonly cause: string; readonly command: string };
 
-function advise(cause: Cause): Advice {
-  const { text, command } = explainCause(cause);
+function advise(cause: ResourceObstacle): Advice {
+  const { text, command } = explainObstacleWithNextStep(cause);
   return { cause: text, command };
 }
 
@@ -21,7 +29,7 @@ function advise(cause: Cause): Advice {
  * Controller, unclean nodes, and nodes that Pacemaker still lists after their removal from
  * corosync.conf.
  */
-export function* findRecoveryProblems(
+export function* findDcAndUncleanNodeProblems(
   state: PacemakerState,
   removedNodes: readonly string[],
 ): Iterable<Problem> {
@@ -50,8 +58,8 @@ export function* findRecoveryProblems(
 }
 
 function adviseOnRemovedNode(node: string, state: PacemakerState): Advice {
-  if (state.fencingEnabled && findNode(state, node)?.unclean)
-    return advise(createRemovedNodeCause(node));
+  if (state.fencingEnabled && findNodeByName(state, node)?.unclean)
+    return advise(createRemovedNodeObstacle(node));
   return {
     cause: `${node} is in the CIB, but no longer in corosync.conf, so it cannot rejoin`,
     command: sh`crm_node --force --remove ${node}   # deletes the node from the CIB, and stops nothing`,
@@ -77,7 +85,7 @@ function adviseOnUncleanNode(node: string, state: PacemakerState): Advice {
       lastAttempt?.kind === 'fencingFailed'
         ? `the last attempt to fence ${node} failed`
         : `Pacemaker is waiting for ${node} to be fenced`,
-    command: explainCause({ kind: 'unclean', name: node }).command,
+    command: explainObstacleWithNextStep({ kind: 'unclean', name: node }).command,
   };
 }
 
@@ -85,34 +93,34 @@ function adviseOnUncleanNode(node: string, state: PacemakerState): Advice {
  * Whether Pacemaker's controller runs on a node, but has not finished joining. crm_mon also
  * shows a node as pending if Pacemaker never runs there.
  */
-export function isJoining(
+export function isNodeJoiningPacemaker(
   { pending, id }: PacemakerNode,
-  { groups }: PacemakerCluster,
+  { groups }: CorosyncStateWithPacemaker,
 ): boolean {
   if (!pending || id === undefined) return false;
   return Boolean(groups?.find(({ name }) => name === 'crmd')?.members[id]);
 }
 
 /** Reports the nodes on which Pacemaker runs, but has not finished joining the cluster. */
-export const findJoiningNodes = (
+export const findJoiningNodeProblems = (
   { nodes }: PacemakerState,
-  cluster: PacemakerCluster,
+  cluster: CorosyncStateWithPacemaker,
 ): Problem[] =>
   nodes
-    .filter((node) => !node.unclean && isJoining(node, cluster))
+    .filter((node) => !node.unclean && isNodeJoiningPacemaker(node, cluster))
     .map(({ name: node }) =>
       createProblem(
         checks.PacemakerNodeUnclean.joining,
         { node },
         {
           cause: `Pacemaker runs on ${node}, but crm_mon shows the node as pending`,
-          command: overSsh(node, 'journalctl -u pacemaker -n 20'),
+          command: wrapCommandInSsh(node, 'journalctl -u pacemaker -n 20'),
         },
       ),
     );
 
 /** Reports the nodes on which Pacemaker is shutting down, and what each one waits for. */
-export const findShutdownProblems = (state: PacemakerState): Problem[] =>
+export const findNodeShutdownProblems = (state: PacemakerState): Problem[] =>
   state.nodes
     .filter(({ shutdown, online }) => shutdown && online)
     .map(({ name: node }) =>
@@ -132,7 +140,7 @@ function adviseOnShutdown(node: string, state: PacemakerState): Advice {
     (each) => !isUnmanaged(each),
   );
   for (const resource of remaining) {
-    const blocker = findStopBlocker(resource, state);
+    const blocker = findUnmanagedDependentBlockingStop(resource, state);
     if (blocker) return advise(blocker);
   }
   const stuck =
@@ -142,7 +150,7 @@ function adviseOnShutdown(node: string, state: PacemakerState): Advice {
     const cleanup = sh`crm_resource --cleanup --resource ${stuck.id} --node ${node}`;
     return {
       cause: `Pacemaker cannot stop ${stuck.id} (${reason})`,
-      command: `${overSsh(node, 'journalctl -u pacemaker --since -1h')}   # fix the error first: "${cleanup}" only retries the stop`,
+      command: `${wrapCommandInSsh(node, 'journalctl -u pacemaker --since -1h')}   # fix the error first: "${cleanup}" only retries the stop`,
     };
   }
   return {

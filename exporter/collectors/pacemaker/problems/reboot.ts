@@ -1,14 +1,14 @@
 import { createProblem, type Problem } from '../../../model/problem.ts';
 import { sh } from '../../../util/shell.ts';
-import { explainCause } from '../causes.ts';
+import { explainObstacleWithNextStep } from '../causes.ts';
 import * as checks from '../checks.ts';
 import { listResourcesOnNode } from '../failover.ts';
-import type { PredictionsByNodeId } from '../failover-status.ts';
+import type { FailoverPredictionsByNodeId } from '../failover-status.ts';
 import { findFencingObstacle, listFenceDevices } from '../fencing.ts';
-import { findNode } from '../lookup.ts';
-import { findStopBlocker } from '../resource-status.ts';
+import { findNodeByName } from '../lookup.ts';
+import { findUnmanagedDependentBlockingStop } from '../resource-status.ts';
 import type { ServiceStatusKind } from '../service-status.ts';
-import type { AssessedService } from '../services.ts';
+import type { ServiceWithStatus } from '../services.ts';
 import type { PacemakerState, RebootRisk, RebootSimulation } from '../state.ts';
 
 /**
@@ -36,14 +36,14 @@ export function getConclusiveReboot({
  */
 export function createRebootBlockTest(
   state: PacemakerState,
-  predictions: PredictionsByNodeId,
-): (service: AssessedService, node: string) => boolean {
+  predictions: FailoverPredictionsByNodeId,
+): (service: ServiceWithStatus, node: string) => boolean {
   const reboot = getConclusiveReboot(state);
   if (reboot === undefined) return () => true;
   const atRisk = new Set(reboot.risks.map(({ resource }) => resource));
   return ({ status, resources }, node) => {
     if (!OVERRULED_KINDS.has(status.kind)) return true;
-    const id = findNode(state, node)?.id;
+    const id = findNodeByName(state, node)?.id;
     const prediction = id === undefined ? undefined : predictions.get(id);
     const blockers = prediction?.blockedResources && prediction.failoverBlockers;
     // Only an exporter that sends causes takes part in the reboot lock.
@@ -67,7 +67,7 @@ const lacksFenceDevice = (state: PacemakerState): boolean =>
  */
 export function* findRebootProblems(
   state: PacemakerState,
-  services: readonly AssessedService[],
+  services: readonly ServiceWithStatus[],
   reported: readonly Problem[],
 ): Iterable<Problem> {
   if (state.reboot === undefined) return;
@@ -155,10 +155,10 @@ function reportRisk(
 
 function reportHangingShutdown(node: string, state: PacemakerState): Problem {
   const [blocker] = listResourcesOnNode(state, node).flatMap(
-    (resource) => findStopBlocker(resource, state) ?? [],
+    (resource) => findUnmanagedDependentBlockingStop(resource, state) ?? [],
   );
   const { text, command } = blocker
-    ? explainCause(blocker)
+    ? explainObstacleWithNextStep(blocker)
     : {
         text: 'a resource on the node cannot stop, because it or a dependent resource is blocked or unmanaged',
         command: 'crm_mon --one-shot',
@@ -175,7 +175,7 @@ function* findUnfenceableNode(node: string, state: PacemakerState): Iterable<Pro
   const obstacle = findFencingObstacle(node, state);
   if (obstacle === undefined || obstacle.kind === 'unknownTargets') return;
   if (listResourcesOnNode(state, node).length === 0) return;
-  const { text, command } = explainCause(obstacle);
+  const { text, command } = explainObstacleWithNextStep(obstacle);
   yield createProblem(
     checks.PacemakerRebootUnsafe.unfenceable,
     { node },

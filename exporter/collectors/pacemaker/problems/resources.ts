@@ -1,24 +1,28 @@
 import { createProblem, type Problem } from '../../../model/problem.ts';
-import { overSsh, sh } from '../../../util/shell.ts';
+import { sh, wrapCommandInSsh } from '../../../util/shell.ts';
 import { formatList } from '../../../util/text.ts';
 import { HOUR_SECONDS } from '../../../util/time.ts';
-import { explainCause } from '../causes.ts';
+import { explainObstacleWithNextStep } from '../causes.ts';
 import * as checks from '../checks.ts';
-import { findLastFailure, findResource, listResourceEvents } from '../lookup.ts';
+import { findLastFailure, findResourceById, listResourceEvents } from '../lookup.ts';
 import { sortNewestFirst } from '../parse/operations.ts';
 import { SCORE_INFINITY } from '../parse/values.ts';
-import { isFenceDevice, isRemoteConnection } from '../resource-status.ts';
-import { type AssessedService, STATUS_DISPLAY } from '../services.ts';
-import type { Finding, PacemakerState, Resource } from '../state.ts';
+import { isFenceDevice, isRemoteNodeConnection } from '../resource-status.ts';
+import { LEVEL_AND_TEXT_BY_STATUS_KIND, type ServiceWithStatus } from '../services.ts';
+import type {
+  PacemakerResource,
+  PacemakerState,
+  SimulatedResourceRisk,
+} from '../state.ts';
 import { getConclusiveReboot, reportStoppedResource } from './reboot.ts';
 
 /**
  * Reports the services that are active or promoted on too many nodes. That happens after a
  * takeover without fencing, and with `multiple-active=block` Pacemaker does not correct it.
  */
-export function* findDuplicateResources(
+export function* findMultipleActiveProblems(
   state: PacemakerState,
-  services: readonly AssessedService[],
+  services: readonly ServiceWithStatus[],
 ): Iterable<Problem> {
   for (const { name, resources, status } of services) {
     if (status.kind !== 'duplicate') continue;
@@ -44,14 +48,14 @@ export function* findDuplicateResources(
       { resource: name },
       {
         cause: `it is ${variant} on ${formatList(nodes)} at the same time`,
-        command: `${overSsh(oldNode, sh`${commands.join(' && ')}`)}   # ${action}s it on ${oldNode}, and Pacemaker can then move it`,
+        command: `${wrapCommandInSsh(oldNode, sh`${commands.join(' && ')}`)}   # ${action}s it on ${oldNode}, and Pacemaker can then move it`,
       },
     );
   }
 }
 
 const findLastStartNode = (
-  resources: readonly Resource[],
+  resources: readonly PacemakerResource[],
   state: PacemakerState,
 ): string | undefined =>
   sortNewestFirst(resources.flatMap(({ id }) => listResourceEvents(state, id))).find(
@@ -62,27 +66,30 @@ const findLastStartNode = (
  * Reports the risks that pacemaker-status found by simulating the cluster: resources that a
  * node's reboot would stop or start twice, and clones that are degraded or not interleaved.
  */
-export function findSimulationProblems(
+export function findRebootRiskAndCloneProblems(
   state: PacemakerState,
-  services: readonly AssessedService[],
+  services: readonly ServiceWithStatus[],
 ): Problem[] {
   // The problem of such a service usually has the same cause as its degraded clone.
   const withOwnProblem = new Set(
     services.flatMap(({ resources, status }) => {
-      const { level } = STATUS_DISPLAY[status.kind];
+      const { level } = LEVEL_AND_TEXT_BY_STATUS_KIND[status.kind];
       return level === 'bad' || level === 'warning'
         ? resources.map(({ id }) => id)
         : [];
     }),
   );
-  const isRedundant = ({ kind, resource }: Finding): boolean =>
+  const isRedundant = ({ kind, resource }: SimulatedResourceRisk): boolean =>
     (kind === 'failed' || kind === 'unfit') && withOwnProblem.has(resource);
   return (state.findings ?? [])
     .filter((finding) => !isRedundant(finding))
     .flatMap((finding) => reportFinding(finding, state) ?? []);
 }
 
-function reportFinding(finding: Finding, state: PacemakerState): Problem | undefined {
+function reportFinding(
+  finding: SimulatedResourceRisk,
+  state: PacemakerState,
+): Problem | undefined {
   const { kind, resource, node, otherNode } = finding;
   const onNode = { blocksRebootOf: [node], owners: [node] };
   switch (kind) {
@@ -92,7 +99,8 @@ function reportFinding(finding: Finding, state: PacemakerState): Problem | undef
         { resource, node },
         {
           cause: `${resource} is unmanaged on ${node}, so Pacemaker would start it on ${otherNode} without stopping it first`,
-          command: explainCause({ kind: 'maintenance', nodes: [node] }).command,
+          command: explainObstacleWithNextStep({ kind: 'maintenance', nodes: [node] })
+            .command,
           ...onNode,
         },
       );
@@ -103,7 +111,7 @@ function reportFinding(finding: Finding, state: PacemakerState): Problem | undef
       return isRefuted ? undefined : reportStoppedResource(resource, node);
     }
     case 'restart': {
-      const clone = findResource(state, resource)?.clone;
+      const clone = findResourceById(state, resource)?.clone;
       return createProblem(
         checks.PacemakerCloneNotInterleaved,
         { resource },
@@ -123,17 +131,17 @@ function reportFinding(finding: Finding, state: PacemakerState): Problem | undef
 
 function reportDegradedClone(
   kind: 'failed' | 'unfit',
-  { resource, node }: Finding,
+  { resource, node }: SimulatedResourceRisk,
   state: PacemakerState,
 ): Problem | undefined {
   // The status can be newer than the simulation.
-  const instance = findResource(state, resource)?.active.find(
+  const instance = findResourceById(state, resource)?.active.find(
     (each) => each.node === node,
   );
   const stillApplies = kind === 'failed' ? !instance : instance && !instance.promoted;
   if (!stillApplies) return undefined;
   const detail = findLastFailure(state, resource, [node])?.reason ?? '';
-  const { text, command } = explainCause({
+  const { text, command } = explainObstacleWithNextStep({
     kind,
     name: resource,
     nodes: [node],
@@ -150,7 +158,7 @@ function reportDegradedClone(
  * Reports the resources that have no recurring monitor operation. If such a resource crashes,
  * Pacemaker does not notice, and crm_mon still shows it as started.
  */
-export function* findMissingMonitors(state: PacemakerState): Iterable<Problem> {
+export function* findResourcesWithoutMonitor(state: PacemakerState): Iterable<Problem> {
   // The first monitor runs a moment after the start.
   if (state.isSimulationPending) return;
   for (const resource of state.resources) {
@@ -180,13 +188,13 @@ export function* findRepeatedFailures(
     if (count < 2 || count >= SCORE_INFINITY) continue;
     const failure = findLastFailure(state, id, [node]);
     if (!failure || nowMs - failure.time > 1000 * HOUR_SECONDS) continue;
-    const resource = findResource(state, id);
-    const { text, command } = explainCause({
+    const resource = findResourceById(state, id);
+    const { text, command } = explainObstacleWithNextStep({
       kind: 'failed',
       name: id,
       nodes: [node],
       detail: failure.reason,
-      isRemoteConnection: resource !== undefined && isRemoteConnection(resource),
+      isRemoteConnection: resource !== undefined && isRemoteNodeConnection(resource),
     });
     yield createProblem(
       checks.PacemakerResourceFailing,

@@ -1,14 +1,16 @@
-import { commandOnNode, nodeLabels } from '../../../model/node.ts';
+import { getNodeMetricLabels, wrapCommandInSshIfRemote } from '../../../model/node.ts';
 import { createProblem, type Problem } from '../../../model/problem.ts';
 import { getLocalNodeName } from '../../corosync/config.ts';
 import * as checks from '../checks.ts';
-import type { PacemakerCluster } from '../state.ts';
+import type { CorosyncStateWithPacemaker } from '../state.ts';
 
 /** The CPG group that sbd joins on each node. */
 const SBD_GROUP = 'sbd:cluster';
 
 /** Reports the nodes that run Pacemaker without sbd, although other nodes run sbd. */
-export function* findNodesWithoutSbd(cluster: PacemakerCluster): Iterable<Problem> {
+export function* findNodesWithoutSbd(
+  cluster: CorosyncStateWithPacemaker,
+): Iterable<Problem> {
   const { groups = [], members = [], configuration, localId } = cluster;
   const countProcesses = (group: string) =>
     groups.find(({ name }) => name === group)?.members ?? {};
@@ -22,17 +24,17 @@ export function* findNodesWithoutSbd(cluster: PacemakerCluster): Iterable<Proble
     const hasStopped = sbdProcesses[id] === 0;
     yield createProblem(
       hasStopped ? checks.PacemakerSbdDown : checks.PacemakerSbdMissing,
-      { ...nodeLabels(node), group: SBD_GROUP },
+      { ...getNodeMetricLabels(node), group: SBD_GROUP },
       {
         cause: `${name} ${hasStopped ? 'has left' : 'is not in'} the CPG group ${SBD_GROUP}, but still runs Pacemaker`,
-        command: `${commandOnNode(node, localId, 'systemctl enable sbd')}   # takes effect when you restart the cluster services there, which moves its resources`,
+        command: `${wrapCommandInSshIfRemote(node, localId, 'systemctl enable sbd')}   # takes effect when you restart the cluster services there, which moves its resources`,
       },
     );
   }
 }
 
 /** Reports the SBD devices that are lost or hang on the local node. */
-export function findLostSbdDevices(cluster: PacemakerCluster): Problem[] {
+export function findLostSbdDevices(cluster: CorosyncStateWithPacemaker): Problem[] {
   const { sbd: devices = [] } = cluster;
   const lost = devices.filter(({ up }) => !up);
   // A fencing message must reach more than half of the devices.

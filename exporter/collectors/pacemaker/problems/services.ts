@@ -2,29 +2,29 @@ import { createProblem, type Problem } from '../../../model/problem.ts';
 import { HOUR_SECONDS } from '../../../util/time.ts';
 import * as checks from '../checks.ts';
 import { isUnmanaged } from '../resource-status.ts';
-import { listServingNodes } from '../service-groups.ts';
-import type { AssessedService } from '../services.ts';
+import { listNodesServingClients } from '../service-groups.ts';
+import type { ServiceWithStatus } from '../services.ts';
 
 /** How long the operator can work on an unmanaged resource before its alerts fire. */
 const UNMANAGED_DELAY_SECONDS = 4 * HOUR_SECONDS;
 
 /** Whether the problem of a service forbids the reboot of one of its nodes. */
-type RebootBlockTest = (service: AssessedService, node: string) => boolean;
+type RebootBlockTest = (service: ServiceWithStatus, node: string) => boolean;
 
 /** Reports the services that are down, starting or moving, or that could not fail over. */
 export const findServiceProblems = (
-  services: readonly AssessedService[],
+  services: readonly ServiceWithStatus[],
   blocksReboot: RebootBlockTest,
 ): Problem[] =>
   services.flatMap((service) => findServiceProblem(service, blocksReboot) ?? []);
 
 function findServiceProblem(
-  service: AssessedService,
+  service: ServiceWithStatus,
   blocksReboot: RebootBlockTest,
 ): Problem | undefined {
   const { name: resource, resources, status } = service;
   const { kind, node, reason: cause, command = 'crm_mon --one-shot' } = status;
-  const nodes = node === undefined ? listServingNodes(service) : [node];
+  const nodes = node === undefined ? listNodesServingClients(service) : [node];
   const blocksRebootOf = nodes.filter((each) => blocksReboot(service, each));
   const details = { cause, command, blocksRebootOf, owners: nodes };
   const isUnderMaintenance = resources.some(isUnmanaged) && !status.hasManagedFault;
@@ -56,7 +56,7 @@ function findServiceProblem(
     case 'failoverUnknown':
     case 'stoppedForUnknownReason':
       return createProblem(checks.PacemakerFailoverUnknown, { resource }, details);
-    // findDuplicateResources() reports this kind.
+    // findMultipleActiveProblems() reports this kind.
     case 'duplicate':
     case 'disabled':
     case 'stoppedIntentionally':

@@ -1,5 +1,5 @@
 /** A line of a guest's configuration that depends on the node, such as a disk or device. */
-export interface GuestDependency {
+export interface NodeDependentGuestOption {
   /** The option, such as `scsi0` in `scsi0: tank:vm-100-disk-0`. */
   readonly name: string;
   /** The option without its number, such as `scsi`. */
@@ -27,14 +27,17 @@ export interface GuestDependency {
  * Parses a guest's configuration file into one entry per option, with the volumes, paths or
  * resource mapping that it refers to. The properties of an option can be in any order.
  */
-export function parseGuestConfig(text = ''): readonly GuestDependency[] {
+export function parseGuestConfig(text = ''): readonly NodeDependentGuestOption[] {
   const lines = text.matchAll(/^([\w.]+): *(.*)$/gm);
   return Array.from(lines, ([, name = '', rest = '']) =>
     parseOption(name, rest.split(',')),
   );
 }
 
-function parseOption(name: string, properties: readonly string[]): GuestDependency {
+function parseOption(
+  name: string,
+  properties: readonly string[],
+): NodeDependentGuestOption {
   const kind = name.replace(/\d+$/, '');
   const findProperty = (key: string): string | undefined =>
     properties.find((each) => each.startsWith(`${key}=`))?.slice(key.length + 1);

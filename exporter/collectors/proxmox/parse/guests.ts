@@ -1,11 +1,11 @@
 import { memoizeLast } from '../../../util/memoize.ts';
-import { countByNode } from '../queries.ts';
-import type { Guest, ProxmoxState } from '../state.ts';
+import { countGuestsByNodeName } from '../queries.ts';
+import type { HaGuest, ProxmoxState } from '../state.ts';
 import type { HaConfig } from './ha-config.ts';
-import { parseTable } from './helper-output.ts';
+import { parseSpaceSeparatedTable } from './helper-output.ts';
 
 /** The keys of ha/manager_status that determine the state of the guests. */
-export interface GuestStatusJson {
+export interface ManagerStatusGuestsJson {
   readonly service_status?: Readonly<Record<string, ServiceJson>>;
   readonly disarm?: { readonly state?: string };
 }
@@ -40,7 +40,7 @@ type GuestLists = Pick<
 >;
 
 /** Parses the guests from the text of ha/manager_status and the helper's `guests` table. */
-export type GuestParser = (
+export type HaGuestListParser = (
   managerStatus: string,
   nodeReports: string,
   config: HaConfig,
@@ -51,10 +51,10 @@ export type GuestParser = (
  * migrations and where each guest last ran. For unchanged input it returns the same object,
  * which is the key of the failover prediction's cache.
  */
-export function createGuestParser(): GuestParser {
-  let previous: readonly Guest[] = [];
+export function createHaGuestListParser(): HaGuestListParser {
+  let previous: readonly HaGuest[] = [];
   return memoizeLast((managerStatus, nodeReports, config) => {
-    const manager: GuestStatusJson = JSON.parse(managerStatus);
+    const manager: ManagerStatusGuestsJson = JSON.parse(managerStatus);
     const lists = listGuests(manager, parseNodeReports(nodeReports), config, previous);
     previous = lists.guests;
     return lists;
@@ -62,10 +62,10 @@ export function createGuestParser(): GuestParser {
 }
 
 function listGuests(
-  manager: GuestStatusJson,
+  manager: ManagerStatusGuestsJson,
   reports: readonly NodeReport[],
   config: HaConfig,
-  previous: readonly Guest[],
+  previous: readonly HaGuest[],
 ): GuestLists {
   const services = manager.service_status ?? {};
   const conditions = new Map(reports.map(({ id, condition }) => [id, condition]));
@@ -77,7 +77,7 @@ function listGuests(
     .map(([id, service]) => {
       const node = service.node ?? '';
       const condition = !node || isUnlisted(id) ? 'deleted' : conditions.get(id);
-      const guest: Guest = {
+      const guest: HaGuest = {
         id,
         node,
         target: service.target,
@@ -99,11 +99,15 @@ function listGuests(
       config.requestedStates.get(id) !== 'started' &&
       mayBeRunning(condition),
   );
-  return { guests, queuedGuests, unmanagedGuestCounts: countByNode(unmanaged) };
+  return {
+    guests,
+    queuedGuests,
+    unmanagedGuestCounts: countGuestsByNodeName(unmanaged),
+  };
 }
 
 const parseNodeReports = (text: string): readonly NodeReport[] =>
-  parseTable(text).map(([id = '', node = '', condition]) => ({
+  parseSpaceSeparatedTable(text).map(([id = '', node = '', condition]) => ({
     id,
     node,
     condition: condition || undefined,
@@ -118,7 +122,7 @@ const mayBeRunning = (condition = 'running'): boolean => condition === 'running'
 function isRunning(
   id: string,
   { state, running }: ServiceJson,
-  { disarm }: GuestStatusJson,
+  { disarm }: ManagerStatusGuestsJson,
   condition: string | undefined,
 ): boolean {
   if (!mayBeRunning(condition)) return false;
@@ -135,7 +139,7 @@ function isRunning(
  * marked as running during the seconds after a live migration, in which the HA manager has
  * not yet confirmed that it runs on the new node.
  */
-function applyPreviousState(guest: Guest, previous: Guest | undefined): Guest {
+function applyPreviousState(guest: HaGuest, previous: HaGuest | undefined): HaGuest {
   const hasMigrated =
     previous?.state === 'migrate' &&
     guest.state === 'started' &&

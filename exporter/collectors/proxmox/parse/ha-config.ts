@@ -1,53 +1,60 @@
-import { findRestrictions } from '../placement.ts';
-import type { Guest, ProxmoxState } from '../state.ts';
-import { type GuestDependency, parseGuestConfig } from './guest-config.ts';
-import { type HelperFiles, parseTable } from './helper-output.ts';
-import { parseMappings } from './mappings.ts';
-import { parseReplication } from './replication.ts';
-import { type ConfiguredRule, getResourceId, parseAffinityRules } from './rules.ts';
-import { parseSections, type Section } from './section-config.ts';
+import { findPlacementRestrictions } from '../placement.ts';
+import type { HaGuest, ProxmoxState } from '../state.ts';
+import { type NodeDependentGuestOption, parseGuestConfig } from './guest-config.ts';
+import {
+  type PveFileContentsByName,
+  parseSpaceSeparatedTable,
+} from './helper-output.ts';
+import { parseResourceMappings } from './mappings.ts';
+import { parseReplicationJobs } from './replication.ts';
+import {
+  type ConfiguredAffinityRule,
+  getHaResourceId,
+  parseAffinityRules,
+} from './rules.ts';
+import { type PveConfigSection, parseSections } from './section-config.ts';
 import { parseStorages } from './storage.ts';
 
 /** The fields of a guest that come from configuration files, as opposed to its status. */
-export type GuestSettings = Pick<
-  Guest,
+export type GuestSettingsFromConfig = Pick<
+  HaGuest,
   'requestedState' | 'maxRelocate' | 'restrictions' | 'lock' | 'drbdResources'
 >;
 
 /** The configuration that affects HA: resources, rules, storages and guest configurations. */
 export interface HaConfig extends Pick<ProxmoxState, 'qdeviceServer'> {
-  readonly rules: readonly ConfiguredRule[];
+  readonly rules: readonly ConfiguredAffinityRule[];
   /** The requested state of each HA resource, by its ID, such as `vm:100`. */
   readonly requestedStates: ReadonlyMap<string, string>;
   /** Returns the settings of a guest that is currently on `node`. */
-  getGuestSettings(id: string, node: string): GuestSettings;
+  getGuestSettings(id: string, node: string): GuestSettingsFromConfig;
 }
 
 /**
  * Parses the HA resources, rules, storages and guest configurations from the excerpts of
  * /etc/pve that proxmox-status publishes.
  */
-export function parseHaConfig(files: HelperFiles): HaConfig {
+export function parseHaConfig(files: PveFileContentsByName): HaConfig {
   const sections = parseSections(files.get('ha/resources.cfg'));
-  const resources = new Map(sections.map((each) => [getResourceId(each), each]));
-  const [[guest = '', node = ''] = []] = parseTable(files.get('device'));
+  const resources = new Map(sections.map((each) => [getHaResourceId(each), each]));
+  const [[guest = '', node = ''] = []] = parseSpaceSeparatedTable(files.get('device'));
   const environment = {
-    mappings: parseMappings(files),
+    mappings: parseResourceMappings(files),
     storages: parseStorages(files),
-    getReplication: parseReplication(files),
+    getReplication: parseReplicationJobs(files),
   };
   const linstorStorages = parseSections(files.get('storage.cfg'))
     .filter(({ type }) => type === 'drbd')
     .map(({ id }) => id);
 
-  function parseGuestSettings(id: string, node: string): GuestSettings {
+  function parseGuestSettings(id: string, node: string): GuestSettingsFromConfig {
     const [type = '', vmid = ''] = id.split(':');
     const dependencies = parseGuestConfig(files.get(`${vmid}.conf`));
     const resource = resources.get(id);
     return {
       requestedState: getRequestedState(resource),
       maxRelocate: Number(resource?.max_relocate ?? 1),
-      restrictions: findRestrictions(dependencies, {
+      restrictions: findPlacementRestrictions(dependencies, {
         ...environment,
         type,
         vmid,
@@ -58,7 +65,7 @@ export function parseHaConfig(files: HelperFiles): HaConfig {
     };
   }
 
-  const cache = new Map<string, GuestSettings>();
+  const cache = new Map<string, GuestSettingsFromConfig>();
   return {
     requestedStates: new Map(
       Array.from(resources, ([id, resource]) => [id, getRequestedState(resource)]),
@@ -78,7 +85,7 @@ export function parseHaConfig(files: HelperFiles): HaConfig {
  * Returns the state that ha/resources.cfg requests for an HA resource. The default is
  * `started`, and `enabled` is an alias for it.
  */
-function getRequestedState(resource: Section | undefined): string {
+function getRequestedState(resource: PveConfigSection | undefined): string {
   const state = resource?.state ?? 'started';
   return state === 'enabled' ? 'started' : state;
 }
@@ -88,7 +95,7 @@ function getRequestedState(resource: Section | undefined): string {
  * name, as in `pm-1a2b3c4d_100`. Older volumes have names such as `vm-100-disk-1`.
  */
 function findDrbdResources(
-  dependencies: readonly GuestDependency[],
+  dependencies: readonly NodeDependentGuestOption[],
   linstorStorages: readonly string[],
 ): readonly string[] {
   return dependencies

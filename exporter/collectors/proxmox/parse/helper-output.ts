@@ -2,10 +2,10 @@
  * The parts of the helper's output, by name. A part is an excerpt of a file in /etc/pve, such
  * as `storage.cfg` or `100.conf`, or a table that the helper has made, such as `guests`.
  */
-export type HelperFiles = ReadonlyMap<string, string>;
+export type PveFileContentsByName = ReadonlyMap<string, string>;
 
 /** Splits the helper's output into its parts. Each one starts with a line `==> NAME`. */
-export function splitHelperOutput(text: string): HelperFiles {
+export function splitOutputIntoPveFiles(text: string): PveFileContentsByName {
   const parts = text.split(/^==> /m).slice(1);
   return new Map(
     parts.map((part) => {
@@ -19,7 +19,7 @@ export function splitHelperOutput(text: string): HelperFiles {
  * Splits a text table written by proxmox-status into rows, and each row into its
  * space-separated fields.
  */
-export const parseTable = (text = ''): string[][] =>
+export const parseSpaceSeparatedTable = (text = ''): string[][] =>
   text
     .split('\n')
     .filter(Boolean)

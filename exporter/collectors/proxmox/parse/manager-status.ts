@@ -1,9 +1,9 @@
-import { countByNode, isOutOfService } from '../queries.ts';
+import { countGuestsByNodeName, isMaintenanceOrShutdownState } from '../queries.ts';
 import type { ProxmoxNode, ProxmoxState } from '../state.ts';
-import type { GuestParser, GuestStatusJson } from './guests.ts';
+import type { HaGuestListParser, ManagerStatusGuestsJson } from './guests.ts';
 import type { HaConfig } from './ha-config.ts';
-import type { HelperFiles } from './helper-output.ts';
-import { invertNegativeNodeRules } from './rules.ts';
+import type { PveFileContentsByName } from './helper-output.ts';
+import { convertAvoidNodeRulesToPositive } from './rules.ts';
 
 /** Proxmox VE considers the HA manager or an LRM dead when its status is older than this. */
 const MAX_STATUS_AGE_SECONDS = 30;
@@ -17,7 +17,7 @@ interface MembersJson {
 }
 
 /** The content of /etc/pve/ha/manager_status. */
-interface ManagerStatusJson extends GuestStatusJson {
+interface ManagerStatusJson extends ManagerStatusGuestsJson {
   readonly master_node?: string;
   readonly timestamp?: number;
   readonly node_status?: Readonly<Record<string, string>>;
@@ -36,12 +36,12 @@ interface LrmStatusJson {
  * `nowSeconds`. `members` comes from Corosync, which notices a failed node before Proxmox VE
  * does. Returns undefined if /etc/pve is not mounted, and throws on invalid JSON.
  */
-export function parseManagerStatus(
-  files: HelperFiles,
+export function parseHaManagerAndLrmStatus(
+  files: PveFileContentsByName,
   nowSeconds: number,
   members: readonly number[],
   config: HaConfig,
-  parseGuests: GuestParser,
+  parseGuests: HaGuestListParser,
 ): Omit<ProxmoxState, 'events'> | undefined {
   const getJsonText = (name: string): string => files.get(name)?.trim() || '{}';
   const { nodelist, nodename }: MembersJson = JSON.parse(getJsonText('.members'));
@@ -53,7 +53,9 @@ export function parseManagerStatus(
   // Without the timestamp, the text only changes when the guests need to be parsed again.
   const stableText = managerText.replace(/"timestamp"[ :]*\d+/, '"timestamp":0');
   const guestLists = parseGuests(stableText, files.get('guests') ?? '', config);
-  const runningCounts = countByNode(guestLists.guests.filter((guest) => guest.running));
+  const runningCounts = countGuestsByNodeName(
+    guestLists.guests.filter((guest) => guest.running),
+  );
 
   const nodes = Object.entries(nodelist).map(([name, { id }]): ProxmoxNode => {
     const lrm: LrmStatusJson = JSON.parse(getJsonText(`nodes/${name}/lrm_status`));
@@ -81,7 +83,7 @@ export function parseManagerStatus(
     isManagerWatchdogReleased: disarm?.state === 'disarmed',
     nodes,
     ...guestLists,
-    rules: invertNegativeNodeRules(config.rules, Object.keys(nodelist)),
+    rules: convertAvoidNodeRulesToPositive(config.rules, Object.keys(nodelist)),
     qdeviceServer: config.qdeviceServer,
     hostname: nodename,
   };
@@ -98,7 +100,7 @@ function getNodeState(
   { mode = '' }: LrmStatusJson,
 ): string {
   if (manager.node_request?.[node]?.maintenance) return 'maintenance';
-  if (isOutOfService(mode)) return mode;
+  if (isMaintenanceOrShutdownState(mode)) return mode;
   return manager.node_status?.[node] ?? 'unknown';
 }
 

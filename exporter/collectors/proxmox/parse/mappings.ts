@@ -1,15 +1,17 @@
-import type { HelperFiles } from './helper-output.ts';
+import type { PveFileContentsByName } from './helper-output.ts';
 
 /** The kinds of resource mapping. Each has a file /etc/pve/mapping/KIND.cfg. */
-export type MappingKind = 'pci' | 'usb' | 'directory';
+export type ResourceMappingKind = 'pci' | 'usb' | 'directory';
 
 /** The nodes on which each resource mapping is defined, by its kind and name. */
-export type ResourceMappings = Readonly<
-  Record<MappingKind, ReadonlyMap<string, readonly string[]>>
+export type NodesByResourceMapping = Readonly<
+  Record<ResourceMappingKind, ReadonlyMap<string, readonly string[]>>
 >;
 
 /** Parses the resource mappings, which give one name to a device or directory of each node. */
-export const parseMappings = (files: HelperFiles): ResourceMappings => ({
+export const parseResourceMappings = (
+  files: PveFileContentsByName,
+): NodesByResourceMapping => ({
   pci: parseMappingFile(files.get('mapping/pci.cfg')),
   usb: parseMappingFile(files.get('mapping/usb.cfg')),
   directory: parseMappingFile(files.get('mapping/directory.cfg')),

@@ -1,9 +1,12 @@
 import { groupBy } from '../group-by.ts';
-import { type HelperFiles, parseTable } from './helper-output.ts';
+import {
+  type PveFileContentsByName,
+  parseSpaceSeparatedTable,
+} from './helper-output.ts';
 import { isFlagSet, parseSections } from './section-config.ts';
 
 /** The state of the jobs that replicate one guest's disks to other nodes. */
-export interface GuestReplication {
+export interface GuestReplicationStatus {
   /**
    * The nodes that have a replica. For a guest on another node, the job results are not
    * available here, so these are all configured targets.
@@ -25,19 +28,24 @@ interface Replica {
 }
 
 /** Returns the replication state of the guest with this VMID, which is on `node`. */
-export type ReplicationLookup = (vmid: string, node: string) => GuestReplication;
+export type GuestReplicationStatusLookup = (
+  vmid: string,
+  node: string,
+) => GuestReplicationStatus;
 
 /**
  * Parses replication.cfg and the results of the local jobs. Every node has the configuration
  * of all jobs, but only the guest's node has their results.
  */
-export function parseReplication(files: HelperFiles): ReplicationLookup {
+export function parseReplicationJobs(
+  files: PveFileContentsByName,
+): GuestReplicationStatusLookup {
   // The ID of a job is the VMID and a number, as in 100-0.
   const jobsByVmid = groupBy(
     parseSections(files.get('replication.cfg')),
     ({ id }) => id.split('-')[0],
   );
-  const [[localNode] = [], ...rows] = parseTable(files.get('replicas'));
+  const [[localNode] = [], ...rows] = parseSpaceSeparatedTable(files.get('replicas'));
   const results = new Map(
     rows.map(([vmid, target, age, result]) => [
       `${vmid} ${target}`,

@@ -1,10 +1,15 @@
 import { groupBy } from '../group-by.ts';
 import type { AffinityRule } from '../state.ts';
-import type { HelperFiles } from './helper-output.ts';
-import { isFlagSet, parseList, parseSections, type Section } from './section-config.ts';
+import type { PveFileContentsByName } from './helper-output.ts';
+import {
+  isFlagSet,
+  type PveConfigSection,
+  parseListProperty,
+  parseSections,
+} from './section-config.ts';
 
 /** An HA rule or group as it is written in its configuration file. */
-export interface ConfiguredRule extends AffinityRule {
+export interface ConfiguredAffinityRule extends AffinityRule {
   /**
    * True for a node affinity rule with `affinity negative` ("Avoid Nodes"), in which `nodes`
    * lists the nodes that the guests should avoid.
@@ -17,9 +22,9 @@ export interface ConfiguredRule extends AffinityRule {
  * and version 9 keeps them until all nodes are upgraded. `resources` is ha/resources.cfg.
  */
 export function parseAffinityRules(
-  files: HelperFiles,
-  resources: readonly Section[],
-): readonly ConfiguredRule[] {
+  files: PveFileContentsByName,
+  resources: readonly PveConfigSection[],
+): readonly ConfiguredAffinityRule[] {
   const rules = parseSections(files.get('ha/rules.cfg'))
     .filter(({ disable }) => disable === undefined)
     .map(parseRule);
@@ -27,7 +32,7 @@ export function parseAffinityRules(
   const groups = parseSections(files.get('ha/groups.cfg')).map(
     ({ id, nodes, restricted }): AffinityRule => ({
       name: `group ${id}`,
-      guests: (members.get(id) ?? []).map(getResourceId),
+      guests: (members.get(id) ?? []).map(getHaResourceId),
       kind: 'node-affinity',
       nodes: parseNodePriorities(nodes),
       strict: isFlagSet(restricted),
@@ -37,14 +42,15 @@ export function parseAffinityRules(
 }
 
 /** Returns the ID, such as `vm:100`, of a section in ha/resources.cfg. */
-export const getResourceId = ({ type, id }: Section): string => `${type}:${id}`;
+export const getHaResourceId = ({ type, id }: PveConfigSection): string =>
+  `${type}:${id}`;
 
 /**
  * Replaces the nodes of each negative node affinity rule with all other cluster nodes, which
  * gives the equivalent positive rule. Negative rules have no priorities.
  */
-export const invertNegativeNodeRules = (
-  rules: readonly ConfiguredRule[],
+export const convertAvoidNodeRulesToPositive = (
+  rules: readonly ConfiguredAffinityRule[],
   clusterNodes: readonly string[],
 ): readonly AffinityRule[] =>
   rules.map((rule) => {
@@ -59,13 +65,13 @@ export const invertNegativeNodeRules = (
  * Converts a section of ha/rules.cfg to a node affinity or resource affinity rule. Both have
  * the property `affinity`, so only the section type tells them apart.
  */
-function parseRule(section: Section): ConfiguredRule {
+function parseRule(section: PveConfigSection): ConfiguredAffinityRule {
   const { type, id, resources, nodes, strict } = section;
   const affinity = section.affinity === 'negative' ? 'negative' : 'positive';
   const kind = type === 'resource-affinity' ? affinity : 'node-affinity';
   return {
     name: `rule ${id}`,
-    guests: parseList(resources),
+    guests: parseListProperty(resources),
     kind,
     nodes: parseNodePriorities(nodes),
     strict: isFlagSet(strict),
@@ -76,7 +82,7 @@ function parseRule(section: Section): ConfiguredRule {
 /** Parses a list such as `node1:2,node2`. The default priority is 0. */
 const parseNodePriorities = (list: string | undefined): AffinityRule['nodes'] =>
   Object.fromEntries(
-    parseList(list).map((entry) => {
+    parseListProperty(list).map((entry) => {
       const [node = '', priority = 0] = entry.split(':');
       return [node, Number(priority)];
     }),

@@ -1,5 +1,5 @@
 /** A section of a Proxmox VE configuration file, such as an HA resource or a storage. */
-export type Section = Readonly<Record<string, string | undefined>> & {
+export type PveConfigSection = Readonly<Record<string, string | undefined>> & {
   readonly type: string;
   readonly id: string;
 };
@@ -8,7 +8,7 @@ export type Section = Readonly<Record<string, string | undefined>> & {
  * Parses Proxmox VE's section config format: a header `type: id`, then one indented line per
  * property. A property without a value is a flag.
  */
-export function parseSections(text = ''): Section[] {
+export function parseSections(text = ''): PveConfigSection[] {
   return text.split(/\n(?=\S)/).flatMap((section) => {
     const [, type, id] = /^(\S+): *(\S+)/.exec(section) ?? [];
     if (!type || !id) return [];
@@ -28,6 +28,6 @@ export const isFlagSet = (value: string | undefined): boolean =>
   value !== undefined && !FALSE_VALUES.has(value.toLowerCase());
 
 /** Splits a property at commas, semicolons and spaces, and removes duplicates. */
-export const parseList = (text = ''): string[] => [
+export const parseListProperty = (text = ''): string[] => [
   ...new Set(text.split(/[,; ]+/).filter(Boolean)),
 ];

@@ -1,8 +1,16 @@
-import { type HelperFiles, parseTable } from './helper-output.ts';
-import { isFlagSet, parseList, parseSections, type Section } from './section-config.ts';
+import {
+  type PveFileContentsByName,
+  parseSpaceSeparatedTable,
+} from './helper-output.ts';
+import {
+  isFlagSet,
+  type PveConfigSection,
+  parseListProperty,
+  parseSections,
+} from './section-config.ts';
 
 /** A storage in storage.cfg, and which nodes can use it. */
-export interface Storage {
+export interface ProxmoxStorage {
   readonly isDisabled: boolean;
   /** Each node has its own storage of this name, with different content. */
   readonly isLocal: boolean;
@@ -32,21 +40,25 @@ const MOUNTED_TYPES: ReadonlySet<string> = new Set([
  * The default directory storage `local`, which Proxmox VE has even if storage.cfg does not
  * define it.
  */
-const BUILT_IN_STORAGE: Section = { type: 'dir', id: 'local' };
+const BUILT_IN_STORAGE: PveConfigSection = { type: 'dir', id: 'local' };
 
 /** Parses storage.cfg and the nodes' storage reports. The result is keyed by storage ID. */
-export function parseStorages(files: HelperFiles): ReadonlyMap<string, Storage> {
+export function parseStorages(
+  files: PveFileContentsByName,
+): ReadonlyMap<string, ProxmoxStorage> {
   const sections = [BUILT_IN_STORAGE, ...parseSections(files.get('storage.cfg'))];
-  const reports = parseTable(files.get('reached')).map(([node = '', ...ids]) => ({
-    node,
-    activeIds: new Set(ids),
-  }));
+  const reports = parseSpaceSeparatedTable(files.get('reached')).map(
+    ([node = '', ...ids]) => ({
+      node,
+      activeIds: new Set(ids),
+    }),
+  );
   return new Map(
-    sections.map(({ id, type, nodes, disable, shared }): [string, Storage] => {
-      const allowedNodes = parseList(nodes);
+    sections.map(({ id, type, nodes, disable, shared }): [string, ProxmoxStorage] => {
+      const allowedNodes = parseListProperty(nodes);
       const isAllowed = (node: string): boolean =>
         allowedNodes.length === 0 || allowedNodes.includes(node);
-      const storage: Storage = {
+      const storage: ProxmoxStorage = {
         isDisabled: isFlagSet(disable),
         isLocal:
           ALWAYS_LOCAL_TYPES.has(type) ||
