@@ -438,3 +438,10 @@ describe('on Proxmox VE', () => {
     expect(listBlockers(state, 'node2')).toEqual(['ProxmoxMaintenance']);
   });
 });
+
+test('an unreadable corosync.conf is listed as not checked', () => {
+  const listRisks = (isConfigFileUnknown: boolean) =>
+    listUncheckedRisks(buildCluster({ isConfigFileUnknown }), {}).join();
+  expect(listRisks(true)).toContain('corosync.conf');
+  expect(listRisks(false)).not.toContain('corosync.conf');
+});
