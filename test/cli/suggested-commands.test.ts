@@ -55,7 +55,7 @@ const declarations = ['collectors', 'health', 'history', 'model', 'peers']
   });
 
 const STARTS_WITH_TOOL =
-  /^(ssh|timeout|systemctl|journalctl|crm_\w+|crmadmin|cibadmin|stonith_admin|attrd_updater|corosync-(cfgtool|cmapctl|quorumtool|qdevice-tool)|drbd(adm|setup)|ha-manager|pve(cm|sr|sm|sh)|qm|pct|rm|mv|cp|modprobe|dkms|dlm_tool) /;
+  /^(ssh|timeout \d+|systemctl|journalctl|crm_\w+|crmadmin|cibadmin|stonith_admin|attrd_updater|corosync-(cfgtool|cmapctl|quorumtool|qdevice-tool)|drbd(adm|setup)|ha-manager|pve(cm|sr|sm|sh)|qm|pct|rm|mv|cp|modprobe|dkms|dlm_tool) /;
 
 /** The commands that change nothing that is running. */
 const HARMLESS = [
@@ -64,7 +64,7 @@ const HARMLESS = [
   /^(systemctl|drbdadm|drbdsetup|ha-manager|pvecm|pvesr|pvesm|dkms|dlm_tool) (status|cat|ls|config|nodes|--failed)\b/,
   /^corosync-(cfgtool -[ns]|cmapctl (-m stats|-g|[a-z])|qdevice-tool -s|quorumtool -s)/,
   /^stonith_admin --(list|history)/,
-  /^(crm_resource --constraints|crm_ticket --info|cibadmin --query) /,
+  /^(crm_resource --(constraints|why)|crm_ticket --info|cibadmin --query) /,
   /^crm_attribute .* --query$/,
   // Suggested only if the votes that are present are enough afterwards.
   /^corosync-quorumtool -e /,
@@ -80,10 +80,12 @@ test('code that suggests a command with side effects also adds a comment to it',
   const uncommented = declarations
     // The next test covers this file, which assembles its commands in several steps.
     .filter(({ file }) => !file.endsWith('pacemaker/causes.ts'))
+    // This file lists numbered steps, which state their risks in prose.
+    .filter(({ file }) => !file.endsWith('health/reboot-procedure.ts'))
     // These DRBD functions add the comment, or return only a part of a command or comment.
     .filter(
       ({ source }) =>
-        !/formatCommandForNode\(|function (formatReconnect|suggestDataRecovery)/.test(
+        !/formatCommandToRunOnNode\(|function (formatReconnect|suggestDataRecovery)/.test(
           source,
         ),
     )

@@ -40,7 +40,7 @@ vi.mock('../../exporter/history/clock.ts', async (original) => {
   };
 });
 vi.mock('../../exporter/history/psi.ts', () => ({
-  readPressure: () => activeMachine.pressure,
+  readPressureStallPercentages: () => activeMachine.pressure,
 }));
 vi.mock('node:os', async (original) => ({
   ...(await original<typeof import('node:os')>()),

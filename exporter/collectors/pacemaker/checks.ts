@@ -261,12 +261,12 @@ export const PacemakerRebootUnsafe = defineCheckVariants(
       labels: ['node'],
       summary: 'The shutdown of {node} would hang',
     },
-    remainsDown: { summary: '{resource} would remain down after a reboot of {node}' },
+    remainsDown: { summary: '{resource} would not start again' },
     uncertain: {
-      summary: 'It is unknown whether {resource} would survive a reboot of {node}',
+      summary: 'Rebooting {node} might stop {resource}',
     },
     degraded: {
-      summary: 'Rebooting {node} would take a second instance from {resource}',
+      summary: '{resource} would lose a second instance',
       impact:
         'The application could lose its own quorum, which Pacemaker cannot see, so the reboot is refused.',
     },

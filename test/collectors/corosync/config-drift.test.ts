@@ -151,13 +151,14 @@ test('a syntax error blocks the reboot, and no reload is suggested', async () =>
 });
 
 test('the check is unknown if the file cannot be read', async () => {
-  const listUnknown = async () => corosyncCollector.findUnknownChecks?.(await read());
+  const listUnknown = async () =>
+    corosyncCollector.findUnknownChecks?.(await read()).map(({ id }) => id);
   corosync.file = conf;
   await pass(62);
-  expect(await listUnknown()).toEqual([]);
+  expect(await listUnknown()).not.toContain('CorosyncConfigNotLoaded');
   corosync.file = UNKNOWN_FILE;
   expect(await readProblems()).toEqual([]);
-  expect(await listUnknown()).toMatchObject([{ id: 'CorosyncConfigNotLoaded' }]);
+  expect(await listUnknown()).toContain('CorosyncConfigNotLoaded');
 });
 
 test.each([

@@ -135,13 +135,13 @@ function reportRisk(
     case 'remainsDown':
       return report(
         kind,
-        `Pacemaker would not start it again after ${node} has returned, for example because it is unmanaged`,
+        `it would still be down after ${node} has returned, for example because it is unmanaged`,
         sh`crm_resource --why --resource ${resource}`,
       );
     case 'uncertain':
       return report(
         kind,
-        'it depends on a rule about a node attribute that a resource agent may change after the takeover',
+        'the outcome is unknown, because it depends on a rule about a node attribute that a resource agent may change after the takeover',
         'crm_mon --one-shot --show-node-attributes',
       );
     case 'degraded':
