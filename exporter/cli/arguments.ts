@@ -87,7 +87,11 @@ export function parseCommandLine(args: readonly string[]): CommandLine {
 
 const isCommand = (name: string): name is Command => Object.hasOwn(MAX_ARGUMENTS, name);
 
-/** A flag that was ignored could approve a reboot, or release a lock, against the user's intent. */
+/**
+ * Throws a ConfigError if a flag of `may-reboot` is used with another command or in an
+ * invalid combination. Ignoring the flag could approve a reboot, or release the reboot lock,
+ * against the user's intent.
+ */
 function validateRebootFlags(
   command: Command,
   values: Readonly<Record<string, unknown>>,

@@ -1,8 +1,15 @@
 import { execFile } from 'node:child_process';
 
-/** Without the first, `ceph` hangs if there is no quorum; without the second, if there is no manager. */
+/**
+ * The timeout flags for every `ceph` command. Without `--connect-timeout`, `ceph` hangs if
+ * the monitors have no quorum. Without `--rados-mon-op-timeout`, it hangs if there is no Ceph
+ * manager.
+ */
 const TIMEOUT_FLAGS = ['--connect-timeout', '10', '--rados-mon-op-timeout', '10'];
-/** `ceph osd dump` prints about 1 KB per OSD, and more during a recovery. */
+/**
+ * The size limit for the output of one `ceph` command. `ceph osd dump` prints about 1 KB per
+ * OSD, and more during a recovery.
+ */
 const MAX_OUTPUT_BYTES = 64 * 1024 * 1024;
 const MAX_MESSAGE_LENGTH = 200;
 
@@ -16,7 +23,10 @@ export interface CephResult {
 /** Runs `ceph` with these arguments. It never rejects. */
 export type CephRunner = (...args: string[]) => Promise<CephResult>;
 
-/** Creates a runner whose commands together take at most `timeoutMs`, counted from now. */
+/**
+ * Creates a function that runs `ceph` commands. All of them share one deadline, `timeoutMs`
+ * from now.
+ */
 export function createCephRunner(program: string, timeoutMs: number): CephRunner {
   const until = performance.now() + timeoutMs;
   return (...args) =>
@@ -47,7 +57,10 @@ export function createCephRunner(program: string, timeoutMs: number): CephRunner
     });
 }
 
-/** `ceph` prints its log first, and the reason last. */
+/**
+ * Returns the reason why a `ceph` command failed: the last line of its stderr, truncated and
+ * without a final period. The earlier lines are log output.
+ */
 function extractMessage(stderr: string): string {
   const lastLine = stderr.trim().split('\n').at(-1) ?? '';
   return lastLine.slice(0, MAX_MESSAGE_LENGTH).replace(/\.$/, '');

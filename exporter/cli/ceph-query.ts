@@ -11,7 +11,11 @@ import { isListOf, isString, isStringList, parseJsonObject } from '../util/valid
 import { type CephRunner, createCephRunner } from './ceph-command.ts';
 
 const QUERY_TIMEOUT_MS = 30_000;
-/** `osd ok-to-stop` uses statistics that the OSDs report only every few seconds. */
+/**
+ * How long a reboot is refused after any OSD has started or stopped. `ceph osd ok-to-stop`
+ * uses statistics that the OSDs report only every few seconds, so they may be outdated during
+ * this time.
+ */
 const OSD_SETTLE_TIME_MS = 30_000;
 
 /** Replacements for the defaults of `askCeph()`, for tests. */
@@ -50,7 +54,10 @@ export async function askCeph({
   return { daemons: daemons.map(formatCephDaemon), refusal };
 }
 
-/** Ends the query with a reason for the operator. */
+/**
+ * The error thrown when this node's Ceph daemons cannot be confirmed as safe to stop. It ends
+ * `askCeph()`, and its message gives the operator the reason and the next command to run.
+ */
 class CephRefusal extends Error {
   constructor(reason: string, command = 'ceph status') {
     super(`${reason}. Next step: ${command}`);
@@ -110,14 +117,21 @@ const verifiers: Readonly<Record<CephDaemonType, Verifier>> = {
   },
 };
 
-/** Returns the output of a command, or refuses with Ceph's reason. */
+/**
+ * Runs a `ceph` command and returns its output. If the command fails, throws a `CephRefusal`
+ * with Ceph's error message.
+ */
 async function requireSuccess(run: CephRunner, ...args: string[]): Promise<string> {
   const { stdout, failure } = await run(...args);
   if (failure === undefined) return stdout;
   throw new CephRefusal(`Ceph has not agreed (ceph ${args.join(' ')}: ${failure})`);
 }
 
-/** `ok-to-stop` approves IDs that do not exist, as when ceph.conf is that of another cluster. */
+/**
+ * Throws a `CephRefusal` if one of the local daemons in `ids` is not among those that the
+ * Ceph cluster knows. `ok-to-stop` would approve such IDs, which occur when ceph.conf belongs
+ * to another cluster.
+ */
 function requireKnown(
   type: CephDaemonType,
   ids: readonly string[],
@@ -131,7 +145,10 @@ function requireKnown(
     );
 }
 
-/** Contacts the daemons, because Ceph counts a dead one as up for about half a minute. */
+/**
+ * Throws a `CephRefusal` unless all of the given daemons respond to `ceph tell`. They are
+ * contacted directly, because Ceph counts a dead daemon as up for about half a minute.
+ */
 async function requireResponses(
   run: CephRunner,
   type: CephDaemonType,
@@ -190,6 +207,9 @@ async function readMonitors(
   };
 }
 
-/** Returns "osd.1 is" or "osd.1 and osd.2 are". */
+/**
+ * Formats Ceph daemon names as the start of a sentence, such as "osd.1 is" or "osd.1 and
+ * osd.2 are".
+ */
 const formatSubject = (type: CephDaemonType, ids: readonly string[]): string =>
   formatListWithIsOrAre(ids.map((id) => formatCephDaemon({ type, id })));

@@ -34,9 +34,10 @@ export const getControlSocketPath = (stateDirectory: string): string =>
 
 /**
  * Listens on the Unix socket for local commands, which need no password or certificate. A
- * request is a handler's name and optionally a second line with a node. The reply is JSON.
- * Ceph's answer can follow the name, after a tab. An exporter that would ignore that answer
- * then does not recognize the name, and approves nothing.
+ * request is a handler's name and optionally a second line with a node name. The reply is
+ * JSON. A reboot request can append a tab and the result of `askCeph()` as JSON to the
+ * handler's name. An older exporter without Ceph support then does not recognize the name, so
+ * it cannot approve a reboot that Ceph has refused.
  */
 export function serveControlSocket(
   stateDirectory: string,

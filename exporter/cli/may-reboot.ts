@@ -42,9 +42,10 @@ export async function requestRelease(
 }
 
 /**
- * Formats the output of `may-reboot`. The reason of a refusal is always one line. That of an
- * approval can be followed by one line per stop command. The released playbooks run every
- * line that starts with `ha-manager`, so no other line may start that way.
+ * Formats the output of `may-reboot`. The reason for a refusal is always one line. The reason
+ * for an approval can be followed by one line per `ha-manager` command that stops a guest.
+ * The Ansible playbooks of earlier releases run every line that starts with `ha-manager`, so
+ * no other line may start that way.
  */
 export function formatRebootAnswer(answer: RebootAnswer): string {
   const { yes, reason } = answer;

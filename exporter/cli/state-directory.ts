@@ -11,9 +11,10 @@ export const getStateDirectory = (): string =>
   process.env.STATE_DIRECTORY || DEFAULT_STATE_DIRECTORY;
 
 /**
- * Returns the state directory that the server may write to. Without STATE_DIRECTORY, as when
- * it is started by hand, that is the default directory if it is safe to use. Otherwise the
- * reason is logged, and the result is undefined.
+ * Returns the state directory that the exporter may write to: STATE_DIRECTORY if it is set.
+ * If it is not, as after a start by hand, returns `defaultDirectory` if that exists, belongs
+ * to this user and is not used by another exporter. Otherwise logs the reason, and returns
+ * undefined.
  */
 export async function findUsableStateDirectory(
   defaultDirectory = DEFAULT_STATE_DIRECTORY,

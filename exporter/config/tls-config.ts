@@ -61,7 +61,11 @@ function parseMinVersion(settings: Settings): SecureVersion {
   throw setting.error('write TLS12 or TLS13');
 }
 
-/** Returns whether clients need a certificate. `first` is the fallback location for errors. */
+/**
+ * Returns whether the TLS settings require a client certificate, and throws a ConfigError if
+ * they are inconsistent. The error points to `first`, the section's first setting, if no more
+ * specific setting exists.
+ */
 function parseClientAuth(settings: Settings, first: YamlSetting): boolean {
   const type = settings.get('client_auth_type');
   const isRequired = type?.value === 'RequireAndVerifyClientCert';

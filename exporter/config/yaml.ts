@@ -90,7 +90,10 @@ function rejectDeepNesting(text: string, file: string): void {
   }
 }
 
-/** Remedies for common syntax errors, by a pattern of the line. The library gives none. */
+/**
+ * Advice to append to the message of a common YAML syntax error, each with a pattern that
+ * matches the faulty line. The YAML library gives no advice.
+ */
 const SYNTAX_REMEDIES = [
   [/^ *\t/, '. Write spaces instead'],
   [/^```/, '. Remove the lines with ```'],

@@ -73,9 +73,9 @@ export interface CorosyncFileAccess {
   /** Lists the bound UDP sockets. Resolves to undefined if they are unknown. */
   listUdpSockets(): Promise<readonly UdpSocket[] | undefined>;
   /**
-   * Lists two kinds of pending change on this node: `certificates` if those of the quorum
-   * device have changed since it started, and `drbd` if that kernel module would be missing
-   * after a reboot.
+   * Lists the pending file changes on this node. The list contains `certificates` if the
+   * quorum device's certificates have changed since it started, and `drbd` if the DRBD kernel
+   * module would be missing after a reboot.
    */
   findChangedFiles(): Promise<readonly string[]>;
 }

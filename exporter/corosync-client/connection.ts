@@ -35,7 +35,10 @@ export interface ConnectionStats {
 /** How a `ReconnectingIpcConnection` connects to its Corosync service and handles its events. */
 export interface IpcConnectionCallbacks<Conn, Event> {
   connect(): Promise<Conn>;
-  /** Runs once on each new connection, before any task. */
+  /**
+   * Prepares each new connection. It runs once, before the connection is used for any other
+   * request.
+   */
   setUp?(connection: Conn): Promise<void> | void;
   /** Receives the dispatched events, in order. */
   handle?(event: Event): void;
@@ -82,14 +85,17 @@ export class ReconnectingIpcConnection<
   readonly name: ConnectionName;
   readonly #options: IpcConnectionCallbacks<Conn, Event>;
   #connection: Conn | undefined;
-  /** The connection that the running task uses, and when the task started. */
+  /**
+   * The connection on which a callback passed to `use()` is now running, and when that
+   * callback started.
+   */
   #activeTask: { readonly connection: Conn; readonly startedAt: number } | undefined;
   #hungCallTimer: NodeJS.Timeout | undefined;
   #retryAt = 0;
   #connectErrorCode: number | undefined;
   /**
-   * Settles when the last queued task is done. Apart from dispatch, the libraries allow one
-   * call at a time on a connection.
+   * The end of the queue of callbacks passed to `use()`: it settles when the last one is
+   * done. Apart from dispatch, Corosync's libraries allow one call at a time on a connection.
    */
   #queue: Promise<unknown> = Promise.resolve();
   #connects = 0;
@@ -147,8 +153,8 @@ export class ReconnectingIpcConnection<
   }
 
   /**
-   * Shuts the connection down if a task has been waiting on it for more than a second. The
-   * tasks queued behind it resolve to undefined.
+   * Shuts the connection down if a callback passed to `use()` has been waiting for Corosync
+   * for more than a second. The `use()` calls queued behind it resolve to undefined.
    */
   abortIfStalled(): void {
     const task = this.#activeTask;

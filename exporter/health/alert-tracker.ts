@@ -116,7 +116,11 @@ export class AlertTracker {
     return new Map(active.map((timer) => [getProblemKey(timer.problem), timer]));
   }
 
-  /** Resolves the timers whose check has passed, and returns those whose check is unknown. */
+  /**
+   * Marks the alert timers whose health check now passes as resolved. Returns the timers
+   * whose alert stays pending or firing because the check cannot be evaluated or is
+   * inhibited.
+   */
   #holdOrResolve(
     failing: ReadonlyMap<string, Timer>,
     isUnknown: HealthCheckResults['isUnknown'],
@@ -145,11 +149,19 @@ export class AlertTracker {
   }
 }
 
-/** Measured to the last failure, so that a held alert cannot start firing. */
+/**
+ * Whether a problem has lasted for its alert delay, so that its alert fires. The time is
+ * measured up to the last observed failure, so an alert cannot start firing while its check
+ * cannot be evaluated or is inhibited.
+ */
 const isFiring = ({ problem, firstFailedAt, lastFailedAt }: Timer): boolean =>
   lastFailedAt - firstFailedAt >= problem.forSeconds;
 
-/** A pending timer pauses during a hold that is longer than the flap window. */
+/**
+ * Returns the start time for an alert timer whose check is failing again. If the alert is
+ * still pending, and the check had no result for longer than `FLAP_WINDOW_SECONDS`, the start
+ * moves forward so that this gap does not count towards the alert delay.
+ */
 function getResumedStart(timer: Timer, now: number): number {
   const gapSeconds = now - timer.lastFailedAt;
   const wasPaused = !isFiring(timer) && gapSeconds > FLAP_WINDOW_SECONDS;
@@ -157,8 +169,9 @@ function getResumedStart(timer: Timer, now: number): number {
 }
 
 /**
- * The delay is part of the key, so time spent pending under a long delay does not count
- * towards a short one. After planned work, Pacemaker gets the full delay to move everything back.
+ * Returns the key of a problem's alert timer. It includes the alert delay, so time spent
+ * pending under a long delay does not count towards a short one. After planned work,
+ * Pacemaker thus gets the full delay to move the resources back.
  */
 const getTimerKey = (problem: Problem): string =>
   `${getProblemKey(problem)}\0${problem.forSeconds}`;

@@ -6,20 +6,27 @@ export interface CephRebootRequest {
   /** The node that is to reboot. */
   readonly nodeName: string;
   /**
-   * What that node is to this exporter: its own node, a member whose exporter checks for
-   * Ceph daemons, a member whose exporter is older than 0.7.0, or not a member.
+   * How the node to reboot relates to this exporter: its own node (`local`), a member whose
+   * exporter checks for Ceph daemons (`peer`), a member whose exporter is older than 0.7.0
+   * (`legacy-peer`), or not a member (`offline`).
    */
   readonly target: 'local' | 'peer' | 'legacy-peer' | 'offline';
   /** The Ceph daemons on this exporter's own node. */
   readonly localDaemons: readonly CephDaemon[];
-  /** Ceph's answer, if this very request brought one over the control socket. */
+  /**
+   * Ceph's answer to whether the local daemons can stop. Present only if the `may-reboot`
+   * command sent it over the control socket with this reboot request.
+   */
   readonly decision?: CephDecision | undefined;
 }
 
 /** A reason to refuse a reboot because of Ceph. */
 export interface CephBlocker {
   readonly reason: string;
-  /** Whether repeating the same request will not help. */
+  /**
+   * Whether the refusal lasts until the operator acts, so that retrying the reboot request
+   * unchanged will not help.
+   */
   readonly isPermanent: boolean;
 }
 

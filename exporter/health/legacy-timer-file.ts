@@ -11,8 +11,8 @@ export interface ProblemWithDuration {
 }
 
 /**
- * How long one problem had lasted when the exporter last saved its alert timers, as read back
- * from that file.
+ * One entry of the alert timer file: how long a problem had lasted when the exporter last
+ * saved the file.
  */
 export interface StoredAlertTimer {
   /** Identifies the problem; see `getAlertTimerFileKey()`. */

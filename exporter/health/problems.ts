@@ -92,7 +92,10 @@ function* findUnusedOverrides(
   }
 }
 
-/** Whether the check has a label for the kind of object that an override names. */
+/**
+ * Whether a health check applies to the kind of object, such as a node or a resource, that an
+ * entry under `checks` in exporter.yml names for it.
+ */
 function fitsCheck(
   { checkId, subject }: CheckResultSelector,
   { configuration }: ClusterState,

@@ -9,8 +9,9 @@ import type { Problem } from '../model/problem.ts';
 import type { ClusterState } from './state.ts';
 
 /**
- * Returns the steps to reboot a node that quorum needs although every vote is present, so
- * that waiting will not help. Undefined if no blocker is of that kind.
+ * Returns the manual steps to reboot a node without which the cluster loses quorum even
+ * though every vote is present, so that waiting will not help. Undefined if none of
+ * `blockers` reports that situation.
  */
 export function findManualProcedure(
   state: ClusterState,

@@ -29,7 +29,10 @@ export function countUnmanagedGuests(
   return node.online ? (proxmox.unmanagedGuestCounts[node.name] ?? 0) : 0;
 }
 
-/** Lists what an answer of `may-reboot` says nothing about, as noun phrases. */
+/**
+ * Lists the risks that the `may-reboot` command does not check, as noun phrases such as
+ * "services that the cluster does not manage".
+ */
 export function listUncheckedRisks(
   state: ClusterState,
   { node, dryRun }: RebootRequest,

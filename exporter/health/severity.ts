@@ -16,6 +16,9 @@ export const sortBySeverity = <T extends Problem>(problems: readonly T[]): T[] =
 export const getPrometheusAlertSeverity = ({ severity }: CheckDefinition): Severity =>
   severity === 'info' ? 'warning' : severity;
 
-/** Returns the severity that the page and `check` show once the alert fires. */
+/**
+ * Returns the severity that the status page and the `check` command show for a health check
+ * once its alert fires.
+ */
 export const getDisplayedFiringSeverity = (check: CheckDefinition): Severity =>
   check.statusSeverity ?? getPrometheusAlertSeverity(check);

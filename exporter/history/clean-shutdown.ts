@@ -23,7 +23,10 @@ const READ_TIMEOUT_MS = 2_000;
 export class CleanShutdownDetector implements RingJoinListener {
   readonly #history: EventHistory;
   readonly #readShutdownCount: TaskWithDeadline<number | undefined>;
-  /** When each exporter left the group while its node was up, on the monotonic clock. */
+  /**
+   * When the exporter of each node left the exporters' CPG group while the node was still up,
+   * by node ID. Times are on the monotonic clock.
+   */
   readonly #exporterLeftAt = new Map<number, number>();
   /** Settles when the last ring has been recorded. It keeps the rings in order. */
   #queue: Promise<void> = Promise.resolve();
@@ -50,7 +53,11 @@ export class CleanShutdownDetector implements RingJoinListener {
     for (const { nodeid } of joined) this.#exporterLeftAt.delete(nodeid);
   }
 
-  /** Records rings that the local node has entered, once the shutdown count is known. */
+  /**
+   * Records in the history the rings that the local node has entered. It first reads, in the
+   * background, how many shutdown announcements (`corosync-cfgtool -H`) Corosync has
+   * received, to tell clean shutdowns from failures.
+   */
   enter(rings: readonly JoinedRing[]): void {
     this.#queue = this.#queue.then(() => this.#record(rings));
   }

@@ -2,8 +2,8 @@ import { readFileSync } from 'node:fs';
 import { uptime } from 'node:os';
 
 /**
- * The first eight characters of the kernel's boot ID. The records of an earlier boot are
- * final: the node no longer updates them.
+ * The first eight characters of the kernel's boot ID. Membership records that a node made in
+ * an earlier boot are final: the node no longer updates them.
  */
 export const bootId = readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').slice(
   0,
@@ -22,11 +22,17 @@ const MIN_STEP_MS = 1_000;
 export interface ClockCorrection {
   /** The amount to add to the affected timestamps. */
   readonly stepMs: number;
-  /** Only timestamps from this time on are affected. */
+  /**
+   * The earliest timestamp to which the clock correction applies, in milliseconds since the
+   * epoch.
+   */
   readonly since: number;
 }
 
-/** The wall-clock time at which the monotonic clock was zero. It moves with each step. */
+/**
+ * Returns the wall-clock time at which the monotonic clock was zero. The result changes
+ * whenever the wall clock is stepped.
+ */
 const getMonotonicOrigin = (): number => Date.now() - performance.now();
 
 /** Detects steps of the wall clock by comparing it with the monotonic clock. */

@@ -101,7 +101,10 @@ function toDeparture(outage: NodeOutage, { id, name }: Node): NodeDepartureEvent
   };
 }
 
-/** A node joins when it returns from an outage, or first appears after the history began. */
+/**
+ * Returns the events in which nodes joined the primary (quorate) partition. A node joins when
+ * it returns from an outage, or first appears after the history began.
+ */
 function findJoins(
   primaryRings: readonly ReconstructedRing[],
   outages: readonly NodeOutage[],
@@ -125,8 +128,9 @@ function findJoins(
 }
 
 /**
- * Returns the loss and return of quorum between two consecutive primary rings. Quorum was
- * lost if no node went directly from the first to the second.
+ * Returns the events for the loss and return of quorum between two consecutive rings of the
+ * primary (quorate) partition. Quorum was lost if no node went directly from the first ring
+ * to the second.
  */
 function findQuorumChanges(
   ring: ReconstructedRing,

@@ -18,8 +18,8 @@ interface Interval {
 }
 
 /**
- * The shortest service downtime that is reported. A service with less was still running a
- * moment ago.
+ * The shortest service downtime that is reported. A service with less downtime is treated as
+ * having kept running.
  */
 const MIN_DOWNTIME_MS = 1_000;
 /**

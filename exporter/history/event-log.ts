@@ -100,7 +100,10 @@ export class ObservedEventRecorder {
     });
   }
 
-  /** Stores the events that are new, after `convert` has dated or rejected each one. */
+  /**
+   * Stores the events from `list` that are not yet in the history. `convert` turns each item
+   * into an event with a local timestamp, or returns undefined to skip it.
+   */
   #import<Source>(
     list: readonly Source[],
     convert: (source: Source) => ClusterEvent | undefined,

@@ -33,7 +33,10 @@ const MAX_SHARED_EVENTS = 40;
  * counter when this exporter learns of it.
  */
 const MAX_COUNTED_AGE_MS = 3_600_000;
-/** The time within which the messages of all running peers are expected to arrive. */
+/**
+ * How long the history waits for the other exporters. A message from every running exporter
+ * is expected within this time.
+ */
 const PEER_WAIT_MS = 30_000;
 
 /** Options of an `EventHistory`. */
@@ -158,7 +161,10 @@ export class EventHistory {
     this.#eventLog.record(event);
   }
 
-  /** Passes an event to `onEvent` without recording it. */
+  /**
+   * Passes an event to the `onEvent` callback, which normally logs it, without storing it in
+   * the history.
+   */
   report(event: ClusterEvent): void {
     this.#onEvent(event);
   }
@@ -321,8 +327,9 @@ const getAgeMs = ({ time, noticed = time }: NodeFailureEvent): number =>
   Date.now() - noticed;
 
 /**
- * Identifies a log line regardless of node names and clocks. A departure is logged again
- * when its classification changes, such as from "left unexpectedly" to "crashed".
+ * Returns the key that prevents an event from being logged twice. It does not depend on node
+ * names or clocks. A node's departure gets a new key, and is logged again, when its
+ * classification changes, such as from "left unexpectedly" to "crashed".
  */
 const getLogKey = (event: ClusterEvent): string =>
   `${getEventId(event)} ${isNodeDeparture(event) ? getDepartureKind(event) : ''}`;

@@ -27,7 +27,7 @@ export interface Incident {
   readonly impact: string;
   /** The events, oldest first. */
   readonly lines: readonly IncidentTimelineEntry[];
-  /** The number of less important lines that were omitted. */
+  /** The number of less important entries that were left out of the incident's event list. */
   readonly omittedLineCount: number;
   /**
    * How serious the incident's most important event is, from 0 (routine) to 7 (a node
@@ -60,7 +60,10 @@ export interface ClusterStateForIncidents {
     | undefined;
 }
 
-/** Events that are shown as one line. */
+/**
+ * Similar events, such as several nodes crashing together, that are shown as one line of an
+ * incident.
+ */
 type EventGroup = [ClusterEvent, ...ClusterEvent[]];
 
 /** An incident ends after this long without an event. */
@@ -235,7 +238,10 @@ function wasClusterShutDown(
   return shutdowns.some(({ time }) => countOfflineAt(time) === clusterSize);
 }
 
-/** Groups the events in which several nodes did the same at about the same time. */
+/**
+ * Groups similar events that happened at about the same time: nodes that left in the same
+ * way, or links that all went down or all came up.
+ */
 function groupSimilarEvents(events: readonly ClusterEvent[]): readonly EventGroup[] {
   const groups: EventGroup[] = [];
   for (const event of events) {

@@ -27,7 +27,10 @@ export interface ParsedPeerHistory {
  */
 const parsedRecords = new WeakMap<object, readonly MembershipRecord[]>();
 
-/** Builds the history's part of an outgoing peer message. */
+/**
+ * Converts events and membership records to the wire format in which they are sent to the
+ * other exporters.
+ */
 export function serializePeerHistory({
   events,
   records,
@@ -40,7 +43,10 @@ export function serializePeerHistory({
   };
 }
 
-/** Reads the history's part of a peer message. Malformed records are skipped. */
+/**
+ * Parses the events and membership records in a message from another exporter. Malformed
+ * records are skipped.
+ */
 export function parsePeerHistory({
   news,
   stays,

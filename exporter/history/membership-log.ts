@@ -27,7 +27,10 @@ const HEARTBEAT_INTERVAL_MS = 44_000;
  */
 const SHARING_PERIOD_MS = 600_000;
 
-/** A ring that the local node has entered, with the evidence of how other nodes left. */
+/**
+ * A Corosync ring that the local node has entered, with what it observed about the nodes that
+ * left, such as whether they announced a shutdown.
+ */
 export interface MembershipChange extends JoinedRing {
   /** The members of the previous ring that are missing from this one, by node ID. */
   readonly departures?: Readonly<Record<number, NodeDepartureObservation>> | undefined;
@@ -53,7 +56,10 @@ export class MembershipLog {
    */
   #sharingStartedAt = performance.now();
   #nextHeartbeatAt = 0;
-  /** Matches the records that were pruned here, which peers may still send. */
+  /**
+   * Tests whether a membership record is among those deleted from the local history, so that
+   * it is ignored if a peer still sends it.
+   */
   #isPruned: (record: MembershipRecord) => boolean = () => false;
 
   constructor(store: HistoryStore) {

@@ -21,9 +21,15 @@ export interface MembershipRecord {
   readonly nodeId: number;
   /** The kernel boot ID that the recording node had when it made this record. */
   readonly bootId: string;
-  /** When the membership began, on that node's clock. */
+  /**
+   * When the membership began, in milliseconds since the epoch on the clock of the node that
+   * made this record.
+   */
   readonly startedAt: number;
-  /** Time from the start to the last heartbeat. Clock steps do not affect it. */
+  /**
+   * Milliseconds from the start of the membership until the recording node's exporter last
+   * noted that it was still running. Steps of the wall clock do not affect it.
+   */
   readonly durationMs: number;
   /** How often `startedAt` was adjusted because the clock was corrected. */
   readonly clockCorrections?: number | undefined;

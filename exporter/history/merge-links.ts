@@ -1,6 +1,9 @@
 import type { ClusterEvent } from '../model/event.ts';
 
-/** Links that go down, or up, within this time become one event. */
+/**
+ * The longest time between two link events, both down or both up, for which they can be
+ * merged into one event.
+ */
 const MERGE_WINDOW_MS = 10_000;
 
 /**

@@ -43,7 +43,10 @@ export interface NodeOutage {
   readonly isolationCause?: string | undefined;
 }
 
-/** A ring, with the record that the node in question made of it. */
+/**
+ * A Corosync ring, with the record of it that was made by the node whose outages are being
+ * determined.
+ */
 interface RecordedRing {
   readonly ring: ReconstructedRing;
   readonly record: MembershipRecord;
@@ -53,8 +56,8 @@ interface RecordedRing {
 interface Gap {
   readonly lastRing: ReconstructedRing;
   /**
-   * The first ring of the primary (quorate) partition after the node left. Until quorum
-   * returns, it is the ring of the remaining nodes.
+   * The first ring of the primary (quorate) partition after the node left. If quorum has not
+   * returned yet, it is the ring that the remaining nodes formed.
    */
   readonly firstRingWithout: ReconstructedRing;
   readonly rejoinRing: ReconstructedRing | undefined;
@@ -69,8 +72,9 @@ interface DepartureEvidence {
 }
 
 /**
- * A node that goes down within this time after dropping out of the cluster has one outage,
- * not two. Fencing takes less time, and the last heartbeat is somewhat older than the reset.
+ * The longest time between a node leaving the membership and going down for which both count
+ * as one outage. Fencing takes less time, and the node's last recorded heartbeat is somewhat
+ * older than its reset.
  */
 const SAME_OUTAGE_WINDOW_MS = 120_000;
 /**
@@ -200,7 +204,11 @@ function findDepartureRing(
   return witnessRing && !witnessRing.quorate ? witnessRing : firstRingWithout;
 }
 
-/** Explains an isolation from the records that the node itself made until it rejoined. */
+/**
+ * Returns why a node was isolated from the cluster: Corosync was restarted, the other nodes
+ * were unreachable, or the machine was paused. It uses the membership records that the node
+ * itself made until it rejoined.
+ */
 function explainIsolation(
   recorded: readonly RecordedRing[],
   startedAt: number,
@@ -219,7 +227,11 @@ function explainIsolation(
     : 'it was not running, like a paused virtual machine';
 }
 
-/** Classifies a reboot or a restart of Corosync. This works whether or not there was quorum. */
+/**
+ * Returns the outage for a node's reboot or Corosync restart between two of its membership
+ * records, classified as a clean shutdown, a crash or an unexpected departure. This works
+ * whether or not there was quorum.
+ */
 function classifyRestart(
   before: RecordedRing,
   after: RecordedRing,

@@ -144,8 +144,8 @@ export class HistoryStore {
   }
 
   /**
-   * Stores an event, replacing any with the same ID. A link event is merged into the
-   * previous one of the same observer if possible.
+   * Stores an event, replacing any with the same ID. If possible, a link event is merged into
+   * the previous link event that the same node observed.
    */
   putEvent(event: ClusterEvent): void {
     this.markSeen(event);

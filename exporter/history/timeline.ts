@@ -34,7 +34,10 @@ export function buildTimeline(
 export const sortNewestFirst = (events: readonly ClusterEvent[]): ClusterEvent[] =>
   [...events].reverse().sort((a, b) => b.time - a.time);
 
-/** Names the local node as the observer, so that the event reads the same on every node. */
+/**
+ * Sets the local node as the observer (`from`) of a link or scheduling delay event that has
+ * none, so that the event reads the same on every node.
+ */
 function withObserver(event: ClusterEvent, localNode: Node | undefined): ClusterEvent {
   const needsObserver = event.kind === 'links' || event.kind === 'pause';
   return localNode && needsObserver
@@ -45,7 +48,10 @@ function withObserver(event: ClusterEvent, localNode: Node | undefined): Cluster
 const areSimultaneous = (a: ClusterEvent, b: ClusterEvent): boolean =>
   Math.abs(a.time - b.time) < CLOCK_SKEW_TOLERANCE_MS;
 
-/** Whether a stored event is the same join or quorum change as a derived one. */
+/**
+ * Whether a stored event describes the same node join or quorum change as an event that was
+ * derived from the nodes' records of Corosync memberships.
+ */
 function duplicatesDerivedEvent(stored: ClusterEvent, derived: ClusterEvent): boolean {
   if (!areSimultaneous(stored, derived)) return false;
   // A single peer that lost quorum is not the same as the cluster losing it.

@@ -28,8 +28,9 @@ const MAX_IDLE_CONNECTIONS = 128;
  */
 const KEEP_ALIVE_TIMEOUT_MS = 75_000;
 /**
- * Closes the connection of a client that does not read its response. The exporter wakes up
- * every 16 seconds anyway, and a shorter timeout would add a wakeup to each scrape.
+ * The inactivity timeout of an HTTP connection, which disconnects a client that does not read
+ * its response. It is longer than the exporter's 16-second poll interval, because a shorter
+ * timeout would add a timer wakeup to each scrape.
  */
 const INACTIVITY_TIMEOUT_MS = 20_000;
 

@@ -1,6 +1,9 @@
 import { isString, isStringList } from '../util/validate.ts';
 
-/** The types of Ceph daemons that serve a Ceph cluster. Gateways are clients. */
+/**
+ * The Ceph daemon types that are checked before a reboot. Gateways are not listed, because
+ * they are clients of the Ceph cluster.
+ */
 export const CEPH_DAEMON_TYPES = ['mgr', 'mds', 'mon', 'osd'] as const;
 
 /** One of `CEPH_DAEMON_TYPES`. */
@@ -15,9 +18,15 @@ export interface CephDaemon {
 
 /** Ceph's answer to whether the daemons of the local node can stop. */
 export interface CephDecision {
-  /** The names of the daemons that the question was about, such as `osd.0`. */
+  /**
+   * The names of the local Ceph daemons that were checked for whether they can stop, such as
+   * `osd.0`.
+   */
   readonly daemons: readonly string[];
-  /** Why they must not stop, in full sentences. Undefined if Ceph agrees. */
+  /**
+   * Why the local Ceph daemons must not stop, in full sentences. Undefined if Ceph allows
+   * them to stop.
+   */
   readonly refusal?: string | undefined;
 }
 

@@ -50,7 +50,10 @@ export interface CheckDefinition<Label extends string = string> {
   readonly isPlannedWork?: boolean;
   /** The labels that identify the affected object, the most important one first. */
   readonly labels: readonly Label[];
-  /** Its label `resource` names a whole service, such as a group, and never a member. */
+  /**
+   * Whether the check's `resource` label always names a whole service, such as a Pacemaker
+   * group, and never one of the group's members.
+   */
   readonly concernsService?: boolean;
   /**
    * The one-line summary of the alert, which states the fault in a few words. `{name}` stands

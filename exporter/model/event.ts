@@ -62,7 +62,7 @@ type CorosyncEvent =
       readonly node: NodeWithBootId;
       /** When the node rejoined, if it has. */
       readonly until?: number | undefined;
-      /** Resources that ran only on that node. */
+      /** The resources that ran only on the failed node. */
       readonly resources: readonly string[];
       /** The whole node crashed, not only Corosync: it came back with a new boot ID. */
       readonly died?: boolean | undefined;

@@ -10,7 +10,10 @@ export interface WirePeerHistory {
   readonly news?: readonly ClusterEvent[] | undefined;
   /** The membership records that the sender holds. Undefined before version 0.6.0. */
   readonly stays?: readonly WireMembershipRecord[] | undefined;
-  /** The sender's wall clock when it sent `news`, in milliseconds since the epoch. */
+  /**
+   * The sender's wall clock when it sent this report, in milliseconds since the epoch. It is
+   * used to convert the times of the report's events to the receiver's clock.
+   */
   readonly clock?: number | undefined;
   /** The boot ID of the sender's node. */
   readonly boot?: string | undefined;
@@ -50,7 +53,10 @@ export interface WireMembershipRecord {
   readonly left?: Readonly<Record<number, WireNodeDeparture>> | undefined;
   /** The services that ran only on the recording node. */
   readonly services?: readonly string[] | undefined;
-  /** Pressure stall percentages at the last heartbeat, by resource. */
+  /**
+   * The percentage of time in which tasks stalled on the recording node (Linux PSI), by the
+   * resource that they waited for, at the last periodic update of this record.
+   */
   readonly pressure?: Readonly<Record<string, number>> | undefined;
 }
 

@@ -14,8 +14,8 @@ export interface Problem {
   /** How long the problem must last before its alert fires. Infinity: it never fires. */
   readonly forSeconds: number;
   /**
-   * The evidence for the problem, as a clause without a final period. It becomes a metric
-   * label, so it must not contain a value that changes with every scrape.
+   * The observation that made the health check fail, as a clause without a final period. It
+   * becomes a metric label, so it must not contain a value that changes with every scrape.
    */
   readonly cause?: string | undefined;
   /** The next step: a shell command for the reporting node, and perhaps a comment. */
@@ -26,9 +26,9 @@ export interface Problem {
    */
   readonly blocksRebootOf: 'all' | 'others' | readonly string[];
   /**
-   * The names of the nodes whose exporters report this problem, if every exporter detects it.
-   * This saves series in large clusters. If none of them runs an exporter, all nodes report
-   * it.
+   * For a problem that every exporter detects: the names of the nodes whose exporters report
+   * it. The other exporters omit it, which saves time series in large clusters. If none of
+   * these nodes runs an exporter, all exporters report it.
    */
   readonly owners?: readonly string[] | undefined;
   /**
@@ -86,7 +86,10 @@ export interface Alert extends Problem {
   readonly state: 'pending' | 'firing';
   /** Time since the check first failed. */
   readonly activeSeconds: number;
-  /** The check is unknown or inhibited now, and the alert keeps its last state. */
+  /**
+   * Whether the alert is keeping its last state because its health check cannot be evaluated
+   * now, or is inhibited by another check.
+   */
   readonly isHeld: boolean;
 }
 

@@ -10,18 +10,27 @@ export interface Refusal {
 
 /** A question whether a node may reboot. */
 export interface RebootRequest {
-  /** A name in Corosync, Pacemaker or Proxmox VE. The default is the local node. */
+  /**
+   * The name of the node to reboot, as Corosync, Pacemaker or Proxmox VE knows it. The
+   * default is the local node.
+   */
   readonly node?: string | undefined;
-  /** Run the same checks, but do not acquire the reboot lock. */
+  /** Whether to only check that the node may reboot, without acquiring the reboot lock. */
   readonly dryRun?: boolean | undefined;
-  /** Ceph's answer about the local daemons. Only the control socket may supply it. */
+  /**
+   * Ceph's answer to whether the Ceph daemons on the local node can stop. It is accepted only
+   * from the CLI, through the exporter's control socket.
+   */
   readonly ceph?: CephDecision | undefined;
 }
 
 /** The answer to a `RebootRequest`. It is also the body of /api/v1/may-reboot. */
 export interface RebootAnswer {
   readonly yes: boolean;
-  /** In an approval, each further line is a command that the operator must run first. */
+  /**
+   * The explanation for the operator. In an approval, each line after the first is a command
+   * that the operator must run before the reboot.
+   */
   readonly reason: string;
   /** In a refusal: waiting is known not to help. */
   readonly permanent?: boolean | undefined;
@@ -29,7 +38,10 @@ export interface RebootAnswer {
   readonly procedure?: readonly string[] | undefined;
   /** How many running Proxmox VE guests outside HA stop with the node. */
   readonly unmanagedGuests?: number | undefined;
-  /** What the answer says nothing about. Exporters before 0.7.0 omit it. */
+  /**
+   * The risks that the reboot check did not cover, such as "whether the node will boot
+   * again". Exporters before 0.7.0 omit this field.
+   */
   readonly notChecked?: readonly string[] | undefined;
   /** This is the answer to a dry run, so it comes without the lock. */
   readonly dryRun?: boolean | undefined;

@@ -67,7 +67,7 @@ export interface HaServiceStatus {
   readonly text: string;
   /** The node whose failure the service would not survive. */
   readonly node?: string;
-  /** The evidence for the service's status, as a clause without a final period. */
+  /** Why the service has this status, as a clause without a final period. */
   readonly reason?: string | undefined;
   /** The suggested next step, as a shell command. */
   readonly command?: string | undefined;

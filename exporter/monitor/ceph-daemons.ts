@@ -4,7 +4,11 @@ import { CEPH_DAEMON_TYPES, type CephDaemon, formatCephDaemon } from '../model/c
 /** The kernel's list of the Unix sockets in this network namespace. Every user can read it. */
 const SOCKET_TABLE_PATH = '/proc/self/net/unix';
 
-/** An admin socket is named CLUSTER-TYPE.ID.asok. An ID must not look like an option. */
+/**
+ * Matches the path of a Ceph admin socket, CLUSTER-TYPE.ID.asok, and captures the daemon's
+ * type and ID. An ID that starts with "-" does not match, because `ceph` would read it as an
+ * option.
+ */
 const ADMIN_SOCKET = /\/[^/.\n]+-([a-z]+)\.(\w[\w.-]*)\.asok$/gm;
 
 /**

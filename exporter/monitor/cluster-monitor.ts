@@ -200,14 +200,18 @@ export class ClusterMonitor {
       this.#errorLog.logFailure(name, error);
   }
 
-  /** Tells the other exporters what they must know before this one exits. */
+  /**
+   * Sends the state of the reboot lock to the other exporters, so that it is not lost when
+   * this exporter exits.
+   */
   prepareExit(): Promise<void> {
     return this.#peers.prepareExit();
   }
 
   /**
-   * Records in the history that Corosync has started or stopped responding. A response at the
-   * exporter's startup is only logged, unless the history ends with an outage.
+   * Records in the event history that Corosync has started or stopped responding. The first
+   * response after the exporter starts (`isStart`) is only logged, unless the history last
+   * recorded Corosync as down.
    */
   #recordLiveness(event: ClusterEvent, isStart: boolean): void {
     const last = this.#history.timeline.find(

@@ -110,7 +110,10 @@ export class PeerExporterMessaging {
     await cpg.use((each) => this.#exchange.resend(each, () => cpg.connected));
   }
 
-  /** Hands the reboot lock to exporters whose joining this one has yet to notice. */
+  /**
+   * Sends the state of the reboot lock to the other exporters before this exporter exits. A
+   * peer that has only just joined the CPG group may not have received that state yet.
+   */
   async prepareExit(): Promise<void> {
     if (!this.#session.lockGroup.connected) return;
     this.#session.drain();

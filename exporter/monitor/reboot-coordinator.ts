@@ -29,7 +29,10 @@ const WITHOUT_GROUPS: Refusal = {
 export interface RebootCoordinatorOptions {
   readonly lock: RebootLock;
   readonly readers: readonly CollectorReader[];
-  /** The setting `cpg.join`. Without the CPG groups, there is no lock. */
+  /**
+   * Whether the exporter joins the exporters' CPG groups: the setting `cpg.join`. The reboot
+   * lock is unavailable without them.
+   */
   readonly joinsGroups: boolean;
   readonly listCephDaemons: () => readonly CephDaemon[];
   readonly read: () => Promise<ClusterState>;
@@ -78,7 +81,10 @@ export class RebootCoordinator {
     return { yes: false, reason: formatUnknownNodeError(names, nodeName) };
   }
 
-  /** Returns the local node's reason to refuse the reboot of a node, which can be itself. */
+  /**
+   * Returns this exporter's reason to refuse the reboot of a node, which can be the local
+   * node. Undefined if it has none.
+   */
   async findBlocker(nodeId: number, ceph?: CephDecision): Promise<Refusal | undefined> {
     const { readers, read, resolveNode } = this.#options;
     const refreshFailures = await Promise.all(
@@ -137,7 +143,11 @@ export class RebootCoordinator {
   }
 }
 
-/** The dry run and the check for Ceph daemons both came with version 0.7.0. */
+/**
+ * Classifies the node to reboot for the Ceph check: `local`, `offline`, `peer`, or
+ * `legacy-peer` if its exporter is not known to check for Ceph daemons. Support for dry runs
+ * indicates that it does, because both came with version 0.7.0.
+ */
 function classifyTarget(
   { localId, members, peerReports }: ClusterState,
   nodeId: number,
@@ -147,7 +157,11 @@ function classifyTarget(
   return peerReports[nodeId]?.answersDryRun ? 'peer' : 'legacy-peer';
 }
 
-/** Like `decideReboot()`, but refuses if the snapshot is not a sound basis for a decision. */
+/**
+ * Decides from a snapshot whether a node may reboot. It refuses if the health checks failed
+ * to run or Corosync did not list its CPG groups in time, and otherwise calls
+ * `decideReboot()`.
+ */
 function decideRebootIfKnown(state: ClusterState, nodeName?: string): RebootDecision {
   const { health: evaluationError } = state.collectorErrors;
   if (evaluationError !== undefined)

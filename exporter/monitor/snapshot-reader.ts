@@ -71,7 +71,10 @@ export interface CorosyncSnapshotWithErrors {
 
 /** Receives what a `CorosyncSnapshotReader` observes, both during and between reads. */
 export interface CorosyncChangeListener {
-  /** A link, the quorum device or Corosync's scheduling has changed. */
+  /**
+   * Called when a knet link goes up or down, the quorum device changes its vote, or Corosync
+   * was not scheduled in time.
+   */
   onEvent(event: ClusterEvent): void;
   /** Corosync has started or stopped responding. `isStart`: it answered the first probe. */
   onLivenessChange(event: ClusterEvent, isStart: boolean): void;
@@ -151,8 +154,8 @@ export class CorosyncSnapshotReader {
   ];
   /**
    * Lists the changes on disk that would take effect at a restart, such as edits to
-   * corosync.conf. The result is cached: the files are read again after a reload, and
-   * whenever `_interval` changes.
+   * corosync.conf. The result is cached until the running configuration or votequorum's flags
+   * change, or the caller passes a new `_interval` to make it expire.
    */
   readonly #readPendingChanges = memoizeLast(
     (running: RunningConfig, flags: number | undefined, _interval: number) =>
@@ -325,9 +328,10 @@ export class CorosyncSnapshotReader {
   }
 
   /**
-   * Resolves when no membership change is in progress. During one, Corosync answers only
-   * votequorum, and uses a whole CPU while any other request waits. A CPG message is the
-   * better probe, because it fails instead of waiting.
+   * Resolves when no membership change is in progress. During a change, Corosync answers only
+   * votequorum, and uses a whole CPU while any other request waits. So this probes with a CPG
+   * message, which fails instead of waiting, and uses a quorum request only if `cpg.join` is
+   * off.
    */
   async #waitForSync(): Promise<void> {
     if (this.#session.joinsGroups) await this.#options.sendProbeMessage();

@@ -41,8 +41,9 @@ export class DuplicateNodeDetector {
   }
 
   /**
-   * Compares the current reports with the previous ones. A node can still be seen for
-   * `failureDetectionSeconds` after it has failed, until Corosync notices.
+   * Detects duplicate nodes by comparing the boot ID in each exporter's report with the
+   * previous one for that node ID. `failureDetectionSeconds` is how long a failed node can
+   * still appear as a member, until Corosync notices.
    */
   update(
     reports: Readonly<Record<number, PeerExporterReport>>,

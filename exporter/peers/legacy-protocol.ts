@@ -71,7 +71,10 @@ export type RebootLockMessage =
       readonly kind: 'reply';
       readonly requestId: string;
       readonly refusal: string | undefined;
-      /** Waiting will not help. Version 0.6.0 ignores this, and never sends it. */
+      /**
+       * In a refusal: retrying the reboot request later will not help. Version 0.6.0 ignores
+       * this field, and never sends it.
+       */
       readonly permanent?: boolean | undefined;
     }
   /** Withdraws a request that was denied, so that another node can take the lock. */
@@ -130,7 +133,8 @@ export const appendSendTimeToReport = (text: string, nowMs: number): string =>
   text.includes('"news":') ? `${text.slice(0, -1)},"clock":${nowMs}}` : text;
 
 /**
- * Reverses `appendSendTimeToReport()`. Most messages differ from the previous one only in that
+ * Splits a received peer report into its JSON text and the send time that
+ * `appendSendTimeToReport()` added. Most reports differ from the previous one only in that
  * time, so a receiver can compare `content` instead of decoding the report again.
  */
 export function splitSendTimeFromReport(text: string): {

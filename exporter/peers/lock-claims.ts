@@ -1,11 +1,20 @@
 import type { SharedClaim } from './lock-messages.ts';
 
-/** A node that has not rebooted within this time loses the lock. */
+/**
+ * The time to live of the reboot lock. A node that has not rebooted within this time loses
+ * the lock.
+ */
 export const LOCK_TTL_MS = 600_000;
-/** Limits the memory, and the size of a handover message. */
+/**
+ * The most released or expired reboot lock requests that are remembered. It limits memory
+ * use, and the size of the message that sends the lock's state to a joining exporter.
+ */
 const MAX_ENDED_CLAIMS = 100;
 
-/** What the claims need to know about a node. */
+/**
+ * The facts about a node that show whether it has rebooted or rejoined, which ends its hold
+ * on the reboot lock.
+ */
 export interface NodeStatus {
   /** The node is known not to be a member of the cluster. */
   readonly isOffline: boolean;
@@ -13,39 +22,60 @@ export interface NodeStatus {
   readonly bootId: string | undefined;
 }
 
-/** A request's hold on the reboot lock. */
+/**
+ * A reservation of the reboot lock for one node. It starts when Corosync delivers the lock
+ * request, and ends when it is released or expires, or the node is back from its reboot.
+ */
 export interface Claim extends Omit<SharedClaim, 'remainingMs'> {
-  /** When the TTL elapses, on the monotonic clock. */
+  /** When this reservation of the reboot lock expires, on the monotonic clock. */
   readonly deadline: number;
-  /** The same time in milliseconds since the Unix epoch. It is only displayed. */
+  /**
+   * When this reservation of the reboot lock expires, in milliseconds since the Unix epoch.
+   * It is only displayed.
+   */
   readonly expiresAt: number;
 }
 
-/** One exporter's record of the claims on the reboot lock, and of those that have ended. */
+/**
+ * One exporter's record of the reservations (claims) of the reboot lock, both active and
+ * ended. Each belongs to one request to reboot a node.
+ */
 export class LockClaims {
   readonly #getNodeStatus: (nodeId: number) => NodeStatus;
-  /** By request ID. A denied request releases only its own claim. */
+  /**
+   * The active reservations of the reboot lock, by request ID, so that a denied request
+   * releases only its own reservation.
+   */
   readonly #claims = new Map<string, Claim>();
-  /** By request ID, the oldest first. A late handover must not bring these back. */
+  /**
+   * How each past reservation of the reboot lock ended, by request ID, the oldest first. It
+   * prevents a late message from a peer from restoring an ended reservation.
+   */
   readonly #ended = new Map<string, 'released' | 'lapsed'>();
 
   constructor(getNodeStatus: (nodeId: number) => NodeStatus) {
     this.#getNodeStatus = getNodeStatus;
   }
 
-  /** The IDs of the latest requests that were withdrawn, or released by an operator. */
+  /**
+   * The IDs of the latest reboot lock requests that were withdrawn after a refusal, or
+   * released by an operator.
+   */
   get releasedIds(): readonly string[] {
     return [...this.#ended].filter(([, how]) => how === 'released').map(([id]) => id);
   }
 
-  /** Lists the claims that are in force, the one that expires last at the end. */
+  /** Lists the active reservations of the reboot lock, the earliest expiry first. */
   list(): readonly Claim[] {
     for (const claim of this.#claims.values())
       if (this.#hasLapsed(claim)) this.#end(claim.requestId, 'lapsed');
     return [...this.#claims.values()].sort((a, b) => a.deadline - b.deadline);
   }
 
-  /** Lists the claims that are in force, in a form that does not depend on the local clock. */
+  /**
+   * Lists the active reservations of the reboot lock for sending to other exporters. Each has
+   * its remaining time instead of a deadline on the local clock.
+   */
   share(): readonly SharedClaim[] {
     return this.list().map(({ deadline, expiresAt, ...claim }) => ({
       ...claim,
@@ -53,14 +83,19 @@ export class LockClaims {
     }));
   }
 
-  /** Adds the claim of a request that has just been delivered. */
+  /**
+   * Reserves the reboot lock for a node, when Corosync has just delivered the request for it.
+   */
   add(requestId: string, nodeId: number): void {
     const { isOffline, bootId } = this.#getNodeStatus(nodeId);
     const remainingMs = LOCK_TTL_MS;
     this.adopt({ requestId, nodeId, bootId, wasOffline: isOffline, remainingMs });
   }
 
-  /** Adds a claim that another exporter has handed over, unless it is known to have ended. */
+  /**
+   * Stores a reservation of the reboot lock, such as one received from another exporter,
+   * unless it is known to have ended.
+   */
   adopt({ remainingMs, ...claim }: SharedClaim): void {
     if (this.#ended.has(claim.requestId)) return;
     const known = this.#claims.get(claim.requestId);
@@ -75,7 +110,10 @@ export class LockClaims {
     });
   }
 
-  /** Ends the claim of a request, even if it has yet to be handed over. */
+  /**
+   * Ends a request's reservation of the reboot lock. If this exporter does not know the
+   * reservation yet, it will ignore it when a peer sends it.
+   */
   release(requestId: string): void {
     this.#end(requestId, 'released');
   }

@@ -8,19 +8,28 @@ import {
   type RebootLockMessage,
 } from './legacy-protocol.ts';
 
-/** A claim on the reboot lock, as one exporter hands it to another. */
+/**
+ * A reservation of the reboot lock for one node, in the form in which exporters send it to
+ * each other.
+ */
 export interface SharedClaim {
   readonly requestId: string;
   readonly nodeId: number;
-  /** The rest of the TTL. */
+  /** The time until this reservation of the reboot lock expires, in milliseconds. */
   readonly remainingMs: number;
-  /** The node's boot ID at the time of the request. */
+  /** The boot ID that the node to reboot had when the reboot lock was requested. */
   readonly bootId: string | undefined;
-  /** The node was offline at the time of the request, so the claim ends when it returns. */
+  /**
+   * Whether the node was offline when the reboot lock was requested for it. If so, it loses
+   * the lock when it rejoins.
+   */
   readonly wasOffline: boolean;
 }
 
-/** Any message in the lock's group. Version 0.6.0 ignores all but a `RebootLockMessage`. */
+/**
+ * Any message in the CPG group of the reboot lock. Version 0.6.0 ignores all but a
+ * `RebootLockMessage`.
+ */
 export type LockGroupMessage =
   | RebootLockMessage
   /** Asks every exporter whether a node could reboot, and claims nothing. */
@@ -32,7 +41,7 @@ export type LockGroupMessage =
       readonly releasedIds: readonly string[];
     };
 
-/** Encodes a message for the lock's group as JSON. */
+/** Encodes a message for the CPG group of the reboot lock as JSON. */
 export function encodeLockGroupMessage(message: LockGroupMessage): string {
   switch (message.kind) {
     case 'dryRun':
@@ -44,7 +53,10 @@ export function encodeLockGroupMessage(message: LockGroupMessage): string {
   }
 }
 
-/** Decodes and validates a message in the lock's group. Returns undefined for any other text. */
+/**
+ * Decodes and validates a message from the CPG group of the reboot lock. Returns undefined
+ * for any other text.
+ */
 export function decodeLockGroupMessage(text: string): LockGroupMessage | undefined {
   const legacy = decodeRebootLockMessage(text);
   if (legacy !== undefined) return legacy;

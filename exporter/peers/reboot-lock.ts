@@ -31,7 +31,10 @@ type Replies = Map<number, Refusal | undefined>;
 /** A request of this exporter that is waiting for replies. */
 interface OpenRequest {
   readonly replies: Replies;
-  /** Ceph's answer. It counts for this request only, and is never sent to the peers. */
+  /**
+   * Ceph's answer to whether the local Ceph daemons can stop. It is valid for this reboot
+   * request only, and is never sent to the peers.
+   */
   readonly ceph: CephDecision | undefined;
 }
 
@@ -50,8 +53,9 @@ export interface RebootLockOptions {
   /** Returns the current report of the exporter on a node. */
   getPeerReport(nodeId: number): PeerExporterReport | undefined;
   /**
-   * Resolves to the local node's reason to refuse a node's reboot, if it has one. `ceph` is
-   * present if this exporter made the request, and was given Ceph's answer for it.
+   * Resolves to the local node's reason to refuse a node's reboot, if it has one. `ceph` says
+   * whether the local Ceph daemons can stop. It is present only if this exporter made the
+   * request, and the CLI supplied that answer.
    */
   findRebootBlocker(nodeId: number, ceph?: CephDecision): Promise<Refusal | undefined>;
 }
@@ -59,13 +63,13 @@ export interface RebootLockOptions {
 /**
  * A cluster-wide lock that lets one node reboot at a time. Corosync delivers the requests in
  * the same order everywhere, so all exporters agree on the holder. The lock is granted if
- * every exporter approves, and is handed to each exporter that joins. See
+ * every exporter approves. Its state is sent to each exporter that joins the CPG group. See
  * docs/design/reboot-lock.md.
  */
 export class RebootLock {
   readonly #options: RebootLockOptions;
   readonly #claims: LockClaims;
-  /** By request ID. */
+  /** This exporter's lock requests and dry runs that are waiting for replies, by request ID. */
   readonly #openRequests = new Map<string, OpenRequest>();
 
   constructor(options: RebootLockOptions) {
@@ -104,7 +108,11 @@ export class RebootLock {
     return denial;
   }
 
-  /** Like `acquire()`, but claims nothing. Exporters before 0.7.0 take no part. */
+  /**
+   * Asks the exporters on all members whether a node may reboot, without taking the lock.
+   * Resolves to the reason for a refusal, or to undefined. Exporters before 0.7.0 take no
+   * part.
+   */
   async dryRun(
     nodeId: number,
     members: readonly number[],
@@ -158,7 +166,10 @@ export class RebootLock {
       : { yes: false, reason: `${name} still holds the reboot lock. Try again.` };
   }
 
-  /** Sends what this exporter knows about the lock to the others, if it knows anything. */
+  /**
+   * Sends the active reservations of the lock and the IDs of released requests to the other
+   * exporters, so that a newly joined one learns them. Sends nothing if there are none.
+   */
   async handOver(): Promise<void> {
     const claims = this.#claims.share();
     const { releasedIds } = this.#claims;
@@ -192,7 +203,11 @@ export class RebootLock {
     }
   }
 
-  /** Sends a request. Resolves to the first refusal, or to one for a missing reply. */
+  /**
+   * Sends a lock request or dry run to all exporters, and waits for their replies. Resolves
+   * to the first refusal, or to undefined if all approve. A missing reply counts as a
+   * refusal.
+   */
   async #askAll(
     request: LockRequest,
     members: readonly number[],
@@ -219,7 +234,10 @@ export class RebootLock {
     };
   }
 
-  /** An exporter that is too old to understand the request is not waited for. */
+  /**
+   * Whether to wait for a reply from the exporter on a node. False if that exporter is too
+   * old to understand the request.
+   */
   #expectsReply(nodeId: number, { kind }: LockRequest): boolean {
     const report = this.#options.getPeerReport(nodeId);
     if (report === undefined) return true;
@@ -228,7 +246,11 @@ export class RebootLock {
       : supportsRebootLock(report);
   }
 
-  /** Some blockers are known only on the node itself, and version 0.6.0 ignores a dry run. */
+  /**
+   * Refuses a dry run if the node to reboot runs exporter version 0.6.0, which ignores dry
+   * runs. Some reboot blockers are known only on that node, so an approval would be
+   * unreliable.
+   */
   #refuseUnaskedNode(nodeId: number): Refusal | undefined {
     const report = this.#options.getPeerReport(nodeId);
     if (!report || report.answersDryRun || !supportsRebootLock(report))
@@ -240,7 +262,10 @@ export class RebootLock {
     };
   }
 
-  /** Returns why a request that every exporter has approved is denied anyway, if it is. */
+  /**
+   * Checks that a request that every exporter has approved still holds the lock, and that no
+   * other node holds it too. Returns a refusal otherwise.
+   */
   #verifyClaim(requestId: string, nodeId: number): Refusal | undefined {
     if (this.#claims.list().some((claim) => claim.requestId === requestId))
       return this.#refuseForOtherHolder(nodeId);
@@ -250,7 +275,11 @@ export class RebootLock {
     };
   }
 
-  /** After a handover, there can be claims for several nodes. Each one excludes the others. */
+  /**
+   * Returns a refusal if the lock is reserved for a node other than `nodeId`. After exporters
+   * have exchanged their lock state, it can be reserved for several nodes, and each of them
+   * then blocks the others.
+   */
   #refuseForOtherHolder(nodeId: number): Refusal | undefined {
     const other = this.#claims.list().find((claim) => claim.nodeId !== nodeId);
     if (other === undefined) return undefined;
@@ -289,7 +318,10 @@ export class RebootLock {
     return true;
   }
 
-  /** Resolves to false if Corosync did not accept the message in time. */
+  /**
+   * Multicasts a message to the lock's CPG group, with retries. Resolves to false if Corosync
+   * did not accept it in time.
+   */
   async #send(message: LockGroupMessage): Promise<boolean> {
     const until = performance.now() + SEND_TIMEOUT_MS;
     const text = encodeLockGroupMessage(message);

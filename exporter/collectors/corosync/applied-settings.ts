@@ -4,7 +4,11 @@ import type { RunningConfig } from './config.ts';
 import type { CmapSettings } from './nodelist.ts';
 import { normalizeAddress } from './udp-sockets.ts';
 
-/** What shows the settings in effect, independently of cmap. Each part can be unknown. */
+/**
+ * Observations of the running Corosync, such as its votequorum flags and UDP sockets, that
+ * show which settings are in effect independently of cmap. Each field is undefined if it is
+ * unknown.
+ */
 export interface LiveEvidence {
   /** The flags from `votequorum_getinfo`. */
   readonly flags?: number | undefined;
@@ -13,15 +17,16 @@ export interface LiveEvidence {
   readonly sockets?: readonly UdpSocket[] | undefined;
 }
 
-/** A cmap key, and whether its value in the file is in effect. */
+/** A cmap key, and whether the value that corosync.conf gives it is in effect. */
 type KeyResult = readonly [key: string, isApplied: boolean];
 
 const DEFAULT_PORT = 5405;
 
 /**
- * Checks the keys that a reload copies into cmap without applying them. The result tells,
- * by cmap key, whether the file's value is in effect. It lacks the keys without evidence,
- * and is empty before the first reload, when cmap is still right.
+ * Checks whether the ports and quorum options in corosync.conf are in effect, by comparing
+ * them with Corosync's UDP sockets and votequorum flags. A reload copies these keys into cmap
+ * without applying them. The result is keyed by cmap key, and omits keys that cannot be
+ * verified. It is empty before the first reload, when cmap is still accurate.
  */
 export function checkAppliedSettings(
   file: CmapSettings,

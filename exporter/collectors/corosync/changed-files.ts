@@ -6,8 +6,9 @@ import {
 } from './pending-changes.ts';
 
 /**
- * Lists what a restart would change apart from corosync.conf: the certificates of the
- * quorum device, and the DRBD module.
+ * Lists the changes outside corosync.conf that would take effect when this node restarts:
+ * `certificates` if the quorum device has new certificates, and `drbd` if the next kernel
+ * lacks the DRBD module.
  */
 export async function findPendingQdeviceAndDrbdChanges(): Promise<readonly string[]> {
   // Only root may open these directories, but any user can read their modification time.
@@ -21,7 +22,10 @@ export async function findPendingQdeviceAndDrbdChanges(): Promise<readonly strin
   ];
 }
 
-/** Resolves to NaN for a missing file, so that every comparison is false. */
+/**
+ * Reads a file's modification time, in milliseconds since the epoch. Resolves to NaN for a
+ * missing file, so that every comparison is false.
+ */
 const readModificationTime = (path: string): Promise<number> =>
   stat(path).then(
     ({ mtimeMs }) => mtimeMs,

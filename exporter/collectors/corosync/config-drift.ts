@@ -9,13 +9,16 @@ import { parseCorosyncConf } from './config-parser.ts';
 import { type CmapSettings, NODELIST_ENTRY_KEYS } from './nodelist.ts';
 import { isMarker, KEYS_NEEDING_RESTART, SYNTAX_ERROR } from './pending-changes.ts';
 
-/** Keeps the report to the peers small, whatever the file contains. */
+/**
+ * The maximum number of unapplied corosync.conf keys that are listed. It keeps the report to
+ * the other nodes' exporters small, whatever the file contains.
+ */
 const MAX_REPORTED_KEYS = 32;
 
 /**
- * Lists the keys, without their sections, that a restart of Corosync would change. Without
- * the file, only what a reload has failed to apply is found. See
- * docs/design/config-drift.md.
+ * Lists the corosync.conf keys, without their sections, whose values in effect would change
+ * if Corosync restarted. If `fileText` is undefined, it finds only the keys that a reload has
+ * copied into cmap without applying them. See docs/design/config-drift.md.
  */
 export function findUnappliedConfigKeys(
   fileText: string | undefined,
@@ -57,7 +60,10 @@ export function listChangedCmapKeys(
   return [...new Set(changed.map(getShortName))];
 }
 
-/** Returns a key as corosync.conf spells it, which is what peers of all releases expect. */
+/**
+ * Converts a cmap key to its name in corosync.conf, such as `token` for `totem.token`. The
+ * exporters on other nodes expect this form, whatever their release.
+ */
 function getShortName(key: string): string {
   if (/^totem\.interface\.\d+\.member\./.test(key)) return 'memberaddr';
   const name = key.slice(key.lastIndexOf('.') + 1);
@@ -120,7 +126,10 @@ function isUnchanged(key: string, file: CmapSettings, running: RunningConfig): b
   }
 }
 
-/** Converts a DSCP, such as `af41` or `0x22`, to the number that new releases store. */
+/**
+ * Converts a value of `totem.ip_dscp`, such as `af41` or `0x22`, to the number that newer
+ * Corosync releases store in cmap.
+ */
 function parseDscp(text = '0'): number | string {
   if (text === 'ef') return 46;
   const match = /^(?:cs|af)(\d)(\d?)$/.exec(text);
@@ -164,7 +173,10 @@ function compareNodelists(file: CmapSettings, running: RunningConfig): string[] 
   return Array.from({ length }, (_, i) => compare(changed[i], unmatched[i])).flat();
 }
 
-/** Whether the file has no node ID, and the one in cmap was derived from the address. */
+/**
+ * Whether a node has no `nodeid` in corosync.conf (`wanted`), and Corosync has derived its ID
+ * in cmap (`actual`) from its address.
+ */
 function hasGeneratedId(wanted?: NodeEntry, actual?: NodeEntry): boolean {
   if (!wanted || !actual || wanted.has('nodeid')) return false;
   const address = actual.get('ring0_addr') ?? '';

@@ -1,11 +1,17 @@
 import type { CmapSettings } from './nodelist.ts';
 
-/** Corosync reads a line into 512 bytes, which include the line break and a NUL. */
+/**
+ * The length of the longest corosync.conf line that Corosync accepts. It reads a line into
+ * 512 bytes, which include the line break and a NUL.
+ */
 const MAX_LINE_BYTES = 510;
 const MAX_KEY_LENGTH = 254;
 /** The names that cmap accepts. */
 const VALID_KEY = /^[\w./:-]{3,}$/;
-/** Corosync reads integers in base 10 only, so `010` is ten. */
+/**
+ * Matches an integer value in corosync.conf. Corosync reads integers in base 10 only, so
+ * `010` is ten.
+ */
 const DECIMAL_INTEGER = /^[+-]?\d+$/;
 
 const INTERFACE = 'totem.interface';
@@ -65,7 +71,11 @@ export function parseCorosyncConf(
   return isValid ? parser.finish() : undefined;
 }
 
-/** An `interface` section. It is stored at its end, because its number can come last. */
+/**
+ * An `interface` section of corosync.conf while it is being parsed. Its values are held here
+ * until the section closes, because their cmap keys contain the link number, which can come
+ * last.
+ */
 interface InterfaceSection {
   number: string;
   readonly values: Map<string, string>;
@@ -78,7 +88,10 @@ const createInterface = (): InterfaceSection => ({
   members: [],
 });
 
-/** The state between the lines of one file. A method returns false for a syntax error. */
+/**
+ * Parses one corosync.conf into cmap keys, line by line. Its boolean methods return false for
+ * a syntax error.
+ */
 class ConfigParser {
   readonly #isCorosync2: boolean;
   readonly #settings = new Map<string, string>();
@@ -176,7 +189,10 @@ class ConfigParser {
   }
 }
 
-/** Removes a plus sign and leading zeros. `config_version` is too large for a number. */
+/**
+ * Removes the plus sign and leading zeros from a decimal integer. The result stays a string,
+ * because `config_version` can be too large for a JavaScript number.
+ */
 function normalizeInteger(text: string): string {
   const digits = text.replace(/^[+-]?0*/, '');
   if (digits === '') return '0';

@@ -10,15 +10,21 @@ const ENVIRONMENT_FILES = ['etc/default/corosync', 'etc/sysconfig/corosync'];
 /** Finds the path of the corosync.conf that the local Corosync was started with. */
 export class ConfigPathFinder {
   readonly #root: string;
-  /** Corosync's process at the last search, which saves the next scan of /proc. */
+  /**
+   * The process ID of Corosync from the last search. While it is still valid, /proc need not
+   * be scanned again.
+   */
   #pid: string | undefined;
 
-  /** `root` is the directory that contains proc, etc and run. */
+  /** Creates a finder that looks for proc, etc and run in the directory `root`. */
   constructor(root = '/') {
     this.#root = root;
   }
 
-  /** Resolves to undefined if the path is unknown. */
+  /**
+   * Resolves to the path of the corosync.conf that the local Corosync was started with, or to
+   * undefined if the path is unknown.
+   */
   async find(): Promise<string | undefined> {
     const args =
       (await this.#readProcessArguments()) ?? (await this.#readUnitArguments());
@@ -40,8 +46,9 @@ export class ConfigPathFinder {
   }
 
   /**
-   * A container can run a Corosync of its own, in another network namespace. These files
-   * cannot hang, and synchronous reads are much faster for thousands of processes.
+   * Whether a process is a Corosync in the exporter's network namespace. A container can run
+   * its own Corosync in another namespace. The reads are synchronous, because these /proc
+   * files cannot hang, and that is much faster for thousands of processes.
    */
   #isLocalCorosync(pid: string): boolean {
     const proc = join(this.#root, 'proc');
@@ -57,8 +64,9 @@ export class ConfigPathFinder {
   }
 
   /**
-   * Reads the arguments that systemd passes, because the exporter's own unit hides the
-   * processes of other users. Undefined if systemd has not started Corosync.
+   * Reads Corosync's command-line arguments from its systemd unit and environment files. This
+   * is the fallback for /proc, where the exporter's own unit hides the processes of other
+   * users. Undefined if systemd has not started Corosync.
    */
   async #readUnitArguments(): Promise<readonly string[] | undefined> {
     const activeUnits = await this.#list('run/systemd/units');
@@ -82,7 +90,10 @@ export class ConfigPathFinder {
   }
 }
 
-/** Returns the words of the last ExecStart=, with the last value of COROSYNC_OPTIONS. */
+/**
+ * Returns the command line in the text of Corosync's unit and environment files: the words of
+ * the last ExecStart=, with $COROSYNC_OPTIONS replaced by its last value.
+ */
 function parseUnitArguments(text: string): readonly string[] {
   let command = '$COROSYNC_OPTIONS';
   let options = '';

@@ -41,7 +41,10 @@ export class CorosyncConfigReader {
   #loadedRevision = 0;
   readonly #names = new Map<number, string>();
 
-  /** The raw settings, if they were read on the current connection. */
+  /**
+   * The running configuration with its raw cmap settings. Undefined until it has been read on
+   * the current cmap connection.
+   */
   get running(): RunningConfig | undefined {
     return this.#loaded;
   }

@@ -17,7 +17,10 @@ export interface CorosyncConfigState {
    * kernel lacks the DRBD module. Undefined if the files could not be checked in time.
    */
   readonly pendingChanges?: readonly string[] | undefined;
-  /** corosync.conf could not be identified or read, so `pendingChanges` can lack keys. */
+  /**
+   * True if corosync.conf could not be located or read, so that the list of unapplied changes
+   * in `pendingChanges` may be incomplete.
+   */
   readonly isConfigFileUnknown?: boolean | undefined;
 }
 
@@ -78,7 +81,10 @@ export interface RunningConfig {
   readonly isCorosync2: boolean;
   /** Corosync has reloaded its file, so cmap can hold values that are not in effect. */
   readonly wasReloaded: boolean;
-  /** The settings before the first reload, if the exporter has seen them. */
+  /**
+   * The cmap settings from before Corosync's first configuration reload. Undefined if the
+   * exporter did not read them before that reload.
+   */
   readonly startupSettings?: ReadonlyMap<string, string> | undefined;
 }
 

@@ -26,7 +26,7 @@ export interface NodeJoinLeaveStats {
   readonly failures?: number | undefined;
   /** When it last left without a clean shutdown, in milliseconds since the epoch. */
   readonly lastFailureAt?: number;
-  /** Seconds since this exporter learned of that failure. */
+  /** Seconds since this exporter learned that the node last left without a clean shutdown. */
   readonly failureAgeSeconds?: number;
 }
 

@@ -3,7 +3,11 @@ import type { LiveEvidence } from './applied-settings.ts';
 import type { CorosyncConfigState, RunningConfig } from './config.ts';
 import { findUnappliedConfigKeys } from './config-drift.ts';
 
-/** Reads the local files, and lists what a restart would change on this node. */
+/**
+ * Lists the changes that would take effect when the local node restarts: unapplied keys of
+ * corosync.conf, new qdevice certificates, and a next kernel without the DRBD module. The
+ * result also says whether corosync.conf could not be located or read.
+ */
 export async function readPendingChanges(
   files: CorosyncFileAccess,
   running: RunningConfig,

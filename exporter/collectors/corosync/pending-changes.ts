@@ -4,16 +4,23 @@
  */
 export const QDEVICE_CERTS_CHANGED_MARKER = 'certificates';
 
-/** In a node's pending changes: the kernel of the next boot lacks the DRBD module. */
+/**
+ * The entry in a node's `pendingChanges` list which means that the kernel of the next boot
+ * lacks the DRBD module.
+ */
 export const DRBD_MODULE_MISSING_MARKER = 'drbd';
 
 /**
- * In a node's pending changes: Corosync could not parse corosync.conf. Release 0.6.0 takes
- * it for a changed key, and so also refuses the reboot.
+ * The entry in a node's `pendingChanges` list which means that Corosync would reject the
+ * syntax of corosync.conf. Exporter release 0.6.0 treats the entry as a changed key, so it
+ * also refuses to approve that node's reboot.
  */
 export const SYNTAX_ERROR = 'syntax';
 
-/** Whether an entry of a node's pending changes is a marker, and not a key of corosync.conf. */
+/**
+ * Whether an entry in a node's `pendingChanges` list is one of the special values
+ * `certificates`, `drbd` or `syntax`, and not the name of a corosync.conf key.
+ */
 export const isMarker = (name: string): boolean =>
   name === QDEVICE_CERTS_CHANGED_MARKER ||
   name === DRBD_MODULE_MISSING_MARKER ||
@@ -21,7 +28,7 @@ export const isMarker = (name: string): boolean =>
 
 /**
  * Returns the edited, but not yet applied, corosync.conf keys in a node's `pendingChanges`
- * list. It drops the entries for qdevice certificates and the DRBD module.
+ * list. It drops the entries for qdevice certificates, the DRBD module and a syntax error.
  */
 export const selectUnappliedConfigKeys = (
   pendingChanges: readonly string[] = [],

@@ -24,8 +24,9 @@ export class CmapStatsReader {
   }
 
   /**
-   * Returns the value from the last notification for a key. Only the first call for a key
-   * needs requests. Corosync checks for changes every 1.5 s.
+   * Returns the value of a stats key from its last change notification. Only the first call
+   * for a key sends requests to Corosync, to read the key and subscribe to it. Corosync
+   * checks for changes every 1.5 s.
    */
   async getTracked(key: string): Promise<CmapValue | undefined> {
     if (this.#trackedValues.has(key)) return this.#trackedValues.get(key);

@@ -55,7 +55,10 @@ export class TotemStatsReader {
   schedulingDelayCount = 0;
   #lastDelay: SchedulingDelay | undefined;
   #isFirstRead = true;
-  /** The counters within the recent window, oldest first. */
+  /**
+   * Samples of the totem counters for the last three minutes (`TOTEM_ERROR_LOOKBACK_MS`),
+   * oldest first.
+   */
   #samples: readonly { readonly at: number; readonly totem: TotemStats }[] = [];
   readonly #onDelay: (delay: SchedulingDelay) => void;
 

@@ -26,8 +26,9 @@ export interface KernelModuleProbeOptions {
 
 /**
  * Detects that DRBD resources are configured for this host, but the running kernel has no
- * module that can run them. It needs no privileges, and reports nothing without evidence:
- * a module that is installed but not loaded yet is not a fault.
+ * module that can run them. It needs no privileges, and reports a fault only if the module is
+ * known to be missing or too old. A module that is installed but not loaded yet is not a
+ * fault.
  */
 export class KernelModuleProbe {
   readonly #procFile: string;

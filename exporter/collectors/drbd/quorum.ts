@@ -2,7 +2,10 @@
 export interface DrbdQuorumOptions {
   /** The option `quorum`: how many replicas are needed. `majority`, `all` or a number. */
   readonly needed: string;
-  /** The option `quorum-minimum-redundancy`: how many must be UpToDate, or `off`. */
+  /**
+   * The option `quorum-minimum-redundancy`: how many replicas must be UpToDate for quorum, or
+   * `off`.
+   */
   readonly complete: string;
   /** The DRBD node IDs of the peers that have no vote. */
   readonly without: readonly number[];

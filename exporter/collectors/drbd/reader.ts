@@ -18,7 +18,10 @@ const MAX_FILE_AGE_MS = 30_000;
  */
 const MTIME_RESOLUTION_MS = 20;
 
-/** The last snapshot, and the inputs from which it was parsed. */
+/**
+ * The most recently parsed DRBD state, with the version of the status file and the node names
+ * from which it was parsed.
+ */
 interface CachedSnapshot {
   readonly drbd: DrbdState;
   /**

@@ -32,8 +32,8 @@ interface ReplicaFault {
   readonly cause: string;
   readonly command: string;
   /**
-   * True if the fault is shown, but never fires an alert: either no action is needed, or the
-   * exporter on another node has better evidence.
+   * True if the fault is shown, but never fires an alert: either no action is needed, or only
+   * the exporter on the replica's own node can tell whether a resync is running.
    */
   readonly isInformational?: boolean;
 }
@@ -45,7 +45,10 @@ const DISKLESS_STATES: ReadonlySet<string> = new Set([
   'Detaching',
 ]);
 
-/** Runs the checks on the replicas of one volume, including the one for a split brain. */
+/**
+ * Runs the health checks on the replicas of one DRBD volume, and yields the problems found,
+ * including a possible split brain.
+ */
 export function* findReplicaProblems(context: ReplicatedVolume): Iterable<Problem> {
   const diverged: VolumeReplica[] = [];
   for (const replica of context.replicas) {

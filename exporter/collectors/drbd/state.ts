@@ -8,9 +8,15 @@ export interface CorosyncStateWithDrbd extends CorosyncState {
   readonly drbdModuleFault?: MissingOrOldKernelModule | undefined;
 }
 
-/** The evidence that the running kernel has no DRBD module for the configured resources. */
+/**
+ * The details of a fault in which the running kernel's DRBD module is missing, or too old for
+ * the configured resources.
+ */
 export interface MissingOrOldKernelModule {
-  /** `tooOld`: DRBD 8.4 is loaded, but the configuration needs DRBD 9. */
+  /**
+   * `missing`: the running kernel has no DRBD module. `tooOld`: DRBD 8.4 is loaded, but the
+   * configuration needs DRBD 9.
+   */
   readonly kind: 'missing' | 'tooOld';
   /** The release of the running kernel, as `uname -r` prints it. */
   readonly kernel: string;
@@ -39,7 +45,10 @@ export interface DrbdResource {
   readonly ioBlocker?: BlockedIoReason | undefined;
   /** The replicas of all volumes, the local ones first. */
   readonly replicas: readonly VolumeReplica[];
-  /** Undefined if DRBD's own quorum is not enabled for the resource. */
+  /**
+   * The nodes that the resource needs for DRBD's own quorum, and the voters that are already
+   * disconnected. Undefined if that quorum is not enabled for the resource.
+   */
   readonly quorum?: DrbdQuorumMargin | undefined;
 }
 

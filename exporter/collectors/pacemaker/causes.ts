@@ -72,7 +72,7 @@ export interface ResourceObstacle {
    * so that `kind` is `unrecognized`.
    */
   readonly helperKind?: string;
-  /** The resource, fence device, ticket or node that the cause concerns. */
+  /** The name of the resource, fence device, ticket or node that this obstacle concerns. */
   readonly name?: string;
   /**
    * A second value whose meaning depends on `kind`: a constraint ID, another resource or
@@ -124,7 +124,10 @@ const MAINTENANCE_KINDS = new Set<ResourceObstacleKind>([
   'unmanagedDependent',
 ]);
 
-/** Whether the cause is that the cluster, a node or a resource is under maintenance. */
+/**
+ * Whether a resource cannot run or fail over because the cluster, a node or a resource is
+ * under maintenance.
+ */
 export const isCausedByMaintenance = ({ kind }: ResourceObstacle): boolean =>
   MAINTENANCE_KINDS.has(kind);
 
@@ -155,7 +158,7 @@ export interface ObstacleTextAndCommands {
    * stops and moves no resource.
    */
   readonly firstStep?: string;
-  /** The command that removes the cause, and so can start, stop or move resources. */
+  /** The shell command that removes the obstacle, and so can start, stop or move resources. */
   readonly fix?: string;
 }
 

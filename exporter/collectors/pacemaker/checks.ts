@@ -247,7 +247,12 @@ export const PacemakerRebootWouldStopResource = defineCheck({
   legacy: ['{resource}', 'would stop'],
 });
 
-/** Fails when a reboot of a node is unsafe for another reason than a temporary outage. */
+/**
+ * Health check that fails when a node's shutdown would hang or the node cannot be fenced, or
+ * when its reboot would leave a resource down afterwards, have an unknown effect on one, or
+ * stop another instance of a degraded clone. PacemakerRebootWouldStopResource covers an
+ * outage that ends when the node returns.
+ */
 export const PacemakerRebootUnsafe = defineCheckVariants(
   {
     id: 'PacemakerRebootUnsafe',

@@ -63,7 +63,10 @@ export function isResourceServedByOtherNode(
   );
 }
 
-/** Lists why resources of the simulated node could not fail over, with one entry per cause. */
+/**
+ * Lists why the resources on a node could not fail over if that node failed, according to
+ * `simulation`. Resources with the same reason share one entry.
+ */
 export function findFailoverBlockers(
   state: PacemakerState,
   simulation: NodeFailureSimulationResult,

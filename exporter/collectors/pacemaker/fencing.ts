@@ -42,7 +42,12 @@ export function findFencingObstacle(
 
 const isCertain = ({ kind }: ResourceObstacle): boolean => kind !== 'unknownTargets';
 
-/** Pacemaker also uses a stopped device, as long as the device could run somewhere. */
+/**
+ * Returns the reason why a fence device could not be used to fence `nodeName`, an
+ * `unknownTargets` obstacle if it is unknown which nodes the device can fence, or else
+ * undefined. Being stopped is no obstacle: Pacemaker also uses a stopped device, as long as
+ * it could run somewhere.
+ */
 function findDeviceObstacle(
   { id: device, targets, disabledBy, cause }: PacemakerResource,
   nodeName: string,

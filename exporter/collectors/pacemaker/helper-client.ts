@@ -37,7 +37,10 @@ export type PacemakerStatusFileReader = (
  */
 export interface StatusFileWithLiveness {
   readonly text: string;
-  /** Milliseconds since the helper last confirmed that no Pacemaker daemon is frozen. */
+  /**
+   * Milliseconds since the helper program pacemaker-status last confirmed that no Pacemaker
+   * daemon is frozen.
+   */
   readonly ageMs: number;
   /**
    * The PID of Pacemaker's controller daemon at the last liveness check of pacemaker-status.
@@ -88,8 +91,9 @@ export function createStatusFileReader(
 }
 
 /**
- * Makes the helper query Pacemaker again, because a running crm_mon can report a change
- * twenty seconds late. Resolves to false if the helper's files may still be stale.
+ * Makes the helper program pacemaker-status query Pacemaker again, because a running crm_mon
+ * can report a change twenty seconds late. Resolves to false if the helper's files may still
+ * be stale.
  */
 export async function requestPacemakerStatusRefresh(
   directory = HELPER_DIRECTORY,
@@ -103,8 +107,9 @@ export async function requestPacemakerStatusRefresh(
 }
 
 /**
- * Parses the file `alive`: the controller's PID, then a line such as `1 /dev/sdb` for each
- * SBD device. The file can be empty for a moment while it is written.
+ * Parses the heartbeat file `alive` that pacemaker-status writes: the PID of Pacemaker's
+ * controller, then a line such as `1 /dev/sdb` for each SBD device. The file can be empty for
+ * a moment while it is written.
  */
 function parseLiveness(
   text: string,

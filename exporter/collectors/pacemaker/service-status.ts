@@ -57,7 +57,7 @@ export interface PacemakerServiceStatus {
   /** Why the service is in this condition, as a clause without a final period. */
   readonly reason?: string;
   readonly command?: string;
-  /** The fence device that prevents a failover. */
+  /** The ID of the fence device that is unusable, and so prevents a failover. */
   readonly device?: string | undefined;
   /**
    * True if the service has unmanaged members, but also a managed member with a fault that

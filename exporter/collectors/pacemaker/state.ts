@@ -7,8 +7,8 @@ import type { ResourceObstacle } from './causes.ts';
 export interface CorosyncStateWithPacemaker extends CorosyncState {
   readonly pacemaker: StatusOrUnavailable<PacemakerState>;
   /**
-   * The SBD devices configured on this node. Empty if sbd does not run here, and undefined
-   * if the helper has no current status.
+   * The SBD devices configured on this node. Empty if sbd does not run here, and undefined if
+   * the helper program pacemaker-status has no current status.
    */
   readonly sbd?: readonly SbdDevice[] | undefined;
 }
@@ -21,8 +21,8 @@ export interface SbdDevice {
 }
 
 /**
- * The status of Pacemaker as crm_mon(8) reports it, with details from the CIB and the
- * results of the helper's simulation. Nodes have their Pacemaker names.
+ * The status of Pacemaker as crm_mon(8) reports it, with details from the CIB and the results
+ * of the scheduler simulations that pacemaker-status runs. Nodes have their Pacemaker names.
  */
 export interface PacemakerState {
   /**
@@ -56,7 +56,10 @@ export interface PacemakerState {
    * would stop or start twice, and clones that are degraded or not interleaved.
    */
   readonly findings?: readonly SimulatedResourceRisk[];
-  /** The simulated reboot of the local node. Helpers before 0.7.0 do not provide it. */
+  /**
+   * The result of simulating a reboot of the local node. Versions of pacemaker-status before
+   * 0.7.0 do not provide it.
+   */
   readonly reboot?: RebootSimulation | undefined;
   readonly failures: readonly FailCount[];
   readonly bans: readonly LocationBan[];
@@ -164,13 +167,16 @@ export interface PacemakerResource {
    * the cluster's `placement-strategy` ignores utilization.
    */
   readonly utilization?: UtilizationByAttributeName | undefined;
-  /** The resources with which it may not share a node. */
+  /** The resources with which this resource may not share a node. */
   readonly antiColocations?: readonly ConstraintTarget[];
   /** An active instance has no recurring monitor, so Pacemaker would not notice a crash. */
   readonly lacksMonitor?: boolean;
   /** The active instances, at most one per node. */
   readonly active: readonly ResourceInstance[];
-  /** The nodes on which it is being started or promoted, and does not serve clients yet. */
+  /**
+   * The nodes on which the resource is being started or promoted, and does not serve clients
+   * yet.
+   */
   readonly starting: readonly string[];
   /**
    * The nodes on which the resource is active, or promoted, if there are more of them than
@@ -228,7 +234,10 @@ export interface SimulatedResourceRisk {
 /** The outcome of simulating the clean shutdown, the absence and the return of a node. */
 export interface RebootSimulation {
   readonly node: string;
-  /** False if the simulation failed or was too expensive, so that risks can be missing. */
+  /**
+   * Whether the reboot was simulated in full. False if the simulation failed, was too
+   * expensive or reported an unknown kind of risk, so that `risks` can be incomplete.
+   */
   readonly isComplete: boolean;
   readonly risks: readonly RebootRisk[];
 }
@@ -255,9 +264,15 @@ export const REBOOT_RISK_KINDS = [
 /** One harmful effect of a simulated reboot. */
 export interface RebootRisk {
   readonly kind: (typeof REBOOT_RISK_KINDS)[number];
-  /** Empty for 'hangs'. */
+  /**
+   * The ID of the resource that the reboot would harm. Empty if `kind` is 'hangs', which
+   * means that the node's shutdown would never finish.
+   */
   readonly resource: string;
-  /** The node whose instance is lost. Empty for kinds other than 'degraded'. */
+  /**
+   * The node on which the clone or bundle has already lost an instance, if `kind` is
+   * 'degraded'. Empty for all other kinds.
+   */
   readonly otherNode: string;
 }
 

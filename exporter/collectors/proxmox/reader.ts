@@ -38,7 +38,10 @@ export class ProxmoxHaStatusReader
 {
   readonly name = 'proxmox';
   readonly #path: string;
-  /** The last completely written content of the file. */
+  /**
+   * The content of the status file that proxmox-status publishes, from the last read that
+   * found it completely written. Empty if the file is stale.
+   */
   #text = '';
   #lastState: ProxmoxState | undefined;
   #parseGuests = createHaGuestListParser();
@@ -87,8 +90,10 @@ export class ProxmoxHaStatusReader
   }
 
   /**
-   * Reads the helper's file. `members` are the IDs of the Corosync members. The result is
-   * only current on a node with quorum, because /etc/pve is read-only without it.
+   * Reads the HA state from the file that the helper proxmox-status publishes. Returns
+   * `absent` if the file is missing or access is denied, and `silent` if it is stale or
+   * unusable. `members` are the IDs of the Corosync members. The result is only current on a
+   * node with quorum, because /etc/pve is read-only without it.
    */
   read(members: readonly number[] = []): ProxmoxState | 'silent' | 'absent' {
     try {
@@ -140,7 +145,10 @@ export class ProxmoxHaStatusReader
   );
 }
 
-/** Returns the first line: when the helper wrote the file, in seconds since the Unix epoch. */
+/**
+ * Returns the first line of the status file: the time at which proxmox-status wrote it, in
+ * seconds since the Unix epoch.
+ */
 const getTimestamp = (text: string): string => text.slice(0, text.indexOf('\n'));
 
 /** Maps each node name to the IDs of the guests that run there. */

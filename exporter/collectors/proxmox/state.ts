@@ -88,7 +88,7 @@ export interface HaGuest {
   readonly condition?: string | undefined;
   /** The node on which it last ran. Undefined if it has not run since the exporter started. */
   readonly lastRanOn?: string | undefined;
-  /** The node that it left because of that node's maintenance. */
+  /** The node from which the guest was moved because that node entered maintenance mode. */
   readonly maintenanceNode?: string | undefined;
   /** The nodes on which it has failed to start. */
   readonly failedNodes: readonly string[];
@@ -146,7 +146,10 @@ export interface PlacementRestriction extends CauseAndSuggestedCommand {
    * nodes with a replica. Only the guest's own node knows whether those replicas are current.
    */
   readonly usesReplication?: boolean;
-  /** After the failed start, the HA manager can relocate the guest to yet another node. */
+  /**
+   * True if the HA manager can relocate the guest to yet another node after this restriction
+   * has made its start fail.
+   */
   readonly allowsRelocation?: boolean;
 }
 

@@ -21,7 +21,10 @@ const DISPATCH_ERROR_CODES = [
   'CS_ERR_NO_MEMORY',
 ];
 
-/** Creates a function that collects the samples of all connections. */
+/**
+ * Creates a metric's read function, which calls `toSamples` for each of the exporter's IPC
+ * connections to Corosync and combines the samples.
+ */
 const readPerConnection =
   (toSamples: (library: ConnectionName, stats: ConnectionStats) => readonly Sample[]) =>
   ({ connectionStats }: CorosyncState): readonly Sample[] =>

@@ -14,7 +14,10 @@ import { formatConfigDiffCommand } from './commands.ts';
 import { wasShutDownCleanly } from './departures.ts';
 import { explainMissingQdeviceVote } from './votes.ts';
 
-/** The most specific evidence for why quorum is missing, and the step that follows from it. */
+/**
+ * The likely reason why the local partition has no quorum, based on the most specific facts
+ * available, and the command that the operator should run next.
+ */
 interface Diagnosis {
   /**
    * A sentence, without a final period, on why quorum is missing. Omitted if the list of
@@ -48,8 +51,9 @@ const CONNECTION_KEYS: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Checks that the local partition has quorum. The cause gives the votes, the missing nodes,
- * the evidence for the next step, and the effect on the local services.
+ * Checks that the local partition has quorum. The problem's message gives the votes, the
+ * missing nodes, the likely reason behind the suggested command, and the effect on the local
+ * services.
  */
 export function* findQuorumLoss(
   state: CorosyncState,

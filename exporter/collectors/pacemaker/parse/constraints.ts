@@ -22,7 +22,10 @@ interface ResourceSet {
   readonly promoted: boolean;
   /** True if each member of the resource set depends on the previous member (`sequential`). */
   readonly sequential?: boolean;
-  /** One running member is enough for the next set (`require-all=false`). */
+  /**
+   * True if the following resource set in the constraint needs only one running member of
+   * this set (`require-all=false`).
+   */
   readonly requiresAny?: boolean;
 }
 

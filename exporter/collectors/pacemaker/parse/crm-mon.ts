@@ -60,9 +60,9 @@ import {
 
 /**
  * Parses the XML output of crm_mon(8), together with the CIB's configuration and the
- * helper's reasons.xml. The result is undefined if the status lists no nodes, which means
- * that Pacemaker is stopped, starting or frozen. `attributePattern` selects the node
- * attributes and cluster options to keep.
+ * simulation results that pacemaker-status writes to reasons.xml. The result is undefined if
+ * the status lists no nodes, which means that Pacemaker is stopped, starting or frozen.
+ * `attributePattern` selects the node attributes and cluster options to keep.
  */
 export function parsePacemakerStatus(
   statusXml: string,

@@ -9,7 +9,10 @@ import { isNonZeroDuration } from './values.ts';
  */
 const DELAY_PARAMETERS = ['pcmk_delay_base', 'pcmk_delay_max', 'delay'];
 
-/** Agents that only assist other devices, and cannot fence a node by themselves. */
+/**
+ * The name suffixes of fence agents that only assist other fence devices, and cannot fence a
+ * node by themselves.
+ */
 const AUXILIARY_AGENT_SUFFIXES = ['_kdump', '_heuristics_ping'];
 
 /** Whether Pacemaker, or one of the given fence devices, waits before it fences a node. */

@@ -97,8 +97,9 @@ const listUnpromotableNodes = (
     .filter((node) => !promotableInstances.has(`${id} ${node}`));
 
 /**
- * Lists the node attributes that a rule and its nested rules test. The helper keeps only
- * those that an agent measures, and removes those that the operator sets.
+ * Lists the node attributes that a CIB rule and its nested rules test. Only attributes that a
+ * resource agent measures appear, because pacemaker-status removes those that the operator
+ * sets from its copy of the CIB.
  */
 const listRuleAttributes = (rule: XmlElement): string[] => [
   ...listChildren(rule, 'expression').map(

@@ -148,8 +148,9 @@ function readFencing({ attributes }: XmlElement): ResourceManagerEvent[] {
 }
 
 /**
- * Parses `Mon Dec 21 18:36:07 2026` or `2026-12-21 18:35:39Z` to milliseconds since 1970,
- * and anything else to 0. The helper runs crm_mon in UTC.
+ * Parses a time in crm_mon's output, such as `Mon Dec 21 18:36:07 2026` or `2026-12-21
+ * 18:35:39Z`, to Unix time in milliseconds, and anything else to 0. Times are in UTC, because
+ * pacemaker-status runs crm_mon in that time zone.
  */
 function parseTime(text: XmlAttributeValue): number {
   const hasTimeZone = /Z$|[+-]\d\d:?\d\d$/.test(`${text}`);

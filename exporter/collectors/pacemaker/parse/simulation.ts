@@ -45,7 +45,11 @@ const readCause = ({ attributes }: XmlElement): ResourceObstacle => ({
   effects: attributes.effects ?? undefined,
 });
 
-/** Parses the findings in the helper's reasons.xml. Their tag is the kind of finding. */
+/**
+ * Parses the risks to resources, such as a degraded clone, that pacemaker-status found by
+ * simulating the cluster and wrote to reasons.xml. The tag name of each element is the kind
+ * of risk.
+ */
 export const parseSimulatedResourceRisks = (xml: string): SimulatedResourceRisk[] =>
   parseXml(xml)
     .filter(({ tagName }) => tagName !== 'reason' && tagName !== 'reboot')
@@ -56,7 +60,10 @@ export const parseSimulatedResourceRisks = (xml: string): SimulatedResourceRisk[
       otherNode: other ?? '',
     }));
 
-/** Parses the `reboot` element in the helper's reasons.xml, if there is one. */
+/**
+ * Parses the result of the simulated reboot of the local node, from the `reboot` element that
+ * pacemaker-status writes to reasons.xml. Returns undefined if there is no such element.
+ */
 export function parseReboot(xml: string): RebootSimulation | undefined {
   const element = parseXml(xml).find(({ tagName }) => tagName === 'reboot');
   if (element === undefined) return undefined;

@@ -12,8 +12,9 @@ import type { ServiceWithStatus } from '../services.ts';
 import type { PacemakerState, RebootRisk, RebootSimulation } from '../state.ts';
 
 /**
- * The statuses that say nothing about a clean reboot: the service could not survive a crash,
- * or a part of it is down already.
+ * The service statuses that do not by themselves show that a clean reboot is unsafe, so that
+ * the reboot simulation can overrule them: the service could not survive a crash, or a part
+ * of it is down already.
  */
 const OVERRULED_KINDS: ReadonlySet<ServiceStatusKind> = new Set([
   'notReady',
@@ -21,7 +22,11 @@ const OVERRULED_KINDS: ReadonlySet<ServiceStatusKind> = new Set([
   'unpromoted',
 ]);
 
-/** Returns the simulated reboot, if it is current and has covered the whole cycle. */
+/**
+ * Returns the result of the simulated reboot of the local node, if it is current and covers
+ * the node's shutdown, absence and return. Returns undefined otherwise, for example if the
+ * shutdown would hang.
+ */
 export function getConclusiveReboot({
   reboot,
   isSimulationPending,
@@ -31,8 +36,9 @@ export function getConclusiveReboot({
 }
 
 /**
- * Returns a test for whether the problem of a service still forbids the reboot of a node.
- * Without a conclusive simulation of the reboot, it always does.
+ * Returns a function that tells whether a service's problem, such as being unable to fail
+ * over, blocks the reboot of a node. A current and complete reboot simulation can show that
+ * the problem does not matter. Without one, the function always returns true.
  */
 export function createRebootBlockTest(
   state: PacemakerState,
@@ -170,7 +176,11 @@ function reportHangingShutdown(node: string, state: PacemakerState): Problem {
   );
 }
 
-/** A node without resources has no stop that could fail. */
+/**
+ * Reports that a node is unsafe to reboot because it cannot be fenced, which Pacemaker must
+ * do if a resource fails to stop during the shutdown. A node without resources is not
+ * reported, because it has nothing to stop.
+ */
 function* findUnfenceableNode(node: string, state: PacemakerState): Iterable<Problem> {
   const obstacle = findFencingObstacle(node, state);
   if (obstacle === undefined || obstacle.kind === 'unknownTargets') return;

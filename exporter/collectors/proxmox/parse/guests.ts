@@ -39,7 +39,10 @@ type GuestLists = Pick<
   'guests' | 'queuedGuests' | 'unmanagedGuestCounts'
 >;
 
-/** Parses the guests from the text of ha/manager_status and the helper's `guests` table. */
+/**
+ * Parses the HA guests from the text of ha/manager_status and from `nodeReports`, the table
+ * in which the helper proxmox-status lists each guest's status as its node reports it.
+ */
 export type HaGuestListParser = (
   managerStatus: string,
   nodeReports: string,

@@ -1,10 +1,14 @@
 /**
- * The parts of the helper's output, by name. A part is an excerpt of a file in /etc/pve, such
- * as `storage.cfg` or `100.conf`, or a table that the helper has made, such as `guests`.
+ * The parts of the output of the helper proxmox-status, by name. A part is an excerpt of a
+ * file in /etc/pve, such as `storage.cfg` or `100.conf`, or a table that proxmox-status has
+ * generated, such as `guests`.
  */
 export type PveFileContentsByName = ReadonlyMap<string, string>;
 
-/** Splits the helper's output into its parts. Each one starts with a line `==> NAME`. */
+/**
+ * Splits the output of the helper proxmox-status into its named parts: excerpts of files in
+ * /etc/pve, and generated tables. Each part starts with a line `==> NAME`.
+ */
 export function splitOutputIntoPveFiles(text: string): PveFileContentsByName {
   const parts = text.split(/^==> /m).slice(1);
   return new Map(

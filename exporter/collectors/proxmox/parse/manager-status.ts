@@ -32,9 +32,10 @@ interface LrmStatusJson {
 }
 
 /**
- * Parses the status files of the HA manager and the LRMs, as the helper read them at
- * `nowSeconds`. `members` comes from Corosync, which notices a failed node before Proxmox VE
- * does. Returns undefined if /etc/pve is not mounted, and throws on invalid JSON.
+ * Parses the status files of the HA manager and the LRMs, which the helper proxmox-status
+ * read at `nowSeconds`. `members` are the node IDs from Corosync, which notices a failed node
+ * before Proxmox VE does. Returns undefined if /etc/pve is not mounted, and throws on invalid
+ * JSON.
  */
 export function parseHaManagerAndLrmStatus(
   files: PveFileContentsByName,

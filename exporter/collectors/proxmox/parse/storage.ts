@@ -14,9 +14,9 @@ export interface ProxmoxStorage {
   readonly isDisabled: boolean;
   /** Each node has its own storage of this name, with different content. */
   readonly isLocal: boolean;
-  /** Proxmox VE can replicate its volumes to other nodes on a schedule. */
+  /** True if Proxmox VE can replicate this storage's volumes to other nodes on a schedule. */
   readonly canReplicate: boolean;
-  /** Proxmox VE mounts it below /mnt/pve on each node. */
+  /** True if Proxmox VE mounts this storage below /mnt/pve on each node. */
   readonly isMounted: boolean;
   /** The nodes to which it is restricted. Empty if all nodes may use it. */
   readonly allowedNodes: readonly string[];
