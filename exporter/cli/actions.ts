@@ -79,8 +79,12 @@ async function obtainRebootAnswer(
     return release ? reboots.release(node, force) : reboots.decide({ node, dryRun });
   }
   if (release) return requestRelease(getStateDirectory(), node, force);
-  const { askCeph } = await import('./ceph-query.ts');
-  return requestReboot(getStateDirectory(), { node, dryRun, ceph: await askCeph() });
+  const { askCephIfLocalDaemonsCanStop } = await import('./ceph-query.ts');
+  return requestReboot(getStateDirectory(), {
+    node,
+    dryRun,
+    ceph: await askCephIfLocalDaemonsCanStop(),
+  });
 }
 
 /**

@@ -14,20 +14,23 @@ const MAX_OUTPUT_BYTES = 64 * 1024 * 1024;
 const MAX_MESSAGE_LENGTH = 200;
 
 /** The outcome of one `ceph` command. */
-export interface CephResult {
+export interface CephCommandOutput {
   readonly stdout: string;
   /** Why the command failed, as a clause without a final period. Undefined on success. */
   readonly failure: string | undefined;
 }
 
 /** Runs `ceph` with these arguments. It never rejects. */
-export type CephRunner = (...args: string[]) => Promise<CephResult>;
+export type CephCommandRunner = (...args: string[]) => Promise<CephCommandOutput>;
 
 /**
  * Creates a function that runs `ceph` commands. All of them share one deadline, `timeoutMs`
  * from now.
  */
-export function createCephRunner(program: string, timeoutMs: number): CephRunner {
+export function createCephCommandRunner(
+  program: string,
+  timeoutMs: number,
+): CephCommandRunner {
   const until = performance.now() + timeoutMs;
   return (...args) =>
     new Promise((resolve) => {

@@ -2,13 +2,13 @@ import {
   CEPH_DAEMON_TYPES,
   type CephDaemon,
   type CephDaemonType,
-  type CephDecision,
+  type CephOkToStopResult,
   formatCephDaemon,
 } from '../model/ceph.ts';
 import { listLocalCephDaemons } from '../monitor/ceph-daemons.ts';
 import { formatListWithIsOrAre } from '../util/text.ts';
 import { isListOf, isString, isStringList, parseJsonObject } from '../util/validate.ts';
-import { type CephRunner, createCephRunner } from './ceph-command.ts';
+import { type CephCommandRunner, createCephCommandRunner } from './ceph-command.ts';
 
 const QUERY_TIMEOUT_MS = 30_000;
 /**
@@ -18,7 +18,7 @@ const QUERY_TIMEOUT_MS = 30_000;
  */
 const OSD_SETTLE_TIME_MS = 30_000;
 
-/** Replacements for the defaults of `askCeph()`, for tests. */
+/** Replacements for the defaults of `askCephIfLocalDaemonsCanStop()`, for tests. */
 export interface CephQueryOptions {
   readonly listDaemons?: () => readonly CephDaemon[];
   /** The path of the `ceph` command. */
@@ -32,17 +32,17 @@ export interface CephQueryOptions {
  * needs Ceph's admin key, and therefore root. Any failure is a refusal. Resolves to
  * undefined if the node runs no Ceph daemon. See docs/design/ceph.md.
  */
-export async function askCeph({
+export async function askCephIfLocalDaemonsCanStop({
   listDaemons = listLocalCephDaemons,
   program = 'ceph',
   timeoutMs = QUERY_TIMEOUT_MS,
-}: CephQueryOptions = {}): Promise<CephDecision | undefined> {
+}: CephQueryOptions = {}): Promise<CephOkToStopResult | undefined> {
   let daemons: readonly CephDaemon[] = [];
   let refusal: string | undefined;
   try {
     daemons = listDaemons();
     if (daemons.length === 0) return undefined;
-    const run = createCephRunner(program, timeoutMs);
+    const run = createCephCommandRunner(program, timeoutMs);
     for (const type of CEPH_DAEMON_TYPES) {
       const ids = daemons.filter((each) => each.type === type).map(({ id }) => id);
       if (ids.length > 0) await verifiers[type](run, ids);
@@ -56,7 +56,7 @@ export async function askCeph({
 
 /**
  * The error thrown when this node's Ceph daemons cannot be confirmed as safe to stop. It ends
- * `askCeph()`, and its message gives the operator the reason and the next command to run.
+ * `askCephIfLocalDaemonsCanStop()`, and its message gives the operator the reason and the next command to run.
  */
 class CephRefusal extends Error {
   constructor(reason: string, command = 'ceph status') {
@@ -65,7 +65,7 @@ class CephRefusal extends Error {
 }
 
 /** Throws a `CephRefusal` unless the daemons of one type with these IDs can stop together. */
-type Verifier = (run: CephRunner, ids: readonly string[]) => Promise<void>;
+type Verifier = (run: CephCommandRunner, ids: readonly string[]) => Promise<void>;
 
 const verifiers: Readonly<Record<CephDaemonType, Verifier>> = {
   // Managers have no ok-to-stop, and clients do not need them. Ceph only has to answer.
@@ -121,7 +121,10 @@ const verifiers: Readonly<Record<CephDaemonType, Verifier>> = {
  * Runs a `ceph` command and returns its output. If the command fails, throws a `CephRefusal`
  * with Ceph's error message.
  */
-async function requireSuccess(run: CephRunner, ...args: string[]): Promise<string> {
+async function requireSuccess(
+  run: CephCommandRunner,
+  ...args: string[]
+): Promise<string> {
   const { stdout, failure } = await run(...args);
   if (failure === undefined) return stdout;
   throw new CephRefusal(`Ceph has not agreed (ceph ${args.join(' ')}: ${failure})`);
@@ -150,7 +153,7 @@ function requireKnown(
  * contacted directly, because Ceph counts a dead daemon as up for about half a minute.
  */
 async function requireResponses(
-  run: CephRunner,
+  run: CephCommandRunner,
   type: CephDaemonType,
   ids: readonly string[],
 ): Promise<void> {
@@ -180,7 +183,7 @@ function isOsd(value: unknown): boolean {
 }
 
 async function readOsds(
-  run: CephRunner,
+  run: CephCommandRunner,
 ): Promise<{ osds: readonly Osd[]; lastUpChangeAt: number }> {
   const dump = parseJsonObject(
     await requireSuccess(run, 'osd', 'dump', '--format=json'),
@@ -192,7 +195,7 @@ async function readOsds(
 }
 
 async function readMonitors(
-  run: CephRunner,
+  run: CephCommandRunner,
 ): Promise<{ monitors: readonly string[]; quorum: readonly string[] }> {
   const status = parseJsonObject(
     await requireSuccess(run, 'quorum_status', '--format=json'),

@@ -3,8 +3,8 @@ import { rmSync } from 'node:fs';
 import { connect, createServer } from 'node:net';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { type CephDecision, isCephDecision } from '../model/ceph.ts';
-import type { RebootAnswer, ReleaseResult } from '../model/reboot.ts';
+import { type CephOkToStopResult, isCephOkToStopResult } from '../model/ceph.ts';
+import type { LockReleaseResult, RebootAnswer } from '../model/reboot.ts';
 import { log } from '../util/log.ts';
 import { parseJsonObject } from '../util/validate.ts';
 import type { NagiosCheckResult } from './check.ts';
@@ -13,10 +13,10 @@ import type { NagiosCheckResult } from './check.ts';
 export interface ControlSocketHandlers {
   check(node?: string): Promise<NagiosCheckResult>;
   'check-now'(node?: string): Promise<NagiosCheckResult>;
-  'may-reboot'(node?: string, ceph?: CephDecision): Promise<RebootAnswer>;
-  'reboot-check'(node?: string, ceph?: CephDecision): Promise<RebootAnswer>;
-  'release-lock'(node?: string): Promise<ReleaseResult>;
-  'force-release-lock'(node?: string): Promise<ReleaseResult>;
+  'may-reboot'(node?: string, ceph?: CephOkToStopResult): Promise<RebootAnswer>;
+  'reboot-check'(node?: string, ceph?: CephOkToStopResult): Promise<RebootAnswer>;
+  'release-lock'(node?: string): Promise<LockReleaseResult>;
+  'force-release-lock'(node?: string): Promise<LockReleaseResult>;
 }
 
 /** The exporter has closed the connection without a reply, as it does for an unknown request. */
@@ -35,7 +35,7 @@ export const getControlSocketPath = (stateDirectory: string): string =>
 /**
  * Listens on the Unix socket for local commands, which need no password or certificate. A
  * request is a handler's name and optionally a second line with a node name. The reply is
- * JSON. A reboot request can append a tab and the result of `askCeph()` as JSON to the
+ * JSON. A reboot request can append a tab and the result of `askCephIfLocalDaemonsCanStop()` as JSON to the
  * handler's name. An older exporter without Ceph support then does not recognize the name, so
  * it cannot approve a reboot that Ceph has refused.
  */
@@ -51,7 +51,7 @@ export function serveControlSocket(
       const [firstLine = '', node] = `${request}`.split('\n');
       const [command = '', cephJson = ''] = firstLine.split('\t');
       const parsed = parseJsonObject(cephJson);
-      const ceph = isCephDecision(parsed) ? parsed : undefined;
+      const ceph = isCephOkToStopResult(parsed) ? parsed : undefined;
       if (!Object.hasOwn(handlers, command)) return void socket.end();
       try {
         const reply = await handlers[command as keyof ControlSocketHandlers](
@@ -82,7 +82,7 @@ export async function sendControlRequest<Command extends keyof ControlSocketHand
   {
     timeoutMs = DEFAULT_TIMEOUT_MS,
     ceph,
-  }: { timeoutMs?: number; ceph?: CephDecision | undefined } = {},
+  }: { timeoutMs?: number; ceph?: CephOkToStopResult | undefined } = {},
 ): Promise<Awaited<ReturnType<ControlSocketHandlers[Command]>>> {
   const socket = connect(getControlSocketPath(stateDirectory));
   socket.setTimeout(timeoutMs, () => socket.destroy(new Error('timeout')));

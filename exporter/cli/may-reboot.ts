@@ -1,4 +1,8 @@
-import type { RebootAnswer, RebootRequest, ReleaseResult } from '../model/reboot.ts';
+import type {
+  LockReleaseResult,
+  RebootAnswer,
+  RebootRequest,
+} from '../model/reboot.ts';
 import { pluralize } from '../util/text.ts';
 import { explainControlSocketFailure, sendControlRequest } from './control-socket.ts';
 import { escapeControlCharacters } from './terminal.ts';
@@ -32,7 +36,7 @@ export async function requestRelease(
   stateDirectory: string,
   node: string | undefined,
   force: boolean,
-): Promise<ReleaseResult> {
+): Promise<LockReleaseResult> {
   try {
     const command = force ? 'force-release-lock' : 'release-lock';
     return await sendControlRequest(stateDirectory, command, node);
@@ -77,7 +81,7 @@ function describeFailure(
   action: string,
   stateDirectory: string,
   error: unknown,
-): ReleaseResult {
+): LockReleaseResult {
   const { cause, command } = explainControlSocketFailure(stateDirectory, error);
   return { yes: false, reason: `Cannot ${action}: ${cause}. Next step: ${command}` };
 }

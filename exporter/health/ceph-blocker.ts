@@ -1,4 +1,8 @@
-import { type CephDaemon, type CephDecision, formatCephDaemon } from '../model/ceph.ts';
+import {
+  type CephDaemon,
+  type CephOkToStopResult,
+  formatCephDaemon,
+} from '../model/ceph.ts';
 import { formatList } from '../util/text.ts';
 
 /** What one exporter knows about Ceph when it is asked whether a node may reboot. */
@@ -17,7 +21,7 @@ export interface CephRebootRequest {
    * Ceph's answer to whether the local daemons can stop. Present only if the `may-reboot`
    * command sent it over the control socket with this reboot request.
    */
-  readonly decision?: CephDecision | undefined;
+  readonly decision?: CephOkToStopResult | undefined;
 }
 
 /** A reason to refuse a reboot because of Ceph. */

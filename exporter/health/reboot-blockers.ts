@@ -6,7 +6,7 @@ import type { ResourceManagerState } from '../model/service.ts';
 import { formatList } from '../util/text.ts';
 import { evaluateChecks } from './evaluate.ts';
 import { groupProblemsIntoMessages } from './messages.ts';
-import { findManualProcedure } from './reboot-procedure.ts';
+import { findManualRebootProcedure } from './reboot-procedure.ts';
 import {
   getCombinedResourceManagerState,
   listAllNamesOfNode,
@@ -108,7 +108,7 @@ function refuseForProblems(
   if (messages.length === 0) return undefined;
   const reasons = messages.map(({ text }) => text).join(' ');
   const reason = `Do not reboot ${aliases[0] ?? 'this node'}. ${reasons}`;
-  const procedure = findManualProcedure(state, blockers);
+  const procedure = findManualRebootProcedure(state, blockers);
   return procedure
     ? { yes: false, reason, permanent: true, procedure }
     : { yes: false, reason };

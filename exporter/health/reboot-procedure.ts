@@ -13,7 +13,7 @@ import type { ClusterState } from './state.ts';
  * though every vote is present, so that waiting will not help. Undefined if none of
  * `blockers` reports that situation.
  */
-export function findManualProcedure(
+export function findManualRebootProcedure(
   state: ClusterState,
   blockers: readonly Problem[],
 ): readonly string[] | undefined {

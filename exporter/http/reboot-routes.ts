@@ -1,6 +1,6 @@
 import type { Request, RequestHandler, Response } from 'express';
 import type { RebootAnswer } from '../model/reboot.ts';
-import type { RebootCoordinator } from '../monitor/reboot-coordinator.ts';
+import type { RebootApprover } from '../monitor/reboot-approver.ts';
 
 /** The headers with which browsers mark a request that no user has asked for yet. */
 const PREFETCH_HEADERS = ['Sec-Purpose', 'Purpose', 'X-Purpose', 'X-Moz'] as const;
@@ -8,13 +8,13 @@ const USE_DRY_RUN = '/api/v1/reboot-check answers without taking the lock.';
 
 /** Creates the handler of /api/v1/reboot-check, which never takes the reboot lock. */
 export const createRebootCheckHandler =
-  (reboots: RebootCoordinator): RequestHandler =>
+  (reboots: RebootApprover): RequestHandler =>
   (request, response) =>
     respondWithDecision(reboots, request, response, { dryRun: true });
 
 /** Creates the handler of /api/v1/may-reboot. `allowsLocking` is `web.reboot-lock`. */
 export const createMayRebootHandler =
-  (reboots: RebootCoordinator, allowsLocking: boolean): RequestHandler =>
+  (reboots: RebootApprover, allowsLocking: boolean): RequestHandler =>
   (request, response) => {
     const refuse = (status: number, reason: string): void =>
       sendAnswer(response, status, {
@@ -43,7 +43,7 @@ const isPrefetch = (request: Request): boolean =>
   );
 
 async function respondWithDecision(
-  reboots: RebootCoordinator,
+  reboots: RebootApprover,
   { query: { node } }: Request,
   response: Response,
   { dryRun }: { dryRun: boolean },

@@ -17,7 +17,7 @@ export interface CephDaemon {
 }
 
 /** Ceph's answer to whether the daemons of the local node can stop. */
-export interface CephDecision {
+export interface CephOkToStopResult {
   /**
    * The names of the local Ceph daemons that were checked for whether they can stop, such as
    * `osd.0`.
@@ -33,8 +33,8 @@ export interface CephDecision {
 /** Returns the name by which Ceph knows a daemon, such as `osd.0`. */
 export const formatCephDaemon = ({ type, id }: CephDaemon): string => `${type}.${id}`;
 
-/** Whether a value from the control socket is a `CephDecision`. */
-export function isCephDecision(value: unknown): value is CephDecision {
+/** Whether a value from the control socket is a `CephOkToStopResult`. */
+export function isCephOkToStopResult(value: unknown): value is CephOkToStopResult {
   const { daemons, refusal } = Object(value);
   return isStringList(daemons) && (refusal === undefined || isString(refusal));
 }

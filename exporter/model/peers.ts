@@ -70,7 +70,7 @@ export interface PeerExportersState extends RebootLockState {
 }
 
 /** The part of a snapshot that lists node identities used by two machines. */
-export interface DuplicateNodeState {
+export interface DuplicateNodeIdState {
   /** The node IDs that two different machines have used within the last hour. */
   readonly duplicateNodeIds: readonly number[];
 }

@@ -1,7 +1,7 @@
-import type { CephDecision } from './ceph.ts';
+import type { CephOkToStopResult } from './ceph.ts';
 
 /** A reason not to approve a reboot, or not to release the reboot lock. */
-export interface Refusal {
+export interface RebootRefusal {
   /** One or more sentences for the operator. */
   readonly reason: string;
   /** Waiting is known not to help: the operator has to change something first. */
@@ -21,7 +21,7 @@ export interface RebootRequest {
    * Ceph's answer to whether the Ceph daemons on the local node can stop. It is accepted only
    * from the CLI, through the exporter's control socket.
    */
-  readonly ceph?: CephDecision | undefined;
+  readonly ceph?: CephOkToStopResult | undefined;
 }
 
 /** The answer to a `RebootRequest`. It is also the body of /api/v1/may-reboot. */
@@ -50,7 +50,7 @@ export interface RebootAnswer {
 }
 
 /** The outcome of `may-reboot --release`. */
-export interface ReleaseResult {
+export interface LockReleaseResult {
   /** The lock is free now, or is at least not held by the node that was named. */
   readonly yes: boolean;
   readonly reason: string;

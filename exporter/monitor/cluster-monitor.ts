@@ -17,7 +17,7 @@ import { CollectorErrorLog } from './collector-error-log.ts';
 import { type CollectorRunOutcome, runCollectorReader } from './collector-runner.ts';
 import { PeerExporterMessaging } from './peer-network.ts';
 import { runPollLoop } from './poll-loop.ts';
-import { RebootCoordinator } from './reboot-coordinator.ts';
+import { RebootApprover } from './reboot-approver.ts';
 import { CorosyncSession } from './session.ts';
 import {
   CorosyncSnapshotReader,
@@ -69,7 +69,7 @@ export interface MonitorOptions {
  * peers, and evaluates the health checks.
  */
 export class ClusterMonitor {
-  readonly reboots: RebootCoordinator;
+  readonly reboots: RebootApprover;
   readonly #session: CorosyncSession;
   readonly #corosync: CorosyncSnapshotReader;
   readonly #readers: readonly CollectorReader[];
@@ -120,7 +120,7 @@ export class ClusterMonitor {
       resolveNode,
       findRebootBlocker: (id, ceph) => this.reboots.findBlocker(id, ceph),
     });
-    this.reboots = new RebootCoordinator({
+    this.reboots = new RebootApprover({
       lock: this.#peers.rebootLock,
       readers: this.#readers,
       joinsGroups: options.joinsGroups,

@@ -42,7 +42,7 @@ export async function runCollectorReader(
  * Brings a collector's data up to date before a reboot is approved. Resolves to a reason
  * to refuse the reboot if that fails or throws, and to an empty string otherwise.
  */
-export async function refreshCollectorBeforeReboot(
+export async function refreshCollectorOrRefuseReboot(
   reader: CollectorReader,
 ): Promise<string> {
   try {

@@ -1,6 +1,6 @@
 import type { Node } from '../model/node.ts';
 import type {
-  DuplicateNodeState,
+  DuplicateNodeIdState,
   PeerExporterReport,
   PeerExportersState,
 } from '../model/peers.ts';
@@ -73,7 +73,7 @@ export class PeerExporterMessaging {
    * Returns what is known from the other exporters: their reports, the reboot lock holder and
    * duplicate node IDs. It has no reports while Corosync is down.
    */
-  getState(isCorosyncUp: boolean): PeerExportersState & DuplicateNodeState {
+  getState(isCorosyncUp: boolean): PeerExportersState & DuplicateNodeIdState {
     return {
       peerGroupStats: this.#session.joinsGroups ? this.#exchange.stats : undefined,
       peerReports: isCorosyncUp ? this.reports : {},

@@ -4,7 +4,7 @@ import {
   VotequorumFlag,
   type VotequorumInfo,
 } from '../../src/index.ts';
-import type { RunningConfig } from '../collectors/corosync/config.ts';
+import type { RunningCmapSettings } from '../collectors/corosync/config.ts';
 import { CorosyncConfigReader } from '../collectors/corosync/config-reader.ts';
 import { CpgGroupReader } from '../collectors/corosync/cpg-groups.ts';
 import { KnetLinkReader } from '../collectors/corosync/links.ts';
@@ -24,7 +24,7 @@ import type {
 } from '../corosync-client/client.ts';
 import type { ClusterEvent, CorosyncUnreachableReason } from '../model/event.ts';
 import type { Node } from '../model/node.ts';
-import type { DuplicateNodeState, PeerExportersState } from '../model/peers.ts';
+import type { DuplicateNodeIdState, PeerExportersState } from '../model/peers.ts';
 import type { JoinedRing } from '../model/ring.ts';
 import { type TaskWithDeadline, TIMED_OUT, withDeadline } from '../util/deadline.ts';
 import { memoizeLast } from '../util/memoize.ts';
@@ -56,7 +56,7 @@ const OUTAGE_BY_ERROR_CODE: ReadonlyMap<number | undefined, CorosyncUnreachableR
  */
 export type LocalCorosyncSnapshot = Omit<
   CorosyncState,
-  keyof PeerExportersState | keyof DuplicateNodeState | 'historyStartedAt' | 'events'
+  keyof PeerExportersState | keyof DuplicateNodeIdState | 'historyStartedAt' | 'events'
 >;
 
 /** The result of one read of Corosync. */
@@ -158,7 +158,7 @@ export class CorosyncSnapshotReader {
    * change, or the caller passes a new `_interval` to make it expire.
    */
   readonly #readPendingChanges = memoizeLast(
-    (running: RunningConfig, flags: number | undefined, _interval: number) =>
+    (running: RunningCmapSettings, flags: number | undefined, _interval: number) =>
       readPendingChanges(this.#options.files, running, {
         flags,
         localId: this.#localId,

@@ -1,4 +1,4 @@
-import type { SharedClaim } from './lock-messages.ts';
+import type { WireRebootLockClaim } from './lock-messages.ts';
 
 /**
  * The time to live of the reboot lock. A node that has not rebooted within this time loses
@@ -15,7 +15,7 @@ const MAX_ENDED_CLAIMS = 100;
  * The facts about a node that show whether it has rebooted or rejoined, which ends its hold
  * on the reboot lock.
  */
-export interface NodeStatus {
+export interface NodeMembershipAndBootId {
   /** The node is known not to be a member of the cluster. */
   readonly isOffline: boolean;
   /** The boot ID that the node's exporter reports. Undefined while it reports none. */
@@ -26,7 +26,7 @@ export interface NodeStatus {
  * A reservation of the reboot lock for one node. It starts when Corosync delivers the lock
  * request, and ends when it is released or expires, or the node is back from its reboot.
  */
-export interface Claim extends Omit<SharedClaim, 'remainingMs'> {
+export interface RebootLockClaim extends Omit<WireRebootLockClaim, 'remainingMs'> {
   /** When this reservation of the reboot lock expires, on the monotonic clock. */
   readonly deadline: number;
   /**
@@ -40,20 +40,20 @@ export interface Claim extends Omit<SharedClaim, 'remainingMs'> {
  * One exporter's record of the reservations (claims) of the reboot lock, both active and
  * ended. Each belongs to one request to reboot a node.
  */
-export class LockClaims {
-  readonly #getNodeStatus: (nodeId: number) => NodeStatus;
+export class RebootLockClaims {
+  readonly #getNodeStatus: (nodeId: number) => NodeMembershipAndBootId;
   /**
    * The active reservations of the reboot lock, by request ID, so that a denied request
    * releases only its own reservation.
    */
-  readonly #claims = new Map<string, Claim>();
+  readonly #claims = new Map<string, RebootLockClaim>();
   /**
    * How each past reservation of the reboot lock ended, by request ID, the oldest first. It
    * prevents a late message from a peer from restoring an ended reservation.
    */
   readonly #ended = new Map<string, 'released' | 'lapsed'>();
 
-  constructor(getNodeStatus: (nodeId: number) => NodeStatus) {
+  constructor(getNodeStatus: (nodeId: number) => NodeMembershipAndBootId) {
     this.#getNodeStatus = getNodeStatus;
   }
 
@@ -66,7 +66,7 @@ export class LockClaims {
   }
 
   /** Lists the active reservations of the reboot lock, the earliest expiry first. */
-  list(): readonly Claim[] {
+  list(): readonly RebootLockClaim[] {
     for (const claim of this.#claims.values())
       if (this.#hasLapsed(claim)) this.#end(claim.requestId, 'lapsed');
     return [...this.#claims.values()].sort((a, b) => a.deadline - b.deadline);
@@ -76,7 +76,7 @@ export class LockClaims {
    * Lists the active reservations of the reboot lock for sending to other exporters. Each has
    * its remaining time instead of a deadline on the local clock.
    */
-  share(): readonly SharedClaim[] {
+  share(): readonly WireRebootLockClaim[] {
     return this.list().map(({ deadline, expiresAt, ...claim }) => ({
       ...claim,
       remainingMs: Math.ceil(deadline - performance.now()),
@@ -96,7 +96,7 @@ export class LockClaims {
    * Stores a reservation of the reboot lock, such as one received from another exporter,
    * unless it is known to have ended.
    */
-  adopt({ remainingMs, ...claim }: SharedClaim): void {
+  adopt({ remainingMs, ...claim }: WireRebootLockClaim): void {
     if (this.#ended.has(claim.requestId)) return;
     const known = this.#claims.get(claim.requestId);
     const ttlMs = Math.min(remainingMs, LOCK_TTL_MS);
@@ -118,7 +118,7 @@ export class LockClaims {
     this.#end(requestId, 'released');
   }
 
-  #hasLapsed({ nodeId, deadline, bootId, wasOffline }: Claim): boolean {
+  #hasLapsed({ nodeId, deadline, bootId, wasOffline }: RebootLockClaim): boolean {
     if (performance.now() >= deadline) return true;
     const node = this.#getNodeStatus(nodeId);
     if (node.bootId === undefined) return false;

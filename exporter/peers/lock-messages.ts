@@ -12,7 +12,7 @@ import {
  * A reservation of the reboot lock for one node, in the form in which exporters send it to
  * each other.
  */
-export interface SharedClaim {
+export interface WireRebootLockClaim {
   readonly requestId: string;
   readonly nodeId: number;
   /** The time until this reservation of the reboot lock expires, in milliseconds. */
@@ -37,7 +37,7 @@ export type LockGroupMessage =
   /** Tells an exporter that has joined which claims are in force, and which were released. */
   | {
       readonly kind: 'handover';
-      readonly claims: readonly SharedClaim[];
+      readonly claims: readonly WireRebootLockClaim[];
       readonly releasedIds: readonly string[];
     };
 
@@ -74,7 +74,7 @@ export function decodeLockGroupMessage(text: string): LockGroupMessage | undefin
 const isString = (value: unknown): value is string => typeof value === 'string';
 const isInteger = (value: unknown): value is number => Number.isInteger(value);
 
-function decodeClaim(value: unknown): SharedClaim | undefined {
+function decodeClaim(value: unknown): WireRebootLockClaim | undefined {
   const { requestId, nodeId, remainingMs, bootId, wasOffline } = Object(value);
   if (!isString(requestId) || !isInteger(nodeId) || !isInteger(remainingMs))
     return undefined;

@@ -1,12 +1,12 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { CpgEvent } from '../../src/index.ts';
-import type { CephDecision } from '../model/ceph.ts';
+import type { CephOkToStopResult } from '../model/ceph.ts';
 import type { Node } from '../model/node.ts';
 import type { PeerExporterReport } from '../model/peers.ts';
-import type { Refusal, ReleaseResult } from '../model/reboot.ts';
+import type { LockReleaseResult, RebootRefusal } from '../model/reboot.ts';
 import { supportsRebootLock } from './legacy-protocol.ts';
-import { LockClaims } from './lock-claims.ts';
+import { RebootLockClaims } from './lock-claims.ts';
 import {
   decodeLockGroupMessage,
   encodeLockGroupMessage,
@@ -26,7 +26,7 @@ const SEND_TIMEOUT_MS = 3_000;
 type LockRequest = Extract<LockGroupMessage, { kind: 'request' | 'dryRun' }>;
 
 /** The replies to one request: for each node ID, its refusal, or undefined for approval. */
-type Replies = Map<number, Refusal | undefined>;
+type Replies = Map<number, RebootRefusal | undefined>;
 
 /** A request of this exporter that is waiting for replies. */
 interface OpenRequest {
@@ -35,7 +35,7 @@ interface OpenRequest {
    * Ceph's answer to whether the local Ceph daemons can stop. It is valid for this reboot
    * request only, and is never sent to the peers.
    */
-  readonly ceph: CephDecision | undefined;
+  readonly ceph: CephOkToStopResult | undefined;
 }
 
 /** What the reboot lock needs from the rest of the exporter. */
@@ -57,7 +57,10 @@ export interface RebootLockOptions {
    * whether the local Ceph daemons can stop. It is present only if this exporter made the
    * request, and the CLI supplied that answer.
    */
-  findRebootBlocker(nodeId: number, ceph?: CephDecision): Promise<Refusal | undefined>;
+  findRebootBlocker(
+    nodeId: number,
+    ceph?: CephOkToStopResult,
+  ): Promise<RebootRefusal | undefined>;
 }
 
 /**
@@ -68,13 +71,13 @@ export interface RebootLockOptions {
  */
 export class RebootLock {
   readonly #options: RebootLockOptions;
-  readonly #claims: LockClaims;
+  readonly #claims: RebootLockClaims;
   /** This exporter's lock requests and dry runs that are waiting for replies, by request ID. */
   readonly #openRequests = new Map<string, OpenRequest>();
 
   constructor(options: RebootLockOptions) {
     this.#options = options;
-    this.#claims = new LockClaims((nodeId) => ({
+    this.#claims = new RebootLockClaims((nodeId) => ({
       isOffline: options.isOffline(nodeId),
       bootId: options.getPeerReport(nodeId)?.boot,
     }));
@@ -98,8 +101,8 @@ export class RebootLock {
   async acquire(
     nodeId: number,
     members: readonly number[],
-    ceph?: CephDecision,
-  ): Promise<Refusal | undefined> {
+    ceph?: CephOkToStopResult,
+  ): Promise<RebootRefusal | undefined> {
     const requestId = randomUUID();
     const denial =
       (await this.#askAll({ kind: 'request', requestId, nodeId }, members, ceph)) ??
@@ -116,8 +119,8 @@ export class RebootLock {
   async dryRun(
     nodeId: number,
     members: readonly number[],
-    ceph?: CephDecision,
-  ): Promise<Refusal | undefined> {
+    ceph?: CephOkToStopResult,
+  ): Promise<RebootRefusal | undefined> {
     const request = { kind: 'dryRun', requestId: randomUUID(), nodeId } as const;
     return (
       (await this.#askAll(request, members, ceph)) ?? this.#refuseUnaskedNode(nodeId)
@@ -128,7 +131,10 @@ export class RebootLock {
    * Releases the lock on all nodes. With `nodeId`, it does so only if that node holds it.
    * Without `force`, it refuses while the holder might be rebooting.
    */
-  async release(nodeId: number | undefined, force: boolean): Promise<ReleaseResult> {
+  async release(
+    nodeId: number | undefined,
+    force: boolean,
+  ): Promise<LockReleaseResult> {
     const { resolveNode, isOffline, getPeerReport } = this.#options;
     const listClaims = () =>
       this.#claims.list().filter((claim) => claim.nodeId === (nodeId ?? claim.nodeId));
@@ -211,8 +217,8 @@ export class RebootLock {
   async #askAll(
     request: LockRequest,
     members: readonly number[],
-    ceph: CephDecision | undefined,
-  ): Promise<Refusal | undefined> {
+    ceph: CephOkToStopResult | undefined,
+  ): Promise<RebootRefusal | undefined> {
     const replies: Replies = new Map();
     const findMissing = () =>
       members.find((id) => !replies.has(id) && this.#expectsReply(id, request));
@@ -251,7 +257,7 @@ export class RebootLock {
    * runs. Some reboot blockers are known only on that node, so an approval would be
    * unreliable.
    */
-  #refuseUnaskedNode(nodeId: number): Refusal | undefined {
+  #refuseUnaskedNode(nodeId: number): RebootRefusal | undefined {
     const report = this.#options.getPeerReport(nodeId);
     if (!report || report.answersDryRun || !supportsRebootLock(report))
       return undefined;
@@ -266,7 +272,7 @@ export class RebootLock {
    * Checks that a request that every exporter has approved still holds the lock, and that no
    * other node holds it too. Returns a refusal otherwise.
    */
-  #verifyClaim(requestId: string, nodeId: number): Refusal | undefined {
+  #verifyClaim(requestId: string, nodeId: number): RebootRefusal | undefined {
     if (this.#claims.list().some((claim) => claim.requestId === requestId))
       return this.#refuseForOtherHolder(nodeId);
     const { name } = this.#options.resolveNode(nodeId);
@@ -280,7 +286,7 @@ export class RebootLock {
    * have exchanged their lock state, it can be reserved for several nodes, and each of them
    * then blocks the others.
    */
-  #refuseForOtherHolder(nodeId: number): Refusal | undefined {
+  #refuseForOtherHolder(nodeId: number): RebootRefusal | undefined {
     const other = this.#claims.list().find((claim) => claim.nodeId !== nodeId);
     if (other === undefined) return undefined;
     const { name } = this.#options.resolveNode(other.nodeId);

@@ -1,5 +1,8 @@
 import { expect, test } from 'vitest';
-import { askCeph, type CephQueryOptions } from '../../exporter/cli/ceph-query.ts';
+import {
+  askCephIfLocalDaemonsCanStop,
+  type CephQueryOptions,
+} from '../../exporter/cli/ceph-query.ts';
 import type { CephDaemon } from '../../exporter/model/ceph.ts';
 import { createFakeCeph, type FakeCephReply } from '../support/fake-ceph.ts';
 
@@ -61,7 +64,11 @@ const thirdOsdIsSilent: Replies = {
 
 async function ask(changes: Replies = {}, options: CephQueryOptions = {}) {
   const { program, listCommands } = createFakeCeph({ ...healthy, ...changes });
-  const decision = await askCeph({ program, listDaemons: () => daemons, ...options });
+  const decision = await askCephIfLocalDaemonsCanStop({
+    program,
+    listDaemons: () => daemons,
+    ...options,
+  });
   return { decision, refusal: decision?.refusal, commands: listCommands() };
 }
 

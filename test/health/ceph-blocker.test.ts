@@ -3,7 +3,7 @@ import {
   type CephRebootRequest,
   findCephBlocker,
 } from '../../exporter/health/ceph-blocker.ts';
-import { isCephDecision } from '../../exporter/model/ceph.ts';
+import { isCephOkToStopResult } from '../../exporter/model/ceph.ts';
 
 const approval = { daemons: ['mon.a', 'osd.0'] };
 
@@ -70,7 +70,9 @@ test.each([
 );
 
 test('only well-formed decisions are accepted', () => {
-  expect([approval, { daemons: [], refusal: 'No.' }].every(isCephDecision)).toBe(true);
+  expect([approval, { daemons: [], refusal: 'No.' }].every(isCephOkToStopResult)).toBe(
+    true,
+  );
   const malformed = [
     undefined,
     null,
@@ -79,5 +81,5 @@ test('only well-formed decisions are accepted', () => {
     { daemons: [0] },
     { ...approval, refusal: 1 },
   ];
-  expect(malformed.filter(isCephDecision)).toEqual([]);
+  expect(malformed.filter(isCephOkToStopResult)).toEqual([]);
 });

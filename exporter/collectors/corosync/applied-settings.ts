@@ -1,6 +1,6 @@
 import { VotequorumFlag } from '../../../src/index.ts';
 import type { UdpSocket } from '../../corosync-client/client.ts';
-import type { RunningConfig } from './config.ts';
+import type { RunningCmapSettings } from './config.ts';
 import type { CmapSettings } from './nodelist.ts';
 import { normalizeAddress } from './udp-sockets.ts';
 
@@ -9,7 +9,7 @@ import { normalizeAddress } from './udp-sockets.ts';
  * show which settings are in effect independently of cmap. Each field is undefined if it is
  * unknown.
  */
-export interface LiveEvidence {
+export interface ObservedFlagsAndSockets {
   /** The flags from `votequorum_getinfo`. */
   readonly flags?: number | undefined;
   readonly localId?: number | undefined;
@@ -30,8 +30,8 @@ const DEFAULT_PORT = 5405;
  */
 export function checkAppliedSettings(
   file: CmapSettings,
-  running: RunningConfig,
-  evidence: LiveEvidence,
+  running: RunningCmapSettings,
+  evidence: ObservedFlagsAndSockets,
 ): ReadonlyMap<string, boolean> {
   if (!running.wasReloaded) return new Map();
   return new Map([
@@ -53,8 +53,8 @@ export function getDefaultPort(
 
 function* checkPorts(
   file: CmapSettings,
-  { settings, value: { nodes, transport } }: RunningConfig,
-  { localId, sockets }: LiveEvidence,
+  { settings, value: { nodes, transport } }: RunningCmapSettings,
+  { localId, sockets }: ObservedFlagsAndSockets,
 ): Iterable<KeyResult> {
   const isKnet = transport === 'knet';
   // knet opens its sockets only for links to other nodes.
@@ -72,8 +72,8 @@ function* checkPorts(
 
 function* checkQuorumOptions(
   file: CmapSettings,
-  { settings, value: { nodes } }: RunningConfig,
-  { flags }: LiveEvidence,
+  { settings, value: { nodes } }: RunningCmapSettings,
+  { flags }: ObservedFlagsAndSockets,
 ): Iterable<KeyResult> {
   if (flags === undefined) return;
   const isOn = (name: string) => Number(file.get(`quorum.${name}`) ?? 0) !== 0;

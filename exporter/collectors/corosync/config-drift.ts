@@ -2,12 +2,16 @@ import { isIPv4 } from 'node:net';
 import {
   checkAppliedSettings,
   getDefaultPort,
-  type LiveEvidence,
+  type ObservedFlagsAndSockets,
 } from './applied-settings.ts';
-import type { RunningConfig } from './config.ts';
+import type { RunningCmapSettings } from './config.ts';
 import { parseCorosyncConf } from './config-parser.ts';
 import { type CmapSettings, NODELIST_ENTRY_KEYS } from './nodelist.ts';
-import { isMarker, KEYS_NEEDING_RESTART, SYNTAX_ERROR } from './pending-changes.ts';
+import {
+  CONFIG_SYNTAX_ERROR_MARKER,
+  isPendingChangeMarker,
+  KEYS_NEEDING_RESTART,
+} from './pending-changes.ts';
 
 /**
  * The maximum number of unapplied corosync.conf keys that are listed. It keeps the report to
@@ -22,14 +26,14 @@ const MAX_REPORTED_KEYS = 32;
  */
 export function findUnappliedConfigKeys(
   fileText: string | undefined,
-  running: RunningConfig,
-  evidence: LiveEvidence = {},
+  running: RunningCmapSettings,
+  evidence: ObservedFlagsAndSockets = {},
 ): readonly string[] {
   const file =
     fileText === undefined
       ? running.settings
       : parseCorosyncConf(fileText, running.isCorosync2);
-  if (file === undefined) return [SYNTAX_ERROR];
+  if (file === undefined) return [CONFIG_SYNTAX_ERROR_MARKER];
   const isApplied = checkAppliedSettings(file, running, evidence);
   const { settings, startupSettings = settings } = running;
   const keys = new Set([
@@ -67,7 +71,7 @@ export function listChangedCmapKeys(
 function getShortName(key: string): string {
   if (/^totem\.interface\.\d+\.member\./.test(key)) return 'memberaddr';
   const name = key.slice(key.lastIndexOf('.') + 1);
-  return name === '' || isMarker(name) ? key : name;
+  return name === '' || isPendingChangeMarker(name) ? key : name;
 }
 
 const IGNORED_KEYS: ReadonlySet<string> = new Set([
@@ -97,7 +101,11 @@ const STARTUP_KEYS: ReadonlySet<string> = new Set([
 ]);
 
 /** Whether a key outside the nodelist is the same in the file and in cmap, or has no effect. */
-function isUnchanged(key: string, file: CmapSettings, running: RunningConfig): boolean {
+function isUnchanged(
+  key: string,
+  file: CmapSettings,
+  running: RunningCmapSettings,
+): boolean {
   const isCompared = key.startsWith('totem.') || key.startsWith('quorum.');
   if (!isCompared || IGNORED_KEYS.has(key)) return true;
   const kind = key.replace(/^totem\.interface\.\d+\./, 'totem.interface.N.');
@@ -155,7 +163,7 @@ function listNodes(settings: CmapSettings): NodeEntry[] {
 }
 
 /** Lists the keys that differ in the nodelist. The order of the nodes has no effect. */
-function compareNodelists(file: CmapSettings, running: RunningConfig): string[] {
+function compareNodelists(file: CmapSettings, running: RunningCmapSettings): string[] {
   const generatesIds = running.value.transport !== 'knet';
   const compare = (wanted: NodeEntry | undefined, actual: NodeEntry | undefined) =>
     NODELIST_ENTRY_KEYS.filter(

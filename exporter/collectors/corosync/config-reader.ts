@@ -3,7 +3,11 @@ import { type CmapEvent, CmapTrack, CsError } from '../../../src/index.ts';
 import type { CmapConnection } from '../../corosync-client/client.ts';
 import type { ReconnectingIpcConnection } from '../../corosync-client/connection.ts';
 import type { Node } from '../../model/node.ts';
-import type { ConfiguredNode, RunningConfig, RunningCorosyncConfig } from './config.ts';
+import type {
+  ConfiguredNode,
+  RunningCmapSettings,
+  RunningCorosyncConfig,
+} from './config.ts';
 import { listChangedCmapKeys } from './config-drift.ts';
 import {
   addResolvedIpsAndUnlistedMembers,
@@ -15,7 +19,7 @@ import {
 } from './nodelist.ts';
 
 /** The raw settings from cmap, and the configuration that was parsed from them. */
-interface LoadedConfiguration extends RunningConfig {
+interface LoadedConfiguration extends RunningCmapSettings {
   readonly value: RunningCorosyncConfig;
 }
 
@@ -45,7 +49,7 @@ export class CorosyncConfigReader {
    * The running configuration with its raw cmap settings. Undefined until it has been read on
    * the current cmap connection.
    */
-  get running(): RunningConfig | undefined {
+  get running(): RunningCmapSettings | undefined {
     return this.#loaded;
   }
 

@@ -74,7 +74,7 @@ export interface RunningCorosyncConfig {
 }
 
 /** What cmap tells about the configuration of the running Corosync. */
-export interface RunningConfig {
+export interface RunningCmapSettings {
   /** The raw settings, by their cmap keys. */
   readonly settings: ReadonlyMap<string, string>;
   readonly value: Pick<RunningCorosyncConfig, 'transport' | 'nodes'>;

@@ -1,6 +1,6 @@
 import { type CorosyncFileAccess, UNKNOWN_FILE } from '../../corosync-client/client.ts';
-import type { LiveEvidence } from './applied-settings.ts';
-import type { CorosyncConfigState, RunningConfig } from './config.ts';
+import type { ObservedFlagsAndSockets } from './applied-settings.ts';
+import type { CorosyncConfigState, RunningCmapSettings } from './config.ts';
 import { findUnappliedConfigKeys } from './config-drift.ts';
 
 /**
@@ -10,8 +10,8 @@ import { findUnappliedConfigKeys } from './config-drift.ts';
  */
 export async function readPendingChanges(
   files: CorosyncFileAccess,
-  running: RunningConfig,
-  evidence: Omit<LiveEvidence, 'sockets'>,
+  running: RunningCmapSettings,
+  evidence: Omit<ObservedFlagsAndSockets, 'sockets'>,
 ): Promise<Pick<CorosyncConfigState, 'pendingChanges' | 'isConfigFileUnknown'>> {
   const file = await files.readConfigFile();
   const sockets = running.wasReloaded ? await files.listUdpSockets() : undefined;

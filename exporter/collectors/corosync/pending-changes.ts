@@ -15,16 +15,16 @@ export const DRBD_MODULE_MISSING_MARKER = 'drbd';
  * syntax of corosync.conf. Exporter release 0.6.0 treats the entry as a changed key, so it
  * also refuses to approve that node's reboot.
  */
-export const SYNTAX_ERROR = 'syntax';
+export const CONFIG_SYNTAX_ERROR_MARKER = 'syntax';
 
 /**
  * Whether an entry in a node's `pendingChanges` list is one of the special values
  * `certificates`, `drbd` or `syntax`, and not the name of a corosync.conf key.
  */
-export const isMarker = (name: string): boolean =>
+export const isPendingChangeMarker = (name: string): boolean =>
   name === QDEVICE_CERTS_CHANGED_MARKER ||
   name === DRBD_MODULE_MISSING_MARKER ||
-  name === SYNTAX_ERROR;
+  name === CONFIG_SYNTAX_ERROR_MARKER;
 
 /**
  * Returns the edited, but not yet applied, corosync.conf keys in a node's `pendingChanges`
@@ -32,7 +32,7 @@ export const isMarker = (name: string): boolean =>
  */
 export const selectUnappliedConfigKeys = (
   pendingChanges: readonly string[] = [],
-): readonly string[] => pendingChanges.filter((name) => !isMarker(name));
+): readonly string[] => pendingChanges.filter((name) => !isPendingChangeMarker(name));
 
 /** The keys of corosync.conf, without their sections, that a reload does not apply. */
 export const KEYS_NEEDING_RESTART: ReadonlySet<string> = new Set([

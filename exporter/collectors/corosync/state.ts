@@ -1,7 +1,7 @@
 import type { VotequorumInfo } from '../../../src/index.ts';
 import type { IpcConnectionsState } from '../../corosync-client/connection.ts';
 import type { ClusterEvent, CorosyncUnreachableReason } from '../../model/event.ts';
-import type { DuplicateNodeState, PeerExportersState } from '../../model/peers.ts';
+import type { DuplicateNodeIdState, PeerExportersState } from '../../model/peers.ts';
 import type { CorosyncConfigState } from './config.ts';
 import type { CpgGroup } from './cpg-groups.ts';
 import type { KnetLinkStatus } from './links.ts';
@@ -17,7 +17,7 @@ export interface CorosyncState
   extends CorosyncConfigState,
     IpcConnectionsState,
     PeerExportersState,
-    DuplicateNodeState {
+    DuplicateNodeIdState {
   /** When the snapshot was taken, in milliseconds since the epoch. */
   readonly time: number;
   /** The snapshot describes the simulated cluster of `--demo`. */

@@ -14,7 +14,7 @@ import { type DrbdQuorumVoter, findNodesRequiredForQuorum } from './quorum.ts';
 import { groupByVolume } from './replicas.ts';
 import type {
   BlockedIoReason,
-  DrbdQuorumMargin,
+  DrbdQuorumRequirement,
   DrbdResource,
   DrbdState,
   ResyncProgress,
@@ -239,7 +239,7 @@ function findIoBlocker({
 function assessQuorum(
   { status, localNode, peersByVolume }: ResourceContext,
   resolvePeer: (host: string) => string,
-): DrbdQuorumMargin | undefined {
+): DrbdQuorumRequirement | undefined {
   const { votes: settings, devices, connections } = status;
   if (!settings) return undefined;
   const hasVote = (connection: DrbdsetupConnectionJson): boolean =>

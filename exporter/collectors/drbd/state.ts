@@ -49,7 +49,7 @@ export interface DrbdResource {
    * The nodes that the resource needs for DRBD's own quorum, and the voters that are already
    * disconnected. Undefined if that quorum is not enabled for the resource.
    */
-  readonly quorum?: DrbdQuorumMargin | undefined;
+  readonly quorum?: DrbdQuorumRequirement | undefined;
 }
 
 /**
@@ -66,7 +66,7 @@ export type BlockedIoReason = 'noQuorum' | 'forcedIoFailures' | 'noData' | 'susp
  * The nodes that a resource needs for DRBD's own quorum, and the voters that are already
  * disconnected. This quorum is separate from Corosync's.
  */
-export interface DrbdQuorumMargin {
+export interface DrbdQuorumRequirement {
   /** The nodes whose failure would cost the resource its quorum. */
   readonly requiredNodes: readonly string[];
   /** The nodes that have a vote, but are not connected to the local node. */

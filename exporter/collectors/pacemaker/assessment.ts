@@ -7,7 +7,10 @@ import {
   findDcAndUncleanNodeProblems,
   findNodeShutdownProblems,
 } from './problems/nodes.ts';
-import { createRebootBlockTest, findRebootProblems } from './problems/reboot.ts';
+import {
+  createServiceBlocksRebootPredicate,
+  findRebootProblems,
+} from './problems/reboot.ts';
 import {
   findMultipleActiveProblems,
   findRebootRiskAndCloneProblems,
@@ -49,7 +52,7 @@ function createAssessment(
     ...service,
     status: determineServiceStatus(service, state, context),
   }));
-  const blocksReboot = createRebootBlockTest(state, context.predictions);
+  const blocksReboot = createServiceBlocksRebootPredicate(state, context.predictions);
   const problems = [
     ...findDcAndUncleanNodeProblems(state, context.removedNodes),
     ...findMultipleActiveProblems(state, services),

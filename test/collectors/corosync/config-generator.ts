@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import type { RunningConfig } from '../../../exporter/collectors/corosync/config.ts';
+import type { RunningCmapSettings } from '../../../exporter/collectors/corosync/config.ts';
 import {
   type CmapSettings,
   parseNodelist,
@@ -143,7 +143,7 @@ export const toCmap = (settings: Settings): CmapSettings =>
   );
 
 /** Describes a Corosync 3 that has started with these settings, and has never reloaded. */
-export const describeRunning = (settings: CmapSettings): RunningConfig => ({
+export const describeRunning = (settings: CmapSettings): RunningCmapSettings => ({
   settings,
   value: {
     transport: settings.get('totem.transport') ?? 'knet',

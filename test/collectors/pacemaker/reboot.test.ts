@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { NodeFailoverPrediction } from '../../../exporter/collectors/pacemaker/failover-status.ts';
 import {
-  parseReboot,
+  parseRebootSimulation,
   parseSimulatedResourceRisks,
 } from '../../../exporter/collectors/pacemaker/parse/simulation.ts';
 import type { PacemakerState } from '../../../exporter/collectors/pacemaker/state.ts';
@@ -25,7 +25,7 @@ function listRefusals(
 ): string[] {
   const state = buildPacemaker([buildResource('vm', ['node1'])], {
     findings: parseSimulatedResourceRisks(reasonsXml),
-    reboot: parseReboot(reasonsXml),
+    reboot: parseRebootSimulation(reasonsXml),
     ...changes,
   });
   return assess(state, () => prediction)

@@ -5,9 +5,9 @@ import * as checks from '../checks.ts';
 import { findLocalNode, getLocalNodeName } from '../config.ts';
 import { findMemberNodes, findNodesOutsidePartition } from '../membership.ts';
 import {
+  CONFIG_SYNTAX_ERROR_MARKER,
   KEYS_NEEDING_RESTART,
   QDEVICE_CERTS_CHANGED_MARKER,
-  SYNTAX_ERROR,
   selectUnappliedConfigKeys,
 } from '../pending-changes.ts';
 import type { CorosyncState } from '../state.ts';
@@ -74,7 +74,7 @@ export function* findUnappliedConfigAndCertChanges(
     const labels = { node: node.name };
     const scope = { blocksRebootOf: [node.name], owners: [node.name] };
     const keys = selectUnappliedConfigKeys(pendingChanges);
-    if (pendingChanges.includes(SYNTAX_ERROR)) {
+    if (pendingChanges.includes(CONFIG_SYNTAX_ERROR_MARKER)) {
       yield createProblem(checks.CorosyncConfigNotLoaded, labels, {
         ...scope,
         cause: 'the file has a syntax error, so Corosync would not start',

@@ -39,7 +39,7 @@ import {
 } from './resources.ts';
 import {
   attachObstaclesToResources,
-  parseReboot,
+  parseRebootSimulation,
   parseSimulatedObstacles,
   parseSimulatedResourceRisks,
 } from './simulation.ts';
@@ -88,7 +88,7 @@ export function parsePacemakerStatus(
   return {
     ...state,
     findings: parseSimulatedResourceRisks(reasonsXml),
-    reboot: parseReboot(reasonsXml),
+    reboot: parseRebootSimulation(reasonsXml),
     attributes: readNodeAttributes(
       findChild(root, 'node_attributes'),
       attributePattern,

@@ -64,7 +64,7 @@ export const parseSimulatedResourceRisks = (xml: string): SimulatedResourceRisk[
  * Parses the result of the simulated reboot of the local node, from the `reboot` element that
  * pacemaker-status writes to reasons.xml. Returns undefined if there is no such element.
  */
-export function parseReboot(xml: string): RebootSimulation | undefined {
+export function parseRebootSimulation(xml: string): RebootSimulation | undefined {
   const element = parseXml(xml).find(({ tagName }) => tagName === 'reboot');
   if (element === undefined) return undefined;
   const children = listChildren(element);

@@ -27,7 +27,7 @@ const OVERRULED_KINDS: ReadonlySet<ServiceStatusKind> = new Set([
  * the node's shutdown, absence and return. Returns undefined otherwise, for example if the
  * shutdown would hang.
  */
-export function getConclusiveReboot({
+export function getCompleteRebootSimulation({
   reboot,
   isSimulationPending,
 }: PacemakerState): RebootSimulation | undefined {
@@ -40,11 +40,11 @@ export function getConclusiveReboot({
  * over, blocks the reboot of a node. A current and complete reboot simulation can show that
  * the problem does not matter. Without one, the function always returns true.
  */
-export function createRebootBlockTest(
+export function createServiceBlocksRebootPredicate(
   state: PacemakerState,
   predictions: FailoverPredictionsByNodeId,
 ): (service: ServiceWithStatus, node: string) => boolean {
-  const reboot = getConclusiveReboot(state);
+  const reboot = getCompleteRebootSimulation(state);
   if (reboot === undefined) return () => true;
   const atRisk = new Set(reboot.risks.map(({ resource }) => resource));
   return ({ status, resources }, node) => {
@@ -100,7 +100,7 @@ export function* findRebootProblems(
 }
 
 /** Reports that a resource would be down while a node reboots. */
-export const reportStoppedResource = (resource: string, node: string): Problem =>
+export const createRebootWouldStopProblem = (resource: string, node: string): Problem =>
   createProblem(
     checks.PacemakerRebootWouldStopResource,
     { resource, node },
@@ -135,7 +135,7 @@ function reportRisk(
   switch (kind) {
     case 'stops':
     case 'pinned':
-      return reportStoppedResource(resource, node);
+      return createRebootWouldStopProblem(resource, node);
     case 'hangs':
       return reportHangingShutdown(node, state);
     case 'remainsDown':

@@ -14,7 +14,7 @@ import type {
   PacemakerState,
   SimulatedResourceRisk,
 } from '../state.ts';
-import { getConclusiveReboot, reportStoppedResource } from './reboot.ts';
+import { createRebootWouldStopProblem, getCompleteRebootSimulation } from './reboot.ts';
 
 /**
  * Reports the services that are active or promoted on too many nodes. That happens after a
@@ -106,9 +106,9 @@ function reportFinding(
       );
     case 'stops': {
       // This finding comes from a single transition, and a later one can start the resource.
-      const risks = getConclusiveReboot(state)?.risks;
+      const risks = getCompleteRebootSimulation(state)?.risks;
       const isRefuted = risks?.every((risk) => risk.resource !== resource);
-      return isRefuted ? undefined : reportStoppedResource(resource, node);
+      return isRefuted ? undefined : createRebootWouldStopProblem(resource, node);
     }
     case 'restart': {
       const clone = findResourceById(state, resource)?.clone;

@@ -8,25 +8,25 @@ import {
 } from '../health/reboot-blockers.ts';
 import { countUnmanagedGuests, listUncheckedRisks } from '../health/reboot-scope.ts';
 import type { ClusterState } from '../health/state.ts';
-import type { CephDaemon, CephDecision } from '../model/ceph.ts';
+import type { CephDaemon, CephOkToStopResult } from '../model/ceph.ts';
 import type { Node } from '../model/node.ts';
 import type {
+  LockReleaseResult,
   RebootAnswer,
+  RebootRefusal,
   RebootRequest,
-  Refusal,
-  ReleaseResult,
 } from '../model/reboot.ts';
 import type { RebootLock } from '../peers/reboot-lock.ts';
-import { refreshCollectorBeforeReboot } from './collector-runner.ts';
+import { refreshCollectorOrRefuseReboot } from './collector-runner.ts';
 
-const WITHOUT_GROUPS: Refusal = {
+const WITHOUT_GROUPS: RebootRefusal = {
   reason:
     'Cannot acquire the reboot lock: cpg.join is false, so all nodes could reboot at the same time. Remove cpg.join from the settings of this exporter.',
   permanent: true,
 };
 
-/** What a `RebootCoordinator` needs from the monitor. */
-export interface RebootCoordinatorOptions {
+/** What a `RebootApprover` needs from the monitor. */
+export interface RebootApproverOptions {
   readonly lock: RebootLock;
   readonly readers: readonly CollectorReader[];
   /**
@@ -40,10 +40,10 @@ export interface RebootCoordinatorOptions {
 }
 
 /** Answers `may-reboot`, from the local node's view and from those of the other exporters. */
-export class RebootCoordinator {
-  readonly #options: RebootCoordinatorOptions;
+export class RebootApprover {
+  readonly #options: RebootApproverOptions;
 
-  constructor(options: RebootCoordinatorOptions) {
+  constructor(options: RebootApproverOptions) {
     this.#options = options;
   }
 
@@ -65,7 +65,10 @@ export class RebootCoordinator {
   }
 
   /** Releases the lock, whichever node holds it, or only if the named node does. */
-  async release(nodeName: string | undefined, force: boolean): Promise<ReleaseResult> {
+  async release(
+    nodeName: string | undefined,
+    force: boolean,
+  ): Promise<LockReleaseResult> {
     const { lock, read, joinsGroups } = this.#options;
     const state = await read();
     if (!joinsGroups || !state.up || state.syncing)
@@ -85,10 +88,13 @@ export class RebootCoordinator {
    * Returns this exporter's reason to refuse the reboot of a node, which can be the local
    * node. Undefined if it has none.
    */
-  async findBlocker(nodeId: number, ceph?: CephDecision): Promise<Refusal | undefined> {
+  async findBlocker(
+    nodeId: number,
+    ceph?: CephOkToStopResult,
+  ): Promise<RebootRefusal | undefined> {
     const { readers, read, resolveNode } = this.#options;
     const refreshFailures = await Promise.all(
-      readers.map(refreshCollectorBeforeReboot),
+      readers.map(refreshCollectorOrRefuseReboot),
     );
     const state = await read();
     const decision = decideRebootIfKnown(state, resolveNode(nodeId).name);
@@ -120,8 +126,8 @@ export class RebootCoordinator {
   #refuseForCeph(
     state: ClusterState,
     nodeId: number,
-    decision: CephDecision | undefined,
-  ): Refusal | undefined {
+    decision: CephOkToStopResult | undefined,
+  ): RebootRefusal | undefined {
     let localDaemons: readonly CephDaemon[];
     try {
       localDaemons = this.#options.listCephDaemons();
