@@ -176,3 +176,20 @@ test.each([
   corosync.file = conf;
   expect(await readProblems()).toEqual([]);
 });
+
+test('a rejected file blocks the reboot, but raises no second alert and suggests no reload', () => {
+  const peerReports = { 1: { quorate: true, pendingChanges: ['nodeid'] } };
+  const cluster = buildCluster({ peerReports });
+  const configuration = cluster.configuration && {
+    ...cluster.configuration,
+    reloadFailed: true,
+  };
+  const state = { ...cluster, configuration };
+  expect(findProblems(state, 'CorosyncConfigNotLoaded')).toMatchObject([
+    {
+      forSeconds: Infinity,
+      blocksRebootOf: ['node1'],
+      command: 'journalctl -u corosync -n 20',
+    },
+  ]);
+});

@@ -13,6 +13,8 @@ import {
 import type { CorosyncState } from '../state.ts';
 import { COROSYNC_CONF_PATH, formatConfigDiffCommand } from './commands.ts';
 
+const SHOW_LOG = 'journalctl -u corosync -n 20';
+
 /** Checks that the local node, on which Corosync runs, is still in corosync.conf. */
 export function* findLocalNodeMissingFromNodelist(
   state: CorosyncState,
@@ -38,7 +40,7 @@ export function* findFailedReload(state: CorosyncState): Iterable<Problem> {
     { node: getLocalNodeName(state) },
     {
       cause: 'Corosync could not read or apply the file',
-      command: 'journalctl -u corosync -n 20',
+      command: SHOW_LOG,
     },
   );
 }
@@ -69,6 +71,10 @@ export function* findNodesWithDifferingConfig(state: CorosyncState): Iterable<Pr
 export function* findUnappliedConfigAndCertChanges(
   state: CorosyncState,
 ): Iterable<Problem> {
+  // CorosyncConfigReloadFailed alerts for a rejected file, and another reload would fail too.
+  const afterRejection = state.configuration?.reloadFailed
+    ? { forSeconds: Infinity, command: SHOW_LOG }
+    : {};
   for (const node of state.configuration?.nodes ?? []) {
     const pendingChanges = state.peerReports[node.id]?.pendingChanges ?? [];
     const labels = { node: node.name };
@@ -79,12 +85,14 @@ export function* findUnappliedConfigAndCertChanges(
         ...scope,
         cause: 'the file has a syntax error, so Corosync would not start',
         command: wrapCommandInSshIfRemote(node, state.localId, 'corosync -t'),
+        ...afterRejection,
       });
     } else if (keys.length > 0) {
       yield createProblem(checks.CorosyncConfigNotLoaded, labels, {
         ...scope,
         cause: `the file differs from the running configuration in ${formatList(keys)}`,
         command: chooseReloadStep(state, node, keys),
+        ...afterRejection,
       });
     }
     if (pendingChanges.includes(QDEVICE_CERTS_CHANGED_MARKER)) {
