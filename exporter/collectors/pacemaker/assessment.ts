@@ -1,6 +1,6 @@
 import type { Problem } from '../../model/problem.ts';
 import type { ResourceManagerState } from '../../model/service.ts';
-import { memoizeByIdentityAndDeepEquality } from './cache.ts';
+import { memoizeByIdentityAndDeepEquality } from '../../util/memoize.ts';
 import { findUnavailableFenceDevices } from './problems/fencing.ts';
 import { findMaintenanceProblems } from './problems/maintenance.ts';
 import {

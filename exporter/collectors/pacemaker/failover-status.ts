@@ -1,8 +1,8 @@
 import type { FailoverBlocker } from '../../model/service.ts';
+import { memoizeByObjectIdentity } from '../../util/memoize.ts';
 import { wrapCommandInSsh } from '../../util/shell.ts';
 import { formatList } from '../../util/text.ts';
 import type { CollectorReadResult } from '../collector.ts';
-import { memoizeByObjectIdentity } from './cache.ts';
 import { explainObstacleWithNextStep } from './causes.ts';
 import { isResourceServedByOtherNode } from './failover.ts';
 import { findFencingObstacle } from './fencing.ts';

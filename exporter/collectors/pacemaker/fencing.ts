@@ -1,4 +1,4 @@
-import { memoizeByObjectIdentity } from './cache.ts';
+import { memoizeByObjectIdentity } from '../../util/memoize.ts';
 import type { ResourceObstacle } from './causes.ts';
 import { findNodeByName, findResourceById } from './lookup.ts';
 import type { ObstaclesByResourceId } from './parse/simulation.ts';

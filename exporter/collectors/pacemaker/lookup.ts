@@ -1,5 +1,5 @@
 import type { ResourceManagerEvent } from '../../model/service.ts';
-import { memoizeByObjectIdentity } from './cache.ts';
+import { memoizeByObjectIdentity } from '../../util/memoize.ts';
 import type { PacemakerNode, PacemakerResource, PacemakerState } from './state.ts';
 
 // Indexed lookups in a snapshot. A cluster can have thousands of resources and events, so

@@ -1,4 +1,4 @@
-import { memoizeByIdentityAndDeepEquality } from './cache.ts';
+import { memoizeByIdentityAndDeepEquality } from '../../util/memoize.ts';
 import { formatReplicationStatusCommand } from './commands.ts';
 import type { QuorumAndPeerReportsByNode } from './failover-context.ts';
 import {

@@ -1,7 +1,7 @@
 import { createProblem, type Problem } from '../../model/problem.ts';
+import { memoizeByIdentityAndDeepEquality } from '../../util/memoize.ts';
 import { formatList, pluralize } from '../../util/text.ts';
 import { MINUTE_SECONDS } from '../../util/time.ts';
-import { memoizeByIdentityAndDeepEquality } from './cache.ts';
 import * as checks from './checks.ts';
 import {
   ARM_HA_COMMAND,

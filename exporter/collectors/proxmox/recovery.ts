@@ -1,3 +1,4 @@
+import { memoizeByIdentityAndDeepEquality } from '../../util/memoize.ts';
 import { sh } from '../../util/shell.ts';
 import { formatList, formatListWithIsOrAre } from '../../util/text.ts';
 import {
@@ -5,7 +6,6 @@ import {
   indexAffinityRulesByGuestId,
   listAntiAffinityGroups,
 } from './affinity.ts';
-import { memoizeByIdentityAndDeepEquality } from './cache.ts';
 import {
   ARM_HA_COMMAND,
   formatClearGuestErrorCommand,

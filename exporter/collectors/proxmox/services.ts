@@ -3,7 +3,7 @@ import type {
   HaServiceStatus,
   ResourceManagerState,
 } from '../../model/service.ts';
-import { memoizeByIdentityAndDeepEquality } from './cache.ts';
+import { memoizeByIdentityAndDeepEquality } from '../../util/memoize.ts';
 import { formatStopGuestCommand } from './commands.ts';
 import { type GuestFailoverPredictions, predictGuestFailovers } from './failover.ts';
 import type { QuorumAndPeerReportsByNode } from './failover-context.ts';
