@@ -1,12 +1,12 @@
 import { listCheckDefinitionsInModule } from '../../model/check.ts';
+import { memoizeByObjectIdentity } from '../../util/memoize.ts';
 import type { Collector } from '../collector.ts';
 import { getStatusIfAvailable } from '../corosync/daemon.ts';
 import * as checks from './checks.ts';
 import { drbdMetrics } from './metrics.ts';
 import { findDrbdProblems, listDrbdChecksLackingData } from './problems.ts';
 import { DrbdStatusReader } from './reader.ts';
-import { memoizePerDrbdState } from './snapshot-cache.ts';
-import type { CorosyncStateWithDrbd } from './state.ts';
+import type { CorosyncStateWithDrbd, DrbdState } from './state.ts';
 
 /** Monitors the DRBD resources of the local node: their replicas, connections and quorum. */
 export const drbdCollector: Collector<CorosyncStateWithDrbd> = {
@@ -27,11 +27,13 @@ export const drbdCollector: Collector<CorosyncStateWithDrbd> = {
  * DRBD problems. The nodes are included because a DRBD peer need not be a member of the
  * Corosync cluster.
  */
-const listLabelValues = memoizePerDrbdState(({ resources }): readonly string[] => {
-  const values = new Set<string>();
-  for (const { name, replicas } of resources) {
-    values.add(name);
-    for (const { volume, node } of replicas) values.add(`${volume}`).add(node);
-  }
-  return [...values];
-});
+const listLabelValues = memoizeByObjectIdentity(
+  ({ resources }: DrbdState): readonly string[] => {
+    const values = new Set<string>();
+    for (const { name, replicas } of resources) {
+      values.add(name);
+      for (const { volume, node } of replicas) values.add(`${volume}`).add(node);
+    }
+    return [...values];
+  },
+);

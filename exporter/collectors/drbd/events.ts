@@ -1,7 +1,7 @@
 import type { ResourceManagerEvent } from '../../model/service.ts';
+import { memoizeByObjectIdentity } from '../../util/memoize.ts';
 import { formatList } from '../../util/text.ts';
 import { isReplicaDisconnected } from './replicas.ts';
-import { memoizePerDrbdState } from './snapshot-cache.ts';
 import type { DrbdState } from './state.ts';
 
 // The text of a note is part of its event ID, which is stored and sent to peers. A new
@@ -15,8 +15,8 @@ const formatRecovery = (node: string): string => `${node} has all data of DRBD a
  * resources. The time of the disconnect comes from the helper program drbd-status, so it
  * survives a restart of the exporter.
  */
-export const listPeerDisconnectEvents = memoizePerDrbdState(
-  ({ resources }): readonly ResourceManagerEvent[] => {
+export const listPeerDisconnectEvents = memoizeByObjectIdentity(
+  ({ resources }: DrbdState): readonly ResourceManagerEvent[] => {
     const outages = new Map<string, { time: number; names: Set<string> }>();
     for (const { name, replicas } of resources) {
       for (const replica of replicas) {
@@ -65,11 +65,13 @@ export function listReplicaRecoveryEvents(
     }));
 }
 
-const findDegradedNodes = memoizePerDrbdState(({ resources }): ReadonlySet<string> => {
-  const nodes = new Set<string>();
-  for (const { replicas } of resources)
-    for (const replica of replicas)
-      if (replica.isUpToDate === false || isReplicaDisconnected(replica))
-        nodes.add(replica.node);
-  return nodes;
-});
+const findDegradedNodes = memoizeByObjectIdentity(
+  ({ resources }: DrbdState): ReadonlySet<string> => {
+    const nodes = new Set<string>();
+    for (const { replicas } of resources)
+      for (const replica of replicas)
+        if (replica.isUpToDate === false || isReplicaDisconnected(replica))
+          nodes.add(replica.node);
+    return nodes;
+  },
+);

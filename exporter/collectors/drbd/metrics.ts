@@ -1,7 +1,7 @@
 import type { MetricDefinition, Sample } from '../../model/metric.ts';
+import { memoizeByObjectIdentity } from '../../util/memoize.ts';
 import { getStatusIfAvailable, isDaemonResponding } from '../corosync/daemon.ts';
-import { memoizePerDrbdState } from './snapshot-cache.ts';
-import type { CorosyncStateWithDrbd, DrbdResource } from './state.ts';
+import type { CorosyncStateWithDrbd, DrbdResource, DrbdState } from './state.ts';
 
 /** The `drbd_*` metrics: whether resources are usable, and replicas are up to date. */
 export const drbdMetrics: readonly MetricDefinition<CorosyncStateWithDrbd>[] = [
@@ -43,7 +43,7 @@ export const drbdMetrics: readonly MetricDefinition<CorosyncStateWithDrbd>[] = [
 function readPerResource(
   listSamples: (resource: DrbdResource) => readonly Sample[],
 ): (state: CorosyncStateWithDrbd) => readonly Sample[] | undefined {
-  const listAll = memoizePerDrbdState(({ resources }) =>
+  const listAll = memoizeByObjectIdentity(({ resources }: DrbdState) =>
     resources.flatMap(listSamples),
   );
   return (state) => {

@@ -3,7 +3,7 @@ import {
   listCheckDefinitionsInModule,
 } from '../../model/check.ts';
 import { createProblem, type Problem } from '../../model/problem.ts';
-import { memoizeLast } from '../../util/memoize.ts';
+import { memoizeByObjectIdentity, memoizeLast } from '../../util/memoize.ts';
 import { getStatusIfAvailable } from '../corosync/daemon.ts';
 import { findNodesOutsidePartition } from '../corosync/membership.ts';
 import { DRBD_MODULE_MISSING_MARKER } from '../corosync/pending-changes.ts';
@@ -18,7 +18,6 @@ import { getLocalAndPeerNodeNames } from './node-names.ts';
 import { findReplicaProblems } from './replica-problems.ts';
 import { groupByVolume } from './replicas.ts';
 import { findResourceProblems } from './resource-problems.ts';
-import { memoizePerDrbdState } from './snapshot-cache.ts';
 import type {
   CorosyncStateWithDrbd,
   DrbdState,
@@ -78,7 +77,7 @@ export function listDrbdChecksLackingData(
  * snapshot. Its argument is the names of the offline nodes as a JSON array, because the
  * problems also depend on those.
  */
-const getDataProblemCache = memoizePerDrbdState((drbd) =>
+const getDataProblemCache = memoizeByObjectIdentity((drbd: DrbdState) =>
   memoizeLast((offlineNodesJson: string) =>
     listDataProblems(drbd, new Set(JSON.parse(offlineNodesJson))),
   ),

@@ -1,6 +1,6 @@
 import type { HaService } from '../../model/service.ts';
+import { memoizeByObjectIdentity } from '../../util/memoize.ts';
 import { formatUtcTime, groupByVolume } from './replicas.ts';
-import { memoizePerDrbdState } from './snapshot-cache.ts';
 import type { DrbdResource, DrbdState, VolumeReplica } from './state.ts';
 
 /** The disk states with which DRBD may promote a node. It refuses a known stale disk. */
@@ -10,8 +10,8 @@ const PROMOTABLE_STATES: ReadonlySet<string> = new Set([
   'DUnknown',
 ]);
 
-const indexResources = memoizePerDrbdState(
-  ({ resources }): ReadonlyMap<string, DrbdResource> =>
+const indexResources = memoizeByObjectIdentity(
+  ({ resources }: DrbdState): ReadonlyMap<string, DrbdResource> =>
     new Map(resources.map((resource) => [resource.name, resource])),
 );
 
