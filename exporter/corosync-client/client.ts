@@ -70,6 +70,8 @@ export interface CorosyncFileAccess {
   isStateDirWritable(stateDir: string): Promise<boolean | undefined>;
   /** Reads the corosync.conf that Corosync was started with. */
   readConfigFile(): Promise<ConfigFile>;
+  /** Lists the DLM lockspaces that the kernel uses. */
+  listDlmLockspaces(): readonly string[];
   /** Lists the bound UDP sockets. Resolves to undefined if they are unknown. */
   listUdpSockets(): Promise<readonly UdpSocket[] | undefined>;
   /**

@@ -2,6 +2,7 @@ import { Cmap, Cpg, Quorum, Votequorum } from '../../src/index.ts';
 import { pollReadable } from '../../src/libc.ts';
 import { findPendingQdeviceAndDrbdChanges } from '../collectors/corosync/changed-files.ts';
 import { createConfigFileReader } from '../collectors/corosync/config-file.ts';
+import { listKernelDlmLockspaces } from '../collectors/corosync/dlm-lockspaces.ts';
 import { isStateDirWritable } from '../collectors/corosync/state-dir.ts';
 import { listUdpSockets } from '../collectors/corosync/udp-sockets.ts';
 import type { CorosyncClient } from '../corosync-client/client.ts';
@@ -17,4 +18,5 @@ export const nativeCorosyncClient: CorosyncClient = {
   findChangedFiles: findPendingQdeviceAndDrbdChanges,
   readConfigFile: createConfigFileReader(),
   listUdpSockets,
+  listDlmLockspaces: listKernelDlmLockspaces,
 };

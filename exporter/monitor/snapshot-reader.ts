@@ -7,6 +7,7 @@ import {
 import type { RunningCmapSettings } from '../collectors/corosync/config.ts';
 import { CorosyncConfigReader } from '../collectors/corosync/config-reader.ts';
 import { CpgGroupReader } from '../collectors/corosync/cpg-groups.ts';
+import { findDlmLockspacesNotJoinedByNode } from '../collectors/corosync/dlm-lockspaces.ts';
 import { KnetLinkReader } from '../collectors/corosync/links.ts';
 import { CorosyncLivenessTracker } from '../collectors/corosync/liveness.ts';
 import { MembershipTracker } from '../collectors/corosync/membership.ts';
@@ -149,6 +150,7 @@ export class CorosyncSnapshotReader {
     createDetailTask(() => this.#readLinksAndTotem()),
     createDetailTask(() => this.#joinLockGroup()),
     createDetailTask(() => this.#readGroups()),
+    createDetailTask(() => this.#readDlmLockspaces()),
     createDetailTask(() => this.#readFiles()),
     createDetailTask(() => this.#readSelectedStats()),
   ];
@@ -383,6 +385,18 @@ export class CorosyncSnapshotReader {
   async #readGroups(): Promise<Details> {
     const { cpg } = this.#session;
     return { groups: await cpg.use((each) => this.#groups.read(each, this.#localId)) };
+  }
+
+  async #readDlmLockspaces(): Promise<Details | undefined> {
+    const lockspaces = this.#options.files.listDlmLockspaces();
+    const localId = this.#localId;
+    if (lockspaces.length === 0) return { uncontrolledDlmLockspaces: [] };
+    if (localId === undefined) return undefined;
+    return {
+      uncontrolledDlmLockspaces: await this.#session.cpg.use((cpg) =>
+        findDlmLockspacesNotJoinedByNode(cpg, lockspaces, localId),
+      ),
+    };
   }
 
   async #readFiles(): Promise<Details | undefined> {

@@ -342,6 +342,20 @@ export const CorosyncCpgGroupIncomplete = defineCheck({
   legacy: ['{node}', 'lacks a daemon'],
 });
 
+/** Fails when the kernel uses a DLM lockspace that dlm_controld no longer manages. */
+export const CorosyncDlmLockspaceUncontrolled = defineCheck({
+  id: 'CorosyncDlmLockspaceUncontrolled',
+  severity: 'critical',
+  forSeconds: MINUTE_SECONDS,
+  labels: ['node', 'lockspace'],
+  summary: '{node} has left DLM lockspace {lockspace}',
+  impact:
+    'GFS2, OCFS2 or shared LVM can hang on every node in the lockspace until {node} is fenced or rebooted.',
+  inhibitedBy: COROSYNC_UNAVAILABLE_INHIBITORS,
+  isLikelyCause: true,
+  blocksRebootOf: 'others',
+});
+
 /** Fails when a node runs with a different configuration than most others. */
 export const CorosyncConfigDiffers = defineCheck({
   id: 'CorosyncConfigDiffers',

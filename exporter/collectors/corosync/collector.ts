@@ -26,6 +26,7 @@ import {
   findCorosyncAvailabilityProblems,
   findUnwritableStateDirs,
 } from './problems/daemon.ts';
+import { findUncontrolledDlmLockspaces } from './problems/dlm-lockspaces.ts';
 import { findDownLinks, findFaultyRings } from './problems/links.ts';
 import {
   findDuplicateNodes,
@@ -69,6 +70,7 @@ const PROBLEM_FINDERS: readonly ProblemFinder[] = [
   findSchedulingDelays,
   findPacketLoss,
   findCpgGroupsMissingAMember,
+  findUncontrolledDlmLockspaces,
   findRebootLockHeldProblem,
   findFailedReload,
   findNodesWithDifferingConfig,
@@ -121,6 +123,8 @@ function* findUnknownChecks(state: CorosyncState): Iterable<CheckDefinition> {
     yield checks.CorosyncRingFaulty;
   }
   if (state.groups === undefined) yield checks.CorosyncCpgGroupIncomplete;
+  if (state.uncontrolledDlmLockspaces === undefined)
+    yield checks.CorosyncDlmLockspaceUncontrolled;
   if (!state.configurationConfirmed) {
     yield checks.CorosyncNodeNotConfigured;
     yield checks.CorosyncConfigReloadFailed;

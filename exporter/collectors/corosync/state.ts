@@ -62,6 +62,8 @@ export interface CorosyncState
   readonly membershipStats: readonly NodeJoinLeaveStats[];
   /** The CPG groups of the cluster's daemons, with their members. */
   readonly groups?: readonly CpgGroup[] | undefined;
+  /** The DLM lockspaces that the local kernel uses, but dlm_controld has not joined. */
+  readonly uncontrolledDlmLockspaces?: readonly string[] | undefined;
 
   /** The knet links from the local node to the other nodes. */
   readonly links?: readonly KnetLinkStatus[] | undefined;
