@@ -38,6 +38,7 @@ export function createDemoCorosync(): SimulatedCorosync {
     'totem.crypto_cipher': 'aes256',
     'totem.crypto_hash': 'sha256',
     'runtime.config.totem.token': 3000,
+    'runtime.config.totem.consensus': 3600,
     'runtime.config.totem.knet_pmtud_interval': 30,
     'runtime.services.cfg.4.tx': 0,
     ...Object.assign({}, ...NODE_IDS.map(buildDemoNodeCmapKeys)),

@@ -126,6 +126,7 @@ const TRACKED_PREFIXES = [
   'system.',
   'config.',
   'runtime.config.totem.token',
+  'runtime.config.totem.consensus',
   'runtime.votequorum.wait_for_all_status',
 ];
 const TRACK_ANY_CHANGE =
@@ -187,6 +188,8 @@ function parseOptions(
     autoTieBreakerNode: get('quorum.auto_tie_breaker_node') ?? 'lowest',
     expectedVotes: getNumber('quorum.expected_votes'),
     tokenTimeoutSeconds: getNumber('runtime.config.totem.token') / 1000 || undefined,
+    consensusTimeoutSeconds:
+      getNumber('runtime.config.totem.consensus') / 1000 || undefined,
     stateDir: get('system.state_dir') ?? '/var/lib/corosync',
   };
 }
@@ -222,7 +225,9 @@ async function readSettings(cmap: CmapConnection): Promise<CmapSettings> {
   const keys = [...(await cmap.keys('totem.')), ...(await cmap.keys('quorum.'))];
   // totem.key is a secret.
   for (const key of keys.filter((each) => each !== 'totem.key').sort()) await add(key);
-  for (const key of ['runtime.config.totem.token', 'system.state_dir']) await add(key);
+  await add('runtime.config.totem.token');
+  await add('runtime.config.totem.consensus');
+  await add('system.state_dir');
   // The nodes are read by position. If a reload happens while a client iterates over
   // `nodelist.`, Corosync loses a key.
   for (let position = 0, size = -1; size < settings.size; position += 1) {

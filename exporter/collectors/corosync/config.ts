@@ -51,6 +51,11 @@ export interface RunningCorosyncConfig {
   readonly reloadFailed?: boolean | undefined;
   /** The token timeout that is in effect, in seconds. */
   readonly tokenTimeoutSeconds?: number | undefined;
+  /**
+   * The consensus timeout that is in effect, in seconds: how long Corosync waits for the
+   * remaining nodes to agree on a new membership.
+   */
+  readonly consensusTimeoutSeconds?: number | undefined;
   /** A quorum device is configured. */
   readonly qdevice: boolean;
   /** The name or address of the quorum device's server, corosync-qnetd. */
@@ -111,12 +116,18 @@ export const getConfigIfUpToDate = ({
 
 /**
  * Returns the seconds after which Corosync removes an unresponsive node: the token timeout
- * plus the consensus timeout, which is 1.2 times as long. Undefined if that is unknown.
+ * plus the consensus timeout, which by default is 1.2 times as long. Undefined if that is
+ * unknown.
  */
-export const getFailureDetectionSeconds = ({
+export function getFailureDetectionSeconds({
   configuration,
-}: Pick<CorosyncConfigState, 'configuration'>): number | undefined =>
-  configuration?.tokenTimeoutSeconds && 2.2 * configuration.tokenTimeoutSeconds;
+}: Pick<CorosyncConfigState, 'configuration'>): number | undefined {
+  const token = configuration?.tokenTimeoutSeconds;
+  if (token === undefined) return undefined;
+  const consensus = configuration?.consensusTimeoutSeconds ?? 1.2 * token;
+  // Corosync counts in milliseconds, and the sum of two fractions can be slightly off.
+  return Math.round(1000 * (token + consensus)) / 1000;
+}
 
 /** Returns the local node, if the configuration is known. */
 export const findLocalNode = ({

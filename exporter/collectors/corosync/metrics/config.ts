@@ -53,6 +53,12 @@ export const configMetrics: readonly MetricDefinition<CorosyncState>[] = [
     read: (state) => getConfigIfUpToDate(state)?.tokenTimeoutSeconds,
   },
   {
+    name: 'corosync_config_consensus_timeout_seconds',
+    type: 'gauge',
+    help: 'Time that Corosync waits for agreement on a new membership after the token is lost, in seconds.',
+    read: (state) => getConfigIfUpToDate(state)?.consensusTimeoutSeconds,
+  },
+  {
     name: 'corosync_config_reload_failed',
     type: 'gauge',
     help: '1 if the last reload of corosync.conf failed, else 0.',
