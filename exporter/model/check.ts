@@ -66,6 +66,11 @@ export interface CheckDefinition<Label extends string = string> {
   readonly perInstance?: boolean;
   /** Checks whose failure explains this one, or makes its result unreliable. */
   readonly inhibitedBy?: readonly InhibitingCheckReference[];
+  /**
+   * The check reports a recent event, and keeps failing for a while after it. Such a problem
+   * is never the headline of the status page, which describes the present.
+   */
+  readonly reportsPastEvent?: boolean;
   /** The fault often causes others, so it is listed first within its severity. */
   readonly isLikelyCause?: boolean;
   /**

@@ -27,10 +27,7 @@ export interface ResourceManagerNode {
 
 /** A unit of failover: a Proxmox VE guest, or a Pacemaker group, bundle or resource. */
 export interface HaService {
-  /**
-   * The name of the service. There are several names where the status page merges services
-   * that have the same status into one row.
-   */
+  /** The name of the service, as the only element. */
   readonly names: readonly string[];
   readonly parts: readonly HaServiceResource[];
   /** The nodes on which the service is active. */
@@ -56,6 +53,12 @@ export interface HaServiceResource {
   readonly isUnavailable: boolean;
 }
 
+/**
+ * Whether a running service would start on another node if its node failed. `pinned`: the
+ * operator has restricted it to one node on purpose.
+ */
+export type FailoverReadiness = 'ready' | 'notReady' | 'pinned' | 'unknown';
+
 /** The health of a service now, and whether it could fail over. */
 export interface HaServiceStatus {
   /**
@@ -65,6 +68,8 @@ export interface HaServiceStatus {
   readonly level: 'bad' | 'warning' | 'unknown' | 'good' | 'off';
   /** The status in a few words that follow the service's name, such as "can fail over". */
   readonly text: string;
+  /** Set only while the service is running. `level` and `text` then describe its failover. */
+  readonly failover?: FailoverReadiness;
   /** The node whose failure the service would not survive. */
   readonly node?: string;
   /** Why the service has this status, as a clause without a final period. */

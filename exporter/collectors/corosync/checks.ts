@@ -181,6 +181,7 @@ export const CorosyncNodeVanished = defineCheck({
   summary: '{node} left the cluster unexpectedly',
   impact: 'Its services were interrupted, and the fault can recur.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+  reportsPastEvent: true,
   legacy: ['{node}', 'vanished'],
 });
 

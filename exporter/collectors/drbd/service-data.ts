@@ -31,7 +31,11 @@ export function addDrbdFailoverWarning(service: HaService, drbd: DrbdState): HaS
   if (outcome === undefined) return service;
   return {
     ...service,
-    status: { level: 'warning', text: `would ${outcome} if ${host} failed` },
+    status: {
+      level: 'warning',
+      text: `would ${outcome} if ${host} failed`,
+      failover: 'notReady',
+    },
   };
 }
 

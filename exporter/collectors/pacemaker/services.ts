@@ -21,7 +21,7 @@ export interface ServiceWithStatus extends ResourcesOfService {
  * the status page shows it.
  */
 export const LEVEL_AND_TEXT_BY_STATUS_KIND: Readonly<
-  Record<ServiceStatusKind, Pick<HaServiceStatus, 'level' | 'text'>>
+  Record<ServiceStatusKind, Pick<HaServiceStatus, 'level' | 'text' | 'failover'>>
 > = {
   duplicate: { level: 'bad', text: 'running on several nodes' },
   stopped: { level: 'bad', text: 'down' },
@@ -35,10 +35,14 @@ export const LEVEL_AND_TEXT_BY_STATUS_KIND: Readonly<
   stoppedIntentionally: { level: 'off', text: 'stopped intentionally' },
   unpromotedIntentionally: { level: 'off', text: 'unpromoted intentionally' },
   stoppedForUnknownReason: { level: 'unknown', text: 'not running' },
-  ready: { level: 'good', text: 'can fail over' },
-  notReady: { level: 'warning', text: 'cannot fail over' },
-  pinned: { level: 'off', text: 'pinned to its node' },
-  failoverUnknown: { level: 'unknown', text: 'might not fail over' },
+  ready: { level: 'good', text: 'can fail over', failover: 'ready' },
+  notReady: { level: 'warning', text: 'cannot fail over', failover: 'notReady' },
+  pinned: { level: 'off', text: 'pinned to its node', failover: 'pinned' },
+  failoverUnknown: {
+    level: 'unknown',
+    text: 'might not fail over',
+    failover: 'unknown',
+  },
 };
 
 /**

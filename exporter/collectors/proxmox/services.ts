@@ -55,7 +55,7 @@ function toServiceStatus(guest: HaGuest, status: GuestStatus): HaServiceStatus {
   };
   switch (status.kind) {
     case 'ready':
-      return { level: 'good', text: 'can fail over' };
+      return { level: 'good', text: 'can fail over', failover: 'ready' };
     case 'off':
       return { level: 'off', text: guest.requestedState };
     case 'pinned': {
@@ -64,6 +64,7 @@ function toServiceStatus(guest: HaGuest, status: GuestStatus): HaServiceStatus {
       return {
         level: 'off',
         text,
+        failover: 'pinned',
         reason: status.cause,
         command,
         stopCommand: command,
@@ -73,11 +74,17 @@ function toServiceStatus(guest: HaGuest, status: GuestStatus): HaServiceStatus {
       return {
         level: 'warning',
         text: 'cannot fail over',
+        failover: 'notReady',
         node: guest.node,
         ...details,
       };
     case 'unknown':
-      return { level: 'unknown', text: 'might not fail over', ...details };
+      return {
+        level: 'unknown',
+        text: 'might not fail over',
+        failover: 'unknown',
+        ...details,
+      };
     case 'stopped':
       return { level: 'bad', text: 'down', ...details };
     case 'error':

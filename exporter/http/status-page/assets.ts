@@ -24,6 +24,7 @@ h2 { color: var(--muted); font-size: 1em; font-weight: 600 }
 #summary :is(p, li) { color: var(--text); margin-top: 6px }
 #summary :is(p, ul):empty { display: none }
 #summary li { border-top: 1px solid var(--border); margin-top: 8px; padding-top: 8px }
+#summary h2 { color: var(--text); margin-top: 14px }
 #summary :is(small, summary) { color: var(--text) }
 .check-id { color: var(--text); font: .87em ui-monospace, monospace; overflow-wrap: anywhere }
 code { background: var(--card); border-radius: 6px; display: inline-block; font: .87em ui-monospace, monospace; padding: 2px 6px; user-select: all }
@@ -58,25 +59,28 @@ dt { color: var(--muted); font-weight: 600 }
 ol, ul { list-style: none; padding: 0 }
 section li { border-top: 1px solid var(--border); display: grid; gap: 0 16px; grid-template-columns: minmax(0, 6.5em) minmax(55%, 1fr); padding: 5px 0 }
 section li:first-child { border: 0 }
-#services li { grid-template-columns: minmax(0, 1fr) minmax(0, 4fr) }
-#services code { background: var(--page); margin-top: 2px }
-#services :is(.bad, .warning) { font-weight: 600 }
+table { border-collapse: collapse; table-layout: fixed; width: 100% }
+th, td { border-top: 1px solid var(--border); padding: 5px 12px 5px 0; text-align: left; vertical-align: top }
+thead th { border: 0; color: var(--muted); font-size: .87em; font-weight: 400 }
+th small { font-weight: 400 }
+td.good { color: var(--good) }
+td.warning { color: var(--warning) }
+td.bad, td.warning { font-weight: 600 }
+.reason td { border: 0; color: var(--muted); font-size: .87em; padding-top: 0 }
+.reason code { background: var(--page); color: var(--text); font-size: 1em }
 #history summary, #history p { border-top: 1px solid var(--border); color: var(--text); padding: 5px 0 }
 #history .bad, #history .warning { font-weight: 600 }
 #history small { display: inline; margin-left: 6px }
 #history ol { margin: 0 0 8px 14px }
 #history li { border: 0; padding: 1px 0 }
-#services details ul { display: grid; gap: 4px 16px; grid-template-columns: repeat(auto-fill, minmax(20em, 1fr)) }
-#services details li { border: 0; display: block; padding: 0 }
-#services details :is(div, small) { display: inline }
-#services details :is(.status small, code) { display: none }
 summary { color: var(--muted); cursor: pointer; padding: 5px 0 }
 li time { color: var(--muted) }
 footer { margin: 16px 2px }
 @media (max-width: 600px) {
   text { font-size: 24px }
   .note { font-size: 20px }
-  #services li { grid-template-columns: minmax(0, 1fr) }
+  section { padding: 12px }
+  th, td { font-size: .87em; padding-right: 6px }
 }
 footer a { color: var(--muted); margin-right: 12px }
 `;

@@ -2,21 +2,17 @@ import { createHash } from 'node:crypto';
 import { getLocalNodeName } from '../../collectors/corosync/config.ts';
 import { listNodePairLinks } from '../../collectors/corosync/links.ts';
 import { DEFAULT_METRICS_PATH } from '../../config/settings.ts';
+import { listNodeOverviews } from '../../health/node-overview.ts';
 import { getCombinedResourceManagerState } from '../../health/resource-managers.ts';
+import { listServiceOverviews } from '../../health/service-overview.ts';
 import type { ClusterState } from '../../health/state.ts';
-import {
-  type HaService,
-  type HaServiceStatus,
-  type ResourceManagerState,
-  sortServicesWorstFirst,
-} from '../../model/service.ts';
+import { summarizeHealth } from '../../health/summary.ts';
+import type { ResourceManagerState } from '../../model/service.ts';
 import { REFRESH_SCRIPT, STYLE_SHEET } from './assets.ts';
 import { formatTimeOfDay, renderHistory } from './history.ts';
 import { Html, html } from './html.ts';
-import { listTopologyDiagramNodes } from './nodes.ts';
 import { renderHealthSummary } from './problems.ts';
 import { renderServices } from './services.ts';
-import { summarizeHealth } from './summary.ts';
 import { renderTopology } from './topology.ts';
 
 const toHashSource = (text: string): string =>
@@ -39,12 +35,7 @@ export function renderPage(
   state: ClusterState,
   metricsPath = DEFAULT_METRICS_PATH,
 ): string {
-  const reported = getCombinedResourceManagerState(state);
-  const lacksQuorum = state.quorum?.quorate === false && !reported.ignoresQuorum;
-  const services = sortServicesWorstFirst(
-    lacksQuorum ? reported.services.map(limitToPartition) : reported.services,
-  );
-  const manager = { ...reported, services };
+  const manager = getCombinedResourceManagerState(state);
   const summary = summarizeHealth(state, manager);
   const clusterName = state.configuration?.clusterName || 'Corosync';
   // The links are relative, so that they work behind a reverse proxy.
@@ -63,27 +54,13 @@ ${renderHeader(clusterName, state)}
 ${renderHealthSummary(summary)}
 ${renderCluster(state, manager, summary.title)}
 ${renderDetails(state, manager)}
-${renderHistory(state, reported)}
+${renderHistory(state, manager)}
 <footer><a href="${metricsPath.slice(1)}">Metrics</a> <a href="api/v1/state">JSON</a></footer>
 </main>
 <script>${new Html(REFRESH_SCRIPT)}</script>
 </body>
 </html>
 `.text;
-}
-
-/**
- * Replaces a service's status with what a partition without quorum can know about it. Such a
- * partition does not know what runs elsewhere. Nor does an active resource necessarily work
- * there: DLM, for example, blocks GFS2 until quorum returns.
- */
-function limitToPartition(service: HaService): HaService {
-  if (service.status.level === 'off') return service;
-  const status: HaServiceStatus =
-    service.nodes.length > 0
-      ? { level: 'unknown', text: 'may be blocked without quorum' }
-      : { level: 'bad', text: 'not running in this partition' };
-  return { ...service, status };
 }
 
 function renderHeader(clusterName: string, state: ClusterState): Html {
@@ -98,10 +75,10 @@ function renderCluster(
   manager: ResourceManagerState,
   title: string,
 ): Html {
-  const nodes = listTopologyDiagramNodes(state, manager);
+  const nodes = listNodeOverviews(state, manager);
   const altText = `${nodes.length} nodes. ${title}`;
   return html`<div id="cluster">${nodes.length > 0 && renderTopology(nodes, listNodePairLinks(state), altText)}
-${manager.services.length > 0 && renderServices(manager.services)}</div>`;
+${manager.services.length > 0 && renderServices(listServiceOverviews(state, manager))}</div>`;
 }
 
 function renderDetails(

@@ -1,17 +1,13 @@
-import { createRequire } from 'node:module';
 import type { ProblemMessage } from '../../health/messages.ts';
+import { getAlertReferenceUrl } from '../../health/reference-url.ts';
+import type { HealthSummary } from '../../health/summary.ts';
 import { type Html, html } from './html.ts';
-import type { HealthSummary } from './summary.ts';
 
 /**
  * The most problems that the status page lists below the worst one. Further ones are in a
  * collapsed list, so that the topology remains in view.
  */
 const MAX_EXPANDED_PROBLEMS = 6;
-
-const { homepage } = createRequire(import.meta.url)(
-  'corosync-exporter/package.json',
-) as { homepage: string };
 
 /** Renders the box at the top of the status page, with every problem and its next step. */
 export function renderHealthSummary({
@@ -20,6 +16,7 @@ export function renderHealthSummary({
   text,
   worst,
   otherProblems,
+  pastProblems,
 }: HealthSummary): Html {
   const expanded = otherProblems.slice(0, MAX_EXPANDED_PROBLEMS);
   const collapsed = otherProblems.slice(MAX_EXPANDED_PROBLEMS);
@@ -27,7 +24,8 @@ export function renderHealthSummary({
 ${worst && renderWorstProblem(worst)}
 ${text && html`<p>${text}</p>`}
 <ul>${expanded.map(renderProblem)}</ul>
-${collapsed.length > 0 && html`<details id="more-problems"><summary>${collapsed.length} more</summary><ul>${collapsed.map(renderProblem)}</ul></details>`}</div>`;
+${collapsed.length > 0 && html`<details id="more-problems"><summary>${collapsed.length} more</summary><ul>${collapsed.map(renderProblem)}</ul></details>`}
+${pastProblems.length > 0 && html`<h2>Within the last hour</h2><ul id="past-problems">${pastProblems.map(renderProblem)}</ul>`}</div>`;
 }
 
 const renderWorstProblem = ({
@@ -52,4 +50,4 @@ const renderProblem = ({
 <small>${impact} ${cause && `Cause: ${cause}.`} ${command && html`Next step: <code>${command}</code>`}</small></li>`;
 
 const renderReferenceLink = (checkId: string): Html =>
-  html`<a class="check-id" href="${homepage}/blob/main/docs/alerts.md#${checkId.toLowerCase()}" rel="noreferrer">${checkId}</a>`;
+  html`<a class="check-id" href="${getAlertReferenceUrl(checkId)}" rel="noreferrer">${checkId}</a>`;

@@ -1,83 +1,42 @@
-import type { HaService, HaServiceStatus } from '../../model/service.ts';
-import { formatList } from '../../util/text.ts';
+import {
+  isServiceWithoutProblem,
+  mergeServicesWithSameStatus,
+  type ServiceOverview,
+} from '../../health/service-overview.ts';
+import { formatList, pluralize } from '../../util/text.ts';
 import { type Html, html } from './html.ts';
 
 /**
  * The most services that the status page lists in full. With more, those without a problem
- * are in a collapsed list.
+ * are in a collapsed table.
  */
 const MAX_EXPANDED_SERVICES = 10;
 
-/** Renders the list of services, with where each one runs and whether it can fail over. */
-export function renderServices(services: readonly HaService[]): Html {
-  const healthy = services.filter(({ status }) => isHealthy(status));
-  const unhealthy = services.filter(({ status }) => !isHealthy(status));
-  const list =
+/** Renders the table of services, with where each one runs and whether it can fail over. */
+export function renderServices(services: readonly ServiceOverview[]): Html {
+  const content =
     services.length <= MAX_EXPANDED_SERVICES
-      ? html`<ul>${services.map(renderRow)}</ul>`
-      : html`<ul>${mergeByStatus(unhealthy).map(renderRow)}</ul>
-<details id="healthy-services"><summary>${healthy.length} services without a problem</summary><ul>${healthy.map(renderRow)}</ul></details>`;
-  return html`<section id="services"><h2>Services</h2>${list}</section>`;
+      ? renderTable(services)
+      : renderProblemsAndCollapsedRest(services);
+  return html`<section id="services"><h2>Services</h2>${content}</section>`;
 }
 
-const isHealthy = ({ level }: HaServiceStatus): boolean =>
-  level === 'good' || level === 'off';
+function renderProblemsAndCollapsedRest(services: readonly ServiceOverview[]): Html {
+  const healthy = services.filter(isServiceWithoutProblem);
+  const unhealthy = services.filter((each) => !isServiceWithoutProblem(each));
+  return html`${unhealthy.length > 0 && renderTable(mergeServicesWithSameStatus(unhealthy))}
+${healthy.length > 0 && html`<details id="healthy-services"><summary>${healthy.length} ${pluralize('service', healthy.length)} without a problem</summary>${renderTable(healthy)}</details>`}`;
+}
 
-function renderRow(service: HaService): Html {
-  const { names, parts, status } = service;
-  const members = parts.map(({ id }) => id);
-  const isGroup = names.length === 1 && members.join() !== names[0];
-  const location = describeLocation(service);
-  const text = describeStatus(service);
-  const { reason, command, level } = status;
-  const explanation =
+const renderTable = (services: readonly ServiceOverview[]): Html =>
+  html`<table><thead><tr><th>Name</th><th>State</th><th>Nodes</th><th>Failover</th></tr></thead>
+<tbody>${services.map(renderRow)}</tbody></table>`;
+
+function renderRow(service: ServiceOverview): Html {
+  const { names, members, level, state, location, failover, reason, command } = service;
+  return html`<tr><th scope="row">${formatList(names)}${members.length > 0 && html` <small>${formatList(members)}</small>`}</th>
+<td class="${failover ? 'good' : level}">${state}</td><td>${location}</td><td class="${level}">${failover?.text}</td></tr>${
     reason &&
-    html`<small>${reason}</small>${level !== 'off' && command && html`<code>${command}</code>`}`;
-  return html`<li><div><b>${formatList(names)}</b>${isGroup && html` <small>${formatList(members)}</small>`}</div>
-<div class="status">${location}${location && text && ', '}<span class="${level}">${text}</span>${explanation}</div></li>`;
-}
-
-/** Returns a phrase such as "running on node1". It is empty for a stopped service. */
-function describeLocation({
-  nodes,
-  promoted = [],
-  everywhere,
-  status,
-}: HaService): string {
-  // Pacemaker also counts a failed, blocked or stopping instance as active.
-  const isRunning =
-    isHealthy(status) || (status.node !== undefined && status.level !== 'bad');
-  const verb = isRunning ? 'running' : 'active';
-  if (nodes.length === 0) return '';
-  if (everywhere && status.level === 'good') return `${verb} on every node`;
-  if (promoted.length === 0) return `${verb} on ${formatList(nodes)}`;
-  const others = nodes.filter((node) => !promoted.includes(node));
-  const unpromoted = others.length > 0 ? `, unpromoted on ${formatList(others)}` : '';
-  return `promoted on ${formatList(promoted)}${unpromoted}`;
-}
-
-function describeStatus({ nodes, everywhere, status }: HaService): string {
-  // A clone that runs on every node has no need to fail over.
-  if (everywhere && status.level === 'good') return '';
-  return status.node !== undefined && nodes.length > 1
-    ? `${status.text} if ${status.node} fails`
-    : status.text;
-}
-
-/** Merges services that have the same status, so that a common cause is shown once. */
-function mergeByStatus(services: readonly HaService[]): readonly HaService[] {
-  const merged = new Map<string, HaService>();
-  for (const service of services) {
-    const { node, ...commonStatus } = service.status;
-    const key = JSON.stringify(commonStatus);
-    const previous = merged.get(key);
-    const isSameNode = previous === undefined || previous.status.node === node;
-    merged.set(key, {
-      ...service,
-      names: [...(previous?.names ?? []), ...service.names],
-      nodes: [...new Set([...(previous?.nodes ?? []), ...service.nodes])],
-      status: isSameNode ? service.status : { ...commonStatus, node: 'their node' },
-    });
-  }
-  return [...merged.values()];
+    html`<tr class="reason"><td colspan="4">Cause: ${reason}. ${command && html`Next step: <code>${command}</code>`}</td></tr>`
+  }`;
 }

@@ -1,6 +1,7 @@
 import type { NodePairLinkStatus } from '../../collectors/corosync/links.ts';
+import type { NodeOverview } from '../../health/node-overview.ts';
+import { pluralize } from '../../util/text.ts';
 import { type Html, html } from './html.ts';
-import type { TopologyDiagramNode } from './nodes.ts';
 
 const WIDTH = 720;
 const RADIUS = 21;
@@ -10,12 +11,17 @@ const RADIUS = 21;
  */
 const MAX_DRAWN_NODES = 8;
 const MAX_LABEL_LENGTH = 18;
+/** The most characters of service names below a node. A longer list is replaced by a count. */
+const MAX_NOTE_LENGTH = 20;
+
+/** The mark in a node's circle, which is also its CSS class. */
+type NodeSymbol = 'good' | 'at-risk' | 'bad' | 'offline' | 'unknown';
 
 type Point = readonly [x: number, y: number];
 
 /** Renders the nodes and the links between each pair as SVG, or as a list in a large cluster. */
 export function renderTopology(
-  nodes: readonly TopologyDiagramNode[],
+  nodes: readonly NodeOverview[],
   pairs: readonly NodePairLinkStatus[],
   altText: string,
 ): Html {
@@ -28,7 +34,7 @@ export function renderTopology(
   const positions = placeOnEllipse(nodes);
   const locate = ({ id }: { readonly id: number }) => positions.get(id) as Point;
   const maxY = Math.max(...[...positions.values()].map(([, y]) => y));
-  const labelHeight = nodes.some(({ note }) => note) ? 56 : 30;
+  const labelHeight = nodes.some(describeNode) ? 56 : 30;
   // Faulty links are drawn last, so that healthy ones do not cover them.
   const sorted = [...pairs].sort(
     (a, b) => (a.downLinks?.length ?? 0) - (b.downLinks?.length ?? 0),
@@ -39,9 +45,7 @@ ${nodes.map((node) => drawNode(node, locate(node)))}</svg>`;
 }
 
 /** Returns each node's position by its ID. Two nodes are side by side, and more start at the top. */
-function placeOnEllipse(
-  nodes: readonly TopologyDiagramNode[],
-): ReadonlyMap<number, Point> {
+function placeOnEllipse(nodes: readonly NodeOverview[]): ReadonlyMap<number, Point> {
   const count = nodes.length;
   const [rx, ry] = count <= 2 ? [190, 0] : count === 3 ? [190, 95] : [230, 130];
   const start = count === 2 ? Math.PI : -Math.PI / 2;
@@ -54,9 +58,9 @@ function placeOnEllipse(
   );
 }
 
-const renderListItem = (node: TopologyDiagramNode): Html =>
-  html`<li class="${getNodeClasses(node)}"><svg viewBox="-24 -24 48 48" aria-hidden="true">${drawCircle(node, [0, 0])}</svg>
-<div><b>${node.label}</b><small>${node.note}</small></div></li>`;
+const renderListItem = (node: NodeOverview): Html =>
+  html`<li class="${getNodeClasses(node)}"><svg viewBox="-24 -24 48 48" aria-hidden="true">${drawCircle(chooseNodeSymbol(node), [0, 0])}</svg>
+<div><b>${node.label}</b><small>${describeNode(node)}</small></div></li>`;
 
 /** Draws one line for all links of a node pair, with a cross if all of them are down. */
 function drawLinks(
@@ -74,29 +78,36 @@ function drawLinks(
   }`;
 }
 
-function drawNode(node: TopologyDiagramNode, [x, y]: Point): Html {
-  return html`<g class="${getNodeClasses(node)}">${drawCircle(node, [x, y])}
-<text x="${x}" y="${y + RADIUS + 6}">${node.label}</text><text class="note" x="${x}" y="${y + RADIUS + 6}" dy="1.5em">${node.note}</text></g>`;
+function drawNode(node: NodeOverview, [x, y]: Point): Html {
+  return html`<g class="${getNodeClasses(node)}">${drawCircle(chooseNodeSymbol(node), [x, y])}
+<text x="${x}" y="${y + RADIUS + 6}">${node.label}</text><text class="note" x="${x}" y="${y + RADIUS + 6}" dy="1.5em">${describeNode(node)}</text></g>`;
 }
 
-const getNodeClasses = ({
-  isLocal,
-  state,
-  isSinglePointOfFailure,
-}: TopologyDiagramNode): string =>
-  `node ${isSinglePointOfFailure && state === 'good' ? 'at-risk' : state}${isLocal ? ' local' : ''}`;
+/** Returns the few words below a node's name: its state, or else its services. */
+function describeNode({ state, stateText, note, services }: NodeOverview): string {
+  if (state !== 'online') return stateText;
+  const list = services.join(', ');
+  const count = `${services.length} ${pluralize('service', services.length)}`;
+  return note ?? (list.length > MAX_NOTE_LENGTH ? count : list);
+}
 
-function drawCircle(
-  { state, isSinglePointOfFailure }: TopologyDiagramNode,
-  [x, y]: Point,
-): Html {
+function chooseNodeSymbol({ state, isSinglePointOfFailure }: NodeOverview): NodeSymbol {
+  if (state === 'online') return isSinglePointOfFailure ? 'at-risk' : 'good';
+  return state === 'noQuorum' || state === 'corosyncDown' ? 'bad' : state;
+}
+
+const getNodeClasses = (node: NodeOverview): string =>
+  `node ${chooseNodeSymbol(node)}${node.isLocal ? ' local' : ''}`;
+
+function drawCircle(symbol: NodeSymbol, [x, y]: Point): Html {
   const exclamation = `M${x} ${y - 9}v10m0 7v.1`;
   const mark = {
-    good: isSinglePointOfFailure ? exclamation : `M${x - 7} ${y}l5 6l10-11`,
+    good: `M${x - 7} ${y}l5 6l10-11`,
+    'at-risk': exclamation,
     bad: exclamation,
     offline: `M${x - 6} ${y - 6}l12 12m0-12l-12 12`,
     unknown: `M${x - 5} ${y - 4}a5 5 0 1 1 7 4.5q-2 1-2 3.500m0 5v.1`,
-  }[state];
+  }[symbol];
   return html`<circle cx="${x}" cy="${y}" r="${RADIUS}"/><path d="${mark}"/>`;
 }
 

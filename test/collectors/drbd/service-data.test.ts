@@ -44,6 +44,7 @@ test.each([
 ])('a service gets a warning if it would %s', (outcome, resource) => {
   expect(predictStatus(resource)).toEqual({
     level: 'warning',
+    failover: 'notReady',
     text: `would ${outcome} if node1 failed`,
   });
 });

@@ -42,14 +42,20 @@ afterAll(async () => {
 });
 
 const text = () => page.$eval('#summary', (element) => element.textContent);
+const readTitle = (visitor: Page) =>
+  visitor.$eval('h1', ({ textContent }) => textContent);
+const countElements = (visitor: Page, selector: string) =>
+  visitor.$$eval(selector, ({ length }) => length);
 
 test('the page draws the cluster, and shows a fault without a reload', async () => {
-  expect(await text()).toContain('web cannot fail over');
-  expect(await page.$$eval('line', (lines) => lines.length)).toBe(10);
+  const visitor = await show(buildCluster({ nodes: 5 }));
+  expect(await readTitle(visitor)).toBe('Quorate');
+  expect(await countElements(visitor, '#cluster > svg line.up')).toBe(10);
+  state = buildCluster({ nodes: 5, broken: [[1, 3]] });
   await expect
-    .poll(text, { timeout: 30_000 })
-    .toMatch(/link 1 between node1 and node3 is down/i);
-  expect(await page.$$eval('line.degraded', (lines) => lines.length)).toBe(1);
+    .poll(() => readTitle(visitor))
+    .toBe('Link 0 between node1 and node3 is down');
+  expect(await countElements(visitor, '#cluster > svg line.degraded')).toBe(1);
 });
 
 /** Serves the page for the constructed snapshot in `state`. */
@@ -108,8 +114,7 @@ test('an expanded list remains expanded and focused when the page refreshes', as
     pacemaker: buildPacemaker(services),
     notReady: { 1: ['app-7'] },
   });
-  const title = () => visitor.$eval('h1', (element) => element.textContent);
-  await expect.poll(title, { timeout: 10_000 }).toContain('app-7 cannot fail over');
+  await expect.poll(() => readTitle(visitor)).toContain('app-7 cannot fail over');
   expect(await visitor.$eval('#services details', ({ open }) => open)).toBe(true);
   expect(
     await visitor.$eval('#services summary', (summary) => summary.matches(':focus')),
@@ -138,13 +143,11 @@ test('the page works without JavaScript', async () => {
   const visitor = await browser.newPage();
   await visitor.setJavaScriptEnabled(false);
   await visitor.goto(url);
-  expect(await visitor.content()).toContain('The cluster is quorate');
+  expect(await countElements(visitor, '#cluster > svg .node')).toBe(5);
 });
 
 test('the page reports when the exporter stops responding', async () => {
   await page.bringToFront(); // a hidden page does not fetch
   exporter.kill();
-  await expect
-    .poll(text, { timeout: 10_000 })
-    .toContain('The exporter is not responding');
+  await expect.poll(text).toContain('The exporter is not responding');
 });

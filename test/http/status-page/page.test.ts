@@ -19,6 +19,8 @@ import { readPage } from './read-page.ts';
 
 const ALL_READY = 'All services can fail over.';
 
+const HEADINGS = 'Services Name State Nodes Failover';
+
 const web = [
   buildResource('vip', ['node1'], { group: 'web' }),
   buildResource('nginx', ['node1'], { group: 'web' }),
@@ -64,6 +66,24 @@ describe('problems', () => {
     expect(summary).toContain('The cluster is quorate, and can lose 1 vote.');
   });
 
+  test('a node that has rejoined is listed as a past event, and is not the headline', () => {
+    const membershipStats = [
+      { node: { id: 3, name: 'node3' }, joins: 1, leaves: 1, failureAgeSeconds: 600 },
+    ];
+    const { title, level, summary } = readPage(buildCluster({ membershipStats }));
+    expect([title, level]).toEqual(['Quorate', 'good']);
+    expect(summary).toMatch(
+      /All nodes are online.* Within the last hour node3 left .* It has rejoined/,
+    );
+    const pacemaker = buildPacemaker(web, { bans });
+    expect(
+      readPage(buildCluster({ membershipStats, pacemaker, notReady: { 1: ['vip'] } })),
+    ).toMatchObject({
+      title: 'web cannot fail over',
+      checkIds: ['PacemakerFailoverNotReady', 'CorosyncNodeVanished'],
+    });
+  });
+
   test('a long list is collapsed after the first few', () => {
     const failed = many.map(({ id }) =>
       buildResource(id, [], { cause: { kind: 'failed', name: id, nodes: ['node1'] } }),
@@ -95,7 +115,7 @@ describe('services', () => {
     expect(summary).toContain('Cause: vip is banned from node2 and node3.');
     expect(summary).toContain('Next step: crm_resource --clear --resource vip');
     expect(services).toMatch(
-      /web vip and nginx running on node1, cannot fail over .* db promoted on node2, unpromoted on node3, can fail over$/,
+      /web vip and nginx running node1 cannot fail over Cause: .* db running node2 \(promoted\), node3 can fail over$/,
     );
   });
 
@@ -107,7 +127,7 @@ describe('services', () => {
     expect(title).toBe('Quorate');
     expect(summary).toContain(ALL_READY);
     expect(services).toBe(
-      'Services web vip and nginx running on node1, can fail over dlm running on every node',
+      `${HEADINGS} web vip and nginx running node1 can fail over dlm running all available nodes not needed`,
     );
   });
 
@@ -140,7 +160,7 @@ describe('services', () => {
     ];
     const pacemaker = buildPacemaker([buildResource('mail', ['remote1'])], { nodes });
     expect(readPage(buildCluster({ pacemaker })).services).toMatch(
-      /mail active on remote1, might not fail over .*remote node/,
+      /mail running remote1 might not fail over .*remote node/,
     );
   });
 
@@ -153,7 +173,7 @@ describe('services', () => {
       buildCluster({ pacemaker, notReady: { 1: ['vip'] } }),
     );
     expect([title, level]).toEqual(['mail is down', 'bad']);
-    expect(services).toMatch(/^Services mail down .*failed .* web .* old disabled$/);
+    expect(services).toMatch(/Failover mail down .*failed .* web .* old disabled$/);
   });
 
   test('an old failure is not given as the reason why a service is down', () => {
@@ -171,10 +191,10 @@ describe('services', () => {
     const { services, collapsedServices } = readPage(
       buildCluster({ pacemaker, notReady: { 1: ['vip'] } }),
     );
-    expect(services).toMatch(/^Services web [^-]* cannot fail over/);
+    expect(services).toMatch(/Failover web [^-]* cannot fail over/);
     expect(services).not.toContain('app-');
     expect(collapsedServices).toMatch(
-      /^60 services without a problem .*app-59 running on node1/,
+      /^60 services without a problem .*app-59 running node1/,
     );
   });
 
@@ -206,7 +226,7 @@ describe('services', () => {
         notReady: { 1: ['vip'] },
       }),
     );
-    expect(services).toContain('vip running on db1, cannot fail over');
+    expect(services).toContain('vip running db1 cannot fail over');
   });
 
   test('without quorum, an active service is not claimed to be running', () => {
@@ -215,7 +235,7 @@ describe('services', () => {
     const { title, services } = readPage(buildCluster({ absent: [2, 3], pacemaker }));
     expect(title).toBe('node1 has no quorum');
     expect(services).toBe(
-      'Services mail not running in this partition web vip and nginx active on node1, may be blocked without quorum old disabled',
+      `${HEADINGS} mail not running in this partition web vip and nginx may be blocked without quorum node1 old disabled`,
     );
   });
 

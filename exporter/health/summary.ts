@@ -1,19 +1,16 @@
-import { findNodesOutsidePartition } from '../../collectors/corosync/membership.ts';
-import { countSpareVotes } from '../../collectors/corosync/votequorum.ts';
-import { listProblems } from '../../health/evaluate.ts';
-import {
-  groupProblemsIntoMessages,
-  type ProblemMessage,
-} from '../../health/messages.ts';
-import type { ClusterState } from '../../health/state.ts';
-import type { Severity } from '../../model/check.ts';
-import type { ResourceManagerState } from '../../model/service.ts';
-import { pluralize } from '../../util/text.ts';
+import { findNodesOutsidePartition } from '../collectors/corosync/membership.ts';
+import { countSpareVotes } from '../collectors/corosync/votequorum.ts';
+import type { Severity } from '../model/check.ts';
+import type { ResourceManagerState } from '../model/service.ts';
+import { pluralize } from '../util/text.ts';
+import { listProblems } from './evaluate.ts';
+import { groupProblemsIntoMessages, type ProblemMessage } from './messages.ts';
+import type { ClusterState } from './state.ts';
 
-/** The content of the box at the top of the status page. */
+/** The headline and the problems at the top of the status page and of the `status` command. */
 export interface HealthSummary {
   readonly level: 'good' | 'warning' | 'bad';
-  /** The summary of the worst problem, or "Quorate" if none needs action. */
+  /** The summary of the worst current problem, or "Quorate" if none needs action. */
   readonly title: string;
   /** A few sentences on quorum and failover readiness. */
   readonly text: string;
@@ -21,6 +18,8 @@ export interface HealthSummary {
   readonly worst?: ProblemMessage;
   /** The remaining problems, the most severe first. */
   readonly otherProblems: readonly ProblemMessage[];
+  /** The problems that report a recent event, such as a crash. They do not affect the title. */
+  readonly pastProblems: readonly ProblemMessage[];
 }
 
 const LEVELS: Readonly<Record<Severity, HealthSummary['level']>> = {
@@ -30,12 +29,18 @@ const LEVELS: Readonly<Record<Severity, HealthSummary['level']>> = {
   info: 'good',
 };
 
-/** Summarizes the current problems and the quorum for the top of the status page. */
+/** Summarizes the current problems and the quorum in a headline and a few sentences. */
 export function summarizeHealth(
   state: ClusterState,
   manager: ResourceManagerState,
 ): HealthSummary {
-  const messages = groupProblemsIntoMessages(listProblems(state));
+  const problems = listProblems(state);
+  const messages = groupProblemsIntoMessages(
+    problems.filter(({ check }) => !check.reportsPastEvent),
+  );
+  const pastProblems = groupProblemsIntoMessages(
+    problems.filter(({ check }) => check.reportsPastEvent),
+  );
   const [worst, ...others] = messages;
   if (worst === undefined || worst.severity === 'info') {
     const sentences = [
@@ -51,6 +56,7 @@ export function summarizeHealth(
       title: state.quorum ? 'Quorate' : 'Corosync is running',
       text: sentences.filter(Boolean).join(' '),
       otherProblems: messages,
+      pastProblems,
     };
   }
   return {
@@ -59,10 +65,12 @@ export function summarizeHealth(
     text: describeQuorum(state),
     worst,
     otherProblems: others,
+    pastProblems,
   };
 }
 
-function describeQuorum(state: ClusterState): string {
+/** Says how many votes the cluster can lose. Empty without quorum, which is a problem of its own. */
+export function describeQuorum(state: ClusterState): string {
   if (state.up && state.votes === undefined) return 'No quorum provider is configured.';
   // During a membership change, it is not known whether the new members have quorum.
   if (!state.quorum?.quorate || state.syncing) return '';
