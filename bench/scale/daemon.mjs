@@ -1,0 +1,123 @@
+// Runs the real daemon of any version on a simulated Corosync: daemon.mjs MAIN OPTIONS_JSON
+// MAIN is dist/exporter/main.js. Only the Corosync client and the paths of the helpers' files
+// are replaced. exporter-process.ts starts this file, and defines its options and messages.
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+
+const PEER_GROUP = 'corosync-exporter';
+const [main, optionsJson] = process.argv.slice(2);
+const { directory, nodeCount, localId, args } = JSON.parse(optionsJson);
+const runDirectory = join(directory, 'run');
+const procDrbd = join(directory, 'proc-drbd');
+const nodeIds = Array.from({ length: nodeCount }, (_, i) => i + 1);
+const load = (path) => import(new URL(`${path}.js`, pathToFileURL(main)));
+
+const isLegacy = !existsSync(join(main, '../monitor'));
+const { corosync, client, buildNodeKeys, setLinkState, setDelay } = await (isLegacy
+  ? redirectLegacyVersion()
+  : redirectCurrentVersion());
+for (const name of Object.keys(client))
+  if (corosync[name]) client[name] = corosync[name].bind(corosync);
+configureCluster();
+
+/** The messages that each peer repeats, by node ID. */
+const peerMessages = {};
+/** The messages that the exporter has sent to its peers since the last command. */
+const sentMessages = [];
+const deliver = corosync.deliver.bind(corosync);
+const listPeers = () => corosync.members.filter((id) => id !== localId);
+corosync.deliver = (id, text, group = PEER_GROUP) => {
+  deliver(id, text, group);
+  if (group === PEER_GROUP) return void sentMessages.push(text);
+  // The peers approve every reboot.
+  const { question, reboot, dryRun } = JSON.parse(text);
+  const approval = JSON.stringify({ question: dryRun ?? question, reason: '' });
+  if (reboot || dryRun) for (const peer of listPeers()) deliver(peer, approval, group);
+};
+sendPeerMessages();
+setInterval(sendPeerMessages, 15_000);
+
+process.on('disconnect', () => process.exit());
+process.on('message', (command) => {
+  if (command.members) corosync.join(command.members);
+  if (command.corosyncDelayMs !== undefined) setDelay(command.corosyncDelayMs);
+  if (command.cmapKeys) corosync.configure(command.cmapKeys);
+  if (command.peerMessages) {
+    Object.assign(peerMessages, command.peerMessages);
+    sendPeerMessages();
+  }
+  // Unlike a signal, this lets --cpu-prof write its file.
+  if (command.exit) process.exit();
+  process.send(sentMessages.splice(0));
+});
+process.argv.splice(1, Infinity, main, ...args);
+await load('main');
+process.send([]);
+
+function sendPeerMessages() {
+  const healthy = { quorate: true, down: {}, notReady: [], stays: [], dryRun: true };
+  for (const id of listPeers())
+    for (const text of peerMessages[id] ?? [JSON.stringify(healthy)]) deliver(id, text);
+}
+
+function configureCluster() {
+  corosync.localId = localId;
+  // The demo has five nodes.
+  for (const id of [4, 5])
+    for (const key of Object.keys(buildNodeKeys(id)))
+      corosync.configure({ [key]: undefined });
+  corosync.groups.set(PEER_GROUP, new Map(nodeIds.map((id) => [id, 1])));
+  for (const id of nodeIds) {
+    corosync.configure(buildNodeKeys(id));
+    if (id !== localId)
+      for (const link of [0, 1]) setLinkState(corosync, id, link, true);
+  }
+  corosync.join(nodeIds);
+}
+
+async function redirectCurrentVersion() {
+  const demo = await load('demo/scenario');
+  const { createStatusFileReader } = await load('collectors/pacemaker/helper-client');
+  const { PacemakerStatusReader } = await load('collectors/pacemaker/reader');
+  const { ProxmoxHaStatusReader } = await load('collectors/proxmox/reader');
+  const { DrbdStatusReader } = await load('collectors/drbd/reader');
+  const factories = {
+    pacemaker: ({ onChange }) =>
+      new PacemakerStatusReader(createStatusFileReader(runDirectory, onChange)),
+    proxmox: () => new ProxmoxHaStatusReader(join(runDirectory, 'proxmox')),
+    drbd: () => new DrbdStatusReader(join(runDirectory, 'drbd'), procDrbd),
+  };
+  for (const collector of (await load('collectors/index')).collectors)
+    if (collector.name in factories) collector.createReader = factories[collector.name];
+  const corosync = demo.createDemoCorosync();
+  return {
+    corosync,
+    client: (await load('monitor/native-client')).nativeCorosyncClient,
+    buildNodeKeys: demo.buildDemoNodeCmapKeys,
+    setLinkState: demo.setSimulatedLinkState,
+    setDelay: (delayMs) => Object.assign(corosync, { delayMs }),
+  };
+}
+
+/** The same for a release up to 0.6.0. */
+async function redirectLegacyVersion() {
+  const demo = await load('demo/demo');
+  const { answersIn } = await load('pacemaker/answers');
+  const { Pacemaker } = await load('pacemaker/pacemaker');
+  const { Proxmox } = await load('proxmox/proxmox');
+  const { Drbd } = await load('drbd/drbd');
+  const { sources } = await load('cluster/sources');
+  sources.pacemaker.open = ({ onChange }) =>
+    new Pacemaker(answersIn(runDirectory, onChange));
+  sources.proxmox.open = () => new Proxmox(join(runDirectory, 'proxmox'));
+  sources.drbd.open = () => new Drbd(join(runDirectory, 'drbd'), procDrbd);
+  const corosync = demo.createDemo();
+  return {
+    corosync,
+    client: (await load('corosync/real-corosync')).realCorosync,
+    buildNodeKeys: demo.nodeKeys,
+    setLinkState: demo.setLink,
+    setDelay: (delay) => Object.assign(corosync, { delay }),
+  };
+}

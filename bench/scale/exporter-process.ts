@@ -1,0 +1,201 @@
+import { type ChildProcess, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
+import { get, type IncomingMessage } from 'node:http';
+import { type AddressInfo, createServer } from 'node:net';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { fileURLToPath } from 'node:url';
+import {
+  type CommandResult,
+  collectOutput,
+  PIPED_SPAWN_OPTIONS,
+  readProcFile,
+} from '../../test/lab/processes.ts';
+import { readProcessCpuMs } from '../cpu-time.ts';
+import type { Version } from '../versions.ts';
+import { replaceFile } from './fixtures.ts';
+
+const DAEMON = fileURLToPath(new URL('daemon.mjs', import.meta.url));
+const CPU_LIMIT_SECONDS = 120;
+
+/** The simulated node on which an exporter is measured. */
+export interface SimulatedNodeOptions {
+  /**
+   * The directory of the node. The exporter reads the helpers' files from `run`, keeps its
+   * state in `state`, and takes DRBD for loaded if the file `proc-drbd` exists.
+   */
+  readonly directory: string;
+  /** The size of the cluster. The nodes are named node1, node2 and so on. */
+  readonly nodeCount: number;
+  /** The Corosync ID of this node. The default is 1. */
+  readonly localId?: number;
+  /** The content of exporter.yml. */
+  readonly settings?: string;
+}
+
+/** A change of the simulated cluster. */
+export interface SimulatedClusterChange {
+  /** The IDs of the nodes in the new membership. */
+  readonly members?: readonly number[];
+  /** How long Corosync takes for each call from now on. */
+  readonly corosyncDelayMs?: number;
+  /** Keys of cmap to set, as a reload does. */
+  readonly cmapKeys?: Readonly<Record<string, string | number>>;
+  /** The CPG messages that peers send now and repeat every 15 seconds, by node ID. */
+  readonly peerMessages?: Readonly<Record<number, readonly string[]>>;
+}
+
+/** The status and body of an HTTP response. */
+export interface HttpResponse {
+  readonly status: number | undefined;
+  readonly body: string;
+}
+
+/** The result of a task, with its duration and the CPU time that the exporter used meanwhile. */
+export type WithCost<Result> = Result & {
+  readonly cpuMs: number;
+  readonly elapsedMs: number;
+};
+
+/**
+ * The real daemon of one version, with the flags of its first line, on a simulated Corosync.
+ * If the environment variable PROFILE names a directory, `stop()` writes a CPU profile there.
+ */
+export class SimulatedExporterProcess {
+  readonly child: ChildProcess;
+  /** Everything that the exporter has logged. */
+  log = '';
+  readonly #version: Version;
+  readonly #port: number;
+  readonly #environment: NodeJS.ProcessEnv;
+  /** Rejects with the cause when the process has ended. */
+  readonly #exited: Promise<never>;
+
+  /** Starts the daemon, and resolves when it listens. */
+  static async start(
+    version: Version,
+    options: SimulatedNodeOptions,
+  ): Promise<SimulatedExporterProcess> {
+    const exporter = new SimulatedExporterProcess(
+      version,
+      options,
+      await findFreePort(),
+    );
+    await exporter.#receiveMessage();
+    return exporter;
+  }
+
+  private constructor(version: Version, options: SimulatedNodeOptions, port: number) {
+    const { directory, nodeCount, localId = 1, settings = '' } = options;
+    const settingsFile = join(directory, 'exporter.yml');
+    replaceFile(settingsFile, settings);
+    const args = [`--web.listen-address=127.0.0.1:${port}`];
+    if (settings) args.push(`--config.file=${settingsFile}`);
+    const [shebang = ''] = readFileSync(version.main, 'utf8').split('\n', 1);
+    const flags: string[] = shebang.match(/--\S+/g) ?? [];
+    const { PROFILE } = process.env;
+    if (PROFILE) flags.push('--cpu-prof', `--cpu-prof-dir=${PROFILE}`);
+    this.#version = version;
+    this.#port = port;
+    this.#environment = {
+      ...process.env,
+      UV_THREADPOOL_SIZE: '8',
+      STATE_DIRECTORY: join(directory, 'state'),
+    };
+    const daemonOptions = JSON.stringify({ directory, nodeCount, localId, args });
+    const command = [process.execPath, ...flags, DAEMON, version.main, daemonOptions];
+    this.child = spawn(
+      'prlimit',
+      [`--cpu=${CPU_LIMIT_SECONDS}`, '--core=0', ...command],
+      {
+        env: this.#environment,
+        stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
+      },
+    );
+    this.child.stderr?.on('data', (chunk) => {
+      this.log += chunk;
+    });
+    this.#exited = once(this.child, 'close').then(([code, signal]) => {
+      throw new Error(this.#describeExit(code, signal));
+    });
+    this.#exited.catch(() => {});
+  }
+
+  /** The highest resident memory of the process so far, in MB. */
+  get peakMemoryMb(): number {
+    const status = readProcFile(`/proc/${this.child.pid}/status`);
+    return Math.round((Number(/VmHWM:\s*(\d+)/.exec(status)?.[1]) * 1024) / 1e6);
+  }
+
+  /** Changes the cluster. Resolves to the peer reports that were sent since the last call. */
+  changeCluster(change: SimulatedClusterChange = {}): Promise<readonly string[]> {
+    this.child.send(change, () => {});
+    return this.#receiveMessage();
+  }
+
+  /** Requests a path on a new connection. */
+  async fetch(path: string): Promise<HttpResponse> {
+    const request = get({ host: '127.0.0.1', port: this.#port, path, agent: false });
+    const [response] = (await once(request, 'response')) as [IncomingMessage];
+    request.on('error', () => {});
+    return { status: response.statusCode, body: await text(response) };
+  }
+
+  /** Runs a task and measures its cost. If the exporter dies, it rejects with the cause. */
+  async measure<Result extends object>(
+    task: () => Promise<Result>,
+  ): Promise<WithCost<Result>> {
+    const readCpuMs = (): number => readProcessCpuMs(this.child.pid as number);
+    try {
+      const [cpuBeforeMs, startedAt] = [readCpuMs(), performance.now()];
+      const result = await task();
+      return {
+        ...result,
+        cpuMs: Math.round(readCpuMs() - cpuBeforeMs),
+        elapsedMs: Math.round(performance.now() - startedAt),
+      };
+    } catch (error) {
+      await Promise.race([this.#exited, sleep(5_000)]);
+      throw error;
+    }
+  }
+
+  /** Requests a path, by default /metrics, and measures the cost. */
+  measureRequest(path = '/metrics'): Promise<WithCost<HttpResponse>> {
+    return this.measure(() => this.fetch(path));
+  }
+
+  /** Runs a command of the same version, such as `check --now`, against this daemon. */
+  runCommand(...args: string[]): Promise<WithCost<CommandResult>> {
+    const options = { ...PIPED_SPAWN_OPTIONS, env: this.#environment };
+    return this.measure(() => collectOutput(spawn(this.#version.main, args, options)));
+  }
+
+  /** Ends the process, and waits for that. */
+  async stop(): Promise<void> {
+    if (this.child.connected) this.child.send({ exit: true }, () => {});
+    await this.#exited.catch(() => {});
+  }
+
+  async #receiveMessage(): Promise<readonly string[]> {
+    const [message] = await Promise.race([once(this.child, 'message'), this.#exited]);
+    return message;
+  }
+
+  #describeExit(code: number | null, signal: string | null): string {
+    if (/heap out of memory|heap limit/.test(this.log)) return 'out of memory';
+    if (signal === 'SIGKILL' || signal === 'SIGXCPU')
+      return `more than ${CPU_LIMIT_SECONDS} s of CPU time`;
+    return `exit with ${code ?? signal}: ${this.log.trim().split('\n').at(-1)}`;
+  }
+}
+
+async function findFreePort(): Promise<number> {
+  const server = createServer().listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  const { port } = server.address() as AddressInfo;
+  await once(server.close(), 'close');
+  return port;
+}

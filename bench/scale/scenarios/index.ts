@@ -1,0 +1,11 @@
+import type { ScaleScenario } from '../scenario.ts';
+import { drbdScenarios } from './drbd.ts';
+import { proxmoxScenarios } from './proxmox.ts';
+import { responsivenessScenarios } from './responsiveness.ts';
+
+/** All scenarios of `npm run bench -- --scale`, in the order of the report. */
+export const scaleScenarios: readonly ScaleScenario[] = [
+  ...proxmoxScenarios,
+  ...drbdScenarios,
+  ...responsivenessScenarios,
+];

@@ -1,0 +1,38 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { dirname, join } from 'node:path';
+import type { ScaleScenarioRun } from './scenario.ts';
+
+/** Python code that runs a helper, and waits for a line of input instead of sleeping. */
+const STEPPING_PROGRAM = `import sys, time
+time.sleep = lambda seconds: (print(flush=True), sys.stdin.readline() or sys.exit())
+del sys.argv[0]
+exec(compile(open(sys.argv[0]).read(), sys.argv[0], 'exec'))`;
+
+/**
+ * Returns a function that makes the real proxmox-status or drbd-status of the measured version
+ * publish its file once. The helper starts at the first call.
+ */
+export function createHelperStepFunction(
+  run: ScaleScenarioRun,
+  name: 'proxmox-status' | 'drbd-status',
+  args: readonly string[],
+  environment: NodeJS.ProcessEnv = {},
+): () => Promise<void> {
+  const program = join(dirname(run.version.helper), name);
+  const start = () => {
+    const child = spawn('python3', ['-c', STEPPING_PROGRAM, program, ...args], {
+      env: { ...process.env, ...environment },
+      stdio: ['pipe', 'pipe', 'inherit'],
+    });
+    run.onEnd(() => child.kill());
+    return { child, exited: once(child, 'exit') };
+  };
+  let helper: ReturnType<typeof start> | undefined;
+  return async () => {
+    helper?.child.stdin.write('\n');
+    helper ??= start();
+    await Promise.race([once(helper.child.stdout, 'data'), helper.exited]);
+    if (helper.child.exitCode !== null) throw new Error(`${name} has exited`);
+  };
+}
