@@ -12,9 +12,21 @@ export interface ServiceDowntimeInputs {
   readonly tokenTimeoutSeconds: number;
 }
 
+/** How long one service was down because of one incident. */
+export interface ServiceDowntime {
+  readonly serviceName: string;
+  /** When the service first went down, in milliseconds since the epoch. */
+  readonly startedAt: number;
+  /** The total time for which it was down. It may have run again in between. */
+  readonly durationMs: number;
+  /** The service has not recovered, so `durationMs` reaches to the present. */
+  readonly isStillDown: boolean;
+}
+
 interface Interval {
   readonly start: number;
   readonly end: number;
+  readonly isOpen: boolean;
 }
 
 /**
@@ -33,26 +45,40 @@ const MAX_NAMED_SERVICES = 3;
  */
 const DETECTION_MS_PER_TOKEN_SECOND = 2_200;
 
-/**
- * Says how long services were down because of an incident, such as "web down for 25 s".
- * Returns an empty string if no service was affected.
- */
-export function describeServiceDowntime(
+/** Lists the services that were down because of the events of an incident. */
+export function measureServiceDowntimes(
   incident: readonly ClusterEvent[],
   context: ServiceDowntimeInputs,
-): string {
-  const downtimes = context.services
-    .map(({ names: [name], parts }) => {
+): readonly ServiceDowntime[] {
+  return context.services
+    .map(({ names: [serviceName = ''], parts }): ServiceDowntime => {
       const intervals = parts.flatMap((part) => findDowntime(part, incident, context));
-      return { name, durationMs: measureUnionMs(intervals) };
+      return {
+        serviceName,
+        startedAt: Math.min(...intervals.map(({ start }) => start)),
+        durationMs: measureUnionMs(intervals),
+        isStillDown: intervals.some(({ isOpen }) => isOpen),
+      };
     })
     .filter(({ durationMs }) => durationMs >= MIN_DOWNTIME_MS);
+}
+
+/**
+ * Summarizes how long services were down, such as "web down for 25 s". Returns an empty
+ * string if no service was affected.
+ */
+export function describeServiceDowntimes(
+  downtimes: readonly ServiceDowntime[],
+): string {
   if (downtimes.length > MAX_NAMED_SERVICES) {
     const longestMs = Math.max(...downtimes.map(({ durationMs }) => durationMs));
     return `${downtimes.length} services down for up to ${formatDuration(longestMs)}`;
   }
   return downtimes
-    .map(({ name, durationMs }) => `${name} down for ${formatDuration(durationMs)}`)
+    .map(
+      ({ serviceName, durationMs }) =>
+        `${serviceName} down for ${formatDuration(durationMs)}`,
+    )
     .join(', ');
 }
 
@@ -84,7 +110,8 @@ function findDowntime(
             (event.kind !== 'quorum' || incident.includes(recovery)),
         )
         .at(-1);
-      return { start, end: firstRecovery?.time ?? (part.isUnavailable ? now : start) };
+      const isOpen = !firstRecovery && part.isUnavailable;
+      return { start, end: firstRecovery?.time ?? (isOpen ? now : start), isOpen };
     });
 }
 

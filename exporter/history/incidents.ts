@@ -13,7 +13,11 @@ import {
 import type { Node } from '../model/node.ts';
 import type { HaService } from '../model/service.ts';
 import { formatListWithIsOrAre } from '../util/text.ts';
-import { describeServiceDowntime } from './downtime.ts';
+import {
+  describeServiceDowntimes,
+  measureServiceDowntimes,
+  type ServiceDowntime,
+} from './downtime.ts';
 
 /** A group of related events: a failure, its consequences and the recovery. */
 export interface Incident {
@@ -25,9 +29,19 @@ export interface Incident {
   readonly level: 'bad' | 'warning' | '';
   /** The impact, such as "web down for 25 s, node2 is still offline". May be empty. */
   readonly impact: string;
-  /** The events, oldest first. */
+  /** When the first event happened. */
+  readonly firstEventAt: number;
+  /** When the last event so far happened. */
+  readonly lastEventAt: number;
+  /** Every service that was down because of the incident. */
+  readonly downtimes: readonly ServiceDowntime[];
+  /** The nodes that left in this incident and have not rejoined. */
+  readonly offlineNodeNames: readonly string[];
+  /** The complete list of events, oldest first. */
+  readonly allLines: readonly IncidentTimelineEntry[];
+  /** A short form of `allLines`: its most important entries, oldest first. */
   readonly lines: readonly IncidentTimelineEntry[];
-  /** The number of less important entries that were left out of the incident's event list. */
+  /** The number of less important entries that were left out of `lines`. */
   readonly omittedLineCount: number;
   /**
    * How serious the incident's most important event is, from 0 (routine) to 7 (a node
@@ -204,18 +218,27 @@ function summarize(
   const ranked = collapseRepeats(allLines).sort((a, b) => b.importance - a.importance);
   const lines = allLines.length > MAX_LINES ? ranked : allLines;
   const { text, time, importance } = chooseTitle(ranked, events, clusterSize);
-  const downtime = describeServiceDowntime(events, {
+  const downtimes = measureServiceDowntimes(events, {
     services,
     events: input.events,
     now: input.time,
     tokenTimeoutSeconds: input.configuration?.tokenTimeoutSeconds ?? 0,
   });
+  const offlineNodeNames = listOfflineNodeNames(events, input);
+  const offline =
+    offlineNodeNames.length > 0 &&
+    `${formatListWithIsOrAre(offlineNodeNames)} still offline`;
   return {
     title: text,
     time,
     importance,
     level: importance > 3 ? 'bad' : importance === 3 ? 'warning' : '',
-    impact: [downtime, describeOfflineNodes(events, input)].filter(Boolean).join(', '),
+    impact: [describeServiceDowntimes(downtimes), offline].filter(Boolean).join(', '),
+    firstEventAt: events[0]?.time ?? time,
+    lastEventAt: events.at(-1)?.time ?? time,
+    downtimes,
+    offlineNodeNames,
+    allLines,
     lines: lines.slice(0, MAX_LINES).sort((a, b) => a.time - b.time),
     omittedLineCount: Math.max(0, lines.length - MAX_LINES),
   };
@@ -355,10 +378,10 @@ function chooseTitle(
 }
 
 /** Names the nodes that left in this incident and have not rejoined. */
-function describeOfflineNodes(
+function listOfflineNodeNames(
   events: readonly ClusterEvent[],
   { members, configuration, events: changes }: ClusterStateForIncidents,
-): string {
+): readonly string[] {
   const offline = (configuration?.nodes ?? []).filter(({ id }) => {
     const lastDeparture = changes.find(
       (event) => isNodeDeparture(event) && getDepartedNode(event).id === id,
@@ -367,8 +390,7 @@ function describeOfflineNodes(
       lastDeparture && events.includes(lastDeparture) && members?.includes(id) === false
     );
   });
-  if (offline.length === 0) return '';
-  return `${formatListWithIsOrAre(offline.map(({ name }) => name))} still offline`;
+  return offline.map(({ name }) => name);
 }
 
 /**
