@@ -51,7 +51,7 @@ const pageSection = (node: number, id: 'services' | 'history') => (): string => 
   const section = new RegExp(`<section id="${id}">.*?</h2>(.*?)</section>`, 's');
   const [, html = ''] = section.exec(queryNode('get', node, '/')) ?? [];
   return html
-    .replace(/<\/(li|summary|p)>/g, '; ')
+    .replace(/<\/(li|summary|p|tr)>/g, '; ')
     .replace(/<[^>]*>/g, ' ')
     .replace(/\s+/g, ' ')
     .replace(/ ;/g, ';')
@@ -114,7 +114,7 @@ const WRITE_DATA =
   'dd if=/dev/urandom of=/dev/drbd0 bs=4k count=16 oflag=direct status=none';
 const remapDisk = (target: string): string =>
   `dmsetup load data --table '0 49152 ${target}' && dmsetup resume data --noudevrules --noudevsync`;
-const CAN_FAIL_OVER = /db running on node1 ?, can fail over/;
+const CAN_FAIL_OVER = /db running node1 can fail over/;
 
 async function testDrbd(): Promise<void> {
   beginScenario('DRBD is connected');
@@ -131,7 +131,7 @@ async function testDrbd(): Promise<void> {
   await recordText(
     'status page of node1',
     pageSection(1, 'services'),
-    /db running on node1[^;]*would use (data from|outdated data)[^;]*/,
+    /db running node1[^;]*would use (data from|outdated data)[^;]*/,
   );
   await recordText(
     '`check --now` on node1',
@@ -152,7 +152,7 @@ async function testDrbd(): Promise<void> {
   await recordText(
     'status page of node1',
     pageSection(1, 'services'),
-    /db running on node1[^;]*(no usable replica|cannot fail over)[^;]*/,
+    /db running node1[^;]*(no usable replica|cannot fail over)[^;]*/,
   );
   await recordText(
     '`check --now` on node1',
@@ -180,7 +180,7 @@ async function testWatchdog(): Promise<void> {
   const bootId = shellOutput(1, 'cat /proc/sys/kernel/random/boot_id');
   const before = await waitForText(bootId, /.+/);
   vm('cable', 1, 1, 'down');
-  await waitForText(pageSection(2, 'services'), /db running on node2/);
+  await waitForText(pageSection(2, 'services'), /db running node2/);
   await waitForText(bootId, new RegExp(`^(?!${before}).+`));
   for (const node of [2, 3])
     await recordText(
@@ -197,7 +197,7 @@ async function testWatchdog(): Promise<void> {
       pageSection(node, 'history'),
       /node1 crashed[^;]*/,
     );
-  await waitForText(pageSection(2, 'services'), /db running on node2 ?, can fail over/);
+  await waitForText(pageSection(2, 'services'), /db running node2 can fail over/);
 }
 
 async function testPowerCut(): Promise<void> {
