@@ -70,7 +70,7 @@ test('the metrics of --demo match demo.prom, and have values', async () => {
   ).toEqual([...METRICS_WITHOUT_SAMPLES].sort());
 });
 
-test('only firing checks have a cause, and at most 100 of them', async () => {
+test('at most 100 checks have a cause, and firing ones come first', async () => {
   const state = buildCluster({ nodes: 5, absent: [5] });
   const [problem] = evaluateChecks(state).problems;
   const alerts = Array.from({ length: 150 }, (_, i) => ({
@@ -84,4 +84,8 @@ test('only firing checks have a cause, and at most 100 of them', async () => {
   expect(text.match(/^corosync_health_check\{/gm)).toHaveLength(150);
   expect(text.match(/^corosync_health_check_info\{/gm)).toHaveLength(100);
   expect(text).not.toMatch(/^corosync_health_check_info\{.*node="node9"/m);
+  alerts.length = 20;
+  expect(await createScraper(monitor as never)()).toMatch(
+    /^corosync_health_check_info\{.*node="node9".*summary="node9 is offline"/m,
+  );
 });

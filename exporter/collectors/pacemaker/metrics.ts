@@ -66,9 +66,16 @@ export const pacemakerMetrics: readonly MetricDefinition<CorosyncStateWithPacema
       ),
     },
     {
-      name: 'pacemaker_resource_fail_count',
+      name: 'pacemaker_resource_failcount',
       type: 'gauge',
       help: "Pacemaker's fail count for the resource on the node, where 1000000 means INFINITY.",
+      labelNames: ['resource', 'node'],
+      read: readOncePerStatus(sampleFailCounts),
+    },
+    {
+      name: 'pacemaker_resource_fail_count',
+      type: 'gauge',
+      help: 'Deprecated name of pacemaker_resource_failcount. Prometheus reserves the suffix _count for histograms and summaries.',
       labelNames: ['resource', 'node'],
       read: readOncePerStatus(sampleFailCounts),
     },
