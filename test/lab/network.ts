@@ -28,8 +28,13 @@ export const getSwitchNamespace = (id: string): string => `lab-${id}-switch`;
 /** The address of Prometheus and other programs outside the cluster. */
 const MONITORING_ADDRESS = getLinkAddress(254, MANAGEMENT_LINK);
 
-const getBridgeName = (link: number, group: number): string => `link${link}-${group}`;
-const getPortName = (nodeid: number, link: number): string => `node${nodeid}-${link}`;
+/** Returns the name of the bridge that joins one group of a partition on a link. */
+export const getBridgeName = (link: number, group: number): string =>
+  `link${link}-${group}`;
+
+/** Returns the name of the switch port to which a node is connected on a link. */
+export const getPortName = (nodeid: number, link: number): string =>
+  `node${nodeid}-${link}`;
 
 /**
  * Creates a namespace for each node, one for the bridges, and a veth pair for each node and
