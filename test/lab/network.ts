@@ -26,7 +26,7 @@ export const getNodeNamespace = (id: string, nodeid: number): string =>
 export const getSwitchNamespace = (id: string): string => `lab-${id}-switch`;
 
 /** The address of Prometheus and other programs outside the cluster. */
-const MONITORING_ADDRESS = getLinkAddress(254, MANAGEMENT_LINK);
+export const MONITORING_ADDRESS: string = getLinkAddress(254, MANAGEMENT_LINK);
 
 /** Returns the name of the bridge that joins one group of a partition on a link. */
 export const getBridgeName = (link: number, group: number): string =>

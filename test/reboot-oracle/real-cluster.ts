@@ -1,10 +1,11 @@
 // Reboots a node of a real cluster, to confirm a case: real-cluster.ts CASE.xml:NODE_ID ...
 // For each case, it prints the answer of may-reboot and what the reboot then did, with the
-// keys of the oracle. It needs root, and a build. The lab has no remote nodes or containers,
-// and its quorum server would run on a cluster node, so such cases are rejected.
-import type { ChildProcess } from 'node:child_process';
+// keys of the oracle, and how both differ from the result of compare.py. It needs root and a
+// build, and a package mirror for remote nodes and bundles.
+import { type ChildProcess, execFileSync } from 'node:child_process';
 import {
   cpSync,
+  existsSync,
   mkdirSync,
   readdirSync,
   readFileSync,
@@ -17,9 +18,50 @@ import { createOptionsWithStateDir, EXPORTER_PATH, Exporter } from '../lab/expor
 import { Lab } from '../lab/lab.ts';
 import { listNamespaceProcesses } from '../lab/network.ts';
 import { pollUntil, readProcFile, sendSignal } from '../lab/processes.ts';
+import {
+  addExternalQdevice,
+  startExternalQnetd,
+  startQdevice,
+} from '../lab/qdevice.ts';
+import {
+  createRemoteKeyDirectory,
+  downloadPacemakerRemoted,
+  getRemoteNodeRunDir,
+  startRemoteNode,
+} from '../lab/remote-node.ts';
 import { startPacemakerHelper } from '../lab/services.ts';
 
+/** An instance of a resource, as its agent has recorded it. */
+interface Instance {
+  readonly resource: string;
+  /** The node's name. For a resource in a bundle, it is the host of the container. */
+  readonly node: string;
+  readonly role: string;
+  /** The agent's state file. The connection to a remote node has none. */
+  readonly file?: string;
+}
+
+/** What a reboot did, with the keys of the oracle. Each list has resource IDs. */
+interface RebootEffects {
+  readonly hangs?: boolean;
+  readonly stopped?: readonly string[];
+  readonly duplicated?: readonly string[];
+  readonly remains_down?: readonly string[];
+}
+
+/** The answer of may-reboot for one node, and what its reboot does. */
+interface RebootResult {
+  readonly yes: boolean;
+  readonly reason: string;
+  /** The resource, node and role of each instance before the reboot. */
+  readonly running: readonly (readonly string[])[];
+  readonly truth: RebootEffects;
+}
+
+const REMOTE_NODE = 'remote1';
+const SHUTDOWN_TIMEOUT_MS = 120_000;
 const AGENT_PATHS = [
+  'ocf/heartbeat/podman',
   'sbin/fence_lab',
   'sbin/fence_lab_sbd',
   'ocf/lab/Service',
@@ -34,6 +76,7 @@ const START_SCRIPT = `
   chown -R hacluster:haclient "$1" /run/crm
   mount --bind "$1/lib" /var/lib/pacemaker
   mount --bind "$1/log" /var/log/pacemaker
+  mount --bind "$3" /etc/pacemaker
   mount -t overlay overlay -o "lowerdir=$2/sbin:/usr/sbin" /usr/sbin
   mount -t overlay overlay -o "lowerdir=$2/ocf:/usr/lib/ocf/resource.d" /usr/lib/ocf/resource.d
   if [ -e /proc/sysrq-trigger ]; then mount --bind /dev/null /proc/sysrq-trigger; fi
@@ -53,27 +96,39 @@ function startPacemaker(lab: Lab, nodeid: number): ChildProcess {
   const directories = [`node${nodeid}/pacemaker`, 'agents'].map((each) =>
     join(lab.directory, each),
   );
+  directories.push(createRemoteKeyDirectory(lab));
   return lab.spawn(nodeid, 'bash', ['-ec', START_SCRIPT, 'pacemaker', ...directories], {
     stdio: 'ignore',
   });
 }
 
-/** Lists what runs according to the agents' state files. Pacemaker is not asked. */
-const listInstances = (lab: Lab) =>
-  lab.nodes.flatMap(({ runDir, nodeid }) =>
-    readdirSync(runDir).flatMap((name) => {
-      const resource = /^mock-(.*)\.state$/.exec(name)?.[1];
-      const file = join(runDir, name);
-      return resource
-        ? [{ resource, nodeid, file, role: readProcFile(file).trim() }]
-        : [];
-    }),
-  );
+/** Lists the instances whose state files are in a /run directory, or in that of a container in it. */
+function readStateFiles(runDir: string, node: string): Instance[] {
+  if (!existsSync(runDir)) return [];
+  return readdirSync(runDir).flatMap((name) => {
+    const file = join(runDir, name);
+    if (name.startsWith('container-')) return readStateFiles(file, node);
+    const resource = /^mock-(.*)\.state$/.exec(name)?.[1];
+    return resource ? [{ resource, node, file, role: readProcFile(file).trim() }] : [];
+  });
+}
 
-const listServing = (lab: Lab): string[] =>
-  listInstances(lab)
-    .filter(({ role }) => role !== 'replica')
-    .map(({ resource }) => resource);
+/** Lists what runs according to the agents' state files and the open connections. Pacemaker is not asked. */
+async function listInstances(lab: Lab): Promise<Instance[]> {
+  const instances = readStateFiles(getRemoteNodeRunDir(lab), REMOTE_NODE);
+  for (const { runDir, name, nodeid } of lab.nodes) {
+    instances.push(...readStateFiles(runDir, name));
+    if (await runShell(lab, nodeid, 'ss -Htn state established dport = :3121'))
+      instances.push({ resource: REMOTE_NODE, node: name, role: 'started' });
+  }
+  return instances;
+}
+
+/** Lists the IDs of the resources that serve clients, in alphabetical order. */
+function listServing(instances: readonly Instance[]): string[] {
+  const serving = instances.filter(({ role }) => role !== 'replica');
+  return [...new Set(serving.map(({ resource }) => resource))].sort();
+}
 
 /** Waits until this many nodes have joined Pacemaker, and the cluster remains idle. */
 async function settle(lab: Lab, nodeid: number, memberCount: number): Promise<void> {
@@ -89,7 +144,7 @@ async function settle(lab: Lab, nodeid: number, memberCount: number): Promise<vo
       output.includes('S_IDLE') && members?.length === memberCount ? idleCount + 1 : 0;
     return idleCount >= 3;
   };
-  if (!(await pollUntil(isSettled, 120_000, 700)))
+  if (!(await pollUntil(isSettled, 240_000, 1_000)))
     throw new Error('The cluster does not settle');
 }
 
@@ -109,10 +164,10 @@ async function loadCase(lab: Lab, xml: string): Promise<void> {
     /<step>(.*?)<\/step>|<fail resource="(.*?)"/g,
   )) {
     if (command) await runShell(lab, 1, command);
-    const [instance] = listInstances(lab)
+    const [instance] = (await listInstances(lab))
       .filter(({ resource }) => resource === failing)
       .sort((a, b) => a.role.localeCompare(b.role));
-    if (instance) {
+    if (instance?.file) {
       rmSync(instance.file);
       // The monitors run every ten seconds.
       await sleep(11_000);
@@ -130,7 +185,7 @@ async function askMayReboot(lab: Lab, nodeid: number): Promise<string> {
   await pollUntil(() => lab.nodes.every(hasPredicted), 120_000);
   // An exporter sends its prediction to the others when it is scraped.
   for (const exporter of [...exporters, ...exporters]) await exporter.scrape();
-  const command = `STATE_DIRECTORY=${lab.node(nodeid).stateDir} ${EXPORTER_PATH} may-reboot`;
+  const command = `STATE_DIRECTORY=${lab.node(nodeid).stateDir} ${EXPORTER_PATH} may-reboot --json`;
   const isSimulationPending = async (): Promise<boolean> => {
     const states = await Promise.all(
       exporters.map((each) => each.scrape('/api/v1/state')),
@@ -153,21 +208,26 @@ async function reboot(
   lab: Lab,
   nodeid: number,
   pacemaker: ChildProcess,
-): Promise<object> {
+  hasQdevice: boolean,
+): Promise<RebootEffects> {
   const node = lab.node(nodeid);
   const otherId = nodeid === 1 ? 2 : 1;
-  const before = new Set(listServing(lab));
-  const listLost = () =>
-    [...before].filter((each) => !listServing(lab).includes(each)).sort();
+  const before = listServing(await listInstances(lab));
+  const listServingNow = async () => listServing(await listInstances(lab));
   pacemaker.kill();
-  if (!(await pollUntil(() => pacemaker.exitCode !== null, 45_000)))
+  if (!(await pollUntil(() => pacemaker.exitCode !== null, SHUTDOWN_TIMEOUT_MS)))
     return { hangs: true };
+  const left = await listInstances(lab);
+  const elsewhere = listServing(left.filter((each) => each.node !== node.name));
+  const leftRunning = listServing(left).filter((each) => !elsewhere.includes(each));
+  if (hasQdevice) await runShell(lab, nodeid, 'corosync-qdevice-tool -H');
   await node.stop();
   for (const pid of listNamespaceProcesses(node.namespace)) sendSignal(pid, 'SIGKILL');
-  for (const instance of listInstances(lab))
-    if (instance.nodeid === nodeid) rmSync(instance.file);
+  for (const name of readdirSync(node.runDir))
+    if (/^(mock|container)-/.test(name))
+      rmSync(join(node.runDir, name), { recursive: true });
   await settle(lab, otherId, lab.nodes.length - 1);
-  const stopped = listLost();
+  const absent = await listServingNow();
   // This boot takes no time, so Pacemaker can still remember the shutdown and repeat it.
   await runShell(
     lab,
@@ -176,56 +236,115 @@ async function reboot(
   );
   node.reboot();
   await node.start();
+  if (hasQdevice) startQdevice(lab, nodeid);
   startPacemaker(lab, nodeid);
   await settle(lab, otherId, lab.nodes.length);
-  return { hangs: false, stopped, remains_down: listLost() };
+  const returned = await listServingNow();
+  return {
+    hangs: false,
+    stopped: before.filter((each) => !absent.includes(each)),
+    duplicated: leftRunning.filter((each) => absent.includes(each)),
+    remains_down: before.filter((each) => !returned.includes(each)),
+  };
 }
 
-async function confirmCase(xml: string, nodeid: number): Promise<object> {
-  if (/quorum="qdevice"|<bundle |type="remote"/.test(xml))
-    throw new Error('The lab cannot run this case');
+/** Starts the agents' environment, the quorum device and Pacemaker. Returns each node's pacemakerd. */
+async function startCluster(
+  lab: Lab,
+  xml: string,
+  hasQdevice: boolean,
+): Promise<ChildProcess[]> {
+  const agents = join(lab.directory, 'agents');
+  for (const path of AGENT_PATHS)
+    cpSync(new URL('mock-agent', import.meta.url), join(agents, path));
+  if (xml.includes('<bundle '))
+    cpSync(downloadPacemakerRemoted(lab), join(agents, 'sbin/pacemaker-remoted'));
+  if (xml.includes('type="remote"'))
+    startRemoteNode(lab, REMOTE_NODE, join(agents, 'ocf'));
+  if (hasQdevice) await startExternalQnetd(lab);
+  return lab.nodes.map(({ name, nodeid }) => {
+    if (hasQdevice) startQdevice(lab, nodeid);
+    const directory = join(lab.directory, name, 'pacemaker/lib/cib');
+    mkdirSync(directory, { recursive: true });
+    writeFileSync(join(directory, 'cib.xml'), INITIAL_CIB);
+    return startPacemaker(lab, nodeid);
+  });
+}
+
+async function rebootInLab(xml: string, nodeid: number): Promise<RebootResult> {
+  const hasQdevice = xml.includes('quorum="qdevice"');
   const twoNode = xml.includes('quorum="two_node"') ? '\n  two_node: 1' : '';
   const lab = await Lab.up({
     nodes: Number(/ nodes="(\d)"/.exec(xml)?.[1]),
     configure: (text) =>
-      text
+      (hasQdevice ? addExternalQdevice(text) : text)
         .replace('version: 2', '$&\n  token: 10000')
         .replace('corosync_votequorum', `$&${twoNode}`),
   });
   try {
-    for (const path of AGENT_PATHS)
-      cpSync(
-        new URL('mock-agent', import.meta.url),
-        join(lab.directory, 'agents', path),
-      );
-    const pacemakers = lab.nodes.map((node) => {
-      const directory = join(lab.directory, node.name, 'pacemaker/lib/cib');
-      mkdirSync(directory, { recursive: true });
-      writeFileSync(join(directory, 'cib.xml'), INITIAL_CIB);
-      return startPacemaker(lab, node.nodeid);
-    });
+    const pacemakers = await startCluster(lab, xml, hasQdevice);
     await loadCase(lab, xml);
-    const answer = await askMayReboot(lab, nodeid);
-    const running = listInstances(lab).map(
-      (each) => `${each.resource} node${each.nodeid} ${each.role}`,
-    );
+    const { yes, reason } = JSON.parse(await askMayReboot(lab, nodeid));
+    const running = (await listInstances(lab)).map(({ resource, node, role }) => [
+      resource,
+      node,
+      role,
+    ]);
+    const pacemaker = pacemakers[nodeid - 1] as ChildProcess;
     return {
-      answer,
+      yes,
+      reason,
       running,
-      ...(await reboot(lab, nodeid, pacemakers[nodeid - 1] as ChildProcess)),
+      truth: await reboot(lab, nodeid, pacemaker, hasQdevice),
     };
   } finally {
     await lab.down();
   }
 }
 
+/** Returns the result of compare.py for one node of a case. */
+function simulate(file: string, nodeid: number): RebootResult {
+  // Its exit status is 1 after a wrong answer, which is a result too.
+  const script = 'python3 test/reboot-oracle/compare.py --json "$0" || true';
+  const output = execFileSync('sh', ['-c', script, file], {
+    encoding: 'utf8',
+    stdio: 'pipe',
+  });
+  return JSON.parse(output.split('\n')[nodeid - 1] ?? '');
+}
+
+/** Names the parts in which two results differ. After a hang, nothing else is observed. */
+function listDifferences(real: RebootResult, simulated: RebootResult): string[] {
+  const summarize = ({
+    yes,
+    running,
+    truth,
+  }: RebootResult): Record<string, unknown> => ({
+    answer: yes,
+    placement: running.map(String).sort(),
+    hangs: truth.hangs === true,
+    ...(!real.truth.hangs && {
+      stopped: truth.stopped ?? [],
+      duplicated: truth.duplicated ?? [],
+      remains_down: truth.remains_down ?? [],
+    }),
+  });
+  const expected = summarize(simulated);
+  return Object.entries(summarize(real))
+    .filter(([key, value]) => String(value) !== String(expected[key]))
+    .map(([key]) => key);
+}
+
 for (const argument of process.argv.slice(2)) {
-  const [file = '', nodeid = '1'] = argument.split(':');
-  const result = await confirmCase(readFileSync(file, 'utf8'), Number(nodeid)).catch(
-    (error: unknown) => {
-      process.exitCode = 1;
-      return { error: String(error) };
-    },
-  );
-  console.log(JSON.stringify({ file, node: `node${nodeid}`, ...result }));
+  const [file = '', id = '1'] = argument.split(':');
+  const subject = { file, node: `node${id}` };
+  try {
+    const real = await rebootInLab(readFileSync(file, 'utf8'), Number(id));
+    const simulated = simulate(file, Number(id));
+    const differences = listDifferences(real, simulated);
+    console.log(JSON.stringify({ ...subject, differences, real, simulated }));
+  } catch (error) {
+    process.exitCode = 1;
+    console.log(JSON.stringify({ ...subject, error: String(error) }));
+  }
 }
