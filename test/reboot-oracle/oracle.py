@@ -118,6 +118,9 @@ class World:
             if resource.get('resource_agent').startswith('stonith') or BUNDLE_PART.match(name):
                 continue
             for node in (each.get('name') for each in resource.iterfind('node')):
+                # After its host is fenced, a container's resource keeps its history until the container starts again.
+                if BUNDLE_PART.match(node) and node not in hosts:
+                    continue
                 self.running.add((name, hosts.get(node, node), ROLES.get(resource.get('role'), 'started')))
                 if node in hosts:
                     self.container_by_instance[name, hosts[node]] = node
