@@ -133,9 +133,8 @@ function describeApproval(
   aliases: readonly string[],
   { services }: ResourceManagerState,
 ): string {
-  const pinned = services.filter(
-    ({ status, nodes }) =>
-      status.level === 'off' && nodes.some((node) => aliases.includes(node)),
+  const pinned = services.filter(({ pinnedNodes }) =>
+    pinnedNodes?.some((node) => aliases.includes(node)),
   );
   const names = pinned.flatMap((service) => service.names);
   const outage =

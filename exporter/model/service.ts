@@ -34,6 +34,11 @@ export interface HaService {
   readonly nodes: readonly string[];
   /** The nodes on which it is promoted. */
   readonly promoted?: readonly string[];
+  /**
+   * The nodes that the operator has pinned the service to, so that it is down while one of
+   * them is. A node with only a replica of the service is not among them.
+   */
+  readonly pinnedNodes?: readonly string[] | undefined;
   /** The service is a clone that runs on every available node. */
   readonly everywhere?: boolean;
   /** The DRBD resources that hold its data, as far as they are known. */

@@ -52,6 +52,10 @@ const REFUSALS: Readonly<Record<string, readonly string[]>> = {
   'already-broken': ['', ''],
   'lone-replica': ['', ''],
   'remote-node': ['', ''],
+  'replica-of-pinned': ['PacemakerRebootWouldStopResource', '', ''],
+  'ignored-failure': ['', ''],
+  'lone-container': ['PacemakerFailoverNotReady,PacemakerUnattended/standby', ''],
+  'ignores-quorum': ['', ''],
 };
 
 test('may-reboot agrees with the oracle on the hand-made cases', async () => {
@@ -65,6 +69,12 @@ test('may-reboot agrees with the oracle on the hand-made cases', async () => {
     REFUSALS,
   );
   expect(results.filter(({ outcome }) => outcome === 'needless refusal')).toEqual([]);
+  // The container does not survive a crash of its host, although its history says so.
+  expect(results.find((result) => result.case === 'lone-container')?.readiness).toEqual(
+    {
+      rabbitmq: 'right',
+    },
+  );
   // The replica is pinned to its node, so pacemaker_failover_ready is omitted.
   expect(
     results.filter((result) => result.case === 'lone-replica')[1]?.readiness,

@@ -41,6 +41,10 @@ export function determineFailoverStatus(
       ),
   );
   const risk = risks.find(({ kind }) => kind !== 'failoverUnknown') ?? risks[0];
+  if (risk?.kind === 'pinned') {
+    const pinnedNodes = new Set(risks.flatMap((each) => each.pinnedNodes ?? []));
+    return { ...risk, pinnedNodes: [...pinnedNodes] };
+  }
   if (risk) return risk;
   const nodes = listNodesServingClients(service);
   if (nodes.some((node) => getPrediction(node)?.blockedResources))
@@ -107,7 +111,7 @@ export function findFailoverRisk(
     isIntentional,
   } = blockers.get(resource.id) ?? {};
   return isIntentional
-    ? { kind: 'pinned', reason, command }
+    ? { kind: 'pinned', pinnedNodes: [node], reason, command }
     : { kind: 'notReady', node, reason, command, device: fenceDevice };
 }
 

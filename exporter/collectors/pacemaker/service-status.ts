@@ -54,6 +54,8 @@ export interface PacemakerServiceStatus {
   readonly kind: ServiceStatusKind;
   /** The node whose failure the service would not, or might not, survive. */
   readonly node?: string;
+  /** For the kind `pinned`, the nodes without which the service would be down. */
+  readonly pinnedNodes?: readonly string[];
   /** Why the service is in this condition, as a clause without a final period. */
   readonly reason?: string;
   readonly command?: string;

@@ -79,6 +79,7 @@ function describeService(
     parts: resources.map(describePart),
     nodes,
     promoted,
+    pinnedNodes: status.pinnedNodes,
     everywhere:
       nodes.length > 1 &&
       promoted.length === 0 &&

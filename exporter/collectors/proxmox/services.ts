@@ -38,12 +38,14 @@ const listServices = memoizeByIdentityAndDeepEquality<
     const isUnavailable =
       isGuestRequestedToRun(guest) &&
       !isGuestRunningOnOnlineNode(guest, prediction.input.nodes);
+    const status = determineGuestStatus(guest, prediction);
     return {
       names: [guest.id],
       parts: [{ id: guest.id, recoveryEvent: 'started', isUnavailable }],
       nodes: isGuestRequestedToRun(guest) ? [guest.node] : [],
+      pinnedNodes: status.kind === 'pinned' ? [guest.node] : undefined,
       drbdResources: guest.drbdResources,
-      status: toServiceStatus(guest, determineGuestStatus(guest, prediction)),
+      status: toServiceStatus(guest, status),
     };
   }),
 );

@@ -47,8 +47,10 @@ export function createServiceBlocksRebootPredicate(
   const reboot = getCompleteRebootSimulation(state);
   if (reboot === undefined) return () => true;
   const atRisk = new Set(reboot.risks.map(({ resource }) => resource));
-  return ({ status, resources }, node) => {
-    if (!OVERRULED_KINDS.has(status.kind)) return true;
+  return (service, node) => {
+    const { status, resources } = service;
+    if (!OVERRULED_KINDS.has(status.kind) && !hasOnlyIgnoredFailures(service))
+      return true;
     const id = findNodeByName(state, node)?.id;
     const prediction = id === undefined ? undefined : predictions.get(id);
     const blockers = prediction?.blockedResources && prediction.failoverBlockers;
@@ -61,6 +63,20 @@ export function createServiceBlocksRebootPredicate(
     return node === reboot.node && resources.some(({ id }) => atRisk.has(id));
   };
 }
+
+/**
+ * Whether a service has failed, but `on-fail=ignore` applies to each failure. No recovery is
+ * then under way that a reboot could disturb.
+ */
+const hasOnlyIgnoredFailures = ({ status, resources }: ServiceWithStatus): boolean =>
+  status.kind === 'failed' &&
+  resources.every(
+    ({ blocked, failed, active }) =>
+      !blocked &&
+      (!failed ||
+        (active.some((each) => each.failed) &&
+          active.every((each) => !each.failed || each.failureIgnored))),
+  );
 
 const lacksFenceDevice = (state: PacemakerState): boolean =>
   state.fencingEnabled &&
@@ -90,8 +106,7 @@ export function* findRebootProblems(
     const service = serviceByResource.get(risk.resource);
     if (covered.has(risk.resource) || (service && covered.has(service.name))) continue;
     // The operator has accepted this outage, and the approval names the service.
-    const isAnnounced =
-      service?.status.kind === 'pinned' && service.nodes.includes(node);
+    const isAnnounced = service?.status.pinnedNodes?.includes(node);
     if (risk.kind === 'pinned' && isAnnounced) continue;
     covered.add(risk.resource);
     yield reportRisk(risk, node, state);
