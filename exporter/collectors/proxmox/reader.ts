@@ -1,4 +1,5 @@
 import { readFileSync, statSync } from 'node:fs';
+import { groupBy } from '../../util/group-by.ts';
 import { memoizeLast } from '../../util/memoize.ts';
 import type { CollectorReader, CollectorReadResult } from '../collector.ts';
 import {
@@ -10,7 +11,6 @@ import { isClusterFilesystemStale, PMXCFS_DAEMON_IDENTIFIERS } from './daemon.ts
 import { deriveGuestEvents } from './events.ts';
 import { listLocalGuestFailoverReadiness } from './failover.ts';
 import { collectQuorumAndPeerReports } from './failover-context.ts';
-import { groupBy } from './group-by.ts';
 import { createHaGuestListParser } from './parse/guests.ts';
 import { parseHaConfig } from './parse/ha-config.ts';
 import { splitOutputIntoPveFiles } from './parse/helper-output.ts';

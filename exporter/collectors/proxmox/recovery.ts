@@ -1,3 +1,4 @@
+import { groupBy } from '../../util/group-by.ts';
 import { memoizeByIdentityAndDeepEquality } from '../../util/memoize.ts';
 import { sh } from '../../util/shell.ts';
 import { formatList, formatListWithIsOrAre } from '../../util/text.ts';
@@ -13,7 +14,6 @@ import {
   formatLrmStatusCommand,
   HA_STATUS_COMMAND,
 } from './commands.ts';
-import { groupBy } from './group-by.ts';
 import { AffinityGroupGuestCountsByNode } from './occupancy.ts';
 import { findViolatedRestriction } from './placement.ts';
 import { isGuestRequestedToRun, isMaintenanceOrShutdownState } from './queries.ts';
