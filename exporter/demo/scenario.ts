@@ -63,6 +63,9 @@ export async function runDemoFaultLoop(corosync: SimulatedCorosync): Promise<nev
   for (;;) {
     for (const phase of PHASES) {
       applyPhase(corosync, phase);
+      for (const id of NODE_IDS)
+        for (const number of LINK_NUMBERS)
+          simulateLinkPings(corosync, id, number, { sent: PHASE_DURATION_MS / 1000 });
       await sleep(PHASE_DURATION_MS);
     }
   }
@@ -130,5 +133,24 @@ export function setSimulatedLinkState(
     [`${prefix}.connected`]: Number(connected),
     [`${prefix}.down_count`]: connected ? downCount : downCount + 1,
     [`${prefix}.latency_ave`]: 200,
+  });
+}
+
+/** Advances knet's ping counters of a link to a node, if the link is up. */
+export function simulateLinkPings(
+  corosync: SimulatedCorosync,
+  id: number,
+  number: number,
+  { sent, lost = 0 }: { readonly sent: number; readonly lost?: number },
+): void {
+  const prefix = `stats.knet.node${id}.link${number}`;
+  const get = (key: string): number =>
+    Number(corosync.statistics.get(`${prefix}.${key}`) ?? 0);
+  if (get('connected') === 0) return;
+  corosync.setStats({
+    [`${prefix}.tx_ping_packets`]: get('tx_ping_packets') + sent,
+    [`${prefix}.rx_pong_packets`]: get('rx_pong_packets') + sent - lost,
+    [`${prefix}.latency_samples`]: 2048,
+    [`${prefix}.mtu`]: 1397,
   });
 }

@@ -1,4 +1,5 @@
 import type { WirePeerHistory } from './legacy-history-sync.ts';
+import type { LinkQualityPeerReport } from './link-quality.ts';
 import type { Node } from './node.ts';
 import type { FailoverBlocker } from './service.ts';
 
@@ -16,6 +17,8 @@ export interface PeerExporterReport extends WirePeerHistory {
    * Undefined if that is unknown.
    */
   readonly downLinks?: Readonly<Record<number, readonly number[]>> | undefined;
+  /** The latency, loss and MTU of the node's links. Exporters send it since version 0.7.0. */
+  readonly linkQuality?: LinkQualityPeerReport | undefined;
   /**
    * The IDs of the resources that run on the node and could not fail over if it failed now.
    * Undefined if that is unknown.

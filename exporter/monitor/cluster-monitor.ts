@@ -1,5 +1,6 @@
 import type { CollectorReader } from '../collectors/collector.ts';
 import { getFailureDetectionSeconds } from '../collectors/corosync/config.ts';
+import { buildLinkQualityPeerReport } from '../collectors/corosync/link-quality/peer-report.ts';
 import { listDownLinksByNodeId } from '../collectors/corosync/links.ts';
 import type { CorosyncState } from '../collectors/corosync/state.ts';
 import { collectors } from '../collectors/index.ts';
@@ -265,6 +266,7 @@ export class ClusterMonitor {
     this.#peers.publish(corosync.localId, {
       quorate: this.#corosync.isQuorate,
       downLinks: listDownLinksByNodeId(corosync),
+      linkQuality: buildLinkQualityPeerReport(corosync),
       blockedResources: hasPrediction
         ? reports.flatMap((report) => report.blockedResources ?? [])
         : undefined,

@@ -8,6 +8,8 @@ import type { RunningCmapSettings } from '../collectors/corosync/config.ts';
 import { CorosyncConfigReader } from '../collectors/corosync/config-reader.ts';
 import { CpgGroupReader } from '../collectors/corosync/cpg-groups.ts';
 import { findDlmLockspacesNotJoinedByNode } from '../collectors/corosync/dlm-lockspaces.ts';
+import { NetworkIsolationCounter } from '../collectors/corosync/link-quality/isolation-counter.ts';
+import { LinkQualitySampler } from '../collectors/corosync/link-quality/sampler.ts';
 import { KnetLinkReader } from '../collectors/corosync/links.ts';
 import { CorosyncLivenessTracker } from '../collectors/corosync/liveness.ts';
 import { MembershipTracker } from '../collectors/corosync/membership.ts';
@@ -127,6 +129,8 @@ export class CorosyncSnapshotReader {
   readonly #liveness: CorosyncLivenessTracker;
   readonly #membership: MembershipTracker;
   readonly #links: KnetLinkReader;
+  readonly #linkQuality = new LinkQualitySampler();
+  readonly #isolations = new NetworkIsolationCounter();
   readonly #totem: TotemStatsReader;
   readonly #config = new CorosyncConfigReader();
   readonly #groups = new CpgGroupReader();
@@ -240,8 +244,11 @@ export class CorosyncSnapshotReader {
 
   #createSessionListener(): CorosyncSessionListener {
     return {
-      onQuorumConnected: (hasProvider) =>
-        this.#membership.handleReconnect(this.#localId, hasProvider),
+      onQuorumConnected: (hasProvider) => {
+        this.#membership.handleReconnect(this.#localId, hasProvider);
+        this.#linkQuality.reset();
+        this.#isolations.reset();
+      },
       onQuorumEvent: (event) => {
         this.#membership.handle(event);
         // The members' addresses are in cmap, and a reload may have just added them.
@@ -367,8 +374,15 @@ export class CorosyncSnapshotReader {
     const others = this.#config.value?.nodes.filter(({ id }) => id !== this.#localId);
     const details = await stats.use(async (connection) => {
       const map = new CmapStatsReader(connection, this.#trackedStats);
-      const links = await this.#links.read(map, others ?? []);
-      return { links, ...(await this.#totem.read(map)) };
+      const statuses = await this.#links.read(map, others ?? []);
+      const links = await this.#linkQuality.measure(map, statuses, this.#membership);
+      const totem = await this.#totem.read(map);
+      const networkIsolationCount = this.#isolations.update(
+        links,
+        this.#membership,
+        this.#totem.schedulingDelayCount,
+      );
+      return { links, networkIsolationCount, ...totem };
     });
     // Corosync 2 has no stats map.
     return stats.connected ? details : cmap.use(readCorosync2Totem);

@@ -16,6 +16,12 @@ import {
   parseJsonObject,
   type Validator,
 } from '../util/validate.ts';
+import {
+  decodeLinkQualityReport,
+  encodeLinkQualityReport,
+  isWireLinkQualityReport,
+  type WireLinkQualityReport,
+} from './link-quality-format.ts';
 
 /** The size limit of a peer report, in bytes. Exporters ignore larger messages. */
 export const MAX_PEER_REPORT_BYTES = 16_384;
@@ -46,6 +52,7 @@ interface WireReport extends WirePeerHistory {
   readonly canWrite?: boolean | undefined;
   readonly unread?: readonly string[] | undefined;
   readonly dryRun?: boolean | undefined;
+  readonly links?: WireLinkQualityReport | undefined;
 }
 
 interface WireFailoverBlocker {
@@ -57,7 +64,7 @@ interface WireFailoverBlocker {
 }
 
 /** One entry of `views` in /api/v1/state: the keys of a peer report that it has always had. */
-export type PeerReportV1 = Omit<WireReport, 'stays' | 'dryRun'>;
+export type PeerReportV1 = Omit<WireReport, 'stays' | 'dryRun' | 'links'>;
 
 /**
  * A request, reply or release that exporters send each other to agree on the cluster-wide
@@ -121,6 +128,7 @@ export function decodePeerReport(text: string): PeerExporterReport | undefined {
     isStateDirWritable: message.canWrite,
     pendingChanges: message.unread,
     answersDryRun: message.dryRun,
+    linkQuality: message.links && decodeLinkQualityReport(message.links),
     news: message.news?.filter(isClusterEvent),
     stays: message.stays?.filter(isWireMembershipRecord),
     clock: message.clock,
@@ -160,7 +168,7 @@ export function serializePeerReportsV1(
 ): Record<string, PeerReportV1> {
   return Object.fromEntries(
     Object.entries(reports).map(([nodeId, report]) => {
-      const { stays, dryRun, ...view } = toWireReport(report);
+      const { stays, dryRun, links, ...view } = toWireReport(report);
       return [nodeId, view];
     }),
   );
@@ -225,6 +233,7 @@ const toWireReport = (report: PeerExporterReport): WireReport => ({
   canWrite: report.isStateDirWritable,
   unread: report.pendingChanges,
   dryRun: report.answersDryRun,
+  links: report.linkQuality && encodeLinkQualityReport(report.linkQuality),
   clock: report.clock,
 });
 
@@ -274,6 +283,7 @@ const REPORT_VALIDATORS: Readonly<Record<keyof WireReport, Validator>> = {
   canWrite: isBoolean,
   unread: isStringList,
   dryRun: isBoolean,
+  links: isWireLinkQualityReport,
   news: Array.isArray,
   stays: Array.isArray,
   clock: Number.isFinite,

@@ -11,6 +11,9 @@ import { buildCluster } from '../support/states.ts';
 
 const METRICS_WITHOUT_SAMPLES = [
   'corosync_exporter_reboot_lock_expiry_timestamp_seconds',
+  'corosync_link_recent_latency_seconds', // The links are measured every ten seconds.
+  'corosync_link_recent_loss_ratio',
+  'corosync_link_mtu_bytes',
   'corosync_qdevice_registered', // Five nodes need no quorum device.
   'corosync_qdevice_alive',
   'corosync_qdevice_cast_vote',

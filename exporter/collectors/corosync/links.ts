@@ -1,4 +1,5 @@
 import type { ClusterEvent } from '../../model/event.ts';
+import type { MeasuredLinkQuality } from '../../model/link-quality.ts';
 import type { Node } from '../../model/node.ts';
 import type { ConfiguredNode } from './config.ts';
 import type { CorosyncState } from './state.ts';
@@ -14,6 +15,8 @@ export interface KnetLinkStatus {
   readonly latencySeconds?: number | undefined;
   /** How often the link has gone down since Corosync started. */
   readonly downCount: number;
+  /** The recent latency, packet loss and MTU. */
+  readonly quality?: MeasuredLinkQuality | undefined;
 }
 
 /** Reads the local node's links, and reports their changes. Only knet has links. */

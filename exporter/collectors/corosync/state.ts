@@ -67,6 +67,8 @@ export interface CorosyncState
 
   /** The knet links from the local node to the other nodes. */
   readonly links?: readonly KnetLinkStatus[] | undefined;
+  /** How often the network has cut the local node off from the cluster within the last hour. */
+  readonly networkIsolationCount?: number | undefined;
   /** For Corosync 2: whether each redundant ring is marked as faulty, by ring number. */
   readonly faultyRings?: readonly boolean[] | undefined;
   /** Statistics of the totem protocol. */

@@ -26,6 +26,30 @@ export const networkMetrics: readonly MetricDefinition<CorosyncState>[] = [
       links?.map((link) => [getLinkLabels(link), link.latencySeconds]),
   },
   {
+    name: 'corosync_link_recent_latency_seconds',
+    type: 'gauge',
+    help: 'Mean round-trip time of the pings on the link in the last 10 to 16 seconds, in seconds.',
+    labelNames: ['node_id', 'node', 'link'],
+    read: ({ links }) =>
+      links?.map((link) => [getLinkLabels(link), link.quality?.recentLatencySeconds]),
+  },
+  {
+    name: 'corosync_link_recent_loss_ratio',
+    type: 'gauge',
+    help: 'Share of the pings on the link that got no reply in the last ten minutes, except while the other node restarted, from 0 to 1.',
+    labelNames: ['node_id', 'node', 'link'],
+    read: ({ links }) =>
+      links?.map((link) => [getLinkLabels(link), link.quality?.lossRatio]),
+  },
+  {
+    name: 'corosync_link_mtu_bytes',
+    type: 'gauge',
+    help: 'Largest payload that knet can send on the link, which is the path MTU less all headers, in bytes.',
+    labelNames: ['node_id', 'node', 'link'],
+    read: ({ links }) =>
+      links?.map((link) => [getLinkLabels(link), link.quality?.mtuBytes]),
+  },
+  {
     name: 'corosync_link_downs_total',
     type: 'counter',
     help: 'Number of times that the link went down since Corosync started.',

@@ -1,0 +1,160 @@
+import type { MeasuredLinkQuality } from '../../../model/link-quality.ts';
+import { MINUTE_SECONDS } from '../../../util/time.ts';
+import { isFaultStillRecurring, NETWORK_FAULT_LOOKBACK_SECONDS } from './recurrence.ts';
+
+/** One reading of knet's statistics for the link from the local node to one peer. */
+export interface KnetLinkCounterReading {
+  /** When it was taken, in seconds on the monotonic clock. */
+  readonly atSeconds: number;
+  /** `tx_ping_packets` */
+  readonly pingsSent: number;
+  /** `rx_pong_packets` */
+  readonly pongsReceived: number;
+  /** `latency_ave`: a moving average of the round trips. */
+  readonly averageLatencySeconds: number;
+  /** `latency_samples`: the divisor of that average, which stops rising at 2,048. */
+  readonly latencySamples: number;
+  /** `mtu`: the largest payload that knet has found to fit. */
+  readonly mtuBytes: number;
+  /** How often the peer has joined or left the local partition. */
+  readonly peerMembershipChanges: number;
+}
+
+/** The pings between two readings. */
+interface PingInterval {
+  readonly endedAtSeconds: number;
+  readonly sent: number;
+  readonly lost: number;
+}
+
+/** How many consecutive readings must agree on a high latency or a small MTU. */
+const CONFIRMING_READINGS = 3;
+/** A replugged cable loses pings once, and a restarting switch often twice. */
+const MIN_LOSS_EPISODES = 3;
+const LOSS_RATIO_LOOKBACK_SECONDS = 10 * MINUTE_SECONDS;
+/** Until its path MTU discovery has finished, knet assumes IPv4's minimum, less headers. */
+const UNDISCOVERED_MTU_BYTES = 576;
+/** knet truncates its average to whole microseconds after each pong. */
+const LATENCY_TRUNCATION_SECONDS = 1e-6;
+
+/**
+ * Estimates the recent latency, packet loss and MTU of one link from successive readings of
+ * knet's counters. docs/design/link-quality.md explains the method.
+ */
+export class LinkQualityEstimator {
+  #previous: KnetLinkCounterReading | undefined;
+  /** Oldest first. Beyond the period of the loss ratio, only those with losses are kept. */
+  #intervals: readonly PingInterval[] = [];
+  #latenciesSeconds: readonly number[] = [];
+  #mtusBytes: readonly number[] = [];
+
+  /**
+   * Adds a reading. Call it only while the link is up and the peer is a member. An outage
+   * then falls into one interval, and is counted once, when its cause is known.
+   */
+  addReading(reading: KnetLinkCounterReading): void {
+    const previous = this.#previous;
+    this.#previous = reading;
+    if (previous && isUninterrupted(previous, reading)) {
+      this.#recordPings(previous, reading);
+      const latency = estimateRecentLatencySeconds(previous, reading);
+      if (latency !== undefined)
+        this.#latenciesSeconds = appendRecent(this.#latenciesSeconds, latency);
+    } else if (previous) {
+      // A node stops answering pings some time before its links go down and it leaves.
+      this.#intervals = this.#intervals.filter(
+        ({ endedAtSeconds }) => endedAtSeconds < previous.atSeconds,
+      );
+      this.#latenciesSeconds = [];
+      this.#mtusBytes = [];
+    }
+    if (reading.mtuBytes > UNDISCOVERED_MTU_BYTES)
+      this.#mtusBytes = appendRecent(this.#mtusBytes, reading.mtuBytes);
+  }
+
+  /** Returns the estimates. Latency and MTU are omitted while the link is down. */
+  getQuality(nowSeconds: number, isConnected: boolean): MeasuredLinkQuality {
+    const lossAgesSeconds = this.#intervals
+      .filter(({ lost }) => lost > 0)
+      .map(({ endedAtSeconds }) => nowSeconds - endedAtSeconds)
+      .filter((age) => age < NETWORK_FAULT_LOOKBACK_SECONDS);
+    const latencies = isConnected ? this.#latenciesSeconds : [];
+    const mtus = isConnected ? this.#mtusBytes : [];
+    return {
+      recentLatencySeconds: latencies.at(-1),
+      // A busy host delays some pings, whereas a slow network delays all of them.
+      sustainedLatencySeconds:
+        latencies.length === CONFIRMING_READINGS ? Math.min(...latencies) : undefined,
+      lossRatio: this.#getLossRatio(nowSeconds),
+      lossEpisodes: lossAgesSeconds.length,
+      isLossRecurring: isFaultStillRecurring(lossAgesSeconds, MIN_LOSS_EPISODES),
+      // A lost probe of the path MTU discovery lowers the value for a while.
+      mtuBytes: mtus.length > 0 ? Math.max(...mtus) : undefined,
+    };
+  }
+
+  #recordPings(
+    previous: KnetLinkCounterReading,
+    reading: KnetLinkCounterReading,
+  ): void {
+    const sent = reading.pingsSent - previous.pingsSent;
+    const lost = sent - (reading.pongsReceived - previous.pongsReceived);
+    const kept = this.#intervals.filter(
+      (each) =>
+        reading.atSeconds - each.endedAtSeconds <
+        (each.lost > 0 ? NETWORK_FAULT_LOOKBACK_SECONDS : LOSS_RATIO_LOOKBACK_SECONDS),
+    );
+    // More pongs than pings: some pings of the previous interval were late, and not lost.
+    const last = kept.at(-1);
+    if (last && lost < 0)
+      kept[kept.length - 1] = { ...last, lost: Math.max(0, last.lost + lost) };
+    this.#intervals = [
+      ...kept,
+      { endedAtSeconds: reading.atSeconds, sent, lost: Math.max(0, lost) },
+    ];
+  }
+
+  #getLossRatio(nowSeconds: number): number | undefined {
+    let [sent, lost] = [0, 0];
+    for (const interval of this.#intervals) {
+      if (nowSeconds - interval.endedAtSeconds >= LOSS_RATIO_LOOKBACK_SECONDS) continue;
+      sent += interval.sent;
+      lost += interval.lost;
+    }
+    return sent > 0 ? lost / sent : undefined;
+  }
+}
+
+const appendRecent = (values: readonly number[], value: number): readonly number[] =>
+  [...values, value].slice(-CONFIRMING_READINGS);
+
+/** Whether the peer stayed a member between two readings, and the counters were not reset. */
+const isUninterrupted = (
+  previous: KnetLinkCounterReading,
+  reading: KnetLinkCounterReading,
+): boolean =>
+  reading.peerMembershipChanges === previous.peerMembershipChanges &&
+  reading.pingsSent >= previous.pingsSent &&
+  reading.pongsReceived >= previous.pongsReceived;
+
+/**
+ * Calculates the mean round trip between two readings. Each pong moves knet's average by its
+ * difference from the average, divided by the number of samples.
+ */
+function estimateRecentLatencySeconds(
+  previous: KnetLinkCounterReading,
+  { pongsReceived, averageLatencySeconds, latencySamples }: KnetLinkCounterReading,
+): number | undefined {
+  const pongs = pongsReceived - previous.pongsReceived;
+  if (pongs === 0) return undefined;
+  const change = averageLatencySeconds - previous.averageLatencySeconds;
+  const lowest = previous.averageLatencySeconds + (change * latencySamples) / pongs;
+  // With 2,048 samples, truncation makes that up to 2 ms too low, and negative on a fast
+  // link. Below this resolution, the average is the better estimate.
+  const resolution = latencySamples * LATENCY_TRUNCATION_SECONDS;
+  const estimate =
+    lowest > resolution
+      ? lowest
+      : Math.max(0, lowest, Math.min(averageLatencySeconds, lowest + resolution));
+  return Math.round(estimate * 1e6) / 1e6;
+}
