@@ -30,7 +30,7 @@ export async function createClusterMonitor(
       attributes: config['pacemaker.attributes'],
       // Pacemaker deletes a failure as soon as it has fenced the node for it, so every
       // status update is read, even between scrapes.
-      onChange: () => void monitor.read(),
+      onChange: () => monitor.readInBackground(),
     }),
     ...options,
   });

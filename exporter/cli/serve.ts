@@ -69,6 +69,12 @@ export async function startExporterDaemon(
       'release-lock': (node) => reboots.release(node, false),
       'force-release-lock': (node) => reboots.release(node, true),
     });
+  // A failed background task, such as a reply to a peer, must not end the monitoring.
+  process.on('unhandledRejection', (error) =>
+    log.error('Background task failed', {
+      error: (error as Error)?.stack ?? `${error}`,
+    }),
+  );
   // Corosync is contacted last, because systemd repeats a failed start every second.
   void monitor.watch();
   if (hasNodeOrResourceOverrides(config)) logUnmatchedCheckOverrides(monitor);

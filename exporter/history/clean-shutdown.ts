@@ -1,6 +1,7 @@
 import { type CpgEvent, CpgReason } from '../../src/index.ts';
 import type { JoinedRing, RingJoinListener } from '../model/ring.ts';
 import { type TaskWithDeadline, TIMED_OUT, withDeadline } from '../util/deadline.ts';
+import { log } from '../util/log.ts';
 import type { EventHistory } from './history.ts';
 import type { NodeDepartureObservation } from './membership-record.ts';
 
@@ -59,7 +60,11 @@ export class CleanShutdownDetector implements RingJoinListener {
    * received, to tell clean shutdowns from failures.
    */
   enter(rings: readonly JoinedRing[]): void {
-    this.#queue = this.#queue.then(() => this.#record(rings));
+    this.#queue = this.#queue
+      .then(() => this.#record(rings))
+      .catch((error) =>
+        log.error('Cannot record a membership', { error: error?.stack }),
+      );
   }
 
   async #record(rings: readonly JoinedRing[]): Promise<void> {

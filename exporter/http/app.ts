@@ -6,6 +6,7 @@ import express, {
 } from 'express';
 import { DEFAULT_METRICS_PATH } from '../config/settings.ts';
 import type { WebConfig } from '../config/web-config.ts';
+import type { ClusterState } from '../health/state.ts';
 import {
   createMetricsScrapeFunction,
   METRICS_CONTENT_TYPE,
@@ -17,6 +18,7 @@ import { requireBasicAuth } from './basic-auth.ts';
 import { serializeStateV1 } from './legacy-state-v1.ts';
 import { createMayRebootHandler, createRebootCheckHandler } from './reboot-routes.ts';
 import { createServiceDiscoveryHandler } from './service-discovery.ts';
+import { shareResponseBetweenRequests } from './shared-response.ts';
 import { contentSecurityPolicy, renderPage } from './status-page/page.ts';
 
 /** The settings of the HTTP routes, in addition to those of `web.config.file`. */
@@ -47,13 +49,18 @@ export function createExpressApp(
     .use(setHeaders(headers), allowOnlyGet);
   if (users.size > 0) app.use(requireBasicAuth(users));
 
+  const share = (format: (state: ClusterState) => string): (() => Promise<Buffer>) =>
+    shareResponseBetweenRequests(() => monitor.read(), format);
+  const readPage = share((state) => renderPage(state, metricsPath));
+  const readStateV1 = share((state) => JSON.stringify(serializeStateV1(state)));
+
   app.get(metricsPath, createMetricsHandler(createMetricsScrapeFunction(monitor)));
   app.get('/', async (_, response) => {
     response.set('Content-Security-Policy', contentSecurityPolicy).type('html');
-    response.send(renderPage(await monitor.read(), metricsPath));
+    response.send(await readPage());
   });
   app.get('/api/v1/state', async (_, response) => {
-    response.json(serializeStateV1(await monitor.read()));
+    response.type('json').send(await readStateV1());
   });
   app.get('/api/v1/may-reboot', createMayRebootHandler(monitor.reboots, allowsLocking));
   app.get('/api/v1/reboot-check', createRebootCheckHandler(monitor.reboots));

@@ -16,9 +16,11 @@ import type { CephDaemon } from '../model/ceph.ts';
 import type { ClusterEvent } from '../model/event.ts';
 import { CollectorErrorLog } from './collector-error-log.ts';
 import { type CollectorRunOutcome, runCollectorReader } from './collector-runner.ts';
+import { NamedStepExceptionGuard } from './exception-guard.ts';
 import { PeerExporterMessaging } from './peer-network.ts';
 import { runPollLoop } from './poll-loop.ts';
 import { RebootApprover } from './reboot-approver.ts';
+import { ScrapeTimeBudget } from './scrape-budget.ts';
 import { CorosyncSession } from './session.ts';
 import {
   CorosyncSnapshotReader,
@@ -81,6 +83,10 @@ export class ClusterMonitor {
   readonly #settings: HealthCheckSettings;
   readonly #dispatchIntervalMs: number;
   readonly #errorLog = new CollectorErrorLog();
+  readonly #corosyncGuard = this.#createGuard('corosync');
+  readonly #historyGuard = this.#createGuard('history');
+  readonly #budget = new ScrapeTimeBudget();
+  #latestRunningRead: Promise<ClusterState> | undefined;
   #metricErrors: Readonly<Record<string, string>> = {};
 
   constructor(options: MonitorOptions) {
@@ -91,19 +97,24 @@ export class ClusterMonitor {
       options.dispatchIntervalMs ?? DEFAULT_DISPATCH_INTERVAL_MS;
     const session = new CorosyncSession(options.corosync, {
       joinsGroups: options.joinsGroups,
+      guard: this.#corosyncGuard,
     });
+    const guard = this.#historyGuard;
     this.#session = session;
     this.#corosync = new CorosyncSnapshotReader({
       session,
       files: options.corosync,
+      guard: this.#corosyncGuard,
       statsPattern: options.statsPattern,
       simulated: options.simulated ?? false,
       sendProbeMessage: () => this.#peers.resendReport(),
       listener: {
-        onEvent: (event) => this.#history.record(event),
-        onLivenessChange: (event, isStart) => this.#recordLiveness(event, isStart),
+        onEvent: (event) => guard.run('event', () => this.#history.record(event)),
+        onLivenessChange: (event, isStart) =>
+          guard.run('event', () => this.#recordLiveness(event, isStart)),
         // Only logged, because the history derives quorum events from the rings.
-        onQuorumChange: (event) => this.#history.report(event),
+        onQuorumChange: (event) =>
+          guard.run('event', () => this.#history.report(event)),
         onRings: (rings) => this.#shutdowns.enter(rings),
       },
     });
@@ -126,7 +137,7 @@ export class ClusterMonitor {
       readers: this.#readers,
       joinsGroups: options.joinsGroups,
       listCephDaemons: options.listCephDaemons ?? (() => []),
-      read: () => this.read(),
+      read: () => this.read({ mustStartNow: true }),
       resolveNode,
     });
     session.subscribe({
@@ -143,31 +154,69 @@ export class ClusterMonitor {
     return runPollLoop({
       session: this.#session,
       reader: this.#corosync,
-      read: () => this.read(),
+      read: () => this.read({ mustStartNow: true }),
+      onError: (error) => this.#errorLog.logFailure('corosync', error),
       pauseMs: this.#dispatchIntervalMs,
     });
   }
 
-  /** Returns the current cluster state. A collector that throws loses only its own part. */
-  async read(): Promise<ClusterState> {
-    this.#history.applyClockCorrection();
+  /**
+   * Returns the current cluster state. Concurrent callers share one read, unless `mustStartNow`
+   * asks for one that reflects everything up to this call. A collector that throws loses only
+   * its own part. An exception in a probe rejects the read, because it is then unknown whether
+   * Corosync is up.
+   */
+  read({ mustStartNow = false } = {}): Promise<ClusterState> {
+    return (!mustStartNow && this.#latestRunningRead) || this.#startRead();
+  }
+
+  /** Reads the cluster between scrapes, after a helper has published new data. */
+  readInBackground(): void {
+    // The exception has been logged.
+    this.#startRead().catch(() => {});
+  }
+
+  #startRead(): Promise<ClusterState> {
+    const read = this.#readCluster()
+      .catch((error: unknown) => {
+        this.#errorLog.logFailure('corosync', error);
+        throw error;
+      })
+      .finally(() => {
+        if (this.#latestRunningRead === read) this.#latestRunningRead = undefined;
+      });
+    this.#latestRunningRead = read;
+    return read;
+  }
+
+  async #readCluster(): Promise<ClusterState> {
+    const guard = this.#historyGuard;
+    guard.run('clock', () => this.#history.applyClockCorrection());
     const startedAt = performance.now();
-    const { snapshot, errors } = await this.#corosync.read();
+    const { snapshot, errors } = await this.#corosync.read(this.#budget.corosyncWaitMs);
     const corosyncSeconds = (performance.now() - startedAt) / 1000;
+    this.#budget.measureWorkInThisTurn();
     const corosync = this.#addPeersAndHistory(snapshot);
-    if (corosync.localId !== undefined) this.#history.setLocalNodeId(corosync.localId);
-    if (corosync.up) this.#history.recordHeartbeat();
+    guard.run('heartbeat', () => {
+      if (corosync.localId !== undefined)
+        this.#history.setLocalNodeId(corosync.localId);
+      if (corosync.up) this.#history.recordHeartbeat();
+    });
 
     const results = await Promise.all(
       this.#readers.map((reader) => runCollectorReader(reader, corosync)),
     );
-    this.#recordServices(results);
+    guard.run('services', () => this.#recordServices(results));
     if (corosync.up && !corosync.syncing) this.#exchangeReports(corosync, results);
 
     const components: Partial<ClusterState> = {};
     const collectorSeconds: Record<string, number> = { corosync: corosyncSeconds };
     const exceptions = new Map<string, unknown>();
-    if (errors.length > 0) exceptions.set('corosync', errors[0]);
+    // The readers and the exchange can have added events and reports.
+    const events = this.#listEvents();
+    for (const error of [...this.#corosyncGuard.errors, ...errors].slice(0, 1))
+      exceptions.set('corosync', error);
+    for (const error of guard.errors.slice(0, 1)) exceptions.set('history', error);
     for (const { name, report, durationSeconds, failure } of results) {
       Object.assign(components, report.state);
       collectorSeconds[name] = durationSeconds;
@@ -182,8 +231,7 @@ export class ClusterMonitor {
       ...corosync,
       ...ABSENT_COMPONENTS,
       ...components,
-      // The readers and the exchange can have added events and reports.
-      events: this.#history.timeline,
+      events,
       peerReports: corosync.up ? this.#peers.reports : {},
       settings: this.#settings,
       alerts: [],
@@ -227,7 +275,10 @@ export class ClusterMonitor {
    * Returns the snapshot with their events, reports and failure counts added.
    */
   #addPeersAndHistory(snapshot: LocalCorosyncSnapshot): CorosyncState {
-    if (!snapshot.syncing) this.#history.reportDerivedEvents();
+    if (!snapshot.syncing)
+      this.#historyGuard.run('derived events', () =>
+        this.#history.reportDerivedEvents(),
+      );
     if (snapshot.up && !snapshot.syncing)
       this.#peers.confirmMembership(
         getFailureDetectionSeconds(snapshot) ?? DEFAULT_FAILURE_DETECTION_SECONDS,
@@ -242,8 +293,18 @@ export class ClusterMonitor {
       })),
       ...this.#peers.getState(snapshot.up),
       historyStartedAt: this.#history.since,
-      events: this.#history.timeline,
+      events: this.#listEvents(),
     };
+  }
+
+  #listEvents(): readonly ClusterEvent[] {
+    return this.#historyGuard.run('timeline', () => this.#history.timeline) ?? [];
+  }
+
+  #createGuard(collector: string): NamedStepExceptionGuard {
+    return new NamedStepExceptionGuard((error) =>
+      this.#errorLog.logFailure(collector, error),
+    );
   }
 
   #recordServices(results: readonly CollectorRunOutcome[]): void {
@@ -260,7 +321,9 @@ export class ClusterMonitor {
     results: readonly CollectorRunOutcome[],
   ): void {
     // Not the reports in the snapshot: a node can have left since it was taken.
-    const historySync = this.#history.exchange(this.#peers.reports, corosync.time);
+    const historySync = this.#historyGuard.run('exchange', () =>
+      this.#history.exchange(this.#peers.reports, corosync.time),
+    );
     const reports = results.map(({ report }) => report);
     const hasPrediction = reports.some((report) => report.blockedResources);
     this.#peers.publish(corosync.localId, {
@@ -271,7 +334,8 @@ export class ClusterMonitor {
         ? reports.flatMap((report) => report.blockedResources ?? [])
         : undefined,
       failoverBlockers: reports.flatMap((report) => report.failoverBlockers ?? []),
-      ...historySync,
+      // Without the key `stays`, peers would take this exporter for one without the reboot lock.
+      ...(historySync ?? { stays: [] }),
       configHash: corosync.configuration?.hash,
       isStateDirWritable: corosync.isStateDirWritable,
       pendingChanges: corosync.pendingChanges,

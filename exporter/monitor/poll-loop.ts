@@ -8,6 +8,7 @@ import type { CorosyncSnapshotReader } from './snapshot-reader.ts';
  * 15 seconds, so that the loop adds no reads to those of Prometheus.
  */
 const MAX_READ_INTERVAL_MS = 16_000;
+const RETRY_DELAY_MS = 1_000;
 
 /** What the poll loop waits on, and what it calls. */
 export interface PollLoopOptions {
@@ -15,6 +16,8 @@ export interface PollLoopOptions {
   readonly reader: Pick<CorosyncSnapshotReader, 'lastReadAt' | 'hasUnreadChanges'>;
   /** Reads the whole cluster state, which also reconnects to Corosync. */
   readonly read: () => Promise<unknown>;
+  /** Receives each exception. The loop continues after a pause. */
+  readonly onError: (error: unknown) => void;
   /** The pause after each event, so that an unstable cluster cannot keep the exporter busy. */
   readonly pauseMs: number;
 }
@@ -27,6 +30,7 @@ export async function runPollLoop({
   session,
   reader,
   read,
+  onError,
   pauseMs,
 }: PollLoopOptions): Promise<never> {
   const getNextReadAt = (): number =>
@@ -38,11 +42,15 @@ export async function runPollLoop({
     session.waitForEvents(wakeAt - performance.now()),
   );
   for (;;) {
-    if (reader.hasUnreadChanges || performance.now() >= getNextReadAt()) await read();
-    wakeAt = Math.max(getNextReadAt(), performance.now() + pauseMs);
-    if ((await waitForEvents(wakeAt)) === true) {
+    try {
+      if (reader.hasUnreadChanges || performance.now() >= getNextReadAt()) await read();
+      wakeAt = Math.max(getNextReadAt(), performance.now() + pauseMs);
+      if ((await waitForEvents(wakeAt)) !== true) continue;
       session.drain();
       await sleep(pauseMs);
+    } catch (error) {
+      onError(error);
+      await sleep(RETRY_DELAY_MS);
     }
   }
 }

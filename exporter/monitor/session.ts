@@ -18,6 +18,7 @@ import {
   ReconnectingIpcConnection,
 } from '../corosync-client/connection.ts';
 import { PEER_REPORT_CPG_GROUP, REBOOT_LOCK_CPG_GROUP } from '../model/peers.ts';
+import type { NamedStepExceptionGuard } from './exception-guard.ts';
 
 /** Receives the events of a `CorosyncSession`. Every method is optional. */
 export interface CorosyncSessionListener {
@@ -46,6 +47,14 @@ export interface CorosyncSessionListener {
   onStatsChange?(event: CmapEvent): void;
 }
 
+/** The settings and dependencies of a `CorosyncSession`. */
+export interface CorosyncSessionOptions {
+  /** Whether to join the exporters' CPG groups: the setting `cpg.join`. */
+  readonly joinsGroups: boolean;
+  /** Catches the exceptions of listeners, so that the remaining events are still delivered. */
+  readonly guard: NamedStepExceptionGuard;
+}
+
 /**
  * Owns the exporter's six IPC connections to Corosync, and delivers their events to
  * listeners in a consistent order. See docs/design/corosync-ipc.md.
@@ -65,19 +74,23 @@ export class CorosyncSession {
   /** Whether the exporter joins the exporters' CPG groups: the setting `cpg.join`. */
   readonly joinsGroups: boolean;
   readonly #client: CorosyncClient;
+  readonly #guard: NamedStepExceptionGuard;
   readonly #listeners: CorosyncSessionListener[] = [];
 
   /**
    * Creates the session without connecting to Corosync. Each connection is opened when it is
    * first used.
    */
-  constructor(client: CorosyncClient, { joinsGroups }: { joinsGroups: boolean }) {
+  constructor(client: CorosyncClient, { joinsGroups, guard }: CorosyncSessionOptions) {
+    this.#guard = guard;
     this.#client = client;
     this.joinsGroups = joinsGroups;
     this.quorum = new ReconnectingIpcConnection('quorum', {
       connect: () => client.quorum(),
       setUp: (quorum) => {
-        this.#notify((listener) => listener.onQuorumConnected?.(quorum.provider));
+        this.#notify('onQuorumConnected', (listener) =>
+          listener.onQuorumConnected?.(quorum.provider),
+        );
         return quorum.trackstart(
           TrackFlags.CS_TRACK_CURRENT | TrackFlags.CS_TRACK_CHANGES,
         );
@@ -86,7 +99,7 @@ export class CorosyncSession {
         // Corosync notifies CPG groups before quorum clients. Keeping that order shows
         // whether an exporter left its group before its node left the ring.
         this.cpg.drain();
-        this.#notify((listener) => listener.onQuorumEvent?.(event));
+        this.#notify('onQuorumEvent', (listener) => listener.onQuorumEvent?.(event));
       },
     });
     this.votequorum = new ReconnectingIpcConnection('votequorum', {
@@ -96,27 +109,36 @@ export class CorosyncSession {
       connect: () => client.cpg(),
       setUp: async (cpg) => {
         if (joinsGroups) await cpg.join(PEER_REPORT_CPG_GROUP);
-        this.#notify((listener) => listener.onCpgConnected?.());
+        this.#notify('onCpgConnected', (listener) => listener.onCpgConnected?.());
       },
-      handle: (event) => this.#notify((listener) => listener.onPeerGroupEvent?.(event)),
+      handle: (event) =>
+        this.#notify('onPeerGroupEvent', (listener) =>
+          listener.onPeerGroupEvent?.(event),
+        ),
     });
     this.cmap = new ReconnectingIpcConnection('cmap', {
       connect: () => client.cmap(CmapMap.CMAP_MAP_ICMAP),
       setUp: (cmap) => {
-        this.#notify((listener) => listener.onCmapConnected?.());
+        this.#notify('onCmapConnected', (listener) => listener.onCmapConnected?.());
         return subscribeToConfigChanges(cmap);
       },
-      handle: () => this.#notify((listener) => listener.onConfigChange?.()),
+      handle: () =>
+        this.#notify('onConfigChange', (listener) => listener.onConfigChange?.()),
     });
     this.stats = new ReconnectingIpcConnection('cmap_stats', {
       connect: () => client.cmap(CmapMap.CMAP_MAP_STATS),
-      setUp: () => this.#notify((listener) => listener.onStatsConnected?.()),
-      handle: (event) => this.#notify((listener) => listener.onStatsChange?.(event)),
+      setUp: () =>
+        this.#notify('onStatsConnected', (listener) => listener.onStatsConnected?.()),
+      handle: (event) =>
+        this.#notify('onStatsChange', (listener) => listener.onStatsChange?.(event)),
     });
     this.lockGroup = new ReconnectingIpcConnection('cpg', {
       connect: () => client.cpg(),
       setUp: (cpg) => cpg.join(REBOOT_LOCK_CPG_GROUP),
-      handle: (event) => this.#notify((listener) => listener.onLockGroupEvent?.(event)),
+      handle: (event) =>
+        this.#notify('onLockGroupEvent', (listener) =>
+          listener.onLockGroupEvent?.(event),
+        ),
     });
   }
 
@@ -154,7 +176,9 @@ export class CorosyncSession {
     const wasConnected = this.quorum.connected;
     for (const connection of [...this.#reported, this.lockGroup]) connection.drain();
     if (wasConnected && !this.quorum.connected)
-      this.#notify((listener) => listener.onQuorumDisconnected?.());
+      this.#notify('onQuorumDisconnected', (listener) =>
+        listener.onQuorumDisconnected?.(),
+      );
   }
 
   /**
@@ -182,7 +206,12 @@ export class CorosyncSession {
     return [this.quorum, this.votequorum, this.cpg, this.cmap, this.stats] as const;
   }
 
-  #notify(call: (listener: CorosyncSessionListener) => void): void {
-    for (const listener of this.#listeners) call(listener);
+  #notify(
+    handler: keyof CorosyncSessionListener,
+    call: (listener: CorosyncSessionListener) => void,
+  ): void {
+    for (const [index, listener] of this.#listeners.entries())
+      if (listener[handler])
+        this.#guard.run(`${handler} ${index}`, () => call(listener));
   }
 }

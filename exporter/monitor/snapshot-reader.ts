@@ -29,14 +29,20 @@ import type { ClusterEvent, CorosyncUnreachableReason } from '../model/event.ts'
 import type { Node } from '../model/node.ts';
 import type { DuplicateNodeIdState, PeerExportersState } from '../model/peers.ts';
 import type { JoinedRing } from '../model/ring.ts';
-import { type TaskWithDeadline, TIMED_OUT, withDeadline } from '../util/deadline.ts';
+import {
+  type TaskWithDeadline,
+  TIMED_OUT,
+  withDeadline,
+  withTimeoutExcludingOwnDelay,
+} from '../util/deadline.ts';
 import { memoizeLast } from '../util/memoize.ts';
+import type { NamedStepExceptionGuard } from './exception-guard.ts';
 import type { CorosyncSession, CorosyncSessionListener } from './session.ts';
 
 const PROBE_TIMEOUT_MS = 1_000;
 const DETAIL_TIMEOUT_MS = 2_000;
-/** The limit for a whole read, which keeps a scrape below three seconds. */
-const READ_TIMEOUT_MS = 2_800;
+/** The time that the details get even if the deadline of the read has already passed. */
+const MIN_DETAIL_WAIT_MS = 200;
 const DRIFT_CHECK_INTERVAL_MS = 60_000;
 /** Counts the shutdown announcements (`corosync-cfgtool -H`) that Corosync has received. */
 const SHUTDOWN_COUNT_KEY = 'runtime.services.cfg.2.rx';
@@ -92,6 +98,8 @@ export interface CorosyncSnapshotReaderOptions {
   readonly session: CorosyncSession;
   readonly files: CorosyncFileAccess;
   readonly listener: CorosyncChangeListener;
+  /** Catches exceptions in the handling of quorum events. */
+  readonly guard: NamedStepExceptionGuard;
   /**
    * Sends a CPG message, and resolves when Corosync has accepted it. It is called only if
    * the session joins the exporters' groups.
@@ -143,8 +151,12 @@ export class CorosyncSnapshotReader {
   #flags: number | undefined;
   #lastReadAt = Number.NEGATIVE_INFINITY;
 
-  readonly #probeLiveness = withDeadline(PROBE_TIMEOUT_MS, () => this.#askQuorum());
-  readonly #probeSync = withDeadline(PROBE_TIMEOUT_MS, () => this.#waitForSync());
+  readonly #probeLiveness = withTimeoutExcludingOwnDelay(PROBE_TIMEOUT_MS, () =>
+    this.#askQuorum(),
+  );
+  readonly #probeSync = withTimeoutExcludingOwnDelay(PROBE_TIMEOUT_MS, () =>
+    this.#waitForSync(),
+  );
   readonly #configTask = createDetailTask(() => this.#readConfig());
   /**
    * The tasks that read the optional parts of a snapshot, such as links, CPG groups and
@@ -219,19 +231,23 @@ export class CorosyncSnapshotReader {
     return count === undefined ? undefined : Number(count);
   }
 
-  /** Takes a snapshot. Concurrent reads share their calls to Corosync. */
-  async read(): Promise<CorosyncSnapshotWithErrors> {
+  /**
+   * Takes a snapshot, and omits the details that have not arrived after `timeoutMs`. The probes
+   * have timeouts of their own, because a probe that is cut short would report a fault.
+   * Concurrent reads share their calls to Corosync.
+   */
+  async read(timeoutMs: number): Promise<CorosyncSnapshotWithErrors> {
     this.#lastReadAt = performance.now();
-    const until = this.#lastReadAt + READ_TIMEOUT_MS;
+    const until = this.#lastReadAt + timeoutMs;
     const probed = await this.#probeAndDrain();
     // During a membership change, no request may be sent except to votequorum.
     const wasSyncing =
       probed !== undefined &&
-      (this.#membership.syncing || (await this.#probeSync(until)) === TIMED_OUT);
+      (this.#isSyncing || (await this.#probeSync()) === TIMED_OUT);
     const results = probed && !wasSyncing ? await this.#readDetails(until) : [];
     // Corosync can have stopped meanwhile, or have begun a membership change.
     const response = this.#liveness.outage ? undefined : probed;
-    const syncing = response !== undefined && (wasSyncing || this.#membership.syncing);
+    const syncing = response !== undefined && (wasSyncing || this.#isSyncing);
     if (syncing) this.#session.abortStalledRequests();
     const details: Details = {};
     const errors: unknown[] = [];
@@ -242,6 +258,16 @@ export class CorosyncSnapshotReader {
     return { snapshot: this.#buildSnapshot(response, syncing, details), errors };
   }
 
+  /** False from an exception in a quorum event until the next event of the same kind. */
+  get #isMembershipKnown(): boolean {
+    const { guard } = this.#options;
+    return !guard.isFailing('nodelist') && !guard.isFailing('quorum');
+  }
+
+  get #isSyncing(): boolean {
+    return this.#membership.syncing && this.#isMembershipKnown;
+  }
+
   #createSessionListener(): CorosyncSessionListener {
     return {
       onQuorumConnected: (hasProvider) => {
@@ -250,7 +276,7 @@ export class CorosyncSnapshotReader {
         this.#isolations.reset();
       },
       onQuorumEvent: (event) => {
-        this.#membership.handle(event);
+        this.#options.guard.run(event.kind, () => this.#membership.handle(event));
         // The members' addresses are in cmap, and a reload may have just added them.
         this.#config.invalidate();
       },
@@ -347,7 +373,8 @@ export class CorosyncSnapshotReader {
     else await this.#session.quorum.use((quorum) => quorum.getquorate());
   }
 
-  async #readDetails(until: number): Promise<readonly DetailResult[]> {
+  async #readDetails(deadline: number): Promise<readonly DetailResult[]> {
+    const until = Math.max(deadline, performance.now() + MIN_DETAIL_WAIT_MS);
     const isConfigCurrent = this.#config.isCurrent && this.#session.cmap.connected;
     const needsConfig = !isConfigCurrent || this.#localId === undefined;
     const results = [
@@ -462,7 +489,10 @@ export class CorosyncSnapshotReader {
         isStable && this.#session.cmap.connected && this.#config.isCurrent,
       votes: response?.votes,
       totalVotesAtPeer: response?.totalVotesAtPeer,
-      ...this.#membership.getSnapshot(response?.quorate, isStable),
+      ...this.#membership.getSnapshot(
+        response?.quorate,
+        isStable && this.#isMembershipKnown,
+      ),
       membershipStats: this.#countJoinsAndLeaves(),
       ...(isStable && details),
       schedulingDelayCount: this.#totem.schedulingDelayCount,

@@ -40,3 +40,46 @@ export function withDeadline<T>(
     });
   };
 }
+
+/** How often `withTimeoutExcludingOwnDelay()` checks that this process is running. */
+const TICK_MS = 50;
+/** The most time that one tick counts for. A longer gap is this process's own delay. */
+const MAX_COUNTED_TICK_MS = 100;
+
+/**
+ * Limits the wait for a task whose timeout is taken as evidence against another process. Time
+ * in which this process was busy or not scheduled does not count, because it could neither
+ * send a request nor see the response then. Callers share the run in progress, and do not wait
+ * for a run that has already timed out.
+ */
+export function withTimeoutExcludingOwnDelay<T>(
+  timeoutMs: number,
+  task: () => Promise<T>,
+): () => Promise<T | typeof TIMED_OUT> {
+  let outcome: Promise<T | typeof TIMED_OUT> | undefined;
+  const start = (): Promise<T | typeof TIMED_OUT> =>
+    new Promise((resolve, reject) => {
+      const result = task();
+      let waitedMs = 0;
+      let lastTickAt = performance.now();
+      const timer = setInterval(() => {
+        const now = performance.now();
+        waitedMs += Math.min(now - lastTickAt, MAX_COUNTED_TICK_MS);
+        lastTickAt = now;
+        if (waitedMs < timeoutMs) return;
+        clearInterval(timer);
+        // Timers run before I/O that has already completed. This lets that result win.
+        setImmediate(resolve, TIMED_OUT);
+      }, TICK_MS);
+      result
+        .finally(() => {
+          clearInterval(timer);
+          outcome = undefined;
+        })
+        .then(resolve, reject);
+    });
+  return () => {
+    outcome ??= start();
+    return outcome;
+  };
+}

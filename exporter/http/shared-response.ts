@@ -1,0 +1,33 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+
+/** A pause shorter than this is not worth a timer. */
+const MIN_PAUSE_MS = 5;
+
+/**
+ * Returns a function that reads the cluster and formats a response body, for a route whose
+ * formatting is expensive in a large cluster. Concurrent requests share one read and one
+ * buffer. After formatting, the route pauses for as long as that took, so that a flood of
+ * requests leaves half of the time to scrapes.
+ */
+export function shareResponseBetweenRequests<State>(
+  read: () => Promise<State>,
+  format: (state: State) => string,
+): () => Promise<Buffer> {
+  let running: Promise<Buffer> | undefined;
+  let pausedUntil = 0;
+  const produce = async (): Promise<Buffer> => {
+    const pauseMs = pausedUntil - performance.now();
+    if (pauseMs >= MIN_PAUSE_MS) await sleep(pauseMs);
+    const state = await read();
+    const startedAt = performance.now();
+    const body = Buffer.from(format(state));
+    pausedUntil = 2 * performance.now() - startedAt;
+    return body;
+  };
+  return () => {
+    running ??= produce().finally(() => {
+      running = undefined;
+    });
+    return running;
+  };
+}

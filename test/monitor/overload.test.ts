@@ -1,0 +1,115 @@
+import { expect, onTestFinished, test, vi } from 'vitest';
+import type { CollectorReader } from '../../exporter/collectors/collector.ts';
+import { createDemoCorosync } from '../../exporter/demo/scenario.ts';
+import { shareResponseBetweenRequests } from '../../exporter/http/shared-response.ts';
+import { ClusterMonitor } from '../../exporter/monitor/cluster-monitor.ts';
+import { pass, read, whileTimePasses } from '../support/simulation.ts';
+
+/**
+ * Returns a function that imitates synchronous work: the clock and the CPU time advance,
+ * but no timer or I/O callback runs.
+ */
+function simulateBusyProcess(): (durationMs: number) => void {
+  const readClock = performance.now.bind(performance);
+  let busyMs = 0;
+  const spies = [
+    vi.spyOn(performance, 'now').mockImplementation(() => readClock() + busyMs),
+    vi.spyOn(process, 'cpuUsage').mockImplementation((before) => ({
+      user: 1000 * busyMs - (before?.user ?? 0),
+      system: 0,
+    })),
+  ];
+  onTestFinished(() => {
+    for (const spy of spies) spy.mockRestore();
+  });
+  return (durationMs) => {
+    busyMs += durationMs;
+  };
+}
+
+test('concurrent callers share one read, and a later caller gets a new one', async () => {
+  const report = vi.fn(() => ({}));
+  const monitor = new ClusterMonitor({
+    corosync: createDemoCorosync(),
+    joinsGroups: true,
+    readers: [{ name: 'pacemaker', report }],
+  });
+  await whileTimePasses(Promise.all(Array.from({ length: 200 }, () => monitor.read())));
+  expect(report).toHaveBeenCalledOnce();
+  await read(monitor);
+  expect(report).toHaveBeenCalledTimes(2);
+});
+
+test('a reboot is not decided on a read that began before the request', async () => {
+  const corosync = createDemoCorosync();
+  const monitor = new ClusterMonitor({ corosync, joinsGroups: true });
+  await read(monitor);
+  corosync.delayMs = 50;
+  void monitor.read();
+  // That read has now handled Corosync's events, and waits for details.
+  await pass(0.06);
+  corosync.join([1, 2, 3]);
+  const refusal = await whileTimePasses(monitor.reboots.findBlocker(1));
+  expect(refusal?.reason).toMatch(/node4|quorum/);
+});
+
+test.each([
+  ['liveness probe', 10],
+  ['probe for a membership change', 210],
+])('a busy exporter does not blame Corosync for a late %s', async (_, busyAtMs) => {
+  const work = simulateBusyProcess();
+  const corosync = createDemoCorosync();
+  const onEvent = vi.fn();
+  const monitor = new ClusterMonitor({ corosync, joinsGroups: true, onEvent });
+  await read(monitor);
+  await pass(2);
+  onEvent.mockClear();
+  corosync.delayMs = 200;
+  const reading = monitor.read();
+  await vi.advanceTimersByTimeAsync(busyAtMs);
+  work(10_000);
+  await pass(3);
+  expect(await reading).toMatchObject({ up: true, syncing: false });
+  expect(onEvent).not.toHaveBeenCalled();
+});
+
+test('a scrape on a host that leaves the exporter a tenth of the time ends within three seconds', async () => {
+  const work = simulateBusyProcess();
+  let workMs = 100;
+  const reader: CollectorReader = {
+    name: 'pacemaker',
+    report() {
+      work(workMs);
+      return {};
+    },
+  };
+  const corosync = createDemoCorosync();
+  const monitor = new ClusterMonitor({
+    corosync,
+    joinsGroups: true,
+    readers: [reader],
+  });
+  await read(monitor);
+  await pass(2);
+  workMs *= 10;
+  corosync.delayMs = 400;
+  corosync.configure({ 'totem.config_version': 8 });
+  expect(await read(monitor)).toMatchObject({ up: true, syncing: false });
+});
+
+test('a flood of requests for an expensive response leaves half of the time free', async () => {
+  const work = simulateBusyProcess();
+  const format = vi.fn(() => {
+    work(100);
+    return 'page';
+  });
+  const respond = shareResponseBetweenRequests(async () => undefined, format);
+  const responses: Promise<Buffer>[] = [];
+  for (let request = 0; request < 200; request += 1) {
+    responses.push(respond());
+    await vi.advanceTimersByTimeAsync(1);
+  }
+  const bodies = await whileTimePasses(Promise.all(responses));
+  expect(new Set(bodies.map(String))).toEqual(new Set(['page']));
+  expect(format).toHaveBeenCalledTimes(3);
+});
