@@ -9,10 +9,12 @@ export default defineConfig({
           name: 'unit',
           include: ['test/**/*.test.ts'],
           exclude: ['test/**/*.system.test.ts'],
-          testTimeout: 30_000,
+          // On a busy machine, the first test of a file also waits for its imports.
+          testTimeout: 120_000,
+          hookTimeout: 120_000,
           maxWorkers: 3,
-          expect: { poll: { timeout: 10_000 } },
-          // What shows the time shows UTC everywhere.
+          expect: { poll: { timeout: 60_000 } },
+          // An unusual offset reveals code that shows local time instead of UTC.
           env: { TZ: 'Asia/Kathmandu' },
         },
       },
