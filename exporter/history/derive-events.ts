@@ -2,6 +2,7 @@ import type { ClusterEvent, NodeDepartureEvent } from '../model/event.ts';
 import { CLEAN_SHUTDOWN_MARKER } from '../model/legacy-event.ts';
 import type { Node } from '../model/node.ts';
 import type { ClockOffsetMsByBootId } from './clock-offset.ts';
+import { REJOIN_AFTER_SPLIT_GRACE_MS } from './cluster-split.ts';
 import type { MembershipRecord } from './membership-record.ts';
 import { findNodeOutages, type NodeOutage } from './node-outages.ts';
 import {
@@ -9,6 +10,7 @@ import {
   type ReconstructedRing,
   reconstructRingsFromRecords,
   ringsShareABootId,
+  ringsShareAMember,
 } from './rings.ts';
 
 /** The node and quorum events that follow from the membership records, in local time. */
@@ -17,6 +19,8 @@ export interface DerivedMembershipEvents {
   readonly joins: readonly ClusterEvent[];
   readonly quorumChanges: readonly ClusterEvent[];
   readonly clockOffsets: ClockOffsetMsByBootId;
+  /** The local time at which the result can change even if the records do not. */
+  readonly validUntil: number;
 }
 
 /**
@@ -26,13 +30,16 @@ export interface DerivedMembershipEvents {
 export function deriveMembershipEvents(
   records: readonly MembershipRecord[],
   resolveNode: (id: number) => Node,
+  now: number,
 ): DerivedMembershipEvents {
   const { rings, clockOffsets } = reconstructRingsFromRecords(records);
   const primaryRings = findPrimaryRings(rings);
   const nodeIds = new Set(rings.flatMap(({ members }) => members));
   const outages = [...nodeIds].flatMap((id) =>
-    findNodeOutages(id, rings, primaryRings),
+    findNodeOutages(id, rings, primaryRings, now),
   );
+  const graceEndsAt =
+    (primaryRings.at(-1)?.startedAt ?? -Infinity) + REJOIN_AFTER_SPLIT_GRACE_MS;
   return {
     departures: outages.map((outage) =>
       toDeparture(outage, resolveNode(outage.nodeId)),
@@ -42,6 +49,7 @@ export function deriveMembershipEvents(
       findQuorumChanges(ring, primaryRings[i + 1], rings),
     ),
     clockOffsets,
+    validUntil: now < graceEndsAt ? graceEndsAt : Infinity,
   };
 }
 
@@ -53,12 +61,10 @@ export function deriveMembershipEvents(
 function findPrimaryRings(
   rings: readonly ReconstructedRing[],
 ): readonly ReconstructedRing[] {
-  const shareMember = (a: ReconstructedRing, b: ReconstructedRing) =>
-    a.members.some((id) => b.members.includes(id));
   const survivedUntil = (side: ReconstructedRing, other: ReconstructedRing) => {
     const merged = rings
       .slice(Math.max(side.index, other.index) + 1)
-      .find((ring) => shareMember(ring, side) && shareMember(ring, other));
+      .find((ring) => ringsShareAMember(ring, side) && ringsShareAMember(ring, other));
     return merged && ringsShareABootId(side, merged)
       ? Number.MAX_VALUE
       : side.lastSeenAt;
@@ -66,7 +72,7 @@ function findPrimaryRings(
   const prevailsOver = (side: ReconstructedRing, other: ReconstructedRing) => {
     const overlapInTime =
       side.startedAt <= other.lastSeenAt && other.startedAt <= side.lastSeenAt;
-    if (!overlapInTime || shareMember(side, other)) return false;
+    if (!overlapInTime || ringsShareAMember(side, other)) return false;
     const lead = survivedUntil(side, other) - survivedUntil(other, side);
     // If both sides lasted, the earlier ring wins.
     return lead === 0 ? side.index < other.index : lead > 0;

@@ -101,8 +101,10 @@ export class EventHistory {
    */
   #waitForPeersUntil = performance.now() + PEER_WAIT_MS;
   readonly #deriveCached = memoizeLast((_cacheKey: string) =>
-    deriveMembershipEvents(this.#store.records, this.resolveNode),
+    deriveMembershipEvents(this.#store.records, this.resolveNode, Date.now()),
   );
+  /** How often the derived events have expired, as part of their cache key. */
+  #expiryCount = 0;
   readonly #buildTimelineCached = memoizeLast(
     (derived: DerivedMembershipEvents, _eventsVersion: number) => {
       const { events, currentRecord } = this.#store;
@@ -146,7 +148,10 @@ export class EventHistory {
     const { recordsVersion, currentRecord } = this.#store;
     // Node names can be read later than the membership, so they are part of the key.
     const names = currentRecord?.members.map((id) => this.resolveNode(id).name);
-    return this.#deriveCached(`${recordsVersion} ${names}`);
+    const derive = () =>
+      this.#deriveCached(`${recordsVersion} ${names} ${this.#expiryCount}`);
+    if (Date.now() >= derive().validUntil) this.#expiryCount += 1;
+    return derive();
   }
 
   /** Sets the ID of the local node. A history that another node wrote is discarded. */

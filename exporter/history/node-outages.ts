@@ -1,5 +1,13 @@
 import type { NodeDepartureKind, ShutdownAnnouncer } from '../model/event.ts';
-import type { MembershipRecord } from './membership-record.ts';
+import {
+  hasRingOutlastedRejoinGrace,
+  wereOtherNodesSplitWithoutQuorum,
+} from './cluster-split.ts';
+import {
+  findNodeRestarts,
+  type NodeRestart,
+  type RingWithNodeRecord,
+} from './node-restarts.ts';
 import type { StallPercentByResource } from './psi.ts';
 import type { FractionalRingSequence } from './ring-position.ts';
 import {
@@ -43,13 +51,15 @@ export interface NodeOutage {
   readonly isolationCause?: string | undefined;
 }
 
-/**
- * A Corosync ring, with the record of it that was made by the node whose outages are being
- * determined.
- */
-interface RecordedRing {
-  readonly ring: ReconstructedRing;
-  readonly record: MembershipRecord;
+/** Everything from which the outages of one node are determined. */
+interface OutageInputs {
+  readonly nodeId: number;
+  readonly rings: readonly ReconstructedRing[];
+  readonly primaryRings: readonly ReconstructedRing[];
+  /** The rings that the node has recorded itself. */
+  readonly recorded: readonly RingWithNodeRecord[];
+  readonly restarts: readonly NodeRestart[];
+  readonly now: number;
 }
 
 /** The rings that delimit a period in which the cluster ran without a node. */
@@ -91,23 +101,21 @@ export function findNodeOutages(
   nodeId: number,
   rings: readonly ReconstructedRing[],
   primaryRings: readonly ReconstructedRing[],
+  now: number,
 ): readonly NodeOutage[] {
   const recorded = rings.flatMap((ring) =>
     ring.records
       .filter((record) => record.nodeId === nodeId)
       .map((record) => ({ ring, record })),
   );
-  const gaps = findGaps(nodeId, rings, primaryRings).flatMap(
-    (gap) => classifyGap(nodeId, gap, recorded, rings) ?? [],
+  const restarts = findNodeRestarts(recorded, rings);
+  const inputs = { nodeId, rings, primaryRings, recorded, restarts, now };
+  return mergeOutages(
+    findGaps(nodeId, rings, primaryRings).flatMap(
+      (gap) => classifyGap(gap, inputs) ?? [],
+    ),
+    restarts.map((restart) => classifyRestart(restart, inputs)),
   );
-  const restarts = recorded.flatMap((before, i) => {
-    const after = recorded[i + 1];
-    const hasRestarted =
-      after &&
-      (after.record.bootId !== before.record.bootId || after.record.corosyncRestarted);
-    return hasRestarted ? classifyRestart(before, after, rings, primaryRings) : [];
-  });
-  return mergeOutages(gaps, restarts);
 }
 
 function findGaps(
@@ -137,16 +145,19 @@ function findGaps(
  * the node left. Returns undefined if the node only lost quorum along with the others, and
  * rejoined promptly.
  */
-function classifyGap(
-  nodeId: number,
-  gap: Gap,
-  recorded: readonly RecordedRing[],
-  rings: readonly ReconstructedRing[],
-): NodeOutage | undefined {
+function classifyGap(gap: Gap, inputs: OutageInputs): NodeOutage | undefined {
+  const { nodeId, rings, recorded, restarts } = inputs;
   const { lastRing, firstRingWithout, rejoinRing } = gap;
   const earlier = recorded.filter(({ ring }) => ring.index <= lastRing.index);
   const later = recorded.filter(({ ring }) => ring.index > lastRing.index);
-  const bootId = earlier.at(-1)?.record.bootId;
+  // The node can have rebooted, rejoined and left again before its exporter started.
+  const isBootUnrecorded = restarts.some(
+    ({ before, after, firstRingAfter }) =>
+      before.record.bootId !== after.record.bootId &&
+      firstRingAfter.index <= lastRing.index &&
+      lastRing.index < after.ring.index,
+  );
+  const bootId = isBootUnrecorded ? undefined : earlier.at(-1)?.record.bootId;
   const isBackInSameBoot =
     rejoinRing !== undefined && later.some(({ record }) => record.bootId === bootId);
   const { signals, resources } = collectEvidence(
@@ -168,8 +179,12 @@ function classifyGap(
   // If the node did not reboot, the exit of its exporter does not prove a shutdown.
   if (isBackInSameBoot ? signals.includes('corosync') : signals.length > 0)
     return { ...outage, kind: 'shutDown' };
-  if (!isBackInSameBoot)
-    return { ...outage, kind: firstRingWithout.quorate ? 'leftUnexpectedly' : 'left' };
+
+  const confirmingRing = findRingThatConfirmsFailure(gap, inputs);
+  if (!confirmingRing)
+    return isBackInSameBoot ? undefined : { ...outage, kind: 'left' };
+  const failure = { ...outage, detectedAt: confirmingRing.startedAt };
+  if (!isBackInSameBoot) return { ...failure, kind: 'leftUnexpectedly' };
 
   const othersKeptQuorum = rings
     .slice(lastRing.index, firstRingWithout.index)
@@ -177,7 +192,31 @@ function classifyGap(
   if (!othersKeptQuorum && rejoinRing.startedAt - outage.detectedAt < REJOIN_GRACE_MS)
     return undefined;
   const isolationCause = explainIsolation(later, outage.startedAt, rejoinRing);
-  return { ...outage, kind: 'isolated', isolationCause };
+  return { ...failure, kind: 'isolated', isolationCause };
+}
+
+/**
+ * Returns the ring which shows that the fault was with the missing node, because the others
+ * had quorum without it. If they were separated from each other too, the network has failed
+ * as a whole, and the order in which the nodes left and returned means nothing.
+ */
+function findRingThatConfirmsFailure(
+  { lastRing, firstRingWithout, rejoinRing }: Gap,
+  { nodeId, rings, primaryRings, now }: OutageInputs,
+): ReconstructedRing | undefined {
+  if (!firstRingWithout.quorate) return undefined;
+  const laterRings = rings.slice(
+    lastRing.index + 1,
+    rejoinRing && rejoinRing.index + 1,
+  );
+  if (!wereOtherNodesSplitWithoutQuorum(nodeId, lastRing, laterRings))
+    return firstRingWithout;
+  return laterRings.find(
+    (ring) =>
+      ring !== rejoinRing &&
+      primaryRings.includes(ring) &&
+      hasRingOutlastedRejoinGrace(ring, rings, now),
+  );
 }
 
 /**
@@ -210,7 +249,7 @@ function findDepartureRing(
  * itself made until it rejoined.
  */
 function explainIsolation(
-  recorded: readonly RecordedRing[],
+  recorded: readonly RingWithNodeRecord[],
   startedAt: number,
   rejoinRing: ReconstructedRing,
 ): string {
@@ -233,14 +272,12 @@ function explainIsolation(
  * whether or not there was quorum.
  */
 function classifyRestart(
-  before: RecordedRing,
-  after: RecordedRing,
-  rings: readonly ReconstructedRing[],
-  primaryRings: readonly ReconstructedRing[],
+  { before, after, firstRingAfter }: NodeRestart,
+  { rings, primaryRings }: OutageInputs,
 ): NodeOutage {
   const { nodeId, bootId, pressure } = before.record;
   const hasRebooted = after.record.bootId !== bootId;
-  const earlierRings = rings.slice(0, after.ring.index);
+  const earlierRings = rings.slice(0, firstRingAfter.index);
   const { witnessRing, signals, resources } = collectEvidence(
     nodeId,
     before.ring,
@@ -258,10 +295,11 @@ function classifyRestart(
     bootId: hasRebooted ? bootId : undefined,
     lastRing: before.ring,
     rejoinRing: primaryRings.find(
-      (ring) => ring.index >= after.ring.index && ring.members.includes(nodeId),
+      (ring) => ring.index >= firstRingAfter.index && ring.members.includes(nodeId),
     ),
-    startedAt: witnessRing?.startedAt ?? lastSeenAt + 1,
-    detectedAt: after.ring.startedAt,
+    startedAt:
+      witnessRing?.startedAt ?? Math.min(lastSeenAt + 1, firstRingAfter.startedAt - 1),
+    detectedAt: firstRingAfter.startedAt,
     firstPositionWithout: witnessRing?.position,
     resources,
     pressure,

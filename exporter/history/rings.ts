@@ -44,6 +44,12 @@ export const ringsShareABootId = (
   b: ReconstructedRing,
 ): boolean => a.bootIds.some((id) => b.bootIds.includes(id));
 
+/** Whether some node is a member of both rings. */
+export const ringsShareAMember = (
+  a: ReconstructedRing,
+  b: ReconstructedRing,
+): boolean => a.members.some((id) => b.members.includes(id));
+
 /**
  * Combines membership records into rings, ordered and dated by the local clock. All members
  * see a ring form at the same moment, so their records also reveal their clock offsets.

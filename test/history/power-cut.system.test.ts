@@ -4,13 +4,12 @@ import {
   copyFileSync,
   mkdirSync,
   openSync,
-  readFileSync,
   truncateSync,
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
 import koffi from 'koffi';
-import { afterAll, expect, test, vi } from 'vitest';
+import { afterAll, expect, test } from 'vitest';
 import { EventHistory } from '../../exporter/history/history.ts';
 import { HistoryStore } from '../../exporter/history/store.ts';
 import { tempDir } from '../support/temp-dir.ts';
@@ -48,13 +47,7 @@ test('every event that was recorded before a power failure is on the disk afterw
     const history = new EventHistory({ store });
     expect(history.timeline).toHaveLength(round - 1);
     history.record({ time: round, kind: 'pause', seconds: round });
-    // A node without quorum is reset after about a minute. A sync takes milliseconds.
-    await vi.waitFor(() =>
-      expect(readFileSync(join(mounted, 'story'), 'utf8')).toContain(
-        `"seconds":${round}`,
-      ),
-    );
-    await new Promise((resolve) => setTimeout(resolve, 200));
+    await store.pendingWrite;
     cutPower();
     expect((await HistoryStore.open(mounted)).events.length).toBe(round);
   }

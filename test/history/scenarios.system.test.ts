@@ -1,5 +1,12 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import {
+  describeEvent,
+  getDepartedNode,
+  getDepartureKind,
+  isNodeDeparture,
+  isNodeFailure,
+  type NodeDepartureKind,
+} from '../../exporter/model/event.ts';
 import {
   bootNodes,
   type ClusterStack,
@@ -8,87 +15,130 @@ import {
 } from '../lab/cluster-stack.ts';
 import { createOptionsWithStateDir, Exporter, seesAllPeers } from '../lab/exporter.ts';
 import { Lab } from '../lab/lab.ts';
+import {
+  readEvents,
+  readHistoryFile,
+  readIncidentTitles,
+  readLastHeartbeatTime,
+  waitUntilRingIsStored,
+} from './lab-history.ts';
 
 // Failure scenarios on a real Corosync cluster. Each checks what the status pages and the
 // metrics of the node failure alert report afterwards.
+const ALL = [1, 2, 3];
 let lab: Lab;
 let site: ClusterStack;
 beforeEach(async () => {
   lab = await Lab.up({ nodes: 3, links: 2 });
   site = await startClusterStack(lab);
-  // Lets each exporter write its first heartbeat.
-  await sleep(1_000);
+  await waitUntilRingIsStored(lab, ALL, ALL);
 });
 afterEach(() => lab?.down());
 
-const readHistory = async (nodeid: number) =>
-  ((await site.exporters[nodeid - 1]?.scrape('/'))?.body ?? '')
-    .replace(/^.*<section id="history">/s, '')
-    .replace(/<[^>]+>/g, ' ')
-    .replace(/\s+/g, ' ');
-const expectOnEveryPage = (text: RegExp) =>
-  Promise.all([1, 2, 3].map((id) => expect.poll(() => readHistory(id)).toMatch(text)));
+const getExporter = (nodeid: number) => site.exporters[nodeid - 1] as Exporter;
+/** Returns the titles of a node's events, oldest first. */
+const readEventTitles = async (nodeid: number) =>
+  (await readEvents(getExporter(nodeid))).map((event) => describeEvent(event)[0]);
+const expectIncidentOnEveryPage = async (title: RegExp) => {
+  for (const id of ALL)
+    await expect
+      .poll(() => readIncidentTitles(getExporter(id)))
+      .toContainEqual(expect.stringMatching(title));
+};
+const readCrashes = async (nodeid: number) =>
+  (await readEvents(getExporter(nodeid)))
+    .filter(isNodeFailure)
+    .filter(({ died }) => died);
 const failureAgeSeries = (id: number) =>
   `corosync_membership_node_loss_age_seconds{node_id="${id}",node="node${id}"}`;
 
 test('a power failure of all nodes is reported on every node, also after an exporter restart', async () => {
-  await cutPower(site, 1, 2, 3);
-  await sleep(2_000);
-  await bootNodes(site, 1, 2, 3);
-  await expectOnEveryPage(/History \d\d:\d\d All 3 nodes crashed/);
-  for (const exporter of site.exporters) {
-    const { value } = await exporter.scrape();
-    for (const id of [1, 2, 3]) expect(value(failureAgeSeries(id))).toBeLessThan(120);
+  await cutPower(site, ...ALL);
+  const bootedAt = Date.now();
+  // Corosync starts before the exporter, so node2 is in a ring that only node1 records.
+  for (const id of ALL) lab.node(id).reboot();
+  await lab.node(2).start();
+  await bootNodes(site, 1);
+  await waitUntilRingIsStored(lab, [1], [1, 2]);
+  await bootNodes(site, 3);
+  await waitUntilRingIsStored(lab, [1, 3], ALL);
+  site.exporters[1] = new Exporter(lab, 2, createOptionsWithStateDir(lab, 2));
+  await expectIncidentOnEveryPage(/^All 3 nodes crashed$/);
+  for (const nodeid of ALL) {
+    const { value } = await getExporter(nodeid).scrape();
+    for (const id of ALL)
+      expect(value(failureAgeSeries(id))).toBeLessThan((Date.now() - bootedAt) / 1000);
+    for (const { time, until } of await readCrashes(nodeid))
+      expect(time).toBeLessThan(until ?? 0);
   }
-  // Restarting an exporter must not change the history.
-  const before = await readHistory(1);
-  const ageBefore =
-    (await site.exporters[0]?.scrape())?.value(failureAgeSeries(2)) ?? Number.NaN;
-  expect(await site.exporters[0]?.stop('SIGTERM')).toBe(0);
+
+  const listCrashIds = async () => (await readCrashes(1)).map(({ id }) => id).sort();
+  const before = await listCrashIds();
+  expect(before).toHaveLength(3);
+  expect(await getExporter(1).stop('SIGTERM')).toBe(0);
+  const restartedAt = Date.now();
   site.exporters[0] = new Exporter(lab, 1, createOptionsWithStateDir(lab, 1));
-  await site.exporters[0]?.scrapeUntil(seesAllPeers(lab));
-  const after = await readHistory(1);
-  for (const line of before.split(/(?= \d\d:\d\d:\d\d )/))
-    expect(after).toContain(line.replace(/ Recorded since.*/, ''));
-  expect(
-    (await site.exporters[0]?.scrape())?.value(failureAgeSeries(2)),
-  ).toBeGreaterThan(ageBefore);
+  await getExporter(1).scrapeUntil(seesAllPeers(lab));
+  await expect.poll(listCrashIds).toEqual(before);
+  // The restart does not make the crashes look newly detected.
+  for (const { noticed } of await readCrashes(1))
+    expect(noticed).toBeLessThan(restartedAt);
 });
 
 test('self-fencing after a switch failure is listed after the link failures and the loss of quorum', async () => {
   lab.partition([1], [2], [3]);
-  for (const exporter of site.exporters)
-    await exporter.scrapeUntil(({ value }) => value('corosync_quorum_quorate') === 0);
-  await sleep(3_000);
-  await cutPower(site, 1, 2, 3);
+  for (const id of ALL) {
+    await waitUntilRingIsStored(lab, [id], [id]);
+    await expect.poll(() => readHistoryFile(lab, id)).toContain('"connected":false');
+  }
+  // A crash that no node saw is dated at the last heartbeat, which must follow the events.
+  const storedAt = Date.now();
+  for (const id of ALL)
+    await expect.poll(() => readLastHeartbeatTime(lab, id)).toBeGreaterThan(storedAt);
+  await cutPower(site, ...ALL);
   lab.heal();
-  await bootNodes(site, 1, 2, 3);
-  await expectOnEveryPage(
-    /All 3 nodes crashed .* Links? .* down .* Quorum lost .* All 3 nodes crashed/,
-  );
+  await bootNodes(site, ...ALL);
+  await expectIncidentOnEveryPage(/^All 3 nodes crashed/);
+  for (const id of ALL) {
+    const titles = (await readEventTitles(id)).join('; ');
+    expect(titles).toMatch(/Links? [^;]* down; .*crashed/);
+    expect(titles).toMatch(/Quorum lost; .*crashed/);
+  }
 });
 
 test('if two of three nodes crash at once, both are named', async () => {
   await cutPower(site, 2, 3);
-  await site.exporters[0]?.scrapeUntil(
-    ({ value }) => value('corosync_quorum_quorate') === 0,
-  );
+  await waitUntilRingIsStored(lab, [1], [1]);
   await bootNodes(site, 2, 3);
-  await expectOnEveryPage(/node2 and node3 crashed/);
+  await expectIncidentOnEveryPage(/^node2 and node3 crashed/);
 });
 
+/** Returns the nodes that a node lists as shut down, and those that it lists as crashed. */
+async function readReboots(nodeid: number) {
+  const departures = (await readEvents(getExporter(nodeid))).filter(isNodeDeparture);
+  const list = (kind: NodeDepartureKind) =>
+    departures
+      .filter((departure) => getDepartureKind(departure) === kind)
+      .map((departure) => getDepartedNode(departure).id)
+      .sort();
+  return { shutDown: list('shutDown'), crashed: list('crashed'), left: list('left') };
+}
+
 test('a planned reboot of one node, or of all nodes, is not reported as a failure', async () => {
-  for (const nodes of [[3], [1, 2, 3]]) {
+  const shutDown: number[] = [];
+  for (const nodes of [[3], ALL]) {
     for (const nodeid of nodes)
-      expect(await site.exporters[nodeid - 1]?.stop('SIGTERM')).toBe(0);
+      expect(await getExporter(nodeid).stop('SIGTERM')).toBe(0);
     await Promise.all(nodes.map((nodeid) => lab.node(nodeid).stop()));
     await bootNodes(site, ...nodes);
-    for (const exporter of site.exporters)
-      await exporter.scrapeUntil(seesAllPeers(lab));
-    await sleep(2_000);
-    for (const id of [1, 2, 3]) {
-      expect(await readHistory(id)).not.toMatch(/crashed|left unexpectedly|lost/);
-      expect((await site.exporters[id - 1]?.scrape())?.body).not.toMatch(
+    await waitUntilRingIsStored(lab, ALL, ALL);
+    shutDown.push(...nodes);
+    for (const id of ALL) {
+      await expect
+        .poll(() => readReboots(id))
+        .toEqual({ shutDown: [...shutDown].sort(), crashed: [], left: [] });
+      expect((await readEventTitles(id)).join()).not.toMatch(/unexpectedly|lost/);
+      expect((await getExporter(id).scrape()).body).not.toMatch(
         /^corosync_membership_node_loss_age_seconds\{/m,
       );
     }
@@ -96,17 +146,20 @@ test('a planned reboot of one node, or of all nodes, is not reported as a failur
 });
 
 test('stopping Corosync on one node after another is not reported as a failure', async () => {
-  for (const node of lab.nodes) {
+  for (const [index, node] of lab.nodes.entries()) {
     await node.stop();
-    await sleep(3_000);
+    const remaining = ALL.slice(index + 1);
+    await waitUntilRingIsStored(lab, remaining, remaining);
   }
-  for (const node of lab.nodes) {
+  for (const [index, node] of lab.nodes.entries()) {
     await node.start();
-    await sleep(3_000);
+    const running = ALL.slice(0, index + 1);
+    await waitUntilRingIsStored(lab, running, running);
   }
-  await expectOnEveryPage(
-    /History \d\d:\d\d node3 left, node1 and node2 were shut down/,
-  );
-  for (const id of [1, 2, 3])
-    expect(await readHistory(id)).not.toMatch(/crashed|unexpectedly|isolated/);
+  for (const id of ALL) {
+    await expect
+      .poll(() => readReboots(id))
+      .toEqual({ shutDown: [1, 2], crashed: [], left: [3] });
+    expect((await readEventTitles(id)).join()).not.toMatch(/unexpectedly|isolated/);
+  }
 });

@@ -18,6 +18,8 @@ import {
 // Failure scenarios on a simulated cluster. Each checks what the status pages and the node
 // failure alert report afterwards. scenarios.system.test.ts uses a real Corosync.
 
+// A scenario that timed out would keep running, and change the clocks of the next ones.
+vi.setConfig({ testTimeout: 600_000 });
 afterEach(() => vi.useRealTimers());
 
 /** Returns the incidents, and asserts that every status page shows the same ones. */
@@ -849,4 +851,106 @@ test('a node that is seen again while there is no quorum is dated by its last de
   );
   await cluster.run('heal, 02:20, crash 3, 02:30, boot 2 4');
   expect((await getDepartures(cluster, 1))[0]).toBe('02:20 node3 left unexpectedly');
+});
+
+/** Returns the departures and joins that a node knows, oldest first. */
+async function getNodeEvents(cluster: SimulatedCluster, id: number): Promise<string[]> {
+  const { events } = await cluster.readState(id);
+  return events
+    .filter(({ kind }) => kind === 'loss' || kind === 'membership')
+    .map(
+      (event) =>
+        `${new Date(event.time).toISOString().slice(11, 16)} ${describeEvent(event)[0]}`,
+    )
+    .reverse();
+}
+
+test('after a power failure, a node that rejoins before its exporter starts is not dated at its return', async () => {
+  const cluster = await SimulatedCluster.start();
+  await cluster.run('03:00, crash 1 2 3, 08:00, boot 1, bootWithoutExporter 2');
+  await cluster.run('boot 3, startExporter 2, poll');
+  expect(await getAgreedIncidents(cluster)).toEqual(['02:59 All 3 nodes crashed']);
+  for (const id of [1, 2, 3])
+    expect((await getNodeEvents(cluster, id)).slice(-2)).toEqual([
+      '08:00 node1 and node2 joined',
+      '08:00 node3 joined',
+    ]);
+});
+
+test('after a power failure, a node that drops out again before its exporter starts has two failures', async () => {
+  const cluster = await SimulatedCluster.start();
+  await cluster.run('03:00, crash 1 2 3, 08:00, bootWithoutExporter 2, boot 1 3');
+  await cluster.run('08:01, partition 1 3 | 2, heal, startExporter 2, poll');
+  for (const id of [1, 2, 3])
+    expect((await getDepartures(cluster, id)).sort()).toEqual([
+      '02:59 node1 crashed',
+      '02:59 node2 crashed',
+      '02:59 node3 crashed',
+      '08:01 node2 left unexpectedly',
+    ]);
+});
+
+test('a reboot that no exporter saw is not dated at a ring of the new boot', async () => {
+  const cluster = await SimulatedCluster.start();
+  await cluster.run('03:00, stopExporter 1 upgraded, stopExporter 3 upgraded, crash 2');
+  await cluster.run('bootWithoutExporter 2, startExporter 1, startExporter 3');
+  await cluster.run('05:00, shutDown 3, boot 3, startExporter 2, poll');
+  for (const id of [1, 2, 3])
+    expect(await getDepartures(cluster, id)).toEqual([
+      '05:00 node3 was shut down',
+      '03:00 node2 crashed',
+    ]);
+});
+
+test('the crash of a node whose exporter is stopped is dated by peers that have rebooted since', async () => {
+  const cluster = await SimulatedCluster.start();
+  await cluster.run('01:00, stopExporter 2, 02:00, shutDown 1 3, boot 1 3');
+  await cluster.run('05:00, crash 2, boot 2');
+  expect(await getDepartures(cluster, 1)).toEqual([
+    '05:00 node2 crashed',
+    '02:00 node3 was shut down',
+    '02:00 node1 was shut down',
+  ]);
+});
+
+test.each([
+  [
+    'one node rejoins 30 s later',
+    'partition 1 | 2 | 3, 1 min, partition 1 | 2 3, 30 s',
+  ],
+  ['one node leaves first', 'partition 1 2 | 3, partition 1 | 2 | 3, 5 min'],
+  [
+    'two nodes meet between the failures',
+    'partition 1 | 2 | 3, 20 s, partition 1 | 2 3, 5 s, partition 1 | 2 | 3, 2 min',
+  ],
+])('if all nodes are isolated and %s, no node is blamed', async (_, script) => {
+  const cluster = await SimulatedCluster.start();
+  await cluster.run('01:00');
+  for (let i = 0; i < 2; i += 1) {
+    await cluster.run(script);
+    expect(await cluster.getAlerts()).toEqual([]);
+    await cluster.run('heal, 20 s');
+    expect(await cluster.getAlerts()).toEqual([]);
+  }
+  for (const id of [1, 2, 3]) expect(await getDepartures(cluster, id)).toEqual([]);
+});
+
+test('after all nodes were isolated, the last one to rejoin is neither counted nor logged as failed', async () => {
+  const cluster = await SimulatedCluster.start();
+  await cluster.run('01:00, partition 1 | 2 | 3, 20 s, partition 1 | 2 3, 15 s, heal');
+  for (const id of [2, 3]) {
+    expect(await cluster.scrape(id)).toMatch(/losses_total\{.*node="node1"\} 0$/m);
+    expect(cluster.machine(id).log.join()).not.toMatch(/unexpectedly|isolated/);
+  }
+});
+
+test('a node that does not return after all nodes were isolated is reported a minute later', async () => {
+  const cluster = await SimulatedCluster.start();
+  await cluster.run('01:00, partition 1 2 | 3, partition 1 | 2 | 3, crash 3');
+  await cluster.run('04:00, heal, 50 s');
+  expect(await cluster.getAlerts()).toEqual([]);
+  await cluster.run('15 s');
+  expect(await cluster.getAlerts()).toEqual(['node3 at 01:00']);
+  await cluster.run('boot 3');
+  expect(await getDepartures(cluster, 1)).toEqual(['01:00 node3 crashed']);
 });

@@ -300,6 +300,13 @@ export class SimulatedCluster {
     await this.poll();
   }
 
+  /** Boots nodes, but leaves their exporters stopped. */
+  async bootWithoutExporter(...ids: number[]): Promise<void> {
+    for (const id of ids) this.machine(id).startsExporter = false;
+    await this.boot(...ids);
+    for (const id of ids) this.machine(id).startsExporter = true;
+  }
+
   /** Deletes Corosync's ring sequence file on nodes that are off. */
   resetRingSequence(...ids: number[]): void {
     for (const id of ids) this.#nodesWithResetRing.add(id);

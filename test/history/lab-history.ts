@@ -1,0 +1,56 @@
+import { readFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { expect } from 'vitest';
+import {
+  HISTORY_FILE_NAME,
+  parseHistoryFile,
+} from '../../exporter/history/file-format.ts';
+import type { MembershipRecord } from '../../exporter/history/membership-record.ts';
+import type { ClusterEvent } from '../../exporter/model/event.ts';
+import type { Exporter } from '../lab/exporter.ts';
+import type { Lab } from '../lab/lab.ts';
+
+/** Returns the contents of a node's history file. */
+export const readHistoryFile = (lab: Lab, nodeid: number): string =>
+  readFileSync(join(lab.node(nodeid).stateDir, HISTORY_FILE_NAME), 'utf8');
+
+/** Returns the last membership record that a node has stored in its current boot. */
+function readCurrentRecord(lab: Lab, nodeid: number): MembershipRecord | undefined {
+  const boot = readFileSync(join(dirname(lab.node(nodeid).stateDir), 'boot'), 'utf8');
+  return parseHistoryFile(readHistoryFile(lab, nodeid)).records.findLast(({ bootId }) =>
+    boot.startsWith(bootId),
+  );
+}
+
+/** Returns the time until which a node's history file shows that the node was running. */
+export function readLastHeartbeatTime(lab: Lab, nodeid: number): number {
+  const record = readCurrentRecord(lab, nodeid);
+  return record ? record.startedAt + record.durationMs : 0;
+}
+
+/** Waits until the history files of these nodes say that they are in a ring with `members`. */
+export async function waitUntilRingIsStored(
+  lab: Lab,
+  nodeids: readonly number[],
+  members: readonly number[],
+): Promise<void> {
+  for (const nodeid of nodeids)
+    await expect
+      .poll(() => readCurrentRecord(lab, nodeid)?.members.toSorted(), { interval: 200 })
+      .toEqual(members);
+}
+
+/** Returns the events that an exporter lists in /api/v1/state, oldest first. */
+export async function readEvents(exporter: Exporter): Promise<ClusterEvent[]> {
+  return JSON.parse((await exporter.scrape('/api/v1/state')).body).changes.reverse();
+}
+
+/** Returns the titles of the incidents on an exporter's status page, newest first. */
+export async function readIncidentTitles(exporter: Exporter): Promise<string[]> {
+  const { body } = await exporter.scrape('/');
+  const section = body.replace(/^.*<section id="history">/s, '');
+  return Array.from(
+    section.matchAll(/<\/time> <span class="\w*">([^<]*)/g),
+    ([, title = '']) => title,
+  );
+}
