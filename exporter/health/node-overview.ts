@@ -1,5 +1,6 @@
 import { isIP } from 'node:net';
-import type { HaService, ResourceManagerState } from '../model/service.ts';
+import type { ResourceManagerState } from '../model/service.ts';
+import { groupBy } from '../util/group-by.ts';
 import type { ClusterState } from './state.ts';
 
 /**
@@ -47,10 +48,15 @@ export function listNodeOverviews(
 ): NodeOverview[] {
   const nodes = state.configuration?.nodes ?? [];
   const domain = findCommonDomain(nodes.map(({ name }) => name));
+  const placements = groupBy(
+    services.flatMap(({ everywhere, nodes, names }) =>
+      everywhere ? [] : nodes.map((node) => ({ node, names })),
+    ),
+    ({ node }): string | undefined => node,
+  );
+  const nodesAtRisk = new Set(services.map(({ status }) => status.node));
   return nodes.map(({ id, name }) => {
     const managed = managedNodes.find((node) => node.id === id);
-    const isActiveHere = ({ everywhere, nodes }: HaService): boolean =>
-      !everywhere && managed !== undefined && nodes.includes(managed.name);
     const nodeState = getNodeState(id, state);
     // A partition without quorum cannot tell whether the other nodes are running.
     const isUnreachable = nodeState === 'offline' && state.quorum?.quorate === false;
@@ -62,10 +68,8 @@ export function listNodeOverviews(
       state: nodeState,
       stateText: isUnreachable ? 'unreachable' : STATE_TEXTS[nodeState],
       note: managed?.note,
-      services: services.filter(isActiveHere).flatMap(({ names }) => names),
-      isSinglePointOfFailure: services.some(
-        ({ status }) => status.node && status.node === managed?.name,
-      ),
+      services: (placements.get(managed?.name) ?? []).flatMap(({ names }) => names),
+      isSinglePointOfFailure: managed !== undefined && nodesAtRisk.has(managed.name),
     };
   });
 }

@@ -5,6 +5,7 @@ import {
   type ResourceManagerState,
   sortServicesWorstFirst,
 } from '../model/service.ts';
+import { groupBy } from '../util/group-by.ts';
 import { formatList } from '../util/text.ts';
 import type { ClusterState } from './state.ts';
 
@@ -52,14 +53,9 @@ export const isServiceWithoutProblem = ({ level }: ServiceOverview): boolean =>
 export function mergeServicesWithSameStatus(
   services: readonly ServiceOverview[],
 ): readonly ServiceOverview[] {
-  const groups = new Map<string, [ServiceOverview, ...ServiceOverview[]]>();
-  for (const service of services) {
-    const { level, state, failover, reason, command } = service;
-    const key = JSON.stringify([level, state, failover, reason, command]);
-    const group = groups.get(key);
-    if (group) group.push(service);
-    else groups.set(key, [service]);
-  }
+  const groups = groupBy(services, ({ level, state, failover, reason, command }) =>
+    JSON.stringify([level, state, failover, reason, command]),
+  );
   return Array.from(groups.values(), (group) => {
     if (group.length === 1) return group[0];
     const nodes = [...new Set(group.flatMap((each) => each.nodes))];

@@ -38,7 +38,7 @@ const MIN_DOWNTIME_MS = 1_000;
  * The most services that a downtime summary lists by name. If more were down, it gives only
  * their number.
  */
-const MAX_NAMED_SERVICES = 3;
+export const MAX_NAMED_SERVICES = 3;
 /**
  * The milliseconds that Corosync needs to detect a failed node, per second of token timeout.
  * It waits for the token timeout plus the consensus timeout, which is 1.2 times as long.

@@ -19,6 +19,7 @@ import { serializeStateV1 } from './legacy-state-v1.ts';
 import { createMayRebootHandler, createRebootCheckHandler } from './reboot-routes.ts';
 import { createServiceDiscoveryHandler } from './service-discovery.ts';
 import { shareResponseBetweenRequests } from './shared-response.ts';
+import { type HistoryExpansion, parseHistoryExpansion } from './status-page/history.ts';
 import { contentSecurityPolicy, renderPage } from './status-page/page.ts';
 
 /** The settings of the HTTP routes, in addition to those of `web.config.file`. */
@@ -51,13 +52,16 @@ export function createExpressApp(
 
   const share = (format: (state: ClusterState) => string): (() => Promise<Buffer>) =>
     shareResponseBetweenRequests(() => monitor.read(), format);
-  const readPage = share((state) => renderPage(state, metricsPath));
+  const readPage = shareResponseBetweenRequests(
+    () => monitor.read(),
+    (state, expansion: HistoryExpansion) => renderPage(state, metricsPath, expansion),
+  );
   const readStateV1 = share((state) => JSON.stringify(serializeStateV1(state)));
 
   app.get(metricsPath, createMetricsHandler(createMetricsScrapeFunction(monitor)));
-  app.get('/', async (_, response) => {
+  app.get('/', async ({ query }, response) => {
     response.set('Content-Security-Policy', contentSecurityPolicy).type('html');
-    response.send(await readPage());
+    response.send(await readPage(parseHistoryExpansion(query)));
   });
   app.get('/api/v1/state', async (_, response) => {
     response.type('json').send(await readStateV1());

@@ -18,7 +18,7 @@ header em { color: var(--warning); font-style: normal; margin-left: 8px }
 #summary.bad { background: var(--bad-background) }
 h1 { font-size: 2em; line-height: 1.2; letter-spacing: -.01em }
 h2 { color: var(--muted); font-size: 1em; font-weight: 600 }
-.good h1 { color: var(--good) }
+.good h1, span.good { color: var(--good) }
 .bad h1, .bad { color: var(--bad) }
 .warning h1, span.warning { color: var(--warning) }
 #summary :is(p, li) { color: var(--text); margin-top: 6px }
@@ -32,18 +32,24 @@ small { color: var(--muted); display: block; font-size: .87em }
 svg { display: block; height: auto; margin: 6px 0; width: 100% }
 line { opacity: .35; stroke: var(--good); stroke-width: 2 }
 line.unknown { opacity: 1; stroke: var(--muted); stroke-dasharray: 2 6 }
+line.impaired { opacity: 1; stroke: var(--warning); stroke-dasharray: 10 4; stroke-width: 3 }
 line.degraded { opacity: 1; stroke: var(--warning); stroke-width: 3 }
 line.down { opacity: 1; stroke: var(--bad); stroke-dasharray: 5 6; stroke-width: 3 }
-.cross, .node path { fill: none; stroke-linecap: round; stroke-linejoin: round; stroke-width: 3 }
+.cross, .node path, #legend path { fill: none; stroke-linecap: round; stroke-linejoin: round; stroke-width: 3 }
 .cross { stroke: var(--bad) }
 text { fill: var(--text); font-size: 14px; paint-order: stroke; stroke: var(--page); stroke-linejoin: round; stroke-width: 6px; text-anchor: middle }
-.node circle { fill: var(--card); stroke-width: 3 }
+.node circle, #legend circle { fill: var(--card); stroke-width: 3 }
 .good :is(circle, path) { stroke: var(--good) }
 :is(.bad, .offline) :is(circle, path) { stroke: var(--bad) }
 .unknown :is(circle, path) { stroke: var(--muted) }
 .at-risk :is(circle, path) { stroke: var(--warning) }
 .node text { dominant-baseline: hanging }
 .note { fill: var(--muted); font-size: 12px }
+.link-label { dominant-baseline: middle; fill: var(--warning); font-size: 13px; font-weight: 600; stroke-width: 10px }
+#legend { color: var(--muted); display: flex; flex-wrap: wrap; font-size: .87em; gap: 2px 18px; justify-content: center }
+#legend li { align-items: center; display: flex; gap: 6px }
+#legend svg { flex: none; height: 18px; margin: 0; width: auto }
+#legend b { color: var(--text) }
 .local circle { stroke-width: 5 }
 .local.good circle { fill: var(--good-background) }
 .local.bad circle { fill: var(--bad-background) }
@@ -70,6 +76,7 @@ td.bad, td.warning { font-weight: 600 }
 .reason code { background: var(--page); color: var(--text); font-size: 1em }
 #history summary, #history p { border-top: 1px solid var(--border); color: var(--text); padding: 5px 0 }
 #history .bad, #history .warning { font-weight: 600 }
+#history a { color: var(--text) }
 #history small { display: inline; margin-left: 6px }
 #history ol { margin: 0 0 8px 14px }
 #history li { border: 0; padding: 1px 0 }
@@ -78,7 +85,7 @@ li time { color: var(--muted) }
 footer { margin: 16px 2px }
 @media (max-width: 600px) {
   text { font-size: 24px }
-  .note { font-size: 20px }
+  .note, .link-label { font-size: 20px }
   section { padding: 12px }
   th, td { font-size: .87em; padding-right: 6px }
 }
@@ -98,9 +105,11 @@ setInterval(async () => {
     for (const part of next.querySelectorAll('details')) part.open = document.getElementById(part.id)?.open ?? part.open;
     [...next.querySelector('main').children].forEach((part, i) => {
       if (part.outerHTML === sections[i].outerHTML) return;
-      const focused = sections[i].querySelector('summary:focus');
+      const focused = sections[i].querySelector(':focus');
+      const getKey = (element) => element.href ?? element.parentElement.id;
+      const key = focused && getKey(focused);
       sections[i].replaceWith(part);
-      if (focused) part.querySelector('summary')?.focus();
+      if (key) [...part.querySelectorAll('a, summary')].find((each) => getKey(each) === key)?.focus({ preventScroll: true });
     });
   } catch {
     document.title = 'The exporter is not responding';

@@ -1,46 +1,104 @@
 import { getStatusIfAvailable } from '../../collectors/corosync/daemon.ts';
 import type { ClusterState } from '../../health/state.ts';
+import { MAX_NAMED_SERVICES, type ServiceDowntime } from '../../history/downtime.ts';
 import {
   findWorstIncident,
   groupEventsIntoIncidents,
   type Incident,
+  type IncidentTimelineEntry,
 } from '../../history/incidents.ts';
+import { formatDuration } from '../../model/event.ts';
 import type { ResourceManagerState } from '../../model/service.ts';
 import { type Html, html } from './html.ts';
 
 const MAX_INCIDENTS = 10;
 
-/** Renders the most recent incidents. Only the worst one is expanded. */
+/**
+ * The parts of the history that the visitor has asked to see in full. They are parameters of
+ * the page's address, because the page reloads every two seconds and must stay small.
+ */
+export interface HistoryExpansion {
+  /** List all incidents, instead of the most recent ones. */
+  readonly showsAllIncidents?: boolean;
+  /** A time within the incident whose events are all listed, in milliseconds since the epoch. */
+  readonly completeIncidentAt?: number;
+}
+
+/** Reads the parameters `history=all` and `incident=TIME`. Other values are ignored. */
+export const parseHistoryExpansion = ({
+  history,
+  incident,
+}: Readonly<Record<string, unknown>>): HistoryExpansion => ({
+  showsAllIncidents: history === 'all',
+  ...(typeof incident === 'string' && { completeIncidentAt: Number(incident) }),
+});
+
+/** Renders the most recent incidents. Only the requested one, or else the worst one, is open. */
 export function renderHistory(
   state: ClusterState,
   manager: ResourceManagerState,
+  { showsAllIncidents, completeIncidentAt = NaN }: HistoryExpansion,
 ): Html {
   const { time, historyStartedAt, pacemaker } = state;
-  const incidents = groupEventsIntoIncidents(state, manager).slice(0, MAX_INCIDENTS);
-  const worst = findWorstIncident(incidents, time);
+  const all = groupEventsIntoIncidents(state, manager);
+  const complete = findIncidentAt(all, completeIncidentAt);
+  const shown = all.filter(
+    (incident, i) => showsAllIncidents || i < MAX_INCIDENTS || incident === complete,
+  );
+  const open = complete ?? findWorstIncident(shown, time);
+  const render = (incident: Incident): Html =>
+    renderIncident(
+      incident,
+      { isOpen: incident === open, isComplete: incident === complete },
+      time,
+    );
   return html`<section id="history"><h2>History</h2>
-${incidents.map((incident) => renderIncident(incident, incident === worst, time))}
+${shown.map(render)}
+${shown.length < all.length && html`<p><a href="?history=all#history">Show all ${all.length} incidents</a></p>`}
 <p><small>Recorded since ${formatShortTime(historyStartedAt, time)} UTC.${
     getStatusIfAvailable(pacemaker) &&
     ' Older events come from Pacemaker, which keeps only a few.'
   }</small></p></section>`;
 }
 
+/** Incidents can overlap, and their times can shift when another node's history arrives. */
+const findIncidentAt = (
+  incidents: readonly Incident[],
+  timeMs: number,
+): Incident | undefined =>
+  incidents.find(({ time }) => time === timeMs) ??
+  incidents.find(
+    ({ firstEventAt, lastEventAt }) => firstEventAt <= timeMs && timeMs <= lastEventAt,
+  );
+
 function renderIncident(
-  { title, time, level, impact, lines, omittedLineCount }: Incident,
-  isExpanded: boolean,
+  incident: Incident,
+  { isOpen, isComplete }: { readonly isOpen: boolean; readonly isComplete: boolean },
   nowMs: number,
 ): Html {
+  const { title, time, level, impact, lines, allLines, downtimes } = incident;
   const heading = html`<time datetime="${new Date(time).toISOString()}">${formatShortTime(time, nowMs)}</time> <span class="${level}">${title}</span>`;
-  const [first, second] = lines;
-  if (!second) return html`<p>${heading} <small>${impact || first?.detail}</small></p>`;
-  const items = lines.map(
-    (line) =>
-      html`<li><time>${formatTimeOfDay(line.time)}</time> <span>${line.text} <small>${line.detail}</small></span></li>`,
-  );
-  return html`<details id="incident-${first?.time}"${isExpanded && html` open`}><summary>${heading} <small>${impact}</small></summary>
-<ol>${items}${omittedLineCount > 0 && html`<li><span></span> <span>and ${omittedLineCount} less important</span></li>`}</ol></details>`;
+  if (allLines.length === 1 && downtimes.length === 0)
+    return html`<p>${heading} <small>${impact || allLines[0]?.detail}</small></p>`;
+  const id = `incident-${incident.firstEventAt}`;
+  const isShortened =
+    lines.length < allLines.length || downtimes.length > MAX_NAMED_SERVICES;
+  const items = isComplete
+    ? [...allLines.map(renderEvent), ...downtimes.map(renderDowntime)]
+    : lines.map(renderEvent);
+  return html`<details id="${id}"${isOpen && html` open`}><summary>${heading} <small>${impact}</small></summary>
+<ol>${items}${isShortened && !isComplete && html`<li><span></span> <a href="?incident=${time}#${id}">Show the complete incident</a></li>`}</ol></details>`;
 }
+
+const renderEvent = ({ time, text, detail }: IncidentTimelineEntry): Html =>
+  html`<li><time>${formatTimeOfDay(time)}</time> <span>${text} <small>${detail}</small></span></li>`;
+
+const renderDowntime = ({
+  serviceName,
+  durationMs,
+  isStillDown,
+}: ServiceDowntime): Html =>
+  html`<li><small>Downtime</small> <span>${serviceName}: ${formatDuration(durationMs)}${isStillDown && ', still down'}</span></li>`;
 
 /** Formats a time as "03:12:40", in UTC. */
 export const formatTimeOfDay = (timeMs: number): string =>

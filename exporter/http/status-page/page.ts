@@ -1,7 +1,14 @@
 import { createHash } from 'node:crypto';
 import { getLocalNodeName } from '../../collectors/corosync/config.ts';
+import { listLinkQualityFaults } from '../../collectors/corosync/link-quality/faults.ts';
+import { findSingleLinkHint } from '../../collectors/corosync/link-quality/single-link-hint.ts';
 import { listNodePairLinks } from '../../collectors/corosync/links.ts';
 import { DEFAULT_METRICS_PATH } from '../../config/settings.ts';
+import {
+  formatLinkMeasurements,
+  type LinkOverview,
+  listLinkOverviews,
+} from '../../health/link-overview.ts';
 import { listNodeOverviews } from '../../health/node-overview.ts';
 import { getCombinedResourceManagerState } from '../../health/resource-managers.ts';
 import { listServiceOverviews } from '../../health/service-overview.ts';
@@ -9,7 +16,7 @@ import type { ClusterState } from '../../health/state.ts';
 import { summarizeHealth } from '../../health/summary.ts';
 import type { ResourceManagerState } from '../../model/service.ts';
 import { REFRESH_SCRIPT, STYLE_SHEET } from './assets.ts';
-import { formatTimeOfDay, renderHistory } from './history.ts';
+import { formatTimeOfDay, type HistoryExpansion, renderHistory } from './history.ts';
 import { Html, html } from './html.ts';
 import { renderHealthSummary } from './problems.ts';
 import { renderServices } from './services.ts';
@@ -34,6 +41,7 @@ export const contentSecurityPolicy = [
 export function renderPage(
   state: ClusterState,
   metricsPath = DEFAULT_METRICS_PATH,
+  historyExpansion: HistoryExpansion = {},
 ): string {
   const manager = getCombinedResourceManagerState(state);
   const summary = summarizeHealth(state, manager);
@@ -54,7 +62,8 @@ ${renderHeader(clusterName, state)}
 ${renderHealthSummary(summary)}
 ${renderCluster(state, manager, summary.title)}
 ${renderDetails(state, manager)}
-${renderHistory(state, manager)}
+<div>${manager.services.length > 0 && renderServices(listServiceOverviews(state, manager))}</div>
+${renderHistory(state, manager, historyExpansion)}
 <footer><a href="${metricsPath.slice(1)}">Metrics</a> <a href="api/v1/state">JSON</a></footer>
 </main>
 <script>${new Html(REFRESH_SCRIPT)}</script>
@@ -77,27 +86,25 @@ function renderCluster(
 ): Html {
   const nodes = listNodeOverviews(state, manager);
   const altText = `${nodes.length} nodes. ${title}`;
-  return html`<div id="cluster">${nodes.length > 0 && renderTopology(nodes, listNodePairLinks(state), altText)}
-${manager.services.length > 0 && renderServices(listServiceOverviews(state, manager))}</div>`;
+  return html`<div id="cluster">${nodes.length > 0 && renderTopology(nodes, listNodePairLinks(state), listLinkQualityFaults(state), altText)}</div>`;
 }
 
-function renderDetails(
-  { votes, links = [] }: ClusterState,
-  { watchdog }: ResourceManagerState,
-): Html {
-  const connectedCount = links.filter(({ connected }) => connected).length;
-  const maxLatencyMs =
-    1000 * Math.max(...links.map(({ latencySeconds = 0 }) => latencySeconds));
-  const rows = {
-    Votes: votes
+function renderDetails(state: ClusterState, { watchdog }: ResourceManagerState): Html {
+  const { votes } = state;
+  const hint = findSingleLinkHint(state);
+  return html`<section id="details"><dl><dt>Votes</dt><dd>${
+    votes
       ? `${votes.totalVotes} of ${votes.nodeExpectedVotes}, ${votes.quorum} needed for quorum`
-      : 'Unknown',
-    'Links of this node':
-      links.length > 0 ? `${connectedCount} of ${links.length} connected` : 'Unknown',
-    'Highest link latency': maxLatencyMs > 0 && `${maxLatencyMs.toPrecision(2)} ms`,
-    Watchdog: watchdog,
-  };
-  return html`<section id="details"><dl>${Object.entries(rows).map(
-    ([name, value]) => html`${value && html`<dt>${name}</dt><dd>${value}</dd>`}`,
-  )}</dl></section>`;
+      : 'unknown'
+  }</dd>
+${listLinkOverviews(state).map(renderLink)}
+${hint && html`<dt>Hint</dt><dd>${hint}</dd>`}
+${watchdog && html`<dt>Watchdog</dt><dd>${watchdog}</dd>`}</dl></section>`;
+}
+
+function renderLink(link: LinkOverview): Html {
+  const measurements = formatLinkMeasurements(link);
+  return html`<dt>Link ${link.number}</dt><dd><span class="${link.level}">${link.stateText}</span>${
+    measurements && html` <small>Worst from this node: ${measurements}</small>`
+  }</dd>`;
 }

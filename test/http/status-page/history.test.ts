@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { parseHistoryExpansion } from '../../../exporter/http/status-page/history.ts';
 import { renderPage } from '../../../exporter/http/status-page/page.ts';
 import type { ClusterEvent } from '../../../exporter/model/event.ts';
 import { buildCluster, buildPacemaker, buildResource } from '../../support/states.ts';
@@ -186,4 +187,39 @@ test('a lack of shared memory is not described as an outage of Corosync', () => 
     buildCluster({ events: [{ time: 0, kind: 'down', problem: 'full' }] }),
   );
   expect(history).toContain('No shared memory is left to connect to Corosync');
+});
+
+describe('a long history', () => {
+  const time = Date.UTC(2026, 11, 18, 3);
+  const pause = (secondsAgo: number, seconds = 2): ClusterEvent => ({
+    time: time - 1000 * secondsAgo,
+    kind: 'pause',
+    seconds,
+  });
+  const render = (events: readonly ClusterEvent[], query: Record<string, unknown>) =>
+    renderPage(buildCluster({ events }), undefined, parseHistoryExpansion(query));
+  const countEvents = (page: string) => page.split('<li><time>').length - 1;
+
+  test('links to the complete incident, which has every event, even repeated ones', () => {
+    const events = Array.from({ length: 40 }, (_, i) => pause(10 * i, 2 + (i % 20)));
+    const short = render(events, {});
+    expect(countEvents(short)).toBe(12);
+    const [, incident] = /href="\?incident=(\d+)#/.exec(short) ?? [];
+    const complete = render(events, { incident });
+    expect(countEvents(complete)).toBe(40);
+    expect(complete).not.toContain('?incident=');
+  });
+
+  test('links to the older incidents', () => {
+    const events = Array.from({ length: 25 }, (_, i) => pause(7200 * i));
+    const countIncidents = (page: string) => page.split('not scheduled').length - 1;
+    expect(countIncidents(render(events, {}))).toBe(10);
+    expect(render(events, {})).toContain('href="?history=all#history"');
+    expect(countIncidents(render(events, { history: 'all' }))).toBe(25);
+  });
+
+  test.each(['', '<b>', '1e999', ['1', '2']])('ignores incident=%j', (incident) => {
+    const events = [pause(10), pause(20, 3)];
+    expect(render(events, { incident })).toBe(render(events, {}));
+  });
 });

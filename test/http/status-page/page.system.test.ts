@@ -6,12 +6,14 @@ import type { AddressInfo } from 'node:net';
 import puppeteer, { type Browser, type Page } from 'puppeteer-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { ClusterState } from '../../../exporter/health/state.ts';
+import { parseHistoryExpansion } from '../../../exporter/http/status-page/history.ts';
 import {
   contentSecurityPolicy,
   renderPage,
 } from '../../../exporter/http/status-page/page.ts';
 import { EXPORTER_PATH } from '../../lab/exporter.ts';
 import { buildCluster, buildPacemaker, buildResource } from '../../support/states.ts';
+import { buildClusterWithUnstableLink } from './unstable-link.ts';
 
 const url = 'http://127.0.0.1:15499/';
 let exporter: ChildProcess;
@@ -59,10 +61,11 @@ test('the page draws the cluster, and shows a fault without a reload', async () 
 });
 
 /** Serves the page for the constructed snapshot in `state`. */
-const cluster = createServer((_, response) => {
+const cluster = createServer((request, response) => {
+  const query = Object.fromEntries(new URL(request.url ?? '', url).searchParams);
   response
     .setHeader('Content-Security-Policy', contentSecurityPolicy)
-    .end(renderPage(state));
+    .end(renderPage(state, undefined, parseHistoryExpansion(query)));
 });
 let state: ClusterState;
 const services = Array.from({ length: 60 }, (_, i) =>
@@ -119,6 +122,50 @@ test('an expanded list remains expanded and focused when the page refreshes', as
   expect(
     await visitor.$eval('#services summary', (summary) => summary.matches(':focus')),
   ).toBe(true);
+});
+
+test('each symbol in the topology looks like its entry in the legend, and unlike the others', async () => {
+  const visitor = await show(
+    buildClusterWithUnstableLink({ nodes: 5, absent: [5], broken: [[3, 4]] }),
+  );
+  const readStyles = (selector: string): Promise<unknown> =>
+    visitor.evaluate(`[...new Set([...document.querySelectorAll('${selector}')].map((element) => {
+      const { stroke, strokeDasharray } = getComputedStyle(element);
+      return [element.tagName, stroke, strokeDasharray].join();
+    }))].sort()`);
+  const drawn = await readStyles('#cluster > svg :is(line, circle)');
+  // Two states of a node, and four of a line.
+  expect(drawn).toHaveLength(6);
+  expect(await readStyles('#legend :is(line, circle)')).toEqual(drawn);
+});
+
+test('on a phone, the columns of the services are labeled and fit the screen', async () => {
+  const pacemaker = buildPacemaker([
+    buildResource('a-resource-with-a-very-long-name', ['node1']),
+  ]);
+  const visitor = await show(buildCluster({ pacemaker }), 360);
+  const readCells = (selector: string) =>
+    visitor.$$eval(selector, (cells) => cells.map(({ textContent }) => textContent));
+  expect(await readCells('thead th')).toEqual(['Name', 'State', 'Nodes', 'Failover']);
+  expect(await readCells('tbody td')).toEqual(['running', 'node1', 'can fail over']);
+  expect(await visitor.$eval('html', ({ scrollWidth }) => scrollWidth)).toBe(360);
+});
+
+test('an incident can be expanded completely, and stays so when the page refreshes', async () => {
+  const { time } = buildCluster();
+  const events = Array.from(
+    { length: 30 },
+    (_, i) => ({ time: time - 1000 * i, kind: 'pause', seconds: 2 + i }) as const,
+  );
+  const visitor = await show(buildCluster({ events }));
+  const countEvents = () => countElements(visitor, '#history details[open] li time');
+  expect(await countEvents()).toBe(12);
+  await Promise.all([visitor.waitForNavigation(), visitor.click('#history li a')]);
+  expect(await countEvents()).toBe(30);
+  state = buildCluster({
+    events: [{ time: time + 1000, kind: 'pause', seconds: 1 }, ...events],
+  });
+  await expect.poll(countEvents).toBe(31);
 });
 
 test('axe finds no accessibility violations in the light or dark color scheme', async () => {

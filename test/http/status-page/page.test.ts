@@ -16,6 +16,7 @@ import {
   buildResource,
 } from '../../support/states.ts';
 import { readPage } from './read-page.ts';
+import { buildClusterWithUnstableLink } from './unstable-link.ts';
 
 const ALL_READY = 'All services can fail over.';
 
@@ -467,8 +468,69 @@ describe('Corosync', () => {
 
   test('unknown links are not shown as connected', () => {
     expect(readPage(buildCluster({ links: [] })).details).toContain(
-      'Links of this node Unknown',
+      'Link 0 unknown Link 1 unknown',
     );
+  });
+});
+
+describe('links', () => {
+  const read = (state: ClusterState) => {
+    const page = renderPage(state);
+    const diagram = /<svg viewBox="0 0 720.*?<\/svg>/s.exec(page)?.[0] ?? '';
+    return {
+      ...readPage(state),
+      lines: diagram.match(/(?<=<line class=")\w+/g)?.sort(),
+      labels: diagram.match(/(?<=class="link-label"[^>]*>)[^<]+/g),
+    };
+  };
+
+  test('an unstable link is marked in the topology, explained, and located', () => {
+    const { lines, labels, legend, details } = read(buildClusterWithUnstableLink());
+    expect(lines).toEqual(['impaired', 'impaired', 'up']);
+    expect(labels).toEqual(['link 1 unstable', 'link 1 unstable']);
+    expect(legend).toContain('a link is unstable');
+    expect(details).toMatch(/Link 0 up .* Link 1 unstable \(.*4 times.*\) at node2/);
+  });
+
+  test.each([
+    [{}, /Link 0 up Worst from this node: round trip 0.2 ms Link 1 up/],
+    [{ broken: [[2, 3]] }, /Link 0 down between node2 and node3 .* Link 1 up/],
+    [
+      {
+        broken: [
+          [1, 3],
+          [2, 3],
+        ],
+      },
+      /Link 0 down at node3 /,
+    ],
+    [{ absent: [3] }, /Link 0 down to node3; otherwise up /],
+    [{ absent: [2, 3] }, /Link 1 down to node2 and node3$/],
+  ] as const)('the state of each link is stated for %j', (options, expected) => {
+    expect(readPage(buildCluster(options)).details).toMatch(expected);
+  });
+
+  test('the legend explains the symbols in use, and no others', () => {
+    expect(readPage(buildCluster()).legend).toBe('online bold this node all links up');
+    const pacemaker = buildPacemaker(web, { bans });
+    expect(
+      readPage(buildCluster({ absent: [3], pacemaker, notReady: { 1: ['vip'] } }))
+        .legend,
+    ).toBe(
+      'online runs a service that may not fail over not a member bold this node all links up all links down',
+    );
+  });
+
+  test('a single link gets a hint, which is not a problem', () => {
+    const state = buildCluster();
+    const nodes = (state.configuration?.nodes ?? []).map((node) => ({
+      ...node,
+      links: node.links.slice(0, 1),
+    }));
+    const { title, checkIds, details } = readPage(reconfigure(state, { nodes }));
+    expect([title, checkIds]).toEqual(['Quorate', []]);
+    expect(details).toContain('Hint Corosync has only one link');
+    expect(readPage(state).details).not.toContain('Hint');
   });
 });
 

@@ -11,6 +11,7 @@ export interface PageText {
   /** The expanded part of the service list. */
   readonly services: string;
   readonly collapsedServices: string;
+  readonly legend: string;
   readonly details: string;
   readonly history: string;
 }
@@ -26,7 +27,7 @@ const toText = (markup = ''): string =>
 export function readPage(state: ClusterState): PageText {
   const page = renderPage(state);
   const findElement = (id: string) =>
-    new RegExp(`<(div|section) id="${id}".*?</\\1>`, 's').exec(page)?.[0];
+    new RegExp(`<(div|section|ul) id="${id}".*?</\\1>`, 's').exec(page)?.[0];
   const [expanded, collapsed] = findElement('services')?.split(/<details[^>]*>/) ?? [];
   return {
     title: toText(/<h1>(.*?)<\/h1>/.exec(page)?.[1]),
@@ -35,6 +36,7 @@ export function readPage(state: ClusterState): PageText {
     summary: toText(findElement('summary')),
     services: toText(expanded),
     collapsedServices: toText(collapsed),
+    legend: toText(findElement('legend')),
     details: toText(findElement('details')),
     history: toText(findElement('history')),
   };
