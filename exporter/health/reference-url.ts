@@ -1,9 +1,5 @@
-import { createRequire } from 'node:module';
+import { DOCS_URL } from '../util/version.ts';
 
-const { homepage } = createRequire(import.meta.url)(
-  'corosync-exporter/package.json',
-) as { homepage: string };
-
-/** Returns the public address of a health check's entry in the alert reference. */
+/** Returns the public address of a health check's or an alert's entry in the alert reference. */
 export const getAlertReferenceUrl = (checkId: string): string =>
-  `${homepage}/blob/main/docs/alerts.md#${checkId.toLowerCase()}`;
+  `${DOCS_URL}/alerts.md#${checkId.toLowerCase()}`;

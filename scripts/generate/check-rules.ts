@@ -1,8 +1,9 @@
 import type { ComponentHealthChecks } from '../../exporter/health/catalog.ts';
+import { getAlertReferenceUrl } from '../../exporter/health/reference-url.ts';
 import { getPrometheusAlertSeverity } from '../../exporter/health/severity.ts';
 import type { CheckDefinition } from '../../exporter/model/check.ts';
 import { fillTemplate } from '../../exporter/util/text.ts';
-import { getRunbookUrl, type Rule } from './rule.ts';
+import type { Rule } from './rule.ts';
 
 /** The definitions that share one check ID, and so one alert. */
 export type CheckVariants = readonly [CheckDefinition, ...CheckDefinition[]];
@@ -46,7 +47,7 @@ export function createCheckRule(component: string, variants: CheckVariants): Rul
     annotations: {
       summary: `{{ $labels.cluster }}: ${selectByVariant(variants, 'summary')}`,
       description: `${selectByVariant(variants, 'impact')}\n${createCauseTemplate(check.id, identity)}`,
-      runbook_url: getRunbookUrl(check.id),
+      runbook_url: getAlertReferenceUrl(check.id),
     },
   };
 }
@@ -61,7 +62,7 @@ export function createCauseTemplate(
 ): string {
   const matchers = labels.map((name) => `${name}=%q`).join(', ');
   const values = labels.map((name) => `$labels.${name}`).join(' ');
-  const selector = `corosync_health_check_info{check='${checkId}', ${matchers}}`;
+  const selector = `corosync_health_check_info{check='${checkId}', state='firing', ${matchers}}`;
   return [
     `{{- with query (printf "${selector}" ${values}) }}`,
     '{{- with . | sortByLabel "instance" | first }}',

@@ -1,7 +1,8 @@
 import { CorosyncNodeWithoutQuorum } from '../../exporter/collectors/corosync/checks.ts';
+import { getAlertReferenceUrl } from '../../exporter/health/reference-url.ts';
 import { fillTemplate } from '../../exporter/util/text.ts';
 import { createCauseTemplate } from './check-rules.ts';
-import { dedent, getRunbookUrl, type Rule } from './rule.ts';
+import { dedent, type Rule } from './rule.ts';
 
 // The alerts that no exporter can raise alone, because only Prometheus sees all nodes.
 
@@ -42,7 +43,7 @@ export const quorumRules: readonly Rule[] = [
     annotations: {
       summary: '{{ $labels.cluster }}: quorum lost',
       description: `No reachable node has quorum. Services that need it are stopped or blocked in the whole cluster.\n${createCauseTemplate(NO_QUORUM.id, ['cluster'])}`,
-      runbook_url: getRunbookUrl('CorosyncQuorumLost'),
+      runbook_url: getAlertReferenceUrl('CorosyncQuorumLost'),
     },
   },
   {
@@ -57,7 +58,7 @@ export const quorumRules: readonly Rule[] = [
     annotations: {
       summary: `{{ $labels.cluster }}: ${fillTemplate(NO_QUORUM.summary, () => NODE_NAME)}`,
       description: `The rest of the cluster has quorum. ${fillTemplate(NO_QUORUM.impact, () => NODE_NAME)}\n${createCauseTemplate(NO_QUORUM.id, ['cluster', 'instance'])}`,
-      runbook_url: getRunbookUrl(NO_QUORUM.id),
+      runbook_url: getAlertReferenceUrl(NO_QUORUM.id),
     },
   },
 ];
@@ -78,7 +79,7 @@ export const reachabilityRules: readonly Rule[] = [
       summary: '{{ $labels.cluster }}: no node is responding',
       description:
         'No node reports a working Corosync, so assume that quorum is lost. Next step, on any node: corosync-quorumtool -s',
-      runbook_url: getRunbookUrl('CorosyncSilent'),
+      runbook_url: getAlertReferenceUrl('CorosyncSilent'),
     },
   },
   {
@@ -92,7 +93,7 @@ export const reachabilityRules: readonly Rule[] = [
       summary: 'Prometheus has no Corosync targets',
       description:
         'No cluster is monitored. All nodes were down when Prometheus started, or its configuration is wrong. Next step: open Status > Targets in Prometheus.',
-      runbook_url: getRunbookUrl('CorosyncNoTargets'),
+      runbook_url: getAlertReferenceUrl('CorosyncNoTargets'),
     },
   },
   {
@@ -113,7 +114,7 @@ export const reachabilityRules: readonly Rule[] = [
       summary: '{{ $labels.cluster }}: split brain',
       description:
         'Two partitions have quorum at the same time, and both can write to the same data. Next step, on every node: corosync-quorumtool -s',
-      runbook_url: getRunbookUrl('CorosyncSplitBrain'),
+      runbook_url: getAlertReferenceUrl('CorosyncSplitBrain'),
     },
   },
 ];
@@ -128,6 +129,6 @@ export const exporterDownRule: Rule = {
     summary: '{{ $labels.cluster }}: cannot scrape {{ $labels.instance }}',
     description:
       'The node is not monitored. It is down or unreachable, or its exporter is not running. Next step, on {{ $labels.instance }}: systemctl status corosync-exporter',
-    runbook_url: getRunbookUrl('CorosyncExporterDown'),
+    runbook_url: getAlertReferenceUrl('CorosyncExporterDown'),
   },
 };

@@ -1,5 +1,7 @@
 import { allChecks } from '../../exporter/health/catalog.ts';
-import { DOCS_URL, dedent, getRunbookUrl, type Rule } from './rule.ts';
+import { getAlertReferenceUrl } from '../../exporter/health/reference-url.ts';
+import { DOCS_URL } from '../../exporter/util/version.ts';
+import { dedent, type Rule } from './rule.ts';
 
 // The alerts for exporters whose release differs from that of the rule file.
 
@@ -53,7 +55,7 @@ export const oldExporterRules: readonly Rule[] = [
         '{{ $labels.cluster }}: the exporter on {{ $labels.instance }} is too old',
       description:
         'With version {{ $labels.version }}, these rules report only quorum loss and critical problems of this node, and no warnings. Next step: upgrade the exporter.',
-      runbook_url: getRunbookUrl('CorosyncExporterOld'),
+      runbook_url: getAlertReferenceUrl('CorosyncExporterOld'),
     },
   },
 ];
