@@ -3,18 +3,19 @@ import {
   colorBelow,
   colorFrom,
   createPanel,
+  JOB_MATCHER,
   NEUTRAL_COLOR,
   selectInCluster,
   yesNoMappings,
 } from './panel.ts';
-import { createProblemTable } from './problems.ts';
+import { createNextStepTable, createProblemTable } from './problems.ts';
 
 const nodes = {
   queries: {
     '{{instance}}': `max by (instance) (${[
       selectInCluster('corosync_quorum_quorate'),
       `2 + (${selectInCluster('corosync_up')} == 0)`,
-      `3 + (${selectInCluster('up', ',job="corosync"')} == 0)`,
+      `3 + (${selectInCluster('up', `,${JOB_MATCHER}`)} == 0)`,
       `4 * ${selectInCluster('corosync_up')}`,
     ].join(' or on (instance) ')})`,
   },
@@ -25,13 +26,23 @@ const nodes = {
     3: ['unreachable', 'red'],
     4: ['quorum unknown', NEUTRAL_COLOR],
   },
-  height: 8,
+  height: 6,
 } as const;
 
 const largestPartition = `max(${selectInCluster('corosync_membership_members')})`;
 
 /** 1 for each peer that Prometheus also scrapes, and which therefore reports the same links. */
 const isReportedTwice = `max by (instance, node_id) (${selectInCluster('corosync_node_info')} and on (node_id) ${selectInCluster('corosync_node_info', ',local="true"')} or 0 * ${selectInCluster('corosync_node_info')})`;
+
+const LINK_QUALITY_CHECKS =
+  'CorosyncNetworkTrouble|CorosyncLinkSlow|CorosyncLinkMtuMismatch|CorosyncNodeDroppingOut';
+const LINK_LEGEND = '{{instance}} to {{node}}, link {{link}}';
+
+/** Selects the 12 links with the worst value in the time range. Large clusters have thousands. */
+function selectWorstLinks(metric: string, worst: 'max' | 'min'): string {
+  const series = selectInCluster(metric);
+  return `${series} and ${worst === 'max' ? 'topk' : 'bottomk'}(12, ${worst}_over_time(${series}[$__range] @ end()))`;
+}
 
 /** The dashboard of one cluster: quorum, problems, nodes and links. */
 export const clusterDashboard = createDashboard(
@@ -45,7 +56,7 @@ export const clusterDashboard = createDashboard(
       description: 'Whether any reachable node has quorum.',
       queries: { quorate: `max(${selectInCluster('corosync_quorum_quorate')})` },
       width: 4,
-      height: 4,
+      height: 3,
       mappings: { 1: ['quorate', NEUTRAL_COLOR], 0: ['LOST', 'red'] },
     }),
     createPanel({
@@ -53,8 +64,8 @@ export const clusterDashboard = createDashboard(
       title: 'Members',
       description: 'Nodes in the largest partition.',
       queries: { members: largestPartition },
-      width: 4,
-      height: 4,
+      width: 3,
+      height: 3,
     }),
     createPanel({
       type: 'stat',
@@ -63,8 +74,8 @@ export const clusterDashboard = createDashboard(
       queries: {
         offline: `max(count by (instance) (${selectInCluster('corosync_node_info')})) - ${largestPartition}`,
       },
-      width: 4,
-      height: 4,
+      width: 3,
+      height: 3,
       thresholds: colorFrom(1),
     }),
     createPanel({
@@ -76,7 +87,7 @@ export const clusterDashboard = createDashboard(
         spare: `max(${selectInCluster('corosync_votequorum_total_votes')} - ${selectInCluster('corosync_votequorum_quorum_votes')})`,
       },
       width: 4,
-      height: 4,
+      height: 3,
       thresholds: colorBelow(1, 'orange'),
     }),
     createPanel({
@@ -87,8 +98,8 @@ export const clusterDashboard = createDashboard(
       queries: {
         partitions: `count(count_values("side", ${selectInCluster('corosync_membership_representative_node_id')}))`,
       },
-      width: 4,
-      height: 4,
+      width: 3,
+      height: 3,
       thresholds: colorFrom(2),
     }),
     createPanel({
@@ -99,11 +110,22 @@ export const clusterDashboard = createDashboard(
       queries: {
         links: `ceil(sum((${selectInCluster('corosync_link_connected')} == bool 0) / on (instance, node_id) group_left () (1 + ${isReportedTwice})))`,
       },
-      width: 4,
-      height: 4,
+      width: 3,
+      height: 3,
       thresholds: colorFrom(1, 'orange'),
     }),
-    createProblemTable('cluster="$cluster",'),
+    createPanel({
+      type: 'stat',
+      title: 'Link quality',
+      description:
+        'Whether a link is unstable, slow, or has a smaller MTU than between other nodes.',
+      queries: {
+        faults: `group(${selectInCluster('corosync_health_check', `,check=~"${LINK_QUALITY_CHECKS}"`)}) or 0 * group(${selectInCluster('corosync_link_recent_latency_seconds')})`,
+      },
+      width: 4,
+      height: 3,
+      mappings: { 0: ['good', NEUTRAL_COLOR], 1: ['poor', 'orange'] },
+    }),
     createPanel({
       ...nodes,
       type: 'stat',
@@ -119,6 +141,33 @@ export const clusterDashboard = createDashboard(
       title: 'Node history',
       description: 'The state of each node over time.',
       width: 16,
+    }),
+    createProblemTable('cluster="$cluster",'),
+    createNextStepTable('cluster="$cluster",'),
+    createPanel({
+      type: 'timeseries',
+      title: 'Link latency',
+      description:
+        'The recent round trip on the 12 slowest links. Exporters before 0.7.0 report only a long-term average.',
+      queries: {
+        [LINK_LEGEND]: `${selectWorstLinks('corosync_link_recent_latency_seconds', 'max')} or on (instance) ${selectWorstLinks('corosync_link_latency_seconds', 'max')} unless on (instance) ${selectInCluster('corosync_exporter_collector_success')}`,
+      },
+      width: 12,
+      height: 8,
+      unit: 's',
+    }),
+    createPanel({
+      type: 'timeseries',
+      title: 'Packet loss',
+      description:
+        'The share of unanswered pings within ten minutes, on the 12 worst links. Links without loss are left out.',
+      queries: {
+        [LINK_LEGEND]: `(${selectWorstLinks('corosync_link_recent_loss_ratio', 'max')}) > 0`,
+      },
+      width: 12,
+      height: 8,
+      unit: 'percentunit',
+      empty: 'No loss',
     }),
   ],
   {
@@ -139,7 +188,7 @@ export const clusterDashboard = createDashboard(
         title: 'Links that were down',
         description: 'As seen from both ends. Empty if all links worked.',
         queries: {
-          '{{instance}} to {{node}}, link {{link}}': `${selectInCluster('corosync_link_connected')} and min_over_time(${selectInCluster('corosync_link_connected')}[$__range] @ end()) == 0`,
+          [LINK_LEGEND]: `${selectInCluster('corosync_link_connected')} and min_over_time(${selectInCluster('corosync_link_connected')}[$__range] @ end()) == 0`,
         },
         width: 12,
         height: 10,
@@ -147,25 +196,23 @@ export const clusterDashboard = createDashboard(
       }),
       createPanel({
         type: 'timeseries',
-        title: 'Link latency',
-        description: 'Average round trip.',
-        queries: {
-          '{{instance}} to {{node}}, link {{link}}': selectInCluster(
-            'corosync_link_latency_seconds',
-          ),
-        },
+        title: 'Link MTU',
+        description:
+          'The largest payload that knet can send, on the 12 links with the smallest MTU. It is the path MTU less all headers.',
+        queries: { [LINK_LEGEND]: selectWorstLinks('corosync_link_mtu_bytes', 'min') },
         width: 12,
         height: 10,
-        unit: 's',
+        unit: 'none',
       }),
       createPanel({
         type: 'timeseries',
-        title: 'Token interval and timeout',
+        title: 'Token interval and timeouts',
         description:
-          'Corosync declares a node lost when the interval reaches the timeout.',
+          'Corosync declares the token lost when the interval reaches the token timeout. It removes a failed node after a further consensus timeout. With Proxmox VE HA, their sum must not exceed 45 s.',
         queries: {
           '{{instance}}': selectInCluster('corosync_totem_token_interval_seconds'),
-          timeout: `max(${selectInCluster('corosync_config_token_timeout_seconds')})`,
+          'token timeout': `max(${selectInCluster('corosync_config_token_timeout_seconds')})`,
+          'token + consensus timeout': `max(${selectInCluster('corosync_config_token_timeout_seconds')} + ${selectInCluster('corosync_config_consensus_timeout_seconds')})`,
         },
         width: 12,
         height: 8,
@@ -257,7 +304,7 @@ export const clusterDashboard = createDashboard(
         queries: {
           '{{instance}}': selectInCluster(
             'process_resident_memory_bytes',
-            ',job="corosync"',
+            `,${JOB_MATCHER}`,
           ),
         },
         width: 12,

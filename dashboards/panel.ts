@@ -2,6 +2,20 @@
 export const selectInCluster = (name: string, labels = ''): string =>
   `${name}{cluster="$cluster"${labels}}`;
 
+/**
+ * Matches the series of the exporter's scrape jobs, whatever their names are. The default name
+ * remains for a time range in which no exporter has responded.
+ */
+export const JOB_MATCHER = 'job=~"corosync|$job"';
+
+/** Adds a label to an expression. In `text`, $1 stands for the value of the label `from`. */
+export const setLabel = (
+  name: string,
+  text: string,
+  expression: string,
+  from = '',
+): string => `label_replace(${expression}, "${name}", "${text}", "${from}", "(.*)")`;
+
 /** The data source of all panels, which a dashboard variable selects. */
 export const datasource = { type: 'prometheus', uid: '${datasource}' };
 
@@ -139,6 +153,7 @@ export function createPanel({
     fieldConfig: {
       defaults: {
         ...(unit && { unit }),
+        ...(type === 'timeseries' && { min: 0 }),
         ...((type === 'stat' || type === 'table') && {
           color: { mode: 'thresholds' },
           thresholds: { mode: 'absolute', steps: thresholds },

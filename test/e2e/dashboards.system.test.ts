@@ -58,9 +58,10 @@ function expectPanel(
 ): void {
   const query = panels
     .find((panel) => panel.title === title)
-    ?.targets[0]?.expr.replaceAll('$cluster', 'lab');
+    ?.targets[0]?.expr.replaceAll('$cluster', 'lab')
+    .replaceAll('$job', 'ha');
   // Of several nodes that report the same row, `topk` picks any one.
-  const expr = `label_replace(${query}, "instance", "node1", "instance", "node.")`;
+  const expr = `max without (rank) (label_replace(${query}, "instance", "node1", "instance", "node."))`;
   const exp_samples = rows.map(({ value = 1, ...labels }) => ({
     labels: formatLabels(labels),
     value,
@@ -83,7 +84,7 @@ test('the placement panel shows where resources run, and which cannot fail over'
   expectPanel('Placement', series, places(rows));
 });
 
-test('a problem is one row with its start and cause, however many nodes report it', () => {
+test('a problem is one row with its start, cause and next step, however many nodes report it', () => {
   const missing = (node: string) => ({
     cluster: 'lab',
     about: node,
@@ -100,7 +101,12 @@ test('a problem is one row with its start and cause, however many nodes report i
     ...identity(node),
     state,
   });
-  const advice = { cause: 'it crashed', command: 'ping node3' };
+  const advice = {
+    summary: 'node3 is offline',
+    cause: 'it crashed',
+    command: 'ping node3',
+  };
+  const pendingAdvice = { summary: 'node4 is offline', command: 'ping node4' };
   const split = {
     cluster: 'lab',
     alertname: 'CorosyncSplitBrain',
@@ -131,18 +137,52 @@ test('a problem is one row with its start and cause, however many nodes report i
     ]),
     series('corosync_health_check', { ...health('node4', 'pending'), instance }),
     series('corosync_exporter_problem', { ...missing('node4'), instance }),
+    series('corosync_health_check_info', {
+      ...identity('node4'),
+      ...pendingAdvice,
+      instance,
+    }),
     // Only an exporter of 0.6.0 reports this one.
     series('corosync_exporter_problem', { ...missing('node5'), instance }),
     series('ALERTS_FOR_STATE', split, 540),
     series('ALERTS_FOR_STATE', { ...split, alertname: 'CorosyncProblem' }, 540),
   ];
   const rows = [
-    { ...health('node3', 'firing'), ...advice, instance, value: 60_000 },
-    { ...health('node4', 'pending'), instance, value: 0 },
-    { ...missing('node5'), check: 'is missing', instance, value: 0 },
-    { ...split, check: 'CorosyncSplitBrain', value: 540_000 },
+    {
+      ...split,
+      check: 'CorosyncSplitBrain',
+      summary: 'Split brain',
+      cause: 'two partitions have quorum, and both can write to the same data',
+      command: 'corosync-quorumtool -s',
+      instance: 'every node',
+      order: 'critical 0 lab Split brain',
+      value: 540_000,
+    },
+    {
+      ...health('node3', 'firing'),
+      ...advice,
+      instance,
+      order: 'warning 1 lab node3 is offline',
+      value: 60_000,
+    },
+    {
+      ...health('node4', 'pending'),
+      ...pendingAdvice,
+      instance,
+      order: 'warning 1 lab node4 is offline',
+      value: 0,
+    },
+    {
+      ...missing('node5'),
+      summary: 'node5 is missing',
+      command: 'corosync-exporter check --now',
+      instance,
+      order: 'warning 2 lab node5 is missing',
+      value: 0,
+    },
   ];
-  expectPanel('Problems', input, rows, '12m');
+  for (const title of ['Problems', 'Next steps'])
+    expectPanel(title, input, rows, '12m');
 });
 
 test('the first row of the cluster dashboard shows a lost quorum, the offline nodes and their links', async () => {
@@ -166,8 +206,39 @@ test('the first row of the cluster dashboard shows a lost quorum, the offline no
     expectPanel(title, series, [{ value }]);
 });
 
+test('link quality is poor while a link check fails, and unknown without measurements', () => {
+  const measured = 'corosync_link_recent_latency_seconds{link="0"} 0.001';
+  const failing = 'corosync_health_check{check="CorosyncNetworkTrouble"} 1';
+  const expectQuality = (text: string, values: readonly number[]) =>
+    expectPanel(
+      'Link quality',
+      toInputSeries(text, 'node1'),
+      values.map((value) => ({ value })),
+    );
+  expectQuality(measured, [0]);
+  expectQuality(`${measured}\n${failing}`, [1]);
+  expectQuality('corosync_up 1', []);
+});
+
 test('a remote node is not listed as a problem', async () => {
-  expectPanel('Problems', await exposeSituation('remote-node'), []);
+  expectPanel('Problems', await exposeSituation('remote-node'), [
+    { severity: 'ok', summary: 'No problems', value: -1 },
+  ]);
+});
+
+test('"No problems" is not claimed without a responding Corosync', () => {
+  expectPanel('Problems', toInputSeries('corosync_up 0', 'node1'), []);
+});
+
+test('an unreachable node is shown under any job name, but targets of other exporters are not', () => {
+  const series = ['corosync', 'ha', 'other'].map((job) => ({
+    series: `up{job="${job}",cluster="lab",instance="${job}"}`,
+    values: '0',
+  }));
+  expectPanel('Node history', series, [
+    { instance: 'corosync', value: 3 },
+    { instance: 'ha', value: 3 },
+  ]);
 });
 
 test('the placement panel ignores a node without quorum', async () => {
@@ -192,7 +263,7 @@ function expectOverview(
   const { panels } = JSON.parse(
     readFileSync('dashboards/corosync-clusters.json', 'utf8'),
   );
-  const { expr } = panels[panel].targets[query];
+  const expr = panels[panel].targets[query].expr.replaceAll('$job', 'ha');
   const input_series = Object.entries(series).map(([series, value]) => ({
     series,
     values: `${value}`,
@@ -208,7 +279,7 @@ function expectOverview(
 
 test('the overview shows clusters that are down, and a timeline only of clusters in trouble', () => {
   const node = (name: string, cluster: string, instance: number) =>
-    `${name}{job="corosync",cluster="${cluster}",instance="node${instance}"}`;
+    `${name}{job="ha",cluster="${cluster}",instance="node${instance}"}`;
   const both = (name: string, cluster: string) => ({
     [node(name, cluster, 1)]: 1,
     [node(name, cluster, 2)]: 1,
