@@ -1,0 +1,13 @@
+# A scrape configuration for VictoriaMetrics or vmagent: -promscrape.config=victoriametrics.yml
+#
+# Do not use prometheus.yml there. It names each node more than once, and only Prometheus merges such targets.
+global:
+  scrape_interval: 15s
+
+scrape_configs:
+  - job_name: corosync # the rules depend on this name
+    # List every node once, with its name in corosync.conf as "instance". Give each cluster a unique name.
+    static_configs:
+      - { targets: ['node1:15405'], labels: { cluster: production, instance: node1 } }
+      - { targets: ['node2:15405'], labels: { cluster: production, instance: node2 } }
+      - { targets: ['node3:15405'], labels: { cluster: production, instance: node3 } }
