@@ -437,6 +437,7 @@ describe('Corosync', () => {
   test('a member without a working link is reported until Corosync removes it', () => {
     const state = reconfigure(buildCluster({ pacemaker: buildPacemaker(web) }), {
       tokenTimeoutSeconds: 30,
+      consensusTimeoutSeconds: 36,
     });
     const readWithout = (...ids: number[]) =>
       readPage({
