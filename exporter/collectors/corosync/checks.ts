@@ -2,6 +2,7 @@ import { defineCheck, defineCheckVariants } from '../../model/check.ts';
 import { MINUTE_SECONDS } from '../../util/time.ts';
 import {
   COROSYNC_UNAVAILABLE_INHIBITORS,
+  LINK_QUALITY_INHIBITORS,
   NO_STABLE_QUORUM_INHIBITORS,
 } from './inhibitors.ts';
 
@@ -304,17 +305,109 @@ export const CorosyncRingFaulty = defineCheck({
   legacy: ['Ring {ring}', 'is faulty'],
 });
 
-/** Fails when Corosync loses tokens, messages or links, although no node has joined or left. */
-export const CorosyncNetworkTrouble = defineCheck({
-  id: 'CorosyncNetworkTrouble',
+/**
+ * Fails when a link keeps flapping or losing packets, or when Corosync loses tokens or
+ * messages although no node has joined or left.
+ */
+export const CorosyncNetworkTrouble = defineCheckVariants(
+  {
+    id: 'CorosyncNetworkTrouble',
+    severity: 'warning',
+    // The link has lost packets three times by then.
+    forSeconds: 0,
+    labels: ['link', 'node', 'node_id'],
+    impact: 'If the loss increases, nodes drop out of the cluster and are fenced.',
+    inhibitedBy: LINK_QUALITY_INHIBITORS,
+    perInstance: true,
+  },
+  {
+    unlocated: {
+      forSeconds: MINUTE_SECONDS,
+      labels: ['node'],
+      summary: 'Corosync on {node} is losing packets',
+      inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+      legacy: ['Corosync', 'loses packets'],
+    },
+    pair: {
+      labels: ['link', 'node', 'node_id', 'peer'],
+      summary: 'Link {link} between {peer} and {node} is unstable',
+      legacy: ['Link {link} between {peer} and {node}', 'loses packets'],
+    },
+    node: {
+      summary: 'Link {link} of {node} is unstable',
+      legacy: ['Link {link} of {node}', 'loses packets'],
+    },
+    network: {
+      labels: ['link'],
+      summary: 'Link {link} is unstable between several nodes',
+      legacy: ['Link {link}', 'loses packets'],
+    },
+  },
+);
+
+/** Fails when the round trip on a link stays above the limit of the cluster's platform. */
+export const CorosyncLinkSlow = defineCheckVariants(
+  {
+    id: 'CorosyncLinkSlow',
+    severity: 'warning',
+    // Three readings in a row have been above the limit by then.
+    forSeconds: 0,
+    labels: ['link', 'node', 'node_id'],
+    impact:
+      'Cluster messages are delayed. If the delay grows, nodes drop out of the cluster and are fenced.',
+    inhibitedBy: LINK_QUALITY_INHIBITORS,
+  },
+  {
+    pair: {
+      labels: ['link', 'node', 'node_id', 'peer'],
+      summary: 'Link {link} between {peer} and {node} is slow',
+    },
+    node: { summary: 'Link {link} of {node} is slow' },
+    network: { labels: ['link'], summary: 'Link {link} is slow between several nodes' },
+  },
+);
+
+/** Fails when knet has found a smaller MTU between some nodes than between others on one link. */
+export const CorosyncLinkMtuMismatch = defineCheckVariants(
+  {
+    id: 'CorosyncLinkMtuMismatch',
+    severity: 'warning',
+    // After a change of the MTU on all nodes, each notices it at its own time.
+    forSeconds: 2 * MINUTE_SECONDS,
+    labels: ['link', 'node', 'node_id'],
+    impact:
+      'Large packets are lost whenever knet has to find the MTU again, which can stall the cluster.',
+    inhibitedBy: [
+      ...LINK_QUALITY_INHIBITORS,
+      // knet takes a lost probe for one that was too large.
+      { id: 'CorosyncNetworkTrouble', equal: 'link' },
+    ],
+  },
+  {
+    pair: {
+      labels: ['link', 'node', 'node_id', 'peer'],
+      summary: 'Link {link} from {peer} to {node} has a low MTU',
+    },
+    node: { summary: 'Link {link} of {node} has a smaller MTU' },
+    network: {
+      labels: ['link'],
+      summary: 'The MTU of link {link} differs between nodes',
+    },
+  },
+);
+
+/** Fails when the network has repeatedly cut off a node whose Corosync kept running. */
+export const CorosyncNodeDroppingOut = defineCheck({
+  id: 'CorosyncNodeDroppingOut',
   severity: 'warning',
-  forSeconds: MINUTE_SECONDS,
-  labels: ['node'],
-  summary: 'Corosync on {node} is losing packets',
-  impact: 'If the loss increases, nodes drop out of the cluster and are fenced.',
-  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
-  perInstance: true,
-  legacy: ['Corosync', 'loses packets'],
+  forSeconds: 0,
+  labels: ['node', 'node_id'],
+  summary: 'The network keeps cutting off {node}',
+  impact:
+    '{node} can drop out or be fenced at any time, so the cluster cannot rely on its vote.',
+  inhibitedBy: LINK_QUALITY_INHIBITORS,
+  isLikelyCause: true,
+  blocksRebootOf: 'others',
 });
 
 /** Fails when Corosync on a node was not scheduled for almost the token timeout in the last three minutes. */

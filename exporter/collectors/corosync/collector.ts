@@ -27,6 +27,7 @@ import {
   findUnwritableStateDirs,
 } from './problems/daemon.ts';
 import { findUncontrolledDlmLockspaces } from './problems/dlm-lockspaces.ts';
+import { findDegradedLinks, findNodesDroppingOut } from './problems/link-quality.ts';
 import { findDownLinks, findFaultyRings } from './problems/links.ts';
 import {
   findDuplicateNodes,
@@ -62,10 +63,12 @@ const PROBLEM_FINDERS: readonly ProblemFinder[] = [
   findSplitBrainRisks,
   findUnwritableStateDirs,
   findOfflineNodes,
+  findNodesDroppingOut,
   findQdeviceProblems,
   findLowExpectedVotes,
   findNodesNeededForQuorum,
   findDownLinks,
+  findDegradedLinks,
   findFaultyRings,
   findSchedulingDelays,
   findPacketLoss,
@@ -117,9 +120,12 @@ function* findUnknownChecks(state: CorosyncState): Iterable<CheckDefinition> {
   if (state.links === undefined) {
     yield checks.CorosyncNodeUnresponsive;
     yield checks.CorosyncLinkDown.pair;
+    yield checks.CorosyncLinkSlow.pair;
+    yield checks.CorosyncLinkMtuMismatch.pair;
+    yield checks.CorosyncNodeDroppingOut;
   }
   if (state.totem === undefined) {
-    yield checks.CorosyncNetworkTrouble;
+    yield checks.CorosyncNetworkTrouble.unlocated;
     yield checks.CorosyncRingFaulty;
   }
   if (state.groups === undefined) yield checks.CorosyncCpgGroupIncomplete;

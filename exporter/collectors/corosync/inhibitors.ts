@@ -19,3 +19,10 @@ export const NO_STABLE_QUORUM_INHIBITORS: readonly InhibitingCheckReference[] = 
   'CorosyncNodeUnresponsive',
   'CorosyncNodeWithoutQuorum',
 ];
+
+/**
+ * The `inhibitedBy` list for the health checks of link quality. An unresponsive node does not
+ * suppress them, because a bad link makes a node unresponsive again and again.
+ */
+export const LINK_QUALITY_INHIBITORS: readonly InhibitingCheckReference[] =
+  NO_STABLE_QUORUM_INHIBITORS.filter((id) => id !== 'CorosyncNodeUnresponsive');

@@ -213,3 +213,12 @@ export const findMemberNodes = ({
   members,
 }: CorosyncState): readonly ConfiguredNode[] =>
   configuration?.nodes.filter(({ id }) => members?.includes(id)) ?? [];
+
+/** Returns the member with the lowest ID that runs an exporter, other than `excluded`. */
+export const findLowestNodeWithExporter = (
+  state: CorosyncState,
+  excluded?: Node,
+): ConfiguredNode | undefined =>
+  findMemberNodes(state)
+    .filter(({ id }) => id in state.peerReports && id !== excluded?.id)
+    .sort((a, b) => a.id - b.id)[0];

@@ -79,28 +79,6 @@ test.each<[string, number, [number, number][], object]>([
     ],
     { node: 'node1' },
   ],
-  [
-    'Link 0',
-    3,
-    [
-      [1, 2],
-      [1, 3],
-      [2, 3],
-    ],
-    { node: 'node2' },
-  ],
-  [
-    'Link 0',
-    5,
-    [
-      [1, 2],
-      [1, 3],
-      [1, 4],
-      [1, 5],
-      [2, 3],
-    ],
-    { node: 'node2' },
-  ],
 ])(
   '"%s" in %i nodes is one problem, and one exporter that observes it raises the alert',
   (about, nodes, broken, labels) => {
@@ -117,6 +95,42 @@ test.each<[string, number, [number, number][], object]>([
     expect(alertingIds).toHaveLength(1);
     const down = state.peerReports[alertingIds?.[0] ?? 0]?.downLinks;
     expect(down?.[Number(problems[0]?.labels.node_id)]).toEqual([0]);
+  },
+);
+
+test.each<[[number, number][]]>([
+  [
+    [
+      [1, 2],
+      [3, 4],
+    ],
+  ],
+  [
+    [
+      [2, 3],
+      [2, 4],
+      [3, 4],
+    ],
+  ],
+  [
+    [
+      [1, 3],
+      [1, 4],
+      [2, 3],
+      [2, 4],
+      [3, 4],
+    ],
+  ],
+])(
+  'a failed network is the same alert, whichever pairs have been reported: %j',
+  (broken) => {
+    const problems = findDownLinks(buildCluster({ nodes: 4, broken }));
+    expect(problems).toMatchObject([
+      { labels: { link: '0', node: 'several', node_id: '0' }, alertingNode: 'node1' },
+    ]);
+    expect(problems.map((problem) => getLegacyLabels(problem).about)).toEqual([
+      'Link 0',
+    ]);
   },
 );
 

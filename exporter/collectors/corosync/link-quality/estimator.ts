@@ -104,12 +104,8 @@ export class LinkQualityEstimator {
         reading.atSeconds - each.endedAtSeconds <
         (each.lost > 0 ? NETWORK_FAULT_LOOKBACK_SECONDS : LOSS_RATIO_LOOKBACK_SECONDS),
     );
-    // More pongs than pings: some pings of the previous interval were late, and not lost.
-    const last = kept.at(-1);
-    if (last && lost < 0)
-      kept[kept.length - 1] = { ...last, lost: Math.max(0, last.lost + lost) };
     this.#intervals = [
-      ...kept,
+      ...cancelNewestLosses(kept, Math.max(0, -lost)),
       { endedAtSeconds: reading.atSeconds, sent, lost: Math.max(0, lost) },
     ];
   }
@@ -127,6 +123,27 @@ export class LinkQualityEstimator {
 
 const appendRecent = (values: readonly number[], value: number): readonly number[] =>
   [...values, value].slice(-CONFIRMING_READINGS);
+
+/**
+ * Takes back losses for which the replies have arrived late. Those can be several intervals
+ * old, because another ping can be in flight at each reading in between.
+ */
+function cancelNewestLosses(
+  intervals: readonly PingInterval[],
+  latePongs: number,
+): readonly PingInterval[] {
+  let remaining = latePongs;
+  return [...intervals]
+    .reverse()
+    .map((interval) => {
+      const cancelled = Math.min(interval.lost, remaining);
+      remaining -= cancelled;
+      return cancelled === 0
+        ? interval
+        : { ...interval, lost: interval.lost - cancelled };
+    })
+    .reverse();
+}
 
 /** Whether the peer stayed a member between two readings, and the counters were not reset. */
 const isUninterrupted = (

@@ -6,14 +6,15 @@ import { NETWORK_FAULT_LOOKBACK_SECONDS } from './recurrence.ts';
 interface ContactCounters {
   readonly atSeconds: number;
   readonly leavesByNodeId: ReadonlyMap<number, number>;
-  readonly linkDowns: number;
+  readonly linkDownsByNodeId: ReadonlyMap<number, number>;
   readonly schedulingDelays: number;
 }
 
 /**
- * Counts how often the network has cut the local node off: its links went down and it lost
- * at least half of the cluster, although its Corosync kept running and was scheduled in time.
- * Only the node itself can tell that from a pause or a restart.
+ * Counts how often the network has cut the local node off: its links to at least half of the
+ * cluster went down and those nodes left, although its Corosync kept running and was
+ * scheduled in time. Only the node itself can tell that from a pause or a restart.
+ * The count also rises if half of the cluster reboots, so it needs the history as a witness.
  */
 export class NetworkIsolationCounter {
   /** The counters at the last read in which the node could reach most of its peers. */
@@ -32,7 +33,10 @@ export class NetworkIsolationCounter {
     { members = [], countsByNode }: Pick<MembershipTracker, 'members' | 'countsByNode'>,
     schedulingDelays: number,
   ): number {
-    const peerIds = [...new Set(links.map(({ node }) => node.id))];
+    const linkDownsByNodeId = new Map<number, number>();
+    for (const { node, downCount } of links)
+      linkDownsByNodeId.set(node.id, (linkDownsByNodeId.get(node.id) ?? 0) + downCount);
+    const peerIds = [...linkDownsByNodeId.keys()];
     const isHalfOfCluster = (ids: readonly number[]): boolean =>
       2 * ids.length > peerIds.length;
     const now: ContactCounters = {
@@ -40,7 +44,7 @@ export class NetworkIsolationCounter {
       leavesByNodeId: new Map(
         peerIds.map((id) => [id, countsByNode.get(id)?.leaves ?? 0]),
       ),
-      linkDowns: links.reduce((sum, { downCount }) => sum + downCount, 0),
+      linkDownsByNodeId,
       schedulingDelays,
     };
     const unreachableIds = peerIds.filter(
@@ -51,13 +55,16 @@ export class NetworkIsolationCounter {
     const before = this.#inContact;
     if (!isHalfOfCluster(unreachableIds)) {
       this.#inContact = now;
+      // When one node loses packets, Corosync can exclude another one, whose links to the
+      // rest of the cluster stay up.
       const lostIds = peerIds.filter(
-        (id) => now.leavesByNodeId.get(id) !== before?.leavesByNodeId.get(id),
+        (id) =>
+          now.leavesByNodeId.get(id) !== before?.leavesByNodeId.get(id) &&
+          linkDownsByNodeId.get(id) !== before?.linkDownsByNodeId.get(id),
       );
       if (
         before &&
         isHalfOfCluster(lostIds) &&
-        now.linkDowns > before.linkDowns &&
         now.schedulingDelays === before.schedulingDelays
       )
         this.#isolatedAtSeconds = [...this.#isolatedAtSeconds, now.atSeconds];

@@ -45,7 +45,8 @@ export class LinkQualitySampler {
       const isUp =
         link.connected && membership.members?.includes(link.node.id) !== false;
       if (isUp && nowSeconds - sampled.readAtSeconds >= MIN_READING_INTERVAL_SECONDS) {
-        const counters = await readCounters(stats, prefix);
+        const counters =
+          (await readCounters(stats, prefix)) ?? (await readCounters(stats, prefix));
         const { joins = 0, leaves = 0 } =
           membership.countsByNode.get(link.node.id) ?? {};
         sampled.readAtSeconds = nowSeconds;
@@ -67,7 +68,10 @@ export class LinkQualitySampler {
   }
 }
 
-/** Reads the polled keys of one link. Resolves to undefined if the link has been removed. */
+/**
+ * Reads the polled keys of one link. Resolves to undefined if the link has been removed, or
+ * if a pong arrived during the reading.
+ */
 async function readCounters(
   stats: CmapStatsReader,
   prefix: string,
@@ -80,11 +84,14 @@ async function readCounters(
 > {
   const read = async (key: string): Promise<number> =>
     Number(await stats.get(`${prefix}.${key}`));
-  // Pongs come first. A ping between the two calls then looks late, which the next reading
-  // corrects. In the other order, it would look lost at the next reading.
+  // On a busy host, many pings can be sent between two calls, and they would look lost. The
+  // two counters belong together only if no pong has arrived in the meantime.
+  const pongsReceived = await read('rx_pong_packets');
+  const pingsSent = await read('tx_ping_packets');
+  if ((await read('rx_pong_packets')) !== pongsReceived) return undefined;
   const counters = {
-    pongsReceived: await read('rx_pong_packets'),
-    pingsSent: await read('tx_ping_packets'),
+    pongsReceived,
+    pingsSent,
     latencySamples: await read('latency_samples'),
     mtuBytes: await read('mtu'),
   };

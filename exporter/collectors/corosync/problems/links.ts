@@ -6,10 +6,18 @@ import {
 import { createProblem, type Problem } from '../../../model/problem.ts';
 import { formatList } from '../../../util/text.ts';
 import * as checks from '../checks.ts';
+import { locateLinkFault } from '../link-quality/fault-location.ts';
 import { listNodePairLinks, type NodePairLinkStatus } from '../links.ts';
+import { findLowestNodeWithExporter } from '../membership.ts';
 import type { CorosyncState } from '../state.ts';
 
 const SHOW_LINKS = 'corosync-cfgtool -n';
+
+/**
+ * Fills the labels `node` and `node_id`, which the alert has always had, when a whole network
+ * is down. The name of one affected node would change as the reports arrive.
+ */
+const SEVERAL_NODES: Node = { id: 0, name: 'several' };
 
 /** One exporter's report that a link from its own node to another node is down. */
 interface Observation {
@@ -63,7 +71,8 @@ function* reportDownLink(
   if (pair === undefined || first === undefined) return;
   const { from, to } = pair;
   const { observer, target } = first;
-  if (pairs.length === 1) {
+  const location = locateLinkFault(pairs);
+  if (location.scope === 'pair') {
     const isToLocal = to.id === state.localId;
     yield createProblem(
       checks.CorosyncLinkDown.pair,
@@ -81,23 +90,20 @@ function* reportDownLink(
     );
     return;
   }
-  // A node that is at one end of every failed pair is the likely cause.
-  const suspect = [from, to].find((node) =>
-    pairs.every((each) => each.from === node || each.to === node),
-  );
-  if (suspect === undefined) {
+  if (location.scope === 'network') {
     yield createProblem(
       checks.CorosyncLinkDown.network,
-      { link, ...getNodeMetricLabels(target) },
+      { link, ...getNodeMetricLabels(SEVERAL_NODES) },
       {
         cause:
           'no single node is common to the failures, so check the switch of this link',
         command: SHOW_LINKS,
-        alertingNode: observer.name,
+        alertingNode: findLowestNodeWithExporter(state)?.name,
       },
     );
     return;
   }
+  const suspect = location.node;
   const witness = observations.find((each) => each.target === suspect) ?? first;
   const others = pairs.map(
     (each) => (each.from === suspect ? each.to : each.from).name,

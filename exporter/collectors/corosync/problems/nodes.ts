@@ -40,10 +40,19 @@ export function* findUnresponsiveMembers(state: CorosyncState): Iterable<Problem
     ? `${evidence}. Corosync removes an unresponsive node after about ${Math.ceil(timeoutSeconds)} s`
     : evidence;
   for (const node of unresponsive) {
-    yield createProblem(checks.CorosyncNodeUnresponsive, getNodeMetricLabels(node), {
-      cause,
-      command: sh`ping ${node.links[0]?.address ?? node.name}`,
-    });
+    const problem = createProblem(
+      checks.CorosyncNodeUnresponsive,
+      getNodeMetricLabels(node),
+      {
+        cause,
+        command: sh`ping ${node.links[0]?.address ?? node.name}`,
+      },
+    );
+    // One lost ping takes a link down for seconds, which is critical only if it lasts.
+    const losesPackets = links.some(
+      (link) => link.node.id === node.id && link.quality?.lossRatio,
+    );
+    yield losesPackets ? { ...problem, severity: 'warning' } : problem;
   }
 }
 

@@ -4,6 +4,7 @@ import { createProblem, type Problem } from '../../../model/problem.ts';
 import { formatList } from '../../../util/text.ts';
 import * as checks from '../checks.ts';
 import { getLocalNodeName } from '../config.ts';
+import { listLinkQualityFaults } from '../link-quality/faults.ts';
 import type { CorosyncState } from '../state.ts';
 import { TOTEM_ERROR_LOOKBACK_MS } from '../totem.ts';
 
@@ -58,10 +59,11 @@ export function* findSchedulingDelays(state: CorosyncState): Iterable<Problem> {
 }
 
 /**
- * Checks for recent packet loss on the local node. The check has a delay, because Corosync
- * loses the token some time before it reports that a node has left.
+ * Checks for recent packet loss on the local node that no unstable link explains. The check
+ * has a delay, because Corosync loses the token some time before it reports that a node has left.
  */
 export function* findPacketLoss(state: CorosyncState): Iterable<Problem> {
+  if (listLinkQualityFaults(state).some(({ kind }) => kind === 'unstable')) return;
   const events = listRecentEvents(state);
   const hasMembershipChanged = events.some(({ kind }) =>
     MEMBERSHIP_EVENT_KINDS.has(kind),
@@ -74,7 +76,7 @@ export function* findPacketLoss(state: CorosyncState): Iterable<Problem> {
   ];
   if (symptoms.length === 0) return;
   yield createProblem(
-    checks.CorosyncNetworkTrouble,
+    checks.CorosyncNetworkTrouble.unlocated,
     { node: getLocalNodeName(state) },
     {
       cause: `in the last three minutes, ${formatList(symptoms)}`,
