@@ -33,7 +33,7 @@ test('the metrics have the recent latency, loss and MTU, and a restart of Corosy
 });
 
 test('frequent scrapes read the counters of a link once in ten seconds', async () => {
-  await pass(20);
+  await ping(10, 0);
   const get = vi.spyOn(corosync.statistics, 'get');
   for (let second = 0; second < 30; second++) {
     await read();
