@@ -12,11 +12,13 @@ import re
 import sys
 from contextlib import suppress
 from time import sleep, time
-from typing import Any, Callable, Dict, Iterator, List, Optional, Tuple
+from typing import Any, Callable, Dict, Iterator, List, NamedTuple, Optional, Set, Tuple, TypeVar
 
 Json = Dict[str, Any]
 # The name and the text of one section of the output file.
 Section = Tuple[str, str]
+# What a filter keeps of a file.
+Filtered = TypeVar('Filtered')
 
 INTERVAL_SECONDS = 10
 
@@ -50,8 +52,8 @@ class ClusterFilesystem:
         self.directory = directory
         # The content of .version: a change counter for each well-known file.
         self.versions: Json = {}
-        # The version and the filtered text, by file name.
-        self.cache: Dict[str, Tuple[object, str]] = {}
+        # The version and the filtered content, by file name.
+        self.cache: Dict[str, Tuple[object, Any]] = {}
         # The timestamp in a status file and the local time of its last change, by file name.
         self.heartbeats: Dict[str, Tuple[int, int]] = {}
 
@@ -65,7 +67,7 @@ class ClusterFilesystem:
         """Reads the change counters that read_cached() compares."""
         self.versions = parse_object(self.read('.version'))
 
-    def read_cached(self, name: str, filter_text: Callable[[str], str], version: object = None) -> str:
+    def read_cached(self, name: str, filter_text: Callable[[str], Filtered], version: object = None) -> Filtered:
         """Returns the filtered content of a file, which is read again only if its version has changed or is unknown.
 
         The cache also avoids most lookups of missing files, which hang while Corosync hangs.
@@ -75,7 +77,8 @@ class ClusterFilesystem:
         if not key or name not in self.cache or self.cache[name][0] != key:
             # Proxmox VE accepts Windows line endings.
             self.cache[name] = key, filter_text(self.read(name).replace('\r\n', '\n'))
-        return self.cache[name][1]
+        filtered: Filtered = self.cache[name][1]
+        return filtered
 
     def read_daemon_status(self, name: str, is_quorate: bool) -> str:
         """Returns the status file of the CRM or of an LRM.
@@ -125,20 +128,38 @@ UNIVERSAL_PATH = re.compile(
     r'/(?:dev/(?:cuse|dri|fuse|kvm|loop-control|net|null|ppp|shm|u?random|uhid|uinput|vhost-net|zero)'
     r'|etc/(?:localtime|timezone)|lib/modules|proc|sys)(?![^/])'
 )
-# Marks the filtered configuration of the guest that runs the quorum device's server. The marker is not published.
-QNETD_MARKER = 'quorum: device'
+# Guest options for a disk or a mount point, which a running guest uses constantly.
+DISK_OPTION = re.compile(r'rootfs|(?:ide|sata|scsi|virtio|mp)\d+')
+# The storage in a redacted volume or path.
+STORAGE_OF_VALUE = re.compile(r'/mnt/pve/([\w.-]+)|([\w.-]+):')
 
 
-def filter_guest_config(text: str, qnetd_host: str) -> str:
-    """Keeps what a guest needs from its node. The first line is QNETD_MARKER if the guest has that address or name."""
+class FilteredGuestConfig(NamedTuple):
+    """The public facts in a guest's configuration."""
+
+    # The options that can restrict the guest to a node, one per line.
+    dependencies: str
+    # The IDs of the storages that hold its disks and mount points, but not its CD-ROM images.
+    disk_storages: List[str]
+    # Whether the guest has the address or the name of the quorum device's server.
+    runs_qnetd: bool
+
+
+def filter_guest_config(text: str, qnetd_host: str) -> FilteredGuestConfig:
+    """Keeps what a guest needs from its node."""
     # The snapshots follow the current configuration.
     text = re.split(r'^\[', text, maxsplit=1, flags=re.M)[0]
     address = rf'^(?:(?:net|ipconfig)\d+: .*\bip6?=|(?:host)?name: *){re.escape(qnetd_host)}(?:[/,\s]|$)'
-    lines = [QNETD_MARKER] if qnetd_host and re.search(address, text, re.M) else []
+    lines = []
+    storages: Set[str] = set()
     for option, values in DEPENDENCY_OPTION.findall(text) + REQUIRED_LXC_MOUNT.findall(text):
         redacted = (redact_guest_value(option, value) for value in values.split(','))
-        lines.append(f"{option}: {','.join(value for value in redacted if value is not None)}")
-    return '\n'.join(lines)
+        public_values = [value for value in redacted if value is not None]
+        lines.append(f"{option}: {','.join(public_values)}")
+        if DISK_OPTION.fullmatch(option) and 'media=cdrom' not in values.split(','):
+            matches = map(STORAGE_OF_VALUE.match, public_values)
+            storages.update(match.group(1) or match.group(2) for match in matches if match)
+    return FilteredGuestConfig('\n'.join(lines), sorted(storages), bool(qnetd_host and re.search(address, text, re.M)))
 
 
 def redact_guest_value(option: str, value: str) -> Optional[str]:
@@ -260,11 +281,11 @@ def collect_sections(pve: ClusterFilesystem, reports: PvestatdReports, replicati
 
 
 def collect_guest_sections(pve: ClusterFilesystem, vmlist: Json, ha_services: Json, all_ids: List[str]) -> Iterator[Section]:
-    """Yields the filtered configuration of each HA guest, and then the guest that runs the quorum device's server."""
+    """Yields each HA guest's filtered configuration, the quorum server's guest, and the guests of each storage."""
     qnetd_host = pve.read_cached('corosync.conf', parse_qnetd_host)
     qnetd_guest = ''
-    # Any guest can be the server, so with a quorum device the guests without HA are read too.
-    for service_id in sorted({*ha_services, *(all_ids if qnetd_host else ())}):
+    guests_by_storage: Dict[str, List[str]] = {}
+    for service_id in sorted({*ha_services, *all_ids}):
         kind, vmid = service_id.split(':')
         entry = vmlist.get(vmid) or ha_services[service_id]
         if not entry.get('node'):
@@ -273,11 +294,14 @@ def collect_guest_sections(pve: ClusterFilesystem, vmlist: Json, ha_services: Js
         # A guest's entry in .vmlist contains the change counter of its configuration.
         version = pve.versions.get('vmlist') and (str(entry), qnetd_host)
         config = pve.read_cached(name, lambda text: filter_guest_config(text, qnetd_host), version)
-        if config.startswith(QNETD_MARKER):
-            qnetd_guest, config = f"{service_id} {entry['node']}", config.partition('\n')[2]
+        if config.runs_qnetd:
+            qnetd_guest = f"{service_id} {entry['node']}"
+        for storage in config.disk_storages:
+            guests_by_storage.setdefault(storage, []).append(service_id)
         if service_id in ha_services:
-            yield f'{vmid}.conf', config
+            yield f'{vmid}.conf', config.dependencies
     yield 'device', qnetd_guest
+    yield 'disks', '\n'.join(' '.join([storage, *guests]) for storage, guests in sorted(guests_by_storage.items()))
 
 
 def main(

@@ -64,8 +64,18 @@ export interface UdpSocket {
   readonly port: number;
 }
 
+/** Read access to the kernel's network configuration in /proc/self/net and /sys/class/net. */
+export interface KernelNetworkFiles {
+  /** Returns the content of a file, or an empty string if it cannot be read. */
+  readFile(path: string): string;
+  /** Returns the names in a directory, or none if it cannot be read. */
+  listDirectory(path: string): readonly string[];
+}
+
 /** Access to the files that the local Corosync depends on. */
 export interface CorosyncFileAccess {
+  /** The kernel's routes and interfaces. Omitted by a simulated Corosync. */
+  readonly network?: KernelNetworkFiles;
   /** Whether Corosync can write to its state directory. Undefined if that is unknown. */
   isStateDirWritable(stateDir: string): Promise<boolean | undefined>;
   /** Reads the corosync.conf that Corosync was started with. */

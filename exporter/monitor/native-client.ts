@@ -3,6 +3,7 @@ import { pollReadable } from '../../src/libc.ts';
 import { findPendingQdeviceAndDrbdChanges } from '../collectors/corosync/changed-files.ts';
 import { createConfigFileReader } from '../collectors/corosync/config-file.ts';
 import { listKernelDlmLockspaces } from '../collectors/corosync/dlm-lockspaces.ts';
+import { realKernelNetworkFiles } from '../collectors/corosync/local-addresses.ts';
 import { isStateDirWritable } from '../collectors/corosync/state-dir.ts';
 import { listUdpSockets } from '../collectors/corosync/udp-sockets.ts';
 import type { CorosyncClient } from '../corosync-client/client.ts';
@@ -17,6 +18,7 @@ export const nativeCorosyncClient: CorosyncClient = {
   isStateDirWritable,
   findChangedFiles: findPendingQdeviceAndDrbdChanges,
   readConfigFile: createConfigFileReader(),
+  network: realKernelNetworkFiles,
   listUdpSockets,
   listDlmLockspaces: listKernelDlmLockspaces,
 };

@@ -8,6 +8,7 @@ import type { RunningCmapSettings } from '../collectors/corosync/config.ts';
 import { CorosyncConfigReader } from '../collectors/corosync/config-reader.ts';
 import { CpgGroupReader } from '../collectors/corosync/cpg-groups.ts';
 import { findDlmLockspacesNotJoinedByNode } from '../collectors/corosync/dlm-lockspaces.ts';
+import { readLocalInterfacesOfLinks } from '../collectors/corosync/link-interfaces.ts';
 import { NetworkIsolationCounter } from '../collectors/corosync/link-quality/isolation-counter.ts';
 import { LinkQualitySampler } from '../collectors/corosync/link-quality/sampler.ts';
 import { KnetLinkReader } from '../collectors/corosync/links.ts';
@@ -181,6 +182,17 @@ export class CorosyncSnapshotReader {
         flags,
         localId: this.#localId,
       }),
+  );
+  /** Looks up the links' interfaces, and caches them in the same way. */
+  readonly #readLinkInterfaces = memoizeLast(
+    (
+      { value }: RunningCmapSettings,
+      localId: number | undefined,
+      _interval: number,
+    ) => {
+      const { network } = this.#options.files;
+      return network ? readLocalInterfacesOfLinks(network, value.nodes, localId) : [];
+    },
   );
 
   constructor(options: CorosyncSnapshotReaderOptions) {
@@ -450,6 +462,7 @@ export class CorosyncSnapshotReader {
     const flags = this.#membership.hasProvider ? this.#flags : undefined;
     return {
       isStateDirWritable,
+      linkInterfaces: this.#readLinkInterfaces(running, this.#localId, interval),
       ...(await this.#readPendingChanges(running, flags, interval)),
     };
   }

@@ -165,3 +165,18 @@ test('finds the guest that runs the quorum device server, by address or name', a
   writePveFiles({ 'corosync.conf': 'totem {\n}\n' });
   await expectState(proxmox).toMatchObject({ qdeviceServer: undefined });
 });
+
+test('lists the storages of the disks of all guests, but not of their CD-ROM images or snippets', async () => {
+  const proxmox = startProxmoxHelper({
+    ...status({ 'vm:100': started('node3') }),
+    '.vmlist': buildVmlist('node3', 'node3'),
+    'nodes/node3/qemu-server/100.conf':
+      'scsi0: nas:100/secret.qcow2,size=8G\nide2: iso:iso/secret.iso,media=cdrom\nhookscript: hooks:snippets/secret\n[snapshot]\nscsi1: old:secret\n',
+    'nodes/node3/qemu-server/101.conf':
+      'virtio0: file=nas:vm-101-disk-0\nscsi1: /mnt/pve/share/secret\nscsi2: /dev/disk/by-id/ata-secret-0:0\nunused0: old:secret\n',
+  });
+  await expectState(proxmox).toMatchObject({ guests: [{ id: 'vm:100' }] });
+  const output = readFileSync(file, 'utf8');
+  expect(output).toContain('==> disks\nnas vm:100 vm:101\nshare vm:101\n==> ');
+  expect(output).not.toContain('secret');
+});

@@ -46,9 +46,10 @@ test.each(['8.4', '9'])(
   },
 );
 
-test('proxmox-status writes the same bytes as release 0.6.0', () => {
+test('proxmox-status writes the same bytes as release 0.6.0, and one more section', () => {
   const directory = join(DATA_DIRECTORY, 'proxmox');
-  expect(runOnce('proxmox', directory, 'pve', 'replication-state')).toBe(
+  const output = runOnce('proxmox', directory, 'pve', 'replication-state');
+  expect(output.replace(/^==> disks\n[^=]*/m, '')).toBe(
     readFileSync(join(directory, 'expected'), 'utf8'),
   );
 });

@@ -1,3 +1,4 @@
+import type { ChildProcess } from 'node:child_process';
 import { existsSync, mkdirSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -23,31 +24,33 @@ export class HaManager {
   readonly nodes: Record<string, string> = {};
   /** The guests by service ID, such as "vm:101". */
   readonly guests: Record<string, Guest> = {};
+  /** The node of each guest outside HA, by service ID. It needs an entry in `conditions`. */
+  readonly unmanagedGuests: Record<string, string> = {};
   /**
    * The QEMU state of each virtual machine, such as "running" or "io-error", by VMID.
    * The file .rrd is written only if there is an entry.
    */
   readonly conditions: Record<number, string> = {};
+  /** The IDs of the storages that each node reports as active in .rrd, by node name. */
+  readonly activeStorages: Record<string, readonly string[]> = {};
+  /** The names of the nodes whose LRM has stopped updating its status file. */
+  readonly deadLrms = new Set<string>();
   /** Whether the HA manager keeps updating its status file. */
   alive = true;
-  readonly #directory: string;
+  readonly #lab: Lab;
+  readonly #helpers = new Map<number, ChildProcess>();
 
   constructor(lab: Lab) {
-    this.#directory = join(lab.directory, 'pve');
+    this.#lab = lab;
     const nodelist = Object.fromEntries(
       lab.nodes.map(({ nodeid, name }) => [name, { id: nodeid }]),
     );
-    this.write('.members', { cluster: { quorate: 1 }, nodelist });
     for (const { nodeid, name } of lab.nodes) {
+      const members = { nodename: name, cluster: { quorate: 1 }, nodelist };
+      this.writeOnNode(nodeid, '.members', members);
       this.nodes[name] = 'online';
       this.guests[`vm:${100 + nodeid}`] = { node: name, state: 'started', running: 1 };
-      lab.spawn(nodeid, 'sh', [
-        '-c',
-        `mkdir -p "$1" && exec "$0" "$1" "$2"`,
-        BUILT_HELPER,
-        '/run/corosync-exporter',
-        this.#directory,
-      ]);
+      this.startHelper(nodeid);
     }
     const timer = setInterval(
       () =>
@@ -57,20 +60,46 @@ export class HaManager {
     this.#writeStatusFiles();
   }
 
+  /** Starts proxmox-status on a node. Its replication state is the file `replication-state`. */
+  startHelper(nodeid: number): void {
+    const helper = this.#lab.spawn(nodeid, 'sh', [
+      '-c',
+      `mkdir -p "$1" && exec "$0" "$1" "$2" "$2/replication-state"`,
+      BUILT_HELPER,
+      '/run/corosync-exporter',
+      this.#getDirectory(nodeid),
+    ]);
+    this.#helpers.set(nodeid, helper);
+  }
+
+  /** Stops proxmox-status on a node. Its output becomes stale after 30 seconds. */
+  stopHelper(nodeid: number): void {
+    this.#helpers.get(nodeid)?.kill();
+  }
+
   /** Changes a guest. The status file shows the change within five seconds. */
   set(guest: string, change: Partial<Guest>): void {
     this.guests[guest] = { ...(this.guests[guest] as Guest), ...change };
   }
 
-  /** Replaces a file in the simulated /etc/pve atomically. Objects become JSON. */
+  /** Replaces a file in the simulated /etc/pve of all nodes atomically. Objects become JSON. */
   write(name: string, content: string | object): void {
-    const file = join(this.#directory, name);
+    for (const { nodeid } of this.#lab.nodes) this.writeOnNode(nodeid, name, content);
+  }
+
+  /** Replaces a file in the simulated /etc/pve of one node. */
+  writeOnNode(nodeid: number, name: string, content: string | object): void {
+    const file = join(this.#getDirectory(nodeid), name);
     mkdirSync(dirname(file), { recursive: true });
     writeFileSync(
       `${file}.new`,
       typeof content === 'string' ? content : JSON.stringify(content),
     );
     renameSync(`${file}.new`, file);
+  }
+
+  #getDirectory(nodeid: number): string {
+    return join(this.#lab.directory, `pve${nodeid}`);
   }
 
   #writeStatusFiles(): void {
@@ -84,23 +113,38 @@ export class HaManager {
       };
       this.write('ha/manager_status', status);
     }
-    for (const [name, state] of Object.entries(this.nodes)) {
-      const mode = state === 'maintenance' ? state : 'active';
-      if (/^(online|maintenance)$/.test(state))
-        this.write(`nodes/${name}/lrm_status`, { state: mode, mode, timestamp });
+    const usesHa = Object.keys(this.guests).length > 0;
+    for (const name of this.#listRunningNodes()) {
+      const mode = this.nodes[name] === 'maintenance' ? 'maintenance' : 'active';
+      const state = usesHa ? mode : 'wait_for_agent_lock';
+      if (!this.deadLrms.has(name))
+        this.write(`nodes/${name}/lrm_status`, { state, mode, timestamp });
     }
     if (Object.keys(this.conditions).length > 0) this.#writeRrd(timestamp);
   }
 
+  #listRunningNodes(): string[] {
+    return Object.keys(this.nodes).filter((name) =>
+      /^(online|maintenance)$/.test(`${this.nodes[name]}`),
+    );
+  }
+
   #writeRrd(timestamp: number): void {
-    const vmlist = Object.entries(this.guests).map(([id, { node }]) => [
+    const placements = [
+      ...Object.entries(this.guests).map(([id, { node }]) => [id, node] as const),
+      ...Object.entries(this.unmanagedGuests),
+    ];
+    const vmlist = placements.map(([id, node]) => [
       id.slice('vm:'.length),
-      { node, type: 'qemu', version: 1 },
+      { node, type: id.startsWith('ct:') ? 'lxc' : 'qemu', version: 1 },
     ]);
     this.write('.vmlist', { version: 1, ids: Object.fromEntries(vmlist) });
-    const nodes = Object.keys(this.nodes).map(
-      (name) => `pve-node-9.0/${name}:5000::${timestamp}:0.1`,
-    );
+    const nodes = this.#listRunningNodes().flatMap((name) => [
+      `pve-node-9.0/${name}:5000::${timestamp}:0.1`,
+      ...(this.activeStorages[name] ?? []).map(
+        (id) => `pve-storage-9.0/${name}/${id}:${timestamp}:100:1`,
+      ),
+    ]);
     const guests = Object.entries(this.conditions).map(
       ([id, condition]) => `pve-vm-9.0/${id}:50:guest:${condition}:0:${timestamp}:2`,
     );

@@ -292,6 +292,31 @@ export const CorosyncLinkDown = defineCheckVariants(
   },
 );
 
+/** Fails when the local node has several links, but all use the same network interfaces. */
+export const CorosyncLinksShareInterface = defineCheckVariants(
+  {
+    id: 'CorosyncLinksShareInterface',
+    severity: 'warning',
+    forSeconds: 15 * MINUTE_SECONDS,
+    labels: ['node'],
+    impact:
+      'The links are not redundant: one failed network card, cable or switch port disconnects {node}.',
+    inhibitedBy: COROSYNC_UNAVAILABLE_INHIBITORS,
+  },
+  {
+    single: {
+      summary: 'All links of {node} use one interface',
+    },
+    // A bond survives the failure of one port, so this never fires by default.
+    bond: {
+      pendingSeverity: 'info',
+      forSeconds: Infinity,
+      summary: 'All links of {node} use one bond',
+      impact: 'Congestion or a fault of the bond affects all links of {node} at once.',
+    },
+  },
+);
+
 /** Fails when Corosync 2 has marked a redundant ring as faulty. */
 export const CorosyncRingFaulty = defineCheck({
   id: 'CorosyncRingFaulty',

@@ -27,6 +27,7 @@ import {
   findUnwritableStateDirs,
 } from './problems/daemon.ts';
 import { findUncontrolledDlmLockspaces } from './problems/dlm-lockspaces.ts';
+import { findLinksSharingAnInterface } from './problems/link-interfaces.ts';
 import { findDegradedLinks, findNodesDroppingOut } from './problems/link-quality.ts';
 import { findDownLinks, findFaultyRings } from './problems/links.ts';
 import {
@@ -78,6 +79,7 @@ const PROBLEM_FINDERS: readonly ProblemFinder[] = [
   findFailedReload,
   findNodesWithDifferingConfig,
   findUnappliedConfigAndCertChanges,
+  findLinksSharingAnInterface,
   findDuplicateNodes,
   findRecentNodeFailures,
 ];
@@ -128,6 +130,8 @@ function* findUnknownChecks(state: CorosyncState): Iterable<CheckDefinition> {
     yield checks.CorosyncNetworkTrouble.unlocated;
     yield checks.CorosyncRingFaulty;
   }
+  if (state.linkInterfaces === undefined)
+    yield checks.CorosyncLinksShareInterface.single;
   if (state.groups === undefined) yield checks.CorosyncCpgGroupIncomplete;
   if (state.uncontrolledDlmLockspaces === undefined)
     yield checks.CorosyncDlmLockspaceUncontrolled;

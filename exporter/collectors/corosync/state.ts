@@ -4,6 +4,7 @@ import type { ClusterEvent, CorosyncUnreachableReason } from '../../model/event.
 import type { DuplicateNodeIdState, PeerExportersState } from '../../model/peers.ts';
 import type { CorosyncConfigState } from './config.ts';
 import type { CpgGroup } from './cpg-groups.ts';
+import type { LocalInterfacesOfLink } from './link-interfaces.ts';
 import type { KnetLinkStatus } from './links.ts';
 import type { NodeJoinLeaveStats, QuorumStatus } from './membership.ts';
 import type { RecentTotemErrors, TotemStats } from './totem.ts';
@@ -69,6 +70,8 @@ export interface CorosyncState
   readonly links?: readonly KnetLinkStatus[] | undefined;
   /** How often the network has cut the local node off from the cluster within the last hour. */
   readonly networkIsolationCount?: number | undefined;
+  /** The network interfaces that each link uses on the local node. */
+  readonly linkInterfaces?: readonly LocalInterfacesOfLink[] | undefined;
   /** For Corosync 2: whether each redundant ring is marked as faulty, by ring number. */
   readonly faultyRings?: readonly boolean[] | undefined;
   /** Statistics of the totem protocol. */

@@ -74,6 +74,56 @@ export const ProxmoxGuestDown = defineCheckVariants(
   },
 );
 
+/** Fails when a node cannot reach a storage that holds disks of its running guests. */
+export const ProxmoxStorageLost = defineCheck({
+  id: 'ProxmoxStorageLost',
+  severity: 'critical',
+  // The helper has already waited two minutes for a new report of the storage.
+  forSeconds: 30,
+  labels: ['storage', 'node'],
+  summary: '{node} has lost the storage {storage}',
+  impact:
+    'Its guests on {storage} probably hang or get I/O errors. They still count as running, so HA does not recover them.',
+  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+  isLikelyCause: true,
+});
+
+/** Fails when a node has left the cluster unexpectedly while it ran guests outside HA. */
+export const ProxmoxGuestsOutsideHaDown = defineCheck({
+  id: 'ProxmoxGuestsOutsideHaDown',
+  severity: 'warning',
+  forSeconds: 5 * MINUTE_SECONDS,
+  labels: ['node'],
+  summary: 'Guests outside HA went down with {node}',
+  impact:
+    'No other node starts them. They are still running only if {node} has merely lost its connection to the cluster.',
+  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+});
+
+/** Fails when Corosync needs so long to remove a failed node that the HA watchdog can expire. */
+export const ProxmoxTokenTimeoutTooLong = defineCheck({
+  id: 'ProxmoxTokenTimeoutTooLong',
+  severity: 'warning',
+  forSeconds: 15 * MINUTE_SECONDS,
+  labels: [],
+  summary: "Corosync's timeouts are too long for HA",
+  impact:
+    'If one node fails, the 60 s watchdog can reset the healthy nodes before Corosync has formed a new membership.',
+  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+});
+
+/** Fails when HA is armed, and all Corosync links of the local node use one slow LACP bond. */
+export const ProxmoxSlowLacpBond = defineCheck({
+  id: 'ProxmoxSlowLacpBond',
+  severity: 'warning',
+  forSeconds: 15 * MINUTE_SECONDS,
+  labels: ['node', 'device'],
+  summary: 'Corosync on {node} depends on slow LACP',
+  impact:
+    'If a port of {device} fails without losing its carrier, LACP needs 90 s to notice. The HA watchdog resets nodes after 60 s.',
+  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+});
+
 /** Fails when a running HA guest would not start elsewhere if its node failed. */
 export const ProxmoxFailoverNotReady = defineCheck({
   id: 'ProxmoxFailoverNotReady',

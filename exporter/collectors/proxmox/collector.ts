@@ -13,6 +13,7 @@ import {
 import { CorosyncExporterHelperMissing } from '../helper-checks.ts';
 import * as checks from './checks.ts';
 import { isClusterFilesystemStale, PMXCFS_DAEMON_IDENTIFIERS } from './daemon.ts';
+import { findUnmanagedGuestsOnFailedNodes } from './failed-node-guests.ts';
 import { collectQuorumAndPeerReports } from './failover-context.ts';
 import { proxmoxMetrics } from './metrics.ts';
 import { findHaProblems } from './problems.ts';
@@ -20,6 +21,7 @@ import { ProxmoxHaStatusReader } from './reader.ts';
 import { summarizeHaGuestsAndNodes } from './services.ts';
 import type { CorosyncStateWithProxmox } from './state.ts';
 import { explainWhetherWatchdogResetsNode } from './watchdog.ts';
+import { findSettingsSlowerThanHaWatchdog } from './watchdog-conflicts.ts';
 
 const allChecks = listCheckDefinitionsInModule(checks);
 
@@ -32,14 +34,23 @@ export const proxmoxCollector: Collector<CorosyncStateWithProxmox> = {
   findProblems,
   findUnknownChecks,
   describeServices,
-  // A queued guest is not a service yet.
-  listSubjects: ({ proxmox }) => getStatusIfAvailable(proxmox)?.queuedGuests ?? [],
+  listSubjects,
 };
+
+/** Lists the label values that are no services: queued guests and storages. */
+function listSubjects({ proxmox }: CorosyncStateWithProxmox): readonly string[] {
+  const { queuedGuests = [], storageIds = [] } = getStatusIfAvailable(proxmox) ?? {};
+  return [...queuedGuests, ...storageIds];
+}
 
 function findProblems(cluster: CorosyncStateWithProxmox): Iterable<Problem> {
   const { proxmox } = cluster;
   if (typeof proxmox !== 'string')
-    return findHaProblems(proxmox, collectQuorumAndPeerReports(cluster, proxmox));
+    return [
+      ...findHaProblems(proxmox, collectQuorumAndPeerReports(cluster, proxmox)),
+      ...findUnmanagedGuestsOnFailedNodes(proxmox, cluster),
+      ...findSettingsSlowerThanHaWatchdog(proxmox, cluster),
+    ];
   if (proxmox === 'unwatched')
     return [createMissingStatusHelperProblem(PMXCFS_DAEMON_IDENTIFIERS, cluster)];
   return proxmox === 'silent' ? [reportUnreadableStatus(cluster)] : [];
@@ -74,9 +85,13 @@ function findUnknownChecks(
   const areVotesKnown = proxmox.nodes.every(
     ({ name, online }) => !online || keepsQuorumWithout.get(name) !== undefined,
   );
-  return areVotesKnown
-    ? []
-    : [checks.ProxmoxNoQuorumMargin, checks.ProxmoxQdeviceInCluster];
+  return [
+    ...(areVotesKnown
+      ? []
+      : [checks.ProxmoxNoQuorumMargin, checks.ProxmoxQdeviceInCluster]),
+    ...(cluster.configurationConfirmed ? [] : [checks.ProxmoxTokenTimeoutTooLong]),
+    ...(cluster.linkInterfaces ? [] : [checks.ProxmoxSlowLacpBond]),
+  ];
 }
 
 function describeServices(cluster: CorosyncStateWithProxmox): ResourceManagerState {

@@ -46,3 +46,7 @@ export const formatCrmStatusCommand = (node: string): string =>
 /** Returns the command that shows the replication jobs of the guests on a node. */
 export const formatReplicationStatusCommand = (node: string): string =>
   wrapCommandInSsh(node, 'pvesr status');
+
+/** Returns the command that shows which storages a node can reach. */
+export const formatStorageStatusCommand = (node: string): string =>
+  wrapCommandInSsh(node, 'pvesm status');

@@ -1,5 +1,5 @@
 import { sh, wrapCommandInSsh } from '../../util/shell.ts';
-import { HA_STATUS_COMMAND } from './commands.ts';
+import { formatStorageStatusCommand, HA_STATUS_COMMAND } from './commands.ts';
 import type { GuestFailoverPredictions } from './failover.ts';
 import { isGuestRequestedToRun } from './queries.ts';
 import { diagnoseGuestInErrorState, diagnoseInactiveLrm } from './recovery.ts';
@@ -16,6 +16,8 @@ export type GuestStatus =
   | { readonly kind: 'ready' | 'off' }
   /** It runs, but cannot fail over, is pinned to its node, or has an unknown prediction. */
   | (CauseAndSuggestedCommand & { readonly kind: 'notReady' | 'pinned' | 'unknown' })
+  /** It counts as running, but its node cannot reach the storage of one of its disks. */
+  | (CauseAndSuggestedCommand & { readonly kind: 'storageLost' })
   /** It should run, but does not. These are the variants of ProxmoxGuestDown. */
   | (CauseAndSuggestedCommand & {
       readonly kind: 'stopped' | 'error' | 'starting' | 'relocating';
@@ -42,6 +44,12 @@ export function determineGuestStatus(
     return { ...diagnoseFailedGuest(guest), kind: 'error' };
   if (!host?.online || guest.state === 'fence')
     return { ...diagnoseNodeFailure(guest, host, blocker), kind: 'stopped' };
+  if (guest.running && guest.lostStorage !== undefined)
+    return {
+      kind: 'storageLost',
+      cause: `${guest.node} cannot reach the storage ${guest.lostStorage}`,
+      command: formatStorageStatusCommand(guest.node),
+    };
   if (guest.running)
     return blocker
       ? { ...blocker, kind: blocker.kind ?? 'notReady' }

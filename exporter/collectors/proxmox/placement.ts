@@ -1,7 +1,8 @@
-import { sh, wrapCommandInSsh } from '../../util/shell.ts';
+import { sh } from '../../util/shell.ts';
 import { formatList, pluralize } from '../../util/text.ts';
 import {
   formatReplicationStatusCommand,
+  formatStorageStatusCommand,
   formatUnlockGuestCommand,
 } from './commands.ts';
 import type { NodeDependentGuestOption } from './parse/guest-config.ts';
@@ -150,7 +151,7 @@ function checkVolume(
   if (unreachableFrom[0] !== undefined)
     restrictions.push({
       ...restrict(`which ${formatList(unreachableFrom)} cannot reach`),
-      command: wrapCommandInSsh(unreachableFrom[0], 'pvesm status'),
+      command: formatStorageStatusCommand(unreachableFrom[0]),
       excludedNodes: unreachableFrom,
     });
   return restrictions;

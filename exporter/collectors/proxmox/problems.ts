@@ -8,6 +8,7 @@ import {
   formatCrmStatusCommand,
   formatLrmStatusCommand,
   formatStopGuestCommand,
+  formatStorageStatusCommand,
   formatUnlockGuestCommand,
   HA_STATUS_COMMAND,
 } from './commands.ts';
@@ -39,19 +40,45 @@ export function* findHaProblems(
   context: QuorumAndPeerReportsByNode,
 ): Iterable<Problem> {
   const prediction = predictGuestFailovers(state, context);
+  yield* findLostStorages(state);
   yield* checkQdeviceServer(state, context);
   if (isHaInUse(state)) {
-    yield* checkManager(state);
+    yield* checkManager(state, context);
     yield* checkQuorumMargin(state, context);
-    yield* checkLrms(state);
+    yield* checkLrms(state, context);
     yield* findLockedGuests(state.guests);
     yield* findQueuedGuests(state);
     yield* findUnmanagedGuests(state);
   }
   for (const node of state.nodes)
     if (isMaintenanceOrShutdownState(node.state))
-      yield reportOutOfService(node, prediction);
+      yield reportOutOfService(
+        node,
+        prediction,
+        selectAlertingNode(state, context, node.name),
+      );
   yield* findGuestProblems(prediction);
+}
+
+/** Reports each storage that an online node cannot reach, although its guests run from it. */
+function* findLostStorages({
+  lostStorages = [],
+  nodes,
+}: ProxmoxState): Iterable<Problem> {
+  for (const { storage, node, guestIds } of lostStorages) {
+    if (!nodes.some(({ name, online }) => online && name === node)) continue;
+    const count = guestIds.length;
+    yield createProblem(
+      checks.ProxmoxStorageLost,
+      { storage, node },
+      {
+        cause: `pvestatd on ${node} no longer reports it as active, and it holds disks of ${count} running ${pluralize('guest', count)} (${formatList(guestIds)})`,
+        command: formatStorageStatusCommand(node),
+        blocksRebootOf: [node],
+        owners: [node],
+      },
+    );
+  }
 }
 
 /**
@@ -79,9 +106,32 @@ function* checkQdeviceServer(
   );
 }
 
-function* checkManager(state: ProxmoxState): Iterable<Problem> {
+/**
+ * Selects the node whose exporter raises an alert that keeps the `instance` label: the
+ * affected node, or else the one with the lowest ID. An exporter that cannot read the HA
+ * status is skipped, because it does not see the problem.
+ */
+function selectAlertingNode(
+  { nodes, guests }: ProxmoxState,
+  { reportedNotReady }: QuorumAndPeerReportsByNode,
+  affectedNode = '',
+): string {
+  // Without HA guests, a peer's report does not show whether it can read the HA status.
+  if (guests.length === 0) return affectedNode;
+  const readers = nodes.filter(({ name }) => reportedNotReady.get(name) !== undefined);
+  if (readers.some(({ name }) => name === affectedNode)) return affectedNode;
+  return readers.sort((a, b) => a.id - b.id)[0]?.name ?? affectedNode;
+}
+
+function* checkManager(
+  state: ProxmoxState,
+  context: QuorumAndPeerReportsByNode,
+): Iterable<Problem> {
   if (state.isManagerActive && !state.disarmed) return;
-  const details = { ...diagnoseInactiveManager(state), alertingNode: '' };
+  const details = {
+    ...diagnoseInactiveManager(state),
+    alertingNode: selectAlertingNode(state, context),
+  };
   yield createProblem(checks.ProxmoxHaDown.manager, {}, details);
 }
 
@@ -126,8 +176,11 @@ function* checkQuorumMargin(
  * status. Proxmox VE does not notice a dead LRM on an idle node until a guest should start
  * there.
  */
-function* checkLrms({ nodes }: ProxmoxState): Iterable<Problem> {
-  for (const { name, online, isLrmActive } of nodes) {
+function* checkLrms(
+  state: ProxmoxState,
+  context: QuorumAndPeerReportsByNode,
+): Iterable<Problem> {
+  for (const { name, online, isLrmActive } of state.nodes) {
     if (!online || isLrmActive) continue;
     yield createProblem(
       checks.ProxmoxHaDown.lrm,
@@ -135,7 +188,7 @@ function* checkLrms({ nodes }: ProxmoxState): Iterable<Problem> {
       {
         cause: 'the LRM has not updated its status for more than 30 s',
         command: formatLrmStatusCommand(name),
-        alertingNode: name,
+        alertingNode: selectAlertingNode(state, context, name),
       },
     );
   }
@@ -205,6 +258,7 @@ function* findUnmanagedGuests(state: ProxmoxState): Iterable<Problem> {
 function reportOutOfService(
   { name, state }: ProxmoxNode,
   { input, blockers }: GuestFailoverPredictions,
+  alertingNode: string,
 ): Problem {
   const stuck = input.guests
     .filter(({ id, node, running }) => running && node === name && blockers.get(id))
@@ -221,7 +275,7 @@ function reportOutOfService(
   return state === 'maintenance'
     ? createProblem(checks.ProxmoxMaintenance, labels, {
         ...details,
-        alertingNode: name,
+        alertingNode,
       })
     : createProblem(checks.ProxmoxNodeShuttingDown, labels, details);
 }
@@ -243,6 +297,8 @@ function reportGuest(guest: HaGuest, status: GuestStatus): Problem | undefined {
   const nodes = isGuestRequestedToRun(guest) ? [guest.node] : [];
   const details = { cause, command, blocksRebootOf: nodes, owners: nodes };
   switch (kind) {
+    // A lost storage is reported once for all guests of a node.
+    case 'storageLost':
     case 'pinned':
       return undefined;
     case 'notReady':

@@ -87,6 +87,8 @@ function toServiceStatus(guest: HaGuest, status: GuestStatus): HaServiceStatus {
         failover: 'unknown',
         ...details,
       };
+    case 'storageLost':
+      return { level: 'bad', text: 'has lost its storage', ...details };
     case 'stopped':
       return { level: 'bad', text: 'down', ...details };
     case 'error':

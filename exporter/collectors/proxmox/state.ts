@@ -34,6 +34,15 @@ export interface ProxmoxState {
   readonly queuedGuests?: readonly string[];
   /** The number of running guests outside HA, by node name. */
   readonly unmanagedGuestCounts?: Readonly<Record<string, number>>;
+  /**
+   * The guests outside HA, each with the last run state that its node has reported, even if
+   * that node has failed since.
+   */
+  readonly unmanagedGuests?: readonly GuestRunStateReport[];
+  /** The IDs of all storages in storage.cfg. */
+  readonly storageIds?: readonly string[];
+  /** The storages that a node cannot reach, although it runs guests with disks on them. */
+  readonly lostStorages?: readonly StorageLostByNode[];
   readonly rules: readonly AffinityRule[];
   /** The guest that runs the quorum server (corosync-qnetd), if any, and its node. */
   readonly qdeviceServer?:
@@ -46,6 +55,22 @@ export interface ProxmoxState {
    * comparison, because the HA manager keeps no history.
    */
   readonly events: readonly ResourceManagerEvent[];
+}
+
+/** The run state of a guest according to its own node. It also covers guests outside HA. */
+export interface GuestRunStateReport {
+  /** The guest's ID, such as `vm:100`. */
+  readonly id: string;
+  readonly node: string;
+  /** The run state, such as `running` or `io-error`. Undefined if the node reports none. */
+  readonly condition: string | undefined;
+}
+
+/** A storage that a node cannot reach, and the guests on that node that run from it. */
+export interface StorageLostByNode {
+  readonly storage: string;
+  readonly node: string;
+  readonly guestIds: readonly string[];
 }
 
 /** A cluster node, as the HA manager sees it. */
@@ -97,6 +122,8 @@ export interface HaGuest {
   readonly restrictions: readonly PlacementRestriction[];
   /** The lock that a task holds or has left behind, such as `backup`. */
   readonly lock?: string | undefined;
+  /** The ID of a storage that holds one of its disks, and that its node cannot reach. */
+  readonly lostStorage?: string | undefined;
   /** The DRBD resources that hold its disks. */
   readonly drbdResources?: readonly string[];
 }

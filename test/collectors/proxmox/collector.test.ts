@@ -136,3 +136,31 @@ test('an unchanged scrape reuses the services, problems and samples of 1,000 gue
     true,
   ]);
 });
+
+test.each([
+  ['the HA manager', status({ 'vm:100': started('node2') }, { timestamp: 0 }), 'node1'],
+  [
+    'an LRM',
+    status({ 'vm:100': started('node2') }, {}, { node3: { timestamp: 0 } }),
+    'node3',
+  ],
+])(
+  'an alert about %s is raised by an exporter that can read the HA status',
+  (_, files, usualNode) => {
+    const findAlertingNode = (views: object) => {
+      const cluster = { ...takeSnapshot([1, 2, 3], files, views), localId: 2 };
+      const problems = proxmoxCollector.findProblems(cluster, {
+        services: [],
+        nodes: [],
+      });
+      return [...problems].find(({ check }) => check.id === 'ProxmoxHaDown')
+        ?.alertingNode;
+    };
+    const [reading, blind] = [
+      { blockedResources: [] },
+      { blockedResources: undefined },
+    ];
+    expect(findAlertingNode({ 1: reading, 3: reading })).toBe(usualNode);
+    expect(findAlertingNode({ 1: blind, 3: blind })).toBe('node2');
+  },
+);

@@ -121,7 +121,7 @@ test('a per-instance alert is raised by the affected node', () => {
   const perInstance = problems.filter(({ check }) => check.perInstance);
   expect(perInstance.map((each) => [identifyProblem(each), each.alertingNode])).toEqual(
     [
-      [MANAGER_DOWN, ''],
+      [MANAGER_DOWN, 'node1'],
       ['ProxmoxHaDown/lrm node3', 'node3'],
       ['ProxmoxMaintenance node2', 'node2'],
     ],

@@ -79,7 +79,7 @@ export const buildPinRule = (guest: string, node: string): Files => ({
 /** Formats files as the helper would publish them: the status, then the configuration. */
 export function formatHelperOutput(files: Files, nowSeconds = seconds()): string {
   const isConfig = (name: string) =>
-    /\.(cfg|conf)$|^(reached|replicas|device)$/.test(name);
+    /\.(cfg|conf)$|^(reached|replicas|device|disks)$/.test(name);
   const names = Object.keys(files);
   const parts = [
     ...names.filter((name) => !isConfig(name)),

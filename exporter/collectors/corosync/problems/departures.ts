@@ -21,13 +21,19 @@ export function wasShutDownCleanly(
   return last?.kind === 'membership' && hasCleanShutdownMarker(last);
 }
 
+/** Whether the last event about a node's membership is a departure without a clean shutdown. */
+export const hasLeftUnexpectedly = (
+  nodeId: number,
+  events: readonly ClusterEvent[],
+): boolean => findLastMembershipEvent(nodeId, events)?.kind === 'loss';
+
 /** Says why a configured node is not a member, as far as the event history shows it. */
 export function explainAbsence(
   nodeId: number,
   events: readonly ClusterEvent[],
 ): string {
   if (wasShutDownCleanly(nodeId, events)) return 'Corosync was shut down cleanly there';
-  return findLastMembershipEvent(nodeId, events)?.kind === 'loss'
+  return hasLeftUnexpectedly(nodeId, events)
     ? 'it left without a clean shutdown, as after a crash, fencing or a network failure'
     : 'the history does not show how it left. Its Corosync may not have been started';
 }

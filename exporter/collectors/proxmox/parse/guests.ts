@@ -1,6 +1,7 @@
 import { memoizeLast } from '../../../util/memoize.ts';
+import { findStoragesLostUnderRunningGuests } from '../lost-storage.ts';
 import { countGuestsByNodeName } from '../queries.ts';
-import type { HaGuest, ProxmoxState } from '../state.ts';
+import type { GuestRunStateReport, HaGuest, ProxmoxState } from '../state.ts';
 import type { HaConfig } from './ha-config.ts';
 import { parseSpaceSeparatedTable } from './helper-output.ts';
 
@@ -23,20 +24,13 @@ interface ServiceJson {
   readonly failed_nodes?: readonly string[];
 }
 
-/** The status of a guest according to its own node. It also covers guests outside HA. */
-interface NodeReport {
-  readonly id: string;
-  readonly node: string;
-  /**
-   * The guest's run state as its node reports it, such as `running` or `io-error`. Undefined
-   * if the node has not reported recently.
-   */
-  readonly condition: string | undefined;
-}
-
 type GuestLists = Pick<
   ProxmoxState,
-  'guests' | 'queuedGuests' | 'unmanagedGuestCounts'
+  | 'guests'
+  | 'queuedGuests'
+  | 'unmanagedGuestCounts'
+  | 'unmanagedGuests'
+  | 'lostStorages'
 >;
 
 /**
@@ -55,25 +49,30 @@ export type HaGuestListParser = (
  * which is the key of the failover prediction's cache.
  */
 export function createHaGuestListParser(): HaGuestListParser {
-  let previous: readonly HaGuest[] = [];
+  let previous: GuestLists = { guests: [] };
   return memoizeLast((managerStatus, nodeReports, config) => {
     const manager: ManagerStatusGuestsJson = JSON.parse(managerStatus);
-    const lists = listGuests(manager, parseNodeReports(nodeReports), config, previous);
-    previous = lists.guests;
-    return lists;
+    previous = listGuests(manager, parseNodeReports(nodeReports), config, previous);
+    return previous;
   });
 }
 
 function listGuests(
   manager: ManagerStatusGuestsJson,
-  reports: readonly NodeReport[],
+  reports: readonly GuestRunStateReport[],
   config: HaConfig,
-  previous: readonly HaGuest[],
+  previous: GuestLists,
 ): GuestLists {
   const services = manager.service_status ?? {};
   const conditions = new Map(reports.map(({ id, condition }) => [id, condition]));
   const isUnlisted = (id: string): boolean => reports.length > 0 && !conditions.has(id);
-  const previousById = new Map(previous.map((guest) => [guest.id, guest]));
+  const previousById = new Map(previous.guests.map((guest) => [guest.id, guest]));
+  const lostStorages = findStoragesLostUnderRunningGuests(config.storages, reports);
+  const lostStorageByGuestId = new Map(
+    lostStorages.flatMap(({ storage, guestIds }) =>
+      guestIds.map((id) => [id, storage]),
+    ),
+  );
   const guests = Object.entries(services)
     // The HA manager drops a guest within seconds if its HA resource is deleted as well.
     .filter(([id]) => !isUnlisted(id) || config.requestedStates.has(id))
@@ -89,6 +88,7 @@ function listGuests(
         condition: condition === 'running' ? undefined : condition,
         maintenanceNode: service.maintenance_node,
         failedNodes: service.failed_nodes ?? [],
+        lostStorage: lostStorageByGuestId.get(id),
         ...config.getGuestSettings(id, node),
       };
       return applyPreviousState(guest, previousById.get(id));
@@ -97,19 +97,35 @@ function listGuests(
     .filter(([id, state]) => state === 'started' && !(id in services))
     .map(([id]) => id);
   const unmanaged = reports.filter(
-    ({ id, condition }) =>
-      !(id in services) &&
-      config.requestedStates.get(id) !== 'started' &&
-      mayBeRunning(condition),
+    ({ id }) => !(id in services) && config.requestedStates.get(id) !== 'started',
   );
   return {
     guests,
     queuedGuests,
-    unmanagedGuestCounts: countGuestsByNodeName(unmanaged),
+    unmanagedGuestCounts: countGuestsByNodeName(
+      unmanaged.filter(({ condition }) => mayBeRunning(condition)),
+    ),
+    unmanagedGuests: keepLastReportedRunStates(unmanaged, previous.unmanagedGuests),
+    lostStorages,
   };
 }
 
-const parseNodeReports = (text: string): readonly NodeReport[] =>
+/**
+ * Fills in the previous run state of each guest that has none now. The reports of a node
+ * expire a minute after it has failed.
+ */
+function keepLastReportedRunStates(
+  reports: readonly GuestRunStateReport[],
+  previous: readonly GuestRunStateReport[] = [],
+): readonly GuestRunStateReport[] {
+  const previousById = new Map(previous.map((report) => [report.id, report]));
+  return reports.map((report) => {
+    const before = previousById.get(report.id);
+    return !report.condition && before?.node === report.node ? before : report;
+  });
+}
+
+const parseNodeReports = (text: string): readonly GuestRunStateReport[] =>
   parseSpaceSeparatedTable(text).map(([id = '', node = '', condition]) => ({
     id,
     node,

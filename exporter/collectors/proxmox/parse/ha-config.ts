@@ -13,7 +13,7 @@ import {
   parseAffinityRules,
 } from './rules.ts';
 import { type PveConfigSection, parseSections } from './section-config.ts';
-import { parseStorages } from './storage.ts';
+import { type ProxmoxStorage, parseStorages } from './storage.ts';
 
 /** The fields of a guest that come from configuration files, as opposed to its status. */
 export type GuestSettingsFromConfig = Pick<
@@ -26,6 +26,8 @@ export interface HaConfig extends Pick<ProxmoxState, 'qdeviceServer'> {
   readonly rules: readonly ConfiguredAffinityRule[];
   /** The requested state of each HA resource, by its ID, such as `vm:100`. */
   readonly requestedStates: ReadonlyMap<string, string>;
+  /** The storages, by their ID. */
+  readonly storages: ReadonlyMap<string, ProxmoxStorage>;
   /** Returns the settings of a guest that is currently on `node`. */
   getGuestSettings(id: string, node: string): GuestSettingsFromConfig;
 }
@@ -70,6 +72,7 @@ export function parseHaConfig(files: PveFileContentsByName): HaConfig {
     requestedStates: new Map(
       Array.from(resources, ([id, resource]) => [id, getRequestedState(resource)]),
     ),
+    storages: environment.storages,
     rules: parseAffinityRules(files, sections),
     qdeviceServer: guest ? { guest, node } : undefined,
     getGuestSettings(id, node) {

@@ -85,6 +85,7 @@ export function parseHaManagerAndLrmStatus(
     nodes,
     ...guestLists,
     rules: convertAvoidNodeRulesToPositive(config.rules, Object.keys(nodelist)),
+    storageIds: [...config.storages.keys()],
     qdeviceServer: config.qdeviceServer,
     hostname: nodename,
   };

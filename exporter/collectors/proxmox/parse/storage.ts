@@ -22,6 +22,8 @@ export interface ProxmoxStorage {
   readonly allowedNodes: readonly string[];
   /** The nodes that may use it, but do not report it as active. */
   readonly unreachableFrom: readonly string[];
+  /** The IDs of all guests, in HA or not, that have a disk or a mount point on it. */
+  readonly guestIds: readonly string[];
 }
 
 /**
@@ -53,6 +55,12 @@ export function parseStorages(
       activeIds: new Set(ids),
     }),
   );
+  const guestIdsByStorage = new Map(
+    parseSpaceSeparatedTable(files.get('disks')).map(([id, ...guestIds]) => [
+      id,
+      guestIds,
+    ]),
+  );
   return new Map(
     sections.map(({ id, type, nodes, disable, shared }): [string, ProxmoxStorage] => {
       const allowedNodes = parseListProperty(nodes);
@@ -69,6 +77,7 @@ export function parseStorages(
         unreachableFrom: reports
           .filter(({ node, activeIds }) => !activeIds.has(id) && isAllowed(node))
           .map(({ node }) => node),
+        guestIds: guestIdsByStorage.get(id) ?? [],
       };
       return [id, storage];
     }),

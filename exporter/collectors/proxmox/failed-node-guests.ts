@@ -1,0 +1,35 @@
+import { createProblem, type Problem } from '../../model/problem.ts';
+import { sh } from '../../util/shell.ts';
+import { formatList, pluralize } from '../../util/text.ts';
+import { hasLeftUnexpectedly } from '../corosync/problems/departures.ts';
+import type { CorosyncState } from '../corosync/state.ts';
+import * as checks from './checks.ts';
+import type { ProxmoxState } from './state.ts';
+
+/**
+ * Reports how many guests outside HA were running on each node that has failed. A node that
+ * was shut down cleanly has stopped its guests on purpose.
+ */
+export function* findUnmanagedGuestsOnFailedNodes(
+  { nodes, unmanagedGuests = [] }: ProxmoxState,
+  { events }: Pick<CorosyncState, 'events'>,
+): Iterable<Problem> {
+  for (const { id, name, online } of nodes) {
+    if (online || !hasLeftUnexpectedly(id, events)) continue;
+    const guests = unmanagedGuests.filter(
+      ({ node, condition = 'running' }) => node === name && condition === 'running',
+    );
+    if (guests.length === 0) continue;
+    // The run states are unknown if the exporter has started after the failure.
+    const bound = guests.every(({ condition }) => condition) ? '' : 'up to ';
+    const ids = formatList(guests.map((guest) => guest.id));
+    yield createProblem(
+      checks.ProxmoxGuestsOutsideHaDown,
+      { node: name },
+      {
+        cause: `${name} was running ${bound}${guests.length} ${pluralize('guest', guests.length)} outside HA when it left (${ids})`,
+        command: sh`ping ${name}`,
+      },
+    );
+  }
+}

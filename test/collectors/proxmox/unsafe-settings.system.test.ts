@@ -1,0 +1,85 @@
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import {
+  bootNodes,
+  type ClusterStack,
+  cutPower,
+  startClusterStack,
+} from '../../lab/cluster-stack.ts';
+import { Lab } from '../../lab/lab.ts';
+
+let site: ClusterStack;
+beforeAll(async () => {
+  site = await startClusterStack(await Lab.up({ nodes: 3, links: 2 }), {
+    proxmox: true,
+  });
+  const { haManager } = site;
+  haManager.write('storage.cfg', 'nfs: nas\n');
+  haManager.write('nodes/node1/lxc/200.conf', 'rootfs: nas:200/vm-200-disk-0.raw\n');
+  Object.assign(haManager.unmanagedGuests, {
+    'ct:200': 'node1',
+    'ct:201': 'node3',
+    'ct:202': 'node3',
+  });
+  Object.assign(haManager.conditions, {
+    200: 'running',
+    201: 'running',
+    202: 'stopped',
+  });
+  haManager.activeStorages.node1 = ['local'];
+});
+afterAll(() => site?.lab.down());
+
+/** Waits until node1 can read the HA status, and a check fails or passes there. */
+async function waitForCheck(id: string, isFailing: boolean): Promise<void> {
+  await site.exporters[0]?.scrapeUntil(
+    ({ body, value }) =>
+      value('proxmox_ha_up') === 1 &&
+      body.includes(`corosync_health_check{check="${id}"`) === isFailing,
+  );
+}
+
+async function reloadConfig(change: (text: string) => string): Promise<void> {
+  for (const node of site.lab.nodes) node.configure(change);
+  await site.run(1, 'corosync-cfgtool -R');
+}
+
+test('a consensus timeout that is too long for HA is reported until a reload shortens it', async () => {
+  await reloadConfig((text) => text.replace('version: 2', '$&\n  consensus: 42000'));
+  await waitForCheck('ProxmoxTokenTimeoutTooLong', true);
+  const scrape = await site.exporters[0]?.scrape();
+  expect(scrape?.value('corosync_config_consensus_timeout_seconds')).toBe(42);
+  await reloadConfig((text) => text.replace('\n  consensus: 42000', ''));
+  await waitForCheck('ProxmoxTokenTimeoutTooLong', false);
+});
+
+test('a storage that a node has lost under a running guest is reported until it is back', async () => {
+  await waitForCheck('ProxmoxStorageLost', true);
+  site.haManager.activeStorages.node1 = ['local', 'nas'];
+  await waitForCheck('ProxmoxStorageLost', false);
+});
+
+test('the guests outside HA on a crashed node are reported until the node is back', async () => {
+  await cutPower(site, 3);
+  await waitForCheck('ProxmoxGuestsOutsideHaDown', true);
+  await expect
+    .poll(async () => (await site.exporters[0]?.scrape('/'))?.body)
+    .toContain('1 guest outside HA when it left (ct:201)');
+  await bootNodes(site, 3);
+  await waitForCheck('ProxmoxGuestsOutsideHaDown', false);
+});
+
+test('two links on one interface are reported until one is moved', async () => {
+  // A reload makes the exporter look at the interfaces at once.
+  const moveAddress = (from: string, to: string) =>
+    site.run(
+      1,
+      `ip address del 10.11.0.1/24 dev ${from}`,
+      `ip address add 10.11.0.1/24 dev ${to}`,
+      'corosync-cfgtool -R',
+    );
+  await waitForCheck('CorosyncLinksShareInterface', false);
+  await moveAddress('link1', 'link0');
+  await waitForCheck('CorosyncLinksShareInterface', true);
+  await moveAddress('link0', 'link1');
+  await waitForCheck('CorosyncLinksShareInterface', false);
+});
