@@ -1,30 +1,11 @@
 import { type ExporterConfig, hasNodeOrResourceOverrides } from '../config/config.ts';
 import type { RebootAnswer } from '../model/reboot.ts';
 import { version } from '../util/version.ts';
-import { type CommandLine, formatUsage } from './arguments.ts';
-import type { NagiosCheckResult } from './check.ts';
-import {
-  type ControlSocketFailure,
-  explainControlSocketFailure,
-  sendControlRequest,
-} from './control-socket.ts';
-import { createClusterMonitor } from './create-monitor.ts';
+import type { CommandLine } from './arguments.ts';
+import { formatCommandHelp, formatProgramHelp } from './help.ts';
 import { formatRebootAnswer, requestReboot, requestRelease } from './may-reboot.ts';
-import { getStateDirectory } from './state-directory.ts';
-import { printAndExit } from './terminal.ts';
-
-/**
- * How long the `check` command waits for the running exporter to reply. It leaves time to
- * read the cluster directly instead, within the 10 s timeout of NRPE.
- */
-const CHECK_REQUEST_TIMEOUT_MS = 4_000;
-
-/**
- * The monitor options for commands that read the cluster once and exit. They do not join the
- * exporters' CPG group, because each join would increase the counters of the running
- * exporters.
- */
-const ONE_SHOT = { joinsGroups: false } as const;
+import { findControlSocketDirectory } from './running-exporter.ts';
+import { formatJsonLine, printAndExit } from './terminal.ts';
 
 type Action = (config: ExporterConfig, commandLine: CommandLine) => Promise<void>;
 
@@ -36,24 +17,31 @@ export const commandHandlers: Readonly<Record<CommandLine['action'], Action>> = 
   },
   async once(config, { demo }) {
     const { createMetricsScrapeFunction } = await import('../metrics/exposition.ts');
-    const monitor = await createClusterMonitor(config, demo, ONE_SHOT);
+    const { createOneShotMonitor } = await import('./create-monitor.ts');
+    const monitor = await createOneShotMonitor(config, demo);
     const text = (await createMetricsScrapeFunction(monitor)()).join('');
     printAndExit(text, /^corosync_up 1$/m.test(text) ? 0 : 1);
   },
+  async status(config, commandLine) {
+    const { runStatusCommand } = await import('./status-command.ts');
+    await runStatusCommand(config, commandLine);
+  },
+  async history(config, commandLine) {
+    const { runHistoryCommand } = await import('./history-command.ts');
+    await runHistoryCommand(config, commandLine);
+  },
   async check(config, commandLine) {
-    const { output, status } = await obtainCheckOutput(config, commandLine);
-    printAndExit(`${output}\n`, status);
+    const { runCheckCommand } = await import('./check-command.ts');
+    await runCheckCommand(config, commandLine);
   },
   async 'may-reboot'(config, commandLine) {
     const answer = await obtainRebootAnswer(config, commandLine);
-    const text = commandLine.json
-      ? `${JSON.stringify(answer)}\n`
-      : formatRebootAnswer(answer);
-    printAndExit(text, answer.yes ? 0 : 1);
+    const format = commandLine.json ? formatJsonLine : formatRebootAnswer;
+    printAndExit(format(answer), answer.yes ? 0 : 1);
   },
-  async doctor(config) {
+  async doctor(config, { demo }) {
     const { runDoctor } = await import('./doctor.ts');
-    await runDoctor(config);
+    await runDoctor(config, demo);
   },
   async 'config.check'(config) {
     const { describeTlsAndAuthentication, readWebConfig } = await import(
@@ -66,7 +54,8 @@ export const commandHandlers: Readonly<Record<CommandLine['action'], Action>> = 
         'The node and resource names in overrides can only be verified against the running cluster. Run: corosync-exporter doctor',
       );
   },
-  help: async () => console.log(formatUsage()),
+  help: async (_, { command }) =>
+    console.log(command ? formatCommandHelp(command) : formatProgramHelp()),
   version: async () => console.log(`corosync-exporter ${version}`),
 };
 
@@ -74,41 +63,14 @@ async function obtainRebootAnswer(
   config: ExporterConfig,
   { demo, node, dryRun, release, force }: CommandLine,
 ): Promise<RebootAnswer> {
-  if (demo) {
-    const { reboots } = await createClusterMonitor(config, demo);
+  const directory = await findControlSocketDirectory(config, demo);
+  if (directory === undefined) {
+    const { createOneShotMonitor } = await import('./create-monitor.ts');
+    const { reboots } = await createOneShotMonitor(config, demo);
     return release ? reboots.release(node, force) : reboots.decide({ node, dryRun });
   }
-  if (release) return requestRelease(getStateDirectory(), node, force);
+  if (release) return requestRelease(directory, node, force);
   const { askCephIfLocalDaemonsCanStop } = await import('./ceph-query.ts');
-  return requestReboot(getStateDirectory(), {
-    node,
-    dryRun,
-    ceph: await askCephIfLocalDaemonsCanStop(),
-  });
-}
-
-/**
- * Returns the output and exit status of the `check` command. It asks the running exporter,
- * which has the alert timers, the history and the reports of other nodes, and reads the
- * cluster directly if that fails.
- */
-async function obtainCheckOutput(
-  config: ExporterConfig,
-  { demo, node, now }: CommandLine,
-): Promise<NagiosCheckResult> {
-  let failure: ControlSocketFailure | undefined;
-  if (!demo) {
-    const directory = getStateDirectory();
-    try {
-      const request = now ? 'check-now' : 'check';
-      return await sendControlRequest(directory, request, node, {
-        timeoutMs: CHECK_REQUEST_TIMEOUT_MS,
-      });
-    } catch (error) {
-      failure = explainControlSocketFailure(directory, error);
-    }
-  }
-  const { buildNagiosCheckResult } = await import('./check.ts');
-  const monitor = await createClusterMonitor(config, demo, ONE_SHOT);
-  return buildNagiosCheckResult(await monitor.read(), node, true, failure);
+  const ceph = demo ? undefined : await askCephIfLocalDaemonsCanStop();
+  return requestReboot(directory, { node, dryRun, ceph });
 }

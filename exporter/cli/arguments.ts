@@ -1,44 +1,44 @@
 import { type ParseArgsConfig, parseArgs } from 'node:util';
 import type { FlagValuesBySettingName } from '../config/config.ts';
 import { ConfigError } from '../config/config-error.ts';
-import { isSettingName, pathMayExist, settings } from '../config/settings.ts';
+import { parseDurationMs } from '../config/duration.ts';
+import { isSettingName, pathMayExist } from '../config/settings.ts';
+import { formatList } from '../util/text.ts';
+import {
+  ACTION_FLAGS,
+  COMMAND_NAMES,
+  COMMANDS,
+  COMMON_FLAGS,
+  type CommandName,
+  DEFAULT_CONFIG_FILE,
+  isCommandName,
+  SETTING_FLAGS,
+} from './commands.ts';
 
-const DEFAULT_CONFIG_FILE = '/etc/corosync-exporter/exporter.yml';
 const SEE_HELP = 'See corosync-exporter --help';
 
-/**
- * The command-line flags that perform one action and exit instead of starting the server,
- * such as `--version`, with their help texts.
- */
-const ACTION_FLAGS = {
-  'config.check': 'Validate the configuration and exit',
-  once: 'Print the metrics and exit, with status 1 if Corosync is not responding',
-  version: 'Print the version and exit',
-  help: 'Print this help and exit',
-} as const;
+/** The flags of one command that earlier releases accepted with every command. */
+const FLAGS_ACCEPTED_EVERYWHERE: ReadonlySet<string> = new Set([
+  'now',
+  ...ACTION_FLAGS.map(({ name }) => name),
+]);
 
-/** The flags of `may-reboot`, with their help texts. */
-const REBOOT_FLAGS = {
-  'dry-run': 'With may-reboot: run the checks, but do not acquire the lock',
-  release: 'With may-reboot: release the lock instead',
-  force: 'With --release: release the lock even if its holder is offline',
-  json: 'With may-reboot: print the answer as JSON',
-} as const;
-
-/** The number of positional arguments that each command accepts. */
-const MAX_ARGUMENTS = { serve: 0, doctor: 0, check: 1, 'may-reboot': 1 } as const;
-
-type Command = keyof typeof MAX_ARGUMENTS;
-type ActionFlag = keyof typeof ACTION_FLAGS;
+type FlagValues = Readonly<Record<string, unknown>>;
 
 /** The parsed arguments of the program. */
 export interface CommandLine {
   /** What to run: a command such as `check`, or a flag such as `--once`. */
-  readonly action: Command | ActionFlag;
+  readonly action: CommandName | (typeof ACTION_FLAGS)[number]['name'] | 'help';
+  /** The command that the user has named, if any. `--help` describes it. */
+  readonly command: CommandName | undefined;
   /** The node name after `check` or `may-reboot`. */
   readonly node: string | undefined;
   /** `--demo`: use a simulated cluster. */
   readonly demo: boolean;
+  /** `--all`: `status` does not summarize long lists. */
+  readonly all: boolean;
+  /** `--since`: how far `history` looks back, in milliseconds. By default, it has no limit. */
+  readonly sinceMs: number | undefined;
   /** `--now`: `check` includes pending alerts. */
   readonly now: boolean;
   /** `--dry-run`: `may-reboot` does not acquire the lock. */
@@ -47,7 +47,7 @@ export interface CommandLine {
   readonly release: boolean;
   /** `--force`: release the lock even if its holder is offline. */
   readonly force: boolean;
-  /** `--json`: `may-reboot` prints its answer as JSON. */
+  /** `--json`: the command prints JSON instead of text. */
   readonly json: boolean;
   /** The path of exporter.yml, if there is one. */
   readonly configFile: string | undefined;
@@ -58,19 +58,23 @@ export interface CommandLine {
 export function parseCommandLine(args: readonly string[]): CommandLine {
   const { values, positionals } = parseFlags(args);
   const [command = 'serve', ...operands] = positionals;
-  if (!isCommand(command))
+  if (!isCommandName(command))
     throw new ConfigError(`unknown command ${command}. ${SEE_HELP}`);
-  const surplus = operands[MAX_ARGUMENTS[command]];
+  const surplus = operands[COMMANDS[command].acceptsNode ? 1 : 0];
   if (surplus !== undefined)
-    throw new ConfigError(`${command}: unexpected argument ${surplus}. ${SEE_HELP}`);
-  const actionFlag = (Object.keys(ACTION_FLAGS) as ActionFlag[]).find(
-    (name) => values[name],
-  );
-  if (actionFlag !== 'help') validateRebootFlags(command, values);
+    throw new ConfigError(
+      `${command}: unexpected argument ${surplus}. ${referToHelp(command)}`,
+    );
+  if (!values.help) validateCommandFlags(command, values);
   return {
-    action: actionFlag ?? command,
+    action: values.help
+      ? 'help'
+      : (ACTION_FLAGS.find(({ name }) => values[name])?.name ?? command),
+    command: positionals.length > 0 ? command : undefined,
     node: operands[0],
     demo: values.demo === true,
+    all: values.all === true,
+    sinceMs: typeof values.since === 'string' ? parseSinceMs(values.since) : undefined,
     now: values.now === true,
     dryRun: values['dry-run'] === true,
     release: values.release === true,
@@ -85,81 +89,59 @@ export function parseCommandLine(args: readonly string[]): CommandLine {
   };
 }
 
-const isCommand = (name: string): name is Command => Object.hasOwn(MAX_ARGUMENTS, name);
+const referToHelp = (command: CommandName): string =>
+  `See corosync-exporter ${command} --help`;
 
 /**
- * Throws a ConfigError if a flag of `may-reboot` is used with another command or in an
- * invalid combination. Ignoring the flag could approve a reboot, or release the reboot lock,
- * against the user's intent.
+ * Throws a ConfigError if a flag is used with another command than its own, or in an invalid
+ * combination. Ignoring the flag could approve a reboot, or release the reboot lock, against
+ * the user's intent.
  */
-function validateRebootFlags(
-  command: Command,
-  values: Readonly<Record<string, unknown>>,
-): void {
-  const flag = Object.keys(REBOOT_FLAGS).find((name) => values[name]);
-  if (flag !== undefined && command !== 'may-reboot')
-    throw new ConfigError(`--${flag} needs the command may-reboot. ${SEE_HELP}`);
+function validateCommandFlags(command: CommandName, values: FlagValues): void {
+  for (const flag of Object.keys(values)) {
+    const owners = COMMAND_NAMES.filter((owner) =>
+      COMMANDS[owner].flags.some(({ name }) => name === flag),
+    );
+    const isAccepted = owners.includes(command) || FLAGS_ACCEPTED_EVERYWHERE.has(flag);
+    if (owners.length > 0 && !isAccepted)
+      throw new ConfigError(`--${flag} is only for ${formatList(owners)}. ${SEE_HELP}`);
+  }
   if (values.force && !values.release)
-    throw new ConfigError(`--force needs --release. ${SEE_HELP}`);
+    throw new ConfigError(`--force needs --release. ${referToHelp(command)}`);
   if (values.release && values['dry-run'])
-    throw new ConfigError(`--release cannot be combined with --dry-run. ${SEE_HELP}`);
+    throw new ConfigError(
+      `--release cannot be combined with --dry-run. ${referToHelp(command)}`,
+    );
+}
+
+function parseSinceMs(text: string): number {
+  const durationMs = parseDurationMs(text);
+  if (Number.isFinite(durationMs)) return durationMs;
+  throw new ConfigError(
+    `--since: write a duration such as 90m, 24h or 7d, not ${JSON.stringify(text)}`,
+  );
 }
 
 function parseFlags(args: readonly string[]): ReturnType<typeof parseArgs> {
-  const text = { type: 'string' } as const;
-  const toggle = { type: 'boolean' } as const;
+  const flags = [
+    ...SETTING_FLAGS,
+    ...COMMON_FLAGS,
+    ...Object.values(COMMANDS).flatMap((command) => command.flags),
+  ];
   const options: ParseArgsConfig['options'] = {
-    ...Object.fromEntries(Object.keys(settings).map((name) => [name, text])),
-    ...Object.fromEntries(Object.keys(ACTION_FLAGS).map((name) => [name, toggle])),
-    ...Object.fromEntries(Object.keys(REBOOT_FLAGS).map((name) => [name, toggle])),
-    'web.listen-address': { ...text, multiple: true },
-    'config.file': text,
-    demo: toggle,
-    now: toggle,
-    help: { ...toggle, short: 'h' },
+    ...Object.fromEntries(
+      flags.map(({ name, placeholder }) => [
+        name,
+        { type: placeholder ? 'string' : 'boolean' } as const,
+      ]),
+    ),
+    'web.listen-address': { type: 'string', multiple: true },
+    help: { type: 'boolean', short: 'h' },
   };
   try {
     return parseArgs({ args: [...args], allowPositionals: true, options });
   } catch (error) {
     // Only the first sentence names the mistake. The others explain the parser's rules.
-    throw new ConfigError(`${(error as Error).message.split('. ')[0]}. ${SEE_HELP}`);
+    throw new ConfigError(`${(error as Error).message.split(/\.\s/)[0]}. ${SEE_HELP}`);
   }
-}
-
-/** Returns the text of `--help`. */
-export function formatUsage(): string {
-  const row = (name: string, help: string) => `  ${name.padEnd(30)} ${help}`;
-  return [
-    'A Prometheus exporter for Corosync, Pacemaker, Proxmox VE and DRBD.',
-    '',
-    'Usage: corosync-exporter [COMMAND] [FLAGS]',
-    '',
-    'Commands:',
-    row('serve', 'Serve the metrics and the status page (the default)'),
-    row('doctor', 'Test the installation on this node; exit status 1 if a test fails'),
-    row('check [NODE]', 'Report the firing alerts, as a Nagios-compatible plugin'),
-    row('may-reboot [NODE]', 'Acquire the reboot lock; exit status 1 if it is refused'),
-    '',
-    'Settings, which can also be keys in the configuration file:',
-    ...Object.entries(settings).map(([name, setting]) =>
-      row(
-        `--${name}=${setting.placeholder}`,
-        setting.default ? `${setting.help} (default ${setting.default})` : setting.help,
-      ),
-    ),
-    '',
-    'Other flags:',
-    row(
-      '--config.file=FILE',
-      `Configuration file; flags take precedence (default ${DEFAULT_CONFIG_FILE}, if it exists)`,
-    ),
-    row('--demo', 'Use a simulated cluster with changing faults'),
-    row(
-      '--now',
-      'With check: also count pending alerts, without waiting for their delay',
-    ),
-    ...Object.entries({ ...REBOOT_FLAGS, ...ACTION_FLAGS }).map(([name, help]) =>
-      row(`--${name}`, help),
-    ),
-  ].join('\n');
 }

@@ -7,10 +7,12 @@ import {
   listAllNamesOfNode,
 } from '../health/resource-managers.ts';
 import type { ClusterState } from '../health/state.ts';
+import { serializeFailingChecksV1 } from '../http/api/failing-checks-v1.ts';
 import type { Severity } from '../model/check.ts';
 import { getProblemKey, needsOperatorAction, type Problem } from '../model/problem.ts';
 import { formatList } from '../util/text.ts';
 import { HOUR_SECONDS, MINUTE_SECONDS } from '../util/time.ts';
+import { type CheckJsonV1, createCheckErrorJsonV1 } from './check-json-v1.ts';
 import type { ControlSocketFailure } from './control-socket.ts';
 import { listCurrentProblems } from './current-problems.ts';
 import { createNodeProblemFilter } from './node-problems.ts';
@@ -57,6 +59,15 @@ interface SelectedProblems {
   readonly remote: readonly Problem[];
 }
 
+/** What the `check` command has found, before it is formatted as plugin output or JSON. */
+interface CheckFindings {
+  readonly result: (typeof RESULTS)[number] | typeof OK;
+  readonly headline: string;
+  readonly current: readonly ProblemMessage[];
+  readonly held: readonly ProblemMessage[];
+  readonly pending: readonly ProblemMessage[];
+}
+
 /**
  * Builds the Nagios plugin output and exit status from the firing alerts. With `now`, pending
  * alerts are included at their current severity; with `node`, only the problems that concern
@@ -69,6 +80,56 @@ export function buildNagiosCheckResult(
   now = false,
   serviceFailure?: ControlSocketFailure,
 ): NagiosCheckResult {
+  const findings = collectFindings(state, node, now);
+  if ('error' in findings) return createUnknownOutput(findings.error);
+  const { result, headline, current, held, pending } = findings;
+  const count = (severity: Severity): number =>
+    [...current, ...held].filter((message) => message.severity === severity).length;
+  const output = formatNagiosOutput({
+    headline: `${result.word} - ${headline}${serviceFailure ? ' (evaluated without the service)' : ''}`,
+    perfdata: formatPerfdata(count('critical'), count('warning')),
+    details: [
+      ...current.map((message) => toDetail(message, message.severity)),
+      ...held.map((each) => toDetail(each, `${each.severity}, not confirmed now`)),
+      ...pending.map((each) => toDetail(each, 'pending')),
+    ],
+    footer: serviceFailure && {
+      text: `check evaluated the cluster alone, without alert delays, the event history or reports from other nodes. Cause: ${serviceFailure.cause}.`,
+      command: serviceFailure.command,
+    },
+  });
+  return { status: result.status, output };
+}
+
+/** Builds the output of `check --json`. The arguments are those of `buildNagiosCheckResult`. */
+export function buildCheckJsonV1(
+  state: ClusterState,
+  node?: string,
+  now = false,
+  serviceFailure?: ControlSocketFailure,
+): CheckJsonV1 {
+  const findings = collectFindings(state, node, now);
+  if ('error' in findings) return createCheckErrorJsonV1(findings.error);
+  const { result, headline, current, held, pending } = findings;
+  return {
+    status: result.word,
+    exitStatus: result.status,
+    summary: headline,
+    checks: serializeFailingChecksV1(current, state.alerts),
+    unconfirmedChecks: serializeFailingChecksV1(held, state.alerts),
+    pendingChecks: serializeFailingChecksV1(pending, state.alerts),
+    exporterUnreachable: serviceFailure && {
+      cause: serviceFailure.cause,
+      command: serviceFailure.command,
+    },
+  };
+}
+
+function collectFindings(
+  state: ClusterState,
+  node: string | undefined,
+  now: boolean,
+): CheckFindings | { readonly error: string } {
   const aliases = listAllNamesOfNode(
     state,
     getCombinedResourceManagerState(state),
@@ -77,39 +138,26 @@ export function buildNagiosCheckResult(
   // While Corosync is down, the node names may be unknown.
   if (state.up && node !== undefined && aliases.length === 0) {
     const known = state.configuration?.nodes.map(({ name }) => name);
-    return createUnknownOutput(formatUnknownNodeError(known, node));
+    return { error: formatUnknownNodeError(known, node) };
   }
   const selected = selectProblems(state, node === undefined ? undefined : aliases, now);
   const current = groupProblemsIntoMessages(selected.current);
   const held = groupProblemsIntoMessages(selected.held);
-  const count = (severity: Severity): number =>
-    [...current, ...held].filter((message) => message.severity === severity).length;
-  const { status, word } = RESULTS.find(({ severity }) => count(severity) > 0) ?? OK;
-
+  const severities = new Set([...current, ...held].map(({ severity }) => severity));
   const titles = [
     ...current.map(({ title, checkId }) => `${title} [${checkId}]`),
     ...held.map(({ title, checkId }) => `${title} [${checkId}, not confirmed now]`),
   ];
-  const headline =
-    titles.length > 0
-      ? joinListWithinByteLimit(titles)
-      : describeOk(state, selected, node);
-  const output = formatNagiosOutput({
-    headline: `${word} - ${headline}${serviceFailure ? ' (evaluated without the service)' : ''}`,
-    perfdata: formatPerfdata(count('critical'), count('warning')),
-    details: [
-      ...current.map((message) => toDetail(message, message.severity)),
-      ...held.map((each) => toDetail(each, `${each.severity}, not confirmed now`)),
-      ...groupProblemsIntoMessages(selected.pending).map((each) =>
-        toDetail(each, 'pending'),
-      ),
-    ],
-    footer: serviceFailure && {
-      text: `check evaluated the cluster alone, without alert delays, the event history or reports from other nodes. Cause: ${serviceFailure.cause}.`,
-      command: serviceFailure.command,
-    },
-  });
-  return { status, output };
+  return {
+    result: RESULTS.find(({ severity }) => severities.has(severity)) ?? OK,
+    headline:
+      titles.length > 0
+        ? joinListWithinByteLimit(titles)
+        : describeOk(state, selected, node),
+    current,
+    held,
+    pending: groupProblemsIntoMessages(selected.pending),
+  };
 }
 
 const formatPerfdata = (critical: number, warning: number): string =>
@@ -143,10 +191,11 @@ function selectProblems(
   const current = now
     ? ownFailing.filter(needsOperatorAction)
     : selectOwn(firing.filter(({ isHeld }) => !isHeld));
+  const held = selectOwn(firing.filter(({ isHeld }) => isHeld));
   return {
     current,
-    held: selectOwn(firing.filter(({ isHeld }) => isHeld)),
-    pending: subtract(ownFailing, current),
+    held,
+    pending: subtract(ownFailing, [...current, ...held]),
     remote: concernsNode ? [] : subtract(failing, ownFailing),
   };
 }

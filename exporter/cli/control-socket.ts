@@ -3,16 +3,23 @@ import { rmSync } from 'node:fs';
 import { connect, createServer } from 'node:net';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
+import type { HistoryJsonV1 } from '../http/api/history-v1.ts';
+import type { StatusJsonV1 } from '../http/api/status-v1.ts';
 import { type CephOkToStopResult, isCephOkToStopResult } from '../model/ceph.ts';
 import type { LockReleaseResult, RebootAnswer } from '../model/reboot.ts';
 import { log } from '../util/log.ts';
 import { parseJsonObject } from '../util/validate.ts';
 import type { NagiosCheckResult } from './check.ts';
+import type { CheckJsonV1 } from './check-json-v1.ts';
 
 /** The requests that the running exporter accepts on its control socket, by name. */
 export interface ControlSocketHandlers {
+  status(): Promise<StatusJsonV1>;
+  history(maxAgeMs?: string): Promise<HistoryJsonV1>;
   check(node?: string): Promise<NagiosCheckResult>;
   'check-now'(node?: string): Promise<NagiosCheckResult>;
+  'check-json'(node?: string): Promise<CheckJsonV1>;
+  'check-now-json'(node?: string): Promise<CheckJsonV1>;
   'may-reboot'(node?: string, ceph?: CephOkToStopResult): Promise<RebootAnswer>;
   'reboot-check'(node?: string, ceph?: CephOkToStopResult): Promise<RebootAnswer>;
   'release-lock'(node?: string): Promise<LockReleaseResult>;
@@ -34,8 +41,8 @@ export const getControlSocketPath = (stateDirectory: string): string =>
 
 /**
  * Listens on the Unix socket for local commands, which need no password or certificate. A
- * request is a handler's name and optionally a second line with a node name. The reply is
- * JSON. A reboot request can append a tab and the result of `askCephIfLocalDaemonsCanStop()` as JSON to the
+ * request is a handler's name and optionally a second line with its argument, such as a node
+ * name. The reply is JSON. A reboot request can append a tab and Ceph's answer as JSON to the
  * handler's name. An older exporter without Ceph support then does not recognize the name, so
  * it cannot approve a reboot that Ceph has refused.
  */
@@ -48,14 +55,14 @@ export function serveControlSocket(
     // An error only means that the client has disconnected.
     socket.on('error', () => {});
     socket.once('data', async (request) => {
-      const [firstLine = '', node] = `${request}`.split('\n');
+      const [firstLine = '', argument] = `${request}`.split('\n');
       const [command = '', cephJson = ''] = firstLine.split('\t');
       const parsed = parseJsonObject(cephJson);
       const ceph = isCephOkToStopResult(parsed) ? parsed : undefined;
       if (!Object.hasOwn(handlers, command)) return void socket.end();
       try {
         const reply = await handlers[command as keyof ControlSocketHandlers](
-          node,
+          argument,
           ceph,
         );
         socket.end(JSON.stringify(reply));
@@ -66,9 +73,12 @@ export function serveControlSocket(
     });
   });
   server.on('error', ({ message }) =>
-    log.warn('Cannot open the control socket; may-reboot will not work on this node', {
-      error: message,
-    }),
+    log.warn(
+      'Cannot open the control socket; history and may-reboot will not work on this node',
+      {
+        error: message,
+      },
+    ),
   );
   rmSync(path, { force: true });
   server.listen(path);
@@ -78,17 +88,17 @@ export function serveControlSocket(
 export async function sendControlRequest<Command extends keyof ControlSocketHandlers>(
   stateDirectory: string,
   command: Command,
-  node?: string,
+  argument?: string,
   {
     timeoutMs = DEFAULT_TIMEOUT_MS,
     ceph,
-  }: { timeoutMs?: number; ceph?: CephOkToStopResult | undefined } = {},
+  }: { timeoutMs?: number | undefined; ceph?: CephOkToStopResult | undefined } = {},
 ): Promise<Awaited<ReturnType<ControlSocketHandlers[Command]>>> {
   const socket = connect(getControlSocketPath(stateDirectory));
   socket.setTimeout(timeoutMs, () => socket.destroy(new Error('timeout')));
   await once(socket, 'connect');
   const firstLine = ceph ? `${command}\t${JSON.stringify(ceph)}` : command;
-  socket.write(node === undefined ? firstLine : `${firstLine}\n${node}`);
+  socket.write(argument === undefined ? firstLine : `${firstLine}\n${argument}`);
   const reply = await text(socket);
   if (reply === '') throw new EmptyReplyError();
   return JSON.parse(reply);

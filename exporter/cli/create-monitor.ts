@@ -1,6 +1,7 @@
 import { checkLibraries } from '../../src/index.ts';
 import { createCollectorReaders } from '../collectors/index.ts';
 import type { ExporterConfig } from '../config/config.ts';
+import type { ClusterState } from '../health/state.ts';
 import { listLocalCephDaemons } from '../monitor/ceph-daemons.ts';
 import { ClusterMonitor, type MonitorOptions } from '../monitor/cluster-monitor.ts';
 import { nativeCorosyncClient } from '../monitor/native-client.ts';
@@ -38,16 +39,37 @@ export async function createClusterMonitor(
 }
 
 /**
- * Creates the cluster monitor for `--demo`, whose simulated cluster loses a link, a node and
- * its quorum in turn.
+ * Creates the monitor for a command that reads the cluster once and exits. On a real cluster,
+ * it does not join the exporters' CPG group, because each join would increase the counters of
+ * the running exporters.
  */
+export async function createOneShotMonitor(
+  config: ExporterConfig,
+  demo: boolean,
+): Promise<ClusterMonitor> {
+  if (!demo) return createClusterMonitor(config, false, { joinsGroups: false });
+  const monitor = await createClusterMonitor(config, true);
+  // The first read joins the group, and only the next one has the simulated peers' reports.
+  await monitor.read();
+  return monitor;
+}
+
+/** Takes one snapshot of the cluster in this process, without the running exporter. */
+export const readClusterOnce = async (
+  config: ExporterConfig,
+  demo: boolean,
+): Promise<ClusterState> => (await createOneShotMonitor(config, demo)).read();
+
+/** Creates the monitor for `--demo`, whose cluster starts healthy and then has one fault after another. */
 async function createDemoMonitor(
   options: Omit<MonitorOptions, 'corosync'>,
 ): Promise<ClusterMonitor> {
-  const { createDemoCorosync, runDemoFaultLoop } = await import('../demo/scenario.ts');
-  const { createDemoPacemakerReader } = await import('../demo/simulated-pacemaker.ts');
-  const corosync = createDemoCorosync();
-  void runDemoFaultLoop(corosync);
-  const readers = [createDemoPacemakerReader(() => corosync.members)];
-  return new ClusterMonitor({ corosync, readers, simulated: true, ...options });
+  const { startDemoCluster } = await import('../demo/scenario.ts');
+  const { corosync, pacemaker } = startDemoCluster();
+  return new ClusterMonitor({
+    corosync,
+    readers: [pacemaker],
+    simulated: true,
+    ...options,
+  });
 }

@@ -7,13 +7,13 @@ import type { ExporterConfig } from '../config/config.ts';
 import { ConfigError } from '../config/config-error.ts';
 import { describeTlsAndAuthentication, readWebConfig } from '../config/web-config.ts';
 import { explainControlSocketFailure, sendControlRequest } from './control-socket.ts';
-import { createClusterMonitor } from './create-monitor.ts';
+import { readClusterOnce } from './create-monitor.ts';
 import {
   type DoctorTestResult,
   diagnoseCluster,
   EXPORTER_SERVICE_NAME,
 } from './doctor-findings.ts';
-import { getStateDirectory } from './state-directory.ts';
+import { findControlSocketDirectory } from './running-exporter.ts';
 import { escapeControlCharacters, printAndExit } from './terminal.ts';
 
 const UNIT_DIRECTORIES = [
@@ -29,24 +29,30 @@ const UNIT_DIRECTORIES = [
  */
 const SERVICE_START_TIMEOUT_MS = 5_000;
 const RETRY_INTERVAL_MS = 250;
+const DEMO_NOTE: DoctorTestResult = {
+  level: 'note',
+  text: 'Testing a healthy simulated cluster, not this machine',
+};
 
 /**
  * Runs the `doctor` command, which tests what the exporter needs on this node and prints
  * the next step for each finding. It exits with status 1 if a test fails.
  */
-export async function runDoctor(config: ExporterConfig): Promise<void> {
-  const user = checkUser();
-  const monitor = await createClusterMonitor(config, false, { joinsGroups: false });
+export async function runDoctor(config: ExporterConfig, demo: boolean): Promise<void> {
+  const user = demo ? DEMO_NOTE : checkUser();
+  const directory = await findControlSocketDirectory(config, demo);
   const findings = [
     user,
-    ...diagnoseCluster(await monitor.read()),
-    await checkService(getStateDirectory(), isServiceInstalled()),
+    ...diagnoseCluster(await readClusterOnce(config, demo)),
+    ...(directory
+      ? [await checkService(directory, !demo && isServiceInstalled())]
+      : []),
     await checkWebConfig(config),
   ];
   const hasFailed = findings.some(({ level }) => level === 'FAIL');
   const conclusion = hasFailed
     ? 'Fix the lines marked FAIL, then run corosync-exporter doctor again.'
-    : 'The exporter can work on this node.';
+    : `The exporter can work on ${demo ? 'the simulated' : 'this'} node.`;
   const lines = [...findings.flatMap(formatFinding), '', conclusion];
   printAndExit(`${lines.map(escapeControlCharacters).join('\n')}\n`, hasFailed ? 1 : 0);
 }

@@ -1,4 +1,5 @@
 import { once } from 'node:events';
+import { rmSync } from 'node:fs';
 import type { Server } from 'node:http';
 import { isIPv6 } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -18,9 +19,10 @@ import { createWebServer } from '../http/server.ts';
 import { logEvent } from '../model/event.ts';
 import { log } from '../util/log.ts';
 import { version } from '../util/version.ts';
-import { buildNagiosCheckResult } from './check.ts';
+import { createControlSocketHandlers } from './control-handlers.ts';
 import { serveControlSocket } from './control-socket.ts';
 import { createClusterMonitor } from './create-monitor.ts';
+import { createDemoSocketDirectory } from './demo-directory.ts';
 import { findUsableStateDirectory } from './state-directory.ts';
 import { logUnmatchedCheckOverrides } from './unused-overrides.ts';
 
@@ -50,7 +52,6 @@ export async function startExporterDaemon(
     alertTracker: new AlertTracker(alertStore),
   });
   exitTasks.push(() => monitor.prepareExit());
-  const { reboots } = monitor;
   const app = createExpressApp(monitor, {
     ...web,
     port: config['web.listen-address'].port,
@@ -59,16 +60,11 @@ export async function startExporterDaemon(
   });
   for (const address of config.listenAddresses)
     await listen(createWebServer(app, web.tls), address, web);
-  if (stateDirectory)
-    serveControlSocket(stateDirectory, {
-      check: async (node) => buildNagiosCheckResult(await monitor.read(), node),
-      'check-now': async (node) =>
-        buildNagiosCheckResult(await monitor.read(), node, true),
-      'may-reboot': (node, ceph) => reboots.decide({ node, ceph }),
-      'reboot-check': (node, ceph) => reboots.decide({ node, ceph, dryRun: true }),
-      'release-lock': (node) => reboots.release(node, false),
-      'force-release-lock': (node) => reboots.release(node, true),
-    });
+  const socketDirectory = demo ? createDemoSocketDirectory(config) : stateDirectory;
+  if (socketDirectory)
+    serveControlSocket(socketDirectory, createControlSocketHandlers(monitor));
+  if (socketDirectory && demo)
+    exitTasks.push(() => rmSync(socketDirectory, { recursive: true, force: true }));
   // A failed background task, such as a reply to a peer, must not end the monitoring.
   process.on('unhandledRejection', (error) =>
     log.error('Background task failed', {

@@ -4,7 +4,8 @@ import { connect } from 'node:net';
 import { log } from '../util/log.ts';
 import { getControlSocketPath } from './control-socket.ts';
 
-const DEFAULT_STATE_DIRECTORY = '/var/lib/corosync-exporter';
+/** The state directory that is used if the environment variable STATE_DIRECTORY is not set. */
+export const DEFAULT_STATE_DIRECTORY = '/var/lib/corosync-exporter';
 
 /** Returns the directory with the event history, the alert timers and the control socket. */
 export const getStateDirectory = (): string =>
@@ -23,7 +24,7 @@ export async function findUsableStateDirectory(
   const reason = await explainWhyUnusable(defaultDirectory);
   if (reason === undefined) return defaultDirectory;
   log.warn(
-    'No state directory, so may-reboot and check cannot reach this exporter, and a restart loses the event history. Set STATE_DIRECTORY',
+    'No state directory, so status, history, check and may-reboot cannot reach this exporter, and a restart loses the event history. Set STATE_DIRECTORY',
     { directory: defaultDirectory, reason },
   );
   return undefined;
@@ -34,10 +35,13 @@ async function explainWhyUnusable(directory: string): Promise<string | undefined
   if (!stats?.isDirectory()) return 'it does not exist';
   // Files that root creates there would be unwritable for the service afterwards.
   if (stats.uid !== process.getuid?.()) return 'it belongs to another user';
-  return (await isInUse(directory)) ? 'another exporter is using it' : undefined;
+  return (await isControlSocketListening(directory))
+    ? 'another exporter is using it'
+    : undefined;
 }
 
-async function isInUse(directory: string): Promise<boolean> {
+/** Whether a process accepts connections on the control socket in a directory. */
+export async function isControlSocketListening(directory: string): Promise<boolean> {
   const socket = connect(getControlSocketPath(directory));
   try {
     await once(socket, 'connect');

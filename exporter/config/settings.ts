@@ -6,6 +6,8 @@ import { parseDurationMs } from './duration.ts';
 /** The path under which the metrics are served, unless `web.telemetry-path` is set. */
 export const DEFAULT_METRICS_PATH = '/metrics';
 
+const BOOLEAN_CHOICES = ['true', 'false'] as const;
+
 /** A TCP address for the web server. Without a host, it listens on all interfaces. */
 export interface ListenAddress {
   readonly host?: string;
@@ -37,6 +39,8 @@ export interface SettingDefinition<Value> {
   /** Stands for the value in `--help`, such as `FILE`. */
   readonly placeholder: string;
   readonly help: string;
+  /** The valid values, if there are only a few. Bash completion offers them. */
+  readonly choices?: readonly string[];
   /**
    * Parses the text of a flag or YAML value, and throws an InvalidSettingValueError if it is
    * invalid. `directory` is the directory of the YAML file, and undefined for a flag.
@@ -72,6 +76,7 @@ export const settings: {
     default: 'true',
     placeholder: 'BOOLEAN',
     help: 'Let /api/v1/may-reboot acquire the reboot lock',
+    choices: BOOLEAN_CHOICES,
     parse: parseBoolean,
   },
   'dispatch.interval': {
@@ -84,6 +89,7 @@ export const settings: {
     default: 'true',
     placeholder: 'BOOLEAN',
     help: 'Exchange reports with the other exporters in a CPG group',
+    choices: BOOLEAN_CHOICES,
     parse: parseBoolean,
   },
   'collector.stats': {
@@ -100,12 +106,14 @@ export const settings: {
     default: 'info',
     placeholder: 'LEVEL',
     help: 'Lowest level to log: debug, info, warn or error',
+    choices: LOG_LEVELS,
     parse: (text) => parseChoice(text, LOG_LEVELS),
   },
   'log.format': {
     default: 'logfmt',
     placeholder: 'FORMAT',
     help: 'Format of the log: logfmt or json',
+    choices: LOG_FORMATS,
     parse: (text) => parseChoice(text, LOG_FORMATS),
   },
 };
@@ -176,7 +184,7 @@ function parseFilePath(text: string, directory?: string): string {
 }
 
 function parseBoolean(text: string): boolean {
-  return parseChoice(text, ['true', 'false']) === 'true';
+  return parseChoice(text, BOOLEAN_CHOICES) === 'true';
 }
 
 function parseChoice<Choice extends string>(

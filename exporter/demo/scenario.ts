@@ -1,13 +1,24 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { PacemakerStatusReader } from '../collectors/pacemaker/reader.ts';
+import {
+  decodeLockGroupMessage,
+  encodeLockGroupMessage,
+} from '../peers/lock-messages.ts';
 import { SimulatedCorosync } from './simulated-corosync.ts';
+import { createDemoPacemakerReader } from './simulated-pacemaker.ts';
 
 const NODE_IDS = [1, 2, 3, 4, 5];
 const LINK_NUMBERS = [0, 1];
 const LOCAL_NODE_ID = 1;
-const PHASE_DURATION_MS = 15_000;
+/** Long enough to try the commands on a healthy cluster. */
+const HEALTHY_PHASE_MS = 60_000;
+const FAULT_PHASE_MS = 15_000;
+const PING_INTERVAL_MS = 1_000;
 
 /** The faults that are active during one phase of the demo. */
 interface Phase {
+  /** An operator has moved the group web, and left bans on all other nodes. */
+  readonly banned?: boolean;
   /** The nodes that the local node cannot reach. */
   readonly absent?: readonly number[];
   /** A link that is down between two nodes. */
@@ -19,9 +30,15 @@ interface Phase {
   readonly frozen?: boolean;
 }
 
+/** The keys of a peer report that tell that its exporter answers reboot requests. */
+const CURRENT_EXPORTER_REPORT = { stays: [], dryRun: true };
+
+const HEALTHY: Phase = {};
+
 /** The phases of `--demo`, which repeat forever. */
 const PHASES: readonly Phase[] = [
-  {},
+  HEALTHY,
+  { banned: true },
   { broken: { between: [1, 3], number: 1 } },
   { broken: { between: [2, 4], number: 0 } },
   { absent: [5] },
@@ -54,19 +71,56 @@ export function createDemoCorosync(): SimulatedCorosync {
   for (const id of NODE_IDS)
     for (const number of id === LOCAL_NODE_ID ? [0] : LINK_NUMBERS)
       setSimulatedLinkState(corosync, id, number, true);
-  applyPhase(corosync, {});
+  applyPhase(corosync, HEALTHY);
   return corosync;
 }
 
-/** Injects the faults of `--demo` one after the other, in an endless loop. */
-export async function runDemoFaultLoop(corosync: SimulatedCorosync): Promise<never> {
+/** The simulated components of the cluster of `--demo`. */
+export interface DemoCluster {
+  readonly corosync: SimulatedCorosync;
+  readonly pacemaker: PacemakerStatusReader;
+}
+
+/** Creates the healthy cluster of `--demo`, and injects its faults in an endless loop. */
+export function startDemoCluster(): DemoCluster {
+  const corosync = createDemoCorosync();
+  corosync.onMulticast = (message, group) => approveReboot(corosync, message, group);
+  let current = HEALTHY;
+  void runPhases((phase) => {
+    current = phase;
+    applyPhase(corosync, phase, CURRENT_EXPORTER_REPORT);
+  });
+  setInterval(() => {
+    for (const id of NODE_IDS)
+      for (const number of LINK_NUMBERS)
+        simulateLinkPings(corosync, id, number, { sent: 1 });
+  }, PING_INTERVAL_MS);
+  const pacemaker = createDemoPacemakerReader(
+    () => corosync.members,
+    () => current.banned === true,
+  );
+  return { corosync, pacemaker };
+}
+
+/** Lets the simulated peers approve a reboot request, so that the local node's checks decide. */
+function approveReboot(corosync: SimulatedCorosync, text: string, group: string): void {
+  const message = decodeLockGroupMessage(text);
+  if (message?.kind !== 'request' && message?.kind !== 'dryRun') return;
+  const { requestId } = message;
+  const reply = encodeLockGroupMessage({
+    kind: 'reply',
+    requestId,
+    refusal: undefined,
+  });
+  for (const id of corosync.members)
+    if (id !== LOCAL_NODE_ID) corosync.deliver(id, reply, group);
+}
+
+async function runPhases(enter: (phase: Phase) => void): Promise<never> {
   for (;;) {
     for (const phase of PHASES) {
-      applyPhase(corosync, phase);
-      for (const id of NODE_IDS)
-        for (const number of LINK_NUMBERS)
-          simulateLinkPings(corosync, id, number, { sent: PHASE_DURATION_MS / 1000 });
-      await sleep(PHASE_DURATION_MS);
+      enter(phase);
+      await sleep(phase === HEALTHY ? HEALTHY_PHASE_MS : FAULT_PHASE_MS);
     }
   }
 }
@@ -87,7 +141,11 @@ export function buildDemoNodeCmapKeys(id: number): Record<string, string | numbe
   };
 }
 
-function applyPhase(corosync: SimulatedCorosync, phase: Phase): void {
+function applyPhase(
+  corosync: SimulatedCorosync,
+  phase: Phase,
+  reportKeys: object = {},
+): void {
   const { absent = [], broken, frozen = false } = phase;
   corosync.condition = frozen ? 'frozen' : 'running';
   if (frozen) return;
@@ -112,7 +170,12 @@ function applyPhase(corosync: SimulatedCorosync, phase: Phase): void {
     if (members.includes(id))
       corosync.deliver(
         id,
-        JSON.stringify({ quorate: true, down: listDownLinks(id), notReady: [] }),
+        JSON.stringify({
+          quorate: true,
+          down: listDownLinks(id),
+          notReady: [],
+          ...reportKeys,
+        }),
       );
   }
   corosync.join(members);

@@ -2,32 +2,35 @@ import type { PacemakerStatusFileReader } from '../collectors/pacemaker/helper-c
 import { PacemakerStatusReader } from '../collectors/pacemaker/reader.ts';
 
 /**
- * Creates the Pacemaker reader of `--demo`. An operator has moved the group web to node1,
- * and left bans on all other nodes. Five hours ago, mail failed to stop on node5, so node2
- * fenced node5.
+ * Creates the Pacemaker reader of `--demo`. Five hours ago, mail failed to stop on node5, so
+ * node2 fenced node5. While `isWebBanned` returns true, the group web is banned from all
+ * nodes but its own.
  */
 export const createDemoPacemakerReader = (
   members: () => readonly number[],
+  isWebBanned?: () => boolean,
 ): PacemakerStatusReader =>
-  new PacemakerStatusReader(simulatePacemakerStatusFiles(members));
+  new PacemakerStatusReader(simulatePacemakerStatusFiles(members, isWebBanned));
 
 /** Simulates the files of the pacemaker-status helper for the current Corosync members. */
 export function simulatePacemakerStatusFiles(
   members: () => readonly number[],
+  isWebBanned: () => boolean = () => true,
 ): PacemakerStatusFileReader {
   const failureTimeMs = new Date(Date.now() - 5 * 3_600_000).setUTCMinutes(12, 7);
   return (name) => {
     const online = members();
+    const isBanned = isWebBanned();
     const texts = {
       status: `<pacemaker-result>
 <summary><cluster_options stonith-enabled="true" no-quorum-policy="stop" maintenance-mode="false"/></summary>
-<nodes>${renderNodes(online)}</nodes><resources>${renderResources(online)}</resources>${renderHistory(failureTimeMs)}<bans>${BANS_XML}</bans>
+<nodes>${renderNodes(online)}</nodes><resources>${renderResources(online)}</resources>${renderHistory(failureTimeMs)}<bans>${isBanned ? BANS_XML : ''}</bans>
 </pacemaker-result>`,
       configuration: '',
       reasons: '',
-      losses: FAILOVER_BLOCKERS_XML,
+      losses: isBanned ? FAILOVER_BLOCKERS_XML : '',
     };
-    return { text: `${texts[name]}<!-- ${online.join()} -->`, ageMs: 0 };
+    return { text: `${texts[name]}<!-- ${online.join()} ${isBanned} -->`, ageMs: 0 };
   };
 }
 

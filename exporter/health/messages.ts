@@ -4,6 +4,7 @@ import {
   formatProblemSummary,
   type Problem,
 } from '../model/problem.ts';
+import { groupBy } from '../util/group-by.ts';
 import { formatList } from '../util/text.ts';
 
 /** The text for one or more problems that have the same check and cause. */
@@ -18,38 +19,36 @@ export interface ProblemMessage {
   /** The impact and the next step of the first problem. */
   readonly impact: string;
   readonly command: string;
+  /** The problems that the message stands for. */
+  readonly problems: readonly Problem[];
 }
 
 /** Groups problems into messages, so that one cause is stated once for all it affects. */
 export function groupProblemsIntoMessages(
   problems: readonly Problem[],
 ): readonly ProblemMessage[] {
-  const groups = new Map<string, { first: Problem; subjects: Set<string> }>();
-  for (const problem of problems) {
+  const groups = groupBy(problems, (problem) => {
     const { check, labels, severity, cause } = problem;
     const [subjectLabel = ''] = check.labels;
     const summary = formatProblemSummary({
       ...problem,
       labels: { ...labels, [subjectLabel]: '' },
     });
-    const key = [check.id, summary, severity, cause].join('\0');
-    const group = groups.get(key) ?? { first: problem, subjects: new Set<string>() };
-    group.subjects.add(labels[subjectLabel] ?? '');
-    groups.set(key, group);
-  }
-  return Array.from(groups.values(), ({ first, subjects }) =>
-    createMessage(first, [...subjects].slice(1)),
-  );
+    return [check.id, summary, severity, cause].join('\0');
+  });
+  return Array.from(groups.values(), createMessage);
 }
 
-function createMessage(
-  problem: Problem,
-  otherSubjects: readonly string[],
-): ProblemMessage {
+function createMessage(problems: readonly [Problem, ...Problem[]]): ProblemMessage {
+  const [problem] = problems;
+  const [subjectLabel = ''] = problem.check.labels;
+  const [, ...otherSubjects] = new Set(
+    problems.map(({ labels }) => labels[subjectLabel] ?? ''),
+  );
   const { check, severity, cause, command } = problem;
   const others = otherSubjects.length > 0 ? ` (also ${formatList(otherSubjects)})` : '';
   const title = formatProblemSummary(problem) + others;
   const text = cause ? `${title}: ${cause}.` : `${title}.`;
   const impact = formatProblemImpact(problem);
-  return { checkId: check.id, severity, title, text, cause, impact, command };
+  return { checkId: check.id, severity, title, text, cause, impact, command, problems };
 }

@@ -14,6 +14,7 @@ import {
 } from '../metrics/exposition.ts';
 import type { ClusterMonitor } from '../monitor/cluster-monitor.ts';
 import { log } from '../util/log.ts';
+import { createHistoryJsonHandler, createStatusJsonHandler } from './api/routes.ts';
 import { requireBasicAuth } from './basic-auth.ts';
 import { serializeStateV1 } from './legacy-state-v1.ts';
 import { createMayRebootHandler, createRebootCheckHandler } from './reboot-routes.ts';
@@ -66,6 +67,8 @@ export function createExpressApp(
   app.get('/api/v1/state', async (_, response) => {
     response.type('json').send(await readStateV1());
   });
+  app.get('/api/v1/status', createStatusJsonHandler(share));
+  app.get('/api/v1/history', createHistoryJsonHandler(share));
   app.get('/api/v1/may-reboot', createMayRebootHandler(monitor.reboots, allowsLocking));
   app.get('/api/v1/reboot-check', createRebootCheckHandler(monitor.reboots));
   app.get(

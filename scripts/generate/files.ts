@@ -1,13 +1,17 @@
 import { renderAlertReference } from './alert-reference.ts';
+import { renderBashCompletion } from './bash-completion.ts';
 import { renderPhraseIndex } from './legacy-phrase-index.ts';
+import { renderManPage } from './man-page.ts';
 import { renderMetricReference } from './metric-reference.ts';
 import { renderPrometheusRule, renderRuleFile } from './rule-files.ts';
 
-/** The files that are generated from the check and metric declarations, by their path. */
+/** The files that are generated from the declarations of checks, metrics and commands, by their path. */
 export const generatedFiles: Readonly<Record<string, () => string>> = {
   'config/alerts.yml': renderRuleFile,
   'config/prometheus-rule.yml': renderPrometheusRule,
   'docs/alerts.md': renderAlertReference,
   'docs/metrics.md': renderMetricReference,
   'docs/problems.md': renderPhraseIndex,
+  'packaging/corosync-exporter.1': renderManPage,
+  'packaging/corosync-exporter.bash': renderBashCompletion,
 };

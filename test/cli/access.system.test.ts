@@ -13,6 +13,17 @@ let lab: Lab;
 beforeAll(async () => (lab = await Lab.up({ nodes: 1 })));
 afterAll(() => lab?.down());
 
+test('status does not blame the cluster if this user has no access to it', async () => {
+  const unprivileged = ['--reuid=65534', '--regid=65534', '--clear-groups'];
+  await expect
+    .poll(() => lab.exec(1, 'setpriv', [...unprivileged, EXPORTER_PATH, 'status']))
+    .toMatchObject({
+      code: 1,
+      stdout: '',
+      stderr: expect.stringContaining('Corosync also refuses access to this user'),
+    });
+});
+
 test('doctor prints the commands that grant access if Corosync refuses the user', async () => {
   const unprivileged = ['--reuid=65534', '--regid=65534', '--clear-groups'];
   const doctor = () =>

@@ -2,12 +2,29 @@ import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { EXPORTER_PATH } from '../lab/exporter.ts';
 import { tempDir } from '../support/temp-dir.ts';
 
+// Each test starts the program several times, which is slow on a busy machine.
+vi.setConfig({ testTimeout: 120_000 });
+
 const run = (...args: string[]) =>
-  spawnSync(EXPORTER_PATH, args, { encoding: 'utf8', cwd: tempDir });
+  spawnSync(EXPORTER_PATH, args, {
+    encoding: 'utf8',
+    cwd: tempDir,
+    // The commands must not find a demo that the developer is running.
+    env: { ...process.env, TMPDIR: tempDir },
+  });
+
+/** Returns a flag with which the healthy demo cluster raises a warning at once. */
+function createConfigWithFiringAlert(): string {
+  writeFileSync(
+    join(tempDir, 'alert.yml'),
+    'collector.stats: ^nothing\nchecks:\n  CorosyncExporterEmptySelection: 0',
+  );
+  return '--config.file=alert.yml';
+}
 
 test('--help lists the flags, and --version prints the version', () => {
   expect(run('--help').stdout).toMatch(
@@ -54,9 +71,9 @@ test('may-reboot approves or refuses a reboot, and gives the reason', () => {
       /^node5 may reboot\.\nThe reboot lock expires at \d\d:\d\d:\d\d UTC/,
     ),
   });
-  expect(ask()).toMatchObject({
+  expect(ask('node6')).toMatchObject({
     status: 1,
-    stdout: expect.stringMatching(/^Do not reboot node1. web cannot fail over: /),
+    stdout: expect.stringMatching(/^Unknown node/),
   });
   expect(ask('node1', 'node2')).toMatchObject({ status: 2, stdout: '' });
 });
@@ -73,9 +90,13 @@ test.each([
 test('check uses the exit statuses of a monitoring plugin', () => {
   const check = (...args: string[]) => run('check', '--demo', ...args);
   expect(check()).toMatchObject({
+    status: 0,
+    stdout: 'OK - no firing alerts | critical=0;;0 warning=0;0\n',
+  });
+  expect(check(createConfigWithFiringAlert())).toMatchObject({
     status: 1,
     stdout: expect.stringMatching(
-      /^WARNING - web cannot fail over \[PacemakerFailoverNotReady\] \| .*\nPacemakerFailoverNotReady /,
+      /^WARNING - .* \[CorosyncExporterEmptySelection\] \| .*\nCorosyncExporterEmptySelection /,
     ),
   });
   expect(check('node5')).toMatchObject({
@@ -91,6 +112,27 @@ test('check uses the exit statuses of a monitoring plugin', () => {
     status: 3,
     stdout: expect.stringMatching(/^UNKNOWN - none.yml/),
   });
+});
+
+test('check --json has the same exit statuses, and prints an error as JSON too', () => {
+  const check = (argument: string) => {
+    const { status, stdout } = run('check', '--demo', '--json', argument);
+    return [status, JSON.parse(stdout).status];
+  };
+  expect(check(createConfigWithFiringAlert())).toEqual([1, 'WARNING']);
+  expect(check('node6')).toEqual([3, 'UNKNOWN']);
+  expect(check('--config.file=none.yml')).toEqual([3, 'UNKNOWN']);
+});
+
+test('the flags that Ansible roles pass to other exporters are accepted', () => {
+  const flags = [
+    '--web.telemetry-path',
+    '/ha',
+    '--log.level',
+    'warn',
+    '--log.format=json',
+  ];
+  expect(run(...flags, '--config.check').status).toBe(0);
 });
 
 test('the program also runs if Node.js was started without the flags in its first line', () => {

@@ -64,7 +64,7 @@ ${renderCluster(state, manager, summary.title)}
 ${renderDetails(state, manager)}
 <div>${manager.services.length > 0 && renderServices(listServiceOverviews(state, manager))}</div>
 ${renderHistory(state, manager, historyExpansion)}
-<footer><a href="${metricsPath.slice(1)}">Metrics</a> <a href="api/v1/state">JSON</a></footer>
+<footer><a href="${metricsPath.slice(1)}">Metrics</a> <a href="api/v1/status">Status as JSON</a> <a href="api/v1/history">History as JSON</a></footer>
 </main>
 <script>${new Html(REFRESH_SCRIPT)}</script>
 </body>

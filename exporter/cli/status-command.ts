@@ -1,0 +1,69 @@
+import type { ExporterConfig } from '../config/config.ts';
+import type { StatusJsonV1 } from '../http/api/status-v1.ts';
+import type { CommandLine } from './arguments.ts';
+import type { ControlSocketFailure } from './control-socket.ts';
+import { askRunningExporter, findControlSocketDirectory } from './running-exporter.ts';
+import { formatStatusText } from './status-text.ts';
+import {
+  detectTerminalCapabilities,
+  formatJsonLine,
+  printAndExit,
+  printErrorAndExit,
+} from './terminal.ts';
+
+/** How long `status` waits for the running exporter, before it reads the cluster itself. */
+const STATUS_REQUEST_TIMEOUT_MS = 6_000;
+
+/**
+ * Runs the `status` command. It asks the running exporter, which has the reports of the other
+ * nodes, and reads the cluster directly if that fails.
+ */
+export async function runStatusCommand(
+  config: ExporterConfig,
+  { demo, json, all }: CommandLine,
+): Promise<void> {
+  const print = (status: StatusJsonV1): void =>
+    printAndExit(
+      json
+        ? formatJsonLine(status)
+        : formatStatusText(status, { ...detectTerminalCapabilities(), listsAll: all }),
+      0,
+    );
+  const directory = await findControlSocketDirectory(config, demo);
+  const answer =
+    directory === undefined
+      ? undefined
+      : await askRunningExporter(
+          directory,
+          'status',
+          undefined,
+          STATUS_REQUEST_TIMEOUT_MS,
+        );
+  if (answer && 'reply' in answer) return print(answer.reply);
+
+  const { readClusterOnce } = await import('./create-monitor.ts');
+  const state = await readClusterOnce(config, demo);
+  // A refusal says something about this user, but nothing about the cluster.
+  if (answer && state.outage === 'refused')
+    return printErrorAndExit(
+      `Cannot read the status: ${answer.failure.cause}. Corosync also refuses access to this user. Next step: ${answer.failure.command}`,
+    );
+  const { serializeStatusV1 } = await import('../http/api/status-v1.ts');
+  const status = serializeStatusV1(state);
+  print(answer ? markAsReadAlone(status, answer.failure) : status);
+}
+
+/**
+ * Adds why the exporter could not be asked. This process receives no failover predictions
+ * from other nodes, so their absence says nothing about those nodes, and is not listed.
+ */
+const markAsReadAlone = (
+  status: StatusJsonV1,
+  { cause, command }: ControlSocketFailure,
+): StatusJsonV1 => ({
+  ...status,
+  checks: status.checks.filter(
+    ({ id, severity }) => id !== 'PacemakerFailoverUnknown' || severity !== 'info',
+  ),
+  exporterUnreachable: { cause, command },
+});

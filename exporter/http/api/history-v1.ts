@@ -1,0 +1,94 @@
+import { getCombinedResourceManagerState } from '../../health/resource-managers.ts';
+import type { ClusterState } from '../../health/state.ts';
+import { groupEventsIntoIncidents, type Incident } from '../../history/incidents.ts';
+import {
+  formatRfc3339Time,
+  type ReportOriginJsonV1,
+  serializeReportOriginV1,
+} from './origin-v1.ts';
+
+/** The body of /api/v1/history, and the output of `history --json`. See docs/api.md. */
+export interface HistoryJsonV1 extends ReportOriginJsonV1 {
+  /** When the exporter began to record events. */
+  readonly recordedSince: string;
+  /** Incidents that ended before this time are omitted. Absent if no limit was requested. */
+  readonly since?: string | undefined;
+  /** The incidents, oldest first. */
+  readonly incidents: readonly IncidentJsonV1[];
+}
+
+/** An incident with its events and the downtime that it caused, in the JSON of `history`. */
+export interface IncidentJsonV1 {
+  readonly title: string;
+  readonly severity: 'critical' | 'warning' | 'info';
+  readonly firstEventAt: string;
+  readonly lastEventAt: string;
+  /** The nodes that left in this incident and have not rejoined. */
+  readonly offlineNodes: readonly string[];
+  readonly downtimes: readonly {
+    readonly service: string;
+    readonly startedAt: string;
+    readonly seconds: number;
+    readonly ongoing: boolean;
+  }[];
+  /** All events, oldest first. */
+  readonly events: readonly {
+    readonly time: string;
+    readonly text: string;
+    readonly detail?: string | undefined;
+  }[];
+}
+
+const SEVERITY_BY_LEVEL: Readonly<
+  Record<Incident['level'], IncidentJsonV1['severity']>
+> = { bad: 'critical', warning: 'warning', '': 'info' };
+
+/**
+ * Converts the incidents of a snapshot to their public JSON form. With `maxAgeMs`, it omits
+ * those that ended longer ago. An incident is never cut, because its start explains the rest.
+ */
+export function serializeHistoryV1(
+  state: ClusterState,
+  maxAgeMs?: number,
+): HistoryJsonV1 {
+  const sinceMs = maxAgeMs === undefined ? 0 : Math.max(0, state.time - maxAgeMs);
+  return {
+    ...serializeReportOriginV1(state),
+    recordedSince: formatRfc3339Time(state.historyStartedAt),
+    since: maxAgeMs === undefined ? undefined : formatRfc3339Time(sinceMs),
+    incidents: groupEventsIntoIncidents(state, getCombinedResourceManagerState(state))
+      .filter((incident) => lastsUntil(incident, sinceMs))
+      .reverse()
+      .map(serializeIncident),
+  };
+}
+
+const lastsUntil = (
+  { lastEventAt, offlineNodeNames, downtimes }: Incident,
+  timeMs: number,
+): boolean =>
+  lastEventAt >= timeMs ||
+  offlineNodeNames.length > 0 ||
+  downtimes.some(
+    ({ isStillDown, startedAt, durationMs }) =>
+      isStillDown || startedAt + durationMs >= timeMs,
+  );
+
+const serializeIncident = (incident: Incident): IncidentJsonV1 => ({
+  title: incident.title,
+  severity: SEVERITY_BY_LEVEL[incident.level],
+  firstEventAt: formatRfc3339Time(incident.firstEventAt),
+  lastEventAt: formatRfc3339Time(incident.lastEventAt),
+  offlineNodes: incident.offlineNodeNames,
+  downtimes: incident.downtimes.map((downtime) => ({
+    service: downtime.serviceName,
+    startedAt: formatRfc3339Time(downtime.startedAt),
+    seconds: Math.round(downtime.durationMs / 1000),
+    ongoing: downtime.isStillDown,
+  })),
+  events: incident.allLines.map(({ time, text, detail }) => ({
+    time: formatRfc3339Time(time),
+    text,
+    detail: detail || undefined,
+  })),
+});

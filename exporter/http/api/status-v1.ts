@@ -1,0 +1,209 @@
+import { findSingleLinkHint } from '../../collectors/corosync/link-quality/single-link-hint.ts';
+import { countSpareVotes } from '../../collectors/corosync/votequorum.ts';
+import {
+  formatLinkMeasurements,
+  type LinkOverview,
+  listLinkOverviews,
+} from '../../health/link-overview.ts';
+import { listNodeOverviews, type NodeOverview } from '../../health/node-overview.ts';
+import { getCombinedResourceManagerState } from '../../health/resource-managers.ts';
+import {
+  listServiceOverviews,
+  type ServiceOverview,
+} from '../../health/service-overview.ts';
+import type { ClusterState } from '../../health/state.ts';
+import { summarizeHealth } from '../../health/summary.ts';
+import {
+  type FailingCheckJsonV1,
+  serializeFailingChecksV1,
+} from './failing-checks-v1.ts';
+import {
+  formatRfc3339Time,
+  type ReportOriginJsonV1,
+  serializeReportOriginV1,
+} from './origin-v1.ts';
+
+/**
+ * The body of /api/v1/status, and the output of `status --json`. A value that is unknown is
+ * omitted. See docs/api.md.
+ */
+export interface StatusJsonV1 extends ReportOriginJsonV1 {
+  readonly health: {
+    readonly level: 'ok' | 'warning' | 'critical';
+    /** The headline of the status page. */
+    readonly summary: string;
+    /** A few sentences on quorum and failover readiness. */
+    readonly detail?: string | undefined;
+  };
+  readonly quorum: QuorumJsonV1;
+  readonly nodes: readonly NodeJsonV1[];
+  readonly links: readonly LinkJsonV1[];
+  /** Advice on the network design, if Corosync has only one link. */
+  readonly linkHint?: string | undefined;
+  /** The services, the worst first. */
+  readonly services: readonly ServiceJsonV1[];
+  /** The checks that fail now, the most severe first. */
+  readonly checks: readonly FailingCheckJsonV1[];
+  /** The checks that report an event of the last hour. They do not affect `health`. */
+  readonly pastChecks: readonly FailingCheckJsonV1[];
+  readonly rebootLock: RebootLockJsonV1;
+  /** What the local watchdog does without quorum. */
+  readonly watchdog?: string | undefined;
+  /** Why the running exporter could not be asked, if the command read the cluster itself. */
+  readonly exporterUnreachable?:
+    | { readonly cause: string; readonly command: string }
+    | undefined;
+}
+
+/** The quorum state and the votes of the local partition, in the JSON of `status`. */
+export interface QuorumJsonV1 {
+  readonly quorate?: boolean | undefined;
+  readonly votes?: number | undefined;
+  readonly expectedVotes?: number | undefined;
+  readonly neededVotes?: number | undefined;
+  /** The votes beyond quorum. Omitted unless quorum would survive the failure of any node. */
+  readonly spareVotes?: number | undefined;
+}
+
+/** A Corosync node, in the JSON of `status`. */
+export interface NodeJsonV1 {
+  readonly id: number;
+  readonly name: string;
+  readonly local: boolean;
+  readonly state: 'online' | 'noQuorum' | 'corosyncDown' | 'offline' | 'unknown';
+  readonly stateText: string;
+  /** Why the node accepts no services, such as `standby`. */
+  readonly note?: string | undefined;
+}
+
+/**
+ * One link number of corosync.conf, in the JSON of `status`. The state covers all pairs of
+ * nodes, and the figures are the worst on the local node's connections.
+ */
+export interface LinkJsonV1 {
+  readonly number: number;
+  readonly level: StatusLevelJsonV1;
+  readonly stateText: string;
+  readonly roundTripSeconds?: number | undefined;
+  readonly lossRatio?: number | undefined;
+  readonly mtuBytes?: number | undefined;
+  readonly measurementsText?: string | undefined;
+}
+
+/** A Pacemaker service or Proxmox VE guest with its failover readiness, in the JSON of `status`. */
+export interface ServiceJsonV1 {
+  readonly name: string;
+  /** The resources of a group or bundle. */
+  readonly members: readonly string[];
+  readonly level: StatusLevelJsonV1;
+  readonly stateText: string;
+  readonly nodes: readonly string[];
+  readonly promotedNodes: readonly string[];
+  readonly nodesText: string;
+  /** Omitted unless the service is running. */
+  readonly failover?: 'ready' | 'notReady' | 'unknown' | 'pinned' | undefined;
+  readonly failoverText?: string | undefined;
+  readonly cause?: string | undefined;
+  readonly command?: string | undefined;
+}
+
+/** Whether a node holds the cluster-wide reboot lock, in the JSON of `status`. */
+export interface RebootLockJsonV1 {
+  readonly state: 'free' | 'held' | 'unknown';
+  readonly node?: string | undefined;
+  readonly expiresAt?: string | undefined;
+}
+
+/** How serious the state of a link or service is. `info`: it is stopped or pinned on purpose. */
+export type StatusLevelJsonV1 = 'ok' | 'info' | 'unknown' | 'warning' | 'critical';
+
+const PUBLIC_LEVELS = {
+  good: 'ok',
+  off: 'info',
+  unknown: 'unknown',
+  warning: 'warning',
+  bad: 'critical',
+} as const;
+
+/** Converts a snapshot to the public JSON form of the cluster's status. */
+export function serializeStatusV1(state: ClusterState): StatusJsonV1 {
+  const manager = getCombinedResourceManagerState(state);
+  const { level, title, text, worst, otherProblems, pastProblems } = summarizeHealth(
+    state,
+    manager,
+  );
+  return {
+    ...serializeReportOriginV1(state),
+    health: { level: PUBLIC_LEVELS[level], summary: title, detail: text || undefined },
+    quorum: serializeQuorum(state),
+    nodes: listNodeOverviews(state, manager).map(serializeNode),
+    links: listLinkOverviews(state).map(serializeLink),
+    linkHint: findSingleLinkHint(state),
+    services: listServiceOverviews(state, manager).map(serializeService),
+    checks: serializeFailingChecksV1(
+      worst ? [worst, ...otherProblems] : otherProblems,
+      state.alerts,
+    ),
+    pastChecks: serializeFailingChecksV1(pastProblems, state.alerts),
+    rebootLock: serializeRebootLock(state),
+    watchdog: manager.watchdog,
+  };
+}
+
+function serializeQuorum(state: ClusterState): QuorumJsonV1 {
+  const { quorum, votes, syncing } = state;
+  // During a membership change, Corosync still reports the previous members' quorum.
+  if (syncing) return {};
+  return {
+    quorate: quorum?.quorate,
+    votes: votes?.totalVotes,
+    expectedVotes: votes?.nodeExpectedVotes,
+    neededVotes: votes?.quorum,
+    spareVotes: countSpareVotes(state),
+  };
+}
+
+const serializeNode = (node: NodeOverview): NodeJsonV1 => ({
+  id: node.id,
+  name: node.name,
+  local: node.isLocal,
+  state: node.state,
+  stateText: node.stateText,
+  note: node.note,
+});
+
+const serializeLink = (link: LinkOverview): LinkJsonV1 => ({
+  number: link.number,
+  level: PUBLIC_LEVELS[link.level],
+  stateText: link.stateText,
+  roundTripSeconds: link.roundTripSeconds,
+  lossRatio: link.lossRatio,
+  mtuBytes: link.mtuBytes,
+  measurementsText: formatLinkMeasurements(link) || undefined,
+});
+
+const serializeService = (service: ServiceOverview): ServiceJsonV1 => ({
+  name: service.names.join(),
+  members: service.members,
+  level: PUBLIC_LEVELS[service.level],
+  stateText: service.state,
+  nodes: service.nodes,
+  promotedNodes: service.promoted,
+  nodesText: service.location,
+  failover: service.failover?.readiness,
+  failoverText: service.failover?.text,
+  cause: service.reason,
+  command: service.command,
+});
+
+function serializeRebootLock(state: ClusterState): RebootLockJsonV1 {
+  const { rebootLockHolder: holder, rebootLockExpiresAt: expiresAt } = state;
+  if (holder !== undefined)
+    return {
+      state: 'held',
+      node: holder.name,
+      expiresAt: expiresAt === undefined ? undefined : formatRfc3339Time(expiresAt),
+    };
+  // Only a member of the exporters' CPG group learns of a lock.
+  return { state: state.up && state.peerGroupStats ? 'free' : 'unknown' };
+}

@@ -1,0 +1,253 @@
+import { once } from 'node:events';
+import type { AddressInfo } from 'node:net';
+import { describe, expect, onTestFinished, test } from 'vitest';
+import { buildCheckJsonV1 } from '../../exporter/cli/check.ts';
+import { readWebConfig } from '../../exporter/config/web-config.ts';
+import { createDemoCorosync } from '../../exporter/demo/scenario.ts';
+import { createDemoPacemakerReader } from '../../exporter/demo/simulated-pacemaker.ts';
+import { listProblems } from '../../exporter/health/evaluate.ts';
+import type { ClusterState } from '../../exporter/health/state.ts';
+import { serializeHistoryV1 } from '../../exporter/http/api/history-v1.ts';
+import { serializeStatusV1 } from '../../exporter/http/api/status-v1.ts';
+import { createExpressApp } from '../../exporter/http/app.ts';
+import { createWebServer } from '../../exporter/http/server.ts';
+import type { ClusterEvent } from '../../exporter/model/event.ts';
+import { ClusterMonitor } from '../../exporter/monitor/cluster-monitor.ts';
+import {
+  type ApiSection,
+  findSchemaViolations,
+  listJsonValues,
+  readDocumentedTypes,
+} from '../support/documented-json.ts';
+import {
+  buildCluster,
+  buildPacemaker,
+  buildPacemakerNode,
+  buildResource,
+} from '../support/states.ts';
+
+const NOW = Date.UTC(2026, 11, 18, 3, 12, 40);
+const HOUR_MS = 3_600_000;
+const node3 = { id: 3, name: 'node3' };
+
+/** The events of a resource that failed and was restarted, newest first. */
+const buildOutage = (
+  resource: string,
+  hoursAgo: number,
+  seconds?: number,
+): ClusterEvent[] => {
+  const time = NOW - hoursAgo * HOUR_MS;
+  const failure: ClusterEvent = {
+    time,
+    kind: 'failed',
+    node: 'node1',
+    resource,
+    reason: 'monitor: error',
+  };
+  return seconds === undefined
+    ? [failure]
+    : [
+        { time: time + 1000 * seconds, kind: 'started', node: 'node1', resource },
+        failure,
+      ];
+};
+
+/** A cluster in which nearly every optional key has a value. */
+const buildEventfulCluster = (): ClusterState =>
+  buildCluster({
+    nodes: 5,
+    absent: [3],
+    broken: [[1, 2]],
+    notReady: { 1: ['vip'] },
+    rebootLockHolder: node3,
+    rebootLockExpiresAt: NOW + 60_000,
+    pacemaker: buildPacemaker(
+      [
+        buildResource('vip', ['node1'], { group: 'web' }),
+        buildResource('db', ['node1*', 'node2'], { clone: 'db-clone' }),
+        buildResource('mail', []),
+      ],
+      {
+        nodes: [1, 2, 3, 4, 5].map((id) =>
+          buildPacemakerNode(id, { standby: id === 4, online: id !== 3 }),
+        ),
+      },
+    ),
+    events: [
+      { time: NOW - 60_000, kind: 'membership', joined: [], left: [node3] },
+      ...buildOutage('vip', 2, 25),
+    ],
+  });
+
+function listKeysWithoutExample(section: ApiSection, json: unknown): string[] {
+  const paths = new Set(listJsonValues(json).map(([path]) => path));
+  return [...readDocumentedTypes(section).keys()].filter((path) => !paths.has(path));
+}
+
+describe('docs/api.md describes exactly the keys and types', () => {
+  test('of the status', () => {
+    const state = buildEventfulCluster();
+    const quality = {
+      lossEpisodes: 0,
+      isLossRecurring: false,
+      lossRatio: 0,
+      mtuBytes: 1397,
+    };
+    const links = state.links?.map((link) => ({ ...link, quality }));
+    const status = serializeStatusV1({ ...state, links });
+    expect(findSchemaViolations('Status', status)).toEqual([]);
+    // This cluster has no past event, single link, watchdog or stopped exporter.
+    expect(
+      listKeysWithoutExample('Status', status).filter(
+        (path) => !/^(pastChecks|linkHint|watchdog|exporterUnreachable)/.test(path),
+      ),
+    ).toEqual([]);
+  });
+
+  test('of the history', () => {
+    const history = serializeHistoryV1(buildEventfulCluster(), 24 * HOUR_MS);
+    expect(findSchemaViolations('History', history)).toEqual([]);
+    expect(listKeysWithoutExample('History', history)).toEqual([]);
+  });
+
+  test('of the check result', () => {
+    const state = buildCluster({
+      pacemaker: buildPacemaker(
+        ['a', 'b', 'c'].map((id) =>
+          buildResource(id, [], {
+            cause: { kind: 'failed', name: id, nodes: ['node2'] },
+          }),
+        ),
+      ),
+    });
+    const alerts = listProblems(state).map((problem) => ({
+      ...problem,
+      state:
+        problem.labels.resource === 'c' ? ('pending' as const) : ('firing' as const),
+      isHeld: problem.labels.resource === 'b',
+      activeSeconds: 1,
+    }));
+    const failure = { cause: 'no socket', command: 'true' };
+    const result = buildCheckJsonV1({ ...state, alerts }, undefined, false, failure);
+    expect(findSchemaViolations('Check result', result)).toEqual([]);
+    expect(listKeysWithoutExample('Check result', result)).toEqual([]);
+    expect(result).toMatchObject({
+      status: 'CRITICAL',
+      exitStatus: 2,
+      checks: [{ alert: 'firing', subjects: [{ resource: 'a' }] }],
+      unconfirmedChecks: [{ alert: 'firing', subjects: [{ resource: 'b' }] }],
+      pendingChecks: [{ alert: 'pending', subjects: [{ resource: 'c' }] }],
+    });
+  });
+});
+
+describe('the status', () => {
+  test('has the votes, the state of each node, and the holder of the reboot lock', () => {
+    expect(serializeStatusV1(buildEventfulCluster())).toMatchObject({
+      cluster: 'lab',
+      node: 'node1',
+      time: '2026-12-18T03:12:40.000Z',
+      health: { level: 'critical' },
+      quorum: {
+        quorate: true,
+        votes: 4,
+        expectedVotes: 5,
+        neededVotes: 3,
+        spareVotes: 1,
+      },
+      nodes: [
+        { name: 'node1', local: true, state: 'online' },
+        { name: 'node2', local: false, state: 'online' },
+        { name: 'node3', state: 'offline' },
+        { name: 'node4', state: 'online', note: 'standby' },
+        { name: 'node5', state: 'online' },
+      ],
+      rebootLock: {
+        state: 'held',
+        node: 'node3',
+        expiresAt: '2026-12-18T03:13:40.000Z',
+      },
+    });
+  });
+
+  test('claims no quorum state during a membership change', () => {
+    expect(serializeStatusV1(buildCluster({ syncing: true })).quorum).toEqual({});
+  });
+
+  test('does not call the reboot lock free if the exporter could not know of it', () => {
+    const peerGroupStats = { confchg: {}, deliveries: 0 };
+    const getLockState = (state: ClusterState) =>
+      serializeStatusV1(state).rebootLock.state;
+    expect(getLockState(buildCluster({ peerGroupStats }))).toBe('free');
+    expect(getLockState(buildCluster({ peerGroupStats, up: false }))).toBe('unknown');
+    expect(getLockState(buildCluster({ peerGroupStats: undefined }))).toBe('unknown');
+  });
+});
+
+describe('the history', () => {
+  const listDowntimes = (maxAgeMs?: number) =>
+    serializeHistoryV1(
+      buildCluster({
+        pacemaker: buildPacemaker([
+          buildResource('vip', ['node1']),
+          buildResource('mail', []),
+        ]),
+        events: [
+          ...buildOutage('vip', 2, 25),
+          ...buildOutage('vip', 30, 90),
+          ...buildOutage('mail', 48),
+        ],
+      }),
+      maxAgeMs,
+    ).incidents.flatMap(({ downtimes }) =>
+      downtimes.map(({ service, seconds, ongoing }) => [service, seconds, ongoing]),
+    );
+
+  test('lists the downtime of each service, the oldest incident first', () => {
+    expect(listDowntimes()).toEqual([
+      ['mail', 48 * 3600, true],
+      ['vip', 90, false],
+      ['vip', 25, false],
+    ]);
+  });
+
+  test('omits incidents that ended before the limit, but not one that still lasts', () => {
+    expect(listDowntimes(24 * HOUR_MS).map(([, seconds]) => seconds)).toEqual([
+      48 * 3600,
+      25,
+    ]);
+  });
+
+  test('includes the whole of an incident that began before the limit', () => {
+    expect(listDowntimes(2 * HOUR_MS - 10_000)).toContainEqual(['vip', 25, false]);
+  });
+
+  test('accepts a limit that lies before 1970', () => {
+    expect(listDowntimes(1e30)).toHaveLength(3);
+  });
+});
+
+test('the routes return the documented JSON, and reject an invalid duration', async () => {
+  const corosync = createDemoCorosync();
+  const readers = [createDemoPacemakerReader(() => corosync.members)];
+  const monitor = new ClusterMonitor({ corosync, readers, joinsGroups: true });
+  const web = await readWebConfig(undefined);
+  const server = createWebServer(
+    createExpressApp(monitor, { ...web, port: 1 }),
+    undefined,
+  );
+  onTestFinished(() => void server.close());
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const request = (path: string) =>
+    fetch(`http://127.0.0.1:${(server.address() as AddressInfo).port}/api/v1/${path}`);
+  const readJson = async (path: string): Promise<unknown> =>
+    (await request(path)).json();
+
+  expect(findSchemaViolations('Status', await readJson('status'))).toEqual([]);
+  expect(findSchemaViolations('History', await readJson('history'))).toEqual([]);
+  // The simulated Pacemaker has fenced a node about five hours ago.
+  expect(await readJson('history?since=1d')).toHaveProperty('incidents.length', 1);
+  expect(await readJson('history?since=1h')).toHaveProperty('incidents.length', 0);
+  for (const query of ['since=', 'since=24', 'since=-1h', 'since=1h&since=2h'])
+    expect((await request(`history?${query}`)).status, query).toBe(400);
+});
