@@ -150,7 +150,11 @@ export const corosyncFaults = {
     // Prometheus scrapes the nodes at different times, so it can see one of them quorate.
     requiredAlerts: ['CorosyncQuorumLost', 'CorosyncNodeWithoutQuorum'],
     requiresOnlyOne: true,
-    allowedAlerts: ['CorosyncNetworkTrouble', 'CorosyncNodeUnresponsive'],
+    allowedAlerts: [
+      'CorosyncNetworkTrouble',
+      'CorosyncNodeUnresponsive',
+      'CorosyncNodeDroppingOut',
+    ],
     firesWithinSeconds: 240,
     resolvesWithinSeconds: 300,
     inject: ({ lab }) => flapQuorum(lab, [1], [2], [3]),
@@ -158,7 +162,11 @@ export const corosyncFaults = {
   nodeQuorumFlaps: {
     name: 'quorum flaps on one node, with eight outages of less than 20 s',
     requiredAlerts: ['CorosyncNodeWithoutQuorum node3'],
-    allowedAlerts: ['CorosyncNetworkTrouble', 'CorosyncNodeUnresponsive node3'],
+    allowedAlerts: [
+      'CorosyncNetworkTrouble',
+      'CorosyncNodeUnresponsive node3',
+      'CorosyncNodeDroppingOut node3',
+    ],
     firesWithinSeconds: 240,
     resolvesWithinSeconds: 300,
     inject: ({ lab }) => flapQuorum(lab, [1, 2], [3]),

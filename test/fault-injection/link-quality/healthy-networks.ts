@@ -24,9 +24,13 @@ export const healthyNetworkScenarios: Readonly<Record<string, LinkQualityScenari
         const nodeid = sparesNode1 ? 2 + (reboots % 2) : 1 + (reboots % 3);
         await cluster.stack.exporters[nodeid - 1]?.stop('SIGTERM');
         await cluster.lab.node(nodeid).stop();
+        // A stopped Corosync causes ICMP errors at its peers, and a stopped machine ARP failures.
+        const deadLinks = reboots % 8 < 4 ? [] : [0, 1];
+        for (const link of deadLinks) cluster.lab.setLink(nodeid, link, 'down');
         await sleep(
           1000 * (DOWNTIMES_SECONDS[reboots % DOWNTIMES_SECONDS.length] ?? 0),
         );
+        for (const link of deadLinks) cluster.lab.setLink(nodeid, link, 'up');
         await bootNodes(cluster.stack, nodeid);
         await cluster.lab.waitForMembership(nodeid, [1, 2, 3]);
       }

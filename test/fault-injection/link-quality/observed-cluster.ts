@@ -41,7 +41,13 @@ export class ObservedLabCluster {
     name: string,
     options: ObservedClusterOptions,
   ): Promise<ObservedLabCluster> {
-    const stack = await startClusterStack(await Lab.up(options), options);
+    const lab = await Lab.up(options);
+    const stack = await startClusterStack(lab, options).catch(
+      async (error: unknown) => {
+        await lab.down();
+        throw error;
+      },
+    );
     const cluster = new ObservedLabCluster(name, stack);
     void cluster.#scrapeUntilStopped();
     return cluster;

@@ -1,5 +1,5 @@
 // npm run test:links -- [SCENARIO...]: tests the checks of link quality on real clusters.
-// The scenarios run in parallel, and each prints a row for docs/reports/links.md.
+// Up to three scenarios run at a time, and each prints a row for docs/reports/links.md.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { badNetworkScenarios } from './bad-networks.ts';
 import { healthyNetworkScenarios } from './healthy-networks.ts';
@@ -8,7 +8,9 @@ import { ObservedLabCluster } from './observed-cluster.ts';
 /** Lets each exporter take its first readings on the healthy network. */
 const WARM_UP_MS = 35_000;
 
-const scenarios = { ...badNetworkScenarios, ...healthyNetworkScenarios };
+const PARALLEL_CLUSTERS = 3;
+
+const scenarios = { ...healthyNetworkScenarios, ...badNetworkScenarios };
 const names = process.argv.length > 2 ? process.argv.slice(2) : Object.keys(scenarios);
 
 async function runScenario(name: string): Promise<string> {
@@ -28,12 +30,20 @@ async function runScenario(name: string): Promise<string> {
   }
 }
 
-await Promise.all(
-  names.map(async (name) => {
+async function runRemainingScenarios(): Promise<void> {
+  for (let name = names.shift(); name !== undefined; name = names.shift()) {
     const result = await runScenario(name).catch((error: unknown) => {
       process.exitCode = 1;
       return `FAILED: ${error}`;
     });
     console.log(`| ${name} | ${result} |`);
+  }
+}
+
+await Promise.all(
+  Array.from({ length: PARALLEL_CLUSTERS }, async (_, index) => {
+    // On two cores, several clusters that start together time out.
+    await sleep(index * WARM_UP_MS);
+    await runRemainingScenarios();
   }),
 );
