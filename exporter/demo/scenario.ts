@@ -212,6 +212,7 @@ export function simulateLinkPings(
   if (get('connected') === 0) return;
   corosync.setStats({
     [`${prefix}.tx_ping_packets`]: get('tx_ping_packets') + sent,
+    [`${prefix}.tx_ping_retries`]: get('tx_ping_retries'),
     [`${prefix}.rx_pong_packets`]: get('rx_pong_packets') + sent - lost,
     [`${prefix}.latency_samples`]: 2048,
     [`${prefix}.mtu`]: 1397,

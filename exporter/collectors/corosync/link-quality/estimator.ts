@@ -6,7 +6,7 @@ import { isFaultStillRecurring, NETWORK_FAULT_LOOKBACK_SECONDS } from './recurre
 export interface KnetLinkCounterReading {
   /** When it was taken, in seconds on the monotonic clock. */
   readonly atSeconds: number;
-  /** `tx_ping_packets` */
+  /** `tx_ping_packets`, less `tx_ping_retries` */
   readonly pingsSent: number;
   /** `rx_pong_packets` */
   readonly pongsReceived: number;

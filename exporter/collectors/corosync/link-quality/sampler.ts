@@ -87,7 +87,9 @@ async function readCounters(
   // On a busy host, many pings can be sent between two calls, and they would look lost. The
   // two counters belong together only if no pong has arrived in the meantime.
   const pongsReceived = await read('rx_pong_packets');
-  const pingsSent = await read('tx_ping_packets');
+  // knet counts each attempt to send a ping. While Corosync is stopped on one node, the ICMP
+  // errors from there make it retry pings to the other nodes, which share the socket.
+  const pingsSent = (await read('tx_ping_packets')) - (await read('tx_ping_retries'));
   if ((await read('rx_pong_packets')) !== pongsReceived) return undefined;
   const counters = {
     pongsReceived,

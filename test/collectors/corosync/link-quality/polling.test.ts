@@ -63,6 +63,16 @@ test('pings that are answered between the reads of two counters are not losses',
   expect((await read()).links?.[0]?.quality?.lossEpisodes).toBe(0);
 });
 
+test('pings that knet had to retry, and has counted twice, are not losses', async () => {
+  await ping(10, 0);
+  corosync.setStats({ 'stats.knet.node2.link0.tx_ping_retries': 4 });
+  await ping(14, 4);
+  expect((await read()).links?.[0]?.quality).toMatchObject({
+    lossEpisodes: 0,
+    lossRatio: 0,
+  });
+});
+
 test('the pings that an absent peer misses are not losses', async () => {
   await ping(10, 0);
   corosync.join([1, 3, 4, 5]);
