@@ -1,4 +1,5 @@
 import { getLocalNodeName } from '../collectors/corosync/config.ts';
+import { removeSshToLocalNode } from '../health/local-commands.ts';
 import { groupProblemsIntoMessages, type ProblemMessage } from '../health/messages.ts';
 import { selectProblemsReportedByThisNode } from '../health/ownership.ts';
 import { formatUnknownNodeError } from '../health/reboot-blockers.ts';
@@ -183,7 +184,11 @@ function selectProblems(
       ? problems.filter(concernsNode)
       : selectProblemsReportedByThisNode(state, problems);
 
-  const firing = state.alerts.filter((alert) => alert.state === 'firing');
+  const firing = removeSshToLocalNode(
+    state.alerts.filter((alert) => alert.state === 'firing'),
+    state,
+    getCombinedResourceManagerState(state),
+  );
   const failing = listCurrentProblems(state).filter(
     ({ forSeconds }) => forSeconds !== Infinity,
   );

@@ -1,4 +1,5 @@
 import { listProblems } from '../health/evaluate.ts';
+import { removeSshToLocalNode } from '../health/local-commands.ts';
 import {
   getCombinedResourceManagerState,
   listAllNamesOfNode,
@@ -12,9 +13,10 @@ import { needsOperatorAction, type Problem } from '../model/problem.ts';
  * so their absence is not listed as a problem.
  */
 export function listCurrentProblems(state: ClusterState): readonly Problem[] {
-  const problems = listProblems(state);
+  const manager = getCombinedResourceManagerState(state);
+  const problems = removeSshToLocalNode(listProblems(state), state, manager);
   if (state.peerGroupStats !== undefined) return problems;
-  const localNames = listAllNamesOfNode(state, getCombinedResourceManagerState(state));
+  const localNames = listAllNamesOfNode(state, manager);
   return problems.filter(
     (problem) =>
       problem.check.id !== 'PacemakerFailoverUnknown' ||

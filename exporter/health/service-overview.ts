@@ -7,6 +7,7 @@ import {
 } from '../model/service.ts';
 import { groupBy } from '../util/group-by.ts';
 import { formatList } from '../util/text.ts';
+import { removeSshToLocalNode } from './local-commands.ts';
 import type { ClusterState } from './state.ts';
 
 /** A service as a row of the status page and of the `status` command. */
@@ -36,13 +37,15 @@ export interface ServiceOverview {
 
 /** Lists the services with their state and their failover readiness, the worst first. */
 export function listServiceOverviews(
-  { quorum }: ClusterState,
-  { services, ignoresQuorum }: ResourceManagerState,
+  state: ClusterState,
+  manager: ResourceManagerState,
 ): readonly ServiceOverview[] {
-  const lacksQuorum = quorum?.quorate === false && !ignoresQuorum;
-  return sortServicesWorstFirst(
+  const { services, ignoresQuorum } = manager;
+  const lacksQuorum = state.quorum?.quorate === false && !ignoresQuorum;
+  const overviews = sortServicesWorstFirst(
     lacksQuorum ? services.map(limitToPartition) : services,
   ).map(toOverview);
+  return removeSshToLocalNode(overviews, state, manager);
 }
 
 /** Whether a service can fail over, or is stopped or pinned on purpose. */

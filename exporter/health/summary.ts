@@ -4,6 +4,7 @@ import type { Severity } from '../model/check.ts';
 import type { ResourceManagerState } from '../model/service.ts';
 import { pluralize } from '../util/text.ts';
 import { listProblems } from './evaluate.ts';
+import { removeSshToLocalNode } from './local-commands.ts';
 import { groupProblemsIntoMessages, type ProblemMessage } from './messages.ts';
 import type { ClusterState } from './state.ts';
 
@@ -34,7 +35,7 @@ export function summarizeHealth(
   state: ClusterState,
   manager: ResourceManagerState,
 ): HealthSummary {
-  const problems = listProblems(state);
+  const problems = removeSshToLocalNode(listProblems(state), state, manager);
   const messages = groupProblemsIntoMessages(
     problems.filter(({ check }) => !check.reportsPastEvent),
   );

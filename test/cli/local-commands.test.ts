@@ -1,0 +1,75 @@
+import { assert, property, string } from 'fast-check';
+import { expect, test } from 'vitest';
+import { buildNagiosCheckResult } from '../../exporter/cli/check.ts';
+import { diagnoseCluster } from '../../exporter/cli/doctor-findings.ts';
+import { listProblems } from '../../exporter/health/evaluate.ts';
+import { serializeStatusV1 } from '../../exporter/http/api/status-v1.ts';
+import { renderPage } from '../../exporter/http/status-page/page.ts';
+import {
+  sh,
+  unwrapCommandFromSsh,
+  wrapCommandInSsh,
+} from '../../exporter/util/shell.ts';
+import {
+  buildCluster,
+  buildPacemaker,
+  buildPacemakerNode,
+  buildResource,
+} from '../support/states.ts';
+
+/** Builds the view of node 1, in which web has failed on a node. Pacemaker has its own names. */
+function buildFailureOn(node: string) {
+  const web = buildResource('web', [], {
+    cause: { kind: 'failed', name: 'web', nodes: [node] },
+  });
+  const nodes = [1, 2, 10].map((id) => buildPacemakerNode(id, { name: `pcmk${id}` }));
+  const state = buildCluster({ pacemaker: buildPacemaker([web], { nodes }) });
+  const alerts = listProblems(state).map((problem) => ({
+    ...problem,
+    state: 'firing' as const,
+    activeSeconds: 600,
+    isHeld: false,
+  }));
+  return { ...state, alerts };
+}
+
+function listOutputs(node: string): string[] {
+  const state = buildFailureOn(node);
+  return [
+    JSON.stringify(serializeStatusV1(state)),
+    renderPage(state),
+    buildNagiosCheckResult(state).output,
+    buildNagiosCheckResult(state, undefined, true).output,
+    JSON.stringify(diagnoseCluster(state)),
+  ];
+}
+
+test('status, the page, check and doctor do not suggest ssh to their own node', () => {
+  for (const output of listOutputs('pcmk1')) {
+    expect(output).toContain('journalctl -u pacemaker');
+    expect(output).not.toContain('ssh pcmk1 ');
+  }
+});
+
+test('they keep ssh to another node, even if its name starts like the local one', () => {
+  for (const output of listOutputs('pcmk10'))
+    expect(output).toContain('ssh pcmk10 journalctl -u pacemaker');
+});
+
+test('an alert keeps ssh, because its notification is read elsewhere', () => {
+  expect(buildFailureOn('pcmk1').alerts.map(({ command }) => command)).toContainEqual(
+    expect.stringMatching(/^ssh pcmk1 journalctl/),
+  );
+});
+
+test('unwrapping restores the remote command, whatever the names contain', () => {
+  assert(
+    property(string(), string(), (host, name) => {
+      const remote = sh`stop ${name} && probe ${name}`;
+      const wrapped = `${wrapCommandInSsh(host, sh`${remote}`)}   # stops 'it'`;
+      expect(unwrapCommandFromSsh(wrapped, [host])).toBe(`${remote}   # stops 'it'`);
+      expect(unwrapCommandFromSsh(wrapped, [`${host}x`])).toBe(wrapped);
+    }),
+    { seed: 1 },
+  );
+});
