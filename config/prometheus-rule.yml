@@ -150,6 +150,21 @@ spec:
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#pacemakerclonenotinterleaved
 
+        - alert: PacemakerConfigInvalid
+          expr: max by (cluster, about, problem) (corosync_health_check{check="PacemakerConfigInvalid", state="firing"})
+          labels:
+            severity: warning
+            component: pacemaker
+          annotations:
+            summary: "{{ $labels.cluster }}: Pacemaker's configuration has errors"
+            description: |-
+              Pacemaker ignores the invalid parts or uses defaults, so it may not act as intended after a failure.
+              {{- with query (printf "corosync_health_check_info{check='PacemakerConfigInvalid', state='firing', cluster=%q}" $labels.cluster) }}
+              {{- with . | sortByLabel "instance" | first }}
+              {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
+            runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#pacemakerconfiginvalid
+
         - alert: PacemakerDown
           expr: max without (check, state) (corosync_health_check{check="PacemakerDown", state="firing"})
           labels:
@@ -239,6 +254,21 @@ spec:
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#pacemakerfencingdisabled
+
+        - alert: PacemakerFencingTimeoutTooShort
+          expr: max by (cluster, variant, resource, about, problem) (corosync_health_check{check="PacemakerFencingTimeoutTooShort", state="firing"})
+          labels:
+            severity: warning
+            component: pacemaker
+          annotations:
+            summary: '{{ $labels.cluster }}: {{ if eq $labels.variant "watchdog" }}Watchdog fencing would time out{{ else }}Fencing with {{ $labels.resource }} would time out{{ end }}'
+            description: |-
+              If a node fails and is not fenced in another way, its resources are not recovered.
+              {{- with query (printf "corosync_health_check_info{check='PacemakerFencingTimeoutTooShort', state='firing', cluster=%q, resource=%q}" $labels.cluster $labels.resource) }}
+              {{- with . | sortByLabel "instance" | first }}
+              {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
+            runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#pacemakerfencingtimeouttooshort
 
         - alert: PacemakerMonitorMissing
           expr: max by (cluster, resource, about, problem) (corosync_health_check{check="PacemakerMonitorMissing", state="firing"})
@@ -464,6 +494,21 @@ spec:
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#pacemakersbdmissing
+
+        - alert: PacemakerSbdTimeoutConflict
+          expr: max by (cluster, variant, node, about, problem) (corosync_health_check{check="PacemakerSbdTimeoutConflict", state="firing"})
+          labels:
+            severity: warning
+            component: pacemaker
+          annotations:
+            summary: '{{ $labels.cluster }}: {{ if eq $labels.variant "qdevice" }}The SBD watchdog of {{ $labels.node }} is too fast{{ else if eq $labels.variant "startDelay" }}The SBD start delay of {{ $labels.node }} is too short{{ else }}The SBD watchdog of {{ $labels.node }} is too slow{{ end }}'
+            description: |-
+              {{ if eq $labels.variant "qdevice" }}Without a device, sbd relies on quorum, which can take longer than its watchdog. It distrusts that quorum, and resets {{ $labels.node }}.{{ else if eq $labels.variant "startDelay" }}After a reset, {{ $labels.node }} could rejoin before the other nodes have noticed its failure.{{ else }}The other nodes could start its resources before {{ $labels.node }} has reset itself. Pacemaker refuses to start there if its timeout is the shorter one.{{ end }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerSbdTimeoutConflict', state='firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
+              {{- with . | sortByLabel "instance" | first }}
+              {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
+            runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#pacemakersbdtimeoutconflict
 
         - alert: PacemakerStaleNode
           expr: max by (cluster, node, about, problem) (corosync_health_check{check="PacemakerStaleNode", state="firing"})
@@ -1420,7 +1465,7 @@ spec:
         - alert: CorosyncProblem
           expr: |-
             max by (cluster, about, problem, severity) (corosync_exporter_alert{problem!="has no quorum"})
-            unless on (cluster, about, problem) last_over_time(corosync_health_check{check=~"CorosyncCannotWrite|CorosyncConfigDiffers|CorosyncConfigNotLoaded|CorosyncConfigReloadFailed|CorosyncConnectionFailed|CorosyncCpgGroupIncomplete|CorosyncDlmLockspaceUncontrolled|CorosyncDown|CorosyncDuplicateNode|CorosyncExpectedVotesTooLow|CorosyncExporterCollectorFailed|CorosyncExporterEmptySelection|CorosyncExporterHelperMissing|CorosyncExporterHelperOutdated|CorosyncExporterUnusedOverride|CorosyncLinkDown|CorosyncLinkMtuMismatch|CorosyncLinkSlow|CorosyncLinksShareInterface|CorosyncMembershipUnknown|CorosyncNetworkTrouble|CorosyncNodeDroppingOut|CorosyncNodeMissing|CorosyncNodeNotConfigured|CorosyncNodeUnresponsive|CorosyncNodeVanished|CorosyncNodeWithoutQuorum|CorosyncOneVoteFromQuorumLoss|CorosyncQdeviceCertificatesNotLoaded|CorosyncQdeviceNotVoting|CorosyncQuorumMarginUnknown|CorosyncRebootLockHeld|CorosyncRingFaulty|CorosyncSplitBrainRisk|CorosyncStarved|CorosyncSyncStuck|DrbdBlocked|DrbdCannotPromote|DrbdCannotStart|DrbdCopyOld|DrbdDown|DrbdKernelModuleMissing|DrbdNoCompleteCopy|DrbdQuorumAtRisk|DrbdReplicaMismatch|DrbdSingleReplica|PacemakerCloneDegraded|PacemakerCloneNotInterleaved|PacemakerDown|PacemakerFailoverNotReady|PacemakerFailoverUnknown|PacemakerFenceDeviceUnavailable|PacemakerFenceRace|PacemakerFencingDisabled|PacemakerMonitorMissing|PacemakerNoDc|PacemakerNodeShuttingDown|PacemakerNodeUnclean|PacemakerRebootUnsafe|PacemakerRebootWouldDuplicateResource|PacemakerRebootWouldStopResource|PacemakerResourceDown|PacemakerResourceDuplicate|PacemakerResourceFailing|PacemakerResourceStarting|PacemakerSbdCannotFence|PacemakerSbdDeviceDown|PacemakerSbdDown|PacemakerSbdMissing|PacemakerStaleNode|PacemakerUnattended|ProxmoxClusterFilesystemStale|ProxmoxFailoverNotReady|ProxmoxFailoverUnknown|ProxmoxGuestDown|ProxmoxGuestLocked|ProxmoxGuestQueued|ProxmoxGuestsOutsideHa|ProxmoxGuestsOutsideHaDown|ProxmoxHaDown|ProxmoxMaintenance|ProxmoxNoQuorumMargin|ProxmoxNodeShuttingDown|ProxmoxQdeviceInCluster|ProxmoxSlowLacpBond|ProxmoxStorageLost|ProxmoxTokenTimeoutTooLong"}[3m])
+            unless on (cluster, about, problem) last_over_time(corosync_health_check{check=~"CorosyncCannotWrite|CorosyncConfigDiffers|CorosyncConfigNotLoaded|CorosyncConfigReloadFailed|CorosyncConnectionFailed|CorosyncCpgGroupIncomplete|CorosyncDlmLockspaceUncontrolled|CorosyncDown|CorosyncDuplicateNode|CorosyncExpectedVotesTooLow|CorosyncExporterCollectorFailed|CorosyncExporterEmptySelection|CorosyncExporterHelperMissing|CorosyncExporterHelperOutdated|CorosyncExporterUnusedOverride|CorosyncLinkDown|CorosyncLinkMtuMismatch|CorosyncLinkSlow|CorosyncLinksShareInterface|CorosyncMembershipUnknown|CorosyncNetworkTrouble|CorosyncNodeDroppingOut|CorosyncNodeMissing|CorosyncNodeNotConfigured|CorosyncNodeUnresponsive|CorosyncNodeVanished|CorosyncNodeWithoutQuorum|CorosyncOneVoteFromQuorumLoss|CorosyncQdeviceCertificatesNotLoaded|CorosyncQdeviceNotVoting|CorosyncQuorumMarginUnknown|CorosyncRebootLockHeld|CorosyncRingFaulty|CorosyncSplitBrainRisk|CorosyncStarved|CorosyncSyncStuck|DrbdBlocked|DrbdCannotPromote|DrbdCannotStart|DrbdCopyOld|DrbdDown|DrbdKernelModuleMissing|DrbdNoCompleteCopy|DrbdQuorumAtRisk|DrbdReplicaMismatch|DrbdSingleReplica|PacemakerCloneDegraded|PacemakerCloneNotInterleaved|PacemakerConfigInvalid|PacemakerDown|PacemakerFailoverNotReady|PacemakerFailoverUnknown|PacemakerFenceDeviceUnavailable|PacemakerFenceRace|PacemakerFencingDisabled|PacemakerFencingTimeoutTooShort|PacemakerMonitorMissing|PacemakerNoDc|PacemakerNodeShuttingDown|PacemakerNodeUnclean|PacemakerRebootUnsafe|PacemakerRebootWouldDuplicateResource|PacemakerRebootWouldStopResource|PacemakerResourceDown|PacemakerResourceDuplicate|PacemakerResourceFailing|PacemakerResourceStarting|PacemakerSbdCannotFence|PacemakerSbdDeviceDown|PacemakerSbdDown|PacemakerSbdMissing|PacemakerSbdTimeoutConflict|PacemakerStaleNode|PacemakerUnattended|ProxmoxClusterFilesystemStale|ProxmoxFailoverNotReady|ProxmoxFailoverUnknown|ProxmoxGuestDown|ProxmoxGuestLocked|ProxmoxGuestQueued|ProxmoxGuestsOutsideHa|ProxmoxGuestsOutsideHaDown|ProxmoxHaDown|ProxmoxMaintenance|ProxmoxNoQuorumMargin|ProxmoxNodeShuttingDown|ProxmoxQdeviceInCluster|ProxmoxSlowLacpBond|ProxmoxStorageLost|ProxmoxTokenTimeoutTooLong"}[3m])
           annotations:
             summary: '{{ $labels.cluster }}: {{ $labels.about }} {{ $labels.problem }}'
             description: |-

@@ -18,6 +18,7 @@ from .legacy import remove_legacy_files
 from .liveness import PacemakerDaemons, SbdWatchers
 from .prediction import Predictor
 from .refresh import RefreshSocket
+from .sbd_config import SbdTimeoutPublisher
 from .status import StatusPublisher
 from .system import EXPECTED_ERRORS, publish_file
 
@@ -31,6 +32,7 @@ class MainLoop:
     def __init__(self) -> None:
         self.daemons = PacemakerDaemons()
         self.sbd = SbdWatchers()
+        self.sbd_timeouts = SbdTimeoutPublisher()
         self.status = StatusPublisher()
         self.crm_mon = CrmMonStream()
         self.refresh = RefreshSocket()
@@ -69,6 +71,7 @@ class MainLoop:
                 self.predictor.reset_rate_limit()
         # The directory can be full, and a daemon can exit at any time.
         with suppress(OSError):
+            self.sbd_timeouts.update()
             device_lines = self.sbd.check_devices()
             if self.daemons.check_responsive():
                 publish_file('alive', '\n'.join([self.daemons.controller_pid, *device_lines, '']).encode())
@@ -113,6 +116,8 @@ def main(output_directory: str = '/run/corosync-exporter') -> None:
     # If these files are missing, the exporter reports that the helper is too old.
     for name in ('reasons.xml', 'losses.xml'):
         publish_file(name, b'')
+    # An earlier run may have left errors of another configuration.
+    publish_file('verification.xml', b'')
     remove_legacy_files()
     for signal_number in (signal.SIGTERM, signal.SIGINT, signal.SIGHUP):
         signal.signal(signal_number, lambda *_: sys.exit())

@@ -8,6 +8,7 @@ import re
 from contextlib import suppress
 from typing import Dict, List
 
+from .sbd_config import list_sbd_devices, read_sbd_variables
 from .system import read_text
 
 # The kernel truncates process names to 15 characters.
@@ -82,17 +83,5 @@ class SbdWatchers:
             return [f'{int(device in responsive)} {device}' for device in self.devices]
         # The first check of a new sbd has no earlier counts to compare with. sbd reads its configuration only when it
         # starts, so this does the same.
-        self.sbd_pid, self.devices = sbd_pid, read_sbd_devices()
+        self.sbd_pid, self.devices = sbd_pid, list_sbd_devices(read_sbd_variables())
         return []
-
-
-def read_sbd_devices() -> List[str]:
-    """Returns the device paths in sbd's configuration file."""
-    for path in ('/etc/sysconfig/sbd', '/etc/default/sbd'):
-        with suppress(OSError):
-            settings = dict(re.findall(r'^ *(\w+)=["\']?([^"\'\n]*)', read_text(path), re.MULTILINE))
-            devices: List[str] = settings.get('SBD_DEVICE', '').replace(';', ' ').split()
-            devices += re.findall(r'(?:^| )-d *(\S+)', settings.get('SBD_OPTS', ''))
-            if devices:
-                return devices
-    return []

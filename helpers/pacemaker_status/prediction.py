@@ -11,6 +11,7 @@ from .reboot import RebootSimulation
 from .search import CauseSearch
 from .status import SETTLE_SECONDS, StatusPublisher
 from .system import EXPECTED_ERRORS, kill_process_group, output_path, publish_file, read_text, run_tool
+from .verify import publish_verification_if_changed
 
 # The longest wait for the cluster to settle, and also the lifetime of a provisional prediction.
 SETTLE_TIMEOUT_SECONDS = 60
@@ -129,6 +130,7 @@ def publish_prediction(status: StatusPublisher) -> None:
         reboot = serialize_findings([RebootSimulation(cib, node_ids, current, after_failure).run()])
     publish_file('reasons.xml', serialize_findings(findings) + reboot + status.format_generation())
     publish_file('losses.xml', serialize_findings(after_failure.explain()) + status.format_generation())
+    publish_verification_if_changed(cib)
 
 
 def read_reusable_reboot(status: StatusPublisher, cib: bytes) -> bytes:

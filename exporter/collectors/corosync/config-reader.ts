@@ -168,6 +168,8 @@ async function readConfiguration(
   return { settings, value, isCorosync2, wasReloaded, startupSettings };
 }
 
+const DEFAULT_QDEVICE_SYNC_TIMEOUT_MS = 30_000;
+
 function parseOptions(
   settings: CmapSettings,
   previous: RunningCorosyncConfig | undefined,
@@ -184,6 +186,10 @@ function parseOptions(
     cryptoCipher: get('totem.crypto_cipher') ?? 'default',
     cryptoHash: get('totem.crypto_hash') ?? 'default',
     qdevice: get('quorum.device.model') !== undefined,
+    qdeviceSyncTimeoutSeconds: get('quorum.device.model')
+      ? (getNumber('quorum.device.sync_timeout') || DEFAULT_QDEVICE_SYNC_TIMEOUT_MS) /
+        1000
+      : undefined,
     qnetdHost: get('quorum.device.net.host'),
     autoTieBreakerNode: get('quorum.auto_tie_breaker_node') ?? 'lowest',
     expectedVotes: getNumber('quorum.expected_votes'),

@@ -58,6 +58,8 @@ export interface RunningCorosyncConfig {
   readonly consensusTimeoutSeconds?: number | undefined;
   /** A quorum device is configured. */
   readonly qdevice: boolean;
+  /** How long a membership change waits for the quorum device. Undefined without one. */
+  readonly qdeviceSyncTimeoutSeconds?: number | undefined;
   /** The name or address of the quorum device's server, corosync-qnetd. */
   readonly qnetdHost?: string | undefined;
   /**

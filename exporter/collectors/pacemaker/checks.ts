@@ -448,6 +448,71 @@ export const PacemakerSbdDeviceDown = defineCheck({
   legacy: ['{device}', 'does not answer sbd'],
 });
 
+/** Fails when crm_verify, Pacemaker's own check of the configuration, reports errors. */
+export const PacemakerConfigInvalid = defineCheck({
+  id: 'PacemakerConfigInvalid',
+  severity: 'warning',
+  forSeconds: 15 * MINUTE_SECONDS,
+  labels: [],
+  summary: "Pacemaker's configuration has errors",
+  impact:
+    'Pacemaker ignores the invalid parts or uses defaults, so it may not act as intended after a failure.',
+  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+});
+
+/** Fails when Pacemaker gives up on a fencing operation before that can succeed. */
+export const PacemakerFencingTimeoutTooShort = defineCheckVariants(
+  {
+    id: 'PacemakerFencingTimeoutTooShort',
+    severity: 'warning',
+    forSeconds: 15 * MINUTE_SECONDS,
+    labels: ['resource'],
+    impact:
+      'If a node fails and is not fenced in another way, its resources are not recovered.',
+    inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+  },
+  {
+    delay: {
+      summary: 'Fencing with {resource} would time out',
+    },
+    watchdog: {
+      labels: [],
+      summary: 'Watchdog fencing would time out',
+    },
+  },
+);
+
+/** Fails when a timeout in sbd's configuration file contradicts Pacemaker's or Corosync's. */
+export const PacemakerSbdTimeoutConflict = defineCheckVariants(
+  {
+    id: 'PacemakerSbdTimeoutConflict',
+    severity: 'warning',
+    forSeconds: 15 * MINUTE_SECONDS,
+    labels: ['node'],
+    impact:
+      'The other nodes could start its resources before {node} has reset itself. Pacemaker refuses to start there if its timeout is the shorter one.',
+    inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+  },
+  {
+    watchdog: {
+      summary: 'The SBD watchdog of {node} is too slow',
+    },
+    qdevice: {
+      summary: 'The SBD watchdog of {node} is too fast',
+      impact:
+        'Without a device, sbd relies on quorum, which can take longer than its watchdog. It distrusts that quorum, and resets {node}.',
+    },
+    // The time that the node needs to boot adds to the delay, so this never fires by default.
+    startDelay: {
+      pendingSeverity: 'info',
+      forSeconds: Infinity,
+      summary: 'The SBD start delay of {node} is too short',
+      impact:
+        'After a reset, {node} could rejoin before the other nodes have noticed its failure.',
+    },
+  },
+);
+
 /** Fails when a resource has no recurring monitor operation. */
 export const PacemakerMonitorMissing = defineCheck({
   id: 'PacemakerMonitorMissing',

@@ -14,6 +14,7 @@ import {
 } from './assessment.ts';
 import * as checks from './checks.ts';
 import {
+  createSettingsReportReader,
   createStatusFileReader,
   requestPacemakerStatusRefresh,
 } from './helper-client.ts';
@@ -23,6 +24,7 @@ import { findFenceRace } from './problems/fencing.ts';
 import { findJoiningNodeProblems } from './problems/nodes.ts';
 import { findRepeatedFailures } from './problems/resources.ts';
 import { findLostSbdDevices, findNodesWithoutSbd } from './problems/sbd.ts';
+import { findContradictorySettings } from './problems/settings.ts';
 import { PACEMAKER_DAEMON_IDENTIFIERS, PacemakerStatusReader } from './reader.ts';
 import type { CorosyncStateWithPacemaker } from './state.ts';
 import { listPacemakerChecksLackingData } from './unknown-checks.ts';
@@ -37,6 +39,7 @@ export const pacemakerCollector: Collector<CorosyncStateWithPacemaker> = {
       createStatusFileReader(undefined, onChange),
       attributes,
       requestPacemakerStatusRefresh,
+      createSettingsReportReader(),
     ),
   findProblems,
   findUnknownChecks: listPacemakerChecksLackingData,
@@ -61,10 +64,11 @@ function* findProblems(cluster: CorosyncStateWithPacemaker): Iterable<Problem> {
       node,
     );
   }
-  // These three also depend on Corosync or on the time, so the assessment cannot cache them.
+  // These also depend on Corosync or on the time, so the assessment cannot cache them.
   yield* findJoiningNodeProblems(state, cluster);
   yield* findFenceRace(state, cluster);
   yield* findRepeatedFailures(state, cluster.time);
+  yield* findContradictorySettings(state, cluster);
   yield* evaluateServicesAndProblems(
     state,
     collectPredictionsAndRemovedNodes(state, cluster),

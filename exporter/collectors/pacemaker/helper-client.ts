@@ -3,7 +3,8 @@ import { connect } from 'node:net';
 import { join } from 'node:path';
 import { text as readStream } from 'node:stream/consumers';
 import { memoizeLast } from '../../util/memoize.ts';
-import type { SbdDevice } from './state.ts';
+import { parseCrmVerifyErrors, parseSbdFileTimeouts } from './parse/settings.ts';
+import type { CorosyncStateWithPacemaker, SbdDevice } from './state.ts';
 
 /** The directory in which the helper pacemaker-status publishes its files. */
 const HELPER_DIRECTORY = '/run/corosync-exporter';
@@ -120,6 +121,27 @@ function parseLiveness(
     up: line.startsWith('1'),
   }));
   return { controllerPid: Number(controller) || undefined, sbd };
+}
+
+/** The results of pacemaker-status that concern settings: those of crm_verify, and sbd's file. */
+export type PacemakerSettingsReport = Pick<
+  CorosyncStateWithPacemaker,
+  'crmVerifyErrors' | 'sbdTimeouts'
+>;
+
+/** Returns a function that reads the files verification.xml and sbd.xml of pacemaker-status. */
+export function createSettingsReportReader(
+  directory = HELPER_DIRECTORY,
+): () => PacemakerSettingsReport {
+  const readVerification = createCachedReader(join(directory, 'verification.xml'));
+  const readSbd = createCachedReader(join(directory, 'sbd.xml'));
+  const parse = memoizeLast(
+    (verificationXml: string | undefined, sbdXml: string | undefined) => ({
+      crmVerifyErrors: parseCrmVerifyErrors(verificationXml),
+      sbdTimeouts: parseSbdFileTimeouts(sbdXml),
+    }),
+  );
+  return () => parse(readVerification()?.text, readSbd()?.text);
 }
 
 /** Returns a function that arranges one call of `onChange` at the next change of a file. */

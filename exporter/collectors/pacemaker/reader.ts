@@ -11,6 +11,7 @@ import { findFailoverBlockers, listResourceIdsServedOnlyByNode } from './failove
 import type { NodeFailoverPrediction } from './failover-status.ts';
 import {
   createStatusFileReader,
+  type PacemakerSettingsReport,
   type PacemakerStatusFileReader,
   type StatusFileWithLiveness,
 } from './helper-client.ts';
@@ -45,6 +46,7 @@ export class PacemakerStatusReader
   readonly #readFile: PacemakerStatusFileReader;
   readonly #attributePattern: RegExp | undefined;
   readonly #requestRefresh: () => Promise<boolean>;
+  readonly #readSettings: () => PacemakerSettingsReport;
   readonly #parse = memoizeLast(this.#parseFiles.bind(this));
   readonly #predictFailover = memoizeLast(predictFailover);
   readonly #summarizeForHistory = memoizeLast(summarizeForHistory);
@@ -52,18 +54,20 @@ export class PacemakerStatusReader
 
   /**
    * Creates a reader that gets the files of pacemaker-status through `readFile`.
-   * `attributePattern` selects by name the node attributes to keep. The last argument is a
-   * function that makes pacemaker-status query Pacemaker again, and resolves to whether it
+   * `attributePattern` selects by name the node attributes to keep. `requestRefresh`
+   * makes pacemaker-status query Pacemaker again, and resolves to whether it
    * has done so.
    */
   constructor(
     readFile: PacemakerStatusFileReader = createStatusFileReader(),
     attributePattern?: RegExp,
     requestRefresh = async (): Promise<boolean> => true,
+    readSettings = (): PacemakerSettingsReport => ({}),
   ) {
     this.#readFile = readFile;
     this.#attributePattern = attributePattern;
     this.#requestRefresh = requestRefresh;
+    this.#readSettings = readSettings;
   }
 
   async report(
@@ -84,7 +88,11 @@ export class PacemakerStatusReader
     const hasState = status !== undefined && typeof reading !== 'string';
     return {
       ...history,
-      state: { pacemaker: reading, sbd: isCurrent ? status.sbd : undefined },
+      state: {
+        pacemaker: reading,
+        sbd: isCurrent ? status.sbd : undefined,
+        ...(hasState && this.#readSettings()),
+      },
       ...(hasState && this.#readPrediction(status, reading, corosync)),
     };
   }

@@ -11,6 +11,36 @@ export interface CorosyncStateWithPacemaker extends CorosyncState {
    * the helper program pacemaker-status has no current status.
    */
   readonly sbd?: readonly SbdDevice[] | undefined;
+  /** The errors that crm_verify finds in the CIB. Undefined if it has not checked the CIB. */
+  readonly crmVerifyErrors?: readonly string[] | undefined;
+  /** The settings of sbd on this node. Undefined with a pacemaker-status before 0.7.0. */
+  readonly sbdTimeouts?: SbdFileTimeouts | undefined;
+}
+
+/** The timeouts in sbd's configuration file. Each is undefined if it is unset, or sbd does not run. */
+export interface SbdFileTimeouts {
+  /** No device is configured, so sbd relies on quorum and the watchdog alone. */
+  readonly isDiskless: boolean;
+  /** `SBD_WATCHDOG_TIMEOUT`. For sbd itself, the header of a device takes precedence. */
+  readonly watchdogSeconds: number | undefined;
+  /** `SBD_DELAY_START`, if it is a duration and not a boolean. */
+  readonly startDelaySeconds: number | undefined;
+}
+
+/** The timeouts in the CIB that determine whether fencing can finish. */
+export interface CibFencingTimeouts {
+  /** `stonith-timeout`, or its default. Undefined if the value is not understood. */
+  readonly actionSeconds: number | undefined;
+  /** `stonith-watchdog-timeout`, if it is positive. */
+  readonly watchdogSeconds: number | undefined;
+  /** The Pacemaker release of the Designated Controller, such as `2.1.5`, or an empty string. */
+  readonly controllerVersion: string;
+  /** The fence devices whose agent has a `delay`, with the time after which Pacemaker kills it. */
+  readonly delayedDevices: readonly {
+    readonly id: string;
+    readonly delaySeconds: number;
+    readonly timeoutSeconds: number;
+  }[];
 }
 
 /** A shared disk that carries SBD's fencing messages. */
@@ -41,6 +71,7 @@ export interface PacemakerState {
   readonly watchdogFencing: boolean;
   /** A fence device or `priority-fencing-delay` makes a node wait before it fences a peer. */
   readonly hasFencingDelay?: boolean;
+  readonly fencingTimeouts?: CibFencingTimeouts;
   /** The whole cluster is in maintenance mode. */
   readonly maintenance: boolean;
   /** The option `no-quorum-policy`: stop, ignore, freeze, demote, fence or suicide. */

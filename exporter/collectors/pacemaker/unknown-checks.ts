@@ -57,6 +57,8 @@ export function listPacemakerChecksLackingData(
     if (pacemaker === 'outdated') unknown.push(CorosyncExporterHelperMissing);
     return [...unknown, ...NEED_STATUS];
   }
+  if (pacemaker.isSimulationPending || !cluster.crmVerifyErrors)
+    unknown.push(checks.PacemakerConfigInvalid);
   if (!votes) unknown.push(checks.PacemakerFenceRace);
   if (pacemaker.isSimulationPending) unknown.push(...NEED_SIMULATION);
   // The helper publishes the failover prediction a moment after its other results.

@@ -37,6 +37,7 @@ import {
   resolveBundleContainerToHost,
   stripCloneInstanceNumber,
 } from './resources.ts';
+import { readCibFencingTimeouts } from './settings.ts';
 import {
   attachObstaclesToResources,
   parseRebootSimulation,
@@ -87,6 +88,7 @@ export function parsePacemakerStatus(
   state = attachObstaclesToResources(state, parseSimulatedObstacles(reasonsXml));
   return {
     ...state,
+    fencingTimeouts: readCibFencingTimeouts(cib, state.resources, root),
     findings: parseSimulatedResourceRisks(reasonsXml),
     reboot: parseRebootSimulation(reasonsXml),
     attributes: readNodeAttributes(

@@ -16,6 +16,33 @@ export const isCrmMonTrue = (value: XmlAttributeValue): boolean => value === 'tr
 export const isNonZeroDuration = (value: XmlAttributeValue): boolean =>
   /[1-9]/.test(value ?? '');
 
+const SECONDS_PER_UNIT: ReadonlyMap<string, number> = new Map([
+  ['ms', 0.001],
+  ['msec', 0.001],
+  ['', 1],
+  ['s', 1],
+  ['sec', 1],
+  ['m', 60],
+  ['min', 60],
+  ['h', 3600],
+  ['hr', 3600],
+]);
+
+/**
+ * Converts a duration such as `90`, `15s` or `2min` to seconds. Undefined for a negative
+ * value, and for other notations, such as ISO 8601.
+ */
+export function parsePacemakerDurationSeconds(
+  value: XmlAttributeValue,
+): number | undefined {
+  const [, count, unit = ''] =
+    /^\s*(\d+)\s*([a-z]*)$/.exec(value?.toLowerCase() ?? '') ?? [];
+  const factor = SECONDS_PER_UNIT.get(unit);
+  return count === undefined || factor === undefined
+    ? undefined
+    : Number(count) * factor;
+}
+
 function createKeywordTest(
   ...keywords: string[]
 ): (value: XmlAttributeValue) => boolean {

@@ -1,0 +1,114 @@
+"""Runs crm_verify after each change of the configuration, and publishes its errors in verification.xml.
+
+The messages of crm_verify quote values from the CIB. So it gets a copy without the parameters of resources, nodes and
+alerts, and any other value that a message quotes is masked.
+"""
+import re
+import subprocess
+from contextlib import suppress
+from hashlib import sha256
+from typing import List, Optional
+from xml.etree.ElementTree import Element, SubElement, fromstring, tostring
+
+from .system import EXPECTED_ERRORS, publish_file, read_text
+
+VERIFY_TIMEOUT_SECONDS = 60
+# The exit status of crm_verify for a configuration with errors or warnings.
+INVALID_CONFIGURATION_STATUS = 78
+MAX_PUBLISHED_ERRORS = 20
+MAX_ERROR_LENGTH = 300
+# The file in the private directory that has the hash of the last verified configuration.
+VERIFIED_DIGEST_FILE = 'verified'
+
+# XML attributes with free text that Pacemaker only passes on.
+FREE_TEXT_ATTRIBUTES = ('description', 'options', 'run-command')
+# XML attributes that hold the value of an option or of a rule expression.
+VALUE_ATTRIBUTES = ('value', 'start', 'end', 'target-value')
+# Values that cannot be secret, and that also occur as ordinary words in messages.
+HARMLESS_VALUE = re.compile(
+    r'(?i)\s*|-?\d{1,3}|true|false|yes|no|on|off|st(art|opp)ed|(un)?promoted|master|slave|stop|ignore|block|fence|restart'
+)
+
+
+def build_cib_for_verification(xml: bytes) -> Element:
+    """Returns the CIB without its version counters, and without anything that can hold a password."""
+    root = fromstring(xml)
+    root.attrib = {name: value for name, value in root.items() if name in ('validate-with', 'crm_feature_set')}
+    root.attrib.update(admin_epoch='0', epoch='0', num_updates='0')
+    for alerts in root.findall('configuration/alerts'):
+        alerts.clear()
+    parameters = set(root.iterfind('.//instance_attributes/nvpair'))
+    parameter_ids = {pair.get('id') for pair in parameters} - {None}
+    for element in list(root.iter()):
+        element[:] = [child for child in element if child not in parameters and child.get('id-ref') not in parameter_ids]
+        for name in FREE_TEXT_ATTRIBUTES:
+            element.attrib.pop(name, None)
+    # The failover prediction reports a missing fence device, so crm_verify need not.
+    for resources in root.iterfind('configuration/resources'):
+        SubElement(resources, 'primitive', {'id': 'corosync-exporter-placeholder', 'class': 'stonith', 'type': 'none'})
+    return root
+
+
+def mask_cib_values(text: str, root: Element) -> str:
+    """Replaces each value of an option or a rule expression in a text with asterisks, unless it is an ID or a name."""
+    names = {element.get(key) for element in root.iter() for key in ('id', 'uname', 'name')}
+    values = {element.get(key, '') for element in root.iter() for key in VALUE_ATTRIBUTES}
+    for value in sorted(values, key=len, reverse=True):
+        if value in text and value not in names and not HARMLESS_VALUE.fullmatch(value):
+            text = re.sub(rf'(?<![\w-]){re.escape(value)}(?![\w-])', '***', text)
+    return text
+
+
+def run_crm_verify(root: Element) -> Optional[List[str]]:
+    """Returns the distinct errors that crm_verify reports, without its warnings. None if it does not finish."""
+    try:
+        result = subprocess.run(
+            ['crm_verify', '--xml-pipe', '--verbose'],
+            input=tostring(root),
+            stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT,
+            timeout=VERIFY_TIMEOUT_SECONDS,
+        )
+    except EXPECTED_ERRORS:
+        return None
+    if result.returncode != INVALID_CONFIGURATION_STATUS:
+        return [] if result.returncode == 0 else None
+    output = mask_cib_values(result.stdout.decode(errors='replace'), root)
+    # A line has the log level, and before that the name of the reporting function in some releases.
+    errors = re.findall(r'^\s*(?:\(?\w+\)?\s+)?error: (.+)', output, re.MULTILINE)
+    return sorted(set(errors), key=errors.index)
+
+
+def copy_with_empty_status(root: Element) -> Element:
+    """Returns a shallow copy of a CIB with an empty status. Without that element, crm_verify skips the constraints."""
+    copy = Element(root.tag, root.attrib)
+    copy.extend([*root.findall('configuration'), Element('status')])
+    return copy
+
+
+def find_configuration_errors(root: Element) -> Optional[List[str]]:
+    """Returns the errors that crm_verify reports both with and without the status. None if it does not finish.
+
+    With the status, it also reports failures of the running cluster. Without it, it rejects some constraints that
+    Pacemaker does apply, such as those for the primitive inside a clone.
+    """
+    errors = run_crm_verify(copy_with_empty_status(root))
+    if not errors:
+        return errors
+    confirmed = run_crm_verify(root)
+    return None if confirmed is None else [error for error in errors if error in confirmed]
+
+
+def publish_verification_if_changed(cib: bytes) -> None:
+    """Writes verification.xml, unless this configuration has been verified already. The file is empty after a failure."""
+    root = build_cib_for_verification(cib)
+    digest = sha256(tostring(copy_with_empty_status(root))).hexdigest()
+    with suppress(FileNotFoundError):
+        if read_text(VERIFIED_DIGEST_FILE) == digest:
+            return
+    errors = find_configuration_errors(root)
+    result = Element('verification')
+    result.extend([Element('error', message=error[:MAX_ERROR_LENGTH]) for error in (errors or [])[:MAX_PUBLISHED_ERRORS]])
+    publish_file('verification.xml', b'' if errors is None else tostring(result) + b'\n')
+    with open(VERIFIED_DIGEST_FILE, 'w') as file:
+        file.write(digest)
