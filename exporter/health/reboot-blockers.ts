@@ -119,10 +119,14 @@ function refuseForProblems(
  * is still running. A resource may be moving, and it is not yet known whether it starts on
  * its target.
  */
-const refuseDuringTransition = ({ pacemaker }: ClusterState): string | undefined =>
-  getStatusIfAvailable(pacemaker)?.isSimulationPending
+function refuseDuringTransition({ pacemaker }: ClusterState): string | undefined {
+  const { isSimulationPending, exceededSimulationLimit: limit } =
+    getStatusIfAvailable(pacemaker) ?? {};
+  if (limit) return `The effects of a reboot are unknown, because ${limit}.`;
+  return isSimulationPending
     ? 'Pacemaker has just changed, and the failover simulation is still running. Try again in 10 s.'
     : undefined;
+}
 
 /**
  * Returns the message that approves a reboot, which names the services that are pinned to the

@@ -96,6 +96,8 @@ export interface FailoverBlocker {
   readonly fenceDevice?: string | undefined;
   /** The operator has pinned the resources to this node on purpose. */
   readonly isIntentional?: boolean | undefined;
+  /** The search for the cause has timed out, so it is unknown whether they are pinned. */
+  readonly isCauseUnknown?: boolean | undefined;
 }
 
 /** An event that a resource manager recorded, or a change between two of its snapshots. */

@@ -61,6 +61,7 @@ interface WireFailoverBlocker {
   readonly command: string;
   readonly device?: string | undefined;
   readonly isMeant?: boolean | undefined;
+  readonly isCauseUnknown?: boolean | undefined;
 }
 
 /** One entry of `views` in /api/v1/state: the keys of a peer report that it has always had. */
@@ -243,6 +244,7 @@ const toWireBlocker = (blocker: FailoverBlocker): WireFailoverBlocker => ({
   command: blocker.command,
   device: blocker.fenceDevice,
   isMeant: blocker.isIntentional,
+  isCauseUnknown: blocker.isCauseUnknown,
 });
 
 /**
@@ -255,6 +257,7 @@ const fromWireBlocker = (blocker: WireFailoverBlocker): FailoverBlocker => ({
   command: blocker.command,
   fenceDevice: isString(blocker.device) ? blocker.device : undefined,
   isIntentional: isBoolean(blocker.isMeant) ? blocker.isMeant : undefined,
+  isCauseUnknown: blocker.isCauseUnknown === true || undefined,
 });
 
 const isWireBlocker: Validator = (value) => {

@@ -15,6 +15,7 @@ from time import monotonic
 
 from .crm_mon import CrmMonStream
 from .legacy import remove_legacy_files
+from .limits import MAX_PROCESS_MIB, limit_memory
 from .liveness import PacemakerDaemons, SbdWatchers
 from .prediction import Predictor
 from .refresh import RefreshSocket
@@ -110,6 +111,7 @@ def enter_private_directory(output_directory: str) -> None:
 def main(output_directory: str = '/run/corosync-exporter') -> None:
     """Prepares the output directory and runs the main loop."""
     os.umask(0o027)
+    limit_memory(MAX_PROCESS_MIB)
     # Pacemaker's tools print some dates with localized names and without a time zone.
     os.environ.update(LC_ALL='C', TZ='UTC')
     enter_private_directory(output_directory)

@@ -43,7 +43,7 @@ def parse_editable_cib(xml: bytes, corosync_node_ids: Set[str]) -> Element:
 
 
 def remove_deleted_nodes(root: Element, corosync_node_ids: Set[str]) -> None:
-    """Removes the nodes that are no longer in corosync.conf. Pacemaker still lists them, but they cannot rejoin."""
+    """Removes the nodes that are no longer in Corosync's nodelist. Pacemaker still lists them, but they cannot rejoin."""
     for parent in root.findall('.//nodes') + root.findall('status'):
         for node in parent.findall('*[@uname]'):
             if node.get('id', '').isdigit() and node.get('id') not in corosync_node_ids:

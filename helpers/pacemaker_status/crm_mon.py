@@ -30,7 +30,7 @@ class CrmMonStream:
         self.pid_file_options = ['--pid-file', 'pid'] if b'--pid-file' in usage else []
         self.process: Optional['subprocess.Popen[bytes]'] = None
         self.pipe = -1
-        self.partial_report = b''
+        self.partial_report = bytearray()
         self.omits_history = False
         self.has_reported = False
         # Both are monotonic times.
@@ -56,7 +56,7 @@ class CrmMonStream:
             start_new_session=True,
         )
         os.close(write_end)
-        self.partial_report, self.omits_history, self.has_reported = b'', omit_history, False
+        self.partial_report, self.omits_history, self.has_reported = bytearray(), omit_history, False
         self.started_at = monotonic()
         self.restart_at = self.started_at + MAX_LIFETIME_SECONDS
 
@@ -96,9 +96,13 @@ class CrmMonStream:
             if not self.omits_history:
                 self.start(omit_history=True)
             raise EOFError
-        *bodies, self.partial_report = (self.partial_report + chunk).split(END_OF_REPORT)
+        self.partial_report += chunk
+        # A large report arrives in hundreds of chunks, so only the new part is searched.
+        if END_OF_REPORT not in self.partial_report[-len(chunk) - len(END_OF_REPORT):]:
+            return None
+        *bodies, self.partial_report = self.partial_report.split(END_OF_REPORT)
         # Reports are empty while Pacemaker starts, and so is the last report of crm_mon 2.0.
-        reports = [body + END_OF_REPORT for body in bodies if b'<node ' in body]
+        reports = [bytes(body) + END_OF_REPORT for body in bodies if b'<node ' in body]
         if not reports:
             return None
         self.has_reported = True

@@ -7,10 +7,11 @@ from time import monotonic
 from typing import Iterable, Set
 from xml.etree.ElementTree import Element, tostring
 
+from .limits import MAX_PREDICTION_CIB_MIB, MAX_PREDICTION_PROCESS_MIB, MIB, LimitExceeded, limit_prediction
 from .reboot import RebootSimulation
 from .search import CauseSearch
 from .status import SETTLE_SECONDS, StatusPublisher
-from .system import EXPECTED_ERRORS, kill_process_group, output_path, publish_file, read_text, run_tool
+from .system import EXPECTED_ERRORS, kill_process_group, output_path, publish_file, run_tool
 from .verify import publish_verification_if_changed
 
 # The longest wait for the cluster to settle, and also the lifetime of a provisional prediction.
@@ -105,7 +106,7 @@ class Predictor:
             return
         exit_status = 1
         try:
-            publish_prediction(self.status)
+            publish_prediction_within_limits(self.status)
             exit_status = 0
         except Exception as error:
             if not isinstance(error, EXPECTED_ERRORS):
@@ -114,10 +115,26 @@ class Predictor:
             os._exit(exit_status)
 
 
+def publish_prediction_within_limits(status: StatusPublisher) -> None:
+    """Limits this process, and publishes a prediction or else the limit that prevents it."""
+    limit_prediction()
+    try:
+        return publish_prediction(status)
+    except LimitExceeded as error:
+        kind, maximum = error.kind, error.maximum
+    except MemoryError:
+        kind, maximum = 'memory', MAX_PREDICTION_PROCESS_MIB
+    # Without a generation, exporters of every release know that there is no current prediction, and refuse a reboot.
+    publish_file('reasons.xml', serialize_findings([Element('limit', kind=kind, maximum=str(maximum))]))
+    publish_file('losses.xml', b'')
+
+
 def publish_prediction(status: StatusPublisher) -> None:
     """Simulates the current cluster, and the reboot and the failure of this node, and writes the results."""
     local_node = run_tool('crm_node', '--name').decode().strip()
-    cib = run_tool('cibadmin', '--query')
+    cib = run_tool('cibadmin', '--query', timeout_seconds=30)
+    if len(cib) > MAX_PREDICTION_CIB_MIB * MIB:
+        raise LimitExceeded('cibSize')
     node_ids = read_corosync_node_ids()
     os.nice(10)
     current = CauseSearch(status.report, cib, node_ids)
@@ -144,9 +161,13 @@ def read_reusable_reboot(status: StatusPublisher, cib: bytes) -> bytes:
 
 
 def read_corosync_node_ids() -> Set[str]:
-    """Returns the node IDs in corosync.conf, or an empty set if they are unknown."""
-    with suppress(OSError):
-        return set(re.findall(r'^\s*nodeid:\s*(\d+)', read_text('/etc/corosync/corosync.conf'), re.MULTILINE))
+    """Returns the node IDs in the nodelist of the running Corosync, or an empty set if any of them is unknown."""
+    with suppress(*EXPECTED_ERRORS):
+        keys = run_tool('corosync-cmapctl', 'nodelist.node.').decode(errors='replace')
+        ids = dict(re.findall(r'^nodelist\.node\.(\d+)\.nodeid \(\w+\) = (\d+)$', keys, re.MULTILINE))
+        # Corosync can derive an ID from the node's address.
+        if {*ids} == {*re.findall(r'^nodelist\.node\.(\d+)\.', keys, re.MULTILINE)}:
+            return {*ids.values()}
     return set()
 
 

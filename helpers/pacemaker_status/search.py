@@ -2,20 +2,26 @@
 from contextlib import suppress
 from functools import partial
 from time import time
-from typing import Dict, Iterable, Iterator, List, Optional, Sequence, Set, Tuple
+from typing import Collection, Dict, FrozenSet, Iterable, Iterator, List, Optional, Set, Tuple
 from xml.etree.ElementTree import Element, SubElement, tostring
 
+from .bisection import Experiment, combine_experiments, search_required_repairs
 from .cib import add_transient_attribute_set
 from .cib_edits import CibCopy
+from .influence import InfluenceGraph
 from .placement import ResourcePlacement, strip_instance_number
 from .system import run_tool, used_cpu_seconds
-from .transition import Action, describe_actions, parse_transition
+from .transition import Action, describe_actions, group_by_subject, parse_transition
 
+# A search starts no further simulation after this CPU time.
 CPU_LIMIT_SECONDS = 7
-# One of the first few repairs usually helps, so the search tries a prefix of this length first.
-FIRST_PREFIX_LENGTH = 8
+# The effects of a repair cost a simulation of their own. With more causes than this, those of constraints are omitted.
+MAX_CAUSES_WITH_ALL_EFFECTS = 10
 # The cause that is reported while a start waits for one of these actions.
 FENCING_CAUSES = {'Fence': 'unclean', 'Unfence': 'unfenced'}
+
+# The indexes of the repairs that each resource needs, or None if no repairs help.
+RequiredRepairs = Dict[str, Optional[List[int]]]
 
 
 class CauseSearch:
@@ -36,20 +42,42 @@ class CauseSearch:
         on_lost_nodes = {resource for node, resource in self.placement.active if node in self.lost_nodes}
         on_other_nodes = {resource for node, resource in self.placement.active if node not in self.lost_nodes}
         self.lone_replicas = {each for each in on_lost_nodes - on_other_nodes if not self.placement.serving_nodes[each]}
-        self.repairs = self.copy_cib().repairs
-        self.cached_transitions: Dict[Tuple[str, ...], List[Action]] = {}
+        self.failure_options = (f'--node-fail={failed_node}',) if failed_node else ()
+        copy = self.copy_cib()
+        self.repairs, self.influences = copy.repairs, InfluenceGraph(copy)
+        for repair in self.repairs:
+            # The edits would keep this copy in memory. Each simulation uses those of its own copy.
+            repair.edits.clear()
+        # By options of crm_simulate and applied repairs.
+        self.cached_transitions: Dict[Tuple[Tuple[str, ...], FrozenSet[int]], List[Action]] = {}
         self.cpu_deadline_seconds = float('inf')
 
     def explain(self) -> Iterator[Element]:
-        """Yields the causes and, for the current state, the other findings, until the CPU limit is reached."""
-        self.cpu_deadline_seconds = used_cpu_seconds() + CPU_LIMIT_SECONDS
+        """Yields the causes and, for the current state, the other findings. The CPU limit can leave some unknown."""
         if not self.failed_node:
             yield from self.find_duplicates_after_shutdown()
-        # A large cluster can need more simulations than the limit allows.
+        # Only this first simulation shows which resources are affected, so the limit does not apply to it.
+        subjects = self.list_resources_to_explain()
+        unrepaired = group_by_subject(self.simulate_repairs([], *self.failure_options) if subjects else [])
+        unavailable = [each for each in subjects if not self.is_serving_after(each, unrepaired.get(each, []))]
+        if not self.failed_node:
+            yield from self.explain_pending_starts(sorted({*subjects} - {*unavailable}))
+
+        self.cpu_deadline_seconds = used_cpu_seconds() + CPU_LIMIT_SECONDS
+        required: RequiredRepairs = {}
+        effects: Dict[Tuple[int, ...], str] = {}
+        findings: List[Element] = []
+        # A large cluster can need more simulations than the limit allows, so the most important ones come first.
         with suppress(TimeoutError):
-            yield from self.find_causes()
+            required = self.find_required_repairs(unavailable)
             if not self.failed_node:
-                yield from [*self.find_missing_instances(), *self.find_restarts_on_rejoin()]
+                findings += self.find_missing_instances()
+                findings += self.find_restarts_on_rejoin()
+            for repairs in self.select_repairs_with_effects(required):
+                effects[repairs] = describe_actions(self.simulate_repairs(repairs))
+        for resource in unavailable:
+            yield self.create_reason(resource, required, effects)
+        yield from findings
 
     def simulate(self, cib: CibCopy, *options: str) -> List[Action]:
         """Returns the actions that Pacemaker would execute for a CIB. `options` are passed to crm_simulate."""
@@ -68,23 +96,22 @@ class CauseSearch:
             SubElement(attributes, 'nvpair', id='leaving', name='shutdown', value=str(int(time())))
         return cib
 
-    def simulate_repairs(self, repairs: Sequence[int], *options: str) -> List[Action]:
+    def simulate_repairs(self, repairs: Collection[int], *options: str) -> List[Action]:
         """Like simulate(), after applying repairs. Caches the result. Raises TimeoutError above the CPU limit."""
-        key = (*options, *map(str, sorted(repairs)))
+        key = options, frozenset(repairs)
         if key not in self.cached_transitions:
             if used_cpu_seconds() > self.cpu_deadline_seconds:
                 raise TimeoutError
             cib = self.copy_cib()
-            for index in repairs:
+            for index in sorted(repairs):
                 for edit in cib.repairs[index].edits:
                     edit()
             self.cached_transitions[key] = self.simulate(cib, *options)
         return self.cached_transitions[key]
 
-    def is_serving_with(self, resource: str, repairs: Sequence[int]) -> bool:
+    def is_serving_with(self, resource: str, repairs: Collection[int]) -> bool:
         """Returns whether a resource would be serving after the repairs and the node failure, if there is one."""
-        options = [f'--node-fail={self.failed_node}'] if self.failed_node else []
-        return self.is_serving_after(resource, self.simulate_repairs(repairs, *options))
+        return self.is_serving_after(resource, self.simulate_repairs(repairs, *self.failure_options))
 
     def is_serving_after(self, resource: str, transition: Iterable[Action]) -> bool:
         """Returns whether a resource would be serving on any node after a transition. Unpromoted instances do not count."""
@@ -97,64 +124,77 @@ class CauseSearch:
         needs_promotion = resource in self.placement.promotable
         return any(action.is_promoted or not needs_promotion for action in actions if action not in stops)
 
-    def find_required_repairs(self, resource: str) -> Optional[List[int]]:
-        """Returns the repairs that a resource needs in order to serve, usually one. Returns None if no repairs help.
+    def list_resources_to_explain(self) -> List[str]:
+        """Returns the resources that are not serving or, with a failed node, those that could be lost."""
+        return [
+            resource
+            for resource, nodes in self.placement.serving_nodes.items()
+            if bool(nodes or resource in self.lone_replicas) == bool(self.failed_node)
+        ]
 
-        A binary search finds the shortest prefix of the repair list that helps. The last repair of that prefix is
-        required. If it is not sufficient by itself, the search is repeated on the repairs before it.
+    def explain_pending_starts(self, resources: List[str]) -> Iterator[Element]:
+        """Yields the causes of resources that need no repair: they are about to start, possibly after fencing."""
+        fencing = [action for action in self.simulate_repairs([]) if action.kind in FENCING_CAUSES] if resources else []
+        kind, name = (FENCING_CAUSES[fencing[-1].kind], fencing[-1].subject) if fencing else ('soon', '')
+        for resource in resources:
+            yield Element('reason', resource=resource, kind=kind, name=name)
+
+    def find_required_repairs(self, resources: List[str]) -> RequiredRepairs:
+        """Returns the repairs that each resource needs. Resources whose search reaches the CPU limit are missing.
+
+        All searches advance together, and share a simulation wherever their experiments do not conflict. So independent
+        resources with the same kind of cause need as many simulations as one of them.
         """
-        required: List[int] = []
-        candidate_count = len(self.repairs)
+        kinds = [repair.kind for repair in self.repairs]
+        searches = {each: search_required_repairs(self.influences.list_relevant_repairs(each), kinds) for each in resources}
+        required: RequiredRepairs = {}
+        waiting: Dict[str, Experiment] = {}
+        results: Dict[FrozenSet[int], Dict[str, List[Action]]] = {}
 
-        def prefix_helps(length: int) -> bool:
-            return self.is_serving_with(resource, [*range(length), *required])
+        def advance(resource: str) -> None:
+            search = searches[resource]
+            try:
+                experiment = waiting.get(resource) or next(search)
+                while True:
+                    applied = next(filter(experiment.is_answered_by, results), None)
+                    if applied is None:
+                        waiting[resource] = experiment
+                        return
+                    experiment = search.send(self.is_serving_after(resource, results[applied].get(resource, [])))
+            except StopIteration as end:
+                required[resource] = end.value
+                waiting.pop(resource, None)
 
-        while not prefix_helps(0):
-            # In rare cases a shorter prefix helps although the whole list does not, so the halves are tried too.
-            halves = [candidate_count >> shift for shift in range(candidate_count.bit_length())]
-            sufficient = next(filter(prefix_helps, [min(FIRST_PREFIX_LENGTH, candidate_count), *halves]), 0)
-            if sufficient == 0:
-                return None
-            insufficient = FIRST_PREFIX_LENGTH if sufficient > FIRST_PREFIX_LENGTH else 0
-            while sufficient - insufficient > 1:
-                middle = (insufficient + sufficient) // 2
-                if prefix_helps(middle):
-                    sufficient = middle
-                else:
-                    insufficient = middle
-            candidate_count = sufficient - 1
-            required.append(candidate_count)
+        with suppress(TimeoutError):
+            for resource in resources:
+                advance(resource)
+            while waiting:
+                repairs = frozenset(combine_experiments(waiting.values()))
+                results[repairs] = group_by_subject(self.simulate_repairs(repairs, *self.failure_options))
+                for resource in [*waiting]:
+                    advance(resource)
         return required
 
-    def find_causes(self) -> Iterator[Element]:
-        """Yields why resources are not serving or, with a failed node, why serving resources could not fail over."""
-        for resource, serving_nodes in self.placement.serving_nodes.items():
-            if bool(serving_nodes or resource in self.lone_replicas) != bool(self.failed_node):
-                continue
-            try:
-                required = self.find_required_repairs(resource)
-                effects = self.simulate_repairs(required) if required else []
-            except TimeoutError:
-                if not self.failed_node:
-                    raise
-                # The first simulation has shown that the resource cannot fail over. Only the cause is unknown.
-                required, effects = None, []
-            cause = Element('reason', resource=resource)
-            if required:
-                first, *others = (self.repairs[index].to_attributes() for index in required)
-                cause.attrib.update(first, effects=describe_actions(effects))
-                for other in others:
-                    SubElement(cause, 'also', other)
-            elif required is None:
-                cause.set('kind', 'noNode')
-            elif self.failed_node:
-                continue
-            else:
-                # The resource needs no repair: it is about to start, possibly after fencing.
-                fencing = [action for action in self.simulate_repairs([]) if action.kind in FENCING_CAUSES]
-                kind, name = (FENCING_CAUSES[fencing[-1].kind], fencing[-1].subject) if fencing else ('soon', '')
-                cause.attrib.update(kind=kind, name=name)
-            yield cause
+    def select_repairs_with_effects(self, required: RequiredRepairs) -> List[Tuple[int, ...]]:
+        """Returns the sets of repairs whose effects are worth a simulation, faults first."""
+        distinct = sorted({tuple(repairs) for repairs in required.values() if repairs})
+        if len(distinct) <= MAX_CAUSES_WITH_ALL_EFFECTS:
+            return distinct
+        # The exporter never suggests removing a constraint.
+        return [each for each in distinct if all(self.repairs[index].kind != 'constraint' for index in each)]
+
+    def create_reason(self, resource: str, required: RequiredRepairs, effects: Dict[Tuple[int, ...], str]) -> Element:
+        """Returns the `reason` element for a resource that is not serving, or could not fail over."""
+        repairs = required.get(resource)
+        if not repairs:
+            return Element('reason', resource=resource, kind='noNode' if resource in required else 'timeout')
+        first, *others = (self.repairs[index].to_attributes() for index in repairs)
+        reason = Element('reason', {'resource': resource, **first})
+        if tuple(repairs) in effects:
+            reason.set('effects', effects[tuple(repairs)])
+        for other in others:
+            SubElement(reason, 'also', other)
+        return reason
 
     def find_duplicates_after_shutdown(self) -> Iterator[Element]:
         """Yields unmanaged resources that a clean shutdown of their node would leave running and also start elsewhere."""
@@ -197,11 +237,11 @@ class CauseSearch:
     def find_stopped_by_shutdown(self) -> Iterator[Element]:
         """Yields the resources that a clean shutdown of `failed_node` would stop.
 
-        Resources that run on that node and could not fail over after a crash either are left to find_causes().
+        Resources that run on that node and could not fail over after a crash either are left to explain().
         """
-        transition = self.simulate(self.copy_cib_for_shutdown())
+        actions = group_by_subject(self.simulate(self.copy_cib_for_shutdown()))
         for resource, nodes in self.placement.serving_nodes.items():
-            if not nodes or self.is_serving_after(resource, transition):
+            if not nodes or self.is_serving_after(resource, actions.get(resource, [])):
                 continue
             if not nodes & self.lost_nodes or self.is_serving_with(resource, []):
                 yield Element('stops', resource=resource, node=self.failed_node)

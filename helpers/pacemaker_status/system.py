@@ -3,23 +3,42 @@ import os
 import signal
 import subprocess
 from contextlib import suppress
+from functools import partial
+from math import ceil
+from resource import RLIMIT_CPU, RUSAGE_CHILDREN, getrusage
 from typing import Optional
 from xml.etree.ElementTree import ParseError
+
+from .limits import MAX_PREDICTION_CPU_SECONDS, MAX_PREDICTION_PROCESS_MIB, LimitExceeded, is_limited_prediction, lower_limit
 
 # Errors that occur in normal operation: Pacemaker is stopped or frozen, or the output directory is full.
 EXPECTED_ERRORS = (OSError, subprocess.SubprocessError, ParseError)
 
 
 def run_tool(*command: str, stdin: Optional[bytes] = None, timeout_seconds: float = 5) -> bytes:
-    """Runs a Pacemaker tool and returns its output. Without a timeout, the tools hang as long as a daemon is frozen."""
-    return subprocess.run(
+    """Runs a Pacemaker tool and returns its output. Without a timeout, the tools hang as long as a daemon is frozen.
+
+    In a prediction, the tool gets the CPU time that is left, and LimitExceeded is raised if it reaches a limit.
+    """
+    is_limited = is_limited_prediction()
+    remaining_seconds = ceil(MAX_PREDICTION_CPU_SECONDS - used_cpu_seconds())
+    if is_limited and remaining_seconds <= 0:
+        raise LimitExceeded('cpuTime')
+    result = subprocess.run(
         command,
         input=stdin,
         stdout=subprocess.PIPE,
         stderr=subprocess.DEVNULL,
         timeout=timeout_seconds,
-        check=True,
-    ).stdout
+        preexec_fn=partial(lower_limit, RLIMIT_CPU, remaining_seconds, remaining_seconds + 1) if is_limited else None,
+    )
+    if is_limited and result.returncode == -signal.SIGXCPU:
+        raise LimitExceeded('cpuTime')
+    # The tools have no common way to report a failed allocation, but a tool that fails near the limit has had one.
+    if is_limited and result.returncode and getrusage(RUSAGE_CHILDREN).ru_maxrss > 0.8 * 1024 * MAX_PREDICTION_PROCESS_MIB:
+        raise LimitExceeded('memory')
+    result.check_returncode()
+    return result.stdout
 
 
 def read_text(path: str) -> str:

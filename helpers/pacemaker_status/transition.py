@@ -107,6 +107,14 @@ def remove_blocked_actions(actions: List[Action], graph: Element, resolve: Resou
     return executable + stops
 
 
+def group_by_subject(actions: Iterable[Action]) -> Dict[str, List[Action]]:
+    """Returns the actions of each resource or fenced node."""
+    groups: Dict[str, List[Action]] = {}
+    for action in actions:
+        groups.setdefault(action.subject, []).append(action)
+    return groups
+
+
 def describe_actions(actions: Iterable[Action]) -> str:
     """Returns a text such as "starts vip and nginx on node1, stops test"."""
     subjects_by_phrase: Dict[str, List[str]] = {}

@@ -70,6 +70,12 @@ export async function startPacemakerHelper(
     '/run/corosync-exporter',
   ];
   await lab.exec(nodeid, 'install', installArguments);
+  // The package gives the helper's group access to Corosync in the same two ways.
+  await lab.exec(nodeid, 'sh', [
+    '-c',
+    `printf 'uidgid {\\n  gid: 65534\\n}\\n' >/etc/corosync/uidgid.d/helper
+    timeout 5 corosync-cmapctl -s uidgid.gid.65534 u8 1`,
+  ]);
   const credentials = ['--reuid=hacluster', '--regid=nogroup', '--groups=haclient'];
   const [command = '', ...args] = [...prefix, 'setpriv', ...credentials, script];
   return lab.spawn(nodeid, command, args, { stdio: 'ignore' });

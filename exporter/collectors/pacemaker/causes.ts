@@ -32,6 +32,7 @@ export const SIMULATED_OBSTACLE_KINDS = [
   'stopAll',
   'ticket',
   'ticketLost',
+  'timeout',
   'unclean',
   'unfenced',
   'unfit',
@@ -51,6 +52,7 @@ export const EXPORTER_DETECTED_OBSTACLE_KINDS = [
   'noOtherNode',
   'removedNode',
   'retrying',
+  'simulationLimit',
   'simulationPending',
   'starting',
   'stopping',
@@ -76,7 +78,7 @@ export interface ResourceObstacle {
   readonly name?: string;
   /**
    * A second value whose meaning depends on `kind`: a constraint ID, another resource or
-   * node, an attribute name, or the resource agent's exit reason.
+   * node, an attribute name, the resource agent's exit reason, or a limit's description.
    */
   readonly detail?: string;
   readonly nodes?: readonly string[];
@@ -404,6 +406,13 @@ export function describeSingleObstacle(
     case 'soon':
     case 'simulationPending':
       return readOnly('a Pacemaker transition may still be in progress', SHOW_STATUS);
+    case 'timeout':
+      return readOnly(
+        'the cause is unknown, because the search for it has timed out',
+        SHOW_SCORES,
+      );
+    case 'simulationLimit':
+      return readOnly(detail, SHOW_SCORES);
     case 'helperOutdated':
       return readOnly(
         'pacemaker-status is older than the exporter, and does not report whether the stop is intentional',

@@ -1,6 +1,6 @@
 import type { FailoverBlocker } from '../../model/service.ts';
 import { memoizeByObjectIdentity } from '../../util/memoize.ts';
-import { wrapCommandInSsh } from '../../util/shell.ts';
+import { sh, wrapCommandInSsh } from '../../util/shell.ts';
 import { formatList } from '../../util/text.ts';
 import type { CollectorReadResult } from '../collector.ts';
 import { explainObstacleWithNextStep } from './causes.ts';
@@ -78,6 +78,12 @@ function explainMissingPrediction(
       command: wrapCommandInSsh(node, 'systemctl status corosync-exporter'),
     };
   }
+  if (state.exceededSimulationLimit) {
+    return {
+      reason: state.exceededSimulationLimit,
+      command: `${sh`crm_simulate --live-check --run --node-fail ${nodes[0]}`}   # only simulates`,
+    };
+  }
   return {
     reason: 'the failover simulation is still running',
     command: 'journalctl -u corosync-exporter-pacemaker -n 20',
@@ -109,7 +115,10 @@ export function findFailoverRisk(
     command = 'crm_simulate --live-check --show-scores',
     fenceDevice,
     isIntentional,
+    isCauseUnknown,
   } = blockers.get(resource.id) ?? {};
+  // The resource may well be pinned.
+  if (isCauseUnknown) return { kind: 'failoverUnknown', node, reason, command };
   return isIntentional
     ? { kind: 'pinned', pinnedNodes: [node], reason, command }
     : { kind: 'notReady', node, reason, command, device: fenceDevice };

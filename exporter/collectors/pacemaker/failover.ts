@@ -89,6 +89,7 @@ export function findFailoverBlockers(
       command,
       fenceDevice: cause.device,
       isIntentional: (isPinningConstraint(cause) && !cause.device) || undefined,
+      isCauseUnknown: (cause.kind === 'timeout' && !cause.device) || undefined,
     });
   }
   return [...blockers.values()];

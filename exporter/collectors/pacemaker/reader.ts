@@ -16,7 +16,10 @@ import {
   type StatusFileWithLiveness,
 } from './helper-client.ts';
 import { parsePacemakerStatus } from './parse/crm-mon.ts';
-import { parseSimulatedObstacles } from './parse/simulation.ts';
+import {
+  describeExceededSimulationLimit,
+  parseSimulatedObstacles,
+} from './parse/simulation.ts';
 import { addEventsMissingFromCrmMon } from './retained-events.ts';
 import type { CorosyncStateWithPacemaker, PacemakerState } from './state.ts';
 
@@ -149,6 +152,7 @@ export class PacemakerStatusReader
     return {
       ...state,
       isSimulationPending: true,
+      exceededSimulationLimit: describeExceededSimulationLimit(reasons ?? ''),
       isHelperOutdated: reasons === undefined,
     };
   }

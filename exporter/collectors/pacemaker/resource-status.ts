@@ -87,12 +87,15 @@ export function findWhyResourceIsDown(
       : { kind: 'simulationPending' };
   }
   const known =
-    cause ??
+    (cause?.kind === 'timeout' ? undefined : cause) ??
     failure ??
     (resource.blocked
       ? findUnmanagedDependentBlockingStop(resource, state)
-      : undefined);
+      : undefined) ??
+    cause;
   if (known) return known;
+  if (state.exceededSimulationLimit)
+    return { kind: 'simulationLimit', detail: state.exceededSimulationLimit };
   if (state.isHelperOutdated) return { kind: 'helperOutdated' };
   return { kind: state.isSimulationPending ? 'simulationPending' : 'noNode' };
 }

@@ -61,6 +61,11 @@ export interface PacemakerState {
    */
   readonly isSimulationPending?: boolean;
   /**
+   * A clause that names the limit on size, memory or CPU time which the last simulation has
+   * exceeded. If it is set, `isSimulationPending` is true, and waiting does not help.
+   */
+  readonly exceededSimulationLimit?: string | undefined;
+  /**
    * True if the installed pacemaker-status is from an older release that publishes no
    * simulation results.
    */

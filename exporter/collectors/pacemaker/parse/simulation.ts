@@ -52,7 +52,7 @@ const readCause = ({ attributes }: XmlElement): ResourceObstacle => ({
  */
 export const parseSimulatedResourceRisks = (xml: string): SimulatedResourceRisk[] =>
   parseXml(xml)
-    .filter(({ tagName }) => tagName !== 'reason' && tagName !== 'reboot')
+    .filter(({ tagName }) => !['reason', 'reboot', 'limit'].includes(tagName))
     .map(({ tagName, attributes: { resource, node, other } }) => ({
       ...readKind(tagName, SIMULATED_RESOURCE_RISK_KINDS),
       resource: `${resource}`,
@@ -79,6 +79,23 @@ export function parseRebootSimulation(xml: string): RebootSimulation | undefined
       element.attributes.complete === 'true' && risks.length === children.length,
     risks,
   };
+}
+
+/**
+ * Returns a clause that names the limit which has kept pacemaker-status from simulating the
+ * cluster, from the `limit` element in reasons.xml. Undefined if there is no such element.
+ */
+export function describeExceededSimulationLimit(xml: string): string | undefined {
+  const element = parseXml(xml).find(({ tagName }) => tagName === 'limit');
+  if (element === undefined) return undefined;
+  const { kind, maximum } = element.attributes;
+  const limits = new Map([
+    ['cibSize', `a CIB of ${maximum} MiB`],
+    ['memory', `${maximum} MiB of memory`],
+    ['cpuTime', `${maximum} s of CPU time`],
+  ]);
+  const limit = limits.get(String(kind)) ?? `${kind} ${maximum}`;
+  return `the cluster is too large for the simulation, whose limit is ${limit}`;
 }
 
 /**

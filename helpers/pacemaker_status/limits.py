@@ -1,0 +1,55 @@
+"""Limits on the CPU time and the memory of the helper and its tools. The kernel enforces them."""
+import signal
+from contextlib import suppress
+from resource import RLIMIT_CORE, RLIMIT_CPU, RLIMIT_DATA, getrlimit, prlimit
+
+MIB = 1 << 20
+# For each process, including crm_mon. Pacemaker's tools need about 40 times the size of the CIB.
+MAX_PROCESS_MIB = 1024
+MAX_PREDICTION_PROCESS_MIB = 512
+MAX_PREDICTION_CIB_MIB = 10
+# For a prediction and all tools that it runs, together.
+MAX_PREDICTION_CPU_SECONDS = 30
+# The kernel kills a prediction that has not ended by itself after this CPU time.
+KILL_PREDICTION_CPU_SECONDS = MAX_PREDICTION_CPU_SECONDS + 2
+
+
+class LimitExceeded(TimeoutError):
+    """A prediction needs more than a limit allows. It is a TimeoutError, so that a search keeps its partial result."""
+
+    def __init__(self, kind: str) -> None:
+        super().__init__(kind)
+        # helpers/README.md describes both values, as attributes of the element `limit`.
+        self.kind = kind
+        self.maximum = {
+            'cibSize': MAX_PREDICTION_CIB_MIB, 'memory': MAX_PREDICTION_PROCESS_MIB, 'cpuTime': MAX_PREDICTION_CPU_SECONDS,
+        }[kind]
+
+
+def lower_limit(limit: int, soft: int, hard: int) -> None:
+    """Lowers a resource limit of this process and of its future children."""
+    # This fails if the operator has set a lower limit. Unlike setrlimit(2), systemd's filters always allow prlimit(2).
+    with suppress(PermissionError):
+        prlimit(0, limit, (soft, hard))
+
+
+def limit_memory(mib: int) -> None:
+    """Limits the memory of this process, and of each tool that it starts."""
+    lower_limit(RLIMIT_DATA, mib * MIB, mib * MIB)
+    # A tool aborts at the limit. Its core dump would contain the passwords in the CIB.
+    lower_limit(RLIMIT_CORE, 0, 0)
+
+
+def limit_prediction() -> None:
+    """Applies the limits of a prediction to this process. run_tool() passes the remaining CPU time on to each tool."""
+    def interrupt(*_: object) -> None:
+        raise LimitExceeded('cpuTime')
+
+    limit_memory(MAX_PREDICTION_PROCESS_MIB)
+    signal.signal(signal.SIGXCPU, interrupt)
+    lower_limit(RLIMIT_CPU, MAX_PREDICTION_CPU_SECONDS, KILL_PREDICTION_CPU_SECONDS)
+
+
+def is_limited_prediction() -> bool:
+    """Returns whether limit_prediction() has been applied to this process."""
+    return getrlimit(RLIMIT_CPU)[1] == KILL_PREDICTION_CPU_SECONDS

@@ -1,0 +1,52 @@
+"""Makes a built pacemaker-status publish its files once, for the CIB in the file $CIB_file, and prints the cost as JSON.
+
+    run_pacemaker_helper_once.py HELPER status|prediction
+
+The working directory is the helper's private directory. HELPER can also be that of release 0.6.0.
+"""
+import json
+import os
+import resource
+import runpy
+import subprocess
+import sys
+
+# At a lower priority, a prediction takes minutes on a busy machine.
+os.nice = lambda increment: 0
+helper = runpy.run_path(sys.argv[1])
+is_legacy = 'StatusPublisher' not in helper
+GENERATION = b'<!-- 1 -->\n'
+SECTIONS = 'summary,options,nodes,resources,attributes,bans,tickets,failures,times,failcounts,operations'
+
+
+def write(name, content):
+    with open(f'../{name}', 'wb') as file:
+        file.write(content)
+
+
+def publish_status():
+    report = subprocess.check_output(['crm_mon', '--output-as=xml', '--inactive', '--exclude=all', f'--include={SECTIONS}'])
+    configuration = subprocess.check_output(['cibadmin', '--query', '--scope=configuration'])
+    write('status.xml', report + GENERATION)
+    write('configuration.xml', helper['clean' if is_legacy else 'redact_configuration'](configuration))
+    for name in ('reasons.xml', 'losses.xml'):
+        write(name, GENERATION)
+
+
+def publish_prediction():
+    with open('../status.xml', 'rb') as file:
+        report = file.read()
+    if is_legacy:
+        cib, node = subprocess.check_output(['cibadmin', '--query']), os.environ['LOCAL_NODE']
+        now, failure = helper['Search'](report, cib, set()), helper['Search'](report, cib, set(), node)
+        write('reasons.xml', helper['in_lines']([*now.explain(), *failure.stops()]) + GENERATION)
+        write('losses.xml', helper['in_lines'](failure.explain()) + GENERATION)
+    else:
+        status = helper['StatusPublisher']()
+        status.report, status.generation = report, 1
+        helper['publish_prediction_within_limits'](status)
+
+
+{'status': publish_status, 'prediction': publish_prediction}[sys.argv[2]]()
+peak_kib = max(resource.getrusage(who).ru_maxrss for who in (resource.RUSAGE_SELF, resource.RUSAGE_CHILDREN))
+print(json.dumps({'cpuSeconds': round(sum(os.times()[:4]), 1), 'peakMemoryMb': round(peak_kib * 1024 / 1e6)}))
