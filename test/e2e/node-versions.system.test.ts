@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { Exporter, isUp } from '../lab/exporter.ts';
+import { EXPORTER_PATH, Exporter, isUp } from '../lab/exporter.ts';
 import { Lab } from '../lab/lab.ts';
 import { tempDir } from '../support/temp-dir.ts';
 
@@ -33,5 +33,8 @@ test.each(versions)('the exporter runs on Node.js %s', async (version) => {
   const { body } = await exporter.scrapeUntil(isUp);
   expect(body).toContain(`node_version="${version}"`);
   expect((await exporter.scrape('/')).body).toContain('<h1>Quorate</h1>');
+  await expect
+    .poll(() => lab.exec(1, 'env', [`PATH=${PATH}`, EXPORTER_PATH, 'status']))
+    .toMatchObject({ code: 0, stdout: expect.stringMatching(/^Quorum: +quorate/m) });
   await exporter.stop('SIGTERM');
 });
