@@ -338,7 +338,7 @@ export const CorosyncNetworkTrouble = defineCheckVariants(
   {
     id: 'CorosyncNetworkTrouble',
     severity: 'warning',
-    // The link has lost packets three times by then.
+    // No delay, because the check fails only after the third loss.
     forSeconds: 0,
     labels: ['link', 'node', 'node_id'],
     impact: 'If the loss increases, nodes drop out of the cluster and are fenced.',
@@ -375,7 +375,7 @@ export const CorosyncLinkSlow = defineCheckVariants(
   {
     id: 'CorosyncLinkSlow',
     severity: 'warning',
-    // Three readings in a row have been above the limit by then.
+    // No delay, because the check fails only after three slow readings in a row.
     forSeconds: 0,
     labels: ['link', 'node', 'node_id'],
     impact:

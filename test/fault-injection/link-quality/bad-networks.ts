@@ -22,6 +22,9 @@ const formatLogSearch = (cluster: ObservedLabCluster, nodeid: number): string =>
 const enableTwoNode = (text: string): string =>
   text.replace('corosync_votequorum', 'corosync_votequorum\n  two_node: 1');
 
+const enableEncryption = (text: string): string =>
+  text.replace(/secauth: off[^}]*/, `secauth: on\n  key: ${'lab'.repeat(60)}\n`);
+
 /** Scenarios that inject a network fault, expect the right alert, and repair the fault. */
 export const badNetworkScenarios: Readonly<Record<string, LinkQualityScenario>> = {
   'flapping-two-nodes': {
@@ -106,6 +109,10 @@ export const badNetworkScenarios: Readonly<Record<string, LinkQualityScenario>> 
       ),
   },
   mtu: { cluster: { nodes: 3, links: 2 }, run: lowerMtuOfNode2 },
+  'mtu-encrypted': {
+    cluster: { nodes: 3, links: 2, configure: enableEncryption },
+    run: lowerMtuOfNode2,
+  },
   'no-realtime-priority': {
     cluster: { nodes: 3, links: 1, proxmox: true },
     async run(cluster) {
@@ -190,6 +197,9 @@ async function losePackets(
   await cluster.diagnose(1, 'ping -q -c 200 -i 0.2 10.10.0.3');
   await repair();
   const cleared = await cluster.waitForNetworkAlerts([], 900);
+  // Alerts also end if Corosync never finishes a membership change.
+  await cluster.diagnose(1, `tail -15 ${cluster.lab.node(1).logFile}`);
+  assert(await mayReboot(cluster, 2));
   return `fired after ${fired} s; reboot of node2 refused; cleared after ${cleared} s`;
 }
 

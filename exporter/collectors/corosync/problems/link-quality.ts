@@ -93,9 +93,9 @@ function explainUnstableLink(
   const hasSpare = hasWorkingSpareLink(state, fault);
   const culprits = listCulprits(location);
   const isCulprit = ({ id }: Node): boolean => culprits.some((node) => node.id === id);
-  const spare = hasSpare ? 'Another link works' : 'There is no other working link';
+  const spare = hasSpare ? 'but another link works' : 'and no other link works';
   return {
-    cause: `it keeps flapping or losing packets, at least three times within an hour. ${spare}`,
+    cause: `it has flapped or lost packets at least three times within an hour, ${spare}`,
     command: `${runOnCulprit(state, location, 'ip -statistics -statistics link')}   # look for errors, drops and carrier changes`,
     // A reboot elsewhere would make quorum depend on the unstable link.
     blocksRebootOf: hasSpare
