@@ -2,7 +2,6 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { get, type IncomingMessage } from 'node:http';
-import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -13,6 +12,7 @@ import {
   PIPED_SPAWN_OPTIONS,
   readProcFile,
 } from '../../test/lab/processes.ts';
+import { findFreePort } from '../../test/support/free-port.ts';
 import { readProcessCpuMs } from '../cpu-time.ts';
 import type { Version } from '../versions.ts';
 import { replaceFile } from './fixtures.ts';
@@ -190,12 +190,4 @@ export class SimulatedExporterProcess {
       return `more than ${CPU_LIMIT_SECONDS} s of CPU time`;
     return `exit with ${code ?? signal}: ${this.log.trim().split('\n').at(-1)}`;
   }
-}
-
-async function findFreePort(): Promise<number> {
-  const server = createServer().listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const { port } = server.address() as AddressInfo;
-  await once(server.close(), 'close');
-  return port;
 }

@@ -8,7 +8,7 @@ import type { ClusterState } from '../health/state.ts';
 import { needsOperatorAction, type Problem } from '../model/problem.ts';
 
 /**
- * Lists the current problems for the `check` and `doctor` commands. If this process has not
+ * Lists the current problems for `check`, `doctor` and `status`. If this process has not
  * joined the exporters' CPG group, it cannot receive failover predictions from other nodes,
  * so their absence is not listed as a problem.
  */

@@ -1,7 +1,6 @@
 import type { ExporterConfig } from '../config/config.ts';
 import type { StatusJsonV1 } from '../http/api/status-v1.ts';
 import type { CommandLine } from './arguments.ts';
-import type { ControlSocketFailure } from './control-socket.ts';
 import { askRunningExporter, findControlSocketDirectory } from './running-exporter.ts';
 import { formatStatusText } from './status-text.ts';
 import {
@@ -49,21 +48,12 @@ export async function runStatusCommand(
       `Cannot read the status: ${answer.failure.cause}. Corosync also refuses access to this user. Next step: ${answer.failure.command}`,
     );
   const { serializeStatusV1 } = await import('../http/api/status-v1.ts');
-  const status = serializeStatusV1(state);
-  print(answer ? markAsReadAlone(status, answer.failure) : status);
+  const { listCurrentProblems } = await import('./current-problems.ts');
+  print({
+    ...serializeStatusV1(state, listCurrentProblems(state)),
+    exporterUnreachable: answer && {
+      cause: answer.failure.cause,
+      command: answer.failure.command,
+    },
+  });
 }
-
-/**
- * Adds why the exporter could not be asked. This process receives no failover predictions
- * from other nodes, so their absence says nothing about those nodes, and is not listed.
- */
-const markAsReadAlone = (
-  status: StatusJsonV1,
-  { cause, command }: ControlSocketFailure,
-): StatusJsonV1 => ({
-  ...status,
-  checks: status.checks.filter(
-    ({ id, severity }) => id !== 'PacemakerFailoverUnknown' || severity !== 'info',
-  ),
-  exporterUnreachable: { cause, command },
-});

@@ -54,11 +54,14 @@ export function formatStatusText(
   options: StatusTextOptions,
 ): string {
   const status = escapeControlCharactersInJson(json);
+  const notes = status.checks.filter(({ severity }) => severity === 'info');
+  const failures = status.checks.filter(({ severity }) => severity !== 'info');
   const sections = [
     formatOverview(status, options),
     formatServices(status.services, options),
-    formatChecks('Failing checks', status.checks, options),
+    formatChecks('Failing checks', failures, options),
     formatChecks('Within the last hour', status.pastChecks, options),
+    formatChecks('Notes', notes, options),
     formatUnreachableExporter(status, options),
   ];
   return `${sections
@@ -135,7 +138,7 @@ const describeLink = (
   { number, level, stateText, measurementsText }: LinkJsonV1,
   options: StatusTextOptions,
 ): string =>
-  `link ${number}: ${applyTextStyle(stateText, STYLES[level], options)}${measurementsText ? `; ${measurementsText}` : ''}`;
+  `link ${number}: ${applyTextStyle(stateText, STYLES[level], options)}${measurementsText ? `; from here: ${measurementsText}` : ''}`;
 
 function describeRebootLock({ state, node, expiresAt }: RebootLockJsonV1): string {
   if (state !== 'held') return state;

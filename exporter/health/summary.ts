@@ -1,6 +1,7 @@
 import { findNodesOutsidePartition } from '../collectors/corosync/membership.ts';
 import { countSpareVotes } from '../collectors/corosync/votequorum.ts';
 import type { Severity } from '../model/check.ts';
+import type { Problem } from '../model/problem.ts';
 import type { ResourceManagerState } from '../model/service.ts';
 import { pluralize } from '../util/text.ts';
 import { listProblems } from './evaluate.ts';
@@ -34,8 +35,9 @@ const LEVELS: Readonly<Record<Severity, HealthSummary['level']>> = {
 export function summarizeHealth(
   state: ClusterState,
   manager: ResourceManagerState,
+  allProblems: readonly Problem[] = listProblems(state),
 ): HealthSummary {
-  const problems = removeSshToLocalNode(listProblems(state), state, manager);
+  const problems = removeSshToLocalNode(allProblems, state, manager);
   const messages = groupProblemsIntoMessages(
     problems.filter(({ check }) => !check.reportsPastEvent),
   );

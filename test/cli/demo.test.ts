@@ -12,14 +12,16 @@ import { readConfig } from '../../exporter/config/config.ts';
 import { log } from '../../exporter/util/log.ts';
 import { EXPORTER_PATH } from '../lab/exporter.ts';
 import { pollUntil } from '../lab/processes.ts';
+import { findFreePort } from '../support/free-port.ts';
 import { tempDir } from '../support/temp-dir.ts';
 
 vi.setConfig({ testTimeout: 300_000, hookTimeout: 300_000 });
 
 /** On a busy machine, a command can give up on the server, so the tests repeat it. */
 const RETRY = { timeout: 200_000 };
-const ADDRESS = '127.0.0.1:15493';
+const ADDRESS = `127.0.0.1:${await findFreePort()}`;
 const ADDRESS_FLAG = `--web.listen-address=${ADDRESS}`;
+const PRINT_URL = `${process.execPath} --no-warnings -e 'fetch(process.argv[1]).then((r) => r.text()).then(console.log)'`;
 const env = {
   ...process.env,
   TMPDIR: tempDir,
@@ -99,7 +101,8 @@ test('every command that the README lists for the demo succeeds', async () => {
   for (const command of commands) {
     const local = command
       .replace('--demo', `--demo ${ADDRESS_FLAG}`)
-      .replace('localhost:15405', ADDRESS);
+      // The unit tests do not require curl.
+      .replace('curl -s localhost:15405', `${PRINT_URL} http://${ADDRESS}`);
     await expect
       .poll(() => runShell(local), { ...RETRY, message: command })
       .toMatchObject({

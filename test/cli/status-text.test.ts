@@ -54,9 +54,18 @@ describe('status', () => {
     expect(text).toMatch(/^Health: +OK - /m);
     expect(text).toMatch(/^Quorum: +quorate, 3 of 3 votes, 2 needed$/m);
     expect(text).toMatch(/^Nodes: +online: node1, node2, node3$/m);
-    expect(text).toMatch(/^Links: +link 0: up; round trip 0.2 ms\n +link 1: up/m);
+    expect(text).toMatch(
+      /^Links: +link 0: up; from here: round trip 0.2 ms\n +link 1: up/m,
+    );
     expect(text).toMatch(/^web +running +node1 +can fail over$/m);
     expect(text).not.toContain('Next step');
+  });
+
+  test('does not call an informational result a failing check', () => {
+    const pacemaker = buildPacemaker([], { fencingEnabled: false });
+    const text = formatStatus(buildCluster({ pacemaker }));
+    expect(text).toMatch(/^Notes:\n {2}INFO .*Fencing/m);
+    expect(text).not.toContain('Failing checks');
   });
 
   test('names the lost quorum and the nodes that are missing', () => {

@@ -13,6 +13,7 @@ import {
 } from '../../health/service-overview.ts';
 import type { ClusterState } from '../../health/state.ts';
 import { summarizeHealth } from '../../health/summary.ts';
+import type { Problem } from '../../model/problem.ts';
 import {
   type FailingCheckJsonV1,
   serializeFailingChecksV1,
@@ -125,12 +126,19 @@ const PUBLIC_LEVELS = {
   bad: 'critical',
 } as const;
 
-/** Converts a snapshot to the public JSON form of the cluster's status. */
-export function serializeStatusV1(state: ClusterState): StatusJsonV1 {
+/**
+ * Converts a snapshot to the public JSON form of the cluster's status. `problems` replaces
+ * the snapshot's own list of problems.
+ */
+export function serializeStatusV1(
+  state: ClusterState,
+  problems?: readonly Problem[],
+): StatusJsonV1 {
   const manager = getCombinedResourceManagerState(state);
   const { level, title, text, worst, otherProblems, pastProblems } = summarizeHealth(
     state,
     manager,
+    problems,
   );
   return {
     ...serializeReportOriginV1(state),
