@@ -1,3 +1,4 @@
+import * as checks from '../exporter/collectors/corosync/checks.ts';
 import { createDashboard } from './dashboard.ts';
 import {
   colorBelow,
@@ -34,8 +35,14 @@ const largestPartition = `max(${selectInCluster('corosync_membership_members')})
 /** 1 for each peer that Prometheus also scrapes, and which therefore reports the same links. */
 const isReportedTwice = `max by (instance, node_id) (${selectInCluster('corosync_node_info')} and on (node_id) ${selectInCluster('corosync_node_info', ',local="true"')} or 0 * ${selectInCluster('corosync_node_info')})`;
 
-const LINK_QUALITY_CHECKS =
-  'CorosyncNetworkTrouble|CorosyncLinkSlow|CorosyncLinkMtuMismatch|CorosyncNodeDroppingOut';
+const LINK_QUALITY_CHECKS = [
+  checks.CorosyncNetworkTrouble.node,
+  checks.CorosyncLinkSlow.node,
+  checks.CorosyncLinkMtuMismatch.node,
+  checks.CorosyncNodeDroppingOut,
+]
+  .map(({ id }) => id)
+  .join('|');
 const LINK_LEGEND = '{{instance}} to {{node}}, link {{link}}';
 
 /** Selects the 12 links with the worst value in the time range. Large clusters have thousands. */

@@ -92,7 +92,7 @@ const panelOptions = {
 };
 const fieldOptions = {
   stat: {},
-  timeseries: { lineWidth: 1, fillOpacity: 10, showPoints: 'never', spanNulls: false },
+  timeseries: { lineWidth: 1, fillOpacity: 0, showPoints: 'never', spanNulls: false },
   'state-timeline': { lineWidth: 0, fillOpacity: 70 },
   table: { align: 'auto' },
 };

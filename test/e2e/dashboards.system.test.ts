@@ -144,6 +144,12 @@ test('a problem is one row with its start, cause and next step, however many nod
     }),
     // Only an exporter of 0.6.0 reports this one.
     series('corosync_exporter_problem', { ...missing('node5'), instance }),
+    // A current exporter leaves this one to another node, which no longer reports it.
+    series('corosync_exporter_problem', { ...missing('node6'), instance: 'node2' }),
+    series('corosync_exporter_collector_success', {
+      cluster: 'lab',
+      instance: 'node2',
+    }),
     series('ALERTS_FOR_STATE', split, 540),
     series('ALERTS_FOR_STATE', { ...split, alertname: 'CorosyncProblem' }, 540),
   ];

@@ -47,7 +47,7 @@ text { fill: var(--text); font-size: 14px; paint-order: stroke; stroke: var(--pa
 .note { fill: var(--muted); font-size: 12px }
 .link-label { dominant-baseline: middle; fill: var(--warning); font-size: 13px; font-weight: 600; stroke-width: 10px }
 #legend { color: var(--muted); display: flex; flex-wrap: wrap; font-size: .87em; gap: 2px 18px; justify-content: center }
-#legend li { align-items: center; display: flex; gap: 6px }
+#legend li { align-items: center; color: inherit; display: flex; gap: 6px }
 #legend svg { flex: none; height: 18px; margin: 0; width: auto }
 #legend b { color: var(--text) }
 .local circle { stroke-width: 5 }
