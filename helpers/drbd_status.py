@@ -4,6 +4,7 @@ Usage: drbd-status [OUTPUT_DIRECTORY] [STATE_FILE] [PROC_DRBD]
 
 The kernel reports this state to any user, so the helper needs no privileges. helpers/README.md specifies the output.
 """
+import hashlib
 import json
 import os
 import re
@@ -19,6 +20,13 @@ INTERVAL_SECONDS = 10
 SETTINGS_TTL_SECONDS = 60
 # How long the state file remembers a replica that drbdsetup no longer lists, for example because its resource is down.
 RETENTION_SECONDS = 90 * 86400
+# From this length of the JSON, the output has a digest, with which the exporter avoids parsing an unchanged status.
+MIN_DIGEST_LENGTH = 64 * 1024
+# Values in the JSON that change with every write to a volume or with time, and say nothing about its state.
+VOLATILE_VALUE = re.compile(
+    r', "(?:read|written|al-writes|bm-writes|upper-pending|lower-pending|ap-in-flight|rs-in-flight|congested'
+    r'|received|sent|pending|unacked|still)": \w+'
+)
 
 # Options that take a peer out of the quorum calculation.
 NON_VOTING_OPTION = re.compile(r'\s(peer-tiebreaker|allow-remote-read)\s+no;')
@@ -252,6 +260,20 @@ class ReplicaHistory:
             self.logged_error = message
 
 
+def format_digest_line(resources: List[Json], resources_json: str) -> str:
+    """Returns a line with a hash of the status without its I/O counters, or an empty string if the status is small."""
+    if len(resources_json) < MIN_DIGEST_LENGTH:
+        return ''
+    # The exporter reports a resync as stalled once it has made no progress for some minutes.
+    idle_minutes = [
+        device['still'] // 60
+        for _, _, device in list_replicas(resources)
+        if device.get('out-of-sync') and device['replication-state'] not in ('Off', 'Established')
+    ]
+    stable_text = f"{VOLATILE_VALUE.sub('', resources_json)}{idle_minutes}"
+    return f'digest {hashlib.sha256(stable_text.encode()).hexdigest()}\n'
+
+
 def main(
     output_directory: str = '/run/corosync-exporter',
     state_path: str = '/var/lib/corosync-exporter/drbd',
@@ -267,7 +289,9 @@ def main(
             history.load()
             history.annotate(resources, now)
             history.save()
-            overwrite(f'{output_directory}/drbd', f'{now}\n{history.serialize()}{json.dumps(resources)}\n==> {now}\n')
+            text = json.dumps(resources)
+            digest_line = format_digest_line(resources, text)
+            overwrite(f'{output_directory}/drbd', f'{now}\n{history.serialize()}{text}\n==> {now}\n{digest_line}')
         sleep(INTERVAL_SECONDS)
 
 

@@ -85,8 +85,10 @@ async function redirectCurrentVersion() {
   const factories = {
     pacemaker: ({ onChange }) =>
       new PacemakerStatusReader(createStatusFileReader(runDirectory, onChange)),
-    proxmox: () => new ProxmoxHaStatusReader(join(runDirectory, 'proxmox')),
-    drbd: () => new DrbdStatusReader(join(runDirectory, 'drbd'), procDrbd),
+    proxmox: ({ onChange }) =>
+      new ProxmoxHaStatusReader(join(runDirectory, 'proxmox'), onChange),
+    drbd: ({ onChange }) =>
+      new DrbdStatusReader(join(runDirectory, 'drbd'), procDrbd, undefined, onChange),
   };
   for (const collector of (await load('collectors/index')).collectors)
     if (collector.name in factories) collector.createReader = factories[collector.name];

@@ -19,6 +19,8 @@ import { replaceFile } from './fixtures.ts';
 
 const DAEMON = fileURLToPath(new URL('daemon.mjs', import.meta.url));
 const CPU_LIMIT_SECONDS = 120;
+/** An exporter that has used no CPU time for this long has finished its background work. */
+const IDLE_INTERVAL_MS = 600;
 
 /** The simulated node on which an exporter is measured. */
 export interface SimulatedNodeOptions {
@@ -165,6 +167,19 @@ export class SimulatedExporterProcess {
   /** Requests a path, by default /metrics, and measures the cost. */
   measureRequest(path = '/metrics'): Promise<WithCost<HttpResponse>> {
     return this.measure(() => this.fetch(path));
+  }
+
+  /** Makes a change, and waits until the exporter has done any work that this causes. */
+  measureReaction(change: () => Promise<unknown>): Promise<WithCost<object>> {
+    return this.measure(async () => {
+      await change();
+      for (let isBusy = true; isBusy; ) {
+        const { cpuMs } = await this.measure(() => sleep(IDLE_INTERVAL_MS, {}));
+        isBusy =
+          cpuMs > 2 || /\) R /.test(readProcFile(`/proc/${this.child.pid}/stat`));
+      }
+      return {};
+    });
   }
 
   /** Runs a command of the same version, such as `check --now`, against this daemon. */

@@ -1,4 +1,5 @@
 import type { CheckDefinition } from '../model/check.ts';
+import type { ExceededInputLimit } from '../model/limit.ts';
 import type { MetricDefinition } from '../model/metric.ts';
 import type { Problem } from '../model/problem.ts';
 import type {
@@ -72,6 +73,8 @@ export interface CollectorReader<State extends CorosyncState = CorosyncState> {
 export interface CollectorReadResult<State> {
   /** The collector's part of the cluster snapshot. */
   readonly state?: Partial<State>;
+  /** Set if the component's status is too large to be read. Its state is then `outdated`. */
+  readonly exceededLimit?: ExceededInputLimit | undefined;
   /** Events for the history, in any order. */
   readonly events?: readonly ResourceManagerEvent[] | undefined;
   /** For each online node, by its Corosync ID: the services that run only there. */

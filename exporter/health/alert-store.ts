@@ -1,4 +1,4 @@
-import { readFileSync, statSync } from 'node:fs';
+import { readFileSync, renameSync, statSync } from 'node:fs';
 import { rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Problem } from '../model/problem.ts';
@@ -80,8 +80,14 @@ function readTimers(file: string): readonly StoredAlertTimer[] {
   try {
     const { mtimeMs, size } = statSync(file);
     if (Date.now() - mtimeMs >= MAX_DOWNTIME_SECONDS * 1000) return [];
-    if (size > MAX_FILE_BYTES) throw new Error(`larger than ${MAX_FILE_BYTES} bytes`);
-    return parseAlertTimerFile(readFileSync(file, 'utf8'));
+    if (size > MAX_FILE_BYTES)
+      return setAside(file, `larger than ${MAX_FILE_BYTES} bytes`);
+    const text = readFileSync(file, 'utf8');
+    try {
+      return parseAlertTimerFile(text);
+    } catch {
+      return setAside(file, 'not a JSON array');
+    }
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'ENOENT')
       log.warn('Cannot read the alert timers; alerts start as pending', {
@@ -90,4 +96,15 @@ function readTimers(file: string): readonly StoredAlertTimer[] {
       });
     return [];
   }
+}
+
+/** Renames a timer file that cannot be used, so that it can be examined. Returns no timers. */
+function setAside(file: string, reason: string): readonly StoredAlertTimer[] {
+  const movedTo = `${file}.damaged`;
+  renameSync(file, movedTo);
+  log.warn('The alert timers are damaged; alerts start as pending', {
+    reason,
+    moved_to: movedTo,
+  });
+  return [];
 }

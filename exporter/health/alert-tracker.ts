@@ -1,4 +1,6 @@
 import { type Alert, getProblemKey, type Problem } from '../model/problem.ts';
+import { memoizeByObjectIdentity } from '../util/memoize.ts';
+import { dropProblemsBeyondAlertLimit } from './alert-limit.ts';
 import type { AlertTimerStore } from './alert-store.ts';
 import type { HealthCheckResults } from './evaluate.ts';
 import { getDisplayedFiringSeverity, sortBySeverity } from './severity.ts';
@@ -55,7 +57,7 @@ export class AlertTracker {
   }: Pick<HealthCheckResults, 'problems' | 'isUnknown'>): Alert[] {
     const now = performance.now() / 1000;
     this.#expireTimers(now);
-    const failing = this.#recordFailures(problems, now);
+    const failing = this.#recordFailures(dropProblemsBeyondAlertLimit(problems), now);
     const held = this.#holdOrResolve(failing, isUnknown, now);
     this.#store?.save(() =>
       Array.from(this.#timers.values(), ({ problem, firstFailedAt }) => ({
@@ -94,8 +96,9 @@ export class AlertTracker {
       return continues ? previous.firstFailedAt : undefined;
     };
     for (const problem of problems) {
+      if (problem.forSeconds === Infinity) continue;
       const key = getTimerKey(problem);
-      if (problem.forSeconds === Infinity || failing.has(key)) continue;
+      if (failing.has(key)) continue;
       const timer = this.#timers.get(key);
       failing.set(key, {
         problem,
@@ -173,8 +176,9 @@ function getResumedStart(timer: Timer, now: number): number {
  * pending under a long delay does not count towards a short one. After planned work,
  * Pacemaker thus gets the full delay to move the resources back.
  */
-const getTimerKey = (problem: Problem): string =>
-  `${getProblemKey(problem)}\0${problem.forSeconds}`;
+const getTimerKey = memoizeByObjectIdentity((problem: Problem): string =>
+  [getProblemKey(problem), problem.forSeconds].join('\0'),
+);
 
 function toAlert(timer: Timer, now: number, isHeld: boolean): Alert {
   const { problem, firstFailedAt } = timer;

@@ -1,5 +1,5 @@
 import { defineCheck } from '../model/check.ts';
-import { HOUR_SECONDS } from '../util/time.ts';
+import { HOUR_SECONDS, MINUTE_SECONDS } from '../util/time.ts';
 
 /** Fails when a collector throws an error, which is a bug in the exporter. */
 export const CorosyncExporterCollectorFailed = defineCheck({
@@ -13,6 +13,17 @@ export const CorosyncExporterCollectorFailed = defineCheck({
   perInstance: true,
   blocksRebootOf: 'all',
   legacy: ['The exporter', 'cannot judge'],
+});
+
+/** Fails when the exporter cannot process an input completely, because it is too large. */
+export const CorosyncExporterLimitExceeded = defineCheck({
+  id: 'CorosyncExporterLimitExceeded',
+  severity: 'warning',
+  forSeconds: 5 * MINUTE_SECONDS,
+  labels: ['input', 'node'],
+  summary: 'The {input} on {node} exceeds a limit',
+  impact: 'The results of the exporter are incomplete, so a fault can go unnoticed.',
+  perInstance: true,
 });
 
 /** Fails when the pattern in `collector.stats` or `pacemaker.attributes` matches no name. */

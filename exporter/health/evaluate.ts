@@ -1,6 +1,7 @@
 import { collectors } from '../collectors/index.ts';
 import { getProblemKey, type Problem } from '../model/problem.ts';
 import type { ResourceManagerState } from '../model/service.ts';
+import { findAlertLimitProblems } from './alert-limit.ts';
 import {
   createIsInhibitedPredicate,
   extendAlertDelaysDuringPlannedWork,
@@ -50,7 +51,8 @@ export function evaluateChecks(state: ClusterState): HealthCheckResults {
   const override = (problem: Problem) =>
     applyAlertDelayOverrides(problem, state.settings.overrides);
   const reported = failing.filter((problem) => !isInhibited(problem));
-  const problems = extendAlertDelaysDuringPlannedWork(reported, override).map(override);
+  const delayed = extendAlertDelaysDuringPlannedWork(reported, override).map(override);
+  const problems = delayed.concat(findAlertLimitProblems(state, delayed).map(override));
   return {
     problems: sortBySeverity(listLikelyCausesFirst(problems)),
     isUnknown: (problem) => unknownIds.has(problem.check.id) || isInhibited(problem),
@@ -68,10 +70,10 @@ export function listProblems(state: ClusterState): readonly Problem[] {
       .filter((alert) => alert.state === 'firing')
       .map((alert) => [getProblemKey(alert), alert.severity]),
   );
-  const problems = evaluateChecks(state).problems.map((problem) => ({
-    ...problem,
-    severity: firing.get(getProblemKey(problem)) ?? problem.severity,
-  }));
+  const problems = evaluateChecks(state).problems.map((problem) => {
+    const severity = firing.get(getProblemKey(problem)) ?? problem.severity;
+    return severity === problem.severity ? problem : { ...problem, severity };
+  });
   return sortBySeverity(listLikelyCausesFirst(problems));
 }
 

@@ -1,4 +1,6 @@
 import type { Problem } from '../model/problem.ts';
+import { groupBy } from '../util/group-by.ts';
+import { memoizeByObjectIdentity } from '../util/memoize.ts';
 
 /**
  * Returns a test for whether one of the failing checks inhibits a problem. The rules are in
@@ -7,20 +9,18 @@ import type { Problem } from '../model/problem.ts';
 export function createIsInhibitedPredicate(
   failing: readonly Problem[],
 ): (problem: Problem) => boolean {
-  const sources = new Set<string>();
-  for (const { check, labels } of failing) {
-    sources.add(check.id);
-    for (const [name, value] of Object.entries(labels))
-      sources.add(`${check.id} ${name}=${value}`);
-  }
-  return ({ check: { inhibitedBy = [] }, labels }) =>
-    inhibitedBy.some((source) =>
-      sources.has(
-        typeof source === 'string'
-          ? source
-          : `${source.id} ${source.equal}=${labels[source.equal]}`,
-      ),
-    );
+  const failingById = groupBy(failing, ({ check }) => check.id);
+  // Most checks inhibit no other, so their label values are collected only on demand.
+  const collectLabelValues = memoizeByObjectIdentity(
+    ({ id, equal }: { readonly id: string; readonly equal: string }) =>
+      new Set(failingById.get(id)?.flatMap(({ labels }) => labels[equal] ?? [])),
+  );
+  return ({ check: { inhibitedBy }, labels }) =>
+    inhibitedBy?.some((source) =>
+      typeof source === 'string'
+        ? failingById.has(source)
+        : collectLabelValues(source).has(labels[source.equal] as string),
+    ) ?? false;
 }
 
 /**

@@ -24,11 +24,12 @@ export function getLegacyLabels({
   legacyAbout,
 }: Problem): LegacyProblemLabels {
   const [template, phrase = check.id] = check.legacy ?? [];
+  if (legacyAbout !== undefined) return { about: legacyAbout, problem: phrase };
   const about =
     template === undefined
       ? Object.values(labels).join(' ') || 'Cluster'
       : fillTemplate(template, (name) => labels[name] ?? '');
-  return { about: legacyAbout ?? about, problem: phrase };
+  return { about, problem: phrase };
 }
 
 /**

@@ -32,6 +32,7 @@ export function applyAlertDelayOverrides(
   problem: Problem,
   overrides: readonly AlertDelayOverride[],
 ): Problem {
+  if (overrides.length === 0) return problem;
   const matching = overrides.filter(({ selector }) => matches(selector, problem));
   const [override] = matching.sort((a, b) => getSpecificity(b) - getSpecificity(a));
   if (override === undefined) return problem;

@@ -1,6 +1,7 @@
 import { getLocalNodeName } from '../collectors/corosync/config.ts';
 import { getStatusIfAvailable } from '../collectors/corosync/daemon.ts';
 import { collectors } from '../collectors/index.ts';
+import type { ExceededInputLimit } from '../model/limit.ts';
 import { createProblem, type Problem } from '../model/problem.ts';
 import type { ResourceManagerState } from '../model/service.ts';
 import { allChecks } from './catalog.ts';
@@ -21,15 +22,21 @@ const FIXED_SUBJECTS: readonly string[] = [
   'DRBD',
   'pacemaker-status',
   'drbd-status',
+  'DRBD status',
+  'Proxmox VE status',
+  'peer report',
+  'number of alerts',
 ];
 
-/** Runs the checks that concern the exporter itself: failed collectors and unused settings. */
+/** Runs the checks that concern the exporter itself: collectors, limits and settings. */
 export function* findExporterProblems(
   state: ClusterState,
   manager: ResourceManagerState,
 ): Iterable<Problem> {
   for (const [collector, cause] of Object.entries(state.collectorErrors))
     yield createCollectorFailureProblem(state, collector, cause);
+  for (const limit of state.exceededLimits ?? [])
+    yield createExceededLimitProblem(state, limit);
   yield* findEmptySelections(state);
   yield* findUnusedOverrides(state, manager);
 }
@@ -43,7 +50,27 @@ export const createCollectorFailureProblem = (
   createProblem(
     checks.CorosyncExporterCollectorFailed,
     { collector, node: getLocalNodeName(state) },
-    { cause, command: 'journalctl -u corosync-exporter -n 20' },
+    {
+      cause,
+      command:
+        'journalctl -u corosync-exporter -n 20   # if the error does not repeat and the alert remains, restart the exporter',
+    },
+  );
+
+/** Creates the problem for an input that exceeds a size limit of the exporter. */
+export const createExceededLimitProblem = (
+  state: ClusterState,
+  { input, cause, command, blocksReboots, isInformational }: ExceededInputLimit,
+): Problem =>
+  createProblem(
+    checks.CorosyncExporterLimitExceeded,
+    { input, node: getLocalNodeName(state) },
+    {
+      cause,
+      command,
+      blocksRebootOf: blocksReboots ? 'all' : undefined,
+      forSeconds: isInformational ? Infinity : undefined,
+    },
   );
 
 /**

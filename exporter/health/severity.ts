@@ -5,8 +5,11 @@ const SEVERITY_ORDER: readonly Severity[] = ['critical', 'warning', 'unknown', '
 
 /** Sorts problems by severity, the worst first. The order within a severity is kept. */
 export const sortBySeverity = <T extends Problem>(problems: readonly T[]): T[] =>
-  SEVERITY_ORDER.flatMap((severity) =>
-    problems.filter((problem) => problem.severity === severity),
+  // concat() copies a large list much faster than flatMap().
+  ([] as T[]).concat(
+    ...SEVERITY_ORDER.map((severity) =>
+      problems.filter((problem) => problem.severity === severity),
+    ),
   );
 
 /**

@@ -1,6 +1,7 @@
 import type { CorosyncStateWithDrbd } from '../collectors/drbd/state.ts';
 import type { CorosyncStateWithPacemaker } from '../collectors/pacemaker/state.ts';
 import type { CorosyncStateWithProxmox } from '../collectors/proxmox/state.ts';
+import type { ExceededInputLimit } from '../model/limit.ts';
 import type { Alert } from '../model/problem.ts';
 import type { AlertDelayOverride } from './overrides.ts';
 
@@ -14,6 +15,8 @@ export interface ClusterState
   readonly settings: HealthCheckSettings;
   /** The error of each collector that has thrown one, by the collector's name. */
   readonly collectorErrors: Readonly<Record<string, string>>;
+  /** The inputs that were too large to be processed completely in this read. */
+  readonly exceededLimits?: readonly ExceededInputLimit[];
   /** The time that each collector took to read its component, by the collector's name. */
   readonly collectorSeconds: Readonly<Record<string, number>>;
 }

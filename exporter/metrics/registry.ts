@@ -76,6 +76,7 @@ function areSamplesEqual(a: readonly Sample[], b: readonly Sample[]): boolean {
   for (let i = 0; i < a.length; i += 1) {
     const left = a[i];
     const right = b[i];
+    if (left === right) continue;
     if (!left || !right || left[1] !== right[1]) return false;
     if (!hasLabels(left[0], right[0]) || !hasLabels(right[0], left[0])) return false;
   }

@@ -98,8 +98,12 @@ export const needsOperatorAction = ({ severity }: Problem): boolean =>
   severity !== 'info';
 
 /** Returns a key that is equal for all results of one check about the same object. */
-export const getProblemKey = ({ check, labels }: Problem): string =>
-  [check.id, ...Object.entries(labels).flat()].join('\0');
+export function getProblemKey({ check, labels }: Problem): string {
+  // This runs for each of thousands of problems, so it avoids nested arrays.
+  const parts = [check.id];
+  for (const name in labels) parts.push(name, labels[name] as string);
+  return parts.join('\0');
+}
 
 /** Returns the summary of a problem's check, with the label values filled in. */
 export const formatProblemSummary = ({ check, labels }: Problem): string =>

@@ -235,6 +235,10 @@ export class ClusterMonitor {
       peerReports: corosync.up ? this.#peers.reports : {},
       settings: this.#settings,
       alerts: [],
+      exceededLimits: [
+        ...results.flatMap(({ report }) => report.exceededLimit ?? []),
+        ...(corosync.up ? this.#peers.listExceededLimits() : []),
+      ],
       collectorErrors,
       collectorSeconds,
     });
@@ -334,7 +338,7 @@ export class ClusterMonitor {
         ? reports.flatMap((report) => report.blockedResources ?? [])
         : undefined,
       failoverBlockers: reports.flatMap((report) => report.failoverBlockers ?? []),
-      // Without the key `stays`, peers would take this exporter for one without the reboot lock.
+      // Peers recognize an exporter that has the reboot lock by its list of membership records.
       ...(historySync ?? { stays: [] }),
       configHash: corosync.configuration?.hash,
       isStateDirWritable: corosync.isStateDirWritable,

@@ -1,12 +1,19 @@
+import type { ExceededInputLimit } from '../model/limit.ts';
 import type { Node } from '../model/node.ts';
 import type {
   DuplicateNodeIdState,
   PeerExporterReport,
   PeerExportersState,
 } from '../model/peers.ts';
+import {
+  MAX_COMPRESSED_REPORT_KIB,
+  MAX_UNCOMPRESSED_REPORT_KIB,
+} from '../peers/compressed-report.ts';
 import { DuplicateNodeDetector, readUptimeSeconds } from '../peers/duplicate-node.ts';
 import { PeerReportExchange } from '../peers/exchange.ts';
+import { MAX_PEER_REPORT_BYTES } from '../peers/legacy-protocol.ts';
 import { RebootLock, type RebootLockOptions } from '../peers/reboot-lock.ts';
+import { formatList } from '../util/text.ts';
 import type { CorosyncSession } from './session.ts';
 
 /** What a `PeerExporterMessaging` needs from the rest of the exporter. */
@@ -23,6 +30,7 @@ export interface PeerExporterMessagingOptions {
 export class PeerExporterMessaging {
   readonly rebootLock: RebootLock;
   readonly #session: CorosyncSession;
+  readonly #resolveNode: (id: number) => Node;
   readonly #exchange = new PeerReportExchange();
   readonly #duplicates = new DuplicateNodeDetector();
   #uptimeAtJoinSeconds = 0;
@@ -37,6 +45,7 @@ export class PeerExporterMessaging {
     findRebootBlocker,
   }: PeerExporterMessagingOptions) {
     this.#session = session;
+    this.#resolveNode = resolveNode;
     this.rebootLock = new RebootLock({
       send: (text) => this.#sendLockMessage(text),
       // A claim records the node's membership and boot ID, so those must be current too.
@@ -81,6 +90,29 @@ export class PeerExporterMessaging {
       rebootLockHolder: this.rebootLock.holder,
       rebootLockExpiresAt: this.rebootLock.expiresAt,
     };
+  }
+
+  /** Returns the limit, if any, that keeps a peer from getting all of this node's report. */
+  listExceededLimits(): readonly ExceededInputLimit[] {
+    const recipients = this.#exchange.completeReportRecipients;
+    if (recipients === 'all') return [];
+    const input = 'peer report';
+    const loss = "may not know this node's events and failover prediction";
+    if (recipients === 'none') {
+      const cause = `it has more than ${MAX_UNCOMPRESSED_REPORT_KIB} KiB, or ${MAX_COMPRESSED_REPORT_KIB} KiB when compressed, so the other exporters ${loss}`;
+      return [
+        { input, cause, command: 'corosync-exporter check --now   # on this node' },
+      ];
+    }
+    // Dry runs and compressed reports both came with version 0.7.0.
+    const outdated = Object.entries(this.reports)
+      .filter(([, { answersDryRun }]) => !answersDryRun)
+      .map(([id]) => this.#resolveNode(Number(id)).name);
+    if (outdated.length === 0) return [];
+    const cause = `it has more than ${MAX_PEER_REPORT_BYTES / 1024} KiB, so the older exporter on ${formatList(outdated)} ${loss}`;
+    const command =
+      'corosync-exporter --version   # on each node, then upgrade the older ones';
+    return [{ input, cause, command, isInformational: true }];
   }
 
   /**

@@ -3,9 +3,18 @@ import { CorosyncError, type CpgEvent, CsError } from '../../src/index.ts';
 import type { CpgConnection } from '../corosync-client/client.ts';
 import type { ExporterCpgGroupStats, PeerExporterReport } from '../model/peers.ts';
 import {
+  computeCompleteReportId,
+  decodeCompressedReportMessage,
+  encodeCompressedReportMessage,
+  MAX_COMPRESSED_REPORT_KIB,
+} from './compressed-report.ts';
+import {
   appendSendTimeToReport,
   decodePeerReport,
+  encodeCompletePeerReport,
   encodePeerReport,
+  findCompleteReportId,
+  fitsIntoOnePeerMessage,
   MAX_PEER_REPORT_BYTES,
   NO_OP_PEER_MESSAGE,
   splitSendTimeFromReport,
@@ -25,19 +34,48 @@ interface CachedReport {
   readonly receivedAt: number;
 }
 
+/** The messages that carry one version of the local node's report. */
+interface OutgoingReport {
+  readonly completeJson: string;
+  /** The report, shortened if necessary to the size that all versions accept. */
+  readonly message: string;
+  /** The complete report, if `message` is shortened and the compressed limits allow it. */
+  readonly compressedMessage?: string | undefined;
+}
+
+/**
+ * Who receives all of the local node's report: every exporter, only those of version 0.7.0 and
+ * later, or none.
+ */
+export type CompleteReportRecipients = 'all' | 'currentVersions' | 'none';
+
 /**
  * Sends the local node's report to the other exporters in their CPG group, and caches
  * theirs. This lets each exporter show the whole cluster, such as the links of every node.
  */
 export class PeerReportExchange {
   readonly #reports = new Map<number, CachedReport>();
-  #lastMessage = NO_OP_PEER_MESSAGE;
+  /** The last compressed report of each peer. Its shortened report puts it into effect. */
+  readonly #completeReports = new Map<
+    number,
+    { readonly id: string; readonly report: PeerExporterReport | undefined }
+  >();
+  #lastSent: OutgoingReport = { completeJson: '', message: NO_OP_PEER_MESSAGE };
+  /** The compressed message that all present members of the group have been sent. */
+  #distributedCompressedMessage: string | undefined;
   #lastSentAt = Number.NEGATIVE_INFINITY;
   readonly #confchgByReason: Record<number, number> = {};
   #deliveries = 0;
 
   get stats(): ExporterCpgGroupStats {
     return { confchg: { ...this.#confchgByReason }, deliveries: this.#deliveries };
+  }
+
+  /** Who can read all of the report that was last sent. */
+  get completeReportRecipients(): CompleteReportRecipients {
+    const { completeJson, message, compressedMessage } = this.#lastSent;
+    if (completeJson === '' || completeJson === message) return 'all';
+    return compressedMessage === undefined ? 'none' : 'currentVersions';
   }
 
   /** Returns the reports that had not expired at a time on the monotonic clock, by node ID. */
@@ -51,6 +89,8 @@ export class PeerReportExchange {
   /** Forgets all reports. Call it after joining the group on a new connection. */
   reset(): void {
     this.#reports.clear();
+    this.#completeReports.clear();
+    this.#distributedCompressedMessage = undefined;
     this.#lastSentAt = Number.NEGATIVE_INFINITY;
   }
 
@@ -61,9 +101,20 @@ export class PeerReportExchange {
 
   /** Sends the local node's report, unless it is the same as the last one sent. */
   async sendIfChanged(cpg: CpgConnection, report: PeerExporterReport): Promise<void> {
-    const message = encodePeerReport(report);
-    if (message !== undefined && message !== this.#lastMessage)
-      await this.#trySend(cpg, message);
+    const completeJson = encodeCompletePeerReport(report);
+    const isChanged = completeJson !== this.#lastSent.completeJson;
+    const outgoing = isChanged
+      ? buildOutgoingReport(report, completeJson)
+      : this.#lastSent;
+    const { compressedMessage } = outgoing;
+    if (!isChanged && compressedMessage === this.#distributedCompressedMessage) return;
+    // An exporter that joins during the call resets this, and gets the message next time.
+    this.#distributedCompressedMessage = compressedMessage;
+    const isSent =
+      (compressedMessage === undefined ||
+        (await tryMulticast(cpg, compressedMessage))) &&
+      (await this.#trySend(cpg, outgoing));
+    if (!isSent) this.#distributedCompressedMessage = undefined;
   }
 
   /**
@@ -74,7 +125,7 @@ export class PeerReportExchange {
     if (performance.now() - this.#lastSentAt < MIN_RESEND_INTERVAL_MS) return;
     // If Corosync dies during the change, its flow control flag stays set in the shared
     // memory, and the library would refuse messages forever.
-    while (!(await this.#trySend(cpg, this.#lastMessage)) && isConnected())
+    while (!(await this.#trySend(cpg, this.#lastSent)) && isConnected())
       await sleep(SEND_RETRY_DELAY_MS);
   }
 
@@ -82,20 +133,38 @@ export class PeerReportExchange {
   handle(event: CpgEvent): void {
     if (event.kind === 'deliver') {
       this.#deliveries += 1;
-      if (event.message.byteLength <= MAX_PEER_REPORT_BYTES)
-        this.#receive(event.nodeid, Buffer.from(event.message).toString());
+      if (event.message.byteLength > MAX_COMPRESSED_REPORT_KIB * 1024) return;
+      const text = Buffer.from(event.message).toString();
+      const json = decodeCompressedReportMessage(text);
+      if (json !== undefined) {
+        const complete = {
+          id: computeCompleteReportId(json),
+          report: decodePeerReport(json),
+        };
+        this.#completeReports.set(event.nodeid, complete);
+      } else if (event.message.byteLength <= MAX_PEER_REPORT_BYTES) {
+        this.#receive(event.nodeid, text);
+      }
     } else if (event.kind === 'confchg') {
       for (const { reason } of [...event.joined, ...event.left])
         this.#confchgByReason[reason] = (this.#confchgByReason[reason] ?? 0) + 1;
-      for (const { nodeid } of event.left) this.#reports.delete(nodeid);
+      for (const { nodeid } of event.left) {
+        this.#reports.delete(nodeid);
+        this.#completeReports.delete(nodeid);
+      }
+      if (event.joined.length > 0) this.#distributedCompressedMessage = undefined;
     }
   }
 
   #receive(nodeId: number, text: string): void {
     const { content, sentAtMs } = splitSendTimeFromReport(text);
     const cached = this.#reports.get(nodeId);
+    const complete = this.#completeReports.get(nodeId);
+    const isReferenced = complete && complete.id === findCompleteReportId(content);
+    if (!isReferenced) this.#completeReports.delete(nodeId);
     const report =
-      content === cached?.content ? cached.report : decodePeerReport(content);
+      (isReferenced && complete.report) ||
+      (content === cached?.content ? cached.report : decodePeerReport(content));
     if (report === undefined) return;
     this.#reports.set(nodeId, {
       report: sentAtMs === undefined ? report : { ...report, clock: sentAtMs },
@@ -104,20 +173,42 @@ export class PeerReportExchange {
     });
   }
 
-  /**
-   * Multicasts a message to the exporters' CPG group once. Resolves to false if Corosync
-   * accepts no messages now.
-   */
-  async #trySend(cpg: CpgConnection, message: string): Promise<boolean> {
-    try {
-      await cpg.mcastJoined(Buffer.from(appendSendTimeToReport(message, Date.now())));
-    } catch (error) {
-      if (error instanceof CorosyncError && error.code === CsError.CS_ERR_TRY_AGAIN)
-        return false;
-      throw error;
-    }
-    this.#lastMessage = message;
+  async #trySend(cpg: CpgConnection, outgoing: OutgoingReport): Promise<boolean> {
+    if (
+      !(await tryMulticast(cpg, appendSendTimeToReport(outgoing.message, Date.now())))
+    )
+      return false;
+    this.#lastSent = outgoing;
     this.#lastSentAt = performance.now();
     return true;
   }
+}
+
+/** Multicasts a message once. Resolves to false if Corosync accepts no messages now. */
+async function tryMulticast(cpg: CpgConnection, message: string): Promise<boolean> {
+  try {
+    await cpg.mcastJoined(Buffer.from(message));
+    return true;
+  } catch (error) {
+    if (error instanceof CorosyncError && error.code === CsError.CS_ERR_TRY_AGAIN)
+      return false;
+    throw error;
+  }
+}
+
+function buildOutgoingReport(
+  report: PeerExporterReport,
+  completeJson: string,
+): OutgoingReport {
+  if (fitsIntoOnePeerMessage(completeJson))
+    return { completeJson, message: completeJson };
+  const compressedMessage = encodeCompressedReportMessage(completeJson);
+  const id = compressedMessage && computeCompleteReportId(completeJson);
+  const { quorate, boot, answersDryRun } = report;
+  // Repeating the previous report instead would keep stale values alive at the peers.
+  const message =
+    encodePeerReport(report, id) ??
+    encodePeerReport({ quorate, boot, answersDryRun, stays: [] }, id) ??
+    NO_OP_PEER_MESSAGE;
+  return { completeJson, message, compressedMessage };
 }

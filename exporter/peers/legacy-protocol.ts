@@ -34,6 +34,7 @@ export const NO_OP_PEER_MESSAGE = '{}';
  * `appendSendTimeToReport()` adds.
  */
 const SEND_TIME_BYTES = 32;
+const COMPLETE_REPORT_ID_SUFFIX = /,"complete":"(\w+)"}$/;
 const SEND_TIME_SUFFIX = /,"clock":(\d+)}$/;
 /**
  * The text with which every message of the reboot lock starts. Version 0.6.0 ignores a lock
@@ -93,23 +94,50 @@ type WireLockMessage =
   | { readonly question: string; readonly reason: string; readonly permanent?: true }
   | { readonly question: string; readonly over: true };
 
+/** Encodes a peer report as JSON, whatever its size. */
+export const encodeCompletePeerReport = (report: PeerExporterReport): string =>
+  JSON.stringify({ ...toWireReport(report), clock: undefined });
+
+/** Whether an encoded peer report is within the size limit that all versions accept. */
+export const fitsIntoOnePeerMessage = (reportJson: string): boolean =>
+  Buffer.byteLength(reportJson) < MAX_PEER_REPORT_BYTES - SEND_TIME_BYTES;
+
 /**
- * Encodes a peer report as JSON. To stay within the size limit, it drops the events first,
- * because they matter less than the failover prediction; then the failover blockers; then
- * the resource list and the membership records. Undefined if the report still does not fit.
+ * Encodes a peer report as JSON within the size limit. If necessary, it drops the link quality
+ * and the events first, because they matter less than the failover prediction; then the failover
+ * blockers; then the resource list and the membership records. Undefined if the report still
+ * does not fit. `completeReportId` refers to a compressed message with the whole report.
  */
-export function encodePeerReport(report: PeerExporterReport): string | undefined {
-  const full: WireReport = { ...toWireReport(report), clock: undefined };
-  const withoutEvents = { ...full, news: undefined };
+export function encodePeerReport(
+  report: PeerExporterReport,
+  completeReportId?: string,
+): string | undefined {
+  const full = {
+    ...toWireReport(report),
+    clock: undefined,
+    complete: completeReportId,
+  };
+  const withoutLinks = { ...full, links: undefined };
+  const withoutEvents = { ...withoutLinks, news: undefined };
   const withoutBlockers = { ...withoutEvents, losses: undefined };
   // The key `stays` must remain, or the peers would take this for a version before 0.6.0.
   const minimal = { ...withoutBlockers, notReady: undefined, stays: [] };
-  for (const candidate of [full, withoutEvents, withoutBlockers, minimal]) {
+  for (const candidate of [
+    full,
+    withoutLinks,
+    withoutEvents,
+    withoutBlockers,
+    minimal,
+  ]) {
     const text = JSON.stringify(candidate);
-    if (Buffer.byteLength(text) < MAX_PEER_REPORT_BYTES - SEND_TIME_BYTES) return text;
+    if (fitsIntoOnePeerMessage(text)) return text;
   }
   return undefined;
 }
+
+/** Returns the ID of the complete report to which a shortened peer report refers, if any. */
+export const findCompleteReportId = (shortenedJson: string): string | undefined =>
+  COMPLETE_REPORT_ID_SUFFIX.exec(shortenedJson.slice(-64))?.[1];
 
 /**
  * Decodes and validates a peer report. Returns undefined for any other text, since every
@@ -137,9 +165,11 @@ export function decodePeerReport(text: string): PeerExporterReport | undefined {
   };
 }
 
-/** Adds the sender's wall clock to an encoded report, if it contains events to be dated. */
+/** Adds the sender's wall clock to an encoded report, if it can have events to be dated. */
 export const appendSendTimeToReport = (text: string, nowMs: number): string =>
-  text.includes('"news":') ? `${text.slice(0, -1)},"clock":${nowMs}}` : text;
+  text.includes('"news":') || findCompleteReportId(text)
+    ? `${text.slice(0, -1)},"clock":${nowMs}}`
+    : text;
 
 /**
  * Splits a received peer report into its JSON text and the send time that

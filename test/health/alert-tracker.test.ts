@@ -1,6 +1,7 @@
 import {
   existsSync,
   mkdtempSync,
+  readdirSync,
   readFileSync,
   utimesSync,
   writeFileSync,
@@ -188,6 +189,17 @@ describe('after a restart of the exporter', () => {
     const directory = mkdtempSync(join(tempDir, 'timers-'));
     writeFileSync(join(directory, 'problems'), text);
     expect(run(restart(directory), down, 10)).toEqual(['pending']);
+  });
+
+  test.each([
+    ['cut off', '[[{"about":"a","wh'],
+    ['too large', `[${' '.repeat(8 * 2 ** 20)}]`],
+  ])('a timer file that is %s is set aside', (_, text) => {
+    vi.spyOn(log, 'warn').mockReturnValue();
+    const directory = mkdtempSync(join(tempDir, 'timers-'));
+    writeFileSync(join(directory, 'problems'), text);
+    restart(directory);
+    expect(readdirSync(directory)).toEqual(['problems.damaged']);
   });
 
   test('any JSON array yields only well-formed timers', () => {

@@ -1,4 +1,5 @@
 import { type ChildProcess, spawn } from 'node:child_process';
+import { once } from 'node:events';
 import {
   chmodSync,
   existsSync,
@@ -64,10 +65,11 @@ export function startDrbdHelper(): void {
   service = spawn('python3', args, { env, stdio: ['ignore', 'inherit', 'inherit'] });
 }
 
-/** Stops drbd-status, if it is running. */
-export function stopDrbdHelper(): void {
-  service?.kill();
+/** Stops drbd-status, if it is running. Resolves when it has exited. */
+export async function stopDrbdHelper(): Promise<void> {
+  const exited = service?.kill() && once(service, 'exit');
   service = undefined;
+  await exited;
 }
 afterAll(stopDrbdHelper);
 afterEach(() => {

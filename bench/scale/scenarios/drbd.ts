@@ -23,26 +23,28 @@ export const drbdScenarios: readonly ScaleScenario[] = [5_000, 10_000].map((coun
   id: `drbd-${count}`,
   title: `${count.toLocaleString('en')} DRBD volumes`,
   method:
-    'One resource for each volume, as LINSTOR creates them, with three replicas. A stand-in for drbdsetup repeats the recorded output of a real DRBD 9. drbd-status writes a new file before each request.',
+    'One resource for each volume, as LINSTOR creates them, with three replicas. A stand-in for drbdsetup repeats the recorded output of a real DRBD 9. drbd-status writes a new file before each request. In brackets: the CPU time between that and the request.',
   async measure(run) {
     const directory = run.createNodeDirectory();
     const publish = simulateDrbd(run, directory, count);
     await publish('connected');
     const exporter = await run.startExporter({ directory, nodeCount: 3 });
     const measure = async (name: string, situation: string, path?: string) => {
-      const { cpuMs } = await exporter.measure(async () => {
-        await publish(situation);
-        return exporter.fetch(path ?? '/metrics');
-      });
-      run.record(`${name} (CPU ms)`, cpuMs);
+      const before = await exporter.measureReaction(() => publish(situation));
+      const { cpuMs, body } = await exporter.measureRequest(path);
+      run.record(`${name} (CPU ms)`, `${cpuMs} (+ ${before.cpuMs})`);
+      return body;
     };
     // The first scrapes compile the code.
     for (const _ of listIntegers(2)) await exporter.measureRequest();
     await measure('scrape, nothing has changed', 'connected');
-    await measure('scrape, one node is disconnected', 'cut3');
+    const metrics = await measure('scrape, one node is disconnected', 'cut3');
+    const staleCount = metrics.match(/^drbd_copy_up_to_date.* 0$/gm)?.length ?? 0;
+    run.record('replicas reported as stale', staleCount);
     await measure('next scrape', 'cut3');
     await measure('page', 'cut3', '/');
-    await measure('scrape, the node is back', 'connected');
+    await measure('scrape, DRBD has lost quorum', 'reconnecting');
+    await measure('scrape, all nodes are back', 'connected');
   },
 }));
 

@@ -1,5 +1,6 @@
 import type { ScaleScenario } from '../scenario.ts';
 import { drbdScenarios } from './drbd.ts';
+import { peerReportScenario } from './peer-report.ts';
 import { proxmoxScenarios } from './proxmox.ts';
 import { responsivenessScenarios } from './responsiveness.ts';
 
@@ -8,4 +9,5 @@ export const scaleScenarios: readonly ScaleScenario[] = [
   ...proxmoxScenarios,
   ...drbdScenarios,
   ...responsivenessScenarios,
+  peerReportScenario,
 ];

@@ -13,7 +13,8 @@ export const drbdCollector: Collector<CorosyncStateWithDrbd> = {
   name: 'drbd',
   metrics: drbdMetrics,
   checks: listCheckDefinitionsInModule(checks),
-  createReader: () => new DrbdStatusReader(),
+  createReader: ({ onChange }) =>
+    new DrbdStatusReader(undefined, undefined, undefined, onChange),
   findProblems: findDrbdProblems,
   findUnknownChecks: listDrbdChecksLackingData,
   listSubjects(state) {

@@ -59,33 +59,3 @@ export interface DrbdsetupPeerDeviceJson {
   /** The seconds since `out-of-sync` last changed. */
   readonly still?: number;
 }
-
-/** The decoded content of the file that drbd-status writes. */
-export interface DrbdStatusFileContent {
-  readonly resources: readonly DrbdsetupResourceJson[];
-  /**
-   * True if the file was written by a drbd-status from an older release, so that its content
-   * is incomplete.
-   */
-  readonly isHelperOutdated: boolean;
-}
-
-/**
- * Decodes the file that drbd-status writes. The helper overwrites it in place, with the same
- * timestamp in the first and last line. Returns undefined while those differ.
- */
-export function decodeDrbdStatusFile(text: string): DrbdStatusFileContent | undefined {
-  const [timestamp = ''] = text.split('\n', 1);
-  const end = text.lastIndexOf(`\n==> ${timestamp}\n`);
-  if (timestamp === '' || end < 0) return undefined;
-  const start = text.indexOf('\n[');
-  // Helpers before 0.6.0 wrote JSON for DRBD 9 only, and without the quorum settings.
-  if (start < 0) return { resources: [], isHelperOutdated: true };
-  const resources: readonly DrbdsetupResourceJson[] = JSON.parse(
-    text.slice(start, end),
-  );
-  return {
-    resources,
-    isHelperOutdated: resources.some(({ votes }) => votes === undefined),
-  };
-}

@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync } from 'node:fs';
+import { type Dirent, readdirSync, readFileSync } from 'node:fs';
 import { hostname, release } from 'node:os';
 import { join } from 'node:path';
 import { shortenHostName } from './node-names.ts';
@@ -63,15 +63,29 @@ export class KernelModuleProbe {
     const files = this.#listResourceFiles();
     if (files.length === 0) return undefined;
     const kernel = release();
-    // Without the module index, as in a container, it is unknown what could be loaded.
-    const index = tryReadFile(join(this.#root, 'lib/modules', kernel, 'modules.dep'));
-    if (!index || index.includes('/drbd.ko')) return undefined;
-    const configFile = files.find((file) => {
+    if (this.#hasModule(kernel) !== false) return undefined;
+    const namesThisHost = files.map((file) => {
       const config = tryReadConfig(file);
-      // A resource file can hold a shared secret, so often only root may read it.
-      return config === undefined || includesLocalHost(config);
+      return config === undefined ? undefined : includesLocalHost(config);
     });
+    const hasHadModule = (): boolean =>
+      tryListDirectory(join(this.#root, 'lib/modules')).some(({ name }) =>
+        this.#hasModule(name),
+      );
+    // A resource file can hold a shared secret, so often only root may read it. It may also
+    // be a copy that names only other hosts, so it needs a sign that this host uses DRBD.
+    const configFile =
+      files[namesThisHost.indexOf(true)] ??
+      (namesThisHost.includes(undefined) &&
+        hasHadModule() &&
+        files[namesThisHost.indexOf(undefined)]);
     return configFile ? { kind: 'missing', kernel, configFile } : undefined;
+  }
+
+  /** Whether a kernel has a DRBD module. Undefined without its index, as in a container. */
+  #hasModule(kernel: string): boolean | undefined {
+    const index = tryReadFile(join(this.#root, 'lib/modules', kernel, 'modules.dep'));
+    return index ? index.includes('/drbd.ko') : undefined;
   }
 
   /**
@@ -90,15 +104,19 @@ export class KernelModuleProbe {
   #listResourceFiles(): readonly string[] {
     return RESOURCE_DIRECTORIES.flatMap((relativePath) => {
       const directory = join(this.#root, relativePath);
-      try {
-        return readdirSync(directory, { withFileTypes: true })
-          .filter((entry) => entry.name.endsWith('.res') && !entry.isDirectory())
-          .map(({ name }) => join(directory, name))
-          .sort();
-      } catch {
-        return [];
-      }
+      return tryListDirectory(directory)
+        .filter((entry) => entry.name.endsWith('.res') && !entry.isDirectory())
+        .map(({ name }) => join(directory, name))
+        .sort();
     });
+  }
+}
+
+function tryListDirectory(path: string): readonly Dirent[] {
+  try {
+    return readdirSync(path, { withFileTypes: true });
+  } catch {
+    return [];
   }
 }
 

@@ -1,22 +1,16 @@
-import {
-  type DrbdsetupConnectionJson,
-  type DrbdsetupDeviceJson,
-  type DrbdsetupPeerDeviceJson,
-  type DrbdsetupResourceJson,
-  decodeDrbdStatusFile,
+import type {
+  DrbdsetupConnectionJson,
+  DrbdsetupDeviceJson,
+  DrbdsetupPeerDeviceJson,
+  DrbdsetupResourceJson,
 } from './helper-output.ts';
-import {
-  createHostToNodeNameMapper,
-  DRBD8_PEER_PLACEHOLDER_NAME,
-  type LocalAndPeerNodeNames,
-} from './node-names.ts';
+import { DRBD8_PEER_PLACEHOLDER_NAME } from './node-names.ts';
 import { type DrbdQuorumVoter, findNodesRequiredForQuorum } from './quorum.ts';
 import { groupByVolume } from './replicas.ts';
 import type {
   BlockedIoReason,
   DrbdQuorumRequirement,
   DrbdResource,
-  DrbdState,
   ResyncProgress,
   VolumeReplica,
 } from './state.ts';
@@ -68,26 +62,10 @@ interface ResourceContext {
 }
 
 /**
- * Parses the file that drbd-status writes. Returns undefined if the file is incomplete,
- * and throws if it is malformed.
+ * Parses one resource in the output of drbd-status, and throws if it is malformed.
+ * `resolvePeer` maps the host name of a peer to its node name.
  */
-export function parseDrbdStatus(
-  text: string,
-  names: LocalAndPeerNodeNames,
-): DrbdState | undefined {
-  const output = decodeDrbdStatusFile(text);
-  if (output === undefined) return undefined;
-  const resolvePeer = createHostToNodeNameMapper(names);
-  return {
-    localNode: names.local,
-    resources: output.resources.map((status) =>
-      parseResource(status, names.local, resolvePeer),
-    ),
-    isHelperOutdated: output.isHelperOutdated,
-  };
-}
-
-function parseResource(
+export function parseDrbdResource(
   status: DrbdsetupResourceJson,
   localNode: string,
   resolvePeer: (host: string) => string,

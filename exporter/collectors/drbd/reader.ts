@@ -1,39 +1,62 @@
-import { existsSync, readFileSync, statSync } from 'node:fs';
+import { createHash } from 'node:crypto';
+import { closeSync, existsSync, openSync, statSync } from 'node:fs';
+import type { ExceededInputLimit } from '../../model/limit.ts';
 import type { ResourceManagerEvent } from '../../model/service.ts';
 import type { CollectorReader, CollectorReadResult } from '../collector.ts';
-import type { StatusOrUnavailable } from '../corosync/daemon.ts';
 import type { CorosyncState } from '../corosync/state.ts';
+import { LargeStatusFileWatcher } from '../large-file-watcher.ts';
 import { listPeerDisconnectEvents, listReplicaRecoveryEvents } from './events.ts';
 import { KernelModuleProbe } from './kernel-module.ts';
-import { getLocalAndPeerNodeNames, type LocalAndPeerNodeNames } from './node-names.ts';
-import { parseDrbdStatus } from './parse.ts';
-import type { CorosyncStateWithDrbd, DrbdState } from './state.ts';
+import {
+  createHostToNodeNameMapper,
+  getLocalAndPeerNodeNames,
+  type LocalAndPeerNodeNames,
+} from './node-names.ts';
+import { parseDrbdResource } from './parse.ts';
+import type { CorosyncStateWithDrbd, DrbdResource, DrbdState } from './state.ts';
+import {
+  type DrbdStatusFileFrame,
+  forEachResourceInDrbdStatusFile,
+  readDrbdStatusFileFrame,
+} from './status-file.ts';
 
 /** The age at which the helper's file is stale. drbd-status writes every ten seconds. */
 const MAX_FILE_AGE_MS = 30_000;
-
+/** The age up to which an incomplete file is taken to be still being written. */
+const MAX_WRITE_DURATION_MS = 2_000;
 /**
  * The assumed resolution of file modification times. Two writes within one tick of the
  * kernel's clock get the same time, so a file younger than this can still change unnoticed.
  */
 const MTIME_RESOLUTION_MS = 20;
 
-/**
- * The most recently parsed DRBD state, with the version of the status file and the node names
- * from which it was parsed.
- */
-interface CachedSnapshot {
-  readonly drbd: DrbdState;
+const MAX_FILE_MIB = 32;
+/** With more resources and replicas, a mass failure would not fit into the heap. */
+const MAX_RESOURCES = 10_000;
+const MAX_REPLICAS = 32_000;
+
+const EXCEEDED_LIMIT: ExceededInputLimit = {
+  input: 'DRBD status',
+  cause: `it has more than ${MAX_RESOURCES} resources, ${MAX_REPLICAS} replicas or ${MAX_FILE_MIB} MiB, so DRBD is not monitored`,
+  command: 'drbdsetup status',
+  blocksReboots: true,
+};
+
+/** The state of DRBD in a status file, or the fact that the file exceeds a limit. */
+type FileContent = DrbdState | 'tooLarge';
+
+/** The most recently parsed status file, and the ways to recognize the same content again. */
+interface CachedFile {
+  readonly content: FileContent;
+  /** A hash of `content`. The object is kept if the next file has the same state. */
+  readonly contentHash: string;
+  readonly helperDigest: string | undefined;
   /**
-   * The parsed DRBD state as JSON. It is compared with that of the next file, so that the
-   * cached object is kept if the state is unchanged.
-   */
-  readonly json: string;
-  /**
-   * The inode, size and timestamps of the status file when it was parsed. Undefined if the
-   * file was so new that it could still change without getting a new modification time.
+   * The inode, size and timestamps of the file. Undefined if the file was so new that it could
+   * still change without getting a new modification time.
    */
   readonly fileVersion: string | undefined;
+  readonly mtimeMs: number;
   readonly namesKey: string;
 }
 
@@ -46,72 +69,162 @@ export class DrbdStatusReader implements CollectorReader<CorosyncStateWithDrbd> 
   readonly #statusFile: string;
   readonly #procFile: string;
   readonly #moduleProbe: KernelModuleProbe;
-  #cached: CachedSnapshot | undefined;
+  readonly #watcher: LargeStatusFileWatcher | undefined;
+  #cached: CachedFile | undefined;
+  #lastNames: LocalAndPeerNodeNames | undefined;
+  #lastReported: { readonly drbd: DrbdState; readonly namesKey: string } | undefined;
 
   /**
    * Creates a reader for `statusFile`, which the helper program drbd-status writes.
-   * `procFile` is the file that exists only while the DRBD module is loaded.
+   * `procFile` is the file that exists only while the DRBD module is loaded. With `onChange`,
+   * a large file is parsed as soon as it is written, and a new state is announced.
    */
   constructor(
     statusFile = '/run/corosync-exporter/drbd',
     procFile = '/proc/drbd',
     moduleProbe = new KernelModuleProbe({ procFile }),
+    onChange?: () => void,
   ) {
     this.#statusFile = statusFile;
     this.#procFile = procFile;
     this.#moduleProbe = moduleProbe;
+    this.#watcher =
+      onChange &&
+      new LargeStatusFileWatcher(statusFile, () => {
+        const content = this.#lastNames && this.#read(this.#lastNames);
+        if (typeof content === 'object' && content !== this.#lastReported?.drbd)
+          onChange();
+      });
   }
 
   report(corosync: CorosyncState): CollectorReadResult<CorosyncStateWithDrbd> {
     const isLoaded = existsSync(this.#procFile);
-    const previous = this.#cached;
-    const drbd = isLoaded ? this.#read(getLocalAndPeerNodeNames(corosync)) : 'absent';
-    const state = { drbd, drbdModuleFault: this.#moduleProbe.findFault(isLoaded) };
+    const drbdModuleFault = this.#moduleProbe.findFault(isLoaded);
+    if (!isLoaded) return { state: { drbd: 'absent', drbdModuleFault } };
+    const names = getLocalAndPeerNodeNames(corosync);
+    this.#lastNames = names;
+    const drbd = this.#read(names);
+    if (drbd === 'tooLarge')
+      return {
+        state: { drbd: 'outdated', drbdModuleFault },
+        exceededLimit: EXCEEDED_LIMIT,
+      };
+    const state = { drbd, drbdModuleFault };
     if (typeof drbd === 'string') return { state };
-    return { state, events: this.#listEvents(previous, drbd) };
+    return { state, events: this.#listEvents(drbd, JSON.stringify(names)) };
   }
 
-  #read(names: LocalAndPeerNodeNames): StatusOrUnavailable<DrbdState> {
+  #read(names: LocalAndPeerNodeNames): FileContent | 'unwatched' | 'silent' {
     if (!existsSync(this.#statusFile)) return 'unwatched';
     try {
-      return this.#parseIfChanged(names) ?? 'silent';
+      const content = this.#parseIfChanged(names);
+      if (content !== undefined) return content;
     } catch {
-      return 'silent';
+      // A malformed file is treated like a stale one.
     }
+    this.#cached = undefined;
+    return 'silent';
   }
 
-  #parseIfChanged(names: LocalAndPeerNodeNames): DrbdState | undefined {
+  #parseIfChanged(names: LocalAndPeerNodeNames): FileContent | undefined {
     const { ino, size, mtimeMs, ctimeMs } = statSync(this.#statusFile);
+    this.#watcher?.watchOnceIfLarge(size);
     const ageMs = Date.now() - mtimeMs;
     if (ageMs > MAX_FILE_AGE_MS) return undefined;
-    const cached = this.#cached;
-    const fileVersion = [ino, size, mtimeMs, ctimeMs].join();
+    if (size > MAX_FILE_MIB * 1024 * 1024) return 'tooLarge';
     const namesKey = JSON.stringify(names);
-    if (cached?.fileVersion === fileVersion && cached.namesKey === namesKey)
-      return cached.drbd;
+    const cached = this.#cached?.namesKey === namesKey ? this.#cached : undefined;
+    const fileVersion = [ino, size, mtimeMs, ctimeMs].join();
+    if (cached?.fileVersion === fileVersion) return cached.content;
 
-    const parsed = parseDrbdStatus(readFileSync(this.#statusFile, 'utf8'), names);
-    if (parsed === undefined) return undefined;
-    // Most new files differ only in timestamps and I/O counters. Keeping the old object
-    // keeps the problems and metrics that are memoized for it.
-    const json = JSON.stringify(parsed);
+    const parsed = parseUnlessIncomplete(this.#statusFile, size, names, cached);
+    if (parsed === undefined) {
+      const isRecent = cached && Date.now() - cached.mtimeMs <= MAX_FILE_AGE_MS;
+      return isRecent && ageMs <= MAX_WRITE_DURATION_MS ? cached.content : undefined;
+    }
     this.#cached = {
-      drbd: json === cached?.json ? cached.drbd : parsed,
-      json,
+      // Keeping the old object keeps the problems and metrics that are memoized for it.
+      content:
+        parsed.contentHash === cached?.contentHash ? cached.content : parsed.content,
+      contentHash: parsed.contentHash,
+      helperDigest: parsed.helperDigest,
       fileVersion: ageMs > MTIME_RESOLUTION_MS ? fileVersion : undefined,
+      mtimeMs,
       namesKey,
     };
-    return this.#cached.drbd;
+    return this.#cached.content;
   }
 
-  #listEvents(
-    previous: CachedSnapshot | undefined,
-    drbd: DrbdState,
-  ): readonly ResourceManagerEvent[] {
+  #listEvents(drbd: DrbdState, namesKey: string): readonly ResourceManagerEvent[] {
+    const previous = this.#lastReported;
+    this.#lastReported = { drbd, namesKey };
     const disconnects = listPeerDisconnectEvents(drbd);
     // When Corosync first responds, nodes can get new names. That is not a recovery.
-    return previous && previous.namesKey === this.#cached?.namesKey
+    return previous?.namesKey === namesKey
       ? [...disconnects, ...listReplicaRecoveryEvents(previous.drbd, drbd)]
       : disconnects;
   }
+}
+
+type ParsedFile = Pick<CachedFile, 'content' | 'contentHash' | 'helperDigest'>;
+
+/**
+ * Parses the status file, or returns `previous` if the helper's digest is unchanged. Returns
+ * undefined if the helper has not finished writing, or starts to write meanwhile.
+ */
+function parseUnlessIncomplete(
+  path: string,
+  sizeBytes: number,
+  names: LocalAndPeerNodeNames,
+  previous: ParsedFile | undefined,
+): ParsedFile | undefined {
+  const descriptor = openSync(path, 'r');
+  try {
+    const frame = readDrbdStatusFileFrame(descriptor, sizeBytes);
+    if (frame === undefined) return undefined;
+    if (frame.digest !== undefined && frame.digest === previous?.helperDigest)
+      return previous;
+    const isUnchanged = (): boolean =>
+      readDrbdStatusFileFrame(descriptor, sizeBytes)?.timestamp === frame.timestamp;
+    try {
+      const parsed = parseResources(descriptor, frame, names);
+      return isUnchanged() ? parsed : undefined;
+    } catch (error) {
+      if (isUnchanged()) throw error;
+      return undefined;
+    }
+  } finally {
+    closeSync(descriptor);
+  }
+}
+
+function parseResources(
+  descriptor: number,
+  frame: DrbdStatusFileFrame,
+  names: LocalAndPeerNodeNames,
+): ParsedFile {
+  const resolvePeer = createHostToNodeNameMapper(names);
+  const hash = createHash('sha256');
+  const resources: DrbdResource[] = [];
+  let replicaCount = 0;
+  let lacksQuorumSettings = false;
+  const isTooLarge = (): boolean =>
+    resources.length > MAX_RESOURCES || replicaCount > MAX_REPLICAS;
+  const hasJson = forEachResourceInDrbdStatusFile(descriptor, frame, (status) => {
+    if (isTooLarge()) return;
+    const resource = parseDrbdResource(status, names.local, resolvePeer);
+    resources.push(resource);
+    hash.update(JSON.stringify(resource));
+    replicaCount += resource.replicas.length;
+    lacksQuorumSettings ||= status.votes === undefined;
+  });
+  // Helpers before 0.6.0 wrote JSON for DRBD 9 only, and without the quorum settings.
+  const isHelperOutdated = !hasJson || lacksQuorumSettings;
+  return {
+    content: isTooLarge()
+      ? 'tooLarge'
+      : { localNode: names.local, resources, isHelperOutdated },
+    contentHash: hash.update(`${isHelperOutdated}`).digest('hex'),
+    helperDigest: frame.digest,
+  };
 }

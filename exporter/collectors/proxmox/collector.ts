@@ -30,7 +30,7 @@ export const proxmoxCollector: Collector<CorosyncStateWithProxmox> = {
   name: 'proxmox',
   metrics: proxmoxMetrics,
   checks: allChecks,
-  createReader: () => new ProxmoxHaStatusReader(),
+  createReader: ({ onChange }) => new ProxmoxHaStatusReader(undefined, onChange),
   findProblems,
   findUnknownChecks,
   describeServices,

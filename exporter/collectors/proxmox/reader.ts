@@ -1,4 +1,5 @@
 import { readFileSync, statSync } from 'node:fs';
+import type { ExceededInputLimit } from '../../model/limit.ts';
 import { groupBy } from '../../util/group-by.ts';
 import { memoizeLast } from '../../util/memoize.ts';
 import type { CollectorReader, CollectorReadResult } from '../collector.ts';
@@ -7,9 +8,10 @@ import {
   type StatusOrUnavailable,
 } from '../corosync/daemon.ts';
 import type { CorosyncState } from '../corosync/state.ts';
+import { LargeStatusFileWatcher } from '../large-file-watcher.ts';
 import { isClusterFilesystemStale, PMXCFS_DAEMON_IDENTIFIERS } from './daemon.ts';
 import { deriveGuestEvents } from './events.ts';
-import { listLocalGuestFailoverReadiness } from './failover.ts';
+import { listLocalGuestFailoverReadiness, predictGuestFailovers } from './failover.ts';
 import { collectQuorumAndPeerReports } from './failover-context.ts';
 import { createHaGuestListParser } from './parse/guests.ts';
 import { parseHaConfig } from './parse/ha-config.ts';
@@ -23,11 +25,22 @@ import type { CorosyncStateWithProxmox, HaGuest, ProxmoxState } from './state.ts
  */
 const MAX_FILE_AGE_MS = 30_000;
 
+/** 5,000 guests need about 1 MiB. */
+const MAX_FILE_MIB = 3;
+const EXCEEDED_LIMIT: ExceededInputLimit = {
+  input: 'Proxmox VE status',
+  cause: `it has more than ${MAX_FILE_MIB} MiB, so the HA guests are not monitored`,
+  command: 'ha-manager status',
+  blocksReboots: true,
+};
+
 /**
  * The header line at which the configuration begins in the output of proxmox-status.
  * Everything before it is status.
  */
 const CONFIG_HEADER = '==> ha/resources.cfg\n';
+
+type ReadFailure = 'silent' | 'absent' | 'tooLarge';
 
 /**
  * Reads the state of Proxmox VE HA from the file that the helper proxmox-status publishes.
@@ -38,6 +51,9 @@ export class ProxmoxHaStatusReader
 {
   readonly name = 'proxmox';
   readonly #path: string;
+  readonly #watcher: LargeStatusFileWatcher | undefined;
+  /** The Corosync snapshot of the last report, if the status could be read then. */
+  #lastCluster: CorosyncState | undefined;
   /**
    * The content of the status file that proxmox-status publishes, from the last read that
    * found it completely written. Empty if the file is stale.
@@ -54,12 +70,27 @@ export class ProxmoxHaStatusReader
   );
   readonly #groupRunningGuests = memoizeLast(groupRunningGuests);
 
-  constructor(path = '/run/corosync-exporter/proxmox') {
+  /**
+   * Creates a reader for the file that proxmox-status writes. With `onChange`, a large file is
+   * parsed as soon as it is written, and a change of the guests is announced.
+   */
+  constructor(path = '/run/corosync-exporter/proxmox', onChange?: () => void) {
     this.#path = path;
+    this.#watcher =
+      onChange &&
+      new LargeStatusFileWatcher(path, () => {
+        if (this.#predictIfGuestsChanged()) onChange();
+      });
   }
 
   report(cluster: CorosyncState): CollectorReadResult<CorosyncStateWithProxmox> {
     const proxmox = this.#takeReading(cluster);
+    this.#lastCluster = typeof proxmox === 'string' ? undefined : cluster;
+    if (proxmox === 'tooLarge')
+      return {
+        state: { proxmox: 'outdated', lastProxmox: this.last },
+        exceededLimit: EXCEEDED_LIMIT,
+      };
     const state = { proxmox, lastProxmox: this.last };
     if (typeof proxmox === 'string') return { state };
     const running = this.#groupRunningGuests(proxmox.guests);
@@ -95,9 +126,28 @@ export class ProxmoxHaStatusReader
    * unusable. `members` are the IDs of the Corosync members. The result is only current on a
    * node with quorum, because /etc/pve is read-only without it.
    */
-  read(members: readonly number[] = []): ProxmoxState | 'silent' | 'absent' {
+  read(members: readonly number[] = []): ProxmoxState | ReadFailure {
+    const state = this.#readWithoutEvents(members);
+    return typeof state === 'string' ? state : this.#addEvents(state);
+  }
+
+  /** Computes the prediction for a new file in advance. Returns whether that was necessary. */
+  #predictIfGuestsChanged(): boolean {
+    const cluster = this.#lastCluster;
+    if (cluster === undefined) return false;
+    const state = this.#readWithoutEvents(cluster.members ?? []);
+    if (typeof state === 'string' || state.guests === this.#lastState?.guests)
+      return false;
+    predictGuestFailovers(state, collectQuorumAndPeerReports(cluster, state));
+    return true;
+  }
+
+  #readWithoutEvents(members: readonly number[]): ProxmoxState | ReadFailure {
     try {
-      const isExpired = Date.now() - statSync(this.#path).mtimeMs > MAX_FILE_AGE_MS;
+      const { mtimeMs, size } = statSync(this.#path);
+      this.#watcher?.watchOnceIfLarge(size);
+      const isExpired = Date.now() - mtimeMs > MAX_FILE_AGE_MS;
+      if (!isExpired && size > MAX_FILE_MIB * 1024 * 1024) return 'tooLarge';
       const text = isExpired ? '' : readFileSync(this.#path, 'utf8');
       // The helper writes in place. A complete file starts and ends with the same timestamp.
       if (isExpired || text.endsWith(`\n==> ${getTimestamp(text)}`)) this.#text = text;
@@ -112,7 +162,7 @@ export class ProxmoxHaStatusReader
     }
   }
 
-  #takeReading(cluster: CorosyncState): StatusOrUnavailable<ProxmoxState> {
+  #takeReading(cluster: CorosyncState): StatusOrUnavailable<ProxmoxState> | 'tooLarge' {
     const { quorum, syncing, members } = cluster;
     // /etc/pve accepts no writes without quorum, or during a membership change.
     if (!quorum?.quorate || syncing) return 'outdated';
@@ -138,11 +188,15 @@ export class ProxmoxHaStatusReader
         this.#parseConfig(text.slice(configStart, text.lastIndexOf('\n'))),
         this.#parseGuests,
       );
-      if (state === undefined) return 'silent';
-      this.#lastState = { ...state, events: deriveGuestEvents(this.#lastState, state) };
-      return this.#lastState;
+      return state ? { ...state, events: [] } : 'silent';
     },
   );
+
+  /** Adds the events since the last state that `read()` has returned. */
+  readonly #addEvents = memoizeLast((state: ProxmoxState): ProxmoxState => {
+    this.#lastState = { ...state, events: deriveGuestEvents(this.#lastState, state) };
+    return this.#lastState;
+  });
 }
 
 /**

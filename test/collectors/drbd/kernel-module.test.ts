@@ -81,15 +81,26 @@ test('DrbdCannotStart fails if DRBD 8.4 is loaded, but a resource of LINSTOR nee
   ]);
 });
 
-test('a resource file that only root may read counts as configured', async () => {
+test.each([
+  [
+    'counts as configured if another kernel has the module',
+    'drbd.ko.xz',
+    ['DrbdCannotStart'],
+  ],
+  ['raises no alert on a host that has never had the module', 'other.ko.xz', []],
+])('a resource file that only root may read %s', async (_, otherModule, expected) => {
   const fs = await vi.importActual<typeof import('node:fs')>('node:fs');
-  const listProblems = createHost({ 'etc/drbd.d/db.res': '', ...withoutModule });
+  const listProblems = createHost({
+    'etc/drbd.d/db.res': '',
+    'lib/modules/4.18.0-1/modules.dep': `extra/${otherModule}:\n`,
+    ...withoutModule,
+  });
   vi.mocked(readFileSync).mockImplementation((path, options) => {
     if (`${path}`.endsWith('.res'))
       throw Object.assign(new Error(), { code: 'EACCES' });
     return fs.readFileSync(path, options);
   });
-  expect(listProblems()).toMatchObject([{ check: { id: 'DrbdCannotStart' } }]);
+  expect(listProblems().map(({ check }) => check.id)).toEqual(expected);
 });
 
 test.each<[title: string, files: Files, loadedVersion?: string]>([

@@ -1,4 +1,4 @@
-import { readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
+import { openSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { expect, test, vi } from 'vitest';
 import { drbdMetrics } from '../../../exporter/collectors/drbd/metrics.ts';
 import { findDrbdProblems } from '../../../exporter/collectors/drbd/problems.ts';
@@ -34,10 +34,10 @@ test('an unchanged file is read only once', () => {
   const scrape = createScraper();
   writeHelperOutput([buildDrbdResource({ node2: {} })]);
   setFileAge(1);
-  vi.mocked(readFileSync).mockClear();
+  vi.mocked(openSync).mockClear();
   expect(scrape().drbd).toBe(scrape().drbd);
   expect(
-    vi.mocked(readFileSync).mock.calls.filter(([path]) => path === helperOutputFile),
+    vi.mocked(openSync).mock.calls.filter(([path]) => path === helperOutputFile),
   ).toHaveLength(1);
 });
 
