@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs';
+import { readFileSync, statSync } from 'node:fs';
 import type { PeerExporterReport } from '../model/peers.ts';
 
 /** How long a duplicate node is reported after it was detected. */
@@ -10,12 +10,24 @@ interface Sighting {
   readonly seenAt: number;
 }
 
-/** Returns the seconds since this machine booted, or since a simulated boot in the test lab. */
-export function readUptimeSeconds(): number {
-  const [, bootTime] = /^btime (\d+)$/m.exec(readFileSync('/proc/stat', 'utf8')) ?? [];
+/**
+ * Returns the seconds since this machine or container got its boot ID. `procDirectory` is the
+ * mount point of procfs.
+ */
+export function readUptimeSeconds(procDirectory = '/proc'): number {
+  const kernelStats = readFileSync(`${procDirectory}/stat`, 'utf8');
+  const [, bootTime] = /^btime (\d+)$/m.exec(kernelStats) ?? [];
+  // A container has its host's boot time. LXC and systemd-nspawn give it a new boot ID at each
+  // start, by mounting a regular file here. The kernel's own file has the size 0.
+  const bootIdFile = statSync(`${procDirectory}/sys/kernel/random/boot_id`, {
+    throwIfNoEntry: false,
+  });
+  const containerStartMs = bootIdFile?.size ? bootIdFile.mtimeMs : 0;
   // The wall clock can have been stepped since this process started.
   const nowMs = Math.min(Date.now(), performance.timeOrigin + performance.now());
-  return Math.round(nowMs / 1000 - Number(bootTime));
+  return Math.round(
+    (nowMs - Math.max(1000 * Number(bootTime), containerStartMs)) / 1000,
+  );
 }
 
 /**

@@ -1,6 +1,10 @@
+import { mkdirSync, utimesSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { listProblems } from '../../exporter/health/evaluate.ts';
+import { readUptimeSeconds } from '../../exporter/peers/duplicate-node.ts';
 import { corosync, pass, read } from '../support/simulation.ts';
+import { tempDir } from '../support/temp-dir.ts';
 
 const encodeReport = (bootId: string, uptimeSeconds: number) =>
   JSON.stringify({
@@ -44,4 +48,28 @@ test('a node that was alone, and may have been paused, reports no duplicate', as
   corosync.deliver(2, encodeReport('second', 600));
   await pass(1);
   expect(await listDuplicateNodes()).toEqual([]);
+});
+
+test("the uptime of a container counts from its boot ID, not from its host's boot", () => {
+  const bootIdFile = join(tempDir, 'sys/kernel/random/boot_id');
+  mkdirSync(join(bootIdFile, '..'), { recursive: true });
+  writeFileSync(join(tempDir, 'stat'), 'cpu 1\nbtime 1000\n');
+  const readUptimeWithBootId = (content: string): number => {
+    writeFileSync(bootIdFile, content);
+    utimesSync(bootIdFile, 6_000, 6_000);
+    return readUptimeSeconds(tempDir);
+  };
+  expect(readUptimeWithBootId('') - readUptimeWithBootId('6f1c')).toBe(5_000);
+});
+
+test('a copy that looked like a quick reboot is recognized when the original returns', async () => {
+  for (const [bootId, uptimeSeconds, expected] of [
+    ['original', 5_000, []],
+    ['copy', 2, []],
+    ['original', 5_010, ['node2']],
+  ] as const) {
+    corosync.deliver(2, encodeReport(bootId, uptimeSeconds));
+    await pass(5);
+    expect(await listDuplicateNodes()).toEqual(expected);
+  }
 });
