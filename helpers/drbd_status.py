@@ -28,8 +28,10 @@ VOLATILE_VALUE = re.compile(
     r'|received|sent|pending|unacked|still)": \w+'
 )
 
-# Options that take a peer out of the quorum calculation.
-NON_VOTING_OPTION = re.compile(r'\s(peer-tiebreaker|allow-remote-read)\s+no;')
+# Takes a peer out of this node's quorum calculation.
+NO_REMOTE_READ_OPTION = re.compile(r'\sallow-remote-read\s+no;')
+# Does the same, but only for an intentionally diskless peer.
+NO_TIEBREAKER_OPTION = re.compile(r'\speer-tiebreaker\s+no;')
 # The connection states of DRBD 8.4 in which the peer is not connected.
 DISCONNECTED_STATES = (
     'Unconfigured StandAlone Disconnecting Unconnected Timeout BrokenPipe NetworkFailure ProtocolError TearDown'
@@ -86,9 +88,21 @@ def read_quorum_settings() -> Json:
             settings[name] = {
                 'needed': options['quorum'],
                 'complete': options.get('quorum-minimum-redundancy', 'off'),
-                'without': [int(node_id) for node_id, peer in peers if NON_VOTING_OPTION.search(peer)],
+                'without': [int(node_id) for node_id, peer in peers if NO_REMOTE_READ_OPTION.search(peer)],
+                'no_tiebreakers': [int(node_id) for node_id, peer in peers if NO_TIEBREAKER_OPTION.search(peer)],
             }
     return settings
+
+
+def resolve_non_voting_peers(settings: Json, connections: List[Json]) -> Json:
+    """Returns the quorum settings to publish, in which `without` lists every peer that has no vote."""
+    clients = [
+        peer['peer-node-id']
+        for peer in connections
+        if peer.get('peer-node-id') in settings['no_tiebreakers']
+        and all(device.get('peer-client') for device in peer['peer_devices'])
+    ]
+    return {'needed': settings['needed'], 'complete': settings['complete'], 'without': sorted({*settings['without'], *clients})}
 
 
 def read_drbd9_status(quorum_cache: SettingsCache) -> List[Json]:
@@ -96,7 +110,8 @@ def read_drbd9_status(quorum_cache: SettingsCache) -> List[Json]:
     resources: List[Json] = json.loads(run_drbdsetup('status', '--json'))
     quorum_settings = quorum_cache.get([resource['name'] for resource in resources])
     for resource in resources:
-        resource['votes'] = quorum_settings.get(resource['name'])
+        settings = quorum_settings.get(resource['name'])
+        resource['votes'] = settings and resolve_non_voting_peers(settings, resource['connections'])
         for peer in resource['connections'] if resource['role'] == 'Primary' else []:
             for device in peer['peer_devices']:
                 # After a reconnect, a primary can report a peer as Outdated for minutes, although its own counter shows

@@ -170,6 +170,14 @@ ${options
     settings('', '', 'peer-tiebreaker no;'),
   );
   expect(await readQuorum()).toEqual({ requiredNodes: [], disconnectedVoters: [] });
+  // A peer that has a disk keeps its vote.
+  setDrbdsetupOutput(
+    [buildDrbdResource({ node2: {}, node3: { connection: 'Connecting' }, node4: {} })],
+    settings('', '', 'peer-tiebreaker no;'),
+  );
+  expect(await readQuorum()).toMatchObject({
+    requiredNodes: ['node1', 'node2', 'node4'],
+  });
   // Quorum is off by default.
   setDrbdsetupOutput(
     [buildDrbdResource(peers)],

@@ -234,6 +234,9 @@ function assessQuorum(
     const peers = (peersByVolume.get(volume) ?? [])
       .filter(({ connection }) => hasVote(connection))
       .map(toVoter);
+    // A node that counts only its own vote, as at a remote site with `allow-remote-read no`,
+    // has no quorum in common with its peers.
+    if (peers.length === 0 && connections.length > 0) continue;
     for (const node of findNodesRequiredForQuorum(settings, [local, ...peers]))
       requiredNodes.add(node);
   }
