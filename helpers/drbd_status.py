@@ -102,7 +102,8 @@ def resolve_non_voting_peers(settings: Json, connections: List[Json]) -> Json:
         if peer.get('peer-node-id') in settings['no_tiebreakers']
         and all(device.get('peer-client') for device in peer['peer_devices'])
     ]
-    return {'needed': settings['needed'], 'complete': settings['complete'], 'without': sorted({*settings['without'], *clients})}
+    without = sorted({*settings['without'], *clients})
+    return {'needed': settings['needed'], 'complete': settings['complete'], 'without': without}
 
 
 def read_drbd9_status(quorum_cache: SettingsCache) -> List[Json]:
