@@ -39,7 +39,7 @@ function formatIncident(
   const downtimeRows = incident.downtimes.map(
     ({ service, startedAt, seconds, ongoing }) => [
       service,
-      `${formatSecondsExactly(seconds)} from ${formatTime(startedAt)}${ongoing ? ', still down' : ''}`,
+      `${formatSecondsExactly(seconds)} in total, first down at ${formatTime(startedAt)}${ongoing ? ', still down' : ''}`,
     ],
   );
   const heading = `${formatDateAndTime(firstEventAt)}  ${title}`;

@@ -204,8 +204,8 @@ describe('history', () => {
       names.flatMap((name, i) => buildOutage(name, start + 1000 * i, 125 + i)),
       names,
     );
-    expect(text.match(/^ {4}app\d+ +2 min \d+ s from /gm)).toHaveLength(20);
-    expect(text).toMatch(/^ {4}app3 +2 min 8 s from 02:12:43$/m);
+    expect(text.match(/^ {4}app\d+ +2 min \d+ s in total/gm)).toHaveLength(20);
+    expect(text).toMatch(/^ {4}app3 +2 min 8 s in total, first down at 02:12:43$/m);
     for (const name of names)
       expect(text).toMatch(new RegExp(`^ {4}02:\\S+  .*\\b${name}\\b.* started`, 'm'));
   });
