@@ -27,7 +27,9 @@ import { findUsableStateDirectory } from './state-directory.ts';
 import { logUnmatchedCheckOverrides } from './unused-overrides.ts';
 
 // A hanging disk or a frozen Corosync must not prevent the exporter from starting or stopping.
-const HISTORY_LOAD_TIMEOUT_MS = 2_000;
+// A disk is busiest just after a boot, which is when the history matters most.
+const HISTORY_LOAD_TIMEOUT_MS = 20_000;
+const HISTORY_SAVE_TIMEOUT_MS = 10_000;
 const EXIT_TIMEOUT_MS = 1_000;
 
 type ExitTask = () => unknown;
@@ -41,8 +43,8 @@ export async function startExporterDaemon(
   returnLargeBlocks();
   const stateDirectory = demo ? undefined : await findUsableStateDirectory();
   const history = stateDirectory ? await openHistory(stateDirectory) : undefined;
-  const exitTasks: ExitTask[] = history ? [() => history.recordExit()] : [];
-  exitOnSignal(exitTasks);
+  const exitTasks: ExitTask[] = [];
+  exitOnSignal(exitTasks, history);
   // The timers are read synchronously, so only from a disk that has just responded.
   const alertStore =
     history && stateDirectory ? new AlertTimerStore(stateDirectory) : undefined;
@@ -89,11 +91,17 @@ async function openHistory(directory: string): Promise<HistoryStore | undefined>
   return store;
 }
 
-function exitOnSignal(tasks: readonly ExitTask[]): void {
+function exitOnSignal(
+  tasks: readonly ExitTask[],
+  history: HistoryStore | undefined,
+): void {
   for (const signal of ['SIGTERM', 'SIGINT'] as const) {
     process.once(signal, async () => {
+      const saved = history?.recordExit().catch(() => {});
       const done = Promise.allSettled(tasks.map((task) => task()));
       await Promise.race([done, sleep(EXIT_TIMEOUT_MS)]);
+      // Without this record, a reboot that no peer sees would be reported as a crash.
+      await Promise.race([saved, sleep(HISTORY_SAVE_TIMEOUT_MS)]);
       // process.exit() would wait for a call that a frozen Corosync never answers.
       exitImmediately(0);
     });

@@ -77,6 +77,11 @@ export interface CollectorReadResult<State> {
   readonly exceededLimit?: ExceededInputLimit | undefined;
   /** Events for the history, in any order. */
   readonly events?: readonly ResourceManagerEvent[] | undefined;
+  /**
+   * The node whose clock dated all `events`. By default, a resource event is dated by the node
+   * on which it happened.
+   */
+  readonly eventClockNodeName?: string | undefined;
   /** For each online node, by its Corosync ID: the services that run only there. */
   readonly servicesByNode?: readonly {
     readonly id?: number | undefined;

@@ -11,6 +11,7 @@ import type { NodeDepartureObservation } from './membership-record.ts';
  */
 const SHUTDOWN_WINDOW_MS = 60_000;
 const READ_TIMEOUT_MS = 2_000;
+const MAX_READ_RETRIES = 10;
 
 /**
  * Distinguishes a clean shutdown of a node from a failure, and records each new ring in the
@@ -68,7 +69,17 @@ export class CleanShutdownDetector implements RingJoinListener {
   }
 
   async #record(rings: readonly JoinedRing[]): Promise<void> {
-    const result = await this.#readShutdownCount();
+    let result = await this.#readShutdownCount();
+    // A failure must reach the disk before a watchdog resets this node. After an exporter has
+    // left first, the departure is probably planned, and a slow Corosync gets more time.
+    const isPlanned = () =>
+      this.#history.currentMembership?.members.some(
+        (id) =>
+          this.#hasExporterLeft(id) &&
+          rings.some(({ members }) => !members.includes(id)),
+      );
+    for (let i = 0; i < MAX_READ_RETRIES && result === TIMED_OUT && isPlanned(); i += 1)
+      result = await this.#readShutdownCount();
     const lastCount = this.#history.currentMembership?.shutdownCount;
     const shutdownCount = (result === TIMED_OUT ? lastCount : result) ?? 0;
     for (const ring of rings) {

@@ -31,8 +31,9 @@ export function deriveMembershipEvents(
   records: readonly MembershipRecord[],
   resolveNode: (id: number) => Node,
   now: number,
+  messageOffsets: ClockOffsetMsByBootId,
 ): DerivedMembershipEvents {
-  const { rings, clockOffsets } = reconstructRingsFromRecords(records);
+  const { rings, clockOffsets } = reconstructRingsFromRecords(records, messageOffsets);
   const primaryRings = findPrimaryRings(rings);
   const nodeIds = new Set(rings.flatMap(({ members }) => members));
   const outages = [...nodeIds].flatMap((id) =>

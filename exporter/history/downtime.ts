@@ -1,5 +1,6 @@
 import { type ClusterEvent, formatDuration } from '../model/event.ts';
 import type { HaService, HaServiceResource } from '../model/service.ts';
+import { groupByKeys } from '../util/group-by.ts';
 
 /** The cluster data from which service downtime is calculated. */
 export interface ServiceDowntimeInputs {
@@ -26,7 +27,8 @@ export interface ServiceDowntime {
 interface Interval {
   readonly start: number;
   readonly end: number;
-  readonly isOpen: boolean;
+  /** If the end is unknown, `end` equals `start`. Only a crash proves that there was downtime. */
+  readonly ending: 'recovered' | 'stillDown' | 'unknown' | 'unknownAfterCrash';
 }
 
 /**
@@ -45,22 +47,122 @@ export const MAX_NAMED_SERVICES = 3;
  */
 const DETECTION_MS_PER_TOKEN_SECOND = 2_200;
 
-/** Lists the services that were down because of the events of an incident. */
-export function measureServiceDowntimes(
-  incident: readonly ClusterEvent[],
-  context: ServiceDowntimeInputs,
-): readonly ServiceDowntime[] {
-  return context.services
-    .map(({ names: [serviceName = ''], parts }): ServiceDowntime => {
-      const intervals = parts.flatMap((part) => findDowntime(part, incident, context));
-      return {
-        serviceName,
-        startedAt: Math.min(...intervals.map(({ start }) => start)),
-        durationMs: measureUnionMs(intervals),
-        isStillDown: intervals.some(({ isOpen }) => isOpen),
-      };
-    })
-    .filter(({ durationMs }) => durationMs >= MIN_DOWNTIME_MS);
+/** The services that were down because of one incident. */
+export interface IncidentServiceDowntimes {
+  readonly downtimes: readonly ServiceDowntime[];
+  /** The services that went down with a crashed node, but whose restart is not known. */
+  readonly unmeasuredServiceNames: readonly string[];
+}
+
+/** Calculates from one event history how long services were down in each incident. */
+export class ServiceDowntimeCalculator {
+  readonly #inputs: ServiceDowntimeInputs;
+  /** The services that each resource is essential for, by their index in the inputs. */
+  readonly #serviceIndexesByResource: ReadonlyMap<string, readonly number[]>;
+  readonly #eventsByResource: ReadonlyMap<string, readonly ClusterEvent[]>;
+  /** The time up to which events were evicted, by resource. The empty key stands for any. */
+  readonly #evictedUntilByResource = new Map<string, number>();
+
+  constructor(inputs: ServiceDowntimeInputs) {
+    const { services, events } = inputs;
+    this.#inputs = inputs;
+    // Without a recovery event, a resource has other instances that keep serving.
+    this.#serviceIndexesByResource = groupByKeys([...services.keys()], (index) =>
+      (services[index]?.parts ?? [])
+        .filter((part) => part.recoveryEvent)
+        .map(({ id }) => id),
+    );
+    this.#eventsByResource = groupByKeys(events, (event) =>
+      'resource' in event ? [event.resource] : [],
+    );
+    for (const event of events)
+      if (event.kind === 'evicted')
+        this.#evictedUntilByResource.set(event.resourceId ?? '', event.time);
+  }
+
+  /** Whether a service is down while this resource is. */
+  canInterruptService(resourceId: string): boolean {
+    return this.#serviceIndexesByResource.has(resourceId);
+  }
+
+  /** Lists the services that were down because of the events of an incident. */
+  measure(incident: readonly ClusterEvent[]): IncidentServiceDowntimes {
+    const eventsByResource = groupByKeys(incident, listAffectedResourceIds);
+    const indexes = [...eventsByResource.keys()].flatMap(
+      (id) => this.#serviceIndexesByResource.get(id) ?? [],
+    );
+    const downtimes: ServiceDowntime[] = [];
+    const unmeasuredServiceNames: string[] = [];
+    for (const index of [...new Set(indexes)].sort((a, b) => a - b)) {
+      const {
+        names: [serviceName = ''],
+        parts,
+      } = this.#inputs.services[index] as HaService;
+      const intervals = parts.flatMap((part) =>
+        this.#findIntervals(part, eventsByResource.get(part.id) ?? []),
+      );
+      const durationMs = measureUnionMs(intervals);
+      if (durationMs >= MIN_DOWNTIME_MS)
+        downtimes.push({
+          serviceName,
+          startedAt: Math.min(...intervals.map(({ start }) => start)),
+          durationMs,
+          isStillDown: intervals.some(({ ending }) => ending === 'stillDown'),
+        });
+      else if (intervals.some(({ ending }) => ending === 'unknownAfterCrash'))
+        unmeasuredServiceNames.push(serviceName);
+    }
+    return { downtimes, unmeasuredServiceNames };
+  }
+
+  /** Returns the periods in which a resource was down, given its events in one incident. */
+  #findIntervals(
+    part: HaServiceResource,
+    incidentEvents: readonly ClusterEvent[],
+  ): readonly Interval[] {
+    if (part.recoveryEvent === undefined) return [];
+    const { now, tokenTimeoutSeconds } = this.#inputs;
+    const recoveries = (this.#eventsByResource.get(part.id) ?? []).filter(
+      ({ kind }) => kind === part.recoveryEvent,
+    );
+    const evictedUntil = Math.max(
+      ...[part.id, ''].map((key) => this.#evictedUntilByResource.get(key) ?? -Infinity),
+    );
+    const detectionMs = DETECTION_MS_PER_TOKEN_SECOND * tokenTimeoutSeconds;
+    return incidentEvents
+      .filter((event) => interruptsResource(event, part, recoveries))
+      .map((event): Interval => {
+        const start = event.time - (event.kind === 'loss' ? detectionMs : 0);
+        // A node can be offline for longer than the incident lasts, so a later recovery
+        // counts, unless an earlier one may have been evicted. After a loss of quorum it does
+        // not: the same node restarts the resource when quorum returns, if it had stopped the
+        // resource at all.
+        const isComplete = event.time > evictedUntil;
+        const mayEndLater = event.kind !== 'quorum' && isComplete;
+        const firstRecovery = recoveries
+          .filter(
+            (recovery) =>
+              recovery.time >= start &&
+              (mayEndLater || incidentEvents.includes(recovery)),
+          )
+          .at(-1);
+        if (firstRecovery)
+          return { start, end: firstRecovery.time, ending: 'recovered' };
+        if (part.isUnavailable && isComplete)
+          return { start, end: now, ending: 'stillDown' };
+        const hasCrashed = event.kind === 'loss' && event.died;
+        return {
+          start,
+          end: start,
+          ending: hasCrashed ? 'unknownAfterCrash' : 'unknown',
+        };
+      });
+  }
+}
+
+function listAffectedResourceIds(event: ClusterEvent): readonly string[] {
+  if ('resource' in event) return [event.resource];
+  return ('resources' in event ? event.resources : undefined) ?? [];
 }
 
 /**
@@ -69,10 +171,16 @@ export function measureServiceDowntimes(
  */
 export function describeServiceDowntimes(
   downtimes: readonly ServiceDowntime[],
+  unmeasuredCount: number,
 ): string {
-  if (downtimes.length > MAX_NAMED_SERVICES) {
-    const longestMs = Math.max(...downtimes.map(({ durationMs }) => durationMs));
-    return `${downtimes.length} services down for up to ${formatDuration(longestMs)}`;
+  const count = downtimes.length + unmeasuredCount;
+  if (count > MAX_NAMED_SERVICES) {
+    if (downtimes.length === 0) return `${count} services down`;
+    const longest = formatDuration(
+      Math.max(...downtimes.map(({ durationMs }) => durationMs)),
+    );
+    const measured = unmeasuredCount > 0 ? `, ${downtimes.length} of them` : '';
+    return `${count} services down${measured} for up to ${longest}`;
   }
   return downtimes
     .map(
@@ -82,57 +190,21 @@ export function describeServiceDowntimes(
     .join(', ');
 }
 
-function findDowntime(
-  part: HaServiceResource,
-  incident: readonly ClusterEvent[],
-  { events, now, tokenTimeoutSeconds }: ServiceDowntimeInputs,
-): readonly Interval[] {
-  // Without a recovery event, the resource has other instances that keep serving.
-  if (part.recoveryEvent === undefined) return [];
-  const recoveries = events.filter(
-    (event) =>
-      event.kind === part.recoveryEvent &&
-      'resource' in event &&
-      event.resource === part.id,
-  );
-  const detectionMs = DETECTION_MS_PER_TOKEN_SECOND * tokenTimeoutSeconds;
-  return incident
-    .filter((event) => interruptsResource(event, part, recoveries))
-    .map((event) => {
-      const start = event.time - (event.kind === 'loss' ? detectionMs : 0);
-      // A node can be offline for longer than the incident lasts, so a later recovery
-      // counts. After a loss of quorum it does not: the same node restarts the resource
-      // when quorum returns, if it had stopped the resource at all.
-      const firstRecovery = recoveries
-        .filter(
-          (recovery) =>
-            recovery.time >= start &&
-            (event.kind !== 'quorum' || incident.includes(recovery)),
-        )
-        .at(-1);
-      const isOpen = !firstRecovery && part.isUnavailable;
-      return { start, end: firstRecovery?.time ?? (isOpen ? now : start), isOpen };
-    });
-}
-
 /**
- * Whether an event made a resource stop serving clients. `recoveries` are the events in which
- * the resource began to serve, newest first.
+ * Whether an event that names a resource made it stop serving clients. `recoveries` are the
+ * events in which the resource began to serve, newest first.
  */
 function interruptsResource(
   event: ClusterEvent,
-  { id, recoveryEvent }: HaServiceResource,
+  { recoveryEvent }: HaServiceResource,
   recoveries: readonly ClusterEvent[],
 ): boolean {
   const previous = recoveries.find(({ time }) => time <= event.time);
   const servedOn = (nodeName: string | undefined) =>
     previous !== undefined && 'node' in previous && previous.node === nodeName;
-  if (!('resource' in event)) {
-    const isListed = 'resources' in event && event.resources?.includes(id) === true;
-    // Before a clean shutdown, resources move to another node if they can.
-    return isListed && (event.kind !== 'membership' || servedOn(event.left[0]?.name));
-  }
-  if (event.resource !== id) return false;
+  // Before a clean shutdown, resources move to another node if they can.
+  if (!('resource' in event))
+    return event.kind !== 'membership' || servedOn(event.left[0]?.name);
   // Stopping an unpromoted instance does not interrupt a promotable resource.
   return event.kind === 'stopped'
     ? recoveryEvent === 'started' || servedOn(event.node)

@@ -3,6 +3,7 @@ import {
   getEventId,
   isNodeDeparture,
   isNodeFailure,
+  MIN_AGE_OF_PAST_EVENT_MS,
 } from '../model/event.ts';
 import type { Node } from '../model/node.ts';
 import type { ResourceManagerEvent } from '../model/service.ts';
@@ -10,11 +11,12 @@ import { bootId } from './clock.ts';
 import { CLOCK_SKEW_TOLERANCE_MS } from './clock-offset.ts';
 import { isLegacyPeerReportingOwnFailure } from './legacy-departures.ts';
 import type { ParsedPeerHistory } from './legacy-sync-format.ts';
+import { PeerClockOffsetEstimator } from './peer-clocks.ts';
 import type { HistoryStore } from './store.ts';
 
 /**
  * How far the send time of a peer's message must lag behind the local clock for the peer's
- * clock to be considered slow. The message itself can be 45 seconds old.
+ * clock to be considered slow.
  */
 const SLOW_CLOCK_LAG_MS = 2 * CLOCK_SKEW_TOLERANCE_MS;
 
@@ -23,6 +25,8 @@ const SLOW_CLOCK_LAG_MS = 2 * CLOCK_SKEW_TOLERANCE_MS;
  * records, such as link failures and resource operations. Each is stored once, in local time.
  */
 export class ObservedEventRecorder {
+  /** How far the clocks of the peers are ahead of the local one. */
+  readonly peerClocks = new PeerClockOffsetEstimator();
   readonly #store: HistoryStore;
   readonly #onEvent: (event: ClusterEvent) => void;
   /** When a resource manager last reported events. */
@@ -54,9 +58,13 @@ export class ObservedEventRecorder {
    * Pacemaker forgets a failure after a cleanup, or when it has fenced the node.
    *
    * Their timestamps come from the clocks of other nodes. A new event has happened since the
-   * previous report, so it is dated now if its timestamp is implausible.
+   * previous report, so it is dated now if its timestamp is implausible. `clockNodeName` is the
+   * node whose clock dated all events, if it is not the node on which each one happened.
    */
-  recordServiceEvents(events: readonly ResourceManagerEvent[]): void {
+  recordServiceEvents(
+    events: readonly ResourceManagerEvent[],
+    clockNodeName?: string,
+  ): void {
     if (events.length === 0) return;
     const earliest = this.#lastServiceReportAt - CLOCK_SKEW_TOLERANCE_MS;
     const now = Date.now();
@@ -65,7 +73,16 @@ export class ObservedEventRecorder {
       const isPlausible =
         event.time < now + CLOCK_SKEW_TOLERANCE_MS &&
         (event.time > earliest || this.#nodesWithSlowClock.size === 0);
-      const time = isPlausible ? event.time : now;
+      const offsetMs =
+        'resource' in event
+          ? this.peerClocks.getOffsetMs(clockNodeName ?? event.node)
+          : 0;
+      // The clock may have been right when an earlier event happened.
+      const isNewAndDrifted =
+        earliest > 0 &&
+        event.time > earliest &&
+        Math.abs(offsetMs) <= CLOCK_SKEW_TOLERANCE_MS;
+      const time = isPlausible ? event.time - (isNewAndDrifted ? offsetMs : 0) : now;
       const matchesLocalClock = time === now || (earliest > 0 && time > earliest);
       return matchesLocalClock
         ? { ...event, id: getEventId(event), time, clock: bootId }
@@ -74,11 +91,22 @@ export class ObservedEventRecorder {
   }
 
   /** Records the new events in a peer's message. `now` is the time on the local clock. */
-  merge({ id, name }: Node, message: ParsedPeerHistory, now: number): void {
-    const lagMs = now - (message.sentAt ?? now);
+  merge(peer: Node, message: ParsedPeerHistory, now: number): void {
+    const { id, name } = peer;
+    const { sentAt, receivedAtMonotonicMs: receivedAt } = message;
+    if (sentAt !== undefined) {
+      const arrivedAt =
+        receivedAt === undefined ? now : Date.now() - (performance.now() - receivedAt);
+      this.peerClocks.addSample(
+        peer,
+        message.bootId,
+        sentAt - arrivedAt,
+        receivedAt ?? performance.now(),
+      );
+    }
+    const lagMs = sentAt === undefined ? 0 : -this.peerClocks.getOffsetMs(name);
     if (lagMs > SLOW_CLOCK_LAG_MS) this.#nodesWithSlowClock.add(id);
     else this.#nodesWithSlowClock.delete(id);
-    const correctionMs = Math.abs(lagMs) > CLOCK_SKEW_TOLERANCE_MS ? lagMs : 0;
     this.#import(message.events, (event) => {
       const isAccepted = isNodeFailure(event)
         ? isLegacyPeerReportingOwnFailure(event, id, message)
@@ -96,7 +124,7 @@ export class ObservedEventRecorder {
         message.bootId && event.clock && event.clock !== message.bootId;
       return isFromEarlierBoot
         ? identified
-        : { ...identified, time: event.time + correctionMs, clock: bootId };
+        : { ...identified, time: event.time + lagMs, clock: bootId };
     });
   }
 
@@ -112,13 +140,33 @@ export class ObservedEventRecorder {
     this.#importedLists.add(list);
     const events = list.flatMap((source) => convert(source) ?? []);
     for (const event of events.sort((a, b) => a.time - b.time)) {
-      if (!this.#store.markSeen(event)) continue;
-      // Departures are logged when they are derived.
-      if (event.time > this.#store.since && !isNodeDeparture(event))
+      if (!this.#store.markSeen(event)) {
+        this.#updateAlert(event);
+        continue;
+      }
+      if (event.time > this.#store.since && isLoggedOnImport(event))
         this.#onEvent(event);
       this.#store.putEvent(event);
     }
   }
+
+  /** Updates a peer's alert, which the peer sends again with its duration when it has ended. */
+  #updateAlert(event: ClusterEvent): void {
+    if (event.kind !== 'alert') return;
+    const stored = this.#store.findEvent(getEventId(event));
+    const { durationMs, summary } = event;
+    if (stored?.kind !== 'alert') return;
+    if (stored.durationMs !== durationMs || stored.summary !== summary)
+      this.#store.putEvent({ ...stored, durationMs, summary });
+  }
+}
+
+/** Whether an event from a peer or a resource manager is logged when it is first stored. */
+function isLoggedOnImport(event: ClusterEvent): boolean {
+  // Departures are logged when they are derived, and each exporter logs its own alerts.
+  if (isNodeDeparture(event) || event.kind === 'alert') return false;
+  // A peer that returns sends its old events, which are in its own log already.
+  return !event.from || Date.now() - event.time < MIN_AGE_OF_PAST_EVENT_MS;
 }
 
 /** Whether exporters send this kind of event to each other. */
@@ -128,6 +176,7 @@ export function isEventSentToPeers(event: ClusterEvent): boolean {
       return !event.quorate;
     case 'down':
       return event.problem === 'frozen';
+    case 'alert':
     case 'pause':
     case 'loss':
     case 'links':

@@ -1,7 +1,7 @@
 // The lines of the history file. docs/formats/history-file.md specifies the format.
 
-import { type ClusterEvent, isClusterEvent } from '../model/event.ts';
-import { parseJsonObject } from '../util/validate.ts';
+import { type ClusterEvent, isClusterEvent, isKnownEventKind } from '../model/event.ts';
+import { isTimestampMs, parseJsonObject } from '../util/validate.ts';
 import { convertV1HeartbeatToMembershipRecord } from './legacy-file-format.ts';
 import {
   parseMembershipRecord,
@@ -33,19 +33,41 @@ export interface HistoryFileContents {
   readonly records: readonly MembershipRecord[];
 }
 
+/** The contents of a history file, and how much of it was unusable. */
+export interface ParsedHistoryFile extends HistoryFileContents {
+  /**
+   * The number of malformed lines. It excludes lines of an unknown kind, which a later version
+   * may have written, and a last line that a power failure has cut short.
+   */
+  readonly damagedLineCount: number;
+}
+
 /** Parses a history file of format 1 or 2. Unknown and malformed lines are skipped. */
-export function parseHistoryFile(text: string): HistoryFileContents {
-  const lines = text.split('\n').map(parseJsonObject);
+export function parseHistoryFile(text: string): ParsedHistoryFile {
+  const texts = text.split('\n').filter((line) => line !== '');
+  const lines = texts.map((line) => parseJsonObject(line));
   const events: ClusterEvent[] = [];
   const records = [convertV1HeartbeatToMembershipRecord(lines)];
-  for (const line of lines) {
+  let damagedLineCount = 0;
+  for (const [index, line] of lines.entries()) {
+    const { kind, since, [RECORD_KEY]: serializedRecord } = line;
+    const record = parseMembershipRecord(serializedRecord);
+    const isCutShort = index > 0 && index === lines.length - 1;
     if (isClusterEvent(line)) events.push(line);
-    else records.push(parseMembershipRecord(line[RECORD_KEY]));
+    else if (record) records.push(record);
+    else if (
+      isKnownEventKind(kind) ||
+      serializedRecord !== undefined ||
+      (since !== undefined && !isTimestampMs(since)) ||
+      (Object.keys(line).length === 0 && !isCutShort)
+    )
+      damagedLineCount += 1;
   }
   return {
-    since: lines.map(({ since }) => since).find(Number.isFinite) as number | undefined,
+    since: lines.map(({ since }) => since).find(isTimestampMs) as number | undefined,
     events,
     records: records.filter((record) => record !== undefined),
+    damagedLineCount,
   };
 }
 

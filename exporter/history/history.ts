@@ -6,10 +6,15 @@ import {
   isNodeFailure,
   type NodeFailureEvent,
 } from '../model/event.ts';
-import type { WirePeerHistory } from '../model/legacy-history-sync.ts';
+import type {
+  ReceivedPeerHistory,
+  WirePeerHistory,
+} from '../model/legacy-history-sync.ts';
 import type { Node } from '../model/node.ts';
+import type { Alert } from '../model/problem.ts';
 import type { ResourceManagerEvent } from '../model/service.ts';
 import { memoizeLast } from '../util/memoize.ts';
+import { AlertPeriodRecorder } from './alert-periods.ts';
 import { bootId } from './clock.ts';
 import {
   type DerivedMembershipEvents,
@@ -26,6 +31,8 @@ import { buildTimeline, sortNewestFirst } from './timeline.ts';
 
 /** Above this number of membership records, the oldest quarter is pruned. */
 const MAX_RECORDS = 1_000;
+/** The same applies if the records name more resources than this, in total. */
+const MAX_RESOURCE_NAMES_IN_RECORDS = 100_000;
 /** An exporter sends this many of its most recent events to its peers. */
 const MAX_SHARED_EVENTS = 40;
 /**
@@ -80,6 +87,7 @@ export class EventHistory {
   readonly #store: HistoryStore;
   readonly #eventLog: ObservedEventRecorder;
   readonly #membershipLog: MembershipLog;
+  readonly #alertPeriods: AlertPeriodRecorder;
   #localNodeId: number | undefined;
   /** Memberships that were reported before the local node ID was known. */
   readonly #pendingEntries: MembershipChange[] = [];
@@ -87,12 +95,12 @@ export class EventHistory {
    * The keys of the node departures and joins that have been logged, by this process or an
    * earlier one, so that none is logged twice.
    */
-  readonly #loggedKeys: Set<string>;
+  readonly #loggedKeys = new Set<string>();
   /**
    * The event IDs of the node failures that this process or an earlier one has added to the
    * failure counters, so that none is added twice.
    */
-  readonly #countedIds: Set<string>;
+  readonly #countedIds = new Set<string>();
   readonly #failureCountByNode = new Map<number, number>();
   /**
    * The monotonic time until which a crash of the local node is not reported, unless a peer's
@@ -101,7 +109,12 @@ export class EventHistory {
    */
   #waitForPeersUntil = performance.now() + PEER_WAIT_MS;
   readonly #deriveCached = memoizeLast((_cacheKey: string) =>
-    deriveMembershipEvents(this.#store.records, this.resolveNode, Date.now()),
+    deriveMembershipEvents(
+      this.#store.records,
+      this.resolveNode,
+      Date.now(),
+      this.#eventLog.peerClocks.offsetsByBootId,
+    ),
   );
   /** How often the derived events have expired, as part of their cache key. */
   #expiryCount = 0;
@@ -111,6 +124,16 @@ export class EventHistory {
       const localNode = currentRecord && this.resolveNode(currentRecord.nodeId);
       return buildTimeline(derived, events, localNode);
     },
+  );
+  readonly #listFailures = memoizeLast((timeline: readonly ClusterEvent[]) =>
+    timeline.filter(isNodeFailure),
+  );
+  readonly #selectSharedEventsCached = memoizeLast(
+    (derived: DerivedMembershipEvents | undefined, _eventsVersion: number) =>
+      selectEventsToShare([
+        ...this.#store.events,
+        ...(derived ? getEventsForLegacyPeers(derived) : []),
+      ]),
   );
 
   constructor({
@@ -123,9 +146,16 @@ export class EventHistory {
     this.#store = store;
     this.#eventLog = new ObservedEventRecorder(store, onEvent);
     this.#membershipLog = new MembershipLog(store);
-    const { departures, joins } = this.#derived;
-    this.#loggedKeys = new Set([...departures, ...joins].map(getLogKey));
-    this.#countedIds = new Set(departures.filter(isNodeFailure).map(getEventId));
+    this.#alertPeriods = new AlertPeriodRecorder(store, onEvent);
+    try {
+      const { departures, joins } = this.#derived;
+      for (const event of [...departures, ...joins])
+        this.#loggedKeys.add(getLogKey(event));
+      for (const event of departures.filter(isNodeFailure))
+        this.#countedIds.add(getEventId(event));
+    } catch {
+      // The exporter must start anyway. Its first read gets the same error, and reports it.
+    }
   }
 
   /** All retained events, newest first. The array is reused until something changes. */
@@ -148,8 +178,9 @@ export class EventHistory {
     const { recordsVersion, currentRecord } = this.#store;
     // Node names can be read later than the membership, so they are part of the key.
     const names = currentRecord?.members.map((id) => this.resolveNode(id).name);
+    const offsets = [...this.#eventLog.peerClocks.offsetsByBootId];
     const derive = () =>
-      this.#deriveCached(`${recordsVersion} ${names} ${this.#expiryCount}`);
+      this.#deriveCached(`${recordsVersion} ${names} ${offsets} ${this.#expiryCount}`);
     if (Date.now() >= derive().validUntil) this.#expiryCount += 1;
     return derive();
   }
@@ -164,6 +195,10 @@ export class EventHistory {
   /** Records an event that was observed on this node, and passes it to `onEvent`. */
   record(event: ClusterEvent): void {
     this.#eventLog.record(event);
+    if (event.kind === 'down' && event.problem === 'stopped')
+      this.#membershipLog.noteCorosyncExited();
+    if (event.kind !== 'down' && event.kind !== 'up')
+      this.#membershipLog.extendCurrentRecord();
   }
 
   /**
@@ -174,9 +209,20 @@ export class EventHistory {
     this.#onEvent(event);
   }
 
-  /** Records the events in a resource manager's list that are not yet known. */
-  recordServiceEvents(events: readonly ResourceManagerEvent[]): void {
-    this.#eventLog.recordServiceEvents(events);
+  /**
+   * Records the events in a resource manager's list that are not yet known. `clockNodeName` is
+   * the node whose clock dated them all, if there is one.
+   */
+  recordServiceEvents(
+    events: readonly ResourceManagerEvent[],
+    clockNodeName?: string,
+  ): void {
+    this.#eventLog.recordServiceEvents(events, clockNodeName);
+  }
+
+  /** Records which alerts have started or stopped firing. Call it after each evaluation. */
+  recordAlerts(alerts: readonly Alert[]): void {
+    this.#alertPeriods.update(alerts, this.#localNodeId);
   }
 
   /** Records that the local node is still running. It is cheap to call on every read. */
@@ -213,9 +259,19 @@ export class EventHistory {
     this.#store.applyClockCorrection();
     this.#handleSequenceReset(this.#localNodeId, entry);
     this.#membershipLog.append(this.#localNodeId, entry);
-    const positions = this.#store.records.map(({ position }) => position);
-    if (positions.length <= MAX_RECORDS) return;
-    const oldestKept = positions.sort((a, b) => a - b)[MAX_RECORDS / 4] ?? 0;
+    this.#limitRecords();
+  }
+
+  #limitRecords(): void {
+    const { records } = this.#store;
+    const nameCount = records
+      .flatMap((record) => [record, ...Object.values(record.departures ?? {})])
+      .reduce((sum, { services = [] }) => sum + services.length, 0);
+    if (records.length <= MAX_RECORDS && nameCount <= MAX_RESOURCE_NAMES_IN_RECORDS)
+      return;
+    const positions = records.map(({ position }) => position);
+    const oldestKept =
+      positions.sort((a, b) => a - b)[Math.floor(records.length / 4)] ?? 0;
     this.#prune(({ position }) => position < oldestKept);
   }
 
@@ -250,7 +306,7 @@ export class EventHistory {
    * of this exporter's next message. `now` is the time on the local clock.
    */
   exchange(
-    messages: Readonly<Record<number, WirePeerHistory>>,
+    messages: Readonly<Record<number, ReceivedPeerHistory>>,
     now: number,
   ): WirePeerHistory {
     let hasLegacyPeer = false;
@@ -263,11 +319,10 @@ export class EventHistory {
       this.#eventLog.merge(this.resolveNode(Number(id)), message, now);
     }
     this.reportDerivedEvents();
-    const derived = hasLegacyPeer ? getEventsForLegacyPeers(this.#derived) : [];
-    const events = sortNewestFirst([...this.#store.events, ...derived])
-      .filter((event) => isEventSentToPeers(event) && !event.from)
-      .slice(0, MAX_SHARED_EVENTS)
-      .reverse();
+    const events = this.#selectSharedEventsCached(
+      hasLegacyPeer ? this.#derived : undefined,
+      this.#store.eventsVersion,
+    );
     const records = this.#membershipLog.getRecordsToShare();
     return serializePeerHistory({ events, records, bootId });
   }
@@ -293,7 +348,7 @@ export class EventHistory {
 
   /** Returns how often and how recently a node has failed. */
   getFailureStats(nodeId: number): NodeFailureStats {
-    const last = this.timeline.find(
+    const last = this.#listFailures(this.timeline).find(
       (event): event is NodeFailureEvent =>
         this.#isCountableFailure(event) && event.node.id === nodeId,
     );
@@ -325,6 +380,23 @@ export class EventHistory {
       (event.died === true || event.node.id !== this.#localNodeId)
     );
   }
+}
+
+/**
+ * Returns the most recent events that peers need, oldest first. Half of the room is reserved
+ * for events that are not about a resource, because a failover can produce thousands of those.
+ */
+function selectEventsToShare(events: readonly ClusterEvent[]): readonly ClusterEvent[] {
+  const candidates = sortNewestFirst(
+    events.filter((event) => isEventSentToPeers(event) && !event.from),
+  );
+  const reserved = candidates
+    .filter((event) => !('resource' in event))
+    .slice(0, MAX_SHARED_EVENTS / 2);
+  const selected = new Set(reserved);
+  for (const event of candidates)
+    if (selected.size < MAX_SHARED_EVENTS) selected.add(event);
+  return candidates.filter((event) => selected.has(event)).reverse();
 }
 
 /** The time since a failure was detected. */

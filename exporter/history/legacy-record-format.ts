@@ -5,6 +5,7 @@ import {
   isWireMembershipRecord,
   type WireMembershipRecord,
 } from '../model/legacy-history-sync.ts';
+import { isNumberList } from '../util/validate.ts';
 import type {
   MembershipRecord,
   NodeDepartureObservation,
@@ -77,8 +78,10 @@ export function parseMembershipRecord(value: unknown): MembershipRecord | undefi
   };
 }
 
-const isSerializedRecord = (value: unknown): value is SerializedMembershipRecord =>
-  isWireMembershipRecord(value);
+function isSerializedRecord(value: unknown): value is SerializedMembershipRecord {
+  const { uptime = 0, stops = 0 } = Object(value);
+  return isWireMembershipRecord(value) && isNumberList([uptime, stops]);
+}
 
 function mapValues<From, To>(
   byNodeId: Readonly<Record<number, From>> | undefined,

@@ -1,7 +1,10 @@
 // Serializes the history's part of a peer message, with the keys that were released.
 
 import type { ClusterEvent } from '../model/event.ts';
-import type { WirePeerHistory } from '../model/legacy-history-sync.ts';
+import type {
+  ReceivedPeerHistory,
+  WirePeerHistory,
+} from '../model/legacy-history-sync.ts';
 import {
   parseMembershipRecord,
   serializeMembershipRecord,
@@ -18,6 +21,8 @@ export interface ParsedPeerHistory {
   readonly records: readonly MembershipRecord[] | undefined;
   /** When the message was sent, on the peer's clock. */
   readonly sentAt?: number | undefined;
+  /** When the message arrived, on the local monotonic clock. */
+  readonly receivedAtMonotonicMs?: number | undefined;
   readonly bootId: string | undefined;
 }
 
@@ -52,11 +57,13 @@ export function parsePeerHistory({
   stays,
   clock,
   boot,
-}: WirePeerHistory): ParsedPeerHistory {
+  receivedAtMonotonicMs,
+}: ReceivedPeerHistory): ParsedPeerHistory {
   return {
     events: news ?? [],
     records: stays && parseRecords(stays),
     sentAt: clock,
+    receivedAtMonotonicMs,
     bootId: boot,
   };
 }

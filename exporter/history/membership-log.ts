@@ -20,6 +20,11 @@ import type { HistoryStore } from './store.ts';
  * half of the message's limit.
  */
 const MAX_SHARED_BYTES = 8_192;
+/**
+ * The size above which a record is sent without its lists of resources, so that the guests of
+ * one large node cannot displace all records.
+ */
+const MAX_SHARED_RECORD_BYTES = 2_048;
 const HEARTBEAT_INTERVAL_MS = 44_000;
 /**
  * How long an exporter keeps sending its membership records to its peers after a membership
@@ -56,6 +61,8 @@ export class MembershipLog {
    */
   #sharingStartedAt = performance.now();
   #nextHeartbeatAt = 0;
+  /** Corosync has exited, so the current record must not grow any more. */
+  #hasCorosyncExited = false;
   /**
    * Tests whether a membership record is among those deleted from the local history, so that
    * it is ignored if a peer still sends it.
@@ -85,8 +92,10 @@ export class MembershipLog {
     const selected: MembershipRecord[] = [];
     let bytes = 0;
     for (const record of [...received, ...localRecords].reverse()) {
-      const shared = this.#toSharedRecord(record);
-      bytes += JSON.stringify(serializeMembershipRecord(shared)).length;
+      let shared = this.#toSharedRecord(record);
+      if (measureBytes(shared) > MAX_SHARED_RECORD_BYTES)
+        shared = omitResourceLists(shared);
+      bytes += measureBytes(shared);
       if (bytes >= MAX_SHARED_BYTES) break;
       selected.push(shared);
     }
@@ -111,6 +120,7 @@ export class MembershipLog {
   /** Closes the record of the local node's previous membership, and opens the next one. */
   append(localNodeId: number, entry: MembershipChange): void {
     this.startSharing();
+    this.#hasCorosyncExited = false;
     const previous = this.#store.currentRecord;
     // If the exporter missed the start of this ring, the end of the last one is unknown.
     if (previous && !entry.predatesConnection)
@@ -140,7 +150,7 @@ export class MembershipLog {
   recordHeartbeat(): void {
     const record = this.#store.currentRecord;
     // Heartbeats must not pile up while the disk hangs.
-    if (!record || this.#store.pendingWrite) return;
+    if (!record || this.#hasCorosyncExited || this.#store.pendingWrite) return;
     const services = this.servicesByNode.get(record.nodeId) ?? [];
     const isUnchanged = services.join() === (record.services ?? []).join();
     if (isUnchanged && performance.now() < this.#nextHeartbeatAt) return;
@@ -154,6 +164,21 @@ export class MembershipLog {
       services,
       pressure,
     });
+  }
+
+  /**
+   * Extends the local node's current membership record to the present. A crash that no peer
+   * sees is dated at the end of that record, which must not precede the node's own events.
+   */
+  extendCurrentRecord(): void {
+    const record = this.#store.currentRecord;
+    if (record && !this.#hasCorosyncExited)
+      this.#store.putHeartbeat(extendRecordDurationToNow(record));
+  }
+
+  /** Stops the heartbeats until the next ring, which is recorded shortly after Corosync is back. */
+  noteCorosyncExited(): void {
+    this.#hasCorosyncExited = true;
   }
 
   /**
@@ -174,6 +199,22 @@ export class MembershipLog {
     this.#store.deleteRecords(isPruned);
   }
 }
+
+const measureBytes = (record: MembershipRecord): number =>
+  JSON.stringify(serializeMembershipRecord(record)).length;
+
+const omitResourceLists = (record: MembershipRecord): MembershipRecord => ({
+  ...record,
+  services: undefined,
+  departures:
+    record.departures &&
+    Object.fromEntries(
+      Object.entries(record.departures).map(([id, { shutdownSignal }]) => [
+        id,
+        { shutdownSignal },
+      ]),
+    ),
+});
 
 function createRecord(
   nodeId: number,

@@ -1,5 +1,9 @@
 import { bootId } from './clock.ts';
-import { CLOCK_SKEW_TOLERANCE_MS, type ClockOffsetMsByBootId } from './clock-offset.ts';
+import {
+  CLOCK_SKEW_TOLERANCE_MS,
+  type ClockOffsetMsByBootId,
+  MIN_CORRECTED_CLOCK_OFFSET_MS,
+} from './clock-offset.ts';
 import { getRingId, type MembershipRecord } from './membership-record.ts';
 import type { FractionalRingSequence } from './ring-position.ts';
 
@@ -53,28 +57,41 @@ export const ringsShareAMember = (
 /**
  * Combines membership records into rings, ordered and dated by the local clock. All members
  * see a ring form at the same moment, so their records also reveal their clock offsets.
+ * `messageOffsets` are the offsets that the send times of peer messages show.
  */
 export function reconstructRingsFromRecords(
   allRecords: readonly MembershipRecord[],
+  messageOffsets: ClockOffsetMsByBootId,
 ): RingsWithClockOffsets {
   const recordsByRing = groupByRing(allRecords);
   const clockOffsets = new Map<string, number>();
+  // A peer without events sends no time. If the local clock is wrong, the other peers show it.
+  const sortedOffsets = [...messageOffsets.values()].sort((a, b) => a - b);
+  const typicalOffsetMs = sortedOffsets[Math.floor(sortedOffsets.length / 2)] ?? 0;
   const measureOffsets = (records: readonly MembershipRecord[], localTime: number) => {
     for (const record of records) {
       if (record.startMissed) continue;
       const offsetMs = record.startedAt - localTime;
-      const isSignificant = Math.abs(offsetMs) > CLOCK_SKEW_TOLERANCE_MS;
-      clockOffsets.set(record.bootId, isSignificant ? offsetMs : 0);
+      const messageOffsetMs = messageOffsets.get(record.bootId) ?? typicalOffsetMs;
+      clockOffsets.set(record.bootId, confirmClockOffset(offsetMs, messageOffsetMs));
     }
   };
   // Clocks that shared a ring with this boot can be compared with it directly.
   for (const records of recordsByRing.values()) {
-    const local = records.find((each) => each.bootId === bootId && !each.startMissed);
+    const local = records.find(isLocalWitness);
     if (local) measureOffsets(records, local.startedAt);
   }
 
   const previousEndByNode = new Map<number, number>();
   const rings = Array.from(recordsByRing, ([id, records], index): ReconstructedRing => {
+    // A small offset is drift, so it differs from ring to ring.
+    const local = records.find(isLocalWitness);
+    const hasDrifted = (record: MembershipRecord) =>
+      [
+        clockOffsets.get(record.bootId) ?? 0,
+        record.startedAt - (local?.startedAt ?? 0),
+      ].every((offsetMs) => Math.abs(offsetMs) <= CLOCK_SKEW_TOLERANCE_MS);
+    if (local) measureOffsets(records.filter(hasDrifted), local.startedAt);
     const startedAt = estimateStart(records, clockOffsets, previousEndByNode);
     const unmeasured = records.filter((record) => !clockOffsets.has(record.bootId));
     measureOffsets(unmeasured, startedAt);
@@ -93,6 +110,22 @@ export function reconstructRingsFromRecords(
     };
   });
   return { rings, clockOffsets };
+}
+
+/** Whether a record says that this exporter saw the ring form, in this boot. */
+const isLocalWitness = (record: MembershipRecord): boolean =>
+  record.bootId === bootId && !record.startMissed;
+
+/**
+ * Returns the part of the difference between two nodes' timestamps for one ring that is due to
+ * their clocks. A few seconds can also mean that one exporter was slow to notice the ring, so
+ * they count only as far as the offset of the peer's messages confirms them.
+ */
+function confirmClockOffset(ringOffsetMs: number, messageOffsetMs: number): number {
+  if (Math.abs(ringOffsetMs) > CLOCK_SKEW_TOLERANCE_MS) return ringOffsetMs;
+  const sign = Math.sign(ringOffsetMs);
+  const confirmedMs = Math.min(sign * ringOffsetMs, sign * messageOffsetMs);
+  return confirmedMs >= MIN_CORRECTED_CLOCK_OFFSET_MS ? sign * confirmedMs : 0;
 }
 
 /** Groups records by ring ID. The rings are in order, and their records sorted by node. */

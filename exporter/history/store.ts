@@ -1,35 +1,29 @@
-import { readFile } from 'node:fs/promises';
-import { type ClusterEvent, getEventId, getEventImportance } from '../model/event.ts';
-import { log } from '../util/log.ts';
+import { type ClusterEvent, getEventId } from '../model/event.ts';
 import { bootId, ClockStepDetector } from './clock.ts';
 import {
   formatEventLine,
   formatHistoryFile,
   formatMembershipRecordLine,
   HISTORY_FILE_NAME,
+  type HistoryFileContents,
   parseHistoryFile,
 } from './file-format.ts';
 import { DurableAppendOnlyFile } from './journal.ts';
+import { loadHistoryFile } from './load-file.ts';
 import {
   extendRecordDurationToNow,
   getMembershipRecordKey,
   isRecordedByLocalNode,
   type MembershipRecord,
 } from './membership-record.ts';
-import { mergeLinkEvents } from './merge-links.ts';
+import { SizeLimitedEventCollection } from './retained-events.ts';
 import { isSystemRunningPerSystemd } from './system-state.ts';
 
-const MAX_EVENTS = 200;
-/**
- * The importance, on the scale of `getEventImportance`, from which an event is evicted from a full
- * history only if no less important event is left.
- */
-const PROTECTED_IMPORTANCE = 4;
 /**
  * The most event IDs that are remembered to detect duplicates. IDs are kept longer than their
  * events, because Pacemaker reports the same events again and again.
  */
-const MAX_SEEN_IDS = 10_000;
+const MAX_SEEN_IDS = 30_000;
 
 /**
  * Holds the events and membership records that this exporter has observed or received, and
@@ -38,7 +32,7 @@ const MAX_SEEN_IDS = 10_000;
 export class HistoryStore {
   /** When the history began, in milliseconds since the epoch. */
   readonly since: number;
-  readonly #events = new Map<string, ClusterEvent>();
+  #events = new SizeLimitedEventCollection();
   readonly #records = new Map<string, MembershipRecord>();
   /**
    * The IDs of the events seen so far, for detecting duplicates, from the least to the most
@@ -52,11 +46,15 @@ export class HistoryStore {
   #recordsVersion = 0;
 
   /**
-   * Creates a store from `text`, the contents of a history file. Changes are written to
+   * Creates a store from a history file, given as text or parsed. Changes are written to
    * `path`; without it, nothing is persisted.
    */
-  constructor(text = '', path?: string) {
-    const { since = Date.now(), events, records } = parseHistoryFile(text);
+  constructor(file: string | HistoryFileContents = '', path?: string) {
+    const {
+      since = Date.now(),
+      events,
+      records,
+    } = typeof file === 'string' ? parseHistoryFile(file) : file;
     this.since = since;
     for (const event of events) this.putEvent(event);
     for (const record of records) this.putRecord(record);
@@ -76,20 +74,8 @@ export class HistoryStore {
    */
   static async open(directory: string): Promise<HistoryStore> {
     const path = `${directory}/${HISTORY_FILE_NAME}`;
-    let text = '';
-    try {
-      text = await readFile(path, 'utf8');
-    } catch (error) {
-      const { code, message } = error as NodeJS.ErrnoException;
-      if (code !== 'ENOENT') {
-        log.warn('Cannot read the event history; new events will be lost on restart', {
-          file: path,
-          error: message,
-        });
-        return new HistoryStore();
-      }
-    }
-    return new HistoryStore(text, path);
+    const contents = await loadHistoryFile(path);
+    return contents ? new HistoryStore(contents, path) : new HistoryStore();
   }
 
   /**
@@ -97,7 +83,7 @@ export class HistoryStore {
    * arrival. Events that are derived from the current membership records are not included.
    */
   get events(): readonly ClusterEvent[] {
-    return [...this.#events.values()];
+    return this.#events.list();
   }
 
   /** The membership records of all nodes. */
@@ -138,8 +124,9 @@ export class HistoryStore {
     const id = getEventId(event);
     const wasSeen = this.#seenIds.delete(id);
     this.#seenIds.add(id);
-    const [oldestId = ''] = this.#seenIds;
-    if (this.#seenIds.size > MAX_SEEN_IDS) this.#seenIds.delete(oldestId);
+    if (this.#seenIds.size > MAX_SEEN_IDS)
+      for (const oldId of [...this.#seenIds].slice(0, MAX_SEEN_IDS / 10))
+        this.#seenIds.delete(oldId);
     return !wasSeen;
   }
 
@@ -149,24 +136,14 @@ export class HistoryStore {
    */
   putEvent(event: ClusterEvent): void {
     this.markSeen(event);
-    const linkEvents = [...this.#events].filter(
-      ([, { kind, from }]) => kind === 'links' && from?.id === event.from?.id,
-    );
-    const [previousId = '', previous] = linkEvents.at(-1) ?? [];
-    const merged = mergeLinkEvents(previous, event);
-    this.#events.set(merged ? previousId : getEventId(event), merged ?? event);
-    if (this.#events.size > MAX_EVENTS) this.#evictEvent();
+    this.#events.put(event);
     this.#journal?.append(formatEventLine(event));
     this.#eventsVersion += 1;
   }
 
-  /** Removes the oldest unimportant event, or else the oldest of all. */
-  #evictEvent(): void {
-    const entries = [...this.#events];
-    const oldest =
-      entries.find(([, event]) => getEventImportance(event) < PROTECTED_IMPORTANCE) ??
-      entries[0];
-    if (oldest) this.#events.delete(oldest[0]);
+  /** Returns the stored event with an ID, if there is one. */
+  findEvent(id: string): ClusterEvent | undefined {
+    return this.#events.find(id);
   }
 
   /** Returns the stored version of a membership record, if there is one. */
@@ -201,7 +178,7 @@ export class HistoryStore {
   /** Discards the history if another node wrote it, as happens when a disk is cloned. */
   discardIfForeign(localNodeId: number): void {
     if (this.localRecords.every(({ nodeId }) => nodeId === localNodeId)) return;
-    this.#events.clear();
+    this.#events = new SizeLimitedEventCollection();
     this.#seenIds.clear();
     this.#records.clear();
     this.#rewrite();
@@ -212,9 +189,11 @@ export class HistoryStore {
     const correction = this.#clockSteps.detectCorrection();
     if (!correction) return;
     const { stepMs, since } = correction;
-    for (const [id, event] of this.#events)
-      if (event.clock === bootId && event.time >= since)
-        this.#events.set(id, { ...event, time: event.time + stepMs });
+    this.#events.replaceEach((event) =>
+      event.clock === bootId && event.time >= since
+        ? { ...event, time: event.time + stepMs }
+        : event,
+    );
     for (const record of this.localRecords) {
       if (record.bootId !== bootId || record.startedAt < since) continue;
       this.putRecord({
@@ -245,6 +224,7 @@ export class HistoryStore {
 
   #rewrite(): void {
     this.#journal?.scheduleRewrite();
+    this.#eventsVersion += 1;
     this.#recordsVersion += 1;
   }
 }

@@ -1,5 +1,6 @@
 import type { ClusterEvent } from '../model/event.ts';
 import type { Node } from '../model/node.ts';
+import { mergeAlertPeriodsOfAllExporters } from './alert-periods.ts';
 import { CLOCK_SKEW_TOLERANCE_MS, convertEventToLocalClock } from './clock-offset.ts';
 import type { DerivedMembershipEvents } from './derive-events.ts';
 import { mergeStoredAndDerivedDepartures } from './legacy-departures.ts';
@@ -20,9 +21,14 @@ export function buildTimeline(
     .map((event) =>
       convertEventToLocalClock(withObserver(event, localNode), clockOffsets),
     )
-    .filter((event) => !derived.some((other) => duplicatesDerivedEvent(event, other)));
+    .filter(
+      (event) =>
+        'resource' in event ||
+        !derived.some((other) => duplicatesDerivedEvent(event, other)),
+    );
+  const unique = mergeAlertPeriodsOfAllExporters(dropRepeatedResourceEvents(stored));
   return sortNewestFirst([
-    ...mergeStoredAndDerivedDepartures(dropRepeatedResourceEvents(stored), departures),
+    ...mergeStoredAndDerivedDepartures(unique, departures),
     ...derived,
   ]);
 }

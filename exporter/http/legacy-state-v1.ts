@@ -11,6 +11,7 @@ import {
   serializeLegacyAlert,
 } from '../health/legacy-phrases.ts';
 import type { ClusterState, HealthCheckSettings } from '../health/state.ts';
+import { isEventListedInStateV1 } from '../model/legacy-event.ts';
 import { serializePeerReportsV1 } from '../peers/legacy-protocol.ts';
 
 /**
@@ -27,7 +28,7 @@ export function serializeStateV1(state: ClusterState): object {
     proxmoxUp: isDaemonResponding(state.proxmox),
     proxmox: proxmox && serializeProxmoxForApiV1(proxmox),
     // The fields of an event are a released format themselves, in the history file too.
-    changes: state.events,
+    changes: state.events.filter(isEventListedInStateV1),
     views: serializePeerReportsV1(state.peerReports),
     alerts: dedupeByLegacyLabels(firing).map(serializeLegacyAlert),
     settings: serializeLegacySettings(state.settings),

@@ -71,6 +71,11 @@ export interface CheckDefinition<Label extends string = string> {
    * is never the headline of the status page, which describes the present.
    */
   readonly reportsPastEvent?: boolean;
+  /**
+   * Whether the event history records when the alert fired, and for how long. This is for a
+   * fault that passes and has no event of its own, such as packet loss.
+   */
+  readonly isRecordedInHistory?: boolean;
   /** The fault often causes others, so it is listed first within its severity. */
   readonly isLikelyCause?: boolean;
   /**

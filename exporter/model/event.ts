@@ -2,10 +2,12 @@ import { log } from '../util/log.ts';
 import { formatList, pluralize } from '../util/text.ts';
 import {
   isBoolean,
+  isDurationMs,
   isListOf,
   isNumberList,
   isString,
   isStringList,
+  isTimestampMs,
   type Validator,
 } from '../util/validate.ts';
 import {
@@ -21,7 +23,7 @@ import type { ResourceManagerEvent } from './service.ts';
  * unchanged in /api/v1/state, the history file and peer messages, so their keys and
  * `kind` values must not be renamed.
  */
-export type ClusterEvent = (ResourceManagerEvent | CorosyncEvent) & {
+export type ClusterEvent = (ResourceManagerEvent | CorosyncEvent | ExporterEvent) & {
   /** When it happened, in milliseconds since the epoch. */
   readonly time: number;
   /** Identifies the event, whichever exporter reports it. See `getEventId`. */
@@ -88,6 +90,27 @@ type CorosyncEvent =
   | { readonly kind: 'device'; readonly votes: boolean }
   /** A scheduling delay: Corosync got no CPU time for this long. */
   | { readonly kind: 'pause'; readonly seconds: number };
+
+/** Events about the exporter's own findings. Releases before 0.7.0 skip these kinds. */
+type ExporterEvent =
+  /** The alert of a check with `isRecordedInHistory` fired. `time` is its first failure. */
+  | {
+      readonly kind: 'alert';
+      /** The ID of the check. */
+      readonly check: string;
+      /** Equal for all alerts of that check about the same object, on every node. */
+      readonly key: string;
+      readonly severity: 'critical' | 'warning';
+      readonly summary: string;
+      readonly cause?: string | undefined;
+      /** How long the check failed. Undefined until it has passed again. */
+      readonly durationMs?: number | undefined;
+    }
+  /** Resource events up to `time` were evicted: those of `resourceId`, or else of any. */
+  | { readonly kind: 'evicted'; readonly resourceId?: string | undefined };
+
+/** An event that records a period in which an alert was active. */
+export type AlertPeriodEvent = Extract<ClusterEvent, { kind: 'alert' }>;
 
 /**
  * The process that announced a node's shutdown before the node left. `corosync` proves
@@ -167,6 +190,7 @@ export function getEventId(event: ClusterEvent): string {
 export function getEventImportance(event: ClusterEvent): number {
   switch (event.kind) {
     case 'up':
+    case 'evicted':
     case 'started':
     case 'promoted':
       return 0;
@@ -200,6 +224,8 @@ export function getEventImportance(event: ClusterEvent): number {
       return event.votes ? 1 : 3;
     case 'note':
       return event.importance;
+    case 'alert':
+      return event.severity === 'critical' ? 4 : 3;
   }
 }
 
@@ -275,12 +301,22 @@ function formatTitle(event: ClusterEvent): string {
       return `${event.resource} ${event.kind} on ${event.node}`;
     case 'note':
       return event.text;
+    case 'alert':
+      return event.summary;
+    case 'evicted':
+      return `Earlier events of ${event.resourceId ?? 'some resources'} were removed from the full history`;
   }
 }
 
 function formatDetail(event: ClusterEvent): string | undefined {
   if (event.kind === 'failed') return event.reason;
   if (event.kind === 'note') return event.detail;
+  if (event.kind === 'alert') {
+    const { check, durationMs, cause } = event;
+    const duration =
+      durationMs === undefined ? '' : ` for ${formatDuration(durationMs)}`;
+    return `alert ${check}${duration}${cause ? `: ${cause}` : ''}`;
+  }
   if (event.kind !== 'loss') return undefined;
   const { time, until = time, why, pressure = {} } = event;
   const kind = getDepartureKind(event);
@@ -314,6 +350,9 @@ export function formatDuration(milliseconds: number): string {
     : `${Math.round(seconds / 3600)} h`;
 }
 
+/** The age from which the log line of an event says when the event happened. */
+export const MIN_AGE_OF_PAST_EVENT_MS = 60_000;
+
 /** Writes one log line for an event: a constant message, with the data in fields. */
 export function logEvent(event: ClusterEvent): void {
   const [message, fields] = toLogEntry(event);
@@ -323,11 +362,14 @@ export function logEvent(event: ClusterEvent): void {
     !event.from &&
     ((event.kind === 'quorum' && !event.quorate) ||
       (event.kind === 'down' && event.problem === 'frozen'));
-  const level = getEventImportance(event) >= 2 ? 'warn' : 'info';
+  const isResolved = event.kind === 'alert' && event.durationMs !== undefined;
+  const level = getEventImportance(event) >= 2 && !isResolved ? 'warn' : 'info';
+  const isPast = Date.now() - event.time >= MIN_AGE_OF_PAST_EVENT_MS;
   log[expectsReset ? 'critical' : level](message, {
     ...fields,
     reason: formatDetail(event),
     observer: event.from?.name,
+    happened_at: isPast ? new Date(event.time).toISOString() : undefined,
   });
 }
 
@@ -392,6 +434,13 @@ function toLogEntry(
       return [`Resource ${event.kind}`, { resource: event.resource, node: event.node }];
     case 'note':
       return ['Cluster event', { node: event.node, event: event.text }];
+    case 'alert':
+      return [
+        event.durationMs === undefined ? 'Alert is firing' : 'Alert resolved',
+        { summary: event.summary },
+      ];
+    case 'evicted':
+      return ['Old resource events were removed from the history', {}];
   }
 }
 
@@ -405,19 +454,18 @@ const optional =
 const hasFields = (value: unknown, fields: FieldValidators): boolean =>
   Object.entries(fields).every(([key, isValid]) => isValid(Object(value)[key]));
 
-/** A number that `Date` can represent. */
-const isTimestamp: Validator = (value) =>
-  typeof value === 'number' && !Number.isNaN(new Date(value).getTime());
 const isNode: Validator = (value) =>
   hasFields(value, { id: Number.isFinite, name: isString });
 const isNodeList = isListOf(isNode);
 
 const COMMON_FIELDS: FieldValidators = {
-  time: isTimestamp,
+  time: isTimestampMs,
   id: optional(isString),
   clock: optional(isString),
-  from: optional(isNode),
-  until: optional(isTimestamp),
+  from: optional(
+    (value) => isNode(value) && hasFields(value, { time: optional(isTimestampMs) }),
+  ),
+  until: optional(isTimestampMs),
   resource: optional(isString),
   resources: optional(isStringList),
 };
@@ -439,7 +487,7 @@ const FIELDS_BY_KIND: Readonly<Record<ClusterEvent['kind'], FieldValidators>> = 
     pressure: optional(
       (value) => value instanceof Object && isNumberList(Object.values(value)),
     ),
-    noticed: optional(isTimestamp),
+    noticed: optional(isTimestampMs),
     why: optional(isString),
   },
   links: {
@@ -459,7 +507,20 @@ const FIELDS_BY_KIND: Readonly<Record<ClusterEvent['kind'], FieldValidators>> = 
   fenced: FENCING_FIELDS,
   fencingFailed: FENCING_FIELDS,
   note: { text: isString, importance: Number.isFinite, detail: optional(isString) },
+  alert: {
+    check: isString,
+    key: isString,
+    severity: (value) => value === 'critical' || value === 'warning',
+    summary: isString,
+    cause: optional(isString),
+    durationMs: optional(isDurationMs),
+  },
+  evicted: { resourceId: optional(isString) },
 };
+
+/** Whether a value is the `kind` of an event that this version knows. */
+export const isKnownEventKind = (kind: unknown): kind is ClusterEvent['kind'] =>
+  typeof kind === 'string' && Object.hasOwn(FIELDS_BY_KIND, kind);
 
 /**
  * Whether a value from the history file or from a peer is a well-formed event of a kind
@@ -468,10 +529,9 @@ const FIELDS_BY_KIND: Readonly<Record<ClusterEvent['kind'], FieldValidators>> = 
 export function isClusterEvent(value: unknown): value is ClusterEvent {
   const { kind } = Object(value);
   return (
-    typeof kind === 'string' &&
-    Object.hasOwn(FIELDS_BY_KIND, kind) &&
+    isKnownEventKind(kind) &&
     hasFields(value, COMMON_FIELDS) &&
-    hasFields(value, FIELDS_BY_KIND[kind as ClusterEvent['kind']])
+    hasFields(value, FIELDS_BY_KIND[kind])
   );
 }
 

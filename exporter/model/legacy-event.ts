@@ -21,6 +21,10 @@ export const CLEAN_SHUTDOWN_MARKER: CleanShutdownEventField = { goodbye: 'corosy
 export const hasCleanShutdownMarker = (event: CleanShutdownEventField): boolean =>
   event.goodbye === 'corosync';
 
+/** Whether /api/v1/state may list an event. It has only the kinds that version 0.6.0 had. */
+export const isEventListedInStateV1 = ({ kind }: ClusterEvent): boolean =>
+  kind !== 'alert' && kind !== 'evicted';
+
 const OUTAGE_ID_TEXTS: Readonly<Record<CorosyncUnreachableReason, string>> = {
   stopped: 'Cannot connect to Corosync',
   refused: 'Corosync refuses the exporter',
@@ -84,6 +88,10 @@ export function getLegacyEventIdPrefix(event: ClusterEvent): string {
       return `${event.resource} ${event.kind} on ${event.node}`;
     case 'note':
       return event.text;
+    case 'alert':
+      return `alert ${event.key}`;
+    case 'evicted':
+      return `evicted ${event.resourceId ?? ''}`;
   }
 }
 

@@ -1,4 +1,11 @@
-import { isBoolean, isNumberList, isString, isStringList } from '../util/validate.ts';
+import {
+  isBoolean,
+  isDurationMs,
+  isNumberList,
+  isString,
+  isStringList,
+  isTimestampMs,
+} from '../util/validate.ts';
 import type { ClusterEvent } from './event.ts';
 
 /**
@@ -17,6 +24,12 @@ export interface WirePeerHistory {
   readonly clock?: number | undefined;
   /** The boot ID of the sender's node. */
   readonly boot?: string | undefined;
+}
+
+/** The history's part of a peer report that this exporter has received. */
+export interface ReceivedPeerHistory extends WirePeerHistory {
+  /** When a report with `clock` arrived, on the local monotonic clock. It is never sent. */
+  readonly receivedAtMonotonicMs?: number | undefined;
 }
 
 /** One node's record of one Corosync ring, as exporters send it to each other. */
@@ -71,11 +84,14 @@ export interface WireNodeDeparture {
 /** Whether a value from a peer has the required fields of a membership record. */
 export function isWireMembershipRecord(value: unknown): value is WireMembershipRecord {
   const record = Object(value);
-  const { ring, former, by, from, lasted } = record;
+  const { ring, former, by, corrected = 0 } = record;
   const pressure = Object.values(Object(record.pressure));
   const departures = Object.values(Object(record.left)).map(Object);
   return (
-    isNumberList([ring, former, by, from, lasted, ...pressure]) &&
+    isNumberList([ring, former, by, corrected, ...pressure]) &&
+    isTimestampMs(record.from) &&
+    isDurationMs(record.lasted) &&
+    record.pressure !== null &&
     isNumberList(record.members) &&
     isString(record.boot) &&
     isBoolean(record.quorate) &&

@@ -1,4 +1,4 @@
-import type { WirePeerHistory } from './legacy-history-sync.ts';
+import type { ReceivedPeerHistory } from './legacy-history-sync.ts';
 import type { LinkQualityPeerReport } from './link-quality.ts';
 import type { Node } from './node.ts';
 import type { FailoverBlocker } from './service.ts';
@@ -10,7 +10,7 @@ export const PEER_REPORT_CPG_GROUP = 'corosync-exporter';
 export const REBOOT_LOCK_CPG_GROUP = 'corosync-exporter-questions';
 
 /** What an exporter sends to the exporters on the other nodes about its own node. */
-export interface PeerExporterReport extends WirePeerHistory {
+export interface PeerExporterReport extends ReceivedPeerHistory {
   readonly quorate: boolean;
   /**
    * The numbers of the links that are down, by the ID of the node at the other end.

@@ -242,6 +242,7 @@ export class ClusterMonitor {
       collectorErrors,
       collectorSeconds,
     });
+    guard.run('alerts', () => this.#history.recordAlerts(state.alerts));
     this.#errorLog.update(state.collectorErrors);
     return state;
   }
@@ -291,7 +292,9 @@ export class ClusterMonitor {
       ...snapshot,
       membershipStats: snapshot.membershipStats.map((counts) => ({
         ...counts,
-        ...this.#history.getFailureStats(counts.node.id),
+        ...this.#historyGuard.run('failures', () =>
+          this.#history.getFailureStats(counts.node.id),
+        ),
         // Outside the CPG group, a clean shutdown can look like a failure.
         ...(!this.#session.joinsGroups && { failures: undefined }),
       })),
@@ -315,7 +318,7 @@ export class ClusterMonitor {
     for (const { report } of results) {
       for (const { id, services } of report.servicesByNode ?? [])
         if (id !== undefined) this.#history.setNodeServices(id, services);
-      this.#history.recordServiceEvents(report.events ?? []);
+      this.#history.recordServiceEvents(report.events ?? [], report.eventClockNodeName);
     }
   }
 

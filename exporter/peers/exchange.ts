@@ -167,7 +167,10 @@ export class PeerReportExchange {
       (content === cached?.content ? cached.report : decodePeerReport(content));
     if (report === undefined) return;
     this.#reports.set(nodeId, {
-      report: sentAtMs === undefined ? report : { ...report, clock: sentAtMs },
+      report:
+        sentAtMs === undefined
+          ? report
+          : { ...report, clock: sentAtMs, receivedAtMonotonicMs: performance.now() },
       content,
       receivedAt: performance.now(),
     });

@@ -2,6 +2,7 @@
 // docs/formats/peer-messages.md describes them.
 
 import { isClusterEvent } from '../model/event.ts';
+import { isEventListedInStateV1 } from '../model/legacy-event.ts';
 import {
   isWireMembershipRecord,
   type WirePeerHistory,
@@ -200,7 +201,7 @@ export function serializePeerReportsV1(
   return Object.fromEntries(
     Object.entries(reports).map(([nodeId, report]) => {
       const { stays, dryRun, links, ...view } = toWireReport(report);
-      return [nodeId, view];
+      return [nodeId, { ...view, news: view.news?.filter(isEventListedInStateV1) }];
     }),
   );
 }

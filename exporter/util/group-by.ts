@@ -12,3 +12,23 @@ export function groupBy<Item, Key>(
   }
   return groups;
 }
+
+/**
+ * Groups items by key, where an item can have several keys and is listed under each of them.
+ * The items keep their order, and undefined keys are skipped.
+ */
+export function groupByKeys<Item>(
+  items: Iterable<Item>,
+  getKeys: (item: Item) => readonly (string | undefined)[],
+): ReadonlyMap<string, readonly Item[]> {
+  const groups = new Map<string, Item[]>();
+  for (const item of items) {
+    for (const key of getKeys(item)) {
+      if (key === undefined) continue;
+      const group = groups.get(key);
+      if (group) group.push(item);
+      else groups.set(key, [item]);
+    }
+  }
+  return groups;
+}

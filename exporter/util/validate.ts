@@ -27,3 +27,14 @@ export function parseJsonObject(text: string): Readonly<Record<string, unknown>>
     return {};
   }
 }
+
+/**
+ * Whether a value is a time in milliseconds since the epoch, before the year 5000. `Date` can
+ * still represent it after a clock offset or a duration has been added.
+ */
+export const isTimestampMs: Validator = (value) =>
+  typeof value === 'number' && Math.abs(value) < 1e14;
+
+/** Whether a value is a duration in milliseconds, from 0 to about 30 years. */
+export const isDurationMs: Validator = (value) =>
+  typeof value === 'number' && value >= 0 && value < 1e12;

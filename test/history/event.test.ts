@@ -35,11 +35,11 @@ test.each([
   expect(isClusterEvent({ time: 1, ...fields })).toBe(false);
 });
 
-test('a log line has a constant message, and names the peer that observed the event', () => {
+test("a log line has a constant message, and names the observer and the time of a peer's old event", () => {
   const warn = vi.spyOn(log, 'warn').mockReturnValue();
   const events: ClusterEvent[] = [
     {
-      time: 1,
+      time: Date.now(),
       kind: 'membership',
       joined: [],
       left: [node(3)],
@@ -58,6 +58,14 @@ test('a log line has a constant message, and names the peer that observed the ev
   for (const event of events) logEvent(event);
   expect(warn.mock.calls).toEqual([
     ['Node shut down', { node: 'node3' }],
-    ['Link down', { node: 'node1,node3', link: '0,1', observer: 'node2' }],
+    [
+      'Link down',
+      {
+        node: 'node1,node3',
+        link: '0,1',
+        observer: 'node2',
+        happened_at: '1970-01-01T00:00:00.001Z',
+      },
+    ],
   ]);
 });

@@ -97,7 +97,7 @@ test('crashes are exchanged with an exporter of version 0.5.0 in both directions
 test('a local loss of quorum is logged with a priority that makes journald flush', () => {
   const write = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
   vi.stubEnv('JOURNAL_STREAM', '8:1');
-  logEvent({ time: 0, kind: 'quorum', quorate: false });
+  logEvent({ time: Date.now(), kind: 'quorum', quorate: false });
   expect(write).toHaveBeenCalledWith(
     expect.stringMatching(/^<2>time=.* msg="Quorum lost"\n$/),
   );

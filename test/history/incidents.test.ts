@@ -33,7 +33,7 @@ test('an incident has every event and the downtime of every service', () => {
   const services = ids.map((id) => buildService(id, id === 'vm0'));
   const [incident] = groupEventsIntoIncidents({ time: 21_000, events }, { services });
   expect(incident).toMatchObject({ firstEventAt: 1_000, lastEventAt: 9_000 });
-  expect(incident?.allLines).toHaveLength(39);
+  expect(incident?.entries).toHaveLength(39);
   expect(incident?.downtimes).toHaveLength(20);
   expect(incident?.downtimes.slice(0, 2)).toEqual([
     { serviceName: 'vm0', startedAt: 1_000, durationMs: 20_000, isStillDown: true },

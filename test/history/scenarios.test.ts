@@ -91,7 +91,8 @@ test('two power failures are dated correctly if the second precedes the clock co
   await cluster.boot(1, 2, 3);
   for (const id of [1, 2]) await cluster.setClock(id);
   expect(await getAgreedIncidents(cluster)).toEqual([
-    '02:59 All 3 nodes crashed, 2 times until 03:06',
+    '03:06 All 3 nodes crashed',
+    '02:59 All 3 nodes crashed',
   ]);
   await cluster.run('03:30, crash 3, 1 min, boot 3');
   expect((await getAgreedIncidents(cluster))[0]).toBe('03:30 node3 crashed');
@@ -204,7 +205,9 @@ test('crashes and shutdowns are classified correctly if the exporter exited hour
   await cluster.crash(2);
   await cluster.advance(25 * minutes);
   await cluster.boot(2, 3);
-  expect(await getAgreedIncidents(cluster)).toEqual(['03:00 node2 and node3 crashed']);
+  expect(await getAgreedIncidents(cluster)).toEqual([
+    '03:00 node2 and node3 crashed one after another, quorum lost',
+  ]);
   await cluster.advanceTo('10:00');
   await cluster.stopExporter(3);
   await cluster.advanceTo('18:00');
@@ -317,7 +320,7 @@ test('the title names every node that crashed', async () => {
   const cluster = await SimulatedCluster.start(7);
   await cluster.run('01:00, crash 1 2 3 4 5, 1 min, boot 1 2 3 4 5');
   expect(await getAgreedIncidents(cluster)).toEqual([
-    '01:00 node1, node2, node3, node4 and node5 crashed',
+    '01:00 node1, node2, node3, node4 and node5 crashed, quorum lost',
   ]);
 });
 
@@ -431,7 +434,7 @@ test('without quorum, services are down, and the last node reports no failures o
   cluster.startResource('web', 1);
   await cluster.poll();
   expect(await getAgreedIncidents(cluster)).toEqual([
-    '03:00 node2 and node3 crashed web down for 65 s',
+    '03:00 node2 and node3 crashed, quorum lost web down for 65 s',
   ]);
 });
 
@@ -461,7 +464,7 @@ test('a node that returns after hours does not join the incidents that happened 
   await cluster.run('boot 2');
   expect(await getAgreedIncidents(cluster)).toEqual([
     '10:01 node2 crashed',
-    '03:00 node2 crashed',
+    '03:00 node2 crashed, quorum lost',
     '00:00 node3 was shut down',
   ]);
 });
@@ -655,7 +658,7 @@ test('a backup that pauses each machine in turn is reported as isolation, withou
     await cluster.advance(4 * minutes);
   }
   expect(await getAgreedIncidents(cluster)).toEqual([
-    '02:00 node1, node2 and node3 were isolated',
+    '02:00 node1, node2 and node3 were isolated one after another',
   ]);
 });
 
@@ -953,4 +956,94 @@ test('a node that does not return after all nodes were isolated is reported a mi
   expect(await cluster.getAlerts()).toEqual(['node3 at 01:00']);
   await cluster.run('boot 3');
   expect(await getDepartures(cluster, 1)).toEqual(['01:00 node3 crashed']);
+});
+
+test('the title of a failure that takes the quorum with it says so', async () => {
+  const cluster = await SimulatedCluster.start();
+  await cluster.run('02:00, shutDown 2, 02:01, crash 3, 02:05, boot 2');
+  expect(await getAgreedIncidents(cluster)).toEqual([
+    '02:01 node3 left unexpectedly, quorum lost node3 is still offline',
+  ]);
+  await cluster.run('boot 3');
+  expect(await getAgreedIncidents(cluster)).toEqual([
+    '02:01 node3 crashed, quorum lost',
+  ]);
+});
+
+test('failures in a row do not read as simultaneous', async () => {
+  const cluster = await SimulatedCluster.start();
+  await cluster.run(
+    '01:00, crash 1, boot 1, 30 s, crash 2, boot 2, 30 s, crash 3, boot 3',
+  );
+  await cluster.run('03:00, crash 1, 40 s, crash 2, 40 s, crash 3, 1 min, boot 1 2 3');
+  expect(await getAgreedIncidents(cluster)).toEqual([
+    '03:00 All 3 nodes crashed one after another',
+    '01:00 node1, node2 and node3 crashed one after another',
+  ]);
+});
+
+test('two outages eight minutes apart are two incidents, unless the first has not ended', async () => {
+  const cluster = await SimulatedCluster.start(5);
+  await cluster.run('01:00, crash 3, 01:04, boot 3, 01:08, crash 2, 01:09, boot 2');
+  await cluster.run('03:00, crash 3, 03:08, crash 2, 03:09, boot 2 3');
+  expect(await getAgreedIncidents(cluster)).toEqual([
+    '03:00 node2 and node3 crashed one after another',
+    '01:08 node2 crashed',
+    '01:00 node3 crashed',
+  ]);
+});
+
+test.each([20, -20, 3_600])(
+  'with a clock that is off by %i s, a link failure and an isolation keep their order and distance',
+  async (errorSeconds) => {
+    const cluster = new SimulatedCluster(3, at('00:00'));
+    cluster.machine(3).clockErrorMs = errorSeconds * seconds;
+    await cluster.run('boot 1 2 3, 01:00, link 1 3 1 0, poll');
+    await cluster.run('partition 1 2 | 3, 1 min, link 1 3 1 1, heal, poll');
+    for (const id of [1, 2, 3]) {
+      const { events } = await cluster.readState(id);
+      const start = at('01:00') + cluster.machine(id).clockErrorMs;
+      const secondsAfterStart = events
+        .filter(
+          (event) =>
+            event.kind === 'loss' || (event.kind === 'links' && !event.connected),
+        )
+        .map(({ time }) => (time - start) / seconds);
+      // The links were seen down after 1.1 s, and the new ring after 6.4 s.
+      expect(secondsAfterStart).toEqual(
+        [6.4, 1.1, 1.1].map((value) => expect.closeTo(value, -0.5)),
+      );
+    }
+  },
+);
+
+test('a clock that is 20 s ahead does not change the downtime of a service', async () => {
+  const cluster = new SimulatedCluster(3, at('00:00'));
+  cluster.startResource('web', 1);
+  cluster.machine(2).clockErrorMs = 20 * seconds;
+  await cluster.run(
+    'boot 1 2 3, 03:00, crash 1, 10 s, poll, startResource web 2, poll',
+  );
+  for (const id of [2, 3])
+    expect((await cluster.getIncidents(id))[0]).toMatch(/web down for (19|20) s/);
+});
+
+test('a node that returns does not log the old link events of its peers', async () => {
+  const cluster = await SimulatedCluster.start();
+  await cluster.run('shutDown 3, 01:00, link 1 2 1 0, poll, 02:00, boot 3');
+  const listLinkLines = () =>
+    cluster.machine(3).log.filter((line) => line.startsWith('Link'));
+  expect(listLinkLines()).toEqual([]);
+  expect(await cluster.renderPage(3)).toContain('Link 1 between node1 and node2 down');
+  await cluster.run('link 1 2 1 1, poll');
+  expect(listLinkLines()).toHaveLength(2);
+});
+
+test('a crash that no peer sees is not dated before a link failure that the node observed', async () => {
+  const cluster = await SimulatedCluster.start();
+  await cluster.run('01:00, poll, 20 s, link 1 2 1 0, poll 1, crash 1 2 3, boot 1 2 3');
+  const { events } = await cluster.readState(1);
+  const link = events.find(({ kind }) => kind === 'links');
+  const crashTimes = events.filter(isNodeFailure).map(({ time }) => time);
+  expect(Math.min(...crashTimes)).toBeGreaterThan(link?.time ?? Infinity);
 });

@@ -1,5 +1,6 @@
 import type { ScaleScenario } from '../scenario.ts';
 import { drbdScenarios } from './drbd.ts';
+import { historyScenarios } from './history.ts';
 import { peerReportScenario } from './peer-report.ts';
 import { proxmoxScenarios } from './proxmox.ts';
 import { responsivenessScenarios } from './responsiveness.ts';
@@ -8,6 +9,7 @@ import { responsivenessScenarios } from './responsiveness.ts';
 export const scaleScenarios: readonly ScaleScenario[] = [
   ...proxmoxScenarios,
   ...drbdScenarios,
+  ...historyScenarios,
   ...responsivenessScenarios,
   peerReportScenario,
 ];

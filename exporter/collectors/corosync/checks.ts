@@ -52,6 +52,7 @@ export const CorosyncSyncStuck = defineCheck({
   severity: 'critical',
   pendingSeverity: 'warning',
   forSeconds: 90,
+  isRecordedInHistory: true,
   labels: ['node'],
   summary: 'A membership change is in progress on {node}',
   impact:
@@ -119,6 +120,7 @@ export const CorosyncSplitBrainRisk = defineCheck({
   id: 'CorosyncSplitBrainRisk',
   severity: 'critical',
   forSeconds: 2 * MINUTE_SECONDS,
+  isRecordedInHistory: true,
   labels: ['node', 'node_id'],
   summary: 'Possible split brain with {node}',
   impact:
@@ -134,6 +136,7 @@ export const CorosyncCannotWrite = defineCheck({
   id: 'CorosyncCannotWrite',
   severity: 'warning',
   forSeconds: 5 * MINUTE_SECONDS,
+  isRecordedInHistory: true,
   labels: ['node'],
   summary: 'Corosync on {node} cannot write to its disk',
   impact:
@@ -322,6 +325,7 @@ export const CorosyncRingFaulty = defineCheck({
   id: 'CorosyncRingFaulty',
   severity: 'warning',
   forSeconds: 5 * MINUTE_SECONDS,
+  isRecordedInHistory: true,
   labels: ['ring'],
   summary: 'Ring {ring} is faulty',
   impact: 'The cluster works, but has lost network redundancy.',
@@ -340,6 +344,7 @@ export const CorosyncNetworkTrouble = defineCheckVariants(
     severity: 'warning',
     // No delay, because the check fails only after the third loss.
     forSeconds: 0,
+    isRecordedInHistory: true,
     labels: ['link', 'node', 'node_id'],
     impact: 'If the loss increases, nodes drop out of the cluster and are fenced.',
     inhibitedBy: LINK_QUALITY_INHIBITORS,
@@ -377,6 +382,7 @@ export const CorosyncLinkSlow = defineCheckVariants(
     severity: 'warning',
     // No delay, because the check fails only after three slow readings in a row.
     forSeconds: 0,
+    isRecordedInHistory: true,
     labels: ['link', 'node', 'node_id'],
     impact:
       'Cluster messages are delayed. If the delay grows, nodes drop out of the cluster and are fenced.',
@@ -466,6 +472,7 @@ export const CorosyncDlmLockspaceUncontrolled = defineCheck({
   id: 'CorosyncDlmLockspaceUncontrolled',
   severity: 'critical',
   forSeconds: MINUTE_SECONDS,
+  isRecordedInHistory: true,
   labels: ['node', 'lockspace'],
   summary: '{node} has left DLM lockspace {lockspace}',
   impact:

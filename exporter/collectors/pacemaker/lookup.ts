@@ -1,29 +1,10 @@
 import type { ResourceManagerEvent } from '../../model/service.ts';
+import { groupByKeys } from '../../util/group-by.ts';
 import { memoizeByObjectIdentity } from '../../util/memoize.ts';
 import type { PacemakerNode, PacemakerResource, PacemakerState } from './state.ts';
 
 // Indexed lookups in a snapshot. A cluster can have thousands of resources and events, so
 // a linear search inside a loop over the resources would be too slow.
-
-/**
- * Groups items by key, where an item can have several keys and is listed under each of them.
- * The items keep their order, and undefined keys are skipped.
- */
-export function groupByKeys<Item>(
-  items: Iterable<Item>,
-  getKeys: (item: Item) => readonly (string | undefined)[],
-): ReadonlyMap<string, readonly Item[]> {
-  const groups = new Map<string, Item[]>();
-  for (const item of items) {
-    for (const key of getKeys(item)) {
-      if (key === undefined) continue;
-      const group = groups.get(key);
-      if (group) group.push(item);
-      else groups.set(key, [item]);
-    }
-  }
-  return groups;
-}
 
 /** Lists the ID of a resource, and those of the group, clone and bundle that contain it. */
 export const listResourceAndParentIds = ({

@@ -1,4 +1,4 @@
-import { groupByKeys } from './lookup.ts';
+import { groupByKeys } from '../../util/group-by.ts';
 import { isFenceDevice } from './resource-status.ts';
 import type { PacemakerResource, PacemakerState, ResourceInstance } from './state.ts';
 

@@ -80,6 +80,7 @@ export const ProxmoxStorageLost = defineCheck({
   severity: 'critical',
   // The helper has already waited two minutes for a new report of the storage.
   forSeconds: 30,
+  isRecordedInHistory: true,
   labels: ['storage', 'node'],
   summary: '{node} has lost the storage {storage}',
   impact:
@@ -93,6 +94,7 @@ export const ProxmoxGuestsOutsideHaDown = defineCheck({
   id: 'ProxmoxGuestsOutsideHaDown',
   severity: 'warning',
   forSeconds: 5 * MINUTE_SECONDS,
+  isRecordedInHistory: true,
   labels: ['node'],
   summary: 'Guests outside HA went down with {node}',
   impact:
@@ -216,6 +218,7 @@ export const ProxmoxClusterFilesystemStale = defineCheck({
   id: 'ProxmoxClusterFilesystemStale',
   severity: 'warning',
   forSeconds: 5 * MINUTE_SECONDS,
+  isRecordedInHistory: true,
   labels: ['node'],
   summary: '/etc/pve on {node} is out of date',
   impact:

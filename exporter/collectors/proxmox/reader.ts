@@ -106,6 +106,7 @@ export class ProxmoxHaStatusReader
     return {
       state,
       events: proxmox.events,
+      eventClockNodeName: proxmox.master,
       servicesByNode: places,
       blockedResources: notReady,
     };

@@ -86,7 +86,7 @@ const serializeIncident = (incident: Incident): IncidentJsonV1 => ({
     seconds: Math.round(downtime.durationMs / 1000),
     ongoing: downtime.isStillDown,
   })),
-  events: incident.allLines.map(({ time, text, detail }) => ({
+  events: incident.entries.map(({ time, text, detail }) => ({
     time: formatRfc3339Time(time),
     text,
     detail: detail || undefined,

@@ -76,16 +76,16 @@ function renderIncident(
   { isOpen, isComplete }: { readonly isOpen: boolean; readonly isComplete: boolean },
   nowMs: number,
 ): Html {
-  const { title, time, level, impact, lines, allLines, downtimes } = incident;
+  const { title, time, level, impact, keyEntries, entries, downtimes } = incident;
   const heading = html`<time datetime="${new Date(time).toISOString()}">${formatShortTime(time, nowMs)}</time> <span class="${level}">${title}</span>`;
-  if (allLines.length === 1 && downtimes.length === 0)
-    return html`<p>${heading} <small>${impact || allLines[0]?.detail}</small></p>`;
+  if (entries.length === 1 && downtimes.length === 0)
+    return html`<p>${heading} <small>${impact || entries[0]?.detail}</small></p>`;
   const id = `incident-${incident.firstEventAt}`;
   const isShortened =
-    lines.length < allLines.length || downtimes.length > MAX_NAMED_SERVICES;
+    keyEntries.length < entries.length || downtimes.length > MAX_NAMED_SERVICES;
   const items = isComplete
-    ? [...allLines.map(renderEvent), ...downtimes.map(renderDowntime)]
-    : lines.map(renderEvent);
+    ? [...entries.map(renderEvent), ...downtimes.map(renderDowntime)]
+    : keyEntries.map(renderEvent);
   return html`<details id="${id}"${isOpen && html` open`}><summary>${heading} <small>${impact}</small></summary>
 <ol>${items}${isShortened && !isComplete && html`<li><span></span> <a href="?incident=${time}#${id}">Show the complete incident</a></li>`}</ol></details>`;
 }

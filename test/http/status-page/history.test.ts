@@ -155,7 +155,7 @@ describe('the history section', () => {
     );
     // Crashes further apart have their own lines, and the title names both.
     expect(readHistory([crash('01:05:00', 3), crash('01:00:00', 1)])).toMatch(
-      /01:00 node1 and node3 crashed 01:00:00 node1 crashed .* 01:05:00 node3 crashed/,
+      /01:00 node1 and node3 crashed one after another 01:00:00 node1 crashed .* 01:05:00 node3 crashed/,
     );
   });
 

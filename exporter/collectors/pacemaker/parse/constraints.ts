@@ -1,4 +1,4 @@
-import { groupByKeys } from '../lookup.ts';
+import { groupByKeys } from '../../../util/group-by.ts';
 import type { ConstraintTarget, PacemakerResource } from '../state.ts';
 import type { Cib } from './cib.ts';
 import { isPromotedRole, parseScore, SCORE_INFINITY } from './values.ts';

@@ -1,4 +1,5 @@
-import { findLastStartOrFailure, groupByKeys } from '../lookup.ts';
+import { groupByKeys } from '../../../util/group-by.ts';
+import { findLastStartOrFailure } from '../lookup.ts';
 import type {
   FailCount,
   PacemakerResource,

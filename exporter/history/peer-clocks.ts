@@ -1,0 +1,75 @@
+import type { Node } from '../model/node.ts';
+import {
+  CLOCK_SKEW_TOLERANCE_MS,
+  type ClockOffsetMsByBootId,
+  MIN_CORRECTED_CLOCK_OFFSET_MS,
+} from './clock-offset.ts';
+
+/** How long a measurement of a peer's clock is compared with later ones. */
+const SAMPLE_WINDOW_MS = 60_000;
+const MAX_SAMPLES = 16;
+
+interface Sample {
+  readonly offsetMs: number;
+  /** When the message arrived, on the monotonic clock. */
+  readonly receivedAt: number;
+}
+
+interface PeerClock {
+  readonly bootId: string | undefined;
+  readonly samples: readonly Sample[];
+  readonly offsetMs: number;
+}
+
+/** Estimates how far the peers' clocks are ahead, from the send times of their messages. */
+export class PeerClockOffsetEstimator {
+  readonly #clocksByNodeName = new Map<string, PeerClock>();
+
+  /** The offsets, by the boot ID of each peer's last message. A negligible one is 0. */
+  get offsetsByBootId(): ClockOffsetMsByBootId {
+    const offsets = new Map<string, number>();
+    for (const { bootId, offsetMs } of this.#clocksByNodeName.values())
+      if (bootId) offsets.set(bootId, offsetMs);
+    return offsets;
+  }
+
+  /** Returns how many milliseconds a node's clock is ahead, or 0 if that is negligible or unknown. */
+  getOffsetMs(nodeName: string): number {
+    return this.#clocksByNodeName.get(nodeName)?.offsetMs ?? 0;
+  }
+
+  /**
+   * Notes a message whose send time was `offsetMs` ahead of the local clock when it arrived at
+   * the monotonic time `receivedAt`. A delay in transit makes the sender's clock look slow, so
+   * the greatest recent offset is the best estimate.
+   */
+  addSample(
+    { name }: Node,
+    bootId: string | undefined,
+    offsetMs: number,
+    receivedAt: number,
+  ): void {
+    const previous = this.#clocksByNodeName.get(name);
+    const earlier = (previous?.bootId === bootId ? previous?.samples : undefined) ?? [];
+    const samples = earlier
+      .filter(
+        (sample) =>
+          sample.receivedAt !== receivedAt &&
+          receivedAt - sample.receivedAt < SAMPLE_WINDOW_MS &&
+          // A larger difference means that one of the two clocks was stepped.
+          Math.abs(sample.offsetMs - offsetMs) < CLOCK_SKEW_TOLERANCE_MS,
+      )
+      .concat({ offsetMs, receivedAt })
+      .slice(-MAX_SAMPLES);
+    const bestMs = Math.max(...samples.map((sample) => sample.offsetMs));
+    // Keeping an estimate that has hardly changed saves deriving the events again.
+    const lastMs = previous?.offsetMs ?? 0;
+    const stableMs = Math.abs(bestMs - lastMs) < 1_000 ? lastMs : Math.round(bestMs);
+    const isSignificant = Math.abs(stableMs) >= MIN_CORRECTED_CLOCK_OFFSET_MS;
+    this.#clocksByNodeName.set(name, {
+      bootId,
+      samples,
+      offsetMs: isSignificant ? stableMs : 0,
+    });
+  }
+}

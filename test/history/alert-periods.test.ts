@@ -1,0 +1,128 @@
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { formatHistoryFile } from '../../exporter/history/file-format.ts';
+import { EventHistory } from '../../exporter/history/history.ts';
+import { groupEventsIntoIncidents } from '../../exporter/history/incidents.ts';
+import { HistoryStore } from '../../exporter/history/store.ts';
+import { defineCheck } from '../../exporter/model/check.ts';
+import { type Alert, createProblem } from '../../exporter/model/problem.ts';
+
+beforeEach(() =>
+  vi.useFakeTimers({
+    toFake: ['Date', 'performance'],
+    now: Date.parse('2026-07-15T01:00Z'),
+  }),
+);
+afterEach(() => vi.useRealTimers());
+
+const check = defineCheck({
+  id: 'GuestPaused',
+  severity: 'warning',
+  forSeconds: 120,
+  labels: ['guest'],
+  summary: '{guest} is paused',
+  impact: '',
+  isRecordedInHistory: true,
+});
+const buildAlert = (guest: string, state: Alert['state'] = 'firing'): Alert => ({
+  ...createProblem(check, { guest }, { cause: 'I/O error', command: '' }),
+  state,
+  activeSeconds: 120,
+  isHeld: false,
+});
+/** Reports the same alerts once a minute. */
+function keep(
+  histories: readonly EventHistory[],
+  alerts: readonly Alert[],
+  minutes: number,
+): void {
+  for (let i = 0; i < minutes; i += 1) {
+    for (const history of histories) history.recordAlerts(alerts);
+    vi.advanceTimersByTime(60_000);
+  }
+}
+const listEntries = ({ timeline }: EventHistory) =>
+  groupEventsIntoIncidents(
+    { time: Date.now(), events: timeline },
+    { services: [] },
+  ).map(({ entries }) =>
+    entries.map(({ time, text, detail }) =>
+      [new Date(time).toISOString().slice(11, 16), text, detail].join(' ').trim(),
+    ),
+  );
+const ONE_HOUR = [
+  [
+    '00:58 vm1 is paused alert GuestPaused for 62 min: I/O error',
+    '02:00 Resolved: vm1 is paused',
+  ],
+];
+
+test('an alert that flaps for an hour is one incident, dated at its first failure', () => {
+  const history = new EventHistory();
+  keep([history], [buildAlert('vm1')], 30);
+  expect(listEntries(history)).toEqual([
+    ['00:58 vm1 is paused alert GuestPaused: I/O error'],
+  ]);
+  keep([history], [], 1);
+  keep([history], [buildAlert('vm1')], 29);
+  keep([history], [], 3);
+  expect(listEntries(history)).toEqual(ONE_HOUR);
+});
+
+test('a pending alert, and a check that does not ask for it, are not recorded', () => {
+  const history = new EventHistory();
+  const other = {
+    ...buildAlert('vm2'),
+    check: { ...check, isRecordedInHistory: false },
+  };
+  keep([history], [buildAlert('vm1', 'pending'), other], 5);
+  expect(history.timeline).toEqual([]);
+});
+
+test('a period continues across a restart of the exporter', () => {
+  const store = new HistoryStore();
+  keep([new EventHistory({ store })], [buildAlert('vm1')], 30);
+  const restarted = new EventHistory({
+    store: new HistoryStore(formatHistoryFile(store)),
+  });
+  keep([restarted], [buildAlert('vm1', 'pending')], 3);
+  keep([restarted], [buildAlert('vm1')], 27);
+  keep([restarted], [], 3);
+  expect(listEntries(restarted)).toEqual(ONE_HOUR);
+});
+
+test('an alert of two exporters appears once on every node, with its end', () => {
+  const [first, second, bystander] = [
+    new EventHistory(),
+    new EventHistory(),
+    new EventHistory(),
+  ];
+  const exchange = () => {
+    const messages = {
+      1: first.exchange({}, Date.now()),
+      2: second.exchange({}, Date.now()),
+    };
+    bystander.exchange(messages, Date.now());
+    first.exchange({ 2: messages[2] }, Date.now());
+  };
+  keep([first, second], [buildAlert('vm1')], 60);
+  exchange();
+  keep([first, second], [], 3);
+  exchange();
+  for (const history of [first, bystander])
+    expect(listEntries(history)).toEqual(ONE_HOUR);
+});
+
+test('300 alerts of one check take four events', () => {
+  const history = new EventHistory();
+  keep(
+    [history],
+    Array.from({ length: 300 }, (_, i) => buildAlert(`vm${i}`)),
+    5,
+  );
+  keep([history], [], 3);
+  expect(history.timeline).toHaveLength(4);
+  expect(history.timeline[0]).toMatchObject({
+    summary: 'vm3 is paused, and 296 more like it',
+    durationMs: 7 * 60_000,
+  });
+});

@@ -1,0 +1,136 @@
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { formatHistoryFile } from '../../exporter/history/file-format.ts';
+import { EventHistory } from '../../exporter/history/history.ts';
+import { groupEventsIntoIncidents } from '../../exporter/history/incidents.ts';
+import { HistoryStore } from '../../exporter/history/store.ts';
+import type { HaService } from '../../exporter/model/service.ts';
+import { buildEntry } from './builders.ts';
+
+const HOUR_MS = 3_600_000;
+const START = Date.parse('2026-07-15T00:00Z');
+beforeEach(() => vi.useFakeTimers({ toFake: ['Date', 'performance'], now: START }));
+afterEach(() => vi.useRealTimers());
+
+const listGuests = (count: number) =>
+  Array.from({ length: count }, (_, i) => `vm:${100 + i}`);
+const buildService = (id: string): HaService => ({
+  names: [id],
+  parts: [{ id, recoveryEvent: 'started', isUnavailable: false }],
+  nodes: [],
+  status: { level: 'good', text: '' },
+});
+const listIncidents = ({ timeline }: EventHistory, ids: readonly string[]) =>
+  groupEventsIntoIncidents(
+    { time: Date.now(), events: timeline },
+    { services: ids.map(buildService) },
+  );
+
+/** Returns the history of node 1, in which a guest has failed, and an hour later node 3. */
+function failNode(guests: readonly string[], store = new HistoryStore()): EventHistory {
+  const history = new EventHistory({ store });
+  history.setLocalNodeId(1);
+  history.recordMembership({ ...buildEntry(8, [1, 2, 3]), startedAt: START });
+  history.recordServiceEvents([
+    { time: START, kind: 'failed', resource: 'vm:1', node: '1', reason: '' },
+  ]);
+  history.record({ time: START + 1, kind: 'pause', seconds: 2 });
+  vi.advanceTimersByTime(HOUR_MS);
+  history.recordMembership({
+    ...buildEntry(12, [1, 2]),
+    startedAt: START + HOUR_MS,
+    departures: { 3: { services: guests } },
+  });
+  vi.advanceTimersByTime(9 * HOUR_MS);
+  return history;
+}
+const startGuests = (history: EventHistory, guests: readonly string[], time: number) =>
+  history.recordServiceEvents(
+    guests.map((resource) => ({ time, kind: 'started', resource, node: '2' })),
+  );
+
+test.each([333, 3_000])(
+  'a failover of %i guests is counted correctly, and evicts no earlier incident',
+  (count) => {
+    const guests = listGuests(count);
+    const store = new HistoryStore();
+    const history = failNode(guests, store);
+    startGuests(history, guests, START + HOUR_MS + 90_000);
+    const restarted = new EventHistory({
+      store: new HistoryStore(formatHistoryFile(store)),
+    });
+    for (const each of [history, restarted])
+      expect(listIncidents(each, guests)).toMatchObject([
+        {
+          title: '3 left unexpectedly',
+          impact: `${count} services down for up to 90 s`,
+        },
+        { title: 'vm:1 failed on 1', entries: { length: 2 } },
+      ]);
+    history.notePeerJoined();
+    const { stays, news } = history.exchange({}, 0);
+    expect(stays?.map(({ ring }) => ring)).toEqual([12, 8]);
+    expect(news?.map(({ kind }) => kind)).toContain('pause');
+  },
+);
+
+test('a resource in a crash loop evicts only its own events', () => {
+  const history = failNode(['web']);
+  startGuests(history, ['web'], START + HOUR_MS + 90_000);
+  for (let i = 0; i < 6_000; i += 1)
+    startGuests(history, ['loop'], START + 2 * HOUR_MS + 60_000 * (i % 100) + i);
+  expect(listIncidents(history, ['web'])[0]?.impact).toBe('web down for 90 s');
+  expect(history.timeline.length).toBeLessThan(110);
+});
+
+test.each([
+  [
+    'its own',
+    (history: EventHistory) => {
+      for (let i = 0; i < 100; i += 1)
+        startGuests(history, ['web'], START + 2 * HOUR_MS + 60_000 * i);
+    },
+  ],
+  [
+    'other',
+    (history: EventHistory) =>
+      startGuests(history, [...listGuests(4_998), 'web'], START + 2 * HOUR_MS),
+  ],
+])(
+  'if %s events evict the recovery of a resource, a later start is not taken for it',
+  (_, evict) => {
+    const history = failNode(['web']);
+    startGuests(history, ['web'], START + HOUR_MS + 90_000);
+    evict(history);
+    const [incident, earlier] = listIncidents(history, ['web']);
+    expect(incident?.downtimes).toEqual([]);
+    expect(incident?.entries.at(-1)?.text).toMatch(/removed from the full history/);
+    expect(earlier?.title).toBe('vm:1 failed on 1');
+  },
+);
+
+test('a node that crashed counts all its guests, although peers send it only the last starts', () => {
+  const guests = listGuests(333);
+  const history = new EventHistory();
+  history.record({
+    time: START,
+    kind: 'loss',
+    node: { id: 3, name: '3' },
+    died: true,
+    resources: guests,
+  });
+  vi.advanceTimersByTime(HOUR_MS);
+  startGuests(history, guests.slice(-40), START + 90_000);
+  expect(listIncidents(history, guests)[0]?.impact).toBe(
+    '333 services down, 40 of them for up to 90 s',
+  );
+});
+
+test('the membership records of a node with many guests stay far below the size limit of the file', () => {
+  const store = new HistoryStore();
+  const history = new EventHistory({ store });
+  history.setLocalNodeId(1);
+  history.setNodeServices(1, listGuests(5_000));
+  for (let i = 2; i < 100; i += 1) history.recordMembership(buildEntry(4 * i, [1, 2]));
+  expect(formatHistoryFile(store).length).toBeLessThan(1_500_000);
+  expect(store.currentRecord?.position).toBe(396);
+});
