@@ -6,7 +6,7 @@ import type { ClusterEvent } from '../model/event.ts';
  */
 export const CLOCK_SKEW_TOLERANCE_MS = 30_000;
 
-/** A smaller clock offset cannot be told apart from the delay of an exporter's poll loop. */
+/** A smaller clock offset cannot be distinguished from the delay of an exporter's poll loop. */
 export const MIN_CORRECTED_CLOCK_OFFSET_MS = 3_000;
 
 /** How many milliseconds each node's clock is ahead of the local one, by boot ID. */

@@ -18,7 +18,7 @@ export interface ServiceDowntime {
   readonly serviceName: string;
   /** When the service first went down, in milliseconds since the epoch. */
   readonly startedAt: number;
-  /** The total time for which it was down. It may have run again in between. */
+  /** The total time for which it was down. It may have recovered in between. */
   readonly durationMs: number;
   /** The service has not recovered, so `durationMs` reaches to the present. */
   readonly isStillDown: boolean;

@@ -201,7 +201,8 @@ export function serializePeerReportsV1(
   return Object.fromEntries(
     Object.entries(reports).map(([nodeId, report]) => {
       const { stays, dryRun, links, ...view } = toWireReport(report);
-      return [nodeId, { ...view, news: view.news?.filter(isEventListedInStateV1) }];
+      const news = view.news?.filter(isEventListedInStateV1);
+      return [nodeId, { ...view, news: news?.length ? news : undefined }];
     }),
   );
 }

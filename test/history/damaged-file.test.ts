@@ -96,7 +96,7 @@ test.each([
 });
 
 test('the status page renders, whatever value a key of a valid line has', () => {
-  const stays = [
+  const records = [
     buildRecord(8, [1, 2, 3]),
     {
       ...buildRecord(12, [1, 2]),
@@ -130,7 +130,7 @@ test('the status page renders, whatever value a key of a valid line has', () => 
     { time: 8, kind: 'evicted', resourceId: 'web' },
     { time: 9, kind: 'note', text: 't', importance: 2, ends: 'e', node: 'n' },
   ];
-  const lines: readonly object[] = [...stays, ...others];
+  const lines: readonly object[] = [...records, ...others];
   const places = lines.flatMap((line) =>
     Object.keys(line).map((key) => ({ line, key })),
   );
@@ -142,7 +142,7 @@ test('the status page renders, whatever value a key of a valid line has', () => 
     fc.property(fc.constantFrom(...places), value, ({ line, key }, damage) => {
       const text = lines
         .map((each) => (each === line ? { ...each, [key]: damage } : each))
-        .map((each, i) => JSON.stringify(i < stays.length ? { stay: each } : each))
+        .map((each, i) => JSON.stringify(i < records.length ? { stay: each } : each))
         .join('\n');
       const history = new EventHistory({ store: new HistoryStore(text) });
       const state = buildCluster({

@@ -50,7 +50,7 @@ test('the metrics of --demo match demo.prom, and have values', async () => {
     'stats.schedmiss.0.timestamp': 5n,
     'stats.schedmiss.0.delay': 900,
   });
-  for (const members of [[1, 2, 3, 4], [1], [1, 2, 3, 4, 5]]) {
+  for (const members of [[1, 2, 3, 4], [1, 2, 3, 4, 5], [1], [1, 2, 3, 4, 5]]) {
     corosync.join(members);
     await expose();
   }

@@ -35,6 +35,11 @@ const intendedChanges: readonly IntendedChange[] = [
     scenario: /^helpers\/stopped/,
     path: /^(metrics\.sbd_device_up\{|state\.sbd$)|does not answer sbd/,
   },
+  {
+    reason: 'A crash was dated after the return of the node, at a ring of its new boot',
+    scenario: /^upgrade\/report of 0\.6\.0/,
+    path: /^(state\.changes\[[01]\]\.|state\.moves\[1\]\.(lastLoss|lossAge)$|metrics\.corosync_membership_node_(last_loss_timestamp|loss_age)_seconds\{node="node2")/,
+  },
 ];
 
 /** Whether a difference from the release at this path is intended. */
