@@ -63,7 +63,7 @@ export function* findSchedulingDelays(state: CorosyncState): Iterable<Problem> {
  * has a delay, because Corosync loses the token some time before it reports that a node has left.
  */
 export function* findPacketLoss(state: CorosyncState): Iterable<Problem> {
-  if (listLinkQualityFaults(state).some(({ kind }) => kind === 'unstable')) return;
+  if (isUnstableLinkKnown(state)) return;
   const events = listRecentEvents(state);
   const hasMembershipChanged = events.some(({ kind }) =>
     MEMBERSHIP_EVENT_KINDS.has(kind),
@@ -84,6 +84,14 @@ export function* findPacketLoss(state: CorosyncState): Iterable<Problem> {
     },
   );
 }
+
+/** Whether a link is unstable, or was so until the node at its other end dropped out. */
+const isUnstableLinkKnown = (state: CorosyncState): boolean =>
+  listLinkQualityFaults(state).some(({ kind }) => kind === 'unstable') ||
+  (state.links ?? []).some(
+    ({ node, quality }) =>
+      quality?.isLossRecurring && !state.members?.includes(node.id),
+  );
 
 function* listTotemSymptoms({
   recentTotemErrors,

@@ -163,6 +163,18 @@ test('one exporter raises the alert for an unstable link, and none the unspecifi
   expect(alerts.map(formatProblemSummary)).toEqual(['Link 1 of node3 is unstable']);
 });
 
+test('the remaining nodes are not blamed after a node with an unstable link has dropped out', () => {
+  const state = buildCluster({
+    absent: [3],
+    recentTotemErrors: { tokenLosses: 1, retransmits: 0 },
+  });
+  const links = state.links?.map((link) =>
+    link.node.id === 3 ? { ...link, quality: LOSSY } : link,
+  );
+  expect(listSummaries(state)).toEqual(['Corosync on node1 is losing packets']);
+  expect(listSummaries({ ...state, links })).toEqual([]);
+});
+
 test('an unstable link blocks the reboot of the other nodes only if no other link works', () => {
   expect(listBlockedNodes(buildMeasuredCluster(atNode(3, LOSSY)))).toEqual([]);
   const withLink0Down = buildMeasuredCluster(atNode(3, LOSSY), { broken: [[1, 3]] });
