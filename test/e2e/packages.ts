@@ -1,6 +1,7 @@
 // Tests the deb and the rpm on Debian 12 and 13 with a booted systemd, the npm package, and
 // the container image: npm run test:packages [-- PART...]
 import { execFileSync } from 'node:child_process';
+import { testAnsibleRole } from './packages/ansible-role.ts';
 import { testCluster, testMixedVersions } from './packages/cluster.ts';
 import { testImage } from './packages/image.ts';
 import { testNpmPackage } from './packages/npm.ts';
@@ -15,6 +16,7 @@ const parts: Readonly<Record<string, () => Promise<void>>> = {
     testPackages('trixie', RELEASES['0.6.0'], 'pacemaker,pacemaker-cli-utils,rpm'),
   bookwormCluster: () => testCluster('bookworm', RELEASES['0.5.0']),
   trixieCluster: () => testCluster('trixie', RELEASES['0.6.0']),
+  ansible: () => testAnsibleRole('bookworm'),
   image: testImage,
 };
 

@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { run, step } from './steps.ts';
@@ -28,7 +28,41 @@ export async function testNpmPackage(): Promise<void> {
       );
       run('npm', 'uninstall', '--silent', '--prefix', directory, 'corosync-exporter');
     }
+    await testGlobalInstallation(directory);
   } finally {
     rmSync(directory, { recursive: true });
   }
+}
+
+/** Runs the command of the installation guide, with this checkout as the git repository. */
+async function testGlobalInstallation(directory: string): Promise<void> {
+  const [documented = 'false'] =
+    /(?<=^ {4})npm install --global .*/m.exec(
+      readFileSync('docs/install.md', 'utf8'),
+    ) ?? [];
+  const command = documented.replace(/git\+https:[^ )]*/, `git+file://${resolve('.')}`);
+  console.log(command);
+  run(
+    'sh',
+    '-c',
+    `cd ${directory} && export npm_config_prefix=${directory}/global && ${command}`,
+  );
+  await step('the demo runs', () =>
+    run(`${directory}/global/bin/corosync-exporter`, '--demo', '--once').includes(
+      '\ncorosync_up 1\n',
+    ),
+  );
+  const files = [
+    ...['pacemaker', 'proxmox', 'drbd'].map((name) => `dist/helpers/${name}-status`),
+    'config/corosync-exporter.service',
+    'dashboards/corosync-cluster.json',
+    'ansible/install.yml',
+  ];
+  await step(
+    'the package has the helpers, units, dashboards and the Ansible role',
+    () =>
+      files.every((file) =>
+        existsSync(`${directory}/global/lib/node_modules/corosync-exporter/${file}`),
+      ),
+  );
 }

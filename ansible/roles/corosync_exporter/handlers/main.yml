@@ -1,0 +1,2 @@
+- name: Restart corosync-exporter
+  ansible.builtin.service: { name: corosync-exporter, state: restarted }
