@@ -1,12 +1,12 @@
 import * as checks from '../exporter/collectors/corosync/checks.ts';
 import { createDashboard } from './dashboard.ts';
 import {
-  colorBelow,
   colorFrom,
   createPanel,
   JOB_MATCHER,
   NEUTRAL_COLOR,
   selectInCluster,
+  spareVoteThresholds,
   yesNoMappings,
 } from './panel.ts';
 import { createNextStepTable, createProblemTable } from './problems.ts';
@@ -45,10 +45,10 @@ const LINK_QUALITY_CHECKS = [
   .join('|');
 const LINK_LEGEND = '{{instance}} to {{node}}, link {{link}}';
 
-/** Selects the 12 links with the worst value in the time range. Large clusters have thousands. */
+/** Selects the six links with the worst value in the time range. Large clusters have thousands. */
 function selectWorstLinks(metric: string, worst: 'max' | 'min'): string {
   const series = selectInCluster(metric);
-  return `${series} and ${worst === 'max' ? 'topk' : 'bottomk'}(12, ${worst}_over_time(${series}[$__range] @ end()))`;
+  return `${series} and ${worst === 'max' ? 'topk' : 'bottomk'}(6, ${worst}_over_time(${series}[$__range] @ end()))`;
 }
 
 /** The dashboard of one cluster: quorum, problems, nodes and links. */
@@ -95,7 +95,7 @@ export const clusterDashboard = createDashboard(
       },
       width: 4,
       height: 3,
-      thresholds: colorBelow(1, 'orange'),
+      thresholds: spareVoteThresholds,
     }),
     createPanel({
       type: 'stat',
@@ -155,7 +155,7 @@ export const clusterDashboard = createDashboard(
       type: 'timeseries',
       title: 'Link latency',
       description:
-        'The recent round trip on the 12 slowest links. Exporters before 0.7.0 report only a long-term average.',
+        'The recent round trip on the six slowest links. Exporters before 0.7.0 report only a long-term average.',
       queries: {
         [LINK_LEGEND]: `${selectWorstLinks('corosync_link_recent_latency_seconds', 'max')} or on (instance) ${selectWorstLinks('corosync_link_latency_seconds', 'max')} unless on (instance) ${selectInCluster('corosync_exporter_collector_success')}`,
       },
@@ -167,7 +167,7 @@ export const clusterDashboard = createDashboard(
       type: 'timeseries',
       title: 'Packet loss',
       description:
-        'The share of unanswered pings within ten minutes, on the 12 worst links. Links without loss are left out.',
+        'The share of unanswered pings within ten minutes, on the six worst links. Links without loss are left out.',
       queries: {
         [LINK_LEGEND]: `(${selectWorstLinks('corosync_link_recent_loss_ratio', 'max')}) > 0`,
       },
@@ -205,7 +205,7 @@ export const clusterDashboard = createDashboard(
         type: 'timeseries',
         title: 'Link MTU',
         description:
-          'The largest payload that knet can send, on the 12 links with the smallest MTU. It is the path MTU less all headers.',
+          'The largest payload that knet can send, on the six links with the smallest MTU. It is the path MTU less all headers.',
         queries: { [LINK_LEGEND]: selectWorstLinks('corosync_link_mtu_bytes', 'min') },
         width: 12,
         height: 10,

@@ -71,6 +71,13 @@ export const colorBelow = (value: number, color = 'red'): Threshold[] => [
   { color: NEUTRAL_COLOR, value },
 ];
 
+/** Colors the votes that a cluster can lose: red if votes are missing, and orange for none. */
+export const spareVoteThresholds: readonly Threshold[] = [
+  { color: 'red', value: null },
+  { color: 'orange', value: 0 },
+  { color: NEUTRAL_COLOR, value: 1 },
+];
+
 const panelOptions = {
   stat: {
     colorMode: 'value',

@@ -59,7 +59,8 @@ function expectPanel(
   const query = panels
     .find((panel) => panel.title === title)
     ?.targets[0]?.expr.replaceAll('$cluster', 'lab')
-    .replaceAll('$job', 'ha');
+    .replaceAll('$job', 'ha')
+    .replaceAll('$__range', '1h');
   // Of several nodes that report the same row, `topk` picks any one.
   const expr = `max without (rank) (label_replace(${query}, "instance", "node1", "instance", "node."))`;
   const exp_samples = rows.map(({ value = 1, ...labels }) => ({
@@ -224,6 +225,15 @@ test('link quality is poor while a link check fails, and unknown without measure
   expectQuality(measured, [0]);
   expectQuality(`${measured}\n${failing}`, [1]);
   expectQuality('corosync_up 1', []);
+});
+
+test('the loss panel leaves out links without loss', () => {
+  const text = [0, 0.05]
+    .map((ratio, link) => `corosync_link_recent_loss_ratio{link="${link}"} ${ratio}`)
+    .join('\n');
+  expectPanel('Packet loss', toInputSeries(text, 'node1'), [
+    { cluster: 'lab', instance: 'node1', job: 'corosync', link: 1, value: 0.05 },
+  ]);
 });
 
 test('a remote node is not listed as a problem', async () => {
