@@ -355,7 +355,8 @@ export const CorosyncNetworkTrouble = defineCheckVariants(
       forSeconds: MINUTE_SECONDS,
       labels: ['node'],
       summary: 'Corosync on {node} is losing packets',
-      inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+      // A paused node takes links down and delays the token, too.
+      inhibitedBy: [...NO_STABLE_QUORUM_INHIBITORS, 'CorosyncStarved'],
       legacy: ['Corosync', 'loses packets'],
     },
     pair: {

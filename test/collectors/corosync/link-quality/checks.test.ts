@@ -175,6 +175,19 @@ test('the remaining nodes are not blamed after a node with an unstable link has 
   expect(listSummaries({ ...state, links })).toEqual([]);
 });
 
+test('a token that is lost while a node gets no CPU time is not packet loss', () => {
+  const state = buildCluster({ recentTotemErrors: { tokenLosses: 1, retransmits: 0 } });
+  const { time } = state;
+  const pause = {
+    kind: 'pause',
+    seconds: 4,
+    time,
+    from: { id: 3, name: 'node3', time },
+  } as const;
+  expect(listSummaries(state)).toHaveLength(1);
+  expect(listSummaries({ ...state, events: [pause] })).toEqual([]);
+});
+
 test('an unstable link blocks the reboot of the other nodes only if no other link works', () => {
   expect(listBlockedNodes(buildMeasuredCluster(atNode(3, LOSSY)))).toEqual([]);
   const withLink0Down = buildMeasuredCluster(atNode(3, LOSSY), { broken: [[1, 3]] });
