@@ -647,14 +647,14 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#proxmoxguestsoutsideha
 
         - alert: ProxmoxGuestsOutsideHaDown
-          expr: max by (cluster, node, about, problem) (corosync_health_check{check="ProxmoxGuestsOutsideHaDown", state="firing"})
+          expr: max by (cluster, variant, node, about, problem) (corosync_health_check{check="ProxmoxGuestsOutsideHaDown", state="firing"})
           labels:
             severity: warning
             component: proxmox
           annotations:
-            summary: '{{ $labels.cluster }}: Guests outside HA went down with {{ $labels.node }}'
+            summary: '{{ $labels.cluster }}: {{ if eq $labels.variant "notRestarted" }}Guests outside HA are still down on {{ $labels.node }}{{ else }}Guests outside HA went down with {{ $labels.node }}{{ end }}'
             description: |-
-              No other node starts them. They are still running only if {{ $labels.node }} has merely lost its connection to the cluster.
+              {{ if eq $labels.variant "notRestarted" }}They stay down until the operator starts them.{{ else }}No other node starts them. They are still running only if {{ $labels.node }} has merely lost its connection to the cluster.{{ end }}
               {{- with query (printf "corosync_health_check_info{check='ProxmoxGuestsOutsideHaDown', state='firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}

@@ -2,7 +2,6 @@
 // failing health checks with what the operator needed. Arguments select reports by name.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type ClusterStack, startClusterStack } from '../lab/cluster-stack.ts';
-import { EXPORTER_PATH } from '../lab/exporter.ts';
 import { Lab } from '../lab/lab.ts';
 import { pollUntil } from '../lab/processes.ts';
 import type { ExpectedHealthCheck, UserReportScenario } from './scenario.ts';
@@ -36,6 +35,17 @@ async function listFailingChecks({ exporters }: ClusterStack): Promise<FailingCh
   return failing;
 }
 
+/** Prints what the operator would read on each node. */
+async function printCauses({ exporters }: ClusterStack): Promise<void> {
+  for (const exporter of exporters) {
+    const { body = '' } = (await exporter.scrape().catch(() => undefined)) ?? {};
+    for (const [, texts] of body.matchAll(
+      /^corosync_health_check_info.*?,(summary=.*)\}/gm,
+    ))
+      console.log(`    node${exporter.nodeid}: ${texts}`);
+  }
+}
+
 const isMetBy = (
   { reportedBy, matching }: ExpectedHealthCheck,
   { nodeid, name }: FailingCheck,
@@ -64,10 +74,7 @@ async function findDeviations(
   const unexpected = failing.filter(
     ({ name }) => !accepted.some((each) => each.test(name)),
   );
-  for (const { nodeid, name } of site.lab.nodes) {
-    const { stdout } = await site.lab.exec(nodeid, EXPORTER_PATH, ['check', '--now']);
-    console.log(stdout.trim().replace(/^/gm, `    ${name}| `));
-  }
+  await printCauses(site);
   return [
     ...listMissing(failing).map(({ matching }) => `missing ${matching}`),
     ...unexpected.map(({ nodeid, name }) => `unexpected on node${nodeid}: ${name}`),

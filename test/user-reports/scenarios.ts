@@ -145,7 +145,7 @@ export const userReportScenarios: Readonly<Record<string, UserReportScenario>> =
       site.haManager.nodes.node3 = 'unknown';
       await expectChecks(
         { reportedBy: 1, matching: /^CorosyncNodeMissing node3/ },
-        { reportedBy: 1, matching: /^ProxmoxGuestsOutsideHaDown node3/ },
+        { reportedBy: 1, matching: /^ProxmoxGuestsOutsideHaDown.* node3/ },
       );
     },
   },

@@ -89,18 +89,28 @@ export const ProxmoxStorageLost = defineCheck({
   isLikelyCause: true,
 });
 
-/** Fails when a node has left the cluster unexpectedly while it ran guests outside HA. */
-export const ProxmoxGuestsOutsideHaDown = defineCheck({
-  id: 'ProxmoxGuestsOutsideHaDown',
-  severity: 'warning',
-  forSeconds: 5 * MINUTE_SECONDS,
-  isRecordedInHistory: true,
-  labels: ['node'],
-  summary: 'Guests outside HA went down with {node}',
-  impact:
-    'No other node starts them. They are still running only if {node} has merely lost its connection to the cluster.',
-  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
-});
+/** Fails while guests outside HA are down because their node has left the cluster unexpectedly. */
+export const ProxmoxGuestsOutsideHaDown = defineCheckVariants(
+  {
+    id: 'ProxmoxGuestsOutsideHaDown',
+    severity: 'warning',
+    forSeconds: 5 * MINUTE_SECONDS,
+    isRecordedInHistory: true,
+    labels: ['node'],
+    impact:
+      'No other node starts them. They are still running only if {node} has merely lost its connection to the cluster.',
+    inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+  },
+  {
+    offline: {
+      summary: 'Guests outside HA went down with {node}',
+    },
+    notRestarted: {
+      summary: 'Guests outside HA are still down on {node}',
+      impact: 'They stay down until the operator starts them.',
+    },
+  },
+);
 
 /** Fails when Corosync needs so long to remove a failed node that the HA watchdog can expire. */
 export const ProxmoxTokenTimeoutTooLong = defineCheck({

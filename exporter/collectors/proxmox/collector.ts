@@ -13,7 +13,10 @@ import {
 import { CorosyncExporterHelperMissing } from '../helper-checks.ts';
 import * as checks from './checks.ts';
 import { isClusterFilesystemStale, PMXCFS_DAEMON_IDENTIFIERS } from './daemon.ts';
-import { findUnmanagedGuestsOnFailedNodes } from './failed-node-guests.ts';
+import {
+  findGuestsNotRestartedAfterNodeFailure,
+  findUnmanagedGuestsOnFailedNodes,
+} from './failed-node-guests.ts';
 import { collectQuorumAndPeerReports } from './failover-context.ts';
 import { proxmoxMetrics } from './metrics.ts';
 import { findHaProblems } from './problems.ts';
@@ -49,6 +52,7 @@ function findProblems(cluster: CorosyncStateWithProxmox): Iterable<Problem> {
     return [
       ...findHaProblems(proxmox, collectQuorumAndPeerReports(cluster, proxmox)),
       ...findUnmanagedGuestsOnFailedNodes(proxmox, cluster),
+      ...findGuestsNotRestartedAfterNodeFailure(proxmox, cluster.interruptedGuestIds),
       ...findSettingsSlowerThanHaWatchdog(proxmox, cluster),
     ];
   if (proxmox === 'unwatched')
@@ -58,6 +62,12 @@ function findProblems(cluster: CorosyncStateWithProxmox): Iterable<Problem> {
 
 function reportUnreadableStatus(cluster: CorosyncStateWithProxmox): Problem {
   const labels = { node: getLocalNodeName(cluster) };
+  const { service, helper } = PMXCFS_DAEMON_IDENTIFIERS;
+  if (cluster.isPveUnmounted)
+    return createProblem(checks.ProxmoxHaDown.unresponsive, labels, {
+      cause: `/etc/pve is not mounted, so ${service} is not running`,
+      command: `systemctl status ${service}`,
+    });
   if (isClusterFilesystemStale(cluster))
     return createProblem(checks.ProxmoxClusterFilesystemStale, labels, {
       cause:
@@ -65,7 +75,6 @@ function reportUnreadableStatus(cluster: CorosyncStateWithProxmox): Problem {
       command:
         'df -h /var/lib/pve-cluster   # free some space, then: systemctl restart pve-cluster. Guests keep running',
     });
-  const { service, helper } = PMXCFS_DAEMON_IDENTIFIERS;
   return createProblem(checks.ProxmoxHaDown.unresponsive, labels, {
     cause: `${service} or ${helper} is stopped, starting or frozen`,
     command: `systemctl status ${service} ${helper}`,

@@ -1,5 +1,5 @@
 import { createProblem, type Problem } from '../../model/problem.ts';
-import { sh } from '../../util/shell.ts';
+import { sh, wrapCommandInSsh } from '../../util/shell.ts';
 import { formatList, pluralize } from '../../util/text.ts';
 import { hasLeftUnexpectedly } from '../corosync/problems/departures.ts';
 import type { CorosyncState } from '../corosync/state.ts';
@@ -24,11 +24,35 @@ export function* findUnmanagedGuestsOnFailedNodes(
     const bound = guests.every(({ condition }) => condition) ? '' : 'up to ';
     const ids = formatList(guests.map((guest) => guest.id));
     yield createProblem(
-      checks.ProxmoxGuestsOutsideHaDown,
+      checks.ProxmoxGuestsOutsideHaDown.offline,
       { node: name },
       {
         cause: `${name} was running ${bound}${guests.length} ${pluralize('guest', guests.length)} outside HA when it left (${ids})`,
         command: sh`ping ${name}`,
+      },
+    );
+  }
+}
+
+/** Reports the guests outside HA that are still stopped, although their failed node is back. */
+export function* findGuestsNotRestartedAfterNodeFailure(
+  { nodes, unmanagedGuests = [] }: ProxmoxState,
+  interruptedGuestIds: readonly string[] = [],
+): Iterable<Problem> {
+  if (interruptedGuestIds.length === 0) return;
+  const interrupted = new Set(interruptedGuestIds);
+  const stopped = unmanagedGuests.filter(
+    ({ id, condition }) => interrupted.has(id) && condition === 'stopped',
+  );
+  for (const { name, online } of nodes) {
+    const ids = stopped.filter(({ node }) => node === name).map(({ id }) => id);
+    if (!online || ids.length === 0) continue;
+    yield createProblem(
+      checks.ProxmoxGuestsOutsideHaDown.notRestarted,
+      { node: name },
+      {
+        cause: `${name} is back after a failure, but has not restarted ${ids.length} ${pluralize('guest', ids.length)} (${formatList(ids)})`,
+        command: wrapCommandInSsh(name, 'journalctl -b -u pve-guests'),
       },
     );
   }

@@ -260,12 +260,18 @@ function reportOutOfService(
   { input, blockers }: GuestFailoverPredictions,
   alertingNode: string,
 ): Problem {
+  // An LRM that is stopped or restarted leaves its guests running, in the freeze state.
   const stuck = input.guests
+    .filter((guest) => state !== 'restart' && guest.state !== 'freeze')
     .filter(({ id, node, running }) => running && node === name && blockers.get(id))
     .map(({ id }) => id);
   const details =
     stuck[0] === undefined
-      ? { cause: `the HA mode of the node is ${state}`, command: HA_STATUS_COMMAND }
+      ? {
+          cause: `the HA mode of the node is ${state}`,
+          command:
+            state === 'restart' ? formatLrmStatusCommand(name) : HA_STATUS_COMMAND,
+        }
       : {
           cause: `the node is waiting for ${formatList(stuck)}, which cannot move`,
           command: formatStopGuestCommand(stuck[0]),

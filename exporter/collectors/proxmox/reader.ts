@@ -13,6 +13,7 @@ import { isClusterFilesystemStale, PMXCFS_DAEMON_IDENTIFIERS } from './daemon.ts
 import { deriveGuestEvents } from './events.ts';
 import { listLocalGuestFailoverReadiness, predictGuestFailovers } from './failover.ts';
 import { collectQuorumAndPeerReports } from './failover-context.ts';
+import { GuestsInterruptedByNodeFailureTracker } from './interrupted-guests.ts';
 import { createHaGuestListParser } from './parse/guests.ts';
 import { parseHaConfig } from './parse/ha-config.ts';
 import { splitOutputIntoPveFiles } from './parse/helper-output.ts';
@@ -39,6 +40,9 @@ const EXCEEDED_LIMIT: ExceededInputLimit = {
  * Everything before it is status.
  */
 const CONFIG_HEADER = '==> ha/resources.cfg\n';
+
+/** Matches the output of proxmox-status while /etc/pve is not mounted. */
+const EMPTY_MEMBERS_SECTION = /^\d+\n==> \.members\n\n==> /;
 
 type ReadFailure = 'silent' | 'absent' | 'tooLarge';
 
@@ -69,6 +73,7 @@ export class ProxmoxHaStatusReader
     parseHaConfig(splitOutputIntoPveFiles(text)),
   );
   readonly #groupRunningGuests = memoizeLast(groupRunningGuests);
+  readonly #interruptedGuests = new GuestsInterruptedByNodeFailureTracker();
 
   /**
    * Creates a reader for the file that proxmox-status writes. With `onChange`, a large file is
@@ -84,6 +89,10 @@ export class ProxmoxHaStatusReader
   }
 
   report(cluster: CorosyncState): CollectorReadResult<CorosyncStateWithProxmox> {
+    const interruptedGuestIds = this.#interruptedGuests.update(
+      cluster.membershipStats,
+      this.#lastState,
+    );
     const proxmox = this.#takeReading(cluster);
     this.#lastCluster = typeof proxmox === 'string' ? undefined : cluster;
     if (proxmox === 'tooLarge')
@@ -91,7 +100,14 @@ export class ProxmoxHaStatusReader
         state: { proxmox: 'outdated', lastProxmox: this.last },
         exceededLimit: EXCEEDED_LIMIT,
       };
-    const state = { proxmox, lastProxmox: this.last };
+    const isPveUnmounted =
+      proxmox === 'silent' && EMPTY_MEMBERS_SECTION.test(this.#text);
+    const state = {
+      proxmox,
+      lastProxmox: this.last,
+      interruptedGuestIds,
+      isPveUnmounted,
+    };
     if (typeof proxmox === 'string') return { state };
     const running = this.#groupRunningGuests(proxmox.guests);
     const places = proxmox.nodes
@@ -167,7 +183,11 @@ export class ProxmoxHaStatusReader
     const { quorum, syncing, members } = cluster;
     // /etc/pve accepts no writes without quorum, or during a membership change.
     if (!quorum?.quorate || syncing) return 'outdated';
-    if (isClusterFilesystemStale(cluster)) return 'silent';
+    if (isClusterFilesystemStale(cluster)) {
+      // The file still shows whether /etc/pve is mounted at all.
+      this.#readWithoutEvents(members ?? []);
+      return 'silent';
+    }
     const reading = this.read(members);
     return reading === 'absent'
       ? classifyDaemonWithoutStatus(PMXCFS_DAEMON_IDENTIFIERS, cluster)

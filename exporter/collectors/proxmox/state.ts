@@ -10,6 +10,10 @@ export interface CorosyncStateWithProxmox extends CorosyncState {
    * shows whether the watchdog is armed, which does not change when quorum is lost.
    */
   readonly lastProxmox?: ProxmoxState | undefined;
+  /** The IDs of the guests outside HA that ran on a node when it failed within the last hour. */
+  readonly interruptedGuestIds?: readonly string[] | undefined;
+  /** /etc/pve is not mounted on this node, because pve-cluster is not running. */
+  readonly isPveUnmounted?: boolean | undefined;
 }
 
 /** A snapshot of Proxmox VE's HA manager, its nodes and its guests. */

@@ -164,3 +164,9 @@ test.each([
     expect(findAlertingNode({ 1: blind, 3: blind })).toBe('node2');
   },
 );
+
+test('a stopped pve-cluster is not mistaken for a stale copy of /etc/pve', () => {
+  expect(listProblemIds(takeSnapshot([2, 3], { '.members': '' }))).toEqual([
+    'ProxmoxHaDown/unresponsive node1',
+  ]);
+});

@@ -1,9 +1,13 @@
 import { writeFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { findUnmanagedGuestsOnFailedNodes } from '../../../exporter/collectors/proxmox/failed-node-guests.ts';
+import {
+  findGuestsNotRestartedAfterNodeFailure,
+  findUnmanagedGuestsOnFailedNodes,
+} from '../../../exporter/collectors/proxmox/failed-node-guests.ts';
 import { ProxmoxHaStatusReader } from '../../../exporter/collectors/proxmox/reader.ts';
 import type { ProxmoxState } from '../../../exporter/collectors/proxmox/state.ts';
 import type { ClusterEvent } from '../../../exporter/model/event.ts';
+import { buildCluster } from '../../support/states.ts';
 import {
   assess,
   type Files,
@@ -109,4 +113,42 @@ test('an exporter that started after the failure gives an upper bound', () => {
 test('guests outside HA are not reported for a node that has not failed, or is back', () => {
   expect(explainGuestsOfNode3([REPORTED], [])).toEqual([]);
   expect(explainGuestsOfNode3([REPORTED], NODE3_FAILED, [1, 2, 3])).toEqual([]);
+});
+
+/** Lets one reader see node3 leave and return, and returns the causes afterwards. */
+function explainGuestsAfterReturn(
+  guests: string,
+  failures: number,
+  failureAgeSeconds = 60,
+): (string | undefined)[] {
+  const reader = new ProxmoxHaStatusReader(file);
+  const read = (table: string, stats: object) => {
+    writeFileSync(file, formatHelperOutput({ ...status({}), guests: table }));
+    const membershipStats = [
+      { node: { id: 3, name: 'node3' }, joins: 1, leaves: 0, failures: 0, ...stats },
+    ];
+    return reader.report({ ...buildCluster(), membershipStats }).state ?? {};
+  };
+  read(REPORTED, {});
+  read(EXPIRED, { leaves: 1 });
+  const { proxmox, interruptedGuestIds } = read(guests, {
+    leaves: 1,
+    failures,
+    failureAgeSeconds,
+  });
+  const problems = findGuestsNotRestartedAfterNodeFailure(
+    proxmox as ProxmoxState,
+    interruptedGuestIds,
+  );
+  return Array.from(problems, ({ cause }) => cause);
+}
+
+test('guests that stay stopped after a failure are reported for an hour, but not after a clean reboot', () => {
+  const allStopped = REPORTED.replace('running', 'stopped');
+  expect(explainGuestsAfterReturn(allStopped, 1)).toEqual([
+    expect.stringContaining('1 guest (ct:200)'),
+  ]);
+  expect(explainGuestsAfterReturn(REPORTED, 1)).toEqual([]);
+  expect(explainGuestsAfterReturn(allStopped, 1, 3600)).toEqual([]);
+  expect(explainGuestsAfterReturn(allStopped, 0)).toEqual([]);
 });

@@ -230,3 +230,13 @@ test("a locked guest can fail over, but blocks its node's reboot", () => {
     },
   ]);
 });
+
+test('a stopped LRM does not wait for its frozen guests, so stopping them is not suggested', () => {
+  const frozen = { 'vm:100': started('node2', { state: 'freeze' }) };
+  const { problems } = assess(status(frozen, {}, { node2: { mode: 'restart' } }));
+  expect(
+    problems.find(({ check }) => check.id === 'ProxmoxNodeShuttingDown'),
+  ).toMatchObject({
+    command: 'ssh node2 systemctl status pve-ha-lrm',
+  });
+});

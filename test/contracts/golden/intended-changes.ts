@@ -40,6 +40,11 @@ const intendedChanges: readonly IntendedChange[] = [
     scenario: /^upgrade\/report of 0\.6\.0/,
     path: /^(state\.changes\[[01]\]\.|state\.moves\[1\]\.(lastLoss|lossAge)$|metrics\.corosync_membership_node_(last_loss_timestamp|loss_age)_seconds\{node="node2")/,
   },
+  {
+    reason: 'A node whose LRM is stopped or restarting does not wait for its guests',
+    scenario: /^proxmox\/(broken|guests break)/,
+    path: /^problems\[node2 is shutting down\]\.patience$/,
+  },
 ];
 
 /** Whether a difference from the release at this path is intended. */

@@ -1,0 +1,48 @@
+import { HOUR_SECONDS } from '../../util/time.ts';
+import type { NodeJoinLeaveStats } from '../corosync/membership.ts';
+import type { ProxmoxState } from './state.ts';
+
+/** The guests outside HA that a node was running when it last left the cluster. */
+interface Departure {
+  readonly guestIds: readonly string[];
+  /** The node's failure count before it left. A higher count means that it has failed. */
+  readonly earlierFailures: number;
+}
+
+/**
+ * Remembers which guests outside HA were running on a node when it failed. After its reboot,
+ * /etc/pve does not distinguish them from guests that are stopped on purpose.
+ */
+export class GuestsInterruptedByNodeFailureTracker {
+  #previousStats: readonly NodeJoinLeaveStats[] = [];
+  readonly #departures = new Map<number, Departure>();
+
+  /**
+   * Notes the nodes that have left since the previous call, and returns the IDs of the guests
+   * that a failure has interrupted within the last hour. `before` is the last state that was
+   * read before `stats`.
+   */
+  update(
+    stats: readonly NodeJoinLeaveStats[],
+    before: ProxmoxState | undefined,
+  ): readonly string[] {
+    for (const { node, leaves } of stats) {
+      const previous = this.#previousStats.find((each) => each.node.id === node.id);
+      if (previous === undefined || previous.leaves === leaves) continue;
+      const name = before?.nodes.find(({ id }) => id === node.id)?.name;
+      const guestIds = (before?.unmanagedGuests ?? [])
+        .filter((guest) => guest.node === name && guest.condition === 'running')
+        .map(({ id }) => id);
+      this.#departures.set(node.id, {
+        guestIds,
+        earlierFailures: previous.failures ?? 0,
+      });
+    }
+    this.#previousStats = stats;
+    return stats.flatMap(({ node, failures = 0, failureAgeSeconds = Infinity }) => {
+      const departure = this.#departures.get(node.id);
+      const hasFailed = departure !== undefined && failures > departure.earlierFailures;
+      return hasFailed && failureAgeSeconds < HOUR_SECONDS ? departure.guestIds : [];
+    });
+  }
+}
