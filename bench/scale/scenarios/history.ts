@@ -1,3 +1,4 @@
+import { decodeCompressedReportMessage } from '../../../exporter/peers/compressed-report.ts';
 import type { ScaleScenario } from '../scenario.ts';
 import { SimulatedProxmoxCluster } from '../simulated-proxmox.ts';
 
@@ -29,7 +30,14 @@ export const historyScenarios: readonly ScaleScenario[] = [333, 1_666].map(
       await exporter.changeCluster({ members: [1, 2] });
       await request();
       await request();
-      const { stays } = JSON.parse((await exporter.changeCluster()).at(-1) ?? '{}');
+      const reports = (await exporter.changeCluster()).map((message) =>
+        JSON.parse(decodeCompressedReportMessage(message) ?? message),
+      );
+      // A shortened report follows the complete one.
+      const recordCount = Math.max(
+        0,
+        ...reports.slice(-2).map(({ stays }) => stays?.length ?? 0),
+      );
       for (const vmid of proxmox.listGuests('node3')) proxmox.moveGuest(vmid, 'node2');
       run.record('scrape, the guests are recovered (CPU ms)', (await request()).cpuMs);
       run.record('next scrape (CPU ms)', (await request()).cpuMs);
@@ -43,7 +51,7 @@ export const historyScenarios: readonly ScaleScenario[] = [333, 1_666].map(
       const { changes } = JSON.parse((await request('/api/v1/state')).body);
       const isKept = changes.some(({ kind }: { kind: string }) => kind === 'failed');
       run.record('the earlier failure is kept', isKept ? 'yes' : 'no');
-      run.record('membership records sent to peers', stays?.length ?? 0);
+      run.record('membership records sent to peers', recordCount);
     },
   }),
 );
