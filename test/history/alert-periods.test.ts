@@ -62,8 +62,8 @@ test('an alert that flaps for an hour is one incident, dated at its first failur
   expect(listEntries(history)).toEqual([
     ['00:58 vm1 is paused alert GuestPaused: I/O error'],
   ]);
-  keep([history], [], 1);
-  keep([history], [buildAlert('vm1')], 29);
+  keep([history], [], 2);
+  keep([history], [buildAlert('vm1')], 28);
   keep([history], [], 3);
   expect(listEntries(history)).toEqual(ONE_HOUR);
 });
@@ -104,7 +104,8 @@ test('an alert of two exporters appears once on every node, with its end', () =>
     bystander.exchange(messages, Date.now());
     first.exchange({ 2: messages[2] }, Date.now());
   };
-  keep([first, second], [buildAlert('vm1')], 60);
+  keep([first], [buildAlert('vm1')], 1);
+  keep([first, second], [buildAlert('vm1')], 59);
   exchange();
   keep([first, second], [], 3);
   exchange();

@@ -1041,7 +1041,9 @@ test('a node that returns does not log the old link events of its peers', async 
 
 test('a crash that no peer sees is not dated before a link failure that the node observed', async () => {
   const cluster = await SimulatedCluster.start();
-  await cluster.run('01:00, poll, 20 s, link 1 2 1 0, poll 1, crash 1 2 3, boot 1 2 3');
+  await cluster.run(
+    '01:00, 10 s, poll, 10 s, link 1 2 1 0, poll 1, crash 1 2 3, boot 1 2 3',
+  );
   const { events } = await cluster.readState(1);
   const link = events.find(({ kind }) => kind === 'links');
   const crashTimes = events.filter(isNodeFailure).map(({ time }) => time);
