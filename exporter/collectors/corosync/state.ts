@@ -87,6 +87,6 @@ export interface CorosyncState
 
   /** When the event history begins, in milliseconds since the epoch. */
   readonly historyStartedAt: number;
-  /** The last 200 events, newest first. The least important ones are dropped first. */
+  /** The events in the history, newest first. */
   readonly events: readonly ClusterEvent[];
 }
