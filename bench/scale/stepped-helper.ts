@@ -3,9 +3,10 @@ import { once } from 'node:events';
 import { dirname, join } from 'node:path';
 import type { ScaleScenarioRun } from './scenario.ts';
 
-/** Python code that runs a helper, and waits for a line of input instead of sleeping. */
+/** Python code that runs a helper, and waits for a line of input instead of ten seconds. */
 const STEPPING_PROGRAM = `import sys, time
-time.sleep = lambda seconds: (print(flush=True), sys.stdin.readline() or sys.exit())
+real_sleep = time.sleep
+time.sleep = lambda seconds: real_sleep(seconds) if seconds < 10 else (print(flush=True), sys.stdin.readline() or sys.exit())
 del sys.argv[0]
 exec(compile(open(sys.argv[0]).read(), sys.argv[0], 'exec'))`;
 
