@@ -62,7 +62,10 @@ export class FakeMachine {
     this.#replace(process.stderr, 'write', () => true);
     syncBuiltinESMExports();
     this.write('/proc/sys/kernel/random/boot_id', `${bootId}-0000-4000-8000-0\n`);
-    this.write('/proc/stat', `btime ${startMs / 1000 - UPTIME_AT_START_SECONDS}\n`);
+    const bootedAt = startMs / 1000 - UPTIME_AT_START_SECONDS;
+    // The exporter takes a regular file for a container's, and its date for the boot time.
+    fs.utimesSync('/proc/sys/kernel/random/boot_id', bootedAt, bootedAt);
+    this.write('/proc/stat', `btime ${bootedAt}\n`);
     this.write('/proc/self/mountinfo', '1 0 8:1 / / rw - ext4 /dev/sda1 rw\n');
     this.write('/var/lib/corosync/ringid_1', '');
     fs.mkdirSync('/var/lib/corosync-exporter');
