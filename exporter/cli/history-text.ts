@@ -42,7 +42,7 @@ function formatIncident(
       `${formatSecondsExactly(seconds)} in total, first down at ${formatTime(startedAt)}${ongoing ? ', still down' : ''}`,
     ],
   );
-  const heading = `${formatDateAndTime(firstEventAt)}  ${title}`;
+  const heading = `${formatDateAndTime(incident.time)}  ${title}`;
   return [
     applyTextStyle(heading, severity === 'info' ? 'bold' : severity, terminal),
     ...(offlineNodes.length > 0 ? [`  Still offline: ${offlineNodes.join(', ')}`] : []),

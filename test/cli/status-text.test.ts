@@ -210,6 +210,15 @@ describe('history', () => {
       expect(text).toMatch(new RegExp(`^ {4}02:\\S+  .*\\b${name}\\b.* started`, 'm'));
   });
 
+  test('dates the title by the event that it names, not by the first one', () => {
+    const time = NOW - 600_000;
+    const text = formatHistory([
+      ...buildOutage('web', time, 30),
+      { time: time + 20_000, kind: 'fenced', node: 'node3', by: 'node1' },
+    ]);
+    expect(text).toMatch(/^2026-12-18 03:03:00 UTC {2}node1 fenced node3/m);
+  });
+
   test('gives the date of each event if an incident spans midnight', () => {
     const text = formatHistory(
       buildOutage('web', Date.UTC(2026, 11, 17, 23, 59, 50), 20),

@@ -20,6 +20,8 @@ export interface HistoryJsonV1 extends ReportOriginJsonV1 {
 /** An incident with its events and the downtime that it caused, in the JSON of `history`. */
 export interface IncidentJsonV1 {
   readonly title: string;
+  /** When the event in the title happened. */
+  readonly time: string;
   readonly severity: 'critical' | 'warning' | 'info';
   readonly firstEventAt: string;
   readonly lastEventAt: string;
@@ -76,6 +78,7 @@ const lastsUntil = (
 
 const serializeIncident = (incident: Incident): IncidentJsonV1 => ({
   title: incident.title,
+  time: formatRfc3339Time(incident.time),
   severity: SEVERITY_BY_LEVEL[incident.level],
   firstEventAt: formatRfc3339Time(incident.firstEventAt),
   lastEventAt: formatRfc3339Time(incident.lastEventAt),
