@@ -15,12 +15,12 @@ const REQUEST_LIMITS = {
   requestTimeout: 5_000,
   maxHeaderSize: 16_384,
 };
-const MAX_CONNECTIONS = 256;
+const MAX_CONNECTIONS = 480;
 /**
  * The most connections that may be waiting for a request. The oldest is closed beyond that,
  * so that there is always room for a scrape.
  */
-const MAX_IDLE_CONNECTIONS = 128;
+const MAX_IDLE_CONNECTIONS = 240;
 /**
  * How long an idle HTTP connection remains open. It lets Prometheus reuse its connection,
  * which saves more than half of the CPU time with TLS. Scrape intervals are rarely longer
