@@ -9,10 +9,10 @@ import type { CorosyncStateWithPacemaker, SbdDevice } from './state.ts';
 /** The directory in which the helper pacemaker-status publishes its files. */
 const HELPER_DIRECTORY = '/run/corosync-exporter';
 /**
- * The size above which a file of pacemaker-status is ignored. Sixteen nodes with fifty
- * resources need 40 KB.
+ * The size above which a file of pacemaker-status is not read, because parsing it could
+ * exhaust the exporter's heap. The status of a healthy resource needs about 700 bytes.
  */
-const MAX_FILE_BYTES = 4 * 1024 * 1024;
+export const MAX_PACEMAKER_FILE_BYTES = 4 * 1024 * 1024;
 /**
  * How long to wait for pacemaker-status to query Pacemaker again on request. The refresh
  * precedes the decision on a reboot request, for which the other exporters are waiting
@@ -38,6 +38,8 @@ export type PacemakerStatusFileReader = (
  */
 export interface StatusFileWithLiveness {
   readonly text: string;
+  /** The file is too large to be read, so `text` is empty. */
+  readonly isTooLarge?: boolean;
   /**
    * Milliseconds since the helper program pacemaker-status last confirmed that no Pacemaker
    * daemon is frozen.
@@ -73,6 +75,7 @@ export function createStatusFileReader(
     losses: open('losses.xml'),
   };
   const readLiveness = open('alive');
+  const parseChangedLiveness = memoizeLast(parseLiveness);
   let heartbeat = { mtimeMs: 0, monotonicMs: Number.NEGATIVE_INFINITY };
   return (name) => {
     if (name === 'status') watchStatus?.();
@@ -87,7 +90,13 @@ export function createStatusFileReader(
       heartbeat = { mtimeMs, monotonicMs: performance.now() - ageMs };
     }
     const age = performance.now() - heartbeat.monotonicMs;
-    return { text: file.text, ageMs: age, ...parseLiveness(liveness?.text ?? '') };
+    const { text, size } = file;
+    return {
+      text,
+      isTooLarge: size > MAX_PACEMAKER_FILE_BYTES,
+      ageMs: age,
+      ...(liveness ? parseChangedLiveness(liveness.text) : { sbd: [] }),
+    };
   };
 }
 
@@ -171,7 +180,7 @@ function createOneShotWatcher(path: string, onChange: () => void): () => void {
  */
 function createCachedReader(
   path: string,
-): () => { text: string; mtimeMs: number } | undefined {
+): () => { text: string; size: number; mtimeMs: number } | undefined {
   const readVersion = memoizeLast((..._version: number[]) =>
     readFileSync(path, 'utf8'),
   );
@@ -181,8 +190,12 @@ function createCachedReader(
       const stat = statSync(path, { throwIfNoEntry: false });
       if (stat === undefined) return undefined;
       const { ino, size, ctimeMs, mtimeMs } = stat;
-      const isAcceptable = stat.isFile() && size <= MAX_FILE_BYTES;
-      return { text: isAcceptable ? readVersion(ino, size, ctimeMs) : '', mtimeMs };
+      const isAcceptable = stat.isFile() && size <= MAX_PACEMAKER_FILE_BYTES;
+      return {
+        text: isAcceptable ? readVersion(ino, size, ctimeMs) : '',
+        size,
+        mtimeMs,
+      };
     } catch {
       return undefined;
     }

@@ -1,3 +1,4 @@
+import type { ExceededInputLimit } from '../../model/limit.ts';
 import { memoizeLast } from '../../util/memoize.ts';
 import type { CollectorReader, CollectorReadResult } from '../collector.ts';
 import {
@@ -11,10 +12,12 @@ import { findFailoverBlockers, listResourceIdsServedOnlyByNode } from './failove
 import type { NodeFailoverPrediction } from './failover-status.ts';
 import {
   createStatusFileReader,
+  MAX_PACEMAKER_FILE_BYTES,
   type PacemakerSettingsReport,
   type PacemakerStatusFileReader,
   type StatusFileWithLiveness,
 } from './helper-client.ts';
+import { Cib } from './parse/cib.ts';
 import { parsePacemakerStatus } from './parse/crm-mon.ts';
 import {
   describeExceededSimulationLimit,
@@ -37,6 +40,13 @@ export const PACEMAKER_DAEMON_IDENTIFIERS: MonitoredDaemonDescriptor = {
  */
 const MAX_STATUS_AGE_MS = 45_000;
 
+const EXCEEDED_LIMIT: ExceededInputLimit = {
+  input: 'Pacemaker status',
+  cause: `the status or the configuration is larger than ${MAX_PACEMAKER_FILE_BYTES / 2 ** 20} MiB, so Pacemaker is not monitored`,
+  command: 'ls -lh /run/corosync-exporter',
+  blocksReboots: true,
+};
+
 /**
  * Reads the status of the local Pacemaker from the files of the helper pacemaker-status, so
  * that the exporter never waits for Pacemaker and needs no access to it. The files are
@@ -51,6 +61,7 @@ export class PacemakerStatusReader
   readonly #requestRefresh: () => Promise<boolean>;
   readonly #readSettings: () => PacemakerSettingsReport;
   readonly #parse = memoizeLast(this.#parseFiles.bind(this));
+  readonly #parseConfiguration = memoizeLast((xml: string) => new Cib(xml));
   readonly #predictFailover = memoizeLast(predictFailover);
   readonly #summarizeForHistory = memoizeLast(summarizeForHistory);
   #previousState: PacemakerState | undefined;
@@ -78,8 +89,15 @@ export class PacemakerStatusReader
   ): Promise<CollectorReadResult<CorosyncStateWithPacemaker>> {
     if (!corosync.up) return { state: { pacemaker: 'outdated' } };
     const status = this.#readFile('status');
+    const configuration = status && this.#readFile('configuration');
+    const isTooLarge = status?.isTooLarge || configuration?.isTooLarge;
+    if (status && isTooLarge && isStatusCurrent(status, corosync))
+      return {
+        state: { pacemaker: 'outdated', sbd: status.sbd },
+        exceededLimit: EXCEEDED_LIMIT,
+      };
     const reading = status
-      ? this.#readState(status, corosync)
+      ? this.#readState(status, configuration?.text, corosync)
       : classifyDaemonWithoutStatus(PACEMAKER_DAEMON_IDENTIFIERS, corosync);
     const history =
       typeof reading === 'string' ? {} : this.#summarizeForHistory(reading);
@@ -110,19 +128,14 @@ export class PacemakerStatusReader
 
   #readState(
     status: StatusFileWithLiveness,
-    { localId, groups }: CorosyncState,
+    configuration: string | undefined,
+    corosync: CorosyncState,
   ): StatusOrUnavailable<PacemakerState> {
-    // A status is valid only while its controller runs. Corosync or the helper may be
-    // unable to name that process.
-    const controllerPid = groups?.find(
-      ({ name }) => name === PACEMAKER_DAEMON_IDENTIFIERS.group,
-    )?.pid;
-    const isSameController =
-      !groups || !status.controllerPid || controllerPid === status.controllerPid;
-    if (status.ageMs >= MAX_STATUS_AGE_MS || !isSameController) return 'silent';
+    if (!isStatusCurrent(status, corosync)) return 'silent';
+    const { localId } = corosync;
     const state = this.#parse(
       status.text,
-      this.#readFile('configuration')?.text,
+      configuration,
       this.#readFile('reasons')?.text,
     );
     // Until Pacemaker has joined the cluster, it reports every node as offline.
@@ -142,7 +155,7 @@ export class PacemakerStatusReader
   ): PacemakerState | undefined {
     const parsed = parsePacemakerStatus(
       status,
-      configuration,
+      this.#parseConfiguration(configuration ?? ''),
       this.#attributePattern,
       reasons,
     );
@@ -171,6 +184,20 @@ export class PacemakerStatusReader
     const node = state.nodes.find(({ id }) => id === localId)?.name ?? '';
     return this.#predictFailover(state, simulation.text, node, quorate);
   }
+}
+
+/** Whether a status is recent, and comes from the Pacemaker controller that runs now. */
+function isStatusCurrent(
+  status: StatusFileWithLiveness,
+  { groups }: CorosyncState,
+): boolean {
+  const controllerPid = groups?.find(
+    ({ name }) => name === PACEMAKER_DAEMON_IDENTIFIERS.group,
+  )?.pid;
+  // Corosync or the helper may be unable to name that process.
+  const isSameController =
+    !groups || !status.controllerPid || controllerPid === status.controllerPid;
+  return status.ageMs < MAX_STATUS_AGE_MS && isSameController;
 }
 
 function predictFailover(

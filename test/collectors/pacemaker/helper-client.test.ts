@@ -1,14 +1,22 @@
-import { renameSync, utimesSync, writeFileSync } from 'node:fs';
+import {
+  appendFileSync,
+  mkdtempSync,
+  renameSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
 import { isDaemonResponding } from '../../../exporter/collectors/corosync/daemon.ts';
 import { createStatusFileReader } from '../../../exporter/collectors/pacemaker/helper-client.ts';
 import { PacemakerStatusReader } from '../../../exporter/collectors/pacemaker/reader.ts';
+import { evaluateChecks } from '../../../exporter/health/evaluate.ts';
+import { decideReboot } from '../../../exporter/health/reboot-blockers.ts';
 import { buildCluster } from '../../support/states.ts';
 import { tempDir } from '../../support/temp-dir.ts';
 import { readRecordedXml } from './situation.ts';
 
-test('a status that is stale, truncated or oversized is rejected, even if the clock jumps', async () => {
+test('a status that is stale or truncated is rejected, even if the clock jumps', async () => {
   const pacemaker = new PacemakerStatusReader(createStatusFileReader(tempDir));
   const up = async () => {
     const { state } = await pacemaker.report(buildCluster());
@@ -35,9 +43,30 @@ test('a status that is stale, truncated or oversized is rejected, even if the cl
   expect(await up()).toBe(false);
   write(readRecordedXml('healthy-status').slice(0, 800), 3);
   expect(await up()).toBe(false);
-  write(readRecordedXml('healthy-status') + ' '.repeat(5_000_000), 4);
-  expect(await up()).toBe(false);
 });
+
+test.each(['status.xml', 'configuration.xml'])(
+  'an oversized %s is reported with the limit, refuses a reboot, and is not blamed on Pacemaker',
+  async (name) => {
+    const directory = mkdtempSync(join(tempDir, 'helper-'));
+    writeFileSync(join(directory, 'status.xml'), readRecordedXml('healthy-status'));
+    writeFileSync(join(directory, 'alive'), '');
+    appendFileSync(join(directory, name), ' '.repeat(5_000_000));
+    const reader = new PacemakerStatusReader(createStatusFileReader(directory));
+    const { state, exceededLimit } = await reader.report(buildCluster());
+    const exceededLimits = exceededLimit ? [exceededLimit] : [];
+    const cluster = { ...buildCluster(), ...state, exceededLimits };
+    expect(isDaemonResponding(cluster.pacemaker)).toBeUndefined();
+    const { problems } = evaluateChecks(cluster);
+    expect(problems.map(({ check }) => check.id)).toEqual([
+      'CorosyncExporterLimitExceeded',
+    ]);
+    expect(decideReboot(cluster)).toMatchObject({
+      yes: false,
+      reason: expect.stringContaining('4 MiB'),
+    });
+  },
+);
 
 test('each new status triggers exactly one change notification', async () => {
   const changed = vi.fn();

@@ -12,6 +12,15 @@ export type NameValuePairs = ReadonlyMap<string, string>;
 /** The kinds of attribute sets that a resource or node can have in the CIB. */
 export type AttributeSetTag = 'instance_attributes' | 'meta_attributes' | 'utilization';
 
+/** The attribute sets of one resource, and the IDs of its parent and its template. */
+interface ResourceDefinition extends Readonly<Record<AttributeSetTag, NameValuePairs>> {
+  readonly parent: string | undefined;
+  readonly template: string | undefined;
+}
+
+/** Most attribute sets are empty, and a map for each would cost time and memory. */
+const NO_PAIRS: NameValuePairs = new Map();
+
 const RESOURCE_TAGS = new Set([
   'primitive',
   'template',
@@ -35,8 +44,7 @@ export class Cib {
   /** The member IDs of each group, in start order. */
   readonly groups: string[][] = [];
   /** Primitives, groups, clones, bundles and templates by ID. */
-  readonly #resources = new Map<string, XmlElement>();
-  readonly #parents = new Map<string, string | undefined>();
+  readonly #resources = new Map<string, ResourceDefinition>();
   /**
    * Maps the ID of each group, clone, bundle and tag to the IDs of its direct members, and
    * that of each template to the resources that use it.
@@ -76,12 +84,10 @@ export class Cib {
    * including those of its template.
    */
   getAttributes(id: string, tag: AttributeSetTag): NameValuePairs {
-    const element = this.#resources.get(id);
-    const template = this.#resources.get(`${element?.attributes.template}`);
-    return new Map([
-      ...readAttributeSets(template, tag),
-      ...readAttributeSets(element, tag),
-    ]);
+    const own = this.#resources.get(id);
+    const inherited = this.#resources.get(own?.template ?? '')?.[tag];
+    if (!inherited?.size) return own?.[tag] ?? NO_PAIRS;
+    return new Map([...inherited, ...(own?.[tag] ?? [])]);
   }
 
   /** Lists where a meta attribute is set on a resource or its parents, the nearest first. */
@@ -91,7 +97,7 @@ export class Cib {
   ): { readonly owner: string; readonly value: string }[] {
     if (id === undefined) return [];
     const value = this.getAttributes(id, 'meta_attributes').get(name);
-    const inherited = this.findMetaAttribute(this.#parents.get(id), name);
+    const inherited = this.findMetaAttribute(this.#resources.get(id)?.parent, name);
     return value === undefined ? inherited : [{ owner: id, value }, ...inherited];
   }
 
@@ -108,9 +114,15 @@ export class Cib {
     for (const element of elements) {
       const id = getElementId(element);
       if (!RESOURCE_TAGS.has(element.tagName) || this.hasResource(id)) continue;
-      this.#resources.set(id, element);
-      this.#parents.set(id, parent);
-      for (const owner of [parent, element.attributes.template])
+      const { template } = element.attributes;
+      this.#resources.set(id, {
+        parent,
+        template,
+        instance_attributes: readAttributeSets(element, 'instance_attributes'),
+        meta_attributes: readAttributeSets(element, 'meta_attributes'),
+        utilization: readAttributeSets(element, 'utilization'),
+      });
+      for (const owner of [parent, template])
         if (owner && owner !== id) this.#addMember(owner, id);
       if (element.tagName === 'group')
         this.groups.push(listChildren(element, 'primitive').map(getElementId));
@@ -126,10 +138,13 @@ export class Cib {
 }
 
 /** Merges the attribute sets of one kind that are direct children of a CIB element. */
-export const readAttributeSets = (
+export function readAttributeSets(
   element: XmlElement | undefined,
   tag: AttributeSetTag,
-): NameValuePairs => new Map(listChildren(element, tag).flatMap(readPairs));
+): NameValuePairs {
+  const pairs = listChildren(element, tag).flatMap(readPairs);
+  return pairs.length > 0 ? new Map(pairs) : NO_PAIRS;
+}
 
 const readPairs = (set: XmlElement): [name: string, value: string][] =>
   listChildren(set, 'nvpair').map(({ attributes: { name, value } }) => [

@@ -60,14 +60,14 @@ import {
 } from './xml.ts';
 
 /**
- * Parses the XML output of crm_mon(8), together with the CIB's configuration and the
+ * Parses the XML output of crm_mon(8), together with the CIB's configuration (XML, or parsed) and the
  * simulation results that pacemaker-status writes to reasons.xml. The result is undefined if
  * the status lists no nodes, which means that Pacemaker is stopped, starting or frozen.
  * `attributePattern` selects the node attributes and cluster options to keep.
  */
 export function parsePacemakerStatus(
   statusXml: string,
-  configurationXml = '',
+  configuration: string | Cib = '',
   attributePattern?: RegExp,
   reasonsXml = '',
 ): PacemakerState | undefined {
@@ -80,7 +80,8 @@ export function parsePacemakerStatus(
   );
   if (nodeElements.length === 0) return undefined;
 
-  const cib = new Cib(configurationXml);
+  const cib =
+    typeof configuration === 'string' ? new Cib(configuration) : configuration;
   let state = readState(root, nodeElements, hosts, cib);
   state = addFencing(state, cib);
   state = addUnmanagedCauses(state, cib);

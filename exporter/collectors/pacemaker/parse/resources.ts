@@ -122,18 +122,26 @@ function readResource(
       ? bundle
       : stripCloneInstanceNumber(attributes.id);
   const hasRole = isPromotedRole(attributes.role) || isUnpromotedRole(attributes.role);
+  const { disabled, disabledBy } = readTargetRole(id, attributes, inherited.disabled);
+  const { active, duplicates, starting } = readPlacement(element, agent, hosts);
+  // With thousands of resources, spreading these parts into the result would be slow.
   return {
-    ...inherited,
     id,
     agent,
+    group: inherited.group,
+    clone: inherited.clone,
+    bundle,
     promotable: inherited.promotable || hasRole,
-    ...readTargetRole(id, attributes, inherited.disabled),
+    disabled,
+    disabledBy,
     managed: isCrmMonTrue(attributes.managed),
     blocked: isCrmMonTrue(attributes.blocked),
     failed:
       isCrmMonTrue(attributes.failed) && !isCrmMonTrue(attributes.failure_ignored),
     dependencies: [],
-    ...readPlacement(element, agent, hosts),
+    active,
+    duplicates,
+    starting,
   };
 }
 
@@ -156,7 +164,7 @@ function readPlacement(
   element: XmlElement,
   agent: string,
   hosts: HostNodeByBundleContainer,
-): Pick<PacemakerResource, 'active' | 'duplicates' | 'starting'> {
+): Required<Pick<PacemakerResource, 'active' | 'duplicates' | 'starting'>> {
   const { role, active, failed, failure_ignored: failureIgnored } = element.attributes;
   // "cached" means that the node is online. Otherwise the resource's state is unknown.
   const nodes = listChildren(element, 'node')
