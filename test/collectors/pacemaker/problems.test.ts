@@ -103,20 +103,28 @@ describe('findings of the simulation', () => {
     );
 
   test('a degraded clone is reported until the status shows that it has recovered', () => {
+    const cloned = { clone: 'all' };
     const failed = 'failed resource="fs" node="node3"';
     const unfit = 'unfit resource="galera" node="node2"';
-    expect(list(failed, buildResource('fs', ['node1', 'node2']))).toEqual([
+    expect(list(failed, buildResource('fs', ['node1', 'node2'], cloned))).toEqual([
       'PacemakerCloneDegraded/stopped fs node3',
     ]);
-    expect(list(failed, buildResource('fs', ['node1', 'node3']))).toEqual([]);
+    expect(list(failed, buildResource('fs', ['node1', 'node3'], cloned))).toEqual([]);
     // The problem of the service itself has the same cause.
-    expect(list(failed, buildResource('fs', ['node1'], { blocked: true }))).toEqual([
-      'PacemakerResourceDown/blocked fs',
-    ]);
-    expect(list(unfit, buildResource('galera', ['node1*', 'node2']))).toEqual([
+    expect(
+      list(failed, buildResource('fs', ['node1'], { ...cloned, blocked: true })),
+    ).toEqual(['PacemakerResourceDown/blocked fs']);
+    expect(list(unfit, buildResource('galera', ['node1*', 'node2'], cloned))).toEqual([
       'PacemakerCloneDegraded/unpromoted galera node2',
     ]);
-    expect(list(unfit, buildResource('galera', ['node1*', 'node2*']))).toEqual([]);
+    expect(list(unfit, buildResource('galera', ['node1*', 'node2*'], cloned))).toEqual(
+      [],
+    );
+  });
+
+  test('a resource that is not cloned is never a degraded clone', () => {
+    const finding = 'failed resource="vip" node="node3"';
+    expect(list(finding, buildResource('vip', ['node1']))).toEqual([]);
   });
 
   test.each([

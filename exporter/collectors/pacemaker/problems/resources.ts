@@ -134,10 +134,11 @@ function reportDegradedClone(
   { resource, node }: SimulatedResourceRisk,
   state: PacemakerState,
 ): Problem | undefined {
+  const { clone, bundle, active = [] } = findResourceById(state, resource) ?? {};
+  // The helper also reports a plain resource that it sees in the middle of its recovery.
+  if (clone === undefined && bundle === undefined) return undefined;
   // The status can be newer than the simulation.
-  const instance = findResourceById(state, resource)?.active.find(
-    (each) => each.node === node,
-  );
+  const instance = active.find((each) => each.node === node);
   const stillApplies = kind === 'failed' ? !instance : instance && !instance.promoted;
   if (!stillApplies) return undefined;
   const detail = findLastFailure(state, resource, [node])?.reason ?? '';
