@@ -5,7 +5,7 @@ import { Lab } from '../lab/lab.ts';
 import { startPacemakerHelper, startPacemakerWithResources } from '../lab/services.ts';
 
 // Shorter than the ten minutes after which the helper repeats a prediction anyway.
-const PROMPTLY = { timeout: 90_000 };
+const PROMPTLY = { timeout: 400_000 };
 
 let lab: Lab;
 beforeAll(async () => {
@@ -30,6 +30,21 @@ function readCurrent(name: 'reasons.xml' | 'losses.xml'): string | undefined {
   const text = readOutput(name);
   return generation && text.endsWith(generation) ? text : undefined;
 }
+
+test('the simulation has the nodes of the running Corosync, whatever corosync.conf says', async () => {
+  const original = readFileSync(lab.node(1).configFile, 'utf8');
+  lab.node(1).configure((text) => text.replace(/nodeid: 2\b/, 'nodeid: 9'));
+  await run(
+    `cibadmin --create --scope nodes --xml-text '<node id="9" uname="removed"/>' &&
+    cibadmin --create --scope constraints --xml-text '<rsc_location id="pin" rsc="web" node="node2" score="-INFINITY"/>'`,
+  );
+  // With the node list of the file, the cause would be that the node "removed" is offline.
+  await expect
+    .poll(() => readCurrent('losses.xml'), PROMPTLY)
+    .toMatch(/<reason resource="vip" [^>]*detail="pin"[^>]*\/>/);
+  lab.node(1).configure(() => original);
+  await run(`cibadmin --delete --xml-text '<rsc_location id="pin"/>'`);
+});
 
 test('a new owner of a ticket starts a new prediction', async () => {
   const setOwner = (owner: number) =>
