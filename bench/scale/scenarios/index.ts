@@ -1,12 +1,14 @@
 import type { ScaleScenario } from '../scenario.ts';
 import { drbdScenarios } from './drbd.ts';
 import { historyScenarios } from './history.ts';
+import { pacemakerScenarios } from './pacemaker.ts';
 import { peerReportScenario } from './peer-report.ts';
 import { proxmoxScenarios } from './proxmox.ts';
 import { responsivenessScenarios } from './responsiveness.ts';
 
 /** All scenarios of `npm run bench -- --scale`, in the order of the report. */
 export const scaleScenarios: readonly ScaleScenario[] = [
+  ...pacemakerScenarios,
   ...proxmoxScenarios,
   ...drbdScenarios,
   ...historyScenarios,
