@@ -106,7 +106,7 @@ export const fitsIntoOnePeerMessage = (reportJson: string): boolean =>
 /**
  * Encodes a peer report as JSON within the size limit. If necessary, it drops the link quality
  * and the events first, because they matter less than the failover prediction; then the failover
- * blockers; then the resource list and the membership records. Undefined if the report still
+ * blockers; then the resource list; then the membership records. Undefined if the report still
  * does not fit. `completeReportId` refers to a compressed message with the whole report.
  */
 export function encodePeerReport(
@@ -121,13 +121,15 @@ export function encodePeerReport(
   const withoutLinks = { ...full, links: undefined };
   const withoutEvents = { ...withoutLinks, news: undefined };
   const withoutBlockers = { ...withoutEvents, losses: undefined };
+  const withoutResources = { ...withoutBlockers, notReady: undefined };
   // The key `stays` must remain, or the peers would take this for a version before 0.6.0.
-  const minimal = { ...withoutBlockers, notReady: undefined, stays: [] };
+  const minimal = { ...withoutResources, stays: [] };
   for (const candidate of [
     full,
     withoutLinks,
     withoutEvents,
     withoutBlockers,
+    withoutResources,
     minimal,
   ]) {
     const text = JSON.stringify(candidate);
@@ -202,7 +204,8 @@ export function serializePeerReportsV1(
     Object.entries(reports).map(([nodeId, report]) => {
       const { stays, dryRun, links, ...view } = toWireReport(report);
       const news = view.news?.filter(isEventListedInStateV1);
-      return [nodeId, { ...view, news: news?.length ? news : undefined }];
+      const hasOnlyNewKinds = news?.length === 0 && view.news?.length !== 0;
+      return [nodeId, { ...view, news: hasOnlyNewKinds ? undefined : news }];
     }),
   );
 }

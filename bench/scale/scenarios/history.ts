@@ -33,10 +33,10 @@ export const historyScenarios: readonly ScaleScenario[] = [333, 1_666].map(
       const reports = (await exporter.changeCluster()).map((message) =>
         JSON.parse(decodeCompressedReportMessage(message) ?? message),
       );
-      // A shortened report follows the complete one.
+      // A large report is sent twice: complete, and shortened.
       const recordCount = Math.max(
         0,
-        ...reports.slice(-2).map(({ stays }) => stays?.length ?? 0),
+        ...reports.map(({ stays }) => stays?.length ?? 0),
       );
       for (const vmid of proxmox.listGuests('node3')) proxmox.moveGuest(vmid, 'node2');
       run.record('scrape, the guests are recovered (CPU ms)', (await request()).cpuMs);
