@@ -26,8 +26,10 @@ export async function testAnsibleRole(suite: string): Promise<void> {
     copyFileSync(deb, join(machine.root, 'root/exporter.deb'));
     cpSync('ansible', join(machine.root, 'root/ansible'), { recursive: true });
     await machine.boot();
-    // The machine has no network.
-    machine.sh(': >/etc/apt/sources.list');
+    // A repository that fails must not stop the role. The machine has no network for others.
+    machine.sh(
+      'echo "deb file:/missing stable main" >/etc/apt/sources.list; ! apt-get update',
+    );
 
     const withoutPackage = runPlaybook(machine, { corosync_exporter_package: '' });
     assertMatch(withoutPackage, /Set corosync_exporter_package.*failed=1/s);

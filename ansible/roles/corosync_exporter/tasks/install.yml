@@ -1,5 +1,7 @@
+# Without a subscription, the enterprise repository of Proxmox VE fails. The other lists are still updated.
 - name: Update the package lists, for the dependencies of a new package
-  ansible.builtin.apt: { update_cache: true }
+  ansible.builtin.apt: { update_cache: true, update_cache_retries: 1 }
+  failed_when: false
   when: ansible_facts.pkg_mgr == 'apt' and corosync_exporter_copy is changed
 
 - name: Install the package with apt
