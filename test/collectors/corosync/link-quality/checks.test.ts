@@ -198,6 +198,17 @@ test('an unstable link blocks the reboot of the other nodes only if no other lin
   expect(listBlockedNodes(bothUnstable)).toEqual(['node1', 'node2']);
 });
 
+test('an unstable link stays the first problem while it is down for a moment', () => {
+  const state = buildMeasuredCluster(
+    (from, to, link) => link === 0 && [from, to].includes(3) && LOSSY,
+    { broken: [[1, 3]] },
+  );
+  expect(listSummaries(state)).toEqual([
+    'Link 0 of node3 is unstable',
+    'Link 0 between node1 and node3 is down',
+  ]);
+});
+
 test('a single slow pair waits for further reports, unless it is the whole cluster', () => {
   const delays = [2, 3].map((nodes) => {
     const state = buildMeasuredCluster(
