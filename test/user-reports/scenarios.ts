@@ -67,6 +67,7 @@ export const userReportScenarios: Readonly<Record<string, UserReportScenario>> =
   'large-cluster': {
     source: 'https://github.com/corosync/corosync/issues/705',
     usesHa: true,
+    knownLimit: 'The timeouts add up to 43.8 s, just below the limit of Proxmox VE.',
     // The default token timeout of 28 nodes.
     configure: (text) =>
       text.replace('version: 2', '$&\n  token: 19900\n  token_coefficient: 0'),
@@ -75,6 +76,7 @@ export const userReportScenarios: Readonly<Record<string, UserReportScenario>> =
   },
   'swapped-cards': {
     source: 'https://github.com/corosync/corosync/issues/750',
+    knownLimit: 'Linux answers on either card, so all links work until a card fails.',
     links: 2,
     usesHa: true,
     tolerated:

@@ -68,6 +68,16 @@ test('the guests outside HA on a crashed node are reported until the node is bac
   await waitForCheck('ProxmoxGuestsOutsideHaDown', false);
 });
 
+test("a node's dead LRM is reported by another exporter while its own cannot read the HA status", async () => {
+  site.haManager.stopHelper(2);
+  site.haManager.deadLrms.add('node2');
+  await site.exporters[0]?.scrapeUntil(({ body }) =>
+    /^corosync_health_check\{check="ProxmoxHaDown",variant="lrm".*node="node2"/m.test(
+      body,
+    ),
+  );
+});
+
 test('two links on one interface are reported until one is moved', async () => {
   // A reload makes the exporter look at the interfaces at once.
   const moveAddress = (from: string, to: string) =>
