@@ -45,8 +45,8 @@ def forward_frames(one: int, other: int, delay_seconds: float) -> None:
 
 if __name__ == "__main__":
     taps = create_tap(sys.argv[1]), create_tap(sys.argv[2])
-    # A cable does not wait for the CPU. Containers may forbid real-time scheduling.
+    # Corosync's priority, or a busy Corosync would cut the cable. Containers may forbid it.
     with contextlib.suppress(OSError):
-        os.sched_setscheduler(0, os.SCHED_FIFO, os.sched_param(1))
+        os.sched_setscheduler(0, os.SCHED_RR, os.sched_param(99))
     print("ready", flush=True)
     forward_frames(*taps, float(sys.argv[3]) / 1000)

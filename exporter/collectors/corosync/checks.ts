@@ -355,8 +355,12 @@ export const CorosyncNetworkTrouble = defineCheckVariants(
       forSeconds: MINUTE_SECONDS,
       labels: ['node'],
       summary: 'Corosync on {node} is losing packets',
-      // A paused node takes links down and delays the token, too.
-      inhibitedBy: [...NO_STABLE_QUORUM_INHIBITORS, 'CorosyncStarved'],
+      // A node that pauses or drops out takes the links of the healthy nodes down, too.
+      inhibitedBy: [
+        ...NO_STABLE_QUORUM_INHIBITORS,
+        'CorosyncStarved',
+        'CorosyncNodeDroppingOut',
+      ],
       legacy: ['Corosync', 'loses packets'],
     },
     pair: {

@@ -1,5 +1,6 @@
 import type { MeasuredLinkQuality } from '../../../model/link-quality.ts';
 import { MINUTE_SECONDS } from '../../../util/time.ts';
+import { PROXMOX_MAX_ROUND_TRIP_SECONDS } from './limits.ts';
 import { isFaultStillRecurring, NETWORK_FAULT_LOOKBACK_SECONDS } from './recurrence.ts';
 
 /** One reading of knet's statistics for the link from the local node to one peer. */
@@ -16,6 +17,8 @@ export interface KnetLinkCounterReading {
   readonly latencySamples: number;
   /** `mtu`: the largest payload that knet has found to fit. */
   readonly mtuBytes: number;
+  /** The mean time that the local Corosync took to answer the calls of this reading. */
+  readonly localCallSeconds: number;
   /** How often the peer has joined or left the local partition. */
   readonly peerMembershipChanges: number;
 }
@@ -59,7 +62,9 @@ export class LinkQualityEstimator {
       this.#recordPings(previous, reading);
       const latency = estimateRecentLatencySeconds(previous, reading);
       if (latency !== undefined)
-        this.#latenciesSeconds = appendRecent(this.#latenciesSeconds, latency);
+        this.#latenciesSeconds = isExplainedByBusyHost(latency, reading)
+          ? []
+          : appendRecent(this.#latenciesSeconds, latency);
     } else if (previous) {
       // A node stops answering pings some time before its links go down and it leaves.
       this.#intervals = this.#intervals.filter(
@@ -144,6 +149,16 @@ function cancelNewestLosses(
     })
     .reverse();
 }
+
+/**
+ * Whether a long round trip can be due to a lack of CPU time on this node: even a local call
+ * to Corosync takes longer than the ping.
+ */
+const isExplainedByBusyHost = (
+  latencySeconds: number,
+  { localCallSeconds }: KnetLinkCounterReading,
+): boolean =>
+  latencySeconds > PROXMOX_MAX_ROUND_TRIP_SECONDS && localCallSeconds > latencySeconds;
 
 /** Whether the peer stayed a member between two readings, and the counters were not reset. */
 const isUninterrupted = (

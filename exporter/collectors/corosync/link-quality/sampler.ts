@@ -11,6 +11,11 @@ const MIN_READING_INTERVAL_SECONDS = 10;
 
 type Membership = Pick<MembershipTracker, 'members' | 'countsByNode'>;
 
+type PolledCounters = Omit<
+  KnetLinkCounterReading,
+  'atSeconds' | 'averageLatencySeconds' | 'peerMembershipChanges'
+>;
+
 interface SampledLink {
   readonly estimator: LinkQualityEstimator;
   readAtSeconds: number;
@@ -75,15 +80,13 @@ export class LinkQualitySampler {
 async function readCounters(
   stats: CmapStatsReader,
   prefix: string,
-): Promise<
-  | Pick<
-      KnetLinkCounterReading,
-      'pongsReceived' | 'pingsSent' | 'latencySamples' | 'mtuBytes'
-    >
-  | undefined
-> {
-  const read = async (key: string): Promise<number> =>
-    Number(await stats.get(`${prefix}.${key}`));
+): Promise<PolledCounters | undefined> {
+  const startedAt = performance.now();
+  let calls = 0;
+  const read = async (key: string): Promise<number> => {
+    calls += 1;
+    return Number(await stats.get(`${prefix}.${key}`));
+  };
   // On a busy host, many pings can be sent between two calls, and they would look lost. The
   // two counters belong together only if no pong has arrived in the meantime.
   const pongsReceived = await read('rx_pong_packets');
@@ -96,6 +99,7 @@ async function readCounters(
     pingsSent,
     latencySamples: await read('latency_samples'),
     mtuBytes: await read('mtu'),
+    localCallSeconds: (performance.now() - startedAt) / 1000 / calls,
   };
   return Object.values(counters).some(Number.isNaN) ? undefined : counters;
 }

@@ -8,6 +8,7 @@ class SimulatedLink {
   readonly #estimator = new LinkQualityEstimator();
   counters = { pingsSent: 0, pongsReceived: 0, latencySamples: 0 };
   mtuBytes = 1397;
+  localCallSeconds = 0.001;
   peerMembershipChanges = 0;
   #averageMicroseconds = 0;
   #atSeconds = 0;
@@ -42,6 +43,7 @@ class SimulatedLink {
       atSeconds: this.#atSeconds,
       averageLatencySeconds: this.#averageMicroseconds / 1e6,
       mtuBytes: this.mtuBytes,
+      localCallSeconds: this.localCallSeconds,
       peerMembershipChanges: this.peerMembershipChanges,
     });
     return this.quality;
@@ -81,6 +83,15 @@ test('the sustained latency is high only after three slow readings in a row', ()
       (link.advance({ roundTripMs }).sustainedLatencySeconds ?? 0) > 0.005,
   );
   expect(isSlow).toEqual([false, false, false, false, false, true, false]);
+});
+
+test('a long round trip is unknown while local calls to Corosync take even longer', () => {
+  const link = new SimulatedLink();
+  link.localCallSeconds = 0.2;
+  const isKnown = [0.2, 100, 300].map(
+    (roundTripMs) => link.advance({ roundTripMs }).recentLatencySeconds !== undefined,
+  );
+  expect(isKnown).toEqual([true, false, true]);
 });
 
 test('a link that flaps every ten minutes is unstable from the third flap until long after the last', () => {
