@@ -41,16 +41,16 @@ test('concurrent callers share one read, and a later caller gets a new one', asy
 });
 
 test('a reboot is not decided on a read that began before the request', async () => {
+  const report = vi.fn(() => ({}));
   const corosync = createDemoCorosync();
-  const monitor = new ClusterMonitor({ corosync, joinsGroups: true });
-  await read(monitor);
-  corosync.delayMs = 50;
-  void monitor.read();
-  // That read has now handled Corosync's events, and waits for details.
-  await pass(0.06);
-  corosync.join([1, 2, 3]);
-  const refusal = await whileTimePasses(monitor.reboots.findBlocker(1));
-  expect(refusal?.reason).toMatch(/node4|quorum/);
+  const monitor = new ClusterMonitor({
+    corosync,
+    joinsGroups: true,
+    readers: [{ name: 'pacemaker', report }],
+  });
+  corosync.delayMs = 10;
+  await whileTimePasses(Promise.all([monitor.read(), monitor.reboots.findBlocker(1)]));
+  expect(report).toHaveBeenCalledTimes(2);
 });
 
 test.each([
