@@ -31,18 +31,13 @@ def list_serving(running):
 
 
 class World:
-    """The cluster of one case, after its steps and failures."""
+    """The cluster of one case, after its steps and failures. A case can also hold the whole <cib> of a real cluster."""
 
     def __init__(self, case, directory):
         self.directory, self.file = directory, os.path.join(directory, 'world.xml')
         self.nodes = [f'node{i + 1}' for i in range(int(case.get('nodes')))]
         self.keeps_quorum = len(self.nodes) > 2 or case.get('quorum') != 'majority'
-        self.cib = Element('cib', {'crm_feature_set': '3.16.0', 'admin_epoch': '0', 'epoch': '1', 'num_updates': '0',
-                                   'have-quorum': '1', 'dc-uuid': '1'})
-        self.cib.append(deepcopy(case.find('configuration')))
-        status = SubElement(self.cib, 'status')
-        for name in self.nodes:
-            SubElement(status, 'node_state', id=name[4:], uname=name, **ONLINE)
+        self.cib = self.build_cib(case) if case.find('cib') is None else deepcopy(case.find('cib'))
         # Instances of the form (resource, node, role). The role is started, replica or primary.
         # The node of a resource in a bundle is the host of its container.
         self.running = set()
@@ -59,6 +54,16 @@ class World:
                 self.settle()
             if step.tag == 'fail':
                 self.fail(step.get('resource'))
+
+    def build_cib(self, case):
+        """Returns a CIB with the configuration of a case, in which all nodes are online and nothing runs."""
+        cib = Element('cib', {'crm_feature_set': '3.16.0', 'admin_epoch': '0', 'epoch': '1', 'num_updates': '0',
+                              'have-quorum': '1', 'dc-uuid': '1'})
+        cib.append(deepcopy(case.find('configuration')))
+        status = SubElement(cib, 'status')
+        for name in self.nodes:
+            SubElement(status, 'node_state', id=name[4:], uname=name, **ONLINE)
+        return cib
 
     def fail(self, resource):
         """Lets the monitor of one instance fail, preferably that of the primary."""

@@ -271,7 +271,10 @@ async function startCluster(
   });
 }
 
-async function rebootInLab(xml: string, nodeid: number): Promise<RebootResult> {
+async function rebootInLab(
+  xml: string,
+  nodeid: number,
+): Promise<RebootResult & { readonly cib: string }> {
   const hasQdevice = xml.includes('quorum="qdevice"');
   const twoNode = xml.includes('quorum="two_node"') ? '\n  two_node: 1' : '';
   const lab = await Lab.up({
@@ -290,11 +293,13 @@ async function rebootInLab(xml: string, nodeid: number): Promise<RebootResult> {
       node,
       role,
     ]);
+    const cib = await runShell(lab, 1, 'cibadmin --query');
     const pacemaker = pacemakers[nodeid - 1] as ChildProcess;
     return {
       yes,
       reason,
       running,
+      cib,
       truth: await reboot(lab, nodeid, pacemaker, hasQdevice),
     };
   } finally {
@@ -303,10 +308,12 @@ async function rebootInLab(xml: string, nodeid: number): Promise<RebootResult> {
 }
 
 /** Returns the result of compare.py for one node of a case. */
-function simulate(file: string, nodeid: number): RebootResult {
+function simulate(xml: string, nodeid: number): RebootResult {
   // Its exit status is 1 after a wrong answer, which is a result too.
-  const script = 'python3 test/reboot-oracle/compare.py --json "$0" || true';
-  const output = execFileSync('sh', ['-c', script, file], {
+  const script =
+    'cat | python3 test/reboot-oracle/compare.py --json /dev/stdin || true';
+  const output = execFileSync('sh', ['-c', script], {
+    input: xml,
     encoding: 'utf8',
     stdio: 'pipe',
   });
@@ -339,10 +346,17 @@ for (const argument of process.argv.slice(2)) {
   const [file = '', id = '1'] = argument.split(':');
   const subject = { file, node: `node${id}` };
   try {
-    const real = await rebootInLab(readFileSync(file, 'utf8'), Number(id));
-    const simulated = simulate(file, Number(id));
+    const xml = readFileSync(file, 'utf8');
+    const { cib, ...real } = await rebootInLab(xml, Number(id));
+    let simulated = simulate(xml, Number(id));
+    // Timing decides between equal scores, so the real cluster can start from another placement.
+    const startsFromRealCib = listDifferences(real, simulated).includes('placement');
+    if (startsFromRealCib)
+      simulated = simulate(`${/<case .*?>/.exec(xml)?.[0]}${cib}</case>`, Number(id));
     const differences = listDifferences(real, simulated);
-    console.log(JSON.stringify({ ...subject, differences, real, simulated }));
+    console.log(
+      JSON.stringify({ ...subject, differences, startsFromRealCib, real, simulated }),
+    );
   } catch (error) {
     process.exitCode = 1;
     console.log(JSON.stringify({ ...subject, error: String(error) }));
