@@ -17,6 +17,7 @@ ROOT = os.path.abspath(os.path.join(os.path.dirname(__file__), '../..'))
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(ROOT, 'helpers'))
 from generate import RandomCase  # noqa: E402
+from legacy_product import Release060  # noqa: E402
 from oracle import NeverSettles, World  # noqa: E402
 from pacemaker_status import prediction, reboot, status, system  # noqa: E402
 from pacemaker_status.crm_mon import BASE_SECTIONS, HISTORY_SECTIONS  # noqa: E402
@@ -118,6 +119,7 @@ def main():
     parser.add_argument('--first', type=int, default=0, help='the number of the first case')
     parser.add_argument('--json', action='store_true', help='print every result, as one line of JSON')
     parser.add_argument('--estimate', action='store_true', help='treat each cluster as too large for the full simulation')
+    parser.add_argument('--baseline', action='store_true', help='ask release 0.6.0, from the Git history, instead')
     parser.add_argument('files', nargs='*', type=os.path.abspath)
     args = parser.parse_args()
     if args.estimate:
@@ -126,7 +128,7 @@ def main():
     texts = [system.read_text(file) for file in args.files] or (RandomCase(args.seed, each).to_xml() for each in numbers)
     counts = Counter()
     with tempfile.TemporaryDirectory() as directory:
-        product = Product(directory)
+        product = Release060(ROOT, directory) if args.baseline else Product(directory)
         for case in map(fromstring, texts):
             try:
                 results = list(compare_case(case, product, directory))

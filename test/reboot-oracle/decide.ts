@@ -11,24 +11,8 @@ import {
 } from '../../exporter/health/reboot-blockers.ts';
 import type { ClusterState } from '../../exporter/health/state.ts';
 import { ClusterMonitor } from '../../exporter/monitor/cluster-monitor.ts';
-import { VotequorumFlag, type VotequorumInfo } from '../../src/index.ts';
-
-interface Question {
-  readonly quorum: 'majority' | 'two_node' | 'qdevice';
-  /** The helper's files by name, for each node. */
-  readonly files: readonly Readonly<Record<string, string>>[];
-}
-
-const QUORUM_FLAGS = {
-  majority: 0,
-  two_node:
-    VotequorumFlag.VOTEQUORUM_INFO_TWONODE |
-    VotequorumFlag.VOTEQUORUM_INFO_WAIT_FOR_ALL,
-  qdevice:
-    VotequorumFlag.VOTEQUORUM_INFO_QDEVICE_REGISTERED |
-    VotequorumFlag.VOTEQUORUM_INFO_QDEVICE_ALIVE |
-    VotequorumFlag.VOTEQUORUM_INFO_QDEVICE_CAST_VOTE,
-};
+import type { VotequorumInfo } from '../../src/index.ts';
+import { buildHealthyVotes, type OracleQuestion } from './question.ts';
 
 const demo = await new ClusterMonitor({
   corosync: createDemoCorosync(),
@@ -36,10 +20,8 @@ const demo = await new ClusterMonitor({
 }).read();
 
 /** Builds the snapshot of a healthy Corosync on one node. */
-function buildCorosync({ quorum, files }: Question, localId: number): ClusterState {
-  const members = files.map((_, index) => index + 1);
-  const qdeviceVotes = quorum === 'qdevice' ? 1 : 0;
-  const total = members.length + qdeviceVotes;
+function buildCorosync(question: OracleQuestion, localId: number): ClusterState {
+  const members = question.files.map((_, index) => index + 1);
   return {
     ...demo,
     localId,
@@ -54,23 +36,17 @@ function buildCorosync({ quorum, files }: Question, localId: number): ClusterSta
     configuration: {
       ...(demo.configuration as RunningCorosyncConfig),
       nodes: members.map((id) => ({ id, name: `node${id}`, votes: 1, links: [] })),
-      qdevice: quorum === 'qdevice',
+      qdevice: question.quorum === 'qdevice',
     },
     votes: {
       ...(demo.votes as VotequorumInfo),
-      nodeid: localId,
-      nodeExpectedVotes: total,
-      highestExpected: total,
-      totalVotes: total,
-      quorum: quorum === 'two_node' ? 1 : Math.floor(total / 2) + 1,
-      qdeviceVotes,
-      flags: VotequorumFlag.VOTEQUORUM_INFO_QUORATE | QUORUM_FLAGS[quorum],
+      ...buildHealthyVotes(question, localId),
     },
   };
 }
 
 /** Builds the snapshot of each exporter, after all of them have exchanged their reports. */
-async function buildSnapshots(question: Question): Promise<ClusterState[]> {
+async function buildSnapshots(question: OracleQuestion): Promise<ClusterState[]> {
   const reports = await Promise.all(
     question.files.map((files, index) =>
       new PacemakerStatusReader((name) => ({
