@@ -13,10 +13,12 @@ import {
 } from '../config/web-config.ts';
 import { AlertTimerStore } from '../health/alert-store.ts';
 import { AlertTracker } from '../health/alert-tracker.ts';
+import { bootId } from '../history/clock.ts';
 import { HistoryStore } from '../history/store.ts';
 import { createExpressApp } from '../http/app.ts';
 import { createWebServer } from '../http/server.ts';
 import { logEvent } from '../model/event.ts';
+import { RebootLockFileStore } from '../peers/lock-store.ts';
 import { log } from '../util/log.ts';
 import { version } from '../util/version.ts';
 import { createControlSocketHandlers } from './control-handlers.ts';
@@ -45,12 +47,17 @@ export async function startExporterDaemon(
   const history = stateDirectory ? await openHistory(stateDirectory) : undefined;
   const exitTasks: ExitTask[] = [];
   exitOnSignal(exitTasks, history);
-  // The timers are read synchronously, so only from a disk that has just responded.
+  // The timers and the lock are read synchronously, so only from a disk that has just responded.
   const alertStore =
     history && stateDirectory ? new AlertTimerStore(stateDirectory) : undefined;
+  const lockStore =
+    history && stateDirectory
+      ? new RebootLockFileStore(stateDirectory, bootId)
+      : undefined;
   const monitor = await createClusterMonitor(config, demo, {
     onEvent: logEvent,
     historyStore: history,
+    lockStore,
     alertTracker: new AlertTracker(alertStore),
   });
   exitTasks.push(() => monitor.prepareExit());

@@ -14,6 +14,7 @@ import { EventHistory } from '../history/history.ts';
 import type { HistoryStore } from '../history/store.ts';
 import type { CephDaemon } from '../model/ceph.ts';
 import type { ClusterEvent } from '../model/event.ts';
+import type { RebootLockStore } from '../peers/lock-store.ts';
 import { CollectorErrorLog } from './collector-error-log.ts';
 import { type CollectorRunOutcome, runCollectorReader } from './collector-runner.ts';
 import { NamedStepExceptionGuard } from './exception-guard.ts';
@@ -59,6 +60,8 @@ export interface MonitorOptions {
   readonly listCephDaemons?: () => readonly CephDaemon[];
   /** Holds the event history. By default, it is kept in memory only. */
   readonly historyStore?: HistoryStore | undefined;
+  /** Keeps the reboot lock across restarts. By default, it is kept in memory only. */
+  readonly lockStore?: RebootLockStore | undefined;
   /** Tracks pending and firing alerts. By default, its timers are kept in memory only. */
   readonly alertTracker?: AlertTracker;
   readonly settings?: HealthCheckSettings;
@@ -131,6 +134,7 @@ export class ClusterMonitor {
       session,
       resolveNode,
       findRebootBlocker: (id, ceph) => this.reboots.findBlocker(id, ceph),
+      lockStore: options.lockStore,
     });
     this.reboots = new RebootApprover({
       lock: this.#peers.rebootLock,

@@ -21,6 +21,7 @@ export interface PeerExporterMessagingOptions {
   readonly session: CorosyncSession;
   readonly resolveNode: (id: number) => Node;
   readonly findRebootBlocker: RebootLockOptions['findRebootBlocker'];
+  readonly lockStore: RebootLockOptions['store'];
 }
 
 /**
@@ -43,10 +44,12 @@ export class PeerExporterMessaging {
     session,
     resolveNode,
     findRebootBlocker,
+    lockStore,
   }: PeerExporterMessagingOptions) {
     this.#session = session;
     this.#resolveNode = resolveNode;
     this.rebootLock = new RebootLock({
+      store: lockStore,
       send: (text) => this.#sendLockMessage(text),
       // A claim records the node's membership and boot ID, so those must be current too.
       receive: () => session.drain(),

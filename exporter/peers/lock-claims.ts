@@ -42,6 +42,7 @@ export interface RebootLockClaim extends Omit<WireRebootLockClaim, 'remainingMs'
  */
 export class RebootLockClaims {
   readonly #getNodeStatus: (nodeId: number) => NodeMembershipAndBootId;
+  readonly #onChange: () => void;
   /**
    * The active reservations of the reboot lock, by request ID, so that a denied request
    * releases only its own reservation.
@@ -53,8 +54,13 @@ export class RebootLockClaims {
    */
   readonly #ended = new Map<string, 'released' | 'lapsed'>();
 
-  constructor(getNodeStatus: (nodeId: number) => NodeMembershipAndBootId) {
+  /** Creates an empty record. `onChange` is called when a reservation starts, changes or ends. */
+  constructor(
+    getNodeStatus: (nodeId: number) => NodeMembershipAndBootId,
+    onChange: () => void,
+  ) {
     this.#getNodeStatus = getNodeStatus;
+    this.#onChange = onChange;
   }
 
   /**
@@ -108,6 +114,7 @@ export class RebootLockClaims {
       // An exporter that had just started may have had no report from the node.
       bootId: known?.bootId ?? claim.bootId,
     });
+    this.#onChange();
   }
 
   /**
@@ -132,5 +139,6 @@ export class RebootLockClaims {
     this.#ended.set(requestId, how);
     const [oldestId = ''] = this.#ended.keys();
     if (this.#ended.size > MAX_ENDED_CLAIMS) this.#ended.delete(oldestId);
+    this.#onChange();
   }
 }

@@ -27,6 +27,15 @@ export interface WireRebootLockClaim {
 }
 
 /**
+ * What one exporter knows about the reboot lock: the active reservations, and the IDs of the
+ * latest requests that were released.
+ */
+export interface RebootLockState {
+  readonly claims: readonly WireRebootLockClaim[];
+  readonly releasedIds: readonly string[];
+}
+
+/**
  * Any message in the CPG group of the reboot lock. Version 0.6.0 ignores all but a
  * `RebootLockMessage`.
  */
@@ -35,11 +44,7 @@ export type LockGroupMessage =
   /** Asks every exporter whether a node could reboot, and claims nothing. */
   | { readonly kind: 'dryRun'; readonly requestId: string; readonly nodeId: number }
   /** Tells an exporter that has joined which claims are in force, and which were released. */
-  | {
-      readonly kind: 'handover';
-      readonly claims: readonly WireRebootLockClaim[];
-      readonly releasedIds: readonly string[];
-    };
+  | ({ readonly kind: 'handover' } & RebootLockState);
 
 /** Encodes a message for the CPG group of the reboot lock as JSON. */
 export function encodeLockGroupMessage(message: LockGroupMessage): string {

@@ -11,7 +11,9 @@ import {
   decodeLockGroupMessage,
   encodeLockGroupMessage,
   type LockGroupMessage,
+  type RebootLockState,
 } from './lock-messages.ts';
+import type { RebootLockStore } from './lock-store.ts';
 
 /**
  * How long a request for the reboot lock waits for the replies of all exporters. Each one
@@ -19,6 +21,8 @@ import {
  */
 const REPLY_TIMEOUT_MS = 7_000;
 const REPLY_POLL_INTERVAL_MS = 20;
+/** How long a reply waits for the request to be saved. A hanging disk must not block it. */
+const SAVE_TIMEOUT_MS = 3_000;
 const SEND_RETRY_DELAY_MS = 100;
 const SEND_TIMEOUT_MS = 3_000;
 
@@ -40,6 +44,8 @@ interface OpenRequest {
 
 /** What the reboot lock needs from the rest of the exporter. */
 export interface RebootLockOptions {
+  /** Keeps the lock across restarts. Without it, only the other exporters can restore it. */
+  readonly store?: RebootLockStore | undefined;
   /**
    * Multicasts a message to the lock's CPG group. Resolves to false while Corosync accepts
    * no messages, as during a membership change.
@@ -66,21 +72,30 @@ export interface RebootLockOptions {
 /**
  * A cluster-wide lock that lets one node reboot at a time. Corosync delivers the requests in
  * the same order everywhere, so all exporters agree on the holder. The lock is granted if
- * every exporter approves. Its state is sent to each exporter that joins the CPG group. See
- * docs/design/reboot-lock.md.
+ * every exporter approves. Its state is saved, and sent to each exporter that joins the CPG
+ * group. See docs/design/reboot-lock.md.
  */
 export class RebootLock {
   readonly #options: RebootLockOptions;
   readonly #claims: RebootLockClaims;
   /** This exporter's lock requests and dry runs that are waiting for replies, by request ID. */
   readonly #openRequests = new Map<string, OpenRequest>();
+  /** Resolves when the last change has been saved. */
+  #saved: Promise<void> | undefined;
 
   constructor(options: RebootLockOptions) {
     this.#options = options;
-    this.#claims = new RebootLockClaims((nodeId) => ({
-      isOffline: options.isOffline(nodeId),
-      bootId: options.getPeerReport(nodeId)?.boot,
-    }));
+    this.#claims = new RebootLockClaims(
+      (nodeId) => ({
+        isOffline: options.isOffline(nodeId),
+        bootId: options.getPeerReport(nodeId)?.boot,
+      }),
+      () => {
+        this.#saved = options.store?.save(() => this.#getState());
+      },
+    );
+    const restored = options.store?.load();
+    if (restored !== undefined) this.#merge(restored);
   }
 
   /** The node that holds the lock, if any. */
@@ -177,8 +192,7 @@ export class RebootLock {
    * exporters, so that a newly joined one learns them. Sends nothing if there are none.
    */
   async handOver(): Promise<void> {
-    const claims = this.#claims.share();
-    const { releasedIds } = this.#claims;
+    const { claims, releasedIds } = this.#getState();
     if (claims.length > 0 || releasedIds.length > 0)
       await this.#send({ kind: 'handover', claims, releasedIds });
   }
@@ -203,10 +217,18 @@ export class RebootLock {
         this.#claims.release(message.requestId);
         break;
       case 'handover':
-        for (const requestId of message.releasedIds) this.#claims.release(requestId);
-        for (const claim of message.claims) this.#claims.adopt(claim);
+        this.#merge(message);
         break;
     }
+  }
+
+  #getState(): RebootLockState {
+    return { claims: this.#claims.share(), releasedIds: this.#claims.releasedIds };
+  }
+
+  #merge({ claims, releasedIds }: RebootLockState): void {
+    for (const requestId of releasedIds) this.#claims.release(requestId);
+    for (const claim of claims) this.#claims.adopt(claim);
   }
 
   /**
@@ -300,10 +322,15 @@ export class RebootLock {
       // The holder may request the lock again. The claim comes before the first await,
       // because it must follow the order in which the requests were delivered.
       if (request.kind === 'request') this.#claims.add(requestId, nodeId);
+      const saved =
+        request.kind === 'request' &&
+        Promise.race([this.#saved, sleep(SAVE_TIMEOUT_MS, undefined, { ref: false })]);
       const ceph = this.#openRequests.get(requestId)?.ceph;
       refusal = await this.#options.findRebootBlocker(nodeId, ceph).catch((error) => ({
         reason: `An exporter failed to check for reboot blockers (${error}).`,
       }));
+      // Once this exporter has approved, it must not forget the claim, even after SIGKILL.
+      if (refusal === undefined) await saved;
     }
     await this.#send({
       kind: 'reply',

@@ -1,12 +1,8 @@
 import { spawnSync } from 'node:child_process';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import {
-  createOptionsWithStateDir,
-  EXPORTER_PATH,
-  Exporter,
-  seesAllPeers,
-} from '../lab/exporter.ts';
+import { createOptionsWithStateDir, Exporter, seesAllPeers } from '../lab/exporter.ts';
 import { Lab } from '../lab/lab.ts';
+import { runMayRebootOnNode } from '../lab/may-reboot.ts';
 import type { Release } from '../lab/releases.ts';
 
 const NODE_IDS = [1, 2, 3];
@@ -19,13 +15,8 @@ beforeAll(async () => {
 });
 afterAll(() => lab?.down());
 
-/** Runs `may-reboot` on a node, and returns its exit status followed by its output. */
-async function runMayReboot(id: number, ...args: string[]): Promise<string> {
-  const variable = `STATE_DIRECTORY=${lab.node(id).stateDir}`;
-  const command = [variable, EXPORTER_PATH, 'may-reboot', ...args];
-  const { code, stdout } = await lab.exec(id, 'env', command);
-  return `${code} ${stdout.trim()}`;
-}
+const runMayReboot = (id: number, ...args: string[]): Promise<string> =>
+  runMayRebootOnNode(lab, id, ...args);
 
 /** Starts a node's exporter, and waits until it has joined the others. */
 async function startExporter(id: number, release: Release = 'current'): Promise<void> {
@@ -91,6 +82,22 @@ test('the lock survives a rolling restart of all exporters, until it is released
   }
   await expectHolder('node1');
   expect(await runMayReboot(2)).toMatch(/^1 .*node1 holds the reboot lock/);
+  await expectAnswer(3, ['--release'], /^0 node1 no longer holds/);
+  await expectHolder(undefined);
+});
+
+test('the lock survives SIGKILL of the last exporter that has not restarted, before it can hand over', async () => {
+  await expectAnswer(1, [], /^0 /);
+  exporters[2]?.process.kill('SIGSTOP');
+  for (const id of NODE_IDS.slice(0, 2)) await exporters[id - 1]?.stop('SIGKILL');
+  for (const id of NODE_IDS.slice(0, 2))
+    exporters[id - 1] = new Exporter(lab, id, createOptionsWithStateDir(lab, id));
+  for (const id of NODE_IDS.slice(0, 2))
+    await exporters[id - 1]?.scrapeUntil(seesAllPeers(lab));
+  await exporters[2]?.stop('SIGKILL');
+  await startExporter(3);
+  await expectHolder('node1');
+  await expectAnswer(2, [], /^1 .*node1 holds the reboot lock/);
   await expectAnswer(3, ['--release'], /^0 node1 no longer holds/);
   await expectHolder(undefined);
 });

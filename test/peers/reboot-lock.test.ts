@@ -7,11 +7,14 @@ import {
   boolean,
   constantFrom,
   nat,
+  subarray,
   tuple,
 } from 'fast-check';
 import { afterAll, beforeAll, beforeEach, expect, test, vi } from 'vitest';
 import { serializePeerHistory } from '../../exporter/history/legacy-sync-format.ts';
 import { REBOOT_LOCK_CPG_GROUP } from '../../exporter/model/peers.ts';
+import type { RebootLockState } from '../../exporter/peers/lock-messages.ts';
+import type { RebootLockStore } from '../../exporter/peers/lock-store.ts';
 import { RebootLock } from '../../exporter/peers/reboot-lock.ts';
 
 // Three exporters on a model of CPG: messages reach all of them in the same order, but each
@@ -28,6 +31,10 @@ let offlineIds: Set<number>;
 /** The reason for which a node's exporter refuses every reboot, by node ID. */
 let blockers: Record<number, string | undefined>;
 let exporters: Record<number, Exporter>;
+/** What each node's exporter has saved, and when, by node ID. */
+let files: Record<number, RebootLockState & { readonly savedAt: number }>;
+/** How long it takes to save the lock. Undefined if the exporters have no state directory. */
+let saveDurationMs: number | undefined;
 
 class Exporter {
   readonly lock: RebootLock;
@@ -42,6 +49,10 @@ class Exporter {
     this.isLegacy = isLegacy;
     messages.push({ nodeid });
     this.lock = new RebootLock({
+      store:
+        isLegacy || saveDurationMs === undefined
+          ? undefined
+          : this.#createStore(nodeid),
       send: async (text) => {
         if (this.isRunning && this.#understands(text)) messages.push({ nodeid, text });
         return true;
@@ -85,6 +96,26 @@ class Exporter {
     this.isRunning = false;
   }
 
+  #createStore(nodeid: number): RebootLockStore {
+    return {
+      load: () => {
+        const file = files[nodeid];
+        if (file === undefined) return undefined;
+        const elapsedMs = performance.now() - file.savedAt;
+        const claims = file.claims.map((claim) => ({
+          ...claim,
+          remainingMs: claim.remainingMs - elapsedMs,
+        }));
+        return { ...file, claims };
+      },
+      save: async (getState) => {
+        await timers.setTimeout(saveDurationMs);
+        if (this.isRunning)
+          files[nodeid] = { ...getState(), savedAt: performance.now() };
+      },
+    };
+  }
+
   #understands(text: string): boolean {
     return !this.isLegacy || text.startsWith('{"question":');
   }
@@ -102,6 +133,12 @@ function restartExporter(id: number, isLegacy = false): void {
   exporters[id] = new Exporter(id, isLegacy);
 }
 
+/** Restarts an exporter after SIGKILL, so that it hands over nothing. */
+function killAndRestartExporter(id: number): void {
+  getExporter(id).isRunning = false;
+  exporters[id] = new Exporter(id, false);
+}
+
 function shutDownNode(id: number): void {
   getExporter(id).stop();
   offlineIds.add(id);
@@ -113,7 +150,10 @@ function bootNode(id: number): void {
   restartExporter(id);
 }
 
-function resetCluster(): void {
+function resetCluster(newSaveDurationMs?: number): void {
+  for (const exporter of Object.values(exporters ?? {})) exporter.isRunning = false;
+  saveDurationMs = newSaveDurationMs;
+  files = {};
   messages = [];
   bootIds = { 1: 'a', 2: 'b', 3: 'c' };
   offlineIds = new Set();
@@ -161,7 +201,7 @@ beforeAll(() => {
   syncBuiltinESMExports();
 });
 afterAll(() => vi.useRealTimers());
-beforeEach(resetCluster);
+beforeEach(() => resetCluster());
 
 test('one of three concurrent requests wins, and its node can renew the lock until it reboots', async () => {
   const results = await Promise.all(NODE_IDS.map((id) => acquire(id)));
@@ -241,6 +281,31 @@ test('an exporter that is killed has already handed over the lock, which still e
   expect(await acquire(2)).toBe(heldBy(1));
   bootNode(1);
   expect(await acquire(2)).toBe(GRANTED);
+});
+
+test('an exporter saves a claim before it approves, so the lock survives SIGKILL of all exporters', async () => {
+  resetCluster(1_000);
+  expect(await acquire(1)).toBe(GRANTED);
+  for (const id of NODE_IDS) killAndRestartExporter(id);
+  expect(await acquire(2)).toBe(heldBy(1));
+  await advance(10 * MINUTE_MS);
+  expect(await acquire(2)).toBe(GRANTED);
+});
+
+test('a hanging disk does not prevent an approval', async () => {
+  resetCluster(60 * MINUTE_MS);
+  expect(await acquire(1)).toBe(GRANTED);
+});
+
+test('an exporter that missed a release does not bring the lock back from its file', async () => {
+  resetCluster(10);
+  expect(await acquire(1)).toBe(GRANTED);
+  getExporter(3).stop();
+  expect(await release(1)).toMatchObject({ yes: true });
+  await advance(100);
+  for (const id of NODE_IDS) killAndRestartExporter(id);
+  await advance(1_000);
+  expect(listHolders()).toEqual([undefined, undefined, undefined]);
 });
 
 test('a late handover does not bring back a lock that was released', async () => {
@@ -325,7 +390,33 @@ test.each([
   expect(getExporter(3).lock.holder).toBeUndefined();
 });
 
-test('two nodes never hold the lock at once, in any sequence of restarts that leaves one new exporter running', {
+test('a granted lock survives any sequence of upgrades, restarts and SIGKILLs, whenever the events are handled', async () => {
+  const step = tuple(
+    constantFrom('kill', 'kill', 'kill', 'restart', 'handle events', 'wait'),
+    constantFrom(...NODE_IDS),
+  );
+  await assert(
+    asyncProperty(
+      subarray([2, 3]),
+      array(step, { maxLength: 12 }),
+      async (legacyIds, steps) => {
+        resetCluster(50);
+        for (const id of legacyIds) restartExporter(id, true);
+        expect(await acquire(1)).toBe(GRANTED);
+        for (const [action, id] of steps) {
+          if (action === 'kill') killAndRestartExporter(id);
+          else if (action === 'restart') restartExporter(id);
+          else if (action === 'handle events') getExporter(id).receive();
+          else await vi.advanceTimersByTimeAsync(100);
+        }
+        expect(await acquire(2)).toBe(heldBy(1));
+      },
+    ),
+    { seed: 1, numRuns: 150 },
+  );
+});
+
+test('without state directories, two nodes never hold the lock at once, in any sequence of restarts that leaves one new exporter running', {
   timeout: 300_000,
 }, async () => {
   const step = tuple(
