@@ -144,8 +144,15 @@ async function settle(lab: Lab, nodeid: number, memberCount: number): Promise<vo
       output.includes('S_IDLE') && members?.length === memberCount ? idleCount + 1 : 0;
     return idleCount >= 3;
   };
-  if (!(await pollUntil(isSettled, 240_000, 1_000)))
-    throw new Error('The cluster does not settle');
+  if (await pollUntil(isSettled, 240_000, 1_000)) return;
+  const status = await runShell(
+    lab,
+    nodeid,
+    `${query}\ncrm_simulate --live-check --run`,
+  );
+  throw new Error(
+    `The cluster does not settle with ${memberCount} members:\n${status}`,
+  );
 }
 
 async function loadCase(lab: Lab, xml: string): Promise<void> {
