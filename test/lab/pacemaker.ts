@@ -94,6 +94,11 @@ export class Pacemaker {
       if (name.endsWith('.state')) rmSync(join(node.runDir, name));
   }
 
+  /** Asks Pacemaker to shut down cleanly, and does not wait for it. */
+  beginShutdown(): void {
+    sendSignal(this.#pid, 'SIGTERM');
+  }
+
   /** Shuts Pacemaker down, and kills its daemons if that takes more than ten seconds. */
   async stop(): Promise<void> {
     // After pacemakerd has exited, its children can no longer be identified.
