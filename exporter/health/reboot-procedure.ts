@@ -33,14 +33,14 @@ export function findManualRebootProcedure(
         'To avoid this in future, add a vote from outside the cluster (pvecm qdevice setup ADDRESS), or another node. To reboot without that, follow the next steps.',
         `Migrate the guests away from ${node}, or shut them down.`,
         'If HA is in use, run systemctl stop pve-ha-lrm on every node, and then systemctl stop pve-ha-crm on every node. Otherwise the watchdog resets the remaining nodes a minute after they lose quorum. HA recovers no guest meanwhile.',
-        `Reboot ${node}. The other guests keep running, but none can be started or changed until it returns.`,
+        `Reboot ${node}. may-reboot keeps refusing and takes no lock, so make sure that no other node reboots. The other guests keep running, but without quorum none can be started or changed.`,
         lowering,
-        'When pvecm status shows all nodes again, run systemctl start pve-ha-crm pve-ha-lrm on every node.',
+        'When pvecm status shows all nodes again, run systemctl start pve-ha-crm pve-ha-lrm on every node. The expected votes return to normal by themselves.',
       ]
     : [
         'To avoid this in future, add a quorum device outside the cluster, or another node. Two nodes with working fencing can use two_node: 1 instead. To reboot without that, follow the next steps.',
         'Plan an outage: without quorum, Pacemaker stops all resources by default, DLM blocks, and sbd can reset the remaining nodes. Stop the cluster services on all nodes first if you use sbd.',
-        `Move the services away from ${node}, and reboot it.`,
+        `Move the services away from ${node}, and reboot it. may-reboot keeps refusing and takes no lock, so make sure that no other node reboots.`,
         lowering,
         'Wait until corosync-quorumtool -s shows all nodes again.',
       ];
