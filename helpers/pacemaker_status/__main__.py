@@ -21,7 +21,7 @@ from .prediction import Predictor
 from .refresh import RefreshSocket
 from .sbd_config import SbdTimeoutPublisher
 from .status import StatusPublisher
-from .system import EXPECTED_ERRORS, publish_file
+from .system import EXPECTED_ERRORS, output_path, publish_file
 
 # Iterations of the main loop can be milliseconds apart, which is too short to see that a daemon has been scheduled.
 MIN_LIVENESS_INTERVAL_SECONDS = 5
@@ -38,6 +38,7 @@ class MainLoop:
         self.crm_mon = CrmMonStream()
         self.refresh = RefreshSocket()
         self.predictor = Predictor(self.status)
+        self.liveness_content = ''
 
     def run(self) -> None:
         """Runs until a signal or an unexpected error ends the process."""
@@ -63,7 +64,7 @@ class MainLoop:
 
     def check_liveness(self) -> None:
         """Notices restarts of Pacemaker, and writes the file `alive` unless a daemon is frozen."""
-        if self.daemons.rescan_if_changed():
+        if self.daemons.update():
             # The published status came from the previous daemons.
             self.status.invalidate()
             if self.daemons.controller_pid:
@@ -74,8 +75,17 @@ class MainLoop:
         with suppress(OSError):
             self.sbd_timeouts.update()
             device_lines = self.sbd.check_devices()
-            if self.daemons.check_responsive():
-                publish_file('alive', '\n'.join([self.daemons.controller_pid, *device_lines, '']).encode())
+            if self.daemons.are_responsive():
+                self.confirm_liveness('\n'.join([self.daemons.controller_pid, *device_lines, '']))
+
+    def confirm_liveness(self, content: str) -> None:
+        """Renews the modification time of the file `alive`, and its content if that has changed."""
+        # While the status is unknown, the directory may be full, and hold an old status. Writing then fails, as it should.
+        if content == self.liveness_content and self.status.inputs:
+            with suppress(FileNotFoundError):
+                return os.utime(output_path('alive'))
+        publish_file('alive', content.encode())
+        self.liveness_content = content
 
     def handle_next_event(self) -> None:
         """Waits for a refresh request or for output of crm_mon, at most until the next prediction is due."""

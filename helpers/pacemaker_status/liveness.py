@@ -21,34 +21,55 @@ def read_timeslice_count(pid: str) -> str:
     return read_text(f'/proc/{pid}/schedstat').split()[2]
 
 
+def read_from_start(descriptor: int) -> bytes:
+    """Reads a short file in /proc that is already open. The kernel generates its content anew."""
+    return os.pread(descriptor, 128, 0)
+
+
 class PacemakerDaemons:
     """The Pacemaker daemons on this node. Each one wakes up at least twice a second, unless it is frozen."""
 
     def __init__(self) -> None:
-        self.timeslices_by_pid: Dict[str, str] = {}
+        # The open schedstat file of each daemon. Opening them for each check would be most of an idle helper's work.
+        self.descriptors: List[int] = []
+        # Their content at the last two checks. It changes whenever the kernel has scheduled the daemon.
+        self.previous_statistics: List[bytes] = []
+        self.statistics: List[bytes] = []
         # Empty while pacemaker-controld is not running.
         self.controller_pid = ''
 
-    def rescan_if_changed(self) -> bool:
-        """Looks for the daemons again if one has exited or the controller is missing. Returns whether it did."""
-        if self.controller_pid and all(os.path.exists(f'/proc/{pid}') for pid in self.timeslices_by_pid):
-            return False
-        self.timeslices_by_pid, self.controller_pid = {}, ''
+    def update(self) -> bool:
+        """Reads the statistics. Looks for the daemons first if one has exited or the controller is missing.
+
+        Returns whether it has looked for them.
+        """
+        if self.controller_pid:
+            # Reading fails if the process has exited.
+            with suppress(OSError):
+                self.previous_statistics, self.statistics = self.statistics, [*map(read_from_start, self.descriptors)]
+                return False
+        for descriptor in self.descriptors:
+            os.close(descriptor)
+        self.descriptors, self.statistics, self.controller_pid = [], [], ''
         for pid in filter(str.isdigit, os.listdir('/proc')):
             with suppress(OSError):
-                name = read_text(f'/proc/{pid}/comm')
-                # Daemons in another network namespace belong to a container.
-                if re.match(DAEMON_NAME, name) and os.path.samefile(f'/proc/{pid}/net/unix', '/proc/self/net/unix'):
-                    self.timeslices_by_pid[pid] = ''
-                    if name.startswith(CONTROLLER_NAME):
-                        self.controller_pid = pid
+                self.add_if_daemon(pid)
+        self.previous_statistics = []
         return True
 
-    def check_responsive(self) -> bool:
-        """Returns whether the controller exists and every daemon has been scheduled since the previous call."""
-        previous = self.timeslices_by_pid
-        self.timeslices_by_pid = {pid: read_timeslice_count(pid) for pid in previous}
-        return self.controller_pid != '' and all(self.timeslices_by_pid[pid] != previous[pid] for pid in previous)
+    def add_if_daemon(self, pid: str) -> None:
+        """Starts to watch a process if it is one of this node's Pacemaker daemons."""
+        name = read_text(f'/proc/{pid}/comm')
+        # Daemons in another network namespace belong to a container.
+        if re.match(DAEMON_NAME, name) and os.path.samefile(f'/proc/{pid}/net/unix', '/proc/self/net/unix'):
+            self.descriptors.append(os.open(f'/proc/{pid}/schedstat', os.O_RDONLY))
+            self.statistics.append(read_from_start(self.descriptors[-1]))
+            if name.startswith(CONTROLLER_NAME):
+                self.controller_pid = pid
+
+    def are_responsive(self) -> bool:
+        """Returns whether the controller exists and every daemon was scheduled between the last two updates."""
+        return self.controller_pid != '' and all(now != then for now, then in zip(self.statistics, self.previous_statistics))
 
 
 class SbdWatchers:

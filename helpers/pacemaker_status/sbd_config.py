@@ -2,7 +2,7 @@
 import os
 import re
 from contextlib import suppress
-from typing import Dict, List
+from typing import Dict, List, Optional
 from xml.etree.ElementTree import Element, tostring
 
 from .system import publish_file, read_text
@@ -43,11 +43,11 @@ class SbdTimeoutPublisher:
     """Keeps sbd.xml in line with sbd's configuration file, while sbd runs on this node."""
 
     def __init__(self) -> None:
-        self.published = b''
+        self.published_variables: Optional[Dict[str, str]] = None
 
     def update(self) -> None:
-        """Writes the file if its content has changed."""
-        content = format_sbd_timeouts(read_sbd_variables() if os.path.exists('/run/sbd.pid') else {})
-        if content != self.published:
-            publish_file('sbd.xml', content)
-            self.published = content
+        """Writes the file if sbd's configuration has changed."""
+        variables = read_sbd_variables() if os.path.exists('/run/sbd.pid') else {}
+        if variables != self.published_variables:
+            publish_file('sbd.xml', format_sbd_timeouts(variables))
+            self.published_variables = variables
