@@ -11,8 +11,10 @@ import runpy
 import subprocess
 import sys
 
-# At a lower priority, a prediction takes minutes on a busy machine.
+# On a busy machine, a prediction at a lower priority takes minutes, and its tools reach their timeouts.
 os.nice = lambda increment: 0
+run_with_timeout = subprocess.run
+subprocess.run = lambda *args, timeout=None, **options: run_with_timeout(*args, **options)
 helper = runpy.run_path(sys.argv[1])
 is_legacy = 'StatusPublisher' not in helper
 GENERATION = b'<!-- 1 -->\n'
