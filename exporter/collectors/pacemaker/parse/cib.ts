@@ -114,7 +114,7 @@ export class Cib {
     for (const element of elements) {
       const id = getElementId(element);
       if (!RESOURCE_TAGS.has(element.tagName) || this.hasResource(id)) continue;
-      const { template } = element.attributes;
+      const template = element.attributes.template ?? undefined;
       this.#resources.set(id, {
         parent,
         template,
