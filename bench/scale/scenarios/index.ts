@@ -1,5 +1,6 @@
 import type { ScaleScenario } from '../scenario.ts';
 import { drbdScenarios } from './drbd.ts';
+import { failedResourcesScenario } from './failed-resources.ts';
 import { historyScenarios } from './history.ts';
 import { pacemakerScenarios } from './pacemaker.ts';
 import { peerReportScenario } from './peer-report.ts';
@@ -14,4 +15,5 @@ export const scaleScenarios: readonly ScaleScenario[] = [
   ...historyScenarios,
   ...responsivenessScenarios,
   peerReportScenario,
+  failedResourcesScenario,
 ];
