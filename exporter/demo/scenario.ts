@@ -14,6 +14,8 @@ const LOCAL_NODE_ID = 1;
 const HEALTHY_PHASE_MS = 60_000;
 const FAULT_PHASE_MS = 15_000;
 const PING_INTERVAL_MS = 1_000;
+/** A peer's report expires unless it is repeated, even within one phase. */
+const PEER_REPORT_INTERVAL_MS = 10_000;
 
 /** The faults that are active during one phase of the demo. */
 interface Phase {
@@ -95,6 +97,9 @@ export function startDemoCluster(): DemoCluster {
       for (const number of LINK_NUMBERS)
         simulateLinkPings(corosync, id, number, { sent: 1 });
   }, PING_INTERVAL_MS);
+  setInterval(() => {
+    if (!current.frozen) sendPeerReports(corosync, current, CURRENT_EXPORTER_REPORT);
+  }, PEER_REPORT_INTERVAL_MS);
   const pacemaker = createDemoPacemakerReader(
     () => corosync.members,
     () => current.banned === true,
@@ -146,39 +151,47 @@ function applyPhase(
   phase: Phase,
   reportKeys: object = {},
 ): void {
-  const { absent = [], broken, frozen = false } = phase;
+  const { absent = [], frozen = false } = phase;
   corosync.condition = frozen ? 'frozen' : 'running';
   if (frozen) return;
   const members = NODE_IDS.filter((id) => !absent.includes(id));
   for (const group of ['stonith-ng\0', 'corosync-exporter'])
     corosync.groups.set(group, new Map(NODE_IDS.map((id) => [id, 1])));
-  /** Returns the numbers of a node's links that are down, by the ID of the peer. */
-  const listDownLinks = (id: number): Record<number, readonly number[]> => {
-    const down = Object.fromEntries(absent.map((peer) => [peer, LINK_NUMBERS]));
-    const [one, other] = broken?.between ?? [];
-    const peer = id === one ? other : id === other ? one : undefined;
-    return peer === undefined ? down : { ...down, [peer]: [broken?.number ?? 0] };
-  };
-  for (const id of NODE_IDS.filter((id) => id !== LOCAL_NODE_ID)) {
+  const localDownLinks = listDownLinks(phase, LOCAL_NODE_ID);
+  for (const id of NODE_IDS.filter((id) => id !== LOCAL_NODE_ID))
     for (const number of LINK_NUMBERS)
       setSimulatedLinkState(
         corosync,
         id,
         number,
-        !listDownLinks(LOCAL_NODE_ID)[id]?.includes(number),
+        !localDownLinks[id]?.includes(number),
       );
-    if (members.includes(id))
-      corosync.deliver(
-        id,
-        JSON.stringify({
-          quorate: true,
-          down: listDownLinks(id),
-          notReady: [],
-          ...reportKeys,
-        }),
-      );
-  }
+  sendPeerReports(corosync, phase, reportKeys);
   corosync.join(members);
+}
+
+/** Returns the numbers of a node's links that are down in a phase, by the ID of the peer. */
+function listDownLinks(
+  { absent = [], broken }: Phase,
+  id: number,
+): Record<number, readonly number[]> {
+  const down = Object.fromEntries(absent.map((peer) => [peer, LINK_NUMBERS]));
+  const [one, other] = broken?.between ?? [];
+  const peer = id === one ? other : id === other ? one : undefined;
+  return peer === undefined ? down : { ...down, [peer]: [broken?.number ?? 0] };
+}
+
+/** Delivers a report from each simulated peer that the local node can reach. */
+function sendPeerReports(
+  corosync: SimulatedCorosync,
+  phase: Phase,
+  reportKeys: object,
+): void {
+  for (const id of NODE_IDS) {
+    if (id === LOCAL_NODE_ID || phase.absent?.includes(id)) continue;
+    const report = { quorate: true, down: listDownLinks(phase, id), notReady: [] };
+    corosync.deliver(id, JSON.stringify({ ...report, ...reportKeys }));
+  }
 }
 
 /** Marks a link to a node as up or down in the stats map, and counts each failure. */
