@@ -66,6 +66,7 @@ const HARMLESS = [
   /^stonith_admin --(list|history)/,
   /^(crm_resource --(constraints|why)|crm_ticket --info|cibadmin --query) /,
   /^crm_attribute .* --query$/,
+  /^crm_resource --resource \S+ --get-parameter /,
   // Suggested only if the votes that are present are enough afterwards.
   /^corosync-quorumtool -e /,
   // The node is no longer in corosync.conf.

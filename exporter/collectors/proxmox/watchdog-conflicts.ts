@@ -39,8 +39,7 @@ function* checkFailureDetectionTime(cluster: CorosyncState): Iterable<Problem> {
     {},
     {
       cause: `the token timeout (${configuration?.tokenTimeoutSeconds} s) and the consensus timeout add up to ${totalSeconds} s. Proxmox VE allows ${MAX_FAILURE_DETECTION_SECONDS} s with HA`,
-      command:
-        "corosync-cmapctl | grep -E 'totem.(token|token_coefficient|consensus) '",
+      command: 'corosync-cmapctl totem. runtime.config.totem.',
     },
   );
 }

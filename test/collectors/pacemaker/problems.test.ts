@@ -408,7 +408,9 @@ describe('SBD', () => {
 describe('unknown checks', () => {
   const listUnknown = (pacemaker: ClusterState['pacemaker']) =>
     pacemakerCollector
-      .findUnknownChecks?.(buildCluster({ pacemaker, groups: [], sbd: [] }))
+      .findUnknownChecks?.(
+        buildCluster({ pacemaker, groups: [], sbd: [], crmVerifyErrors: [] }),
+      )
       .map(({ id }) => id);
 
   test('no check is unknown with a current status, or without Pacemaker', () => {

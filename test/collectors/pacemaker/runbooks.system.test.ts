@@ -117,13 +117,15 @@ const explained = [
   /^crm_attribute --name (stonith|fencing)-enabled --update true$/,
   /^systemctl ((start|stop|restart) pacemaker|restart$)/,
   /^pkill/,
+  // It moves nothing. settings.system.test.ts runs it.
+  /^crm_attribute --name stonith-timeout --update 120s$/,
   // Only for a node that corosync.conf no longer lists.
   /^crm_node --force --remove NODE$/,
   /^systemctl (enable sbd|restart corosync-exporter-pacemaker)$/,
   /^sbd -d NAME (list|create)$/,
 ];
 const readOnly =
-  /^(crm_mon|crm_simulate|crm_resource --(why|locate|constraints|query-xml)|crm_attribute .*--query|stonith_admin --(history|list)|cibadmin --query|systemctl (status|is-enabled))/;
+  /^(crm_mon|crm_simulate|crm_verify|crm_resource --(why|locate|constraints|query-xml|resource NAME --get-parameter)|crm_attribute .*--query|stonith_admin --(history|list)|cibadmin --query|systemctl (status|is-enabled))/;
 
 test('every other Pacemaker command in the documentation is read-only or has a warning', () => {
   const chapters = ['docs/runbooks.md', 'exporter/collectors/pacemaker/reference.md']
