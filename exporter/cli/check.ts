@@ -1,6 +1,9 @@
 import { getLocalNodeName } from '../collectors/corosync/config.ts';
 import { removeSshToLocalNode } from '../health/local-commands.ts';
-import { groupProblemsIntoMessages, type ProblemMessage } from '../health/messages.ts';
+import {
+  type GroupedProblemsMessage,
+  groupProblemsIntoMessages,
+} from '../health/messages.ts';
 import { selectProblemsReportedByThisNode } from '../health/ownership.ts';
 import { formatUnknownNodeError } from '../health/reboot-blockers.ts';
 import {
@@ -64,9 +67,9 @@ interface SelectedProblems {
 interface CheckFindings {
   readonly result: (typeof RESULTS)[number] | typeof OK;
   readonly headline: string;
-  readonly current: readonly ProblemMessage[];
-  readonly held: readonly ProblemMessage[];
-  readonly pending: readonly ProblemMessage[];
+  readonly current: readonly GroupedProblemsMessage[];
+  readonly held: readonly GroupedProblemsMessage[];
+  readonly pending: readonly GroupedProblemsMessage[];
 }
 
 /**
@@ -277,7 +280,7 @@ function formatAge(seconds: number): string {
 }
 
 const toDetail = (
-  { checkId, title, impact, cause, command }: ProblemMessage,
+  { checkId, title, impact, cause, command }: GroupedProblemsMessage,
   state: string,
 ): NagiosDetailLine => ({
   checkId,

@@ -1,5 +1,5 @@
 import { checkLibraries } from '../../src/index.ts';
-import { createCollectorReaders } from '../collectors/index.ts';
+import { createComponentStatusReaders } from '../collectors/index.ts';
 import type { ExporterConfig } from '../config/config.ts';
 import type { ClusterState } from '../health/state.ts';
 import { listLocalCephDaemons } from '../monitor/ceph-daemons.ts';
@@ -27,7 +27,7 @@ export async function createClusterMonitor(
   const monitor: ClusterMonitor = new ClusterMonitor({
     corosync: nativeCorosyncClient,
     listCephDaemons: listLocalCephDaemons,
-    readers: createCollectorReaders({
+    readers: createComponentStatusReaders({
       attributes: config['pacemaker.attributes'],
       // Pacemaker deletes a failure as soon as it has fenced the node for it, so every
       // status update is read, even between scrapes.

@@ -23,7 +23,7 @@ export interface Collector<State extends CorosyncState = CorosyncState> {
    * Creates the object that reads this component's state on the local node. The Corosync
    * collector has none, because Corosync is read before all other components.
    */
-  createReader?(options: CollectorOptions): CollectorReader<State>;
+  createReader?(options: ComponentStatusReaderOptions): ComponentStatusReader<State>;
   /**
    * Runs this collector's health checks and returns the failures. `manager` has the combined
    * services and nodes of Pacemaker and Proxmox VE HA.
@@ -44,7 +44,7 @@ export interface Collector<State extends CorosyncState = CorosyncState> {
 }
 
 /** The settings and callbacks with which a collector opens its component. */
-export interface CollectorOptions {
+export interface ComponentStatusReaderOptions {
   /** Selects Pacemaker's node attributes by name. */
   readonly attributes?: RegExp | undefined;
   /** Called when the component has new data that should be read before the next scrape. */
@@ -52,7 +52,7 @@ export interface CollectorOptions {
 }
 
 /** Reads one component on the local node, and owns the caches for it. */
-export interface CollectorReader<State extends CorosyncState = CorosyncState> {
+export interface ComponentStatusReader<State extends CorosyncState = CorosyncState> {
   /** The name of the collector that this reader belongs to, such as `pacemaker`. */
   readonly name: string;
   /**
@@ -61,7 +61,7 @@ export interface CollectorReader<State extends CorosyncState = CorosyncState> {
    */
   report(
     corosync: CorosyncState,
-  ): CollectorReadResult<State> | Promise<CollectorReadResult<State>>;
+  ): ComponentStatusReadResult<State> | Promise<ComponentStatusReadResult<State>>;
   /**
    * Brings the component's data up to date before a reboot is approved. Resolves to the
    * reason if that fails, and to an empty string otherwise.
@@ -70,7 +70,7 @@ export interface CollectorReader<State extends CorosyncState = CorosyncState> {
 }
 
 /** The result of reading one component: its snapshot, events and failover prediction. */
-export interface CollectorReadResult<State> {
+export interface ComponentStatusReadResult<State> {
   /** The collector's part of the cluster snapshot. */
   readonly state?: Partial<State>;
   /** Set if the component's status is too large to be read. Its state is then `outdated`. */

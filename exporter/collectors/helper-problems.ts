@@ -1,5 +1,9 @@
 import { accessSync, constants } from 'node:fs';
-import { createProblem, type Problem, type ProblemDetails } from '../model/problem.ts';
+import {
+  createProblem,
+  type Problem,
+  type ProblemCauseCommandAndOptions,
+} from '../model/problem.ts';
 import { sh } from '../util/shell.ts';
 import { CorosyncExporterHelperOutdated } from './helper-checks.ts';
 
@@ -13,7 +17,7 @@ const HELPER_DIRECTORY = '/run/corosync-exporter';
 export function explainMissingStatusHelper(
   unit: string,
   directory = HELPER_DIRECTORY,
-): Pick<ProblemDetails, 'cause' | 'command'> {
+): Pick<ProblemCauseCommandAndOptions, 'cause' | 'command'> {
   if (isAccessDenied(directory)) {
     return {
       cause: `this user may not read ${directory}. Run the command as root, or in the group corosync-exporter`,

@@ -1,4 +1,8 @@
-import type { Collector, CollectorOptions, CollectorReader } from './collector.ts';
+import type {
+  Collector,
+  ComponentStatusReader,
+  ComponentStatusReaderOptions,
+} from './collector.ts';
 import { corosyncCollector } from './corosync/collector.ts';
 import { drbdCollector } from './drbd/collector.ts';
 import { pacemakerCollector } from './pacemaker/collector.ts';
@@ -16,7 +20,7 @@ export const collectors: readonly Collector[] = [
  * Creates the objects that read the local state of Pacemaker, Proxmox VE and DRBD, one per
  * collector.
  */
-export const createCollectorReaders = (
-  options: CollectorOptions = {},
-): CollectorReader[] =>
+export const createComponentStatusReaders = (
+  options: ComponentStatusReaderOptions = {},
+): ComponentStatusReader[] =>
   collectors.flatMap((collector) => collector.createReader?.(options) ?? []);

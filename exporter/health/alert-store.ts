@@ -7,7 +7,7 @@ import {
   getAlertTimerFileKey,
   type ProblemWithDuration,
   parseAlertTimerFile,
-  type StoredAlertTimer,
+  type SavedFailingCheckDuration,
   serializeAlertTimerFile,
 } from './legacy-timer-file.ts';
 
@@ -37,7 +37,7 @@ const MAX_FILE_BYTES = 8 * 1024 * 1024;
 export class AlertTimerStore {
   readonly #file: string;
   readonly #loadedAt = getSeconds();
-  readonly #restored: Map<string, StoredAlertTimer>;
+  readonly #restored: Map<string, SavedFailingCheckDuration>;
   #nextSaveAt = SAVE_INTERVAL_SECONDS;
 
   constructor(stateDirectory: string) {
@@ -76,7 +76,7 @@ export class AlertTimerStore {
 
 const getSeconds = (): number => performance.now() / 1000;
 
-function readTimers(file: string): readonly StoredAlertTimer[] {
+function readTimers(file: string): readonly SavedFailingCheckDuration[] {
   try {
     const { mtimeMs, size } = statSync(file);
     if (Date.now() - mtimeMs >= MAX_DOWNTIME_SECONDS * 1000) return [];
@@ -99,7 +99,7 @@ function readTimers(file: string): readonly StoredAlertTimer[] {
 }
 
 /** Renames a timer file that cannot be used, so that it can be examined. Returns no timers. */
-function setAside(file: string, reason: string): readonly StoredAlertTimer[] {
+function setAside(file: string, reason: string): readonly SavedFailingCheckDuration[] {
   const movedTo = `${file}.damaged`;
   renameSync(file, movedTo);
   log.warn('The alert timers are damaged; alerts start as pending', {

@@ -25,7 +25,7 @@ export interface CephRebootRequest {
 }
 
 /** A reason to refuse a reboot because of Ceph. */
-export interface CephBlocker {
+export interface CephRebootRefusal {
   readonly reason: string;
   /**
    * Whether the refusal lasts until the operator acts, so that retrying the reboot request
@@ -38,10 +38,12 @@ export interface CephBlocker {
  * Returns this exporter's reason to refuse a reboot because of Ceph, if it has one. An
  * exporter on a node without Ceph daemons never has one. See docs/design/ceph.md.
  */
-export function findCephBlocker(request: CephRebootRequest): CephBlocker | undefined {
+export function findCephRebootRefusal(
+  request: CephRebootRequest,
+): CephRebootRefusal | undefined {
   const { nodeName, target, localDaemons } = request;
   if (localDaemons.length === 0) return undefined;
-  const refuse = (reason: string, isPermanent: boolean): CephBlocker => ({
+  const refuse = (reason: string, isPermanent: boolean): CephRebootRefusal => ({
     reason: `Do not reboot ${nodeName}. ${reason}`,
     isPermanent,
   });

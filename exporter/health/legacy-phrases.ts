@@ -36,7 +36,7 @@ export function getLegacyLabels({
  * Selects problems by the English wording that release 0.6.0 used as a key in exporter.yml,
  * as in `node3 is in standby`.
  */
-export interface LegacyProblemSelector {
+export interface LegacyOverrideKeyPattern {
   readonly phrase: string;
   /**
    * The node or resource at the start of the key, such as `node3` in `node3 is in standby`.
@@ -51,7 +51,7 @@ export interface LegacyProblemSelector {
  * the key names one.
  */
 export function matchesLegacySelector(
-  { phrase, subject }: LegacyProblemSelector,
+  { phrase, subject }: LegacyOverrideKeyPattern,
   problem: Problem,
 ): boolean {
   if (problem.check.legacy?.[1] !== phrase) return false;
@@ -62,7 +62,9 @@ export function matchesLegacySelector(
  * Parses a key such as `web and db cannot fail over`, which operators copied from the page
  * of release 0.6.0. The result is empty if the key does not end in a known phrase.
  */
-export function parseLegacyOverrideKey(key: string): readonly LegacyProblemSelector[] {
+export function parseLegacyOverrideKey(
+  key: string,
+): readonly LegacyOverrideKeyPattern[] {
   const phrases = [...new Set(allChecks.flatMap(({ legacy }) => legacy?.[1] ?? []))];
   const ending = phrases
     .flatMap((phrase) => [phrase, toPlural(phrase)])
@@ -94,7 +96,7 @@ const toPlural = (phrase: string): string =>
  * 0.6.0, such as `node3 is in standby`, are in `knownNames`.
  */
 export function legacySelectorNamesKnownObjects(
-  { phrase, subject = '' }: LegacyProblemSelector,
+  { phrase, subject = '' }: LegacyOverrideKeyPattern,
   knownNames: ReadonlySet<string>,
 ): boolean {
   return allChecks.some(({ legacy }) => {

@@ -14,7 +14,7 @@ export interface ProblemWithDuration {
  * One entry of the alert timer file: how long a problem had lasted when the exporter last
  * saved the file.
  */
-export interface StoredAlertTimer {
+export interface SavedFailingCheckDuration {
   /** Identifies the problem; see `getAlertTimerFileKey()`. */
   readonly key: string;
   readonly activeSeconds: number;
@@ -43,7 +43,9 @@ export const serializeAlertTimerFile = (
   );
 
 /** Parses the alert timer file. Malformed entries are skipped; a malformed file throws. */
-export function parseAlertTimerFile(text: string): readonly StoredAlertTimer[] {
+export function parseAlertTimerFile(
+  text: string,
+): readonly SavedFailingCheckDuration[] {
   const entries: unknown = JSON.parse(text);
   if (!Array.isArray(entries)) throw new Error('not a JSON array');
   return entries.filter(Array.isArray).flatMap(([problem, activeSeconds]) => {

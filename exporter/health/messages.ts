@@ -8,7 +8,7 @@ import { groupBy } from '../util/group-by.ts';
 import { formatList } from '../util/text.ts';
 
 /** The text for one or more problems that have the same check and cause. */
-export interface ProblemMessage {
+export interface GroupedProblemsMessage {
   readonly checkId: string;
   readonly severity: Severity;
   /** The summary, such as "web cannot fail over (also db and vip)". */
@@ -26,7 +26,7 @@ export interface ProblemMessage {
 /** Groups problems into messages, so that one cause is stated once for all it affects. */
 export function groupProblemsIntoMessages(
   problems: readonly Problem[],
-): readonly ProblemMessage[] {
+): readonly GroupedProblemsMessage[] {
   const groups = groupBy(problems, (problem) => {
     const { check, labels, severity, cause } = problem;
     const [subjectLabel = ''] = check.labels;
@@ -39,7 +39,9 @@ export function groupProblemsIntoMessages(
   return Array.from(groups.values(), createMessage);
 }
 
-function createMessage(problems: readonly [Problem, ...Problem[]]): ProblemMessage {
+function createMessage(
+  problems: readonly [Problem, ...Problem[]],
+): GroupedProblemsMessage {
   const [problem] = problems;
   const [subjectLabel = ''] = problem.check.labels;
   const [, ...otherSubjects] = new Set(

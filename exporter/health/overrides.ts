@@ -1,5 +1,8 @@
 import type { Problem } from '../model/problem.ts';
-import { type LegacyProblemSelector, matchesLegacySelector } from './legacy-phrases.ts';
+import {
+  type LegacyOverrideKeyPattern,
+  matchesLegacySelector,
+} from './legacy-phrases.ts';
 
 /** Selects the results of one check, optionally only those for one node or resource. */
 export interface CheckResultSelector {
@@ -15,7 +18,7 @@ export interface CheckResultSelector {
 export interface AlertDelayOverride {
   /** The key as the operator wrote it. */
   readonly key: string;
-  readonly selector: CheckResultSelector | LegacyProblemSelector;
+  readonly selector: CheckResultSelector | LegacyOverrideKeyPattern;
   /** The new delay. Infinity mutes the check. */
   readonly forSeconds: number;
 }

@@ -13,7 +13,7 @@ import type { ClusterState } from './state.ts';
  * Counts the running Proxmox VE guests outside HA on a node, which stop when it reboots.
  * Undefined without Proxmox VE, and if the number is unknown.
  */
-export function countUnmanagedGuests(
+export function countGuestsOutsideHaOnNode(
   state: ClusterState,
   nodeName: string | undefined,
 ): number | undefined {
@@ -33,7 +33,7 @@ export function countUnmanagedGuests(
  * Lists the risks that the `may-reboot` command does not check, as noun phrases such as
  * "services that the cluster does not manage".
  */
-export function listUncheckedRisks(
+export function listTopicsNotCheckedBeforeReboot(
   state: ClusterState,
   { node, dryRun }: RebootRequest,
 ): readonly string[] {
@@ -43,7 +43,10 @@ export function listUncheckedRisks(
     'replication and quorum inside applications',
     'storage outside the cluster, such as a SAN or an external Ceph',
   ];
-  if (state.proxmox !== 'absent' && countUnmanagedGuests(state, node) === undefined)
+  if (
+    state.proxmox !== 'absent' &&
+    countGuestsOutsideHaOnNode(state, node) === undefined
+  )
     risks.push('the number of guests outside HA');
   if (state.isConfigFileUnknown) risks.push('unapplied changes in corosync.conf');
   const outdated = findMemberNodes(state).filter(({ id }) => {

@@ -1,5 +1,5 @@
 import { getStatusIfAvailable } from '../collectors/corosync/daemon.ts';
-import { addDrbdFailoverWarning } from '../collectors/drbd/service-data.ts';
+import { warnIfFailoverLacksUpToDateReplica } from '../collectors/drbd/service-data.ts';
 import { collectors } from '../collectors/index.ts';
 import type { HaService, ResourceManagerState } from '../model/service.ts';
 import type { ClusterState } from './state.ts';
@@ -29,7 +29,9 @@ export function getCombinedResourceManagerState(
   const drbd = getStatusIfAvailable(state.drbd);
   const withReplicas =
     drbd &&
-    attempt('drbd', () => services.map((each) => addDrbdFailoverWarning(each, drbd)));
+    attempt('drbd', () =>
+      services.map((each) => warnIfFailoverLacksUpToDateReplica(each, drbd)),
+    );
   return {
     services: withReplicas ?? services,
     nodes: managers.flatMap(({ nodes }) => nodes),

@@ -6,7 +6,7 @@ import type { ResourceManagerState } from '../model/service.ts';
 import { pluralize } from '../util/text.ts';
 import { listProblems } from './evaluate.ts';
 import { removeSshToLocalNode } from './local-commands.ts';
-import { groupProblemsIntoMessages, type ProblemMessage } from './messages.ts';
+import { type GroupedProblemsMessage, groupProblemsIntoMessages } from './messages.ts';
 import type { ClusterState } from './state.ts';
 
 /** The headline and the problems at the top of the status page and of the `status` command. */
@@ -17,11 +17,11 @@ export interface HealthSummary {
   /** A few sentences on quorum and failover readiness. */
   readonly text: string;
   /** The most severe problem, which the title names. Omitted if no problem needs action. */
-  readonly worst?: ProblemMessage;
+  readonly worst?: GroupedProblemsMessage;
   /** The remaining problems, the most severe first. */
-  readonly otherProblems: readonly ProblemMessage[];
+  readonly otherProblems: readonly GroupedProblemsMessage[];
   /** The problems that report a recent event, such as a crash. They do not affect the title. */
-  readonly pastProblems: readonly ProblemMessage[];
+  readonly pastProblems: readonly GroupedProblemsMessage[];
 }
 
 const LEVELS: Readonly<Record<Severity, HealthSummary['level']>> = {

@@ -19,7 +19,7 @@ const SETTLING_SECONDS = 3600;
 const MIN_STEP_MS = 1_000;
 
 /** A step of the wall clock which shows that earlier timestamps were wrong. */
-export interface ClockCorrection {
+export interface WallClockStep {
   /** The amount to add to the affected timestamps. */
   readonly stepMs: number;
   /**
@@ -52,7 +52,7 @@ export class ClockStepDetector {
   }
 
   /** Returns the correction that was made to the clock since the last call, if any. */
-  detectCorrection(): ClockCorrection | undefined {
+  detectCorrection(): WallClockStep | undefined {
     const stepMs = getMonotonicOrigin() - this.#origin;
     if (Math.abs(stepMs) < MIN_STEP_MS) return undefined;
     this.#origin += stepMs;

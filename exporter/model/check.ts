@@ -99,7 +99,7 @@ export const defineCheck = <const Label extends string = never>(
  * The fields of a health check that can differ between the forms of its fault, such as a link
  * that is down for one node pair or for a whole network.
  */
-export type CheckVariantFields = Pick<CheckDefinition, 'summary'> &
+export type PerVariantCheckOverrides = Pick<CheckDefinition, 'summary'> &
   Partial<Omit<CheckDefinition, 'id' | 'variant' | 'severity' | 'perInstance'>>;
 
 /**
@@ -108,7 +108,7 @@ export type CheckVariantFields = Pick<CheckDefinition, 'summary'> &
  */
 export function defineCheckVariants<
   const Label extends string,
-  const Variants extends Readonly<Record<string, CheckVariantFields>>,
+  const Variants extends Readonly<Record<string, PerVariantCheckOverrides>>,
 >(
   common: Omit<CheckDefinition<Label>, 'summary'>,
   variants: Variants,

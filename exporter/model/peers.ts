@@ -10,7 +10,7 @@ export const PEER_REPORT_CPG_GROUP = 'corosync-exporter';
 export const REBOOT_LOCK_CPG_GROUP = 'corosync-exporter-questions';
 
 /** What an exporter sends to the exporters on the other nodes about its own node. */
-export interface PeerExporterReport extends ReceivedPeerHistory {
+export interface NodeReportSharedWithPeers extends ReceivedPeerHistory {
   readonly quorate: boolean;
   /**
    * The numbers of the links that are down, by the ID of the node at the other end.
@@ -69,7 +69,7 @@ export interface PeerExportersState extends RebootLockState {
    * The report of each exporter in this partition, including the local one, by node ID.
    * During a membership change, these are the last reports from before it.
    */
-  readonly peerReports: Readonly<Record<number, PeerExporterReport>>;
+  readonly peerReports: Readonly<Record<number, NodeReportSharedWithPeers>>;
 }
 
 /** The part of a snapshot that lists node identities used by two machines. */

@@ -47,7 +47,7 @@ export interface Problem {
  * The fields that are specific to one failure of a health check, such as its cause and the
  * suggested command. Some replace defaults from the check's definition.
  */
-export interface ProblemDetails
+export interface ProblemCauseCommandAndOptions
   extends Pick<
     Problem,
     'cause' | 'command' | 'owners' | 'alertingNode' | 'legacyAbout'
@@ -64,7 +64,7 @@ export interface ProblemDetails
 export function createProblem<Label extends string>(
   check: CheckDefinition<Label>,
   labels: Readonly<Record<NoInfer<Label>, string | number>>,
-  details: ProblemDetails,
+  details: ProblemCauseCommandAndOptions,
 ): Problem {
   const forSeconds = details.forSeconds ?? check.forSeconds ?? Infinity;
   const severity = check.pendingSeverity ?? check.statusSeverity ?? check.severity;

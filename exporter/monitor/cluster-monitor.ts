@@ -1,4 +1,4 @@
-import type { CollectorReader } from '../collectors/collector.ts';
+import type { ComponentStatusReader } from '../collectors/collector.ts';
 import { getFailureDetectionSeconds } from '../collectors/corosync/config.ts';
 import { buildLinkQualityPeerReport } from '../collectors/corosync/link-quality/peer-report.ts';
 import { listDownLinksByNodeId } from '../collectors/corosync/links.ts';
@@ -16,7 +16,10 @@ import type { CephDaemon } from '../model/ceph.ts';
 import type { ClusterEvent } from '../model/event.ts';
 import type { RebootLockStore } from '../peers/lock-store.ts';
 import { CollectorErrorLog } from './collector-error-log.ts';
-import { type CollectorRunOutcome, runCollectorReader } from './collector-runner.ts';
+import {
+  type CollectorRunOutcome,
+  runStatusReaderCatchingErrors,
+} from './collector-runner.ts';
 import { NamedStepExceptionGuard } from './exception-guard.ts';
 import { PeerExporterMessaging } from './peer-network.ts';
 import { runPollLoop } from './poll-loop.ts';
@@ -55,7 +58,7 @@ export interface MonitorOptions {
   /** The cluster is the simulated one of `--demo`. */
   readonly simulated?: boolean;
   /** The readers of the components other than Corosync. */
-  readonly readers?: readonly CollectorReader[];
+  readonly readers?: readonly ComponentStatusReader[];
   /** Lists the Ceph daemons on this node. By default, as for a simulated cluster, there are none. */
   readonly listCephDaemons?: () => readonly CephDaemon[];
   /** Holds the event history. By default, it is kept in memory only. */
@@ -78,7 +81,7 @@ export class ClusterMonitor {
   readonly reboots: RebootApprover;
   readonly #session: CorosyncSession;
   readonly #corosync: CorosyncSnapshotReader;
-  readonly #readers: readonly CollectorReader[];
+  readonly #readers: readonly ComponentStatusReader[];
   readonly #history: EventHistory;
   readonly #shutdowns: CleanShutdownDetector;
   readonly #peers: PeerExporterMessaging;
@@ -208,7 +211,7 @@ export class ClusterMonitor {
     });
 
     const results = await Promise.all(
-      this.#readers.map((reader) => runCollectorReader(reader, corosync)),
+      this.#readers.map((reader) => runStatusReaderCatchingErrors(reader, corosync)),
     );
     guard.run('services', () => this.#recordServices(results));
     if (corosync.up && !corosync.syncing) this.#exchangeReports(corosync, results);

@@ -1,4 +1,7 @@
-import type { CollectorReader, CollectorReadResult } from '../collectors/collector.ts';
+import type {
+  ComponentStatusReader,
+  ComponentStatusReadResult,
+} from '../collectors/collector.ts';
 import type { CorosyncState } from '../collectors/corosync/state.ts';
 import type { ClusterState } from '../health/state.ts';
 
@@ -6,7 +9,7 @@ import type { ClusterState } from '../health/state.ts';
 export interface CollectorRunOutcome {
   /** The name of the collector. */
   readonly name: string;
-  readonly report: CollectorReadResult<ClusterState>;
+  readonly report: ComponentStatusReadResult<ClusterState>;
   readonly durationSeconds: number;
   /** Present if the reader threw an exception. */
   readonly failure?: { readonly error: unknown };
@@ -16,8 +19,8 @@ export interface CollectorRunOutcome {
  * Runs and times a collector's reader, and never rejects. If the reader throws, its part
  * of the snapshot is `outdated`, so that the component is not mistaken for an absent one.
  */
-export async function runCollectorReader(
-  reader: CollectorReader,
+export async function runStatusReaderCatchingErrors(
+  reader: ComponentStatusReader,
   corosync: CorosyncState,
 ): Promise<CollectorRunOutcome> {
   const { name } = reader;
@@ -43,7 +46,7 @@ export async function runCollectorReader(
  * to refuse the reboot if that fails or throws, and to an empty string otherwise.
  */
 export async function refreshCollectorOrRefuseReboot(
-  reader: CollectorReader,
+  reader: ComponentStatusReader,
 ): Promise<string> {
   try {
     return (await reader.refresh?.()) ?? '';

@@ -2,7 +2,7 @@ import type { ExceededInputLimit } from '../model/limit.ts';
 import type { Node } from '../model/node.ts';
 import type {
   DuplicateNodeIdState,
-  PeerExporterReport,
+  NodeReportSharedWithPeers,
   PeerExportersState,
 } from '../model/peers.ts';
 import {
@@ -77,7 +77,7 @@ export class PeerExporterMessaging {
    * The current report of each exporter, including this one, by node ID. Reports do not
    * expire during a membership change, because no exporter can send one then.
    */
-  get reports(): Readonly<Record<number, PeerExporterReport>> {
+  get reports(): Readonly<Record<number, NodeReportSharedWithPeers>> {
     return this.#exchange.getReports(this.#membershipConfirmedAt);
   }
 
@@ -128,8 +128,8 @@ export class PeerExporterMessaging {
   }
 
   /** Stores the local node's report, and sends it to the peers if it has changed. */
-  publish(localId: number | undefined, localReport: PeerExporterReport): void {
-    const report: PeerExporterReport = {
+  publish(localId: number | undefined, localReport: NodeReportSharedWithPeers): void {
+    const report: NodeReportSharedWithPeers = {
       ...localReport,
       uptimeAtJoinSeconds: this.#uptimeAtJoinSeconds,
       answersDryRun: true,

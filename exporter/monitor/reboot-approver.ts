@@ -1,12 +1,18 @@
-import type { CollectorReader } from '../collectors/collector.ts';
-import { type CephRebootRequest, findCephBlocker } from '../health/ceph-blocker.ts';
+import type { ComponentStatusReader } from '../collectors/collector.ts';
+import {
+  type CephRebootRequest,
+  findCephRebootRefusal,
+} from '../health/ceph-blocker.ts';
 import {
   decideReboot,
   findNodeId,
   formatUnknownNodeError,
   type RebootDecision,
 } from '../health/reboot-blockers.ts';
-import { countUnmanagedGuests, listUncheckedRisks } from '../health/reboot-scope.ts';
+import {
+  countGuestsOutsideHaOnNode,
+  listTopicsNotCheckedBeforeReboot,
+} from '../health/reboot-scope.ts';
 import type { ClusterState } from '../health/state.ts';
 import type { CephDaemon, CephOkToStopResult } from '../model/ceph.ts';
 import type { Node } from '../model/node.ts';
@@ -28,7 +34,7 @@ const WITHOUT_GROUPS: RebootRefusal = {
 /** What a `RebootApprover` needs from the monitor. */
 export interface RebootApproverOptions {
   readonly lock: RebootLock;
-  readonly readers: readonly CollectorReader[];
+  readonly readers: readonly ComponentStatusReader[];
   /**
    * Whether the exporter joins the exporters' CPG groups: the setting `cpg.join`. The reboot
    * lock is unavailable without them.
@@ -59,8 +65,8 @@ export class RebootApprover {
       dryRun: request.dryRun || undefined,
       lockExpiresAt:
         expiresAt === undefined ? undefined : new Date(expiresAt).toISOString(),
-      unmanagedGuests: countUnmanagedGuests(state, request.node),
-      notChecked: listUncheckedRisks(state, request),
+      unmanagedGuests: countGuestsOutsideHaOnNode(state, request.node),
+      notChecked: listTopicsNotCheckedBeforeReboot(state, request),
     };
   }
 
@@ -138,7 +144,7 @@ export class RebootApprover {
     }
     const nodeName = this.#options.resolveNode(nodeId).name;
     const target = classifyTarget(state, nodeId);
-    const blocker = findCephBlocker({ nodeName, target, localDaemons, decision });
+    const blocker = findCephRebootRefusal({ nodeName, target, localDaemons, decision });
     if (blocker === undefined) return undefined;
     // Without a report, the version of that exporter is unknown.
     if (target === 'legacy-peer' && state.peerReports[nodeId] === undefined)

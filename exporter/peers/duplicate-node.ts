@@ -1,5 +1,5 @@
 import { readFileSync, statSync } from 'node:fs';
-import type { PeerExporterReport } from '../model/peers.ts';
+import type { NodeReportSharedWithPeers } from '../model/peers.ts';
 
 /** How long a duplicate node is reported after it was detected. */
 const RETENTION_MS = 3_600_000;
@@ -58,7 +58,7 @@ export class DuplicateNodeDetector {
    * still appear as a member, until Corosync notices.
    */
   update(
-    reports: Readonly<Record<number, PeerExporterReport>>,
+    reports: Readonly<Record<number, NodeReportSharedWithPeers>>,
     failureDetectionSeconds: number,
   ): void {
     const now = performance.now();

@@ -1,7 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { CorosyncError, type CpgEvent, CsError } from '../../src/index.ts';
 import type { CpgConnection } from '../corosync-client/client.ts';
-import type { ExporterCpgGroupStats, PeerExporterReport } from '../model/peers.ts';
+import type {
+  ExporterCpgGroupStats,
+  NodeReportSharedWithPeers,
+} from '../model/peers.ts';
 import {
   computeCompleteReportId,
   decodeCompressedReportMessage,
@@ -27,7 +30,7 @@ const SEND_RETRY_DELAY_MS = 50;
 const REPORT_TTL_MS = 45_000;
 
 interface CachedReport {
-  readonly report: PeerExporterReport;
+  readonly report: NodeReportSharedWithPeers;
   /** The text of the CPG message from which the report was decoded, without the send time. */
   readonly content?: string;
   /** When the report was received, on the monotonic clock. */
@@ -58,7 +61,7 @@ export class PeerReportExchange {
   /** The last compressed report of each peer. Its shortened report puts it into effect. */
   readonly #completeReports = new Map<
     number,
-    { readonly id: string; readonly report: PeerExporterReport | undefined }
+    { readonly id: string; readonly report: NodeReportSharedWithPeers | undefined }
   >();
   #lastSent: OutgoingReport = { completeJson: '', message: NO_OP_PEER_MESSAGE };
   /** The compressed message that all present members of the group have been sent. */
@@ -79,8 +82,8 @@ export class PeerReportExchange {
   }
 
   /** Returns the reports that had not expired at a time on the monotonic clock, by node ID. */
-  getReports(time: number): Record<number, PeerExporterReport> {
-    const reports: Record<number, PeerExporterReport> = {};
+  getReports(time: number): Record<number, NodeReportSharedWithPeers> {
+    const reports: Record<number, NodeReportSharedWithPeers> = {};
     for (const [nodeId, { report, receivedAt }] of this.#reports)
       if (time - receivedAt < REPORT_TTL_MS) reports[nodeId] = report;
     return reports;
@@ -95,12 +98,15 @@ export class PeerReportExchange {
   }
 
   /** Caches the local node's report, without waiting for Corosync to deliver it. */
-  storeLocalReport(localId: number, report: PeerExporterReport): void {
+  storeLocalReport(localId: number, report: NodeReportSharedWithPeers): void {
     this.#reports.set(localId, { report, receivedAt: performance.now() });
   }
 
   /** Sends the local node's report, unless it is the same as the last one sent. */
-  async sendIfChanged(cpg: CpgConnection, report: PeerExporterReport): Promise<void> {
+  async sendIfChanged(
+    cpg: CpgConnection,
+    report: NodeReportSharedWithPeers,
+  ): Promise<void> {
     const completeJson = encodeCompletePeerReport(report);
     const isChanged = completeJson !== this.#lastSent.completeJson;
     const outgoing = isChanged
@@ -200,7 +206,7 @@ async function tryMulticast(cpg: CpgConnection, message: string): Promise<boolea
 }
 
 function buildOutgoingReport(
-  report: PeerExporterReport,
+  report: NodeReportSharedWithPeers,
   completeJson: string,
 ): OutgoingReport {
   if (fitsIntoOnePeerMessage(completeJson))

@@ -7,7 +7,7 @@ import {
   isWireMembershipRecord,
   type WirePeerHistory,
 } from '../model/legacy-history-sync.ts';
-import type { PeerExporterReport } from '../model/peers.ts';
+import type { NodeReportSharedWithPeers } from '../model/peers.ts';
 import type { FailoverBlocker } from '../model/service.ts';
 import {
   isBoolean,
@@ -43,7 +43,7 @@ const SEND_TIME_SUFFIX = /,"clock":(\d+)}$/;
  */
 const LOCK_MESSAGE_PREFIX = '{"question":';
 
-/** A peer report as it is sent. `PeerExporterReport` documents the meaning of the values. */
+/** A peer report as it is sent. `NodeReportSharedWithPeers` documents the meaning of the values. */
 interface WireReport extends WirePeerHistory {
   readonly quorate: boolean;
   readonly down?: Readonly<Record<number, readonly number[]>> | undefined;
@@ -96,7 +96,7 @@ type WireLockMessage =
   | { readonly question: string; readonly over: true };
 
 /** Encodes a peer report as JSON, whatever its size. */
-export const encodeCompletePeerReport = (report: PeerExporterReport): string =>
+export const encodeCompletePeerReport = (report: NodeReportSharedWithPeers): string =>
   JSON.stringify({ ...toWireReport(report), clock: undefined });
 
 /** Whether an encoded peer report is within the size limit that all versions accept. */
@@ -110,7 +110,7 @@ export const fitsIntoOnePeerMessage = (reportJson: string): boolean =>
  * does not fit. `completeReportId` refers to a compressed message with the whole report.
  */
 export function encodePeerReport(
-  report: PeerExporterReport,
+  report: NodeReportSharedWithPeers,
   completeReportId?: string,
 ): string | undefined {
   const full = {
@@ -147,7 +147,7 @@ export const findCompleteReportId = (shortenedJson: string): string | undefined 
  * process that Corosync admits can write to the group. Unknown keys and unknown kinds of
  * events are skipped, because a later version may send them.
  */
-export function decodePeerReport(text: string): PeerExporterReport | undefined {
+export function decodePeerReport(text: string): NodeReportSharedWithPeers | undefined {
   const message: unknown = parseJsonObject(text);
   if (!isWireReport(message)) return undefined;
   return {
@@ -190,7 +190,7 @@ export function splitSendTimeFromReport(text: string): {
 }
 
 /** Whether the sender of a report answers lock requests, as it does since version 0.6.0. */
-export const supportsRebootLock = (report: PeerExporterReport): boolean =>
+export const supportsRebootLock = (report: NodeReportSharedWithPeers): boolean =>
   report.stays !== undefined;
 
 /**
@@ -198,7 +198,7 @@ export const supportsRebootLock = (report: PeerExporterReport): boolean =>
  * because `changes` has the events that are derived from them.
  */
 export function serializePeerReportsV1(
-  reports: Readonly<Record<number, PeerExporterReport>>,
+  reports: Readonly<Record<number, NodeReportSharedWithPeers>>,
 ): Record<string, PeerReportV1> {
   return Object.fromEntries(
     Object.entries(reports).map(([nodeId, report]) => {
@@ -256,7 +256,7 @@ function toWireLockMessage(message: RebootLockMessage): WireLockMessage {
   }
 }
 
-const toWireReport = (report: PeerExporterReport): WireReport => ({
+const toWireReport = (report: NodeReportSharedWithPeers): WireReport => ({
   quorate: report.quorate,
   down: report.downLinks,
   notReady: report.blockedResources,

@@ -30,7 +30,7 @@ export interface WireRebootLockClaim {
  * What one exporter knows about the reboot lock: the active reservations, and the IDs of the
  * latest requests that were released.
  */
-export interface RebootLockState {
+export interface ActiveAndReleasedLockClaims {
   readonly claims: readonly WireRebootLockClaim[];
   readonly releasedIds: readonly string[];
 }
@@ -44,7 +44,7 @@ export type LockGroupMessage =
   /** Asks every exporter whether a node could reboot, and claims nothing. */
   | { readonly kind: 'dryRun'; readonly requestId: string; readonly nodeId: number }
   /** Tells an exporter that has joined which claims are in force, and which were released. */
-  | ({ readonly kind: 'handover' } & RebootLockState);
+  | ({ readonly kind: 'handover' } & ActiveAndReleasedLockClaims);
 
 /** Encodes a message for the CPG group of the reboot lock as JSON. */
 export function encodeLockGroupMessage(message: LockGroupMessage): string {

@@ -4,14 +4,17 @@ import { uptime } from 'node:os';
 import { join } from 'node:path';
 import { log } from '../util/log.ts';
 import { parseJsonObject } from '../util/validate.ts';
-import { decodeLockGroupMessage, type RebootLockState } from './lock-messages.ts';
+import {
+  type ActiveAndReleasedLockClaims,
+  decodeLockGroupMessage,
+} from './lock-messages.ts';
 
 /** Keeps what an exporter knows about the reboot lock across its restarts. */
 export interface RebootLockStore {
   /** Returns the state that was saved before the restart, without the time that has passed. */
-  load(): RebootLockState | undefined;
+  load(): ActiveAndReleasedLockClaims | undefined;
   /** Saves the state that `getState` returns when the write begins. It never rejects. */
-  save(getState: () => RebootLockState): Promise<void>;
+  save(getState: () => ActiveAndReleasedLockClaims): Promise<void>;
 }
 
 /**
@@ -31,7 +34,7 @@ export class RebootLockFileStore implements RebootLockStore {
     this.#bootId = bootId;
   }
 
-  load(): RebootLockState | undefined {
+  load(): ActiveAndReleasedLockClaims | undefined {
     try {
       return this.#parse(readFileSync(this.#file, 'utf8'));
     } catch (error) {
@@ -44,7 +47,7 @@ export class RebootLockFileStore implements RebootLockStore {
     }
   }
 
-  save(getState: () => RebootLockState): Promise<void> {
+  save(getState: () => ActiveAndReleasedLockClaims): Promise<void> {
     if (this.#isWriteQueued) return this.#lastWrite;
     this.#isWriteQueued = true;
     this.#lastWrite = this.#lastWrite.then(() => {
@@ -54,7 +57,7 @@ export class RebootLockFileStore implements RebootLockStore {
     return this.#lastWrite;
   }
 
-  #parse(text: string): RebootLockState {
+  #parse(text: string): ActiveAndReleasedLockClaims {
     const state = decodeLockGroupMessage(text);
     const { bootId, uptimeMs } = parseJsonObject(text);
     if (state?.kind !== 'handover' || typeof uptimeMs !== 'number')
@@ -71,7 +74,10 @@ export class RebootLockFileStore implements RebootLockStore {
     return { claims, releasedIds: state.releasedIds };
   }
 
-  async #write({ claims, releasedIds: released }: RebootLockState): Promise<void> {
+  async #write({
+    claims,
+    releasedIds: released,
+  }: ActiveAndReleasedLockClaims): Promise<void> {
     const content = {
       bootId: this.#bootId,
       uptimeMs: readUptimeMs(),

@@ -3,15 +3,15 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { CpgEvent } from '../../src/index.ts';
 import type { CephOkToStopResult } from '../model/ceph.ts';
 import type { Node } from '../model/node.ts';
-import type { PeerExporterReport } from '../model/peers.ts';
+import type { NodeReportSharedWithPeers } from '../model/peers.ts';
 import type { LockReleaseResult, RebootRefusal } from '../model/reboot.ts';
 import { supportsRebootLock } from './legacy-protocol.ts';
 import { RebootLockClaims } from './lock-claims.ts';
 import {
+  type ActiveAndReleasedLockClaims,
   decodeLockGroupMessage,
   encodeLockGroupMessage,
   type LockGroupMessage,
-  type RebootLockState,
 } from './lock-messages.ts';
 import type { RebootLockStore } from './lock-store.ts';
 
@@ -57,7 +57,7 @@ export interface RebootLockOptions {
   /** Whether a node is known not to be a member of the cluster. */
   isOffline(nodeId: number): boolean;
   /** Returns the current report of the exporter on a node. */
-  getPeerReport(nodeId: number): PeerExporterReport | undefined;
+  getPeerReport(nodeId: number): NodeReportSharedWithPeers | undefined;
   /**
    * Resolves to the local node's reason to refuse a node's reboot, if it has one. `ceph` says
    * whether the local Ceph daemons can stop. It is present only if this exporter made the
@@ -222,11 +222,11 @@ export class RebootLock {
     }
   }
 
-  #getState(): RebootLockState {
+  #getState(): ActiveAndReleasedLockClaims {
     return { claims: this.#claims.share(), releasedIds: this.#claims.releasedIds };
   }
 
-  #merge({ claims, releasedIds }: RebootLockState): void {
+  #merge({ claims, releasedIds }: ActiveAndReleasedLockClaims): void {
     for (const requestId of releasedIds) this.#claims.release(requestId);
     for (const claim of claims) this.#claims.adopt(claim);
   }

@@ -1,14 +1,14 @@
 import { expect, test } from 'vitest';
 import {
   type CephRebootRequest,
-  findCephBlocker,
+  findCephRebootRefusal,
 } from '../../exporter/health/ceph-blocker.ts';
 import { isCephOkToStopResult } from '../../exporter/model/ceph.ts';
 
 const approval = { daemons: ['mon.a', 'osd.0'] };
 
 const findBlocker = (request: Partial<CephRebootRequest>) =>
-  findCephBlocker({
+  findCephRebootRefusal({
     nodeName: 'node1',
     target: 'local',
     localDaemons: [

@@ -6,8 +6,8 @@ import {
   findRebootBlockers,
 } from '../../exporter/health/reboot-blockers.ts';
 import {
-  countUnmanagedGuests,
-  listUncheckedRisks,
+  countGuestsOutsideHaOnNode,
+  listTopicsNotCheckedBeforeReboot,
 } from '../../exporter/health/reboot-scope.ts';
 import type { ClusterState } from '../../exporter/health/state.ts';
 import { serializePeerHistory } from '../../exporter/history/legacy-sync-format.ts';
@@ -116,8 +116,8 @@ test('an exporter that is too old to be asked is listed as not checked', () => {
   const state = buildCluster({
     peerReports: { 1: current, 2: withLock, 3: { quorate: true } },
   });
-  expect(listUncheckedRisks(state, {}).at(-1)).toContain('from node3,');
-  expect(listUncheckedRisks(state, { dryRun: true }).at(-1)).toContain(
+  expect(listTopicsNotCheckedBeforeReboot(state, {}).at(-1)).toContain('from node3,');
+  expect(listTopicsNotCheckedBeforeReboot(state, { dryRun: true }).at(-1)).toContain(
     'from node2 and node3,',
   );
 });
@@ -413,12 +413,12 @@ describe('on Proxmox VE', () => {
   test('the guests outside HA are counted, or listed as not checked', () => {
     const state = buildProxmox({ unmanagedGuestCounts: { node1: 4 } });
     const counts = [undefined, 'node2', 'node9'].map((node) =>
-      countUnmanagedGuests(state, node),
+      countGuestsOutsideHaOnNode(state, node),
     );
     expect(counts).toEqual([4, 0, undefined]);
     const phrase = 'the number of guests outside HA';
-    expect(listUncheckedRisks(state, {})).not.toContain(phrase);
-    expect(listUncheckedRisks(buildProxmox({}), {})).toContain(phrase);
+    expect(listTopicsNotCheckedBeforeReboot(state, {})).not.toContain(phrase);
+    expect(listTopicsNotCheckedBeforeReboot(buildProxmox({}), {})).toContain(phrase);
   });
 
   test('two nodes without a quorum device get the procedure, which stops HA before the reboot', () => {
@@ -441,7 +441,7 @@ describe('on Proxmox VE', () => {
 
 test('an unreadable corosync.conf is listed as not checked', () => {
   const listRisks = (isConfigFileUnknown: boolean) =>
-    listUncheckedRisks(buildCluster({ isConfigFileUnknown }), {}).join();
+    listTopicsNotCheckedBeforeReboot(buildCluster({ isConfigFileUnknown }), {}).join();
   expect(listRisks(true)).toContain('corosync.conf');
   expect(listRisks(false)).not.toContain('corosync.conf');
 });

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import type { Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import type { CollectorReader } from '../../exporter/collectors/collector.ts';
+import type { ComponentStatusReader } from '../../exporter/collectors/collector.ts';
 import { pacemakerCollector } from '../../exporter/collectors/pacemaker/collector.ts';
 import { readWebConfig } from '../../exporter/config/web-config.ts';
 import { createDemoCorosync } from '../../exporter/demo/scenario.ts';
@@ -78,7 +78,10 @@ const listFiringFailures = (metrics: string): (string | undefined)[] =>
     .map((line) => /collector="(\w+)"/.exec(line)?.[1]);
 
 /** Each function breaks one part of the Pacemaker collector, and returns the spy. */
-const faults: Record<string, (reader: CollectorReader) => { mockRestore(): void }> = {
+const faults: Record<
+  string,
+  (reader: ComponentStatusReader) => { mockRestore(): void }
+> = {
   'reader throws': (reader) => vi.spyOn(reader, 'report').mockImplementation(throwBug),
   'reader rejects': (reader) =>
     vi.spyOn(reader, 'report').mockImplementation(async () => throwBug()),
@@ -100,7 +103,7 @@ const faults: Record<string, (reader: CollectorReader) => { mockRestore(): void 
 test.each(Object.entries(faults))(
   'a collector whose %s fails alone, raises an alert, is logged once, and recovers',
   async (_, breakCollector) => {
-    const reader: CollectorReader = { name: 'pacemaker', report: () => ({}) };
+    const reader: ComponentStatusReader = { name: 'pacemaker', report: () => ({}) };
     const { get } = await serve({ readers: [reader] });
     expect(parseSuccess(await get('/metrics'))).toEqual(ALL_SUCCEED);
 
@@ -156,7 +159,7 @@ test('an exception while reading a detail of Corosync loses only that detail', a
 test('each reader is timed without the time of the others', async () => {
   let now = performance.now();
   vi.spyOn(performance, 'now').mockImplementation(() => now);
-  const createReader = (name: string, durationMs: number): CollectorReader => ({
+  const createReader = (name: string, durationMs: number): ComponentStatusReader => ({
     name,
     report() {
       now += durationMs;

@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
-import type { CollectorReader } from '../../exporter/collectors/collector.ts';
+import type { ComponentStatusReader } from '../../exporter/collectors/collector.ts';
 import { createDemoCorosync } from '../../exporter/demo/scenario.ts';
 import { shareResponseBetweenRequests } from '../../exporter/http/shared-response.ts';
 import { ClusterMonitor } from '../../exporter/monitor/cluster-monitor.ts';
@@ -76,7 +76,7 @@ test.each([
 test('a scrape on a host that leaves the exporter a tenth of the time ends within three seconds', async () => {
   const work = simulateBusyProcess();
   let workMs = 100;
-  const reader: CollectorReader = {
+  const reader: ComponentStatusReader = {
     name: 'pacemaker',
     report() {
       work(workMs);

@@ -1,6 +1,6 @@
 import { expect, test, vi } from 'vitest';
-import type { CollectorReader } from '../../exporter/collectors/collector.ts';
-import type { PeerExporterReport } from '../../exporter/model/peers.ts';
+import type { ComponentStatusReader } from '../../exporter/collectors/collector.ts';
+import type { NodeReportSharedWithPeers } from '../../exporter/model/peers.ts';
 import { ClusterMonitor } from '../../exporter/monitor/cluster-monitor.ts';
 import { CpgReason } from '../../src/index.ts';
 import { corosync, pass, read, scrape } from '../support/simulation.ts';
@@ -13,7 +13,7 @@ test('a peer report arrives as it was sent', async () => {
     2,
     '{"quorate":false,"down":{"3":[1],"12":[0,1]},"notReady":["vip","прокси"]}',
   );
-  const report: PeerExporterReport = {
+  const report: NodeReportSharedWithPeers = {
     quorate: false,
     downLinks: { 3: [1], 12: [0, 1] },
     blockedResources: ['vip', 'прокси'],
@@ -115,7 +115,7 @@ test.each([
   ['are left out if they do not fit into one message', 900, undefined],
 ])('resources that cannot fail over %s', async (_, count, received) => {
   const notReady = Array.from({ length: count }, (_, i) => `прокси-${i}`);
-  const readers: CollectorReader[] = [
+  const readers: ComponentStatusReader[] = [
     { name: 'pacemaker', report: () => ({ blockedResources: notReady }) },
   ];
   const deliver = vi.spyOn(corosync, 'deliver');

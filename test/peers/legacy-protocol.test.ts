@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import type { PeerExporterReport } from '../../exporter/model/peers.ts';
+import type { NodeReportSharedWithPeers } from '../../exporter/model/peers.ts';
 import type { FailoverBlocker } from '../../exporter/model/service.ts';
 import {
   appendSendTimeToReport,
@@ -48,7 +48,7 @@ const failoverBlocker = fc.record<FailoverBlocker>({
   fenceDevice: optional(text),
   isIntentional: optional(fc.boolean()),
 });
-const peerReport = fc.record<PeerExporterReport>({
+const peerReport = fc.record<NodeReportSharedWithPeers>({
   quorate: fc.boolean(),
   downLinks: optional(fc.dictionary(nodeId.map(String), fc.array(fc.nat(7)))),
   blockedResources: optional(texts),
@@ -140,7 +140,7 @@ test('an oversized report drops its events, then its blockers, then its resource
     part: 'none' | 'event' | 'blocker' | 'resource' | 'drift',
   ) => {
     const pick = (name: string) => (part === name ? large : 'small');
-    const report: PeerExporterReport = {
+    const report: NodeReportSharedWithPeers = {
       quorate: true,
       news: [{ kind: 'pause', time: 1, seconds: 1, id: pick('event') }],
       failoverBlockers: [{ resources: [], cause: pick('blocker'), command: '' }],

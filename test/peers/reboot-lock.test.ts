@@ -13,7 +13,7 @@ import {
 import { afterAll, beforeAll, beforeEach, expect, test, vi } from 'vitest';
 import { serializePeerHistory } from '../../exporter/history/legacy-sync-format.ts';
 import { REBOOT_LOCK_CPG_GROUP } from '../../exporter/model/peers.ts';
-import type { RebootLockState } from '../../exporter/peers/lock-messages.ts';
+import type { ActiveAndReleasedLockClaims } from '../../exporter/peers/lock-messages.ts';
 import type { RebootLockStore } from '../../exporter/peers/lock-store.ts';
 import { RebootLock } from '../../exporter/peers/reboot-lock.ts';
 
@@ -32,7 +32,7 @@ let offlineIds: Set<number>;
 let blockers: Record<number, string | undefined>;
 let exporters: Record<number, Exporter>;
 /** What each node's exporter has saved, and when, by node ID. */
-let files: Record<number, RebootLockState & { readonly savedAt: number }>;
+let files: Record<number, ActiveAndReleasedLockClaims & { readonly savedAt: number }>;
 /** How long it takes to save the lock. Undefined if the exporters have no state directory. */
 let saveDurationMs: number | undefined;
 

@@ -28,7 +28,7 @@ const DEFAULT_PORT = 5405;
  * without applying them. The result is keyed by cmap key, and omits keys that cannot be
  * verified. It is empty before the first reload, when cmap is still accurate.
  */
-export function checkAppliedSettings(
+export function compareSettingsWithObservedFlagsAndSockets(
   file: CmapSettings,
   running: RunningCmapSettings,
   evidence: ObservedFlagsAndSockets,

@@ -1,6 +1,6 @@
 import { isIPv4 } from 'node:net';
 import {
-  checkAppliedSettings,
+  compareSettingsWithObservedFlagsAndSockets,
   getDefaultPort,
   type ObservedFlagsAndSockets,
 } from './applied-settings.ts';
@@ -34,7 +34,7 @@ export function findUnappliedConfigKeys(
       ? running.settings
       : parseCorosyncConf(fileText, running.isCorosync2);
   if (file === undefined) return [CONFIG_SYNTAX_ERROR_MARKER];
-  const isApplied = checkAppliedSettings(file, running, evidence);
+  const isApplied = compareSettingsWithObservedFlagsAndSockets(file, running, evidence);
   const { settings, startupSettings = settings } = running;
   const keys = new Set([
     ...file.keys(),

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { closeSync, existsSync, openSync, statSync } from 'node:fs';
 import type { ExceededInputLimit } from '../../model/limit.ts';
 import type { ResourceManagerEvent } from '../../model/service.ts';
-import type { CollectorReader, CollectorReadResult } from '../collector.ts';
+import type { ComponentStatusReader, ComponentStatusReadResult } from '../collector.ts';
 import type { CorosyncState } from '../corosync/state.ts';
 import { LargeStatusFileWatcher } from '../large-file-watcher.ts';
 import { listPeerDisconnectEvents, listReplicaRecoveryEvents } from './events.ts';
@@ -64,7 +64,7 @@ interface CachedFile {
  * Reads the state of DRBD on the local node from the file that drbd-status writes, so that
  * a DRBD that hangs in the kernel cannot block a scrape. It does not need Corosync.
  */
-export class DrbdStatusReader implements CollectorReader<CorosyncStateWithDrbd> {
+export class DrbdStatusReader implements ComponentStatusReader<CorosyncStateWithDrbd> {
   readonly name = 'drbd';
   readonly #statusFile: string;
   readonly #procFile: string;
@@ -97,7 +97,7 @@ export class DrbdStatusReader implements CollectorReader<CorosyncStateWithDrbd> 
       });
   }
 
-  report(corosync: CorosyncState): CollectorReadResult<CorosyncStateWithDrbd> {
+  report(corosync: CorosyncState): ComponentStatusReadResult<CorosyncStateWithDrbd> {
     const isLoaded = existsSync(this.#procFile);
     const drbdModuleFault = this.#moduleProbe.findFault(isLoaded);
     if (!isLoaded) return { state: { drbd: 'absent', drbdModuleFault } };

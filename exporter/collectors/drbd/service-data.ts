@@ -20,7 +20,10 @@ const indexResources = memoizeByObjectIdentity(
  * state of its DRBD replicas. The status "can fail over" becomes a warning if the other nodes
  * would have no current data, or no DRBD quorum.
  */
-export function addDrbdFailoverWarning(service: HaService, drbd: DrbdState): HaService {
+export function warnIfFailoverLacksUpToDateReplica(
+  service: HaService,
+  drbd: DrbdState,
+): HaService {
   const { drbdResources, nodes, promoted = [], status } = service;
   if (status.level !== 'good' || !drbdResources?.length) return service;
   const [host, ...otherHosts] = promoted.length > 0 ? promoted : nodes;

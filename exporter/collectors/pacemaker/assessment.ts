@@ -70,7 +70,7 @@ function createAssessment(
 }
 
 /** Collects the peers' failover predictions, and the nodes removed from corosync.conf. */
-export function collectPredictionsAndRemovedNodes(
+export function getPeerFailoverPredictionsAndRemovedNodes(
   state: PacemakerState,
   { peerReports, configuration }: CorosyncStateWithPacemaker,
 ): PredictionsAndRemovedNodes {

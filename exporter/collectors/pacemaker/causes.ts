@@ -475,7 +475,9 @@ function manageResource({ name, isResourceMaintenance }: ResourceObstacle): Comm
  * but Pacemaker still waits to fence. The fix, removing the node from Pacemaker, takes the
  * place of fencing, so its command carries a warning.
  */
-export const createRemovedNodeObstacle = (name: string): ResourceObstacle => ({
+export const createObstacleForNodeRemovedFromCorosync = (
+  name: string,
+): ResourceObstacle => ({
   kind: 'removedNode',
   name,
   effects: `only if ${name} is powered off: starts the resources that wait for its fencing`,

@@ -9,8 +9,8 @@ import {
 } from '../corosync/daemon.ts';
 import { createOutdatedStatusHelperProblem } from '../helper-problems.ts';
 import {
-  collectPredictionsAndRemovedNodes,
   evaluateServicesAndProblems,
+  getPeerFailoverPredictionsAndRemovedNodes,
 } from './assessment.ts';
 import * as checks from './checks.ts';
 import {
@@ -71,7 +71,7 @@ function* findProblems(cluster: CorosyncStateWithPacemaker): Iterable<Problem> {
   yield* findContradictorySettings(state, cluster);
   yield* evaluateServicesAndProblems(
     state,
-    collectPredictionsAndRemovedNodes(state, cluster),
+    getPeerFailoverPredictionsAndRemovedNodes(state, cluster),
   ).problems;
 }
 
@@ -94,7 +94,7 @@ function describeServices(
     state &&
     evaluateServicesAndProblems(
       state,
-      collectPredictionsAndRemovedNodes(state, cluster),
+      getPeerFailoverPredictionsAndRemovedNodes(state, cluster),
     ).manager
   );
 }

@@ -2,7 +2,7 @@ import type { FailoverBlocker } from '../../model/service.ts';
 import { memoizeByObjectIdentity } from '../../util/memoize.ts';
 import { sh, wrapCommandInSsh } from '../../util/shell.ts';
 import { formatList } from '../../util/text.ts';
-import type { CollectorReadResult } from '../collector.ts';
+import type { ComponentStatusReadResult } from '../collector.ts';
 import { explainObstacleWithNextStep } from './causes.ts';
 import { isResourceServedByOtherNode } from './failover.ts';
 import { findFencingObstacle } from './fencing.ts';
@@ -16,7 +16,7 @@ import type { PacemakerResource, PacemakerState } from './state.ts';
  * the exporter on that node.
  */
 export type NodeFailoverPrediction = Pick<
-  CollectorReadResult<never>,
+  ComponentStatusReadResult<never>,
   'blockedResources' | 'failoverBlockers'
 >;
 

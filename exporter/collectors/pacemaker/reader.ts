@@ -1,6 +1,6 @@
 import type { ExceededInputLimit } from '../../model/limit.ts';
 import { memoizeLast } from '../../util/memoize.ts';
-import type { CollectorReader, CollectorReadResult } from '../collector.ts';
+import type { ComponentStatusReader, ComponentStatusReadResult } from '../collector.ts';
 import {
   classifyDaemonWithoutStatus,
   type MonitoredDaemonDescriptor,
@@ -53,7 +53,7 @@ const EXCEEDED_LIMIT: ExceededInputLimit = {
  * parsed only when they change.
  */
 export class PacemakerStatusReader
-  implements CollectorReader<CorosyncStateWithPacemaker>
+  implements ComponentStatusReader<CorosyncStateWithPacemaker>
 {
   readonly name = 'pacemaker';
   readonly #readFile: PacemakerStatusFileReader;
@@ -86,7 +86,7 @@ export class PacemakerStatusReader
 
   async report(
     corosync: CorosyncState,
-  ): Promise<CollectorReadResult<CorosyncStateWithPacemaker>> {
+  ): Promise<ComponentStatusReadResult<CorosyncStateWithPacemaker>> {
     if (!corosync.up) return { state: { pacemaker: 'outdated' } };
     const status = this.#readFile('status');
     const configuration = status && this.#readFile('configuration');
@@ -220,7 +220,7 @@ function predictFailover(
  */
 const summarizeForHistory = (
   state: PacemakerState,
-): Pick<CollectorReadResult<never>, 'events' | 'servicesByNode'> => ({
+): Pick<ComponentStatusReadResult<never>, 'events' | 'servicesByNode'> => ({
   events: state.events,
   servicesByNode: state.nodes
     .filter(({ online }) => online)

@@ -1,5 +1,5 @@
 import {
-  createRemovedNodeObstacle,
+  createObstacleForNodeRemovedFromCorosync,
   explainObstacleWithNextStep,
   isCausedByMaintenance,
   type ResourceObstacle,
@@ -191,7 +191,7 @@ function findRunningStart(
       : undefined;
   return createStatus(
     'starting',
-    unfenced ? createRemovedNodeObstacle(unfenced) : cause,
+    unfenced ? createObstacleForNodeRemovedFromCorosync(unfenced) : cause,
   );
 }
 

@@ -33,7 +33,7 @@ export const findPlacementRestrictions = (
   dependencies.flatMap((dependency) => checkDependency(dependency, context));
 
 /** Returns the first restriction that keeps a guest from starting on the given node. */
-export function findViolatedRestriction(
+export function findRestrictionExcludingNode(
   restrictions: readonly PlacementRestriction[],
   node: string,
 ): PlacementRestriction | undefined {
@@ -172,7 +172,7 @@ function checkReplicas(
   if (targets.length === 0) return undefined;
   return [
     {
-      // findViolatedRestriction() appends the node.
+      // findRestrictionExcludingNode() appends the node.
       cause: `${name} has no replica`,
       command,
       allowedNodes: targets,

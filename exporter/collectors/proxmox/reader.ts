@@ -2,7 +2,7 @@ import { readFileSync, statSync } from 'node:fs';
 import type { ExceededInputLimit } from '../../model/limit.ts';
 import { groupBy } from '../../util/group-by.ts';
 import { memoizeLast } from '../../util/memoize.ts';
-import type { CollectorReader, CollectorReadResult } from '../collector.ts';
+import type { ComponentStatusReader, ComponentStatusReadResult } from '../collector.ts';
 import {
   classifyDaemonWithoutStatus,
   type StatusOrUnavailable,
@@ -51,7 +51,7 @@ type ReadFailure = 'silent' | 'absent' | 'tooLarge';
  * The exporter thus needs no access to /etc/pve, and never waits for it.
  */
 export class ProxmoxHaStatusReader
-  implements CollectorReader<CorosyncStateWithProxmox>
+  implements ComponentStatusReader<CorosyncStateWithProxmox>
 {
   readonly name = 'proxmox';
   readonly #path: string;
@@ -88,7 +88,7 @@ export class ProxmoxHaStatusReader
       });
   }
 
-  report(cluster: CorosyncState): CollectorReadResult<CorosyncStateWithProxmox> {
+  report(cluster: CorosyncState): ComponentStatusReadResult<CorosyncStateWithProxmox> {
     const interruptedGuestIds = this.#interruptedGuests.update(
       cluster.membershipStats,
       this.#lastState,

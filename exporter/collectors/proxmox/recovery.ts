@@ -15,7 +15,7 @@ import {
   HA_STATUS_COMMAND,
 } from './commands.ts';
 import { AffinityGroupGuestCountsByNode } from './occupancy.ts';
-import { findViolatedRestriction } from './placement.ts';
+import { findRestrictionExcludingNode } from './placement.ts';
 import { isGuestRequestedToRun, isMaintenanceOrShutdownState } from './queries.ts';
 import type {
   AffinityRule,
@@ -210,7 +210,7 @@ function findStartFailure(
       name,
       isLrmActive,
     }): (CauseAndSuggestedCommand & Partial<PlacementRestriction>) | [] =>
-      findViolatedRestriction(guest.restrictions, name) ??
+      findRestrictionExcludingNode(guest.restrictions, name) ??
       (isLrmActive ? [] : diagnoseInactiveLrm(name)),
   );
   const exhaustsRelocations =

@@ -1,4 +1,4 @@
-import type { ProblemMessage } from '../../health/messages.ts';
+import type { GroupedProblemsMessage } from '../../health/messages.ts';
 import { getAlertReferenceUrl } from '../../health/reference-url.ts';
 import { type Alert, getProblemKey } from '../../model/problem.ts';
 
@@ -22,7 +22,7 @@ export interface FailingCheckJsonV1 {
 
 /** Converts problem messages to their public JSON form, with the state of their alerts. */
 export function serializeFailingChecksV1(
-  messages: readonly ProblemMessage[],
+  messages: readonly GroupedProblemsMessage[],
   alerts: readonly Alert[],
 ): readonly FailingCheckJsonV1[] {
   const alertStates = new Map(alerts.map((each) => [getProblemKey(each), each.state]));

@@ -1,4 +1,4 @@
-import type { ProblemMessage } from '../../health/messages.ts';
+import type { GroupedProblemsMessage } from '../../health/messages.ts';
 import { getAlertReferenceUrl } from '../../health/reference-url.ts';
 import type { HealthSummary } from '../../health/summary.ts';
 import { type Html, html } from './html.ts';
@@ -33,7 +33,7 @@ const renderWorstProblem = ({
   impact,
   cause,
   command,
-}: ProblemMessage): Html =>
+}: GroupedProblemsMessage): Html =>
   html`<p>${renderReferenceLink(checkId)}</p>
 <p>${impact}</p>
 ${cause && html`<p>Cause: ${cause}.</p>`}
@@ -45,7 +45,7 @@ const renderProblem = ({
   impact,
   cause,
   command,
-}: ProblemMessage): Html =>
+}: GroupedProblemsMessage): Html =>
   html`<li><b>${title}</b> ${renderReferenceLink(checkId)}
 <small>${impact} ${cause && `Cause: ${cause}.`} ${command && html`Next step: <code>${command}</code>`}</small></li>`;
 

@@ -2,7 +2,7 @@ import { beforeEach, expect, test } from 'vitest';
 import { corosyncCollector } from '../../../exporter/collectors/corosync/collector.ts';
 import { UNKNOWN_FILE } from '../../../exporter/corosync-client/client.ts';
 import { listProblems } from '../../../exporter/health/evaluate.ts';
-import type { PeerExporterReport } from '../../../exporter/model/peers.ts';
+import type { NodeReportSharedWithPeers } from '../../../exporter/model/peers.ts';
 import { corosync, pass, read } from '../../support/simulation.ts';
 import { buildCluster } from '../../support/states.ts';
 import { findProblems } from './find-problems.ts';
@@ -114,7 +114,7 @@ test("a peer's changed certificates are reported, and its DRBD marker is not a c
 });
 
 test('a restart of corosync-qdevice is not suggested while a node is offline', () => {
-  const views: Record<number, PeerExporterReport> = {
+  const views: Record<number, NodeReportSharedWithPeers> = {
     1: { quorate: true, pendingChanges: ['certificates'] },
   };
   const [problem] = findProblems(
@@ -127,7 +127,7 @@ test('a restart of corosync-qdevice is not suggested while a node is offline', (
 test('a reload is suggested only if all members have the same changes', () => {
   const getCommand = (ids: readonly number[], key: string) => {
     const views = Object.fromEntries(
-      ids.map((id): [number, PeerExporterReport] => [
+      ids.map((id): [number, NodeReportSharedWithPeers] => [
         id,
         { quorate: true, pendingChanges: [key] },
       ]),

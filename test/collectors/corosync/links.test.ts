@@ -3,7 +3,7 @@ import { setSimulatedLinkState } from '../../../exporter/demo/scenario.ts';
 import { getLegacyLabels } from '../../../exporter/health/legacy-phrases.ts';
 import { selectProblemsAlertedByThisNode } from '../../../exporter/health/ownership.ts';
 import type { ClusterState } from '../../../exporter/health/state.ts';
-import type { PeerExporterReport } from '../../../exporter/model/peers.ts';
+import type { NodeReportSharedWithPeers } from '../../../exporter/model/peers.ts';
 import { CsError } from '../../../src/index.ts';
 import { corosync, pass, read } from '../../support/simulation.ts';
 import { buildCluster } from '../../support/states.ts';
@@ -144,7 +144,7 @@ test('the observer of a link does not depend on the order of the nodelist', () =
 });
 
 test('links to a member that no link reaches are not reported as lost redundancy', () => {
-  const views: Record<number, PeerExporterReport> = {
+  const views: Record<number, NodeReportSharedWithPeers> = {
     1: { quorate: true, downLinks: {} },
     2: { quorate: true, downLinks: { 3: [0, 1] } },
     3: { quorate: true, downLinks: {} },
@@ -158,7 +158,7 @@ test('a member that no local link reaches is unresponsive', () => {
     ...link,
     connected: link.node.id !== 3,
   }));
-  const views: Record<number, PeerExporterReport> = {
+  const views: Record<number, NodeReportSharedWithPeers> = {
     1: { quorate: true, downLinks: { 3: [0, 1] } },
   };
   expect(listCheckIds({ ...state, links, peerReports: views })).toEqual([

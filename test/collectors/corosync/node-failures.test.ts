@@ -3,7 +3,7 @@ import type { NodeJoinLeaveStats } from '../../../exporter/collectors/corosync/m
 import { createDemoCorosync } from '../../../exporter/demo/scenario.ts';
 import type { SimulatedCorosync } from '../../../exporter/demo/simulated-corosync.ts';
 import { createDemoPacemakerReader } from '../../../exporter/demo/simulated-pacemaker.ts';
-import type { PeerExporterReport } from '../../../exporter/model/peers.ts';
+import type { NodeReportSharedWithPeers } from '../../../exporter/model/peers.ts';
 import { ClusterMonitor } from '../../../exporter/monitor/cluster-monitor.ts';
 import { createScraper } from '../../support/expose-text.ts';
 import { buildCluster } from '../../support/states.ts';
@@ -136,7 +136,7 @@ test('a failure alert has a longer delay until a peer has sent its history', () 
     { node, joins: 0, leaves: 0, lastFailureAt: 0, failureAgeSeconds: 1 },
   ];
   const report = { quorate: true };
-  const getDelay = (views: Record<number, PeerExporterReport>) =>
+  const getDelay = (views: Record<number, NodeReportSharedWithPeers>) =>
     findProblems(
       buildCluster({ absent: [2], membershipStats: moves, peerReports: views }),
       'CorosyncNodeVanished',

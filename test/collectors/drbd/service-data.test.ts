@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { addDrbdFailoverWarning } from '../../../exporter/collectors/drbd/service-data.ts';
+import { warnIfFailoverLacksUpToDateReplica } from '../../../exporter/collectors/drbd/service-data.ts';
 import type { HaService, HaServiceStatus } from '../../../exporter/model/service.ts';
 import { buildDrbdCluster, buildDrbdResource, STALE_SINCE as since } from './states.ts';
 
@@ -16,7 +16,7 @@ const web: HaService = {
 function predictStatus(resource: object, service = web, localId = 1): HaServiceStatus {
   const { drbd } = buildDrbdCluster(resource, { localId });
   if (typeof drbd === 'string') throw new Error(`DRBD is ${drbd}`);
-  return addDrbdFailoverWarning(service, drbd).status;
+  return warnIfFailoverLacksUpToDateReplica(service, drbd).status;
 }
 
 test('a service can fail over while one other replica is up to date', () => {

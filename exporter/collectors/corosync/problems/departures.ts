@@ -28,7 +28,7 @@ export const hasLeftUnexpectedly = (
 ): boolean => findLastMembershipEvent(nodeId, events)?.kind === 'loss';
 
 /** Says why a configured node is not a member, as far as the event history shows it. */
-export function explainAbsence(
+export function explainWhyNodeIsOffline(
   nodeId: number,
   events: readonly ClusterEvent[],
 ): string {

@@ -7,7 +7,7 @@ import {
 import {
   createProblem,
   type Problem,
-  type ProblemDetails,
+  type ProblemCauseCommandAndOptions,
 } from '../../../model/problem.ts';
 import { sh } from '../../../util/shell.ts';
 import * as checks from '../checks.ts';
@@ -74,7 +74,7 @@ export function* findDegradedLinks(
 function explainFault(
   state: CorosyncStateWithPlatform,
   fault: LinkQualityFault,
-): ProblemDetails {
+): ProblemCauseCommandAndOptions {
   switch (fault.kind) {
     case 'unstable':
       return explainUnstableLink(state, fault);
@@ -88,7 +88,7 @@ function explainFault(
 function explainUnstableLink(
   state: CorosyncStateWithPlatform,
   fault: LinkQualityFault,
-): ProblemDetails {
+): ProblemCauseCommandAndOptions {
   const { location } = fault;
   const hasSpare = hasWorkingSpareLink(state, fault);
   const culprits = listCulprits(location);
@@ -140,7 +140,7 @@ function hasWorkingSpareLink(
 function explainSlowLink(
   state: CorosyncStateWithPlatform,
   { link, pairs }: LinkQualityFault,
-): ProblemDetails {
+): ProblemCauseCommandAndOptions {
   const { seconds = 0, source } = getLinkLatencyLimit(state) ?? {};
   const reason =
     source === 'proxmox'
@@ -164,7 +164,7 @@ function explainSlowLink(
 function explainSmallMtu(
   state: CorosyncStateWithPlatform,
   { link, location, pairs }: LinkQualityFault,
-): ProblemDetails {
+): ProblemCauseCommandAndOptions {
   const smallest = Math.min(
     ...pairs.map(({ quality }) => quality.mtuBytes ?? Infinity),
   );

@@ -12,7 +12,7 @@ import { getFailureDetectionSeconds, listConfiguredNodes } from '../config.ts';
 import { isNodeReachable } from '../links.ts';
 import { findNodesOutsidePartition } from '../membership.ts';
 import type { CorosyncState } from '../state.ts';
-import { explainAbsence } from './departures.ts';
+import { explainWhyNodeIsOffline } from './departures.ts';
 
 /**
  * The alert delay for a node failure while no other exporter has sent its history, which may
@@ -70,7 +70,7 @@ export function* findOfflineNodes(state: CorosyncState): Iterable<Problem> {
   }
   for (const node of findNodesOutsidePartition(state)) {
     yield createProblem(checks.CorosyncNodeMissing, getNodeMetricLabels(node), {
-      cause: explainAbsence(node.id, state.events),
+      cause: explainWhyNodeIsOffline(node.id, state.events),
       command: sh`ping ${node.name}`,
     });
   }

@@ -4,7 +4,7 @@ import { PEER_REPORT_CPG_GROUP } from '../../../model/peers.ts';
 import {
   createProblem,
   type Problem,
-  type ProblemDetails,
+  type ProblemCauseCommandAndOptions,
 } from '../../../model/problem.ts';
 import type { ResourceManagerState } from '../../../model/service.ts';
 import { sh } from '../../../util/shell.ts';
@@ -44,7 +44,7 @@ export function* findQdeviceProblems(state: CorosyncState): Iterable<Problem> {
 /** Returns the cause and the next step for a quorum device that does not vote. */
 export function explainMissingQdeviceVote(
   votes: VotequorumInfo,
-): Pick<ProblemDetails, 'command'> & { readonly cause: string } {
+): Pick<ProblemCauseCommandAndOptions, 'command'> & { readonly cause: string } {
   if (!hasVotequorumFlag(votes, VotequorumFlag.VOTEQUORUM_INFO_QDEVICE_REGISTERED)) {
     return {
       cause: 'corosync-qdevice is not registered with Corosync',

@@ -2,7 +2,7 @@ import { createProblem, type Problem } from '../../../model/problem.ts';
 import { sh, wrapCommandInSsh } from '../../../util/shell.ts';
 import { formatList } from '../../../util/text.ts';
 import {
-  createRemovedNodeObstacle,
+  createObstacleForNodeRemovedFromCorosync,
   explainObstacleWithNextStep,
   type ResourceObstacle,
 } from '../causes.ts';
@@ -59,7 +59,7 @@ export function* findDcAndUncleanNodeProblems(
 
 function adviseOnRemovedNode(node: string, state: PacemakerState): Advice {
   if (state.fencingEnabled && findNodeByName(state, node)?.unclean)
-    return advise(createRemovedNodeObstacle(node));
+    return advise(createObstacleForNodeRemovedFromCorosync(node));
   return {
     cause: `${node} is in the CIB, but no longer in corosync.conf, so it cannot rejoin`,
     command: sh`crm_node --force --remove ${node}   # deletes the node from the CIB, and stops nothing`,
