@@ -167,14 +167,13 @@ export const clusterDashboard = createDashboard(
       type: 'timeseries',
       title: 'Packet loss',
       description:
-        'The share of unanswered pings within ten minutes, on the six worst links. Links without loss are left out.',
+        'The share of unanswered pings within ten minutes, on the six worst links.',
       queries: {
-        [LINK_LEGEND]: `(${selectWorstLinks('corosync_link_recent_loss_ratio', 'max')}) > 0`,
+        [LINK_LEGEND]: selectWorstLinks('corosync_link_recent_loss_ratio', 'max'),
       },
       width: 12,
       height: 8,
       unit: 'percentunit',
-      empty: 'No loss',
     }),
   ],
   {

@@ -227,11 +227,12 @@ test('link quality is poor while a link check fails, and unknown without measure
   expectQuality('corosync_up 1', []);
 });
 
-test('the loss panel leaves out links without loss', () => {
+test('the loss panel shows a measured loss of zero, so that it differs from missing data', () => {
   const text = [0, 0.05]
     .map((ratio, link) => `corosync_link_recent_loss_ratio{link="${link}"} ${ratio}`)
     .join('\n');
   expectPanel('Packet loss', toInputSeries(text, 'node1'), [
+    { cluster: 'lab', instance: 'node1', job: 'corosync', link: 0, value: 0 },
     { cluster: 'lab', instance: 'node1', job: 'corosync', link: 1, value: 0.05 },
   ]);
 });
