@@ -77,7 +77,8 @@ export function describeQuorum(state: ClusterState): string {
   if (state.up && state.votes === undefined) return 'No quorum provider is configured.';
   // During a membership change, it is not known whether the new members have quorum.
   if (!state.quorum?.quorate || state.syncing) return '';
-  const votes = countSpareVotes(state);
+  const hasNoSpareVote = state.votes && state.votes.totalVotes === state.votes.quorum;
+  const votes = hasNoSpareVote ? 0 : countSpareVotes(state);
   if (votes === undefined) return 'The cluster is quorate.';
   return votes === 0
     ? 'The cluster is quorate, but cannot lose another vote.'

@@ -75,6 +75,12 @@ describe('status', () => {
     expect(text).toMatch(/^ +unreachable: node2, node3$/m);
   });
 
+  test('says that a cluster with a dead node has no vote to spare', () => {
+    expect(formatStatus(buildWebCluster({ absent: [3] }))).toContain(
+      'quorate, but cannot lose another vote',
+    );
+  });
+
   test('locates an unstable link', () => {
     expect(formatStatus(buildClusterWithUnstableLink())).toMatch(
       /^Links: +link 0: up.*\n +link 1: unstable.* node2/m,
