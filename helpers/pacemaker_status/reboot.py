@@ -23,8 +23,9 @@ SIMULATED_CIB_FILE = 'shadow.reboot'
 
 # With these causes, the operator has chosen the nodes of a resource permanently.
 PINNING_CAUSES = ('constraint', 'optIn', 'schedule')
-# These causes take an instance from a clone. A node that is offline or in standby refuses other reboots by itself.
-DEGRADING_CAUSES = ('ban', 'failed', 'unfit', 'unhealthy', 'unmanaged')
+# These causes take an instance from a clone, or keep it from returning. A node that is offline, in standby or in
+# maintenance refuses other reboots by itself.
+DEGRADING_CAUSES = ('ban', 'failed', 'unfit', 'unhealthy', 'unmanaged', 'maintenanceMode')
 # Transient attributes that do not return with a node after its reboot.
 FORGOTTEN_ATTRIBUTE = re.compile('(shutdown|terminate|standby|maintenance|(fail-count|last-failure)-.*)$')
 

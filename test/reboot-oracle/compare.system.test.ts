@@ -56,6 +56,13 @@ const REFUSALS: Readonly<Record<string, readonly string[]>> = {
   'ignored-failure': ['', ''],
   'lone-container': ['PacemakerFailoverNotReady,PacemakerUnattended/standby', ''],
   'ignores-quorum': ['', ''],
+  'degraded-in-maintenance': [
+    '',
+    'PacemakerFailoverNotReady,PacemakerFailoverNotReady,PacemakerRebootUnsafe/degraded',
+    'PacemakerRebootUnsafe/degraded',
+    'PacemakerFailoverNotReady,PacemakerRebootUnsafe/degraded',
+  ],
+  'pinned-only-after-crash': ['', ''],
 };
 
 test('may-reboot agrees with the oracle on the hand-made cases', async () => {

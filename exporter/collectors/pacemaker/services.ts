@@ -6,6 +6,7 @@ import type {
   ResourceManagerState,
 } from '../../model/service.ts';
 import { findResourceById } from './lookup.ts';
+import { getCompleteRebootSimulation } from './problems/reboot.ts';
 import { isWantedButNotServing } from './resource-status.ts';
 import type { ResourcesOfService } from './service-groups.ts';
 import type { PacemakerServiceStatus, ServiceStatusKind } from './service-status.ts';
@@ -68,6 +69,22 @@ export function summarizePacemakerServicesAndNodes(
   };
 }
 
+/**
+ * Whether the simulated reboot of a node leaves these resources running. A service can depend
+ * on a pinned resource in a way that stops it only after a crash.
+ */
+function survivesSimulatedReboot(
+  resources: readonly PacemakerResource[],
+  node: string,
+  state: PacemakerState,
+): boolean {
+  const reboot = getCompleteRebootSimulation(state);
+  return (
+    reboot?.node === node &&
+    !reboot.risks.some(({ resource }) => resources.some(({ id }) => id === resource))
+  );
+}
+
 function describeService(
   { name, resources, nodes, promoted, status }: ServiceWithStatus,
   availableNodes: readonly PacemakerNode[],
@@ -79,7 +96,9 @@ function describeService(
     parts: resources.map(describePart),
     nodes,
     promoted,
-    pinnedNodes: status.pinnedNodes,
+    pinnedNodes: status.pinnedNodes?.filter(
+      (each) => !survivesSimulatedReboot(resources, each, state),
+    ),
     everywhere:
       nodes.length > 1 &&
       promoted.length === 0 &&
