@@ -171,7 +171,11 @@ export function createPanel({
         }),
         ...(empty && { noValue: empty }),
         mappings: toValueMappings(mappings),
-        custom: fieldOptions[type],
+        custom: {
+          ...fieldOptions[type],
+          // If all values are 0, Grafana scales the axis to 100, which is 10,000 %.
+          ...(type === 'timeseries' && unit === 'percentunit' && { axisSoftMax: 0.01 }),
+        },
       },
       overrides: columns ?? [],
     },
