@@ -36,10 +36,13 @@ export const networkMetrics: readonly MetricDefinition<CorosyncState>[] = [
   {
     name: 'corosync_link_recent_loss_ratio',
     type: 'gauge',
-    help: 'Share of the pings on the link that got no reply in the last ten minutes, except while the other node restarted, from 0 to 1.',
+    help: 'Share of the pings on the link that got no reply in the last ten minutes, except while the other node restarted, from 0 to 1. Omitted while the link is down.',
     labelNames: ['node_id', 'node', 'link'],
     read: ({ links }) =>
-      links?.map((link) => [getLinkLabels(link), link.quality?.lossRatio]),
+      links?.map((link) => [
+        getLinkLabels(link),
+        link.connected ? link.quality?.lossRatio : undefined,
+      ]),
   },
   {
     name: 'corosync_link_mtu_bytes',

@@ -32,6 +32,17 @@ test('the metrics have the recent latency, loss and MTU, and a restart of Corosy
   expect((await read()).links?.[0]?.quality?.lossEpisodes).toBe(0);
 });
 
+test('a link that is down has no loss ratio, instead of its last one', async () => {
+  await ping(10, 0);
+  await ping(10, 0);
+  const readLossRatio = async () =>
+    (await scrape())(`corosync_link_recent_loss_ratio${LABELS}`);
+  expect(await readLossRatio()).toBe(0);
+  setAllLinks([2], false);
+  await pass(2);
+  expect(await readLossRatio()).toBeUndefined();
+});
+
 test('frequent scrapes read the counters of a link once in ten seconds', async () => {
   await ping(10, 0);
   const get = vi.spyOn(corosync.statistics, 'get');
