@@ -6,7 +6,6 @@ import {
   getDepartedNode,
   getDepartureKind,
   isNodeDeparture,
-  isNodeFailure,
 } from '../model/event.ts';
 
 /** Similar events, such as several nodes crashing together, that share one entry of an incident. */
@@ -23,8 +22,8 @@ const DEPARTURE_WINDOW_MS = 120_000;
  */
 const LINK_WINDOW_MS = 10_000;
 /**
- * The same for two failures that other nodes have seen. Those are dated exactly, instead of by
- * a heartbeat.
+ * The time within which two departures without a clean shutdown share a line, if other nodes
+ * have seen both. Those are dated exactly, instead of by a heartbeat.
  */
 const WITNESSED_FAILURE_WINDOW_MS = 20_000;
 
@@ -60,7 +59,10 @@ function canShareEntry(earlier: ClusterEvent, event: ClusterEvent): boolean {
   if (earlier.kind === 'links' && event.kind === 'links')
     return earlier.connected === event.connected && delayMs < LINK_WINDOW_MS;
   const areWitnessedFailures = [earlier, event].every(
-    (each) => isNodeFailure(each) && each.ring !== undefined,
+    (each) =>
+      isNodeDeparture(each) &&
+      getDepartureKind(each) !== 'shutDown' &&
+      each.ring !== undefined,
   );
   return (
     isNodeDeparture(earlier) &&

@@ -1049,3 +1049,11 @@ test('a crash that no peer sees is not dated before a link failure that the node
   const crashTimes = events.filter(isNodeFailure).map(({ time }) => time);
   expect(Math.min(...crashTimes)).toBeGreaterThan(link?.time ?? Infinity);
 });
+
+test('two nodes that fail 50 s apart are listed with their own times before either returns', async () => {
+  const cluster = await SimulatedCluster.start();
+  await cluster.run('01:00, crash 1, 50 s, crash 2, poll');
+  const page = await cluster.renderPage(3);
+  expect(page).toMatch(/node1 left.*node2 left/s);
+  expect(page).not.toContain('node1 and node2 left');
+});
