@@ -130,3 +130,25 @@ test('a node behind a lossy link is critical only after it has been unresponsive
   await pass(125);
   expect(await readSeverity()).toBe('critical');
 });
+
+test('a link without losses costs four calls to Corosync per reading', async () => {
+  await ping(10, 0);
+  const get = vi.spyOn(corosync.statistics, 'get');
+  const prefix = 'stats.knet.node2.link0.';
+  simulateLinkPings(corosync, 2, 0, { sent: 10 });
+  get.mockClear();
+  await pass(20);
+  const keys = get.mock.calls
+    .filter(([key]) => key.startsWith(prefix))
+    .map(([key]) => key.slice(prefix.length));
+  expect(new Set(keys)).toEqual(
+    new Set(['latency_ave', 'latency_samples', 'rx_pong_packets', 'tx_ping_packets']),
+  );
+});
+
+test('a change of the MTU is noticed without polling it', async () => {
+  await ping(10, 0);
+  corosync.setStats({ 'stats.knet.node2.link0.mtu': 1100 });
+  await pass(60);
+  expect((await scrape())(`corosync_link_mtu_bytes${LABELS}`)).toBe(1100);
+});
