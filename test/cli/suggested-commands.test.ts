@@ -113,3 +113,11 @@ test('no suggested command contains a pipe, which check could not print', () => 
   const strings = declarations.flatMap((declaration) => declaration.strings);
   expect(strings.filter((text) => text.includes(' | '))).toEqual([]);
 });
+
+test('every suggested ping has a count, so that it ends by itself', () => {
+  const pings = declarations
+    .flatMap(({ strings }) => strings)
+    .filter((text) => text.startsWith('ping '));
+  expect(pings.length).toBeGreaterThan(3);
+  expect(pings.filter((text) => !text.includes(' -c '))).toEqual([]);
+});

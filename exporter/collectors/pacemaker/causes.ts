@@ -276,7 +276,7 @@ export function describeSingleObstacle(
     case 'locked':
       return readOnly(
         `shutdown-lock keeps the resource on ${name}, which was shut down`,
-        sh`ping ${name}`,
+        sh`ping -c 3 ${name}`,
       );
     case 'full':
       return readOnly(

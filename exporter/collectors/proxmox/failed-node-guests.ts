@@ -28,7 +28,7 @@ export function* findUnmanagedGuestsOnFailedNodes(
       { node: name },
       {
         cause: `${name} was running ${bound}${guests.length} ${pluralize('guest', guests.length)} outside HA when it left (${ids})`,
-        command: sh`ping ${name}`,
+        command: sh`ping -c 3 ${name}`,
       },
     );
   }

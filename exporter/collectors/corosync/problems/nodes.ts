@@ -45,7 +45,7 @@ export function* findUnresponsiveMembers(state: CorosyncState): Iterable<Problem
       getNodeMetricLabels(node),
       {
         cause,
-        command: sh`ping ${node.links[0]?.address ?? node.name}`,
+        command: sh`ping -c 3 ${node.links[0]?.address ?? node.name}`,
       },
     );
     // One lost ping takes a link down for seconds, which is critical only if it lasts.
@@ -71,7 +71,7 @@ export function* findOfflineNodes(state: CorosyncState): Iterable<Problem> {
   for (const node of findNodesOutsidePartition(state)) {
     yield createProblem(checks.CorosyncNodeMissing, getNodeMetricLabels(node), {
       cause: explainWhyNodeIsOffline(node.id, state.events),
-      command: sh`ping ${node.name}`,
+      command: sh`ping -c 3 ${node.name}`,
     });
   }
 }

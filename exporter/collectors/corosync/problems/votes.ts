@@ -184,7 +184,7 @@ export function* findSplitBrainRisks(
   for (const node of unreachable) {
     yield createProblem(checks.CorosyncSplitBrainRisk, getNodeMetricLabels(node), {
       cause: `it is unreachable, ${independence}, and ${fencing}`,
-      command: sh`ping ${node.name}   # if it is running, stop the services on one side before you repair the network`,
+      command: sh`ping -c 3 ${node.name}   # if it is running, stop the services on one side before you repair the network`,
     });
   }
 }
