@@ -8,6 +8,11 @@ import type { CorosyncSnapshotReader } from './snapshot-reader.ts';
  * 15 seconds, so that the loop adds no reads to those of Prometheus.
  */
 const MAX_READ_INTERVAL_MS = 16_000;
+/**
+ * The timeout of poll(2) while all connections are open. Restarting that call wakes a thread,
+ * and is needed only to add a connection. One that closes ends the call by itself.
+ */
+const LONG_POLL_TIMEOUT_MS = 120_000;
 const RETRY_DELAY_MS = 1_000;
 
 /** What the poll loop waits on, and what it calls. */
@@ -39,7 +44,11 @@ export async function runPollLoop({
   // The wait needs a deadline of its own: while Corosync is frozen, hanging calls can
   // occupy every thread of the pool, so that poll(2) does not even start.
   const waitForEvents = withDeadline(Number.POSITIVE_INFINITY, () =>
-    session.waitForEvents(wakeAt - performance.now()),
+    session.waitForEvents(
+      session.areWatchedConnectionsOpen
+        ? LONG_POLL_TIMEOUT_MS
+        : wakeAt - performance.now(),
+    ),
   );
   for (;;) {
     try {

@@ -186,9 +186,13 @@ export class CorosyncSession {
    * reports do not end the wait, because they can stay queued until the next read.
    */
   waitForEvents(timeoutMs: number): Promise<boolean> {
-    const watched = [this.quorum, this.cmap, this.stats, this.lockGroup];
-    const descriptors = watched.flatMap(({ descriptor }) => descriptor ?? []);
+    const descriptors = this.#watched.flatMap(({ descriptor }) => descriptor ?? []);
     return this.#client.waitUntilReadable(descriptors, timeoutMs);
+  }
+
+  /** Whether every connection that `waitForEvents()` can watch is open. */
+  get areWatchedConnectionsOpen(): boolean {
+    return this.#watched.every(({ connected }) => connected);
   }
 
   /**
@@ -204,6 +208,11 @@ export class CorosyncSession {
   /** The connections that appear in the metrics, in the order in which they are drained. */
   get #reported() {
     return [this.quorum, this.votequorum, this.cpg, this.cmap, this.stats] as const;
+  }
+
+  /** The connections that are normally quiet, and whose events are handled at once. */
+  get #watched() {
+    return [this.quorum, this.cmap, this.stats, this.lockGroup] as const;
   }
 
   #notify(

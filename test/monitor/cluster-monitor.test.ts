@@ -119,6 +119,30 @@ test.each(['has no quorum provider', 'denies access', 'has no shared memory left
   },
 );
 
+test('regular scrapes of a quiet cluster do not restart the wait for events', async () => {
+  await pass(20);
+  const waits = vi.spyOn(corosync, 'waitUntilReadable');
+  for (let scrapes = 0; scrapes < 8; scrapes++) {
+    await scrape();
+    await pass(15);
+  }
+  expect(waits.mock.calls.length).toBeLessThanOrEqual(2);
+});
+
+test('after a restart of Corosync, a loss of quorum is noticed without a scrape', async () => {
+  await pass(20);
+  corosync.condition = 'stopped';
+  corosync.condition = 'running';
+  await scrape();
+  await pass(3);
+  changes.length = 0;
+  corosync.join([1]);
+  await pass(2);
+  expect(changes).toContainEqual(
+    expect.objectContaining({ kind: 'quorum', quorate: false }),
+  );
+});
+
 test('slow responses are not mistaken for a membership change, and lose only their own data', async () => {
   corosync.delayMs = 900;
   await pass(10);
