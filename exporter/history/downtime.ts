@@ -1,4 +1,10 @@
-import { type ClusterEvent, formatDuration } from '../model/event.ts';
+import {
+  type ClusterEvent,
+  formatDuration,
+  getDepartedNode,
+  getDepartureKind,
+  isNodeDeparture,
+} from '../model/event.ts';
 import type { HaService, HaServiceResource } from '../model/service.ts';
 import { groupByKeys } from '../util/group-by.ts';
 
@@ -129,10 +135,15 @@ export class ServiceDowntimeCalculator {
       ...[part.id, ''].map((key) => this.#evictedUntilByResource.get(key) ?? -Infinity),
     );
     const detectionMs = DETECTION_MS_PER_TOKEN_SECOND * tokenTimeoutSeconds;
+    const isLostWithNode = (event: ClusterEvent) =>
+      event.kind === 'loss' ||
+      hasFailedOverFromMissingNode(event, recoveries, detectionMs);
     return incidentEvents
-      .filter((event) => interruptsResource(event, part, recoveries))
+      .filter(
+        (event) => isLostWithNode(event) || interruptsResource(event, part, recoveries),
+      )
       .map((event): Interval => {
-        const start = event.time - (event.kind === 'loss' ? detectionMs : 0);
+        const start = event.time - (isLostWithNode(event) ? detectionMs : 0);
         // A node can be offline for longer than the incident lasts, so a later recovery
         // counts, unless an earlier one may have been evicted. After a loss of quorum it does
         // not: the same node restarts the resource when quorum returns, if it had stopped the
@@ -188,6 +199,32 @@ export function describeServiceDowntimes(
         `${serviceName} down for ${formatDuration(durationMs)}`,
     )
     .join(', ');
+}
+
+/**
+ * Whether a node left for an unknown reason, and another node took over its resource while it
+ * was missing. The resource was then down as after a node failure, whether the node or the
+ * network was at fault. `recoveries` are the events in which the resource began to serve,
+ * newest first.
+ */
+function hasFailedOverFromMissingNode(
+  event: ClusterEvent,
+  recoveries: readonly ClusterEvent[],
+  detectionMs: number,
+): boolean {
+  if (!isNodeDeparture(event) || getDepartureKind(event) !== 'left') return false;
+  // Without a ring, no other node saw the departure, so Corosync did not wait for a timeout.
+  if (event.ring === undefined) return false;
+  // Pacemaker truncates times to whole seconds, so a quick failover can precede the departure.
+  const recovery = recoveries
+    .filter(({ time }) => time >= event.time - detectionMs)
+    .at(-1);
+  return (
+    recovery !== undefined &&
+    recovery.time < (event.until ?? Infinity) &&
+    'node' in recovery &&
+    recovery.node !== getDepartedNode(event).name
+  );
 }
 
 /**

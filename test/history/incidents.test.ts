@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { groupEventsIntoIncidents } from '../../exporter/history/incidents.ts';
 import type { ClusterEvent } from '../../exporter/model/event.ts';
+import { CLEAN_SHUTDOWN_MARKER } from '../../exporter/model/legacy-event.ts';
 import type { HaService } from '../../exporter/model/service.ts';
 
 const buildService = (id: string, isUnavailable = false): HaService => ({
@@ -39,4 +40,74 @@ test('an incident has every event and the downtime of every service', () => {
     { serviceName: 'vm0', startedAt: 1_000, durationMs: 20_000, isStillDown: true },
     { serviceName: 'vm1', startedAt: 1_000, durationMs: 8_000, isStillDown: false },
   ]);
+});
+
+/** Builds a departure that other nodes saw, but that is not known to be a failure. */
+const buildDeparture = (
+  id: number,
+  time: number,
+  resources: readonly string[] = [],
+): Extract<ClusterEvent, { kind: 'membership' }> => ({
+  time,
+  kind: 'membership',
+  ring: 4 * id,
+  joined: [],
+  left: [{ id, name: `node${id}` }],
+  resources,
+});
+
+const buildStart = (node: string, time: number): ClusterEvent => ({
+  time,
+  kind: 'started',
+  resource: 'web',
+  node,
+});
+
+/** Returns the last incident of events that are oldest first. A failure takes 11 s to detect. */
+const buildIncident = (events: readonly ClusterEvent[]) =>
+  groupEventsIntoIncidents(
+    {
+      time: 200_000,
+      events: events.toReversed(),
+      configuration: { nodes: [], tokenTimeoutSeconds: 5 },
+    },
+    { services: [buildService('web')] },
+  )[0];
+
+const node1Left = buildDeparture(1, 100_500, ['web']);
+
+test.each([
+  [
+    'its earlier start is known',
+    [buildStart('node1', 0), node1Left, buildStart('node3', 105_000)],
+    15_500,
+  ],
+  ['its earlier start is unknown', [node1Left, buildStart('node3', 105_000)], 15_500],
+  [
+    'Pacemaker truncates its new start to before the departure',
+    [buildStart('node1', 0), buildStart('node3', 100_000), node1Left],
+    10_500,
+  ],
+])(
+  'a service that failed over was down since its node stopped responding, if %s',
+  (_, events, durationMs) => {
+    expect(buildIncident(events)?.downtimes).toEqual([
+      { serviceName: 'web', startedAt: 89_500, durationMs, isStillDown: false },
+    ]);
+  },
+);
+
+test.each([
+  ['it was not started elsewhere', [node1Left]],
+  ['it started on the same node', [node1Left, buildStart('node1', 150_000)]],
+  [
+    'it moved after the node had rejoined',
+    [{ ...node1Left, until: 120_000 }, buildStart('node3', 150_000)],
+  ],
+  [
+    'it moved before a clean shutdown',
+    [buildStart('node3', 99_000), { ...node1Left, ...CLEAN_SHUTDOWN_MARKER }],
+  ],
+])('the service of a node that left has no failover downtime if %s', (_, events) => {
+  expect(buildIncident(events)?.downtimes).toEqual([]);
 });

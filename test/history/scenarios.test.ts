@@ -1,6 +1,7 @@
 import { cpSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, test, vi } from 'vitest';
+import { serializeHistoryV1 } from '../../exporter/http/api/history-v1.ts';
 import {
   describeEvent,
   isNodeDeparture,
@@ -1057,3 +1058,30 @@ test('two nodes that fail 50 s apart are listed with their own times before eith
   expect(page).toMatch(/node1 left.*node2 left/s);
   expect(page).not.toContain('node1 and node2 left');
 });
+
+test.each([0, 15])(
+  'a failover after %i s keeps its downtime when a second failure takes the quorum',
+  async (delaySeconds) => {
+    const cluster = new SimulatedCluster(3, at('00:00'));
+    cluster.startResource('web', 1);
+    await cluster.run('boot 1 2 3, 01:00, crash 1');
+    cluster.now += delaySeconds * seconds;
+    await cluster.run('startResource web 3, poll');
+    const readDowntimes = async () =>
+      serializeHistoryV1(await cluster.readState(3)).incidents.at(-1)?.downtimes;
+    const downtimes = await readDowntimes();
+    expect(downtimes).toMatchObject([{ service: 'web', ongoing: false }]);
+
+    await cluster.run('crash 2, 2 min');
+    expect(await readDowntimes()).toEqual(downtimes);
+    // node3 cannot tell two crashes from a failure of the network.
+    expect(await getDepartures(cluster, 3)).toEqual([
+      '01:00 node2 left',
+      '01:00 node1 left',
+    ]);
+    expect(await cluster.getAlerts()).toEqual([]);
+
+    await cluster.run('boot 1 2');
+    expect(await readDowntimes()).toEqual(downtimes);
+  },
+);
