@@ -27,6 +27,13 @@ const LINK_WINDOW_MS = 10_000;
  */
 const WITNESSED_FAILURE_WINDOW_MS = 20_000;
 
+/** The events in which the cluster recovers the resources of a node. */
+const FAILOVER_STEPS: ReadonlySet<ClusterEvent['kind']> = new Set([
+  'fenced',
+  'started',
+  'promoted',
+]);
+
 /**
  * Groups similar events that happened at about the same time: nodes that left in the same
  * way, or links that all went down or all came up.
@@ -35,8 +42,12 @@ export function groupSimilarEvents(
   events: readonly ClusterEvent[],
 ): readonly SimilarEventGroup[] {
   const groups: SimilarEventGroup[] = [];
-  const extensible: SimilarEventGroup[] = [];
+  let extensible: SimilarEventGroup[] = [];
   for (const event of events) {
+    // A shared entry has the time of its first event, which would list a node as having left
+    // before a failover in which it took part.
+    if (FAILOVER_STEPS.has(event.kind))
+      extensible = extensible.filter((group) => !group.every(isWitnessedFailure));
     const canShare = event.kind === 'links' || isNodeDeparture(event);
     const existing =
       canShare &&
@@ -54,16 +65,17 @@ export function groupSimilarEvents(
   return groups;
 }
 
+/** Whether other nodes saw a node leave without a clean shutdown. */
+const isWitnessedFailure = (event: ClusterEvent): boolean =>
+  isNodeDeparture(event) &&
+  getDepartureKind(event) !== 'shutDown' &&
+  event.ring !== undefined;
+
 function canShareEntry(earlier: ClusterEvent, event: ClusterEvent): boolean {
   const delayMs = event.time - earlier.time;
   if (earlier.kind === 'links' && event.kind === 'links')
     return earlier.connected === event.connected && delayMs < LINK_WINDOW_MS;
-  const areWitnessedFailures = [earlier, event].every(
-    (each) =>
-      isNodeDeparture(each) &&
-      getDepartureKind(each) !== 'shutDown' &&
-      each.ring !== undefined,
-  );
+  const areWitnessedFailures = [earlier, event].every(isWitnessedFailure);
   return (
     isNodeDeparture(earlier) &&
     isNodeDeparture(event) &&

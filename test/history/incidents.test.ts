@@ -111,3 +111,13 @@ test.each([
 ])('the service of a node that left has no failover downtime if %s', (_, events) => {
   expect(buildIncident(events)?.downtimes).toEqual([]);
 });
+
+test.each<ClusterEvent>([
+  { time: 103_000, kind: 'fenced', node: 'node1', by: 'node2' },
+  buildStart('node2', 103_000),
+])('two departures keep their own times if a $kind event separates them', (event) => {
+  const incident = buildIncident([node1Left, event, buildDeparture(2, 111_000)]);
+  expect(incident?.entries.map(({ time }) => time)).toEqual([
+    100_500, 103_000, 111_000,
+  ]);
+});
