@@ -32,6 +32,50 @@ export function describeNodeDeparturesForTitle(
   events: readonly ClusterEvent[],
   clusterSize: number | undefined,
 ): string {
+  return groupTitleDeparturesByKind(events)
+    .map((group) => {
+      // "All nodes" is reserved for nodes that were offline at the same time.
+      const size = wereAllNodesOfflineAtOnce(group, clusterSize)
+        ? clusterSize
+        : undefined;
+      const text = describeSimilarEventGroup(group as SimilarEventGroup, size);
+      return groupSimilarEvents(group).length === 1
+        ? text
+        : `${text} one after another`;
+    })
+    .join(', ');
+}
+
+/**
+ * Returns the key of the departures that an incident's title names. It is undefined if no
+ * single entry can stand for them, because the nodes left in different ways or one after another.
+ */
+export function findTitleDepartureKey(
+  events: readonly ClusterEvent[],
+): string | undefined {
+  const [group, ...others] =
+    groupTitleDeparturesByKind(events).flatMap(groupSimilarEvents);
+  return group && others.length === 0 ? getDepartureKey(group) : undefined;
+}
+
+/**
+ * Returns a key that is equal for groups in which the same nodes left in the same way, or
+ * undefined for a group of other events.
+ */
+export function getDepartureKey(group: readonly ClusterEvent[]): string | undefined {
+  if (!group.every(isNodeDeparture)) return undefined;
+  return group
+    .map(
+      (departure) => `${getDepartedNode(departure).id} ${getDepartureKind(departure)}`,
+    )
+    .sort()
+    .join();
+}
+
+/** Returns the worst departure of each node that a title names, in groups of one kind. */
+function groupTitleDeparturesByKind(
+  events: readonly ClusterEvent[],
+): readonly NodeDepartureEvent[][] {
   const departures = events
     .filter(isNodeDeparture)
     .sort((a, b) => getEventImportance(a) - getEventImportance(b));
@@ -42,18 +86,11 @@ export function describeNodeDeparturesForTitle(
       .filter((departure) => isNodeFailure(departure) === hasFailure)
       .map((departure) => [getDepartedNode(departure).id, departure]),
   );
-  return TITLE_ORDER.flatMap((kind) => {
-    const group = [...worstByNode.values()]
+  return TITLE_ORDER.map((kind) =>
+    [...worstByNode.values()]
       .filter((departure) => getDepartureKind(departure) === kind)
-      .sort((a, b) => a.time - b.time);
-    if (group.length === 0) return [];
-    // "All nodes" is reserved for nodes that were offline at the same time.
-    const size = wereAllNodesOfflineAtOnce(group, clusterSize)
-      ? clusterSize
-      : undefined;
-    const text = describeSimilarEventGroup(group as SimilarEventGroup, size);
-    return groupSimilarEvents(group).length === 1 ? text : `${text} one after another`;
-  }).join(', ');
+      .sort((a, b) => a.time - b.time),
+  ).filter((group) => group.length > 0);
 }
 
 /**

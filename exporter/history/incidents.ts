@@ -18,6 +18,8 @@ import {
 import { divideEventsIntoIncidents } from './incident-boundaries.ts';
 import {
   describeNodeDeparturesForTitle,
+  findTitleDepartureKey,
+  getDepartureKey,
   listGraveConsequencesForTitle,
   wereAllNodesOfflineAtOnce,
 } from './incident-title.ts';
@@ -63,6 +65,8 @@ export interface IncidentTimelineEntry {
   readonly text: string;
   readonly detail: string | undefined;
   readonly importance: number;
+  /** If the entry is about nodes that left: which ones, and how. See `getDepartureKey`. */
+  readonly departureKey?: string | undefined;
 }
 
 /** The part of the cluster state from which incidents are built. */
@@ -158,6 +162,7 @@ function summarize(
         text: describeSimilarEventGroup(group, clusterSize),
         detail: describeEvent(group[0])[1],
         importance: rate(group[0]),
+        departureKey: getDepartureKey(group),
       }),
     )
     .concat(events.flatMap(describeEndOfAlert))
@@ -243,12 +248,13 @@ function chooseTitle(
   const cause = namesNodes
     ? describeNodeDeparturesForTitle(events, clusterSize)
     : worst.text;
-  // An entry that already reads like the title also has the right time and the count.
-  const { text, time } = (namesNodes &&
-    rankedEntries.find((entry) => entry.text.startsWith(cause))) || {
-    ...worst,
-    text: cause,
-  };
+  // An entry about the same departures as the title has the right time and the count.
+  const titleKey = namesNodes ? findTitleDepartureKey(events) : undefined;
+  const titleEntry =
+    titleKey === undefined
+      ? undefined
+      : rankedEntries.find(({ departureKey }) => departureKey === titleKey);
+  const { text, time } = titleEntry ?? { time: worst.time, text: cause };
   const consequences = listGraveConsequencesForTitle(
     events,
     namesNodes ? undefined : titleEvent,

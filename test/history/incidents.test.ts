@@ -121,3 +121,17 @@ test.each<ClusterEvent>([
     100_500, 103_000, 111_000,
   ]);
 });
+
+test('an event whose text begins like the title does not replace the title', () => {
+  const incident = buildIncident([
+    {
+      time: 1_000,
+      kind: 'note',
+      node: 'node1',
+      importance: 2.5,
+      text: 'node1 left a snapshot',
+    },
+    buildDeparture(1, 5_000),
+  ]);
+  expect(incident).toMatchObject({ title: 'node1 left', time: 5_000 });
+});
