@@ -1,22 +1,30 @@
 import { defineConfig } from 'vitest/config';
 
+const withoutRoot = {
+  // On a busy machine, the first test of a file also waits for its imports.
+  testTimeout: 120_000,
+  hookTimeout: 120_000,
+  maxWorkers: 3,
+  expect: { poll: { timeout: 60_000 } },
+  // An unusual offset reveals code that shows local time instead of UTC.
+  env: { TZ: 'Asia/Kathmandu' },
+};
+
 export default defineConfig({
   test: {
     projects: [
       {
-        // Runs anywhere, in seconds.
+        // Runs anywhere, in about a minute.
         test: {
+          ...withoutRoot,
           name: 'unit',
           include: ['test/**/*.test.ts'],
-          exclude: ['test/**/*.system.test.ts'],
-          // On a busy machine, the first test of a file also waits for its imports.
-          testTimeout: 120_000,
-          hookTimeout: 120_000,
-          maxWorkers: 3,
-          expect: { poll: { timeout: 60_000 } },
-          // An unusual offset reveals code that shows local time instead of UTC.
-          env: { TZ: 'Asia/Kathmandu' },
+          exclude: ['test/**/*.slow.test.ts', 'test/**/*.system.test.ts'],
         },
+      },
+      {
+        // Runs anywhere too, but waits for real timers or simulates days of a cluster.
+        test: { ...withoutRoot, name: 'slow', include: ['test/**/*.slow.test.ts'] },
       },
       {
         // Root on Debian: real clusters, promtool, Chromium. They mostly wait, so two
