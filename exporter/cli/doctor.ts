@@ -8,6 +8,7 @@ import { ConfigError } from '../config/config-error.ts';
 import { describeTlsAndAuthentication, readWebConfig } from '../config/web-config.ts';
 import { explainControlSocketFailure, sendControlRequest } from './control-socket.ts';
 import { readClusterOnce } from './create-monitor.ts';
+import { checkServiceBootId } from './doctor-boot-id.ts';
 import {
   type DoctorTestResult,
   diagnoseCluster,
@@ -47,6 +48,7 @@ export async function runDoctor(config: ExporterConfig, demo: boolean): Promise<
     ...(directory
       ? [await checkService(directory, !demo && isServiceInstalled())]
       : []),
+    ...(demo ? [] : checkServiceBootId()),
     await checkWebConfig(config),
   ];
   const hasFailed = findings.some(({ level }) => level === 'FAIL');
