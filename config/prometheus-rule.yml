@@ -13,8 +13,8 @@ spec:
   groups:
     - name: corosync
       rules:
-        # No reachable node is quorate. After a restart, Prometheus shows the old values of a dead node for up to
-        # five minutes, but its "up" is already 0.
+        # No reachable node is quorate, or its quorum flaps. After a restart, Prometheus shows the old values of a
+        # dead node for up to five minutes, but its "up" is already 0.
         - alert: CorosyncQuorumLost
           expr: |-
             group by (cluster) (
@@ -24,7 +24,11 @@ spec:
                   unless on (cluster, instance) corosync_exporter_collector_success{collector="corosync"} == 1
               ) unless on (cluster, instance) up{job="corosync"} == 0
             )
-            unless on (cluster) (corosync_quorum_quorate == 1 unless on (cluster, instance) up{job="corosync"} == 0)
+            unless on (cluster) (
+              corosync_quorum_quorate == 1
+              unless on (cluster, instance) up{job="corosync"} == 0
+              unless on (cluster, instance) changes(corosync_quorum_transitions_total{to="inquorate"}[2m]) >= 2
+            )
           labels:
             severity: critical
             component: corosync
@@ -40,7 +44,7 @@ spec:
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncquorumlost
 
-        # Another partition has been quorate for 90 seconds.
+        # Another partition has been quorate for two minutes.
         - alert: CorosyncNodeWithoutQuorum
           expr: |-
             max without (check, state) (
@@ -51,9 +55,9 @@ spec:
               ) unless on (cluster, instance) up{job="corosync"} == 0
             )
             and on (cluster) (
-              min_over_time(corosync_quorum_quorate[90s]) == 1
-              unless on (cluster, instance) min_over_time(corosync_up[90s]) == 0
-              unless on (cluster, instance) min_over_time(up{job="corosync"}[90s]) == 0
+              min_over_time(corosync_quorum_quorate[2m]) == 1
+              unless on (cluster, instance) min_over_time(corosync_up[2m]) == 0
+              unless on (cluster, instance) min_over_time(up{job="corosync"}[2m]) == 0
             )
           labels:
             severity: critical
@@ -1477,9 +1481,13 @@ spec:
       rules:
         # The fallback for exporters of 0.6.0, and for checks that this file does not know. It excludes what a named
         # alert covers. The range is needed because 0.6.0 reports a problem for 90 seconds after it has ended.
+        # A newer exporter can leave the named alert to a peer, so its problems are ignored in their first minute.
         - alert: CorosyncProblem
           expr: |-
-            max by (cluster, about, problem, severity) (corosync_exporter_alert{problem!="has no quorum"})
+            max by (cluster, about, problem, severity) (
+              corosync_exporter_alert{problem!="has no quorum"}
+              unless (corosync_exporter_alert == 0 and on (cluster, instance) corosync_exporter_collector_success)
+            )
             unless on (cluster, about, problem) last_over_time(corosync_health_check{check=~"CorosyncCannotWrite|CorosyncConfigDiffers|CorosyncConfigNotLoaded|CorosyncConfigReloadFailed|CorosyncConnectionFailed|CorosyncCpgGroupIncomplete|CorosyncDlmLockspaceUncontrolled|CorosyncDown|CorosyncDuplicateNode|CorosyncExpectedVotesTooLow|CorosyncExporterCollectorFailed|CorosyncExporterEmptySelection|CorosyncExporterHelperMissing|CorosyncExporterHelperOutdated|CorosyncExporterLimitExceeded|CorosyncExporterUnusedOverride|CorosyncLinkDown|CorosyncLinkMtuMismatch|CorosyncLinkSlow|CorosyncLinksShareInterface|CorosyncMembershipUnknown|CorosyncNetworkTrouble|CorosyncNodeDroppingOut|CorosyncNodeMissing|CorosyncNodeNotConfigured|CorosyncNodeUnresponsive|CorosyncNodeVanished|CorosyncNodeWithoutQuorum|CorosyncOneVoteFromQuorumLoss|CorosyncQdeviceCertificatesNotLoaded|CorosyncQdeviceNotVoting|CorosyncQuorumMarginUnknown|CorosyncRebootLockHeld|CorosyncRingFaulty|CorosyncSplitBrainRisk|CorosyncStarved|CorosyncSyncStuck|DrbdBlocked|DrbdCannotPromote|DrbdCannotStart|DrbdCopyOld|DrbdDown|DrbdKernelModuleMissing|DrbdNoCompleteCopy|DrbdQuorumAtRisk|DrbdReplicaMismatch|DrbdSingleReplica|PacemakerCloneDegraded|PacemakerCloneNotInterleaved|PacemakerConfigInvalid|PacemakerDown|PacemakerFailoverNotReady|PacemakerFailoverUnknown|PacemakerFenceDeviceUnavailable|PacemakerFenceRace|PacemakerFencingDisabled|PacemakerFencingTimeoutTooShort|PacemakerMonitorMissing|PacemakerNoDc|PacemakerNodeShuttingDown|PacemakerNodeUnclean|PacemakerRebootUnsafe|PacemakerRebootWouldDuplicateResource|PacemakerRebootWouldStopResource|PacemakerResourceDown|PacemakerResourceDuplicate|PacemakerResourceFailing|PacemakerResourceStarting|PacemakerSbdCannotFence|PacemakerSbdDeviceDown|PacemakerSbdDown|PacemakerSbdMissing|PacemakerSbdTimeoutConflict|PacemakerStaleNode|PacemakerUnattended|ProxmoxClusterFilesystemStale|ProxmoxFailoverNotReady|ProxmoxFailoverUnknown|ProxmoxGuestDown|ProxmoxGuestLocked|ProxmoxGuestQueued|ProxmoxGuestsOutsideHa|ProxmoxGuestsOutsideHaDown|ProxmoxHaDown|ProxmoxMaintenance|ProxmoxNoQuorumMargin|ProxmoxNodeShuttingDown|ProxmoxQdeviceInCluster|ProxmoxSlowLacpBond|ProxmoxStorageLost|ProxmoxTokenTimeoutTooLong"}[3m])
           annotations:
             summary: '{{ $labels.cluster }}: {{ $labels.about }} {{ $labels.problem }}'

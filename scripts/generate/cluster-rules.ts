@@ -14,15 +14,22 @@ const NODES_WITHOUT_QUORUM = `corosync_health_check{check="${NO_QUORUM.id}", sta
     or corosync_quorum_lost_seconds > ${NO_QUORUM.forSeconds}
       unless on (cluster, instance) corosync_exporter_collector_success{collector="corosync"} == 1`;
 
-const QUORATE_NODES = `corosync_quorum_quorate == 1 unless on (cluster, instance) ${UNREACHABLE}`;
+/**
+ * Quorate nodes, except those that have lost quorum twice in two minutes. While quorum flaps,
+ * the last scrape of some node can always fall between two outages.
+ */
+const QUORATE_NODES = `corosync_quorum_quorate == 1
+  unless on (cluster, instance) ${UNREACHABLE}
+  unless on (cluster, instance) changes(corosync_quorum_transitions_total{to="inquorate"}[2m]) >= 2`;
 
 /**
- * Nodes that have been reachable and quorate for 90 seconds. When quorum returns, Prometheus
+ * Nodes that have been reachable and quorate for two minutes. When quorum returns, Prometheus
  * scrapes the nodes one after the other, so one current value would not prove a partition.
+ * The range holds two values even with one scrape a minute.
  */
-const STEADILY_QUORATE_NODES = `min_over_time(corosync_quorum_quorate[90s]) == 1
-  unless on (cluster, instance) min_over_time(corosync_up[90s]) == 0
-  unless on (cluster, instance) min_over_time(up{job="corosync"}[90s]) == 0`;
+const STEADILY_QUORATE_NODES = `min_over_time(corosync_quorum_quorate[2m]) == 1
+  unless on (cluster, instance) min_over_time(corosync_up[2m]) == 0
+  unless on (cluster, instance) min_over_time(up{job="corosync"}[2m]) == 0`;
 
 /** The series of an older exporter has no label `node`. */
 const NODE_NAME = '{{ or $labels.node $labels.instance }}';
@@ -36,9 +43,9 @@ const noQuorumLabels = {
 export const quorumRules: readonly Rule[] = [
   {
     comment:
-      'No reachable node is quorate. After a restart, Prometheus shows the old values of a dead node for up to\nfive minutes, but its "up" is already 0.',
+      'No reachable node is quorate, or its quorum flaps. After a restart, Prometheus shows the old values of a\ndead node for up to five minutes, but its "up" is already 0.',
     alert: 'CorosyncQuorumLost',
-    expr: `group by (cluster) (\n  (\n    ${NODES_WITHOUT_QUORUM}\n  ) unless on (cluster, instance) ${UNREACHABLE}\n)\nunless on (cluster) (${QUORATE_NODES})`,
+    expr: `group by (cluster) (\n  (\n    ${NODES_WITHOUT_QUORUM}\n  ) unless on (cluster, instance) ${UNREACHABLE}\n)\nunless on (cluster) (\n  ${QUORATE_NODES}\n)`,
     labels: { ...noQuorumLabels, about: '{{ $labels.cluster }}' },
     annotations: {
       summary: '{{ $labels.cluster }}: quorum lost',
@@ -47,7 +54,7 @@ export const quorumRules: readonly Rule[] = [
     },
   },
   {
-    comment: 'Another partition has been quorate for 90 seconds.',
+    comment: 'Another partition has been quorate for two minutes.',
     alert: NO_QUORUM.id,
     expr: `max without (check, state) (\n  (\n    ${NODES_WITHOUT_QUORUM}\n  ) unless on (cluster, instance) ${UNREACHABLE}\n)\nand on (cluster) (\n  ${STEADILY_QUORATE_NODES}\n)`,
     labels: {

@@ -21,10 +21,13 @@ const annotateProblem = (metric: string): Rule['annotations'] => ({
 /** Reports the alerts of 0.6.0 exporters, and checks that are newer than the rule file. */
 export const fallbackRule: Rule = {
   comment:
-    'The fallback for exporters of 0.6.0, and for checks that this file does not know. It excludes what a named\nalert covers. The range is needed because 0.6.0 reports a problem for 90 seconds after it has ended.',
+    'The fallback for exporters of 0.6.0, and for checks that this file does not know. It excludes what a named\nalert covers. The range is needed because 0.6.0 reports a problem for 90 seconds after it has ended.\nA newer exporter can leave the named alert to a peer, so its problems are ignored in their first minute.',
   alert: 'CorosyncProblem',
   expr: dedent(`
-    max by (cluster, about, problem, severity) (corosync_exporter_alert{problem!="has no quorum"})
+    max by (cluster, about, problem, severity) (
+      corosync_exporter_alert{problem!="has no quorum"}
+      unless (corosync_exporter_alert == 0 and on (cluster, instance) corosync_exporter_collector_success)
+    )
     unless on (cluster, about, problem) last_over_time(corosync_health_check{check=~"${knownIds}"}[3m])`),
   annotations: annotateProblem('corosync_exporter_alert'),
 };

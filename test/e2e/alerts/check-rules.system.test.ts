@@ -218,6 +218,18 @@ test('CorosyncProblem reports a check that is newer than the rules', async () =>
   });
 });
 
+test.each([
+  ['a current exporter', /^(up|corosync_up|corosync_exporter_collector_success)/, {}],
+  ['an exporter of 0.6.0', /^(up|corosync_up)/, { CorosyncProblem: 1 }],
+])(
+  'in the first minute of a problem, CorosyncProblem waits for a named alert only from a current exporter: %s',
+  async (_, names, alerts) => {
+    const series = await expose([createSample(resourceDown)], 'node1');
+    const [legacyAlert = ''] = Object.keys(keep(series, /^corosync_exporter_alert/));
+    expectFiring(ruleFiles, { ...keep(series, names), [legacyAlert]: 0 }, alerts);
+  },
+);
+
 test('the critical problems of an exporter of 0.5.0 are reported once', async () => {
   const problems = [createSample(resourceDown)];
   const old = {

@@ -266,6 +266,68 @@ test('CorosyncNodeWithoutQuorum does not fire while quorum returns to one node a
   testRules(ruleFiles, 15, tests);
 });
 
+test('with one scrape a minute, CorosyncNodeWithoutQuorum does not fire when quorum returns', () => {
+  // Quorum returns at 600 s. node2 is scraped five seconds later, and node1 after 55 s.
+  const scraped = (
+    name: string,
+    id: number,
+    phase: number,
+    before: string,
+    after: string,
+  ) => ({
+    series: node(
+      name,
+      id,
+      name === 'corosync_health_check'
+        ? ',check="CorosyncNodeWithoutQuorum",state="firing"'
+        : '',
+    ),
+    values: Array.from({ length: 180 }, (_, step) => {
+      if ((5 * step) % 60 !== phase) return '_';
+      return 5 * step < 600 ? before : after;
+    }).join(' '),
+  });
+  const input_series = [
+    scraped('corosync_quorum_quorate', 2, 5, '0', '1'),
+    scraped('corosync_quorum_quorate', 1, 55, '0', '1'),
+    scraped('corosync_health_check', 1, 55, '1', 'stale'),
+  ];
+  const count = (name: string) =>
+    `count(count_over_time(ALERTS{alertname="${name}"}[15m]))`;
+  const promql_expr_test = [
+    {
+      expr: count('CorosyncQuorumLost'),
+      eval_time: '14m',
+      exp_samples: [{ labels: '{}', value: 1 }],
+    },
+    { expr: count('CorosyncNodeWithoutQuorum'), eval_time: '14m', exp_samples: [] },
+  ];
+  testRules(ruleFiles, 5, [{ input_series, promql_expr_test }]);
+});
+
+test.each([
+  ['every 25 seconds', (second: number) => Math.floor(second / 25), 1],
+  ['once', (second: number) => Number(second >= 990), 0],
+])(
+  'CorosyncQuorumLost discounts a quorate node only if its quorum flaps: lost %s',
+  (_, losses, alerts) => {
+    // Prometheus happens to scrape node2 only between the outages.
+    const series = {
+      ...withoutQuorum(1),
+      [node('corosync_quorum_quorate', 2)]: 1,
+      [node('corosync_quorum_transitions_total', 2, ',to="inquorate"')]: losses,
+    };
+    const expr = 'count(ALERTS{alertname="CorosyncQuorumLost"}) or vector(0)';
+    const exp_samples = [{ labels: '{}', value: alerts }];
+    testRules(ruleFiles, 15, [
+      {
+        ...simulateScrapes(series, 15, 1020),
+        promql_expr_test: [{ expr, eval_time: '1020s', exp_samples }],
+      },
+    ]);
+  },
+);
+
 test('each alert that exists only in Prometheus has a case and a threshold', () => {
   for (const tested of [Object.keys(cases), thresholds.map(([alert]) => alert)])
     expect(tested).toEqual(expect.arrayContaining([...PROMETHEUS_ONLY_ALERTS]));
