@@ -124,7 +124,7 @@ function refuseDuringTransition({ pacemaker }: ClusterState): string | undefined
     getStatusIfAvailable(pacemaker) ?? {};
   if (limit) return `The effects of a reboot are unknown, because ${limit}.`;
   return isSimulationPending
-    ? 'Pacemaker has just changed, and the failover simulation is still running. Try again in 10 s.'
+    ? 'Do not reboot yet. The cluster state has changed, and the failover simulation is still running. Try again in 10 s.'
     : undefined;
 }
 

@@ -43,10 +43,12 @@ export function listTopicsNotCheckedBeforeReboot(
     'replication and quorum inside applications',
     'storage outside the cluster, such as a SAN or an external Ceph',
   ];
-  if (
-    state.proxmox !== 'absent' &&
-    countGuestsOutsideHaOnNode(state, node) === undefined
-  )
+  // Without quorum, Proxmox VE is `outdated` even on a node that has never had it.
+  const hasProxmox =
+    state.proxmox === 'outdated'
+      ? state.lastProxmox !== undefined
+      : state.proxmox !== 'absent';
+  if (hasProxmox && countGuestsOutsideHaOnNode(state, node) === undefined)
     risks.push('the number of guests outside HA');
   if (state.isConfigFileUnknown) risks.push('unapplied changes in corosync.conf');
   const outdated = findMemberNodes(state).filter(({ id }) => {

@@ -182,7 +182,7 @@ export class RebootLock {
     return isReleased
       ? {
           yes: true,
-          reason: `${name} no longer holds the reboot lock, and must not reboot.`,
+          reason: `${name} no longer holds the reboot lock. Run may-reboot again before you reboot it.`,
         }
       : { yes: false, reason: `${name} still holds the reboot lock. Try again.` };
   }

@@ -199,7 +199,7 @@ const cases: readonly [title: string, events: readonly Phase[], ...string[]][] =
     [[4 * DAY, ['standby']]],
     'PacemakerFailoverNotReady db node1',
     'PacemakerUnattended node2',
-    'PacemakerFailoverNotReady ping -c 3 node1',
+    'PacemakerFailoverNotReady ping node1',
     'PacemakerFailoverNotReady web node1',
   ],
 ];

@@ -419,6 +419,8 @@ describe('on Proxmox VE', () => {
     const phrase = 'the number of guests outside HA';
     expect(listTopicsNotCheckedBeforeReboot(state, {})).not.toContain(phrase);
     expect(listTopicsNotCheckedBeforeReboot(buildProxmox({}), {})).toContain(phrase);
+    const withoutQuorum = buildCluster({ absent: [2, 3], proxmox: 'outdated' });
+    expect(listTopicsNotCheckedBeforeReboot(withoutQuorum, {})).not.toContain(phrase);
   });
 
   test('two nodes without a quorum device get the procedure, which stops HA before the reboot', () => {

@@ -50,6 +50,7 @@ export const EXPORTER_DETECTED_OBSTACLE_KINDS = [
   'hostMaintenance',
   'noDeviceForNode',
   'noOtherNode',
+  'quorumAfterFailure',
   'removedNode',
   'retrying',
   'simulationLimit',
@@ -272,6 +273,8 @@ export function describeSingleObstacle(
     case 'noOtherNode':
       return readOnly('no other node is online', SHOW_STATUS);
     case 'quorum':
+      return readOnly('Pacemaker has no quorum', SHOW_STATUS);
+    case 'quorumAfterFailure':
       return readOnly('the other nodes would lose quorum', 'corosync-quorumtool -s');
     case 'locked':
       return readOnly(

@@ -86,7 +86,8 @@ function explainMissingPrediction(
   }
   return {
     reason: 'the failover simulation is still running',
-    command: 'journalctl -u corosync-exporter-pacemaker -n 20',
+    command:
+      'journalctl -u corosync-exporter-pacemaker -n 20   # only if this lasts for more than a minute',
   };
 }
 

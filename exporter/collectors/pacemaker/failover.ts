@@ -111,13 +111,13 @@ function findFailoverCause(
   // A clone has a cause if it depends on a resource that runs only on the failed node.
   if (isResourceServedByOtherNode(resource, failedNode) && !cause)
     return lacksQuorum && state.noQuorumPolicy !== 'freeze'
-      ? { kind: 'quorum' }
+      ? { kind: 'quorumAfterFailure' }
       : undefined;
   if (lacksQuorum) {
     const hasPeer = state.nodes.some(
       ({ name, online }) => online && name !== failedNode,
     );
-    return { kind: hasPeer ? 'quorum' : 'noOtherNode' };
+    return { kind: hasPeer ? 'quorumAfterFailure' : 'noOtherNode' };
   }
   if (fencingObstacle && takesPrecedence(fencingObstacle, cause))
     return fencingObstacle;

@@ -32,7 +32,7 @@ test('after two clean shutdowns, the remaining node suggests starting one of the
 test('an isolated node states its votes, and suggests a read-only command', async () => {
   await waitForAllNodes();
   await lab.partition([1], [2, 3]);
-  await expect.poll(readPage).toContain('All links of this node are down');
+  await expect.poll(readPage).toMatch(/All links of node\d are down/);
   const { stdout } = await lab.exec(1, EXPORTER_PATH, ['check', '--now']);
   expect(stdout).toContain('1 of 3 votes, and quorum needs 2');
   expect(stdout).toContain('ping -c 3 ');

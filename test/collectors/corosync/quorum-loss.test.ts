@@ -45,7 +45,7 @@ const pacemakerGroups = [{ name: 'crmd', members: { 1: 1 }, pid: 7 }];
 test('a lone survivor states the votes, and blames neither its network nor the other nodes', () => {
   const { cause, command } = explain(buildCluster({ absent: [2, 3] }));
   expect(cause).toBe(
-    'this partition has 1 of 3 votes, and quorum needs 2. Missing: node2 and node3. All links of this node are down: either its own network has failed, or the other nodes are down or unreachable',
+    'the partition of node1 has 1 of 3 votes, and quorum needs 2. Missing: node2 and node3. All links of node1 are down: either its own network has failed, or the other nodes are down or unreachable',
   );
   expect(command).toMatch(/^ping -c 3 192\.0\.2\.0 {3}#/);
   expect(command).not.toMatch(/restart|undo|diff/);
@@ -53,7 +53,7 @@ test('a lone survivor states the votes, and blames neither its network nor the o
 
 test('without knet, the cause says nothing about links', () => {
   const { cause } = explain(buildCluster({ absent: [2, 3], links: undefined }));
-  expect(cause).toContain('This node reaches no other node');
+  expect(cause).toContain('node1 reaches no other node');
 });
 
 test('a node in a minority partition names the nodes that it still reaches', () => {
@@ -147,7 +147,7 @@ test('corosync.conf is suspected only after a change that can disconnect a node'
 test('the cause ends with the effect on the local services', () => {
   const state = buildCluster({ absent: [2, 3], groups: pacemakerGroups });
   expect(explain(state).cause).toMatch(
-    /no-quorum-policy, which by default stops all services on this node$/,
+    /no-quorum-policy, which by default stops all services in the partition$/,
   );
   expect(explain(state, { ignoresQuorum: true }).cause).toMatch(
     /no-quorum-policy=ignore\)$/,

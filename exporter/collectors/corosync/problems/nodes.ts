@@ -148,7 +148,7 @@ export function* findRebootLockHeldProblem(state: CorosyncState): Iterable<Probl
       ? ''
       : `. The lock expires at ${new Date(expiresAt).toISOString().slice(11, 19)} UTC`;
   yield createProblem(checks.CorosyncRebootLockHeld, getNodeMetricLabels(holder), {
-    cause: `may-reboot has approved its reboot, and it has not rebooted yet${expiry}`,
+    cause: `may-reboot has approved its reboot, and no reboot has been detected yet${expiry}`,
     command: wrapCommandInSshIfRemote(holder, state.localId, 'uptime'),
   });
 }

@@ -69,7 +69,7 @@ export function* findQuorumLoss(
     describeVotes(state),
     describeMissingVoters(state, missing),
     state.configuration?.waitingForAll &&
-      'wait_for_all withholds quorum until this node has seen all nodes, or joins a quorate partition',
+      `wait_for_all withholds quorum until ${getLocalNodeName(state)} has seen all nodes, or joins a quorate partition`,
     evidence,
     ...describeEffects(state, manager),
   ];
@@ -80,11 +80,13 @@ export function* findQuorumLoss(
   );
 }
 
-function describeVotes({ votes }: CorosyncState): string {
+/** Names the local node, because a notification is read far from "this node". */
+function describeVotes(state: CorosyncState): string {
+  const { votes } = state;
   if (votes === undefined) return 'votequorum does not report the votes';
   const { totalVotes, nodeExpectedVotes, quorum } = votes;
   const expected = `${nodeExpectedVotes} ${pluralize('vote', nodeExpectedVotes)}`;
-  return `this partition has ${totalVotes} of ${expected}, and quorum needs ${quorum}`;
+  return `the partition of ${getLocalNodeName(state)} has ${totalVotes} of ${expected}, and quorum needs ${quorum}`;
 }
 
 function describeMissingVoters(
@@ -134,14 +136,14 @@ function diagnoseConfigChange(
   const unapplied = select(state.pendingChanges);
   if (unapplied.length > 0) {
     return {
-      evidence: `corosync.conf on this node has unapplied changes to ${formatList(unapplied)}, which the other nodes may already use`,
+      evidence: `corosync.conf on ${getLocalNodeName(state)} has unapplied changes to ${formatList(unapplied)}, which the other nodes may already use`,
       command: `${diff}   # if Corosync there has started with the same file: ${restart}`,
     };
   }
   const applied = select(state.configuration?.keysChangedSinceLastContact);
   if (applied.length === 0) return undefined;
   return {
-    evidence: `This node has changed ${formatList(applied)} since it last reached another node`,
+    evidence: `${getLocalNodeName(state)} has changed ${formatList(applied)} since it last reached another node`,
     command: `${diff}   # if Corosync there still runs with the old settings, undo the change here, then: ${restart}`,
   };
 }
@@ -207,19 +209,19 @@ function diagnoseUnreachableNodes(
   if (first === undefined) return undefined;
   // The name of a node can belong to another network than the one that Corosync uses.
   const ping = sh`ping -c 3 ${first.links[0]?.address ?? first.name}`;
-  const ifReply = 'If it replies, check Corosync there, and the firewall';
-  const command = `${ping}   # the first missing node's address. ${ifReply}`;
+  const command = `${ping}   # if ${sh`${first.name}`} replies, check its Corosync and firewall. If not, check its power and network`;
+  const localName = getLocalNodeName(state);
   const others = findMemberNodes(state).filter(({ id }) => id !== state.localId);
   if (others.length > 0) {
     return {
-      evidence: `This node still reaches ${formatNames(others)}, so the missing nodes are down or in another partition`,
+      evidence: `${localName} still reaches ${formatNames(others)}, so the missing nodes are down or in another partition`,
       command,
     };
   }
   // A node that is alone cannot distinguish its own network failure from dead peers.
   const observation = state.links?.length
-    ? 'All links of this node are down'
-    : 'This node reaches no other node';
+    ? `All links of ${localName} are down`
+    : `${localName} reaches no other node`;
   return {
     evidence: `${observation}: either its own network has failed, or the other nodes are down or unreachable`,
     command,
@@ -255,7 +257,7 @@ function describePacemakerPolicy(
     ({ name }) => name === PACEMAKER_CONTROLLER_GROUP,
   );
   if (!controller?.pid) return undefined;
-  return 'Pacemaker applies its no-quorum-policy, which by default stops all services on this node';
+  return 'Pacemaker applies its no-quorum-policy, which by default stops all services in the partition';
 }
 
 const hasPacemaker = ({ groups = [] }: CorosyncState): boolean =>
