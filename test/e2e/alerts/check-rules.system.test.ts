@@ -43,7 +43,7 @@ async function expose(problems: readonly Problem[], instance: string): Promise<S
   const alerts = problems.map((problem) => ({
     ...problem,
     state: 'firing',
-    activeSeconds: 0,
+    activeSeconds: 60,
   }));
   const monitor = {
     read: async () => ({ ...buildCluster(), alerts }),
