@@ -1,7 +1,9 @@
+import { spawn } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { Lab } from '../../lab/lab.ts';
+import { testServing } from './serving.ts';
 import { run, step } from './steps.ts';
 
 const CA_CERTIFICATES = '/etc/ssl/certs/ca-certificates.crt';
@@ -121,6 +123,9 @@ export async function testImage(): Promise<void> {
       );
       return /^corosync_up 1$/m.test(metrics) && /^pacemaker_up 0$/m.test(metrics);
     });
+
+    const start = [...node, ...podman, 'run', '--rm', '--name=exporter', ...flags];
+    await testServing(lab, spawn('nsenter', start, { stdio: 'ignore' }));
   } finally {
     await lab.down();
     rmSync(directory, { recursive: true, force: true });
