@@ -1,21 +1,28 @@
 // Tests the deb and the rpm on Debian 12 and 13 with a booted systemd, the npm package, and
 // the container image: npm run test:packages [-- PART...]
+// With PACKAGES_CACHE=DIRECTORY, the next run reuses the Debian systems and the earlier releases.
 import { execFileSync } from 'node:child_process';
 import { testAnsibleRole } from './packages/ansible-role.ts';
-import { testCluster, testMixedVersions } from './packages/cluster.ts';
+import { testDeb } from './packages/deb.ts';
 import { testImage } from './packages/image.ts';
+import { testMixedVersions } from './packages/mixed-versions.ts';
 import { testNpmPackage } from './packages/npm.ts';
-import { RELEASES } from './packages/releases.ts';
-import { testPackages } from './packages/single-node.ts';
+import { testRollingUpgrade } from './packages/rolling-upgrade.ts';
+import { testRpm } from './packages/rpm.ts';
 
 const parts: Readonly<Record<string, () => Promise<void>>> = {
   npm: testNpmPackage,
-  bothVersions: () => testMixedVersions(RELEASES.firstPackaged),
-  bookworm: () => testPackages('bookworm', RELEASES.firstPackaged, 'rpm'),
-  trixie: () =>
-    testPackages('trixie', RELEASES['0.6.0'], 'pacemaker,pacemaker-cli-utils,rpm'),
-  bookwormCluster: () => testCluster('bookworm', RELEASES['0.5.0']),
-  trixieCluster: () => testCluster('trixie', RELEASES['0.6.0']),
+  'mixed-versions': () => testMixedVersions('firstPackaged'),
+  'deb-bookworm': () => testDeb('bookworm', 'minimal', 'firstPackaged'),
+  'deb-trixie': () => testDeb('trixie', 'full', '0.6.0'),
+  'dnf-bookworm': () => testRpm('bookworm', 'dnf'),
+  'dnf-trixie': () => testRpm('trixie', 'dnf'),
+  'zypper-bookworm': () => testRpm('bookworm', 'zypper'),
+  'zypper-trixie': () => testRpm('trixie', 'zypper'),
+  'upgrade-0.5.0-bookworm': () => testRollingUpgrade('bookworm', '0.5.0'),
+  'upgrade-0.5.0-trixie': () => testRollingUpgrade('trixie', '0.5.0'),
+  'upgrade-0.6.0-bookworm': () => testRollingUpgrade('bookworm', '0.6.0'),
+  'upgrade-0.6.0-trixie': () => testRollingUpgrade('trixie', '0.6.0'),
   ansible: () => testAnsibleRole('bookworm'),
   image: testImage,
 };
@@ -27,5 +34,9 @@ if (unknown)
     `Unknown part ${unknown}. Choose from ${Object.keys(parts).join(', ')}.`,
   );
 execFileSync('npm', ['run', '--silent', 'package'], { stdio: 'inherit' });
-for (const [name, runPart] of Object.entries(parts))
-  if (selected.length === 0 || selected.includes(name)) await runPart();
+for (const [name, runPart] of Object.entries(parts)) {
+  if (selected.length > 0 && !selected.includes(name)) continue;
+  const startedAtMs = Date.now();
+  await runPart();
+  console.log(`Passed ${name} in ${Math.round((Date.now() - startedAtMs) / 1000)} s`);
+}

@@ -1,8 +1,9 @@
-import { copyFileSync, cpSync } from 'node:fs';
+import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { Machine } from './machine.ts';
-import { findNewestFile } from './releases.ts';
+import { findPackage } from './releases.ts';
 import { assertMatch, step } from './steps.ts';
+import type { Suite } from './systems.ts';
 
 /** Runs the installation playbook on a machine, and returns its output, even if it fails. */
 function runPlaybook(machine: Machine, variables: object, flags = ''): string {
@@ -13,17 +14,16 @@ function runPlaybook(machine: Machine, variables: object, flags = ''): string {
 }
 
 /** Installs and configures the deb with the Ansible role, using Debian's Ansible. */
-export async function testAnsibleRole(suite: string): Promise<void> {
+export async function testAnsibleRole(suite: Suite): Promise<void> {
   console.log(`The Ansible role on ${suite}`);
-  const machine = new Machine(suite, 'ansible-core,python3-apt');
+  const machine = new Machine(suite, 'full');
   const isUpAt = (port: number) =>
     machine.sh(`curl -s localhost:${port}/metrics`).includes('\ncorosync_up 1\n');
   const listenAt = (address: string) => ({
     corosync_exporter_settings: { web: { 'listen-address': address } },
   });
   try {
-    const deb = findNewestFile('corosync-exporter_*.deb');
-    copyFileSync(deb, join(machine.root, 'root/exporter.deb'));
+    machine.copy(findPackage('deb'), '/root/exporter.deb');
     cpSync('ansible', join(machine.root, 'root/ansible'), { recursive: true });
     await machine.boot();
     // A repository that fails must not stop the role. The machine has no network for others.

@@ -1,47 +1,47 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import {
+  copyFileSync,
+  existsSync,
+  mkdtempSync,
+  readFileSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { run, step } from './steps.ts';
+import { installSystem, type Suite, type Variant } from './systems.ts';
 
 /** A Debian system in a directory, booted by systemd-nspawn as an unprivileged container. */
 export class Machine {
-  readonly root = mkdtempSync(join(tmpdir(), 'corosync-exporter-debian-'));
+  readonly root: string;
+  readonly #cgroups: readonly string[];
   #nspawn: ChildProcess | undefined;
   #initPid = '';
-  readonly #cgroups = ['', 'systemd/', 'unified/']
-    .map((hierarchy) => `/sys/fs/cgroup/${hierarchy}`)
-    .filter((directory) => existsSync(`${directory}cgroup.procs`))
-    .map((directory) => directory + basename(this.root));
 
-  /** Installs a Debian release with extra packages, or copies a machine that is shut down. */
-  constructor(suite: string | Machine, extraPackages = '') {
-    if (suite instanceof Machine) {
-      run('cp', '--archive', `${suite.root}/.`, this.root);
-      return;
-    }
-    const packages = `ca-certificates,systemd,systemd-sysv,dbus,procps,curl,adduser,corosync,nodejs,libstdc++6,${extraPackages}`;
-    // Uses only the main archive, because the update archives of old releases are incomplete.
-    const [mirror] = run(
-      'apt-get',
-      'indextargets',
-      '--format',
-      '$(REPO_URI)',
-      'Origin: Debian',
-    ).split('\n');
-    const flags = [
-      '--quiet',
-      '--variant=minbase',
-      '--mode=root',
-      `--include=${packages}`,
-    ];
-    try {
-      run('mmdebstrap', ...flags, suite, this.root, `deb ${mirror} ${suite} main`);
-    } catch (error) {
-      rmSync(this.root, { recursive: true });
-      throw error;
-    }
+  constructor(suite: Suite, variant: Variant) {
+    const system = installSystem(suite, variant);
+    this.root = mkdtempSync(join(tmpdir(), 'corosync-exporter-debian-'));
+    this.#cgroups = ['', 'systemd/', 'unified/']
+      .map((hierarchy) => `/sys/fs/cgroup/${hierarchy}`)
+      .filter((directory) => existsSync(`${directory}cgroup.procs`))
+      .map((directory) => directory + basename(this.root));
+    run('cp', '--archive', `${system}/.`, this.root);
+  }
+
+  /** Copies a file of the host into the machine. */
+  copy(source: string, path: string): void {
+    copyFileSync(source, join(this.root, path));
+  }
+
+  /** Writes a file in the machine. */
+  write(path: string, content: string): void {
+    writeFileSync(join(this.root, path), content);
+  }
+
+  /** Returns the response of the machine's exporter to a GET request. */
+  get(path: string): string {
+    return this.sh(`curl --silent --show-error --max-time 10 localhost:15405${path}`);
   }
 
   async boot(): Promise<void> {
@@ -118,6 +118,7 @@ export class Machine {
 
   async destroy(): Promise<void> {
     await this.shutDown();
-    rmSync(this.root, { recursive: true });
+    // Much faster than rmSync for a whole system.
+    run('rm', '--recursive', '--one-file-system', this.root);
   }
 }

@@ -1,0 +1,107 @@
+import { join } from 'node:path';
+import { isUp, testRemoval, testUpgrades } from './lifecycle.ts';
+import { Machine } from './machine.ts';
+import { type EarlierRelease, findPackage } from './releases.ts';
+import { step } from './steps.ts';
+import type { Suite, Variant } from './systems.ts';
+
+const HISTORY_FILE = join('/var/lib/corosync-exporter', 'story');
+
+/** Installs, upgrades and removes the deb on a single node. */
+export async function testDeb(
+  suite: Suite,
+  variant: Variant,
+  release: EarlierRelease,
+): Promise<void> {
+  console.log(`The deb on ${suite}`);
+  const machine = new Machine(suite, variant);
+  try {
+    machine.copy(findPackage('deb'), '/root/exporter.deb');
+    machine.copy(findPackage('deb', release), '/root/earlier.deb');
+    await machine.boot();
+    // The earlier unit needs this override to start in an unprivileged container.
+    const override = '/run/systemd/system/corosync-exporter.service.d';
+    machine.sh(
+      `mkdir -p ${override}; printf '[Service]\\nPrivateUsers=no\\n' > ${override}/override.conf`,
+    );
+    const install = 'apt-get install --yes /root/exporter.deb';
+    const remove = 'apt-get remove --yes corosync-exporter';
+    await testUpgrades(machine, {
+      install: 'apt-get install --yes /root/earlier.deb',
+      upgrade: install,
+      remove,
+    });
+    machine.sh('apt-get purge --yes corosync-exporter');
+    await step(
+      'a purge leaves nothing in /etc',
+      () => machine.sh('find /etc -name "corosync-exporter*"') === '',
+    );
+
+    machine.sh(`rm -r ${override}`);
+    machine.forbidUserNamespaces();
+    // Unpacks twice, as happens when a dependency was missing at the first attempt.
+    machine.sh(
+      'dpkg --unpack /root/exporter.deb; dpkg --unpack /root/exporter.deb; dpkg --configure corosync-exporter',
+    );
+    await step('the exporter connects without user namespaces', () => isUp(machine));
+    const pacemaker = variant === 'full';
+    await step(
+      pacemaker ? 'Pacemaker is responding' : 'the Pacemaker helper is inactive',
+      () => {
+        const isResponding = machine
+          .sh('curl -s localhost:15405/metrics')
+          .includes('\npacemaker_up 1\n');
+        const service = machine
+          .sh('systemctl is-active corosync-exporter-pacemaker || true')
+          .trim();
+        return (
+          isResponding === pacemaker && service === (pacemaker ? 'active' : 'inactive')
+        );
+      },
+    );
+    await step('doctor finds no fault', () =>
+      machine.sh('corosync-exporter doctor').includes('can work on this node'),
+    );
+    await step(
+      'the installation did not reload Corosync',
+      () => !machine.sh('journalctl -u corosync').includes('reload requested'),
+    );
+    machine.sh('systemctl restart corosync');
+    await step('the exporter reconnects after a restart of Corosync', () =>
+      isUp(machine),
+    );
+    machine.sh('systemctl kill -s KILL corosync-exporter');
+    await step('systemd restarts the exporter after a crash', () => isUp(machine));
+    await step('the history file records the outage of Corosync', () => {
+      return machine.sh(`cat ${HISTORY_FILE}`).includes('"kind":"down"');
+    });
+    await step('the Proxmox VE helper is inactive without Proxmox VE', () => {
+      return (
+        machine.sh('systemctl is-active corosync-exporter-proxmox || true') ===
+        'inactive\n'
+      );
+    });
+    machine.sh(
+      'echo "nonsense: 1" >> /etc/corosync-exporter/exporter.yml; systemctl restart corosync-exporter; sleep 3',
+    );
+    await step(
+      'systemd does not restart the exporter after a configuration error',
+      () => {
+        const { groups } =
+          /NRestarts=(?<restarts>\d+).*ExecMainStatus=(?<status>\d+)/s.exec(
+            machine.sh(
+              'systemctl show corosync-exporter -p NRestarts -p ExecMainStatus',
+            ),
+          ) as RegExpExecArray;
+        return (
+          groups?.status === '2' &&
+          machine.sh('systemctl is-active corosync-exporter || true').includes('failed')
+        );
+      },
+    );
+    await testRemoval(machine, remove);
+    machine.sh('apt-get purge --yes corosync-exporter');
+  } finally {
+    await machine.destroy();
+  }
+}

@@ -1,0 +1,53 @@
+import { deepStrictEqual } from 'node:assert/strict';
+import type { Machine } from './machine.ts';
+
+/** An event in /api/v1/state. It has more fields, depending on its kind. */
+export interface ApiEvent {
+  readonly kind: string;
+  readonly time: number;
+  readonly node?: { readonly id: number };
+  readonly joined?: readonly { readonly id: number }[];
+}
+
+/** Returns the event history of a machine's exporter. */
+export const readEvents = (machine: Machine): readonly ApiEvent[] =>
+  JSON.parse(machine.get('/api/v1/state')).changes;
+
+/** Finds the failure of node2. */
+export const findFailure = (events: readonly ApiEvent[]): ApiEvent | undefined =>
+  events.find(({ kind, node }) => kind === 'loss' && node?.id === 2);
+
+/** Whether node2 has failed, and has joined again. */
+export function hasFailureAndRejoin(events: readonly ApiEvent[]): boolean {
+  const failure = findFailure(events);
+  return events.some(
+    ({ time, joined }) =>
+      failure && time >= failure.time && joined?.some(({ id }) => id === 2),
+  );
+}
+
+/**
+ * Throws unless the history has each earlier event exactly once and no further failure. A
+ * later release may add fields, and events that a peer has recorded.
+ */
+export function assertEventsKept(
+  earlier: readonly ApiEvent[],
+  events: readonly ApiEvent[],
+): void {
+  for (const event of earlier) {
+    const matches = events.filter(
+      ({ kind, time }) => kind === event.kind && time === event.time,
+    );
+    // The explanation may be reworded.
+    const fields = Object.keys(event).filter((field) => field !== 'why');
+    const pick = (each: ApiEvent) =>
+      Object.fromEntries(
+        Object.entries(each).filter(([field]) => fields.includes(field)),
+      );
+    deepStrictEqual(matches.map(pick), [pick(event)]);
+  }
+  deepStrictEqual(listFailureTimes(events), listFailureTimes(earlier));
+}
+
+const listFailureTimes = (events: readonly ApiEvent[]): number[] =>
+  events.filter(({ kind }) => kind === 'loss').map(({ time }) => time);

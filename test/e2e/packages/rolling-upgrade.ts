@@ -1,0 +1,240 @@
+import { deepStrictEqual, strictEqual } from 'node:assert/strict';
+import {
+  type Cluster,
+  crashCorosync,
+  exchangesReports,
+  withCluster,
+} from './cluster.ts';
+import {
+  assertEventsKept,
+  findFailure,
+  hasFailureAndRejoin,
+  readEvents,
+} from './history.ts';
+import { Prometheus } from './prometheus.ts';
+import { buildRelease, findPackage } from './releases.ts';
+import {
+  testCommands,
+  testHelperJournal,
+  testPrediction,
+  testShutdownDetection,
+} from './sandbox.ts';
+import { assertMatch, step } from './steps.ts';
+import type { Suite } from './systems.ts';
+
+const SETTINGS_FILE = '/etc/corosync-exporter/exporter.yml';
+
+/** The alerts that describe the cluster correctly, by name and subject. All others are false. */
+interface CorrectAlerts {
+  /** These must fire. */
+  readonly fired: readonly string[];
+  /** These have a longer delay than the test lasts, and may be pending. */
+  readonly pending: readonly string[];
+}
+
+/** What differs between the releases from which a cluster is upgraded. */
+interface Expectations {
+  /** An exporter.yml, as an operator of that release would have written it. */
+  readonly settings: string;
+  /** The lines in /metrics that only these settings cause. */
+  readonly effects: readonly RegExp[];
+  /** The correct alerts with the rules of that release. */
+  readonly earlierAlerts: CorrectAlerts;
+  /** The correct alerts with the new rules. */
+  readonly currentAlerts: CorrectAlerts;
+  /** The alert of that release for a crash of Corosync on node2. */
+  readonly crashAlert: string;
+}
+
+const COMMON_SETTINGS = `web:
+  listen-address: :15405
+dispatch:
+  interval: 500ms
+cpg:
+  join: true
+collector:
+  stats: ^stats.srp
+pacemaker:
+  attributes: ^site$
+`;
+const COMMON_EFFECTS = [
+  /^corosync_stats_srp_mcast_tx /m,
+  /^pacemaker_node_attribute\{.*value="berlin"/m,
+];
+
+const ALERTS_OF_0_6_0 = [
+  'CorosyncProblem Pacemaker does not fence',
+  'CorosyncProblem node2 vanished',
+];
+
+// The correct alerts are those for the earlier failure of node2, and for the disabled fencing.
+const RELEASES: Readonly<Record<'0.5.0' | '0.6.0', Expectations>> = {
+  '0.5.0': {
+    settings: COMMON_SETTINGS,
+    effects: COMMON_EFFECTS,
+    earlierAlerts: {
+      fired: ['CorosyncNodeVanished node2'],
+      pending: ['PacemakerFencingDisabled'],
+    },
+    currentAlerts: {
+      fired: ['CorosyncNodeVanished node2'],
+      pending: ['CorosyncExporterOld node2'],
+    },
+    crashAlert: 'CorosyncDown node2',
+  },
+  '0.6.0': {
+    settings: `${COMMON_SETTINGS}problems:
+  db is starting: 20m
+  cannot fail over: 1h
+  does not fence: 1s
+`,
+    effects: [
+      ...COMMON_EFFECTS,
+      /^corosync_exporter_alert\{.*problem="does not fence"/m,
+    ],
+    earlierAlerts: { fired: ALERTS_OF_0_6_0, pending: [] },
+    // The new rules pass on the alerts of the exporters that are not upgraded yet.
+    currentAlerts: {
+      fired: [
+        ...ALERTS_OF_0_6_0,
+        'CorosyncNodeVanished node2',
+        'PacemakerFencingDisabled',
+      ],
+      pending: [],
+    },
+    crashAlert: 'CorosyncProblem Corosync on node2 does not answer',
+  },
+};
+
+/** Upgrades a running cluster one node at a time, and then tests the new version on it. */
+export async function testRollingUpgrade(
+  suite: Suite,
+  release: keyof typeof RELEASES,
+): Promise<void> {
+  console.log(`Upgrade of a cluster from ${release} on ${suite}`);
+  const expected = RELEASES[release];
+  const earlierPackage = findPackage('deb', release);
+  await withCluster(suite, async (cluster) => {
+    const [one, two] = cluster;
+    one.sh('crm_attribute --node node1 --name site --update berlin');
+    for (const node of cluster) {
+      node.copy(earlierPackage, '/root/earlier.deb');
+      node.copy(findPackage('deb'), '/root/exporter.deb');
+      node.sh('apt-get install --yes /root/earlier.deb');
+      node.write(SETTINGS_FILE, expected.settings);
+      node.sh('systemctl restart corosync-exporter');
+    }
+    await recordIncident(cluster);
+    await step('the settings take effect', () =>
+      assertSettingsApply(cluster, expected),
+    );
+    const earlierRules = new Prometheus(one, 9090, buildRelease(release));
+    const currentRules = new Prometheus(one, 9091, '.');
+    const servers = [earlierRules, currentRules];
+    await waitForEvaluations(servers);
+    const histories = cluster.map((node) => ({ node, events: readEvents(node) }));
+
+    for (const [index, node] of cluster.entries()) {
+      node.sh('apt-get install --yes /root/exporter.deb');
+      await step(
+        `the exporters exchange reports after the upgrade of node${index + 1}`,
+        () => exchangesReports(cluster),
+      );
+      await waitForEvaluations(servers);
+      await step(
+        `the nodes still have their ${histories.map(({ events }) => events.length).join(' and ')} events`,
+        () => {
+          for (const { node, events } of histories)
+            assertEventsKept(events, readEvents(node));
+        },
+      );
+      await step('the settings are kept and take effect', () =>
+        assertSettingsApply(cluster, expected),
+      );
+      await step('no false alert is pending', () => {
+        assertNoFalsePending(earlierRules, expected.earlierAlerts);
+        assertNoFalsePending(currentRules, expected.currentAlerts);
+      });
+    }
+    await step('only the correct alerts have fired, with both sets of rules', () => {
+      assertFired(earlierRules, expected.earlierAlerts);
+      assertFired(currentRules, expected.currentAlerts);
+    });
+    // These alerts have their delay in the exporter, so Prometheus does not list them as pending.
+    await step('only the correct health checks fail', () => {
+      const checks = currentRules.query('count by (check) (corosync_health_check)');
+      deepStrictEqual(checks.map(({ check }) => check).sort(), [
+        'CorosyncNodeVanished',
+        'PacemakerFencingDisabled',
+      ]);
+    });
+
+    await testPrediction(one);
+    for (const node of cluster) await testHelperJournal(node);
+    await testCommands(cluster);
+    crashCorosync(two);
+    await step(`the rules of ${release} fire for a crash of Corosync`, () =>
+      earlierRules.listAlerts('firing').includes(expected.crashAlert),
+    );
+    await step('the new rules fire for it, too', () =>
+      currentRules.listAlerts('firing').includes('CorosyncDown node2'),
+    );
+    two.sh('systemctl start pacemaker');
+    await step('node2 rejoins', () => exchangesReports(cluster));
+    await testShutdownDetection(cluster);
+  });
+}
+
+/** Crashes node2 and brings it back, so that the event history has an incident. */
+async function recordIncident(cluster: Cluster): Promise<void> {
+  const [one, two] = cluster;
+  await step('the earlier exporters exchange reports', () => exchangesReports(cluster));
+  crashCorosync(two);
+  await step('node1 records the failure of node2', () =>
+    Boolean(findFailure(readEvents(one))),
+  );
+  two.sh('systemctl start pacemaker');
+  await step('they exchange reports again after node2 has rejoined', () =>
+    exchangesReports(cluster),
+  );
+  // In 0.5.0, node2 records its own return as a join of node1.
+  await step('node1 records the rejoin', () => hasFailureAndRejoin(readEvents(one)));
+}
+
+function assertSettingsApply(
+  cluster: Cluster,
+  { settings, effects }: Expectations,
+): void {
+  for (const node of cluster) {
+    strictEqual(node.sh(`cat ${SETTINGS_FILE}`), settings);
+    const metrics = node.get('/metrics');
+    for (const effect of effects) assertMatch(metrics, effect);
+  }
+}
+
+function assertFired(server: Prometheus, { fired }: CorrectAlerts): void {
+  deepStrictEqual(server.listAllFiredAlerts(), [...fired].sort());
+}
+
+function assertNoFalsePending(server: Prometheus, { pending }: CorrectAlerts): void {
+  deepStrictEqual(
+    server.listAlerts('pending').filter((name) => !pending.includes(name)),
+    [],
+  );
+}
+
+/** Waits until each server has scraped both nodes without a failure for 20 seconds. */
+async function waitForEvaluations(servers: readonly Prometheus[]): Promise<void> {
+  await step('Prometheus scrapes both nodes, and evaluates all rules', () => {
+    for (const server of servers) {
+      const stable = server.query(
+        'sum_over_time(up[20s]) >= 10 and time() - process_start_time_seconds > 20',
+      );
+      deepStrictEqual(stable.map(({ instance }) => instance).sort(), [
+        'node1',
+        'node2',
+      ]);
+      deepStrictEqual(server.listUnhealthyRules(), []);
+    }
+  });
+}

@@ -1,0 +1,111 @@
+import { isUp, type PackageCommands, testRemoval, testUpgrades } from './lifecycle.ts';
+import { Machine } from './machine.ts';
+import { findPackage } from './releases.ts';
+import { assertMatch, step } from './steps.ts';
+import type { Suite } from './systems.ts';
+
+const REPOSITORY = '/srv/stubs';
+const LIBRARIES = [
+  'libcmap.so.4',
+  'libcpg.so.4',
+  'libquorum.so.5',
+  'libvotequorum.so.8',
+];
+
+/**
+ * Packages without files, and what each one provides. They satisfy the package manager, and the
+ * exporter runs on the Debian packages of the same software.
+ */
+const STUBS: Readonly<Record<string, string>> = {
+  bash: '/bin/sh',
+  corosynclib: LIBRARIES.map((library) => `${library}()(64bit)`).join(' '),
+  python3: '/usr/bin/python3',
+  systemd: '/usr/bin/systemctl',
+  nodejs16: 'nodejs(engine) = 16.20.2 /usr/bin/node',
+};
+const SUPPORTED_NODEJS = { nodejs22: 'nodejs(engine) = 22.16.0 /usr/bin/node' };
+
+/** The commands of docs/install.md, without prompts. A package file follows `install`. */
+const PACKAGE_MANAGERS = {
+  dnf: {
+    refresh: 'dnf --releasever=1 clean all',
+    install: 'dnf --releasever=1 --assumeyes install',
+    remove: 'dnf --releasever=1 --assumeyes remove corosync-exporter',
+  },
+  zypper: {
+    refresh: 'zypper --non-interactive refresh --force',
+    install: 'zypper --non-interactive install --allow-unsigned-rpm',
+    remove: 'zypper --non-interactive remove corosync-exporter',
+  },
+} as const;
+
+/** Installs the rpm, upgrades to it from 0.6.0 and removes it, with Debian's dnf or zypper. */
+export async function testRpm(
+  suite: Suite,
+  manager: keyof typeof PACKAGE_MANAGERS,
+): Promise<void> {
+  console.log(`The rpm with ${manager} on ${suite}`);
+  const { refresh, install, remove } = PACKAGE_MANAGERS[manager];
+  const commands: PackageCommands = {
+    install: `${install} /root/earlier.rpm`,
+    upgrade: `${install} /root/exporter.rpm`,
+    remove,
+  };
+  const machine = new Machine(suite, 'full');
+  try {
+    machine.copy(findPackage('rpm'), '/root/exporter.rpm');
+    machine.copy(findPackage('rpm', '0.6.0'), '/root/earlier.rpm');
+    await machine.boot();
+    addRepository(machine);
+    publishStubs(machine, STUBS);
+    await step(`${manager} refuses the package with Node.js 16`, () =>
+      assertMatch(
+        machine.sh(`! ${commands.upgrade} 2>&1`),
+        /nodejs\(engine\) >= 18\.19/,
+      ),
+    );
+
+    publishStubs(machine, SUPPORTED_NODEJS);
+    machine.sh(`${refresh} && ${commands.upgrade}`);
+    await step(`${manager} installs the dependencies`, () =>
+      machine.sh('rpm --query corosynclib nodejs22 systemd python3'),
+    );
+    await step('the exporter is connected', () => isUp(machine));
+    await step('doctor finds no fault', () =>
+      assertMatch(machine.sh('corosync-exporter doctor'), /can work on this node/),
+    );
+    await step('rpm finds all files unchanged', () =>
+      assertMatch(machine.sh('rpm --verify corosync-exporter'), /^$/),
+    );
+    await testRemoval(machine, remove);
+    await step('the removal leaves no program and no unit', () =>
+      assertMatch(machine.sh('find /usr /etc -name "corosync-exporter*"'), /^$/),
+    );
+    await testUpgrades(machine, commands);
+  } finally {
+    await machine.destroy();
+  }
+}
+
+function addRepository(machine: Machine): void {
+  for (const directory of ['/etc/yum.repos.d', '/etc/zypp/repos.d']) {
+    machine.sh(`mkdir -p ${directory}`);
+    machine.write(
+      `${directory}/stubs.repo`,
+      `[stubs]\nname=stubs\nbaseurl=file://${REPOSITORY}\nenabled=1\ngpgcheck=0\n`,
+    );
+  }
+}
+
+function publishStubs(machine: Machine, stubs: Readonly<Record<string, string>>): void {
+  for (const [name, provides] of Object.entries(stubs)) {
+    machine.write(
+      '/root/stub.spec',
+      `Name: ${name}\nVersion: 1\nRelease: 1\nSummary: Stub\nLicense: none\nProvides: ${provides}\n%description\n%files\n`,
+    );
+    machine.sh(
+      `rpmbuild -bb --define '_topdir /root/rpmbuild' --define '_rpmdir ${REPOSITORY}' /root/stub.spec`,
+    );
+  }
+  machine.sh(`createrepo_c ${REPOSITORY}`);
+}
