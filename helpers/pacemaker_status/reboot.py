@@ -4,7 +4,7 @@ import re
 import subprocess
 from contextlib import suppress
 from time import time
-from typing import Dict, Iterator, Set
+from typing import Dict, Iterator, Set, Tuple
 from xml.etree.ElementTree import Element, SubElement, fromstring, tostring
 
 from .cib import add_transient_attribute_set, is_positive, is_true, parse_editable_cib
@@ -123,12 +123,19 @@ class RebootSimulation:
             yield Element('hangs')
             return
         transition = parse_transition(output, self.before.resolve_resource)
+        # An unmanaged clone does not start again, and its node attribute does not return.
+        may_lose_attribute = bool(
+            self.list_local_clones(self.before.unmanaged)
+            and self.list_tested_attributes() & set(self.cluster.get_attributes(self.node))
+        )
         for resource, nodes in self.before.serving_nodes.items():
             if not nodes or resource in self.before.auxiliary or search.is_serving_after(resource, transition):
                 continue
             yield Element('pinned' if self.is_pinned(resource) else 'stops', resource=resource)
             if (self.node, resource) in self.before.unmanaged:
                 yield Element('remainsDown', resource=resource)
+            elif may_lose_attribute:
+                yield Element('uncertain', resource=resource)
 
     def simulate_cycle(self) -> Iterator[Element]:
         """Yields the risks of the shutdown, the absence and the return, in that order."""
@@ -167,8 +174,34 @@ class RebootSimulation:
         for state in cluster.root.iterfind(f'status/node_state[@uname="{node}"]'):
             state.attrib.update(ONLINE_NODE_STATE)
         cluster.settle()
-        for resource in sorted(self.find_lost(cluster.read_placement())):
+        returned = cluster.read_placement()
+        remaining_down = self.find_lost(returned)
+        for resource in sorted(remaining_down):
             yield Element('remainsDown', resource=resource)
+        if self.list_local_clones(self.before.active - returned.active):
+            for resource in sorted(self.find_lost_without_tested_attributes() - remaining_down):
+                yield Element('uncertain', resource=resource)
+
+    def list_local_clones(self, instances: Set[Tuple[str, str]]) -> Set[str]:
+        """Returns the clones that have an instance on this node among some pairs of node and resource."""
+        return {resource for node, resource in instances if node == self.node and resource in self.before.cloned}
+
+    def list_tested_attributes(self) -> Set[str]:
+        """Returns the names of the node attributes that the rules of constraints test."""
+        return {each.get('attribute', '') for each in self.cluster.root.iterfind('configuration/constraints//expression')}
+
+    def find_lost_without_tested_attributes(self) -> Set[str]:
+        """Returns the resources that are lost if the returned node lacks the transient attributes that rules test.
+
+        A clone that does not start again, such as an unmanaged ping, does not set its attribute again. Only its agent
+        knows which attribute that is.
+        """
+        attributes, tested = self.cluster.get_attributes(self.node), self.list_tested_attributes()
+        if tested.isdisjoint(attributes):
+            return set()
+        self.cluster.set_attributes(self.node, {name: value for name, value in attributes.items() if name not in tested})
+        self.cluster.settle()
+        return self.find_lost(self.cluster.read_placement())
 
     def find_lost(self, placement: ResourcePlacement) -> Set[str]:
         """Returns the resources that are serving now, but not in a simulated placement."""
@@ -200,7 +233,7 @@ class RebootSimulation:
         of all transient attributes that a rule tests, and this node gets the previous values of that node.
         """
         root = self.cluster.root
-        tested = {each.get('attribute', '') for each in root.iterfind('configuration/constraints//expression')}
+        tested = self.list_tested_attributes()
         # Connectivity and health belong to a node, whatever it runs.
         tested -= {pair.get('value', '') for pair in root.iterfind('.//primitive[@type="ping"]/*/nvpair[@name="name"]')}
         names = {name for name in tested if name != 'pingd' and not name.startswith(('#', 'ethmonitor-'))}

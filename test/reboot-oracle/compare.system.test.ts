@@ -63,6 +63,7 @@ const REFUSALS: Readonly<Record<string, readonly string[]>> = {
     'PacemakerFailoverNotReady,PacemakerRebootUnsafe/degraded',
   ],
   'pinned-only-after-crash': ['', ''],
+  'unmanaged-ping': ['', 'PacemakerRebootUnsafe/uncertain'],
 };
 
 test('may-reboot agrees with the oracle on the hand-made cases', async () => {

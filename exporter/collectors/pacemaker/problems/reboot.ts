@@ -162,7 +162,7 @@ function reportRisk(
     case 'uncertain':
       return report(
         kind,
-        'the outcome is unknown, because it depends on a rule about a node attribute that a resource agent may change after the takeover',
+        'the outcome is unknown, because it depends on a rule about a node attribute that a resource agent may change after the takeover, or may not set again after the reboot',
         'crm_mon --one-shot --show-node-attributes',
       );
     case 'degraded':
