@@ -37,7 +37,7 @@ spec:
           annotations:
             summary: '{{ $labels.cluster }}: quorum lost'
             description: |-
-              No reachable node has quorum. Services that need it are stopped or blocked in the whole cluster.
+              No reachable node has quorum. Services that need quorum are stopped or blocked.
               {{- with query (printf "corosync_health_check_info{check='CorosyncNodeWithoutQuorum', state='firing', cluster=%q}" $labels.cluster) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}

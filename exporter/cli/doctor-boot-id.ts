@@ -32,7 +32,7 @@ export function checkServiceBootId(
       details: [
         "Cause: this node is a container, and the service's sandbox shows the boot ID of the host.",
         'Impact: The reboot lock is held until it expires, and the history misses crashes.',
-        `Next step: mkdir -p ${directory} && printf '${dropIn}' > ${directory}/container.conf   # takes effect at the next reboot`,
+        `Next step: mkdir -p ${directory} && printf '${dropIn}' > ${directory}/container.conf   # relaxes three sandbox settings from the next reboot on. This note remains until then`,
       ],
     },
   ];

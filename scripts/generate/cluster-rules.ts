@@ -49,7 +49,7 @@ export const quorumRules: readonly Rule[] = [
     labels: { ...noQuorumLabels, about: '{{ $labels.cluster }}' },
     annotations: {
       summary: '{{ $labels.cluster }}: quorum lost',
-      description: `No reachable node has quorum. Services that need it are stopped or blocked in the whole cluster.\n${createCauseTemplate(NO_QUORUM.id, ['cluster'])}`,
+      description: `No reachable node has quorum. Services that need quorum are stopped or blocked.\n${createCauseTemplate(NO_QUORUM.id, ['cluster'])}`,
       runbook_url: getAlertReferenceUrl('CorosyncQuorumLost'),
     },
   },
