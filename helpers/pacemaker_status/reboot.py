@@ -102,7 +102,7 @@ class RebootSimulation:
     def run(self) -> Element:
         """Returns the `reboot` element that helpers/README.md describes."""
         result = Element('reboot', node=self.node, complete='false')
-        risks = [*self.find_degraded_clones()]
+        risks = [*self.find_degraded_clones(), *self.find_unrecovered_clones()]
         if len(self.cluster.root.findall('status//lrm_resource')) <= MAX_HISTORY_ENTRIES:
             # TimeoutError is an OSError. The risks that were found before an error are still valid.
             with suppress(*EXPECTED_ERRORS):
@@ -277,3 +277,18 @@ class RebootSimulation:
                 if others and len(gained) > sum(each.kind == loss for each in actions):
                     yield Element('degraded', resource=resource, other=others[0])
                     break
+
+    def find_unrecovered_clones(self) -> Iterator[Element]:
+        """Yields the unmanaged clones and bundles on this node whose instance on another node has failed and is gone.
+
+        The scheduler does not reveal these: without its failure, such an instance looks as if it were still running.
+        """
+        before = self.before
+        unmanaged = {resource for _, resource in before.unmanaged} & (before.cloned | before.bundled)
+        for repair in self.current.repairs:
+            resource = before.resolve_resource(repair.name)
+            if repair.kind != 'failed' or resource not in unmanaged or (self.node, resource) not in before.active:
+                continue
+            others = sorted(node for node in repair.nodes if (node, resource) not in before.active)
+            if others:
+                yield Element('degraded', resource=resource, other=others[0])

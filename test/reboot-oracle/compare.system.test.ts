@@ -63,6 +63,7 @@ const REFUSALS: Readonly<Record<string, readonly string[]>> = {
     'PacemakerFailoverNotReady,PacemakerRebootUnsafe/degraded',
   ],
   'pinned-only-after-crash': ['', ''],
+  'unmanaged-failed-primary': ['PacemakerRebootUnsafe/degraded', '', '', ''],
   'unmanaged-ping': ['', 'PacemakerRebootUnsafe/uncertain'],
 };
 
