@@ -56,6 +56,8 @@ export async function testRpm(
     machine.copy(findPackage('rpm'), '/root/exporter.rpm');
     machine.copy(findPackage('rpm', '0.6.0'), '/root/earlier.rpm');
     await machine.boot();
+    // Debian 12's rpm has its database in the home directory, where zypper does not look.
+    machine.sh("mkdir -p /etc/rpm && echo '%_dbpath /var/lib/rpm' >/etc/rpm/macros");
     addRepository(machine);
     publishStubs(machine, STUBS);
     await step(`${manager} refuses the package with Node.js 16`, () =>
