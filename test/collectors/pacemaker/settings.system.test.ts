@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { Exporter } from '../../lab/exporter.ts';
 import { Lab } from '../../lab/lab.ts';
+import { isPacemaker20 } from '../../lab/pacemaker-release.ts';
 import {
   startPacemakerHelper,
   startPacemakerWithResources,
@@ -31,19 +32,23 @@ async function waitForCheck(id: string, isFailing: boolean): Promise<void> {
   );
 }
 
-test('a duplicate operation is reported until it is removed', async () => {
-  const operations =
-    '<op id="often" name="monitor" interval="10s"/><op id="again" name="monitor" interval="10"/>';
-  await run(
-    `cibadmin --create --scope resources --xml-text '<primitive id="db" class="ocf" provider="pacemaker" type="Dummy"><operations>${operations}</operations></primitive>'`,
-  );
-  await waitForCheck('PacemakerConfigInvalid', true);
-  expect(await run('! crm_verify --live-check --verbose 2>&1')).toContain(
-    'again is duplicate of often',
-  );
-  await run(`cibadmin --delete --xml-text '<op id="again"/>'`);
-  await waitForCheck('PacemakerConfigInvalid', false);
-});
+// Pacemaker 2.0 checks operations only for a node that is online, so not with an empty status.
+test.skipIf(isPacemaker20)(
+  'a duplicate operation is reported until it is removed',
+  async () => {
+    const operations =
+      '<op id="often" name="monitor" interval="10s"/><op id="again" name="monitor" interval="10"/>';
+    await run(
+      `cibadmin --create --scope resources --xml-text '<primitive id="db" class="ocf" provider="pacemaker" type="Dummy"><operations>${operations}</operations></primitive>'`,
+    );
+    await waitForCheck('PacemakerConfigInvalid', true);
+    expect(await run('! crm_verify --live-check --verbose 2>&1')).toContain(
+      'again is duplicate of often',
+    );
+    await run(`cibadmin --delete --xml-text '<op id="again"/>'`);
+    await waitForCheck('PacemakerConfigInvalid', false);
+  },
+);
 
 test('a fence delay that exceeds stonith-timeout is reported until the timeout is raised', async () => {
   const parameters =
