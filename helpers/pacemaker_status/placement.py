@@ -18,6 +18,9 @@ class ResourcePlacement:
     def __init__(self, report: bytes) -> None:
         root = fromstring(report)
         self.is_maintenance_mode = root.find('.//cluster_options[@maintenance-mode="true"]') is not None
+        self.online_nodes = {
+            node.get('name', '') for node in root.iterfind('nodes/node[@online="true"]') if node.get('pending') != 'true'
+        }
         promotable = root.findall('.//clone[@multi_state="true"]//resource')
         # crm_mon does not mark a bundle as promotable, so only the roles show it.
         promotable += [each for each in root.iter('resource') if each.get('role') in PROMOTED_ROLES + UNPROMOTED_ROLES]

@@ -102,6 +102,9 @@ class RebootSimulation:
     def run(self) -> Element:
         """Returns the `reboot` element that helpers/README.md describes."""
         result = Element('reboot', node=self.node, complete='false')
+        # The scheduler never shuts down a node that has not joined yet, which would look like a hanging shutdown.
+        if self.node not in self.before.online_nodes:
+            return result
         risks = [*self.find_degraded_clones(), *self.find_unrecovered_clones()]
         if len(self.cluster.root.findall('status//lrm_resource')) <= MAX_HISTORY_ENTRIES:
             # TimeoutError is an OSError. The risks that were found before an error are still valid.

@@ -60,6 +60,7 @@ async function predict(cib: string, constants: Record<string, number> = {}) {
       ? readiness.flatMap(([, value]) => value ?? [])
       : [],
     reboot: decideReboot(cluster, 'node1'),
+    rebootElement: /<reboot .*/.exec(read('reasons'))?.[0],
   };
 }
 
@@ -143,3 +144,15 @@ test.each([
     ).toEqual([]);
   },
 );
+
+test.each([
+  ['offline', 'in_ccm="true" crmd="offline" join="down" expected="down"'],
+  ['still joining', 'in_ccm="true" crmd="online" join="down" expected="down"'],
+])('the shutdown of a node that is %s is not said to hang', async (_, nodeState) => {
+  const cib = buildLargeCib({ ...PINNED, resourceCount: 0 }).replace(
+    /<node_state id="1"[^>]*>/,
+    `<node_state id="1" uname="node1" ${nodeState}>`,
+  );
+  const { rebootElement } = await predict(cib);
+  expect(rebootElement).toBe('<reboot node="node1" complete="false" />');
+});
