@@ -274,9 +274,12 @@ class RebootSimulation:
             changes = [('Start', 'Stop'), ('Promote', 'Demote')] if before.serving_nodes[resource] else [('Start', 'Stop')]
             for gain, loss in changes:
                 gained = [each.node for each in actions if each.kind == gain]
+                # Pacemaker can fill the gap by moving this node's instance there, and starting a new one here.
+                moved = [each.node for each in actions if each.kind in ('Move', 'Migrate')]
                 # A stopped container has no host, and is reported as an instance of its bundle.
-                hosts = {host for node in gained for host in before.hosts_by_guest_node.get(node, {node})}
-                others = sorted(hosts - {self.node})
+                hosts = [host for node in gained + moved for host in sorted(before.hosts_by_guest_node.get(node, {node}))]
+                others = [host for host in hosts if host != self.node]
+                others.sort(key=lambda host: (host, resource) in before.active)
                 if others and len(gained) > sum(each.kind == loss for each in actions):
                     yield Element('degraded', resource=resource, other=others[0])
                     break

@@ -64,6 +64,11 @@ const REFUSALS: Readonly<Record<string, readonly string[]>> = {
   ],
   'pinned-only-after-crash': ['', ''],
   'unmanaged-failed-primary': ['PacemakerRebootUnsafe/degraded', '', '', ''],
+  'shuffled-instances': [
+    'PacemakerRebootUnsafe/degraded',
+    '',
+    'PacemakerRebootUnsafe/degraded',
+  ],
   'unmanaged-ping': ['', 'PacemakerRebootUnsafe/uncertain'],
 };
 
