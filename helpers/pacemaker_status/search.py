@@ -38,10 +38,9 @@ class CauseSearch:
         # Guest nodes fail with their host.
         guest_nodes = [guest for guest, hosts in self.placement.hosts_by_guest_node.items() if failed_node in hosts]
         self.lost_nodes = {failed_node, *guest_nodes}
-        # Resources without a promoted instance that run only on the failed node. They survive if they start elsewhere.
+        # Resources on the failed node that have no promoted instance. They survive if any replica runs elsewhere.
         on_lost_nodes = {resource for node, resource in self.placement.active if node in self.lost_nodes}
-        on_other_nodes = {resource for node, resource in self.placement.active if node not in self.lost_nodes}
-        self.lone_replicas = {each for each in on_lost_nodes - on_other_nodes if not self.placement.serving_nodes[each]}
+        self.unpromoted = {each for each in on_lost_nodes if not self.placement.serving_nodes[each]}
         self.failure_options = (f'--node-fail={failed_node}',) if failed_node else ()
         copy = self.copy_cib()
         self.repairs, self.influences = copy.repairs, InfluenceGraph(copy)
@@ -116,20 +115,26 @@ class CauseSearch:
     def is_serving_after(self, resource: str, transition: Iterable[Action]) -> bool:
         """Returns whether a resource would be serving on any node after a transition. Unpromoted instances do not count."""
         actions = [action for action in transition if action.subject == resource and action.kind not in FENCING_CAUSES]
-        if resource in self.lone_replicas:
-            return any(action.kind in ('Start', 'Move', 'Promote') for action in actions)
+        if resource in self.unpromoted:
+            return self.has_replica_after(resource, actions)
         stops = [action for action in actions if action.kind in ('Stop', 'Demote')]
         if self.placement.serving_nodes[resource] - self.lost_nodes - {action.node for action in stops}:
             return True
         needs_promotion = resource in self.placement.promotable
         return any(action.is_promoted or not needs_promotion for action in actions if action not in stops)
 
+    def has_replica_after(self, resource: str, actions: List[Action]) -> bool:
+        """Returns whether a resource would be active in any role on a remaining node, after its own actions."""
+        nodes = {node for node, name in self.placement.active if name == resource} - self.lost_nodes
+        stopped = {action.node for action in actions if action.kind == 'Stop'}
+        return bool(nodes - stopped) or any(action.kind in ('Start', 'Move', 'Promote') for action in actions)
+
     def list_resources_to_explain(self) -> List[str]:
         """Returns the resources that are not serving or, with a failed node, those that could be lost."""
         return [
             resource
             for resource, nodes in self.placement.serving_nodes.items()
-            if bool(nodes or resource in self.lone_replicas) == bool(self.failed_node)
+            if bool(nodes or resource in self.unpromoted) == bool(self.failed_node)
         ]
 
     def explain_pending_starts(self, resources: List[str]) -> Iterator[Element]:

@@ -69,6 +69,10 @@ const REFUSALS: Readonly<Record<string, readonly string[]>> = {
     '',
     'PacemakerRebootUnsafe/degraded',
   ],
+  'replicas-depend-on-pinned': [
+    'PacemakerRebootWouldStopResource',
+    'PacemakerFailoverNotReady',
+  ],
   'unmanaged-ping': ['', 'PacemakerRebootUnsafe/uncertain'],
 };
 
@@ -89,6 +93,10 @@ test('may-reboot agrees with the oracle on the hand-made cases', async () => {
       rabbitmq: 'right',
     },
   );
+  // Without a primary, the other node's replica stops with the pinned resource.
+  expect(
+    results.find((result) => result.case === 'replicas-depend-on-pinned')?.readiness,
+  ).toEqual({ backup: 'missing', paf: 'missing' });
   // The replica is pinned to its node, so pacemaker_failover_ready is omitted.
   expect(
     results.filter((result) => result.case === 'lone-replica')[1]?.readiness,
