@@ -1,4 +1,8 @@
-import type { ClusterEvent } from '../model/event.ts';
+import {
+  type ClusterEvent,
+  getDepartedNode,
+  type NodeDepartureEvent,
+} from '../model/event.ts';
 import type { Node } from '../model/node.ts';
 import { mergeAlertPeriodsOfAllExporters } from './alert-periods.ts';
 import { CLOCK_SKEW_TOLERANCE_MS, convertEventToLocalClock } from './clock-offset.ts';
@@ -26,7 +30,9 @@ export function buildTimeline(
         'resource' in event ||
         !derived.some((other) => duplicatesDerivedEvent(event, other)),
     );
-  const unique = mergeAlertPeriodsOfAllExporters(dropRepeatedResourceEvents(stored));
+  const unique = mergeAlertPeriodsOfAllExporters(
+    dropRepeatedResourceEvents(stored),
+  ).map((event) => dateFailoverAfterDeparture(event, departures));
   return sortNewestFirst([
     ...mergeStoredAndDerivedDepartures(unique, departures),
     ...derived,
@@ -49,6 +55,26 @@ function withObserver(event: ClusterEvent, localNode: Node | undefined): Cluster
   return localNode && needsObserver
     ? { from: { ...localNode, time: event.time }, ...event }
     : event;
+}
+
+/**
+ * Moves the start or promotion of a resource behind the departure of the node that ran it, if
+ * both happened within a second. Pacemaker truncates its times to whole seconds, and without
+ * fencing it recovers a resource that quickly.
+ */
+function dateFailoverAfterDeparture(
+  event: ClusterEvent,
+  departures: readonly NodeDepartureEvent[],
+): ClusterEvent {
+  if (event.kind !== 'started' && event.kind !== 'promoted') return event;
+  const cause = departures.find(
+    (departure) =>
+      departure.time >= event.time &&
+      departure.time < event.time + 1000 &&
+      getDepartedNode(departure).name !== event.node &&
+      departure.resources?.includes(event.resource),
+  );
+  return cause ? { ...event, time: cause.time + 1 } : event;
 }
 
 const areSimultaneous = (a: ClusterEvent, b: ClusterEvent): boolean =>

@@ -1,0 +1,25 @@
+import { expect, test } from 'vitest';
+import { buildTimeline } from '../../exporter/history/timeline.ts';
+
+const departure = {
+  kind: 'loss',
+  time: 10_700,
+  node: { id: 1, name: 'node1' },
+  resources: ['web'],
+};
+
+test.each([
+  ['in the same second follows the failure', 'web', 'node2', 10_000, true],
+  ['in an earlier second precedes the failure', 'web', 'node2', 9_000, false],
+  ['on the failed node precedes the failure', 'web', 'node1', 10_000, false],
+  ['of another resource keeps its time', 'mail', 'node2', 10_000, false],
+])('a start %s', (_, resource, node, time, isNewest) => {
+  const derived = {
+    departures: [departure],
+    joins: [],
+    quorumChanges: [],
+    clockOffsets: new Map(),
+  };
+  const [newest] = buildTimeline(derived, [{ kind: 'started', resource, node, time }]);
+  expect(newest.kind).toBe(isNewest ? 'started' : 'loss');
+});
