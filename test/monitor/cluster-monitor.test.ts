@@ -132,8 +132,8 @@ test('regular scrapes of a quiet cluster do not restart the wait for events', as
 test('after a restart of Corosync, a loss of quorum is noticed without a scrape', async () => {
   await pass(20);
   corosync.condition = 'stopped';
+  await pass(5);
   corosync.condition = 'running';
-  await scrape();
   await pass(3);
   changes.length = 0;
   corosync.join([1]);
