@@ -58,7 +58,7 @@ function withObserver(event: ClusterEvent, localNode: Node | undefined): Cluster
 }
 
 /**
- * Moves the start or promotion of a resource behind the departure of the node that ran it, if
+ * Dates the start or promotion of a resource after the departure of the node that ran it, if
  * both happened within a second. Pacemaker truncates its times to whole seconds, and without
  * fencing it recovers a resource that quickly.
  */

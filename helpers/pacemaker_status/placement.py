@@ -18,6 +18,7 @@ class ResourcePlacement:
     def __init__(self, report: bytes) -> None:
         root = fromstring(report)
         self.is_maintenance_mode = root.find('.//cluster_options[@maintenance-mode="true"]') is not None
+        # The nodes that have finished joining the cluster.
         self.online_nodes = {
             node.get('name', '') for node in root.iterfind('nodes/node[@online="true"]') if node.get('pending') != 'true'
         }

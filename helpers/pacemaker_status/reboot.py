@@ -186,7 +186,7 @@ class RebootSimulation:
                 yield Element('uncertain', resource=resource)
 
     def list_local_clones(self, instances: Set[Tuple[str, str]]) -> Set[str]:
-        """Returns the clones that have an instance on this node among some pairs of node and resource."""
+        """Returns the clones on this node. `instances` are the pairs of node and resource to search."""
         return {resource for node, resource in instances if node == self.node and resource in self.before.cloned}
 
     def list_tested_attributes(self) -> Set[str]:
@@ -279,6 +279,7 @@ class RebootSimulation:
                 # A stopped container has no host, and is reported as an instance of its bundle.
                 hosts = [host for node in gained + moved for host in sorted(before.hosts_by_guest_node.get(node, {node}))]
                 others = [host for host in hosts if host != self.node]
+                # The message names the first node, so those without an instance come first.
                 others.sort(key=lambda host: (host, resource) in before.active)
                 if others and len(gained) > sum(each.kind == loss for each in actions):
                     yield Element('degraded', resource=resource, other=others[0])

@@ -80,7 +80,7 @@ export function* findQuorumLoss(
   );
 }
 
-/** Names the local node, because a notification is read far from "this node". */
+/** Describes the votes of the local partition. It names the node, for readers of a notification. */
 function describeVotes(state: CorosyncState): string {
   const { votes } = state;
   if (votes === undefined) return 'votequorum does not report the votes';
