@@ -14,10 +14,13 @@ export default defineConfig({
   test: {
     projects: [
       {
-        // Runs anywhere, in about a minute.
+        // Runs anywhere, in about half a minute.
         test: {
           ...withoutRoot,
           name: 'unit',
+          // Evaluating the product's modules again for each file would take longer than the tests.
+          isolate: false,
+          setupFiles: ['test/support/reset-worker.ts'],
           include: ['test/**/*.test.ts'],
           exclude: ['test/**/*.slow.test.ts', 'test/**/*.system.test.ts'],
         },

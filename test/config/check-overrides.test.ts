@@ -23,6 +23,7 @@ import type { ClusterState } from '../../exporter/health/state.ts';
 import { renderPage } from '../../exporter/http/status-page/page.ts';
 import { createProblem } from '../../exporter/model/problem.ts';
 import { log } from '../../exporter/util/log.ts';
+import { scaleRuns } from '../support/quick-run.ts';
 import {
   buildCluster,
   buildPacemaker,
@@ -33,7 +34,7 @@ import { tempDir } from '../support/temp-dir.ts';
 import { RELEASED_PHRASES } from './legacy-phrases.ts';
 
 const file = join(tempDir, 'exporter.yml');
-const RUNS = { seed: 1, numRuns: 200 };
+const RUNS = { seed: 1, numRuns: scaleRuns(200) };
 const DEFAULT_SECONDS = 120;
 
 async function readOverrides(text: string) {

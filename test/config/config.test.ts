@@ -4,6 +4,7 @@ import { array, assert, asyncProperty, constantFrom, oneof, string } from 'fast-
 import { describe, expect, test } from 'vitest';
 import { readConfig } from '../../exporter/config/config.ts';
 import { ConfigError } from '../../exporter/config/config-error.ts';
+import { scaleRuns } from '../support/quick-run.ts';
 import { tempDir } from '../support/temp-dir.ts';
 
 const file = join(tempDir, 'exporter.yml');
@@ -208,6 +209,6 @@ test('any file is either read, or refused with one line that names it', async ()
       expect(result).toBeInstanceOf(ConfigError);
       expect(result.message).toMatch(/^\S+exporter.yml:(\d+:)? [^\n\r]+$/);
     }),
-    { seed: 1, numRuns: 500 },
+    { seed: 1, numRuns: scaleRuns(500) },
   );
 });

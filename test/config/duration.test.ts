@@ -9,8 +9,9 @@ import {
 } from 'fast-check';
 import { expect, test } from 'vitest';
 import { parseDurationMs } from '../../exporter/config/duration.ts';
+import { scaleRuns } from '../support/quick-run.ts';
 
-const RUNS = { seed: 1, numRuns: 500 };
+const RUNS = { seed: 1, numRuns: scaleRuns(500) };
 
 test.each([
   ['0', 0],

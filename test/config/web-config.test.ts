@@ -7,6 +7,7 @@ import {
   describeTlsAndAuthentication,
   readWebConfig,
 } from '../../exporter/config/web-config.ts';
+import { scaleRuns } from '../support/quick-run.ts';
 import { tempDir } from '../support/temp-dir.ts';
 
 for (const name of ['server.pem', 'server.key', 'ca.pem', 'client.key']) {
@@ -158,6 +159,6 @@ test('a malformed user entry never results in a server without authentication', 
         expect(result.users.size).toBe(1);
       }
     }),
-    { seed: 1, numRuns: 200 },
+    { seed: 1, numRuns: scaleRuns(200) },
   );
 });

@@ -9,6 +9,7 @@ import { readConfig, settings } from '../../exporter/config/config.ts';
 import { ConfigError } from '../../exporter/config/config-error.ts';
 import { readWebConfig } from '../../exporter/config/web-config.ts';
 import { sh } from '../../exporter/util/shell.ts';
+import { scaleRuns } from '../support/quick-run.ts';
 import { tempDir } from '../support/temp-dir.ts';
 
 const {
@@ -25,7 +26,7 @@ const {
   uint8Array,
 } = fc;
 const file = join(tempDir, 'exporter.yml');
-const runs = { seed: 1, numRuns: 200 };
+const runs = { seed: 1, numRuns: scaleRuns(200) };
 const names = Object.keys(settings);
 const keys = [...names, 'basic_auth_users'];
 const sections = [

@@ -12,6 +12,7 @@ import { EventHistory } from '../../exporter/history/history.ts';
 import { HistoryStore } from '../../exporter/history/store.ts';
 import { renderPage } from '../../exporter/http/status-page/page.ts';
 import { log } from '../../exporter/util/log.ts';
+import { scaleRuns } from '../support/quick-run.ts';
 import { buildCluster } from '../support/states.ts';
 import { tempDir } from '../support/temp-dir.ts';
 
@@ -151,6 +152,6 @@ test('the status page renders, whatever value a key of a valid line has', () => 
       });
       expect(renderPage(state)).toContain('History');
     }),
-    { seed: 67, numRuns: 400 },
+    { seed: 67, numRuns: scaleRuns(400) },
   );
 }, 300_000);

@@ -24,6 +24,7 @@ import { createWebServer } from '../../exporter/http/server.ts';
 import type { TargetGroup } from '../../exporter/http/service-discovery.ts';
 import { ClusterMonitor } from '../../exporter/monitor/cluster-monitor.ts';
 import { log } from '../../exporter/util/log.ts';
+import { scaleRuns, slowTest } from '../support/quick-run.ts';
 import { tempDir } from '../support/temp-dir.ts';
 
 const certificate = (name: string) => new URL(`certificates/${name}`, import.meta.url);
@@ -259,27 +260,30 @@ describe('with users', () => {
           (await fetch(`http://127.0.0.1:${port}/metrics`, { headers })).status,
         ).toBe(401);
       }),
-      { seed: 1, numRuns: 100 },
+      { seed: 1, numRuns: scaleRuns(100) },
     );
   });
 
-  test('rejecting an unknown user takes as long as rejecting a known one', async () => {
-    const port = await serve(
-      `basic_auth_users:\n  prometheus: $2b$10$${hash.slice(4)}\n`,
-    );
-    const fastest = {
-      stranger: Number.POSITIVE_INFINITY,
-      prometheus: Number.POSITIVE_INFINITY,
-    };
-    for (let i = 0; i < 16; i += 1) {
-      const user = i % 2 ? 'stranger' : 'prometheus';
-      const start = performance.now();
-      await login(port, `${user}:wrong`);
-      fastest[user] = Math.min(fastest[user], performance.now() - start);
-    }
-    // Without a hash to check, it would be 50 times faster.
-    expect(fastest.stranger).toBeGreaterThan(fastest.prometheus / 4);
-  });
+  slowTest(
+    'rejecting an unknown user takes as long as rejecting a known one',
+    async () => {
+      const port = await serve(
+        `basic_auth_users:\n  prometheus: $2b$10$${hash.slice(4)}\n`,
+      );
+      const fastest = {
+        stranger: Number.POSITIVE_INFINITY,
+        prometheus: Number.POSITIVE_INFINITY,
+      };
+      for (let i = 0; i < 16; i += 1) {
+        const user = i % 2 ? 'stranger' : 'prometheus';
+        const start = performance.now();
+        await login(port, `${user}:wrong`);
+        fastest[user] = Math.min(fastest[user], performance.now() - start);
+      }
+      // Without a hash to check, it would be 50 times faster.
+      expect(fastest.stranger).toBeGreaterThan(fastest.prometheus / 4);
+    },
+  );
 });
 
 test('pipelined requests get at most one response', async () => {

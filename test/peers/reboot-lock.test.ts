@@ -16,6 +16,7 @@ import { REBOOT_LOCK_CPG_GROUP } from '../../exporter/model/peers.ts';
 import type { ActiveAndReleasedLockClaims } from '../../exporter/peers/lock-messages.ts';
 import type { RebootLockStore } from '../../exporter/peers/lock-store.ts';
 import { RebootLock } from '../../exporter/peers/reboot-lock.ts';
+import { scaleRuns } from '../support/quick-run.ts';
 
 // Three exporters on a model of CPG: messages reach all of them in the same order, but each
 // exporter handles them at its own pace.
@@ -412,7 +413,7 @@ test('a granted lock survives any sequence of upgrades, restarts and SIGKILLs, w
         expect(await acquire(2)).toBe(heldBy(1));
       },
     ),
-    { seed: 1, numRuns: 150 },
+    { seed: 1, numRuns: scaleRuns(150) },
   );
 });
 
@@ -475,7 +476,7 @@ test('without state directories, two nodes never hold the lock at once, in any s
       grants += holdersAtEachGrant.length;
       expect(holdersAtEachGrant.filter((holders) => holders.length > 1)).toEqual([]);
     }),
-    { seed: 1, numRuns: 400 },
+    { seed: 1, numRuns: scaleRuns(400) },
   );
-  expect(grants).toBeGreaterThan(100);
+  expect(grants).toBeGreaterThan(scaleRuns(100));
 });

@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { findUnappliedConfigKeys } from '../../../exporter/collectors/corosync/config-drift.ts';
 import { parseCorosyncConf } from '../../../exporter/collectors/corosync/config-parser.ts';
 import { VotequorumFlag } from '../../../src/index.ts';
+import { scaleRuns } from '../../support/quick-run.ts';
 import {
   describeRunning,
   editArbitrary,
@@ -40,7 +41,7 @@ test('every way to write the same settings gives the same keys', () => {
     const parsed = parseCorosyncConf(formatConfig(settings, style), false);
     expect(selectFileKeys(parsed)).toEqual(selectFileKeys(toCmap(settings)));
   });
-  fc.assert(property, { seed: 64, numRuns: 200 });
+  fc.assert(property, { seed: 64, numRuns: scaleRuns(200) });
 });
 
 test('exactly the edited keys are reported', () => {
@@ -55,7 +56,7 @@ test('exactly the edited keys are reported', () => {
       expect([...drift].sort()).toEqual(listDifferences(before, after));
     },
   );
-  fc.assert(property, { seed: 64, numRuns: 300 });
+  fc.assert(property, { seed: 64, numRuns: scaleRuns(300) });
 });
 
 test('any text gives a short list of names', () => {
@@ -73,7 +74,7 @@ test('any text gives a short list of names', () => {
     const running = { ...describeRunning(toCmap(TWO_NODES)), isCorosync2 };
     expect(findUnappliedConfigKeys(parts.join('\n'), running)).not.toContain('');
   });
-  fc.assert(property, { seed: 64, numRuns: 500 });
+  fc.assert(property, { seed: 64, numRuns: scaleRuns(500) });
   const many = Array.from({ length: 1000 }, (_, i) => `key${i}: 1`);
   const drift = findDrift(section('totem', ...many, 'netmtu: 1400'), {});
   expect([drift.length, drift[0]]).toEqual([32, 'netmtu']);

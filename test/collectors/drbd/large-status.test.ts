@@ -13,6 +13,7 @@ import {
   stopDrbdHelper,
   waitForNextState,
 } from '../../helpers/drbd-status.ts';
+import { scaleRuns, slowTest } from '../../support/quick-run.ts';
 import { buildCluster } from '../../support/states.ts';
 import {
   buildDrbdResource,
@@ -63,35 +64,39 @@ test('a file of many pieces yields every resource, whatever its names and layout
         typeof drbd === 'object' && drbd.resources.map((each) => each.name),
       ).toEqual(names);
     }),
-    { seed: 1, numRuns: 10 },
+    { seed: 1, numRuns: scaleRuns(10) },
   );
 }, 120_000);
 
-test("a large status is parsed again after a change of state, but not of DRBD's counters", async () => {
-  const reader = new DrbdStatusReader(helperOutputFile, procDrbdFile);
-  const publishAndCountParses = async (written: number, peer: object) => {
-    const resources = buildResources(200, { node2: peer });
-    const devices = [{ volume: 0, 'disk-state': 'UpToDate', written }];
-    setDrbdsetupOutput(resources.map((each) => ({ ...each, devices })));
-    startDrbdHelper();
-    await waitForNextState();
-    let text = '';
-    const readText = () => (text = readFileSync(helperOutputFile, 'utf8'));
-    await expect
-      .poll(readText, { timeout: 20_000 })
-      .toMatch(/^(\d+)\n.*==> \1\ndigest \w+\n$/s);
-    await stopDrbdHelper();
-    writeFileSync(helperOutputFile, text);
-    vi.mocked(parseDrbdResource).mockClear();
-    expect(reader.report(buildCluster()).state?.drbd).toMatchObject({
-      resources: { length: 200 },
-    });
-    return vi.mocked(parseDrbdResource).mock.calls.length;
-  };
-  expect(await publishAndCountParses(1, {})).toBe(200);
-  expect(await publishAndCountParses(2, {})).toBe(0);
-  expect(await publishAndCountParses(2, behind)).toBe(200);
-}, 120_000);
+slowTest(
+  "a large status is parsed again after a change of state, but not of DRBD's counters",
+  async () => {
+    const reader = new DrbdStatusReader(helperOutputFile, procDrbdFile);
+    const publishAndCountParses = async (written: number, peer: object) => {
+      const resources = buildResources(200, { node2: peer });
+      const devices = [{ volume: 0, 'disk-state': 'UpToDate', written }];
+      setDrbdsetupOutput(resources.map((each) => ({ ...each, devices })));
+      startDrbdHelper();
+      await waitForNextState();
+      let text = '';
+      const readText = () => (text = readFileSync(helperOutputFile, 'utf8'));
+      await expect
+        .poll(readText, { timeout: 20_000 })
+        .toMatch(/^(\d+)\n.*==> \1\ndigest \w+\n$/s);
+      await stopDrbdHelper();
+      writeFileSync(helperOutputFile, text);
+      vi.mocked(parseDrbdResource).mockClear();
+      expect(reader.report(buildCluster()).state?.drbd).toMatchObject({
+        resources: { length: 200 },
+      });
+      return vi.mocked(parseDrbdResource).mock.calls.length;
+    };
+    expect(await publishAndCountParses(1, {})).toBe(200);
+    expect(await publishAndCountParses(2, {})).toBe(0);
+    expect(await publishAndCountParses(2, behind)).toBe(200);
+  },
+  120_000,
+);
 
 test('a large file is parsed when it is written, and the next read has its events', async () => {
   const onChange = vi.fn();
@@ -149,16 +154,21 @@ test.each([
   },
 );
 
-test('a mass failure has a limited number of alerts, says so, and loses no problem', async () => {
-  writeHelperOutput(buildResources(3_001, { node2: behind, node3: behind }));
-  const state = await readMonitoredState();
-  const isStale = ({ check }: { check: { id: string } }) => check.id === 'DrbdCopyOld';
-  expect(state.alerts.filter(isStale)).toHaveLength(1_000);
-  expect(state.alerts.filter((alert) => !isStale(alert))).toMatchObject([
-    {
-      labels: { input: 'number of alerts' },
-      cause: expect.stringContaining('DrbdCopyOld'),
-    },
-  ]);
-  expect(listProblems(state).filter(isStale)).toHaveLength(6_002);
-}, 120_000);
+slowTest(
+  'a mass failure has a limited number of alerts, says so, and loses no problem',
+  async () => {
+    writeHelperOutput(buildResources(3_001, { node2: behind, node3: behind }));
+    const state = await readMonitoredState();
+    const isStale = ({ check }: { check: { id: string } }) =>
+      check.id === 'DrbdCopyOld';
+    expect(state.alerts.filter(isStale)).toHaveLength(1_000);
+    expect(state.alerts.filter((alert) => !isStale(alert))).toMatchObject([
+      {
+        labels: { input: 'number of alerts' },
+        cause: expect.stringContaining('DrbdCopyOld'),
+      },
+    ]);
+    expect(listProblems(state).filter(isStale)).toHaveLength(6_002);
+  },
+  120_000,
+);

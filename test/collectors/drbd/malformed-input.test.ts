@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { drbdMetrics } from '../../../exporter/collectors/drbd/metrics.ts';
+import { scaleRuns } from '../../support/quick-run.ts';
 import {
   buildDrbdResource,
   readClusterState,
@@ -9,7 +10,7 @@ import {
   writeHelperOutput,
 } from './states.ts';
 
-const runs = { seed: 1, numRuns: 200 };
+const runs = { seed: 1, numRuns: scaleRuns(200) };
 
 /** Concatenates the output of `check`, the page and the metrics for a helper output. */
 function renderAllOutputs(helperOutput: string): string {

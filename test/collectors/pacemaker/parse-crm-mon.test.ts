@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { parsePacemakerStatus } from '../../../exporter/collectors/pacemaker/parse/crm-mon.ts';
+import { scaleRuns } from '../../support/quick-run.ts';
 import { loadState, readRecordedXml } from './situation.ts';
 
 test('fail counts and bans are parsed', () => {
@@ -102,7 +103,7 @@ test('damaged XML yields a state with nodes, or no state, but never an exception
       expect(state === undefined || state.nodes.length > 0).toBe(true);
     },
   );
-  fc.assert(property, { seed: 20, numRuns: 500 });
+  fc.assert(property, { seed: 20, numRuns: scaleRuns(500) });
 });
 
 test('an anti-colocation records the roles that it applies to, in both directions', () => {

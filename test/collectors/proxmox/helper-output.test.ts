@@ -5,6 +5,7 @@ import { findHaProblems } from '../../../exporter/collectors/proxmox/problems.ts
 import { ProxmoxHaStatusReader } from '../../../exporter/collectors/proxmox/reader.ts';
 import { summarizeHaGuestsAndNodes } from '../../../exporter/collectors/proxmox/services.ts';
 import type { ProxmoxState } from '../../../exporter/collectors/proxmox/state.ts';
+import { scaleRuns } from '../../support/quick-run.ts';
 import { buildContext, file, formatHelperOutput, started, status } from './pve.ts';
 
 function evaluate(state: ProxmoxState) {
@@ -42,7 +43,7 @@ test('malformed files are either parsed or reported as unresponsive, and never t
       else expect(state).toBe('silent');
     },
   );
-  fc.assert(property, { seed: 1, numRuns: 300 });
+  fc.assert(property, { seed: 1, numRuns: scaleRuns(300) });
 });
 
 // An exporter in a container can be newer than the helper on its host.

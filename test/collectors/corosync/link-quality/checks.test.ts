@@ -15,6 +15,7 @@ import {
   decodePeerReport,
   encodePeerReport,
 } from '../../../../exporter/peers/legacy-protocol.ts';
+import { scaleRuns } from '../../../support/quick-run.ts';
 import { buildCluster } from '../../../support/states.ts';
 import { findProblems } from '../find-problems.ts';
 
@@ -314,9 +315,9 @@ test('any link quality in a received report is rejected, or gives faults with va
           );
       }
     }),
-    { seed: 65, numRuns: 400 },
+    { seed: 65, numRuns: scaleRuns(400) },
   );
-  expect(accepted).toBeGreaterThan(50);
+  expect(accepted).toBeGreaterThan(scaleRuns(50));
 });
 
 test('in two nodes, the survivor of repeated crashes and reboots does not drop out, nor does its peer', () => {

@@ -2,6 +2,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { LinkQualityEstimator } from '../../../../exporter/collectors/corosync/link-quality/estimator.ts';
 import type { MeasuredLinkQuality } from '../../../../exporter/model/link-quality.ts';
+import { scaleRuns } from '../../../support/quick-run.ts';
 
 /** A link with one ping per second, whose counters follow knet's integer arithmetic. */
 class SimulatedLink {
@@ -125,7 +126,7 @@ test('pings that are in flight at any of the readings are not losses', () => {
         link.advance({ lost: count - (counts[index - 1] ?? 0) });
       expect(link.quality).toMatchObject({ lossEpisodes: 0, lossRatio: 0 });
     }),
-    { seed: 65, numRuns: 50 },
+    { seed: 65, numRuns: scaleRuns(50) },
   );
 });
 

@@ -193,6 +193,7 @@ test('does not run drbdsetup while the module is not loaded (ClusterLabs/ha_clus
   await waitForNextState();
   rmSync(procDrbdFile);
   expect(readClusterState().drbd).toBe('absent');
+  await stopDrbdHelper();
   // drbdsetup would load the module.
   writeFileSync(callLog, '');
   startDrbdHelper();
