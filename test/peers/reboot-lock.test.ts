@@ -262,6 +262,24 @@ test('a request is denied if an exporter does not reply', async () => {
   expect(await acquire(2)).toBe(GRANTED);
 });
 
+test.each([
+  ['the lock is released', () => release(2)],
+  ['its node reboots', () => Object.assign(bootIds, { 1: 'd' })],
+])(
+  'a request that all approve is denied if %s before the last reply',
+  async (_, interrupt) => {
+    getExporter(3).isFrozen = true;
+    const request = getExporter(1).lock.acquire(1, NODE_IDS);
+    await advance(500);
+    await interrupt();
+    getExporter(3).isFrozen = false;
+    expect((await settle(request))?.reason).toMatch(
+      /node1 rebooted during the request, or the lock was released/,
+    );
+    expect(await acquire(2)).toBe(GRANTED);
+  },
+);
+
 test('a rolling restart of all exporters neither loses nor extends the lock', async () => {
   expect(await acquire(1)).toBe(GRANTED);
   await advance(8 * MINUTE_MS);
