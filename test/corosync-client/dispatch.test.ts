@@ -4,7 +4,7 @@ import type { SimulatedCorosync } from '../../exporter/demo/simulated-corosync.t
 import { ClusterMonitor } from '../../exporter/monitor/cluster-monitor.ts';
 import { CpgReason, CsError } from '../../src/index.ts';
 import { createScraper } from '../support/expose-text.ts';
-import { member, pass, scrape as scrapeFrom } from '../support/simulation.ts';
+import { member, pass, read, scrape as scrapeFrom } from '../support/simulation.ts';
 
 // The monitor in these tests has no poll loop, so events stay queued until the next scrape.
 
@@ -24,6 +24,7 @@ const countedFor = (counter: string, id: number) =>
   `corosync_membership_node_${counter}_total{node_id="${id}",node="node${id}"}`;
 
 let corosync: SimulatedCorosync;
+let monitor: ClusterMonitor;
 let expose: () => Promise<string>;
 const scrape = () => scrapeFrom(expose);
 
@@ -31,7 +32,8 @@ beforeEach(async () => {
   // This stops the shared monitor, which these tests do not use.
   vi.clearAllTimers();
   corosync = createDemoCorosync();
-  expose = createScraper(new ClusterMonitor({ corosync, joinsGroups: true }));
+  monitor = new ClusterMonitor({ corosync, joinsGroups: true });
+  expose = createScraper(monitor);
   await scrape();
   await scrape();
 });
@@ -133,4 +135,16 @@ test('after Corosync has stopped, the connections are down and its state is omit
     expect(value(`corosync_library_connected{library="${library}"}`), library).toBe(0);
   expect(value('corosync_sync_in_progress')).toBeUndefined();
   expect(value('corosync_votequorum_total_votes')).toBeUndefined();
+});
+
+test('the alert of a node without quorum fires after 20 seconds, and not before', async () => {
+  const readStateAfter = async (seconds: number) => {
+    await pass(seconds);
+    const { alerts = [] } = await read(monitor);
+    return alerts.find(({ check }) => check.id === 'CorosyncNodeWithoutQuorum')?.state;
+  };
+  corosync.join([1, 2]);
+  await scrape();
+  expect(await readStateAfter(15)).toBe('pending');
+  expect(await readStateAfter(6)).toBe('firing');
 });

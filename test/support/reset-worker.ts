@@ -32,6 +32,11 @@ function mocksModules(path: string, visited = new Set<string>()): boolean {
   if (!path.startsWith(TEST_DIRECTORY) || visited.has(path)) return false;
   visited.add(path);
   const source = readFileSync(path, 'utf8');
+  // After such a mock of node:fs, file streams hang in later test files of the worker.
+  if (/\bvi\.mock\('node:[^']*', \{ spy: true/.test(source))
+    throw new Error(
+      `${path}: mock single functions of a Node.js module, with a factory`,
+    );
   if (/\bvi\.(mock|doMock|resetModules)\(/.test(source)) return true;
   return [...source.matchAll(/^(?:import|\}).* '(\.[^']*\.ts)';$/gm)].some(
     ([, imported = '']) => mocksModules(resolve(dirname(path), imported), visited),

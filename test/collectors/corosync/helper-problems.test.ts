@@ -4,7 +4,10 @@ import { createMissingStatusHelperProblem } from '../../../exporter/collectors/c
 import { buildCluster } from '../../support/states.ts';
 
 // The tests run as root, which may read any directory.
-vi.mock('node:fs', { spy: true });
+vi.mock('node:fs', async (importOriginal) => {
+  const fs = await importOriginal<typeof import('node:fs')>();
+  return { ...fs, accessSync: vi.fn(fs.accessSync) };
+});
 
 const daemon = {
   name: 'Pacemaker',

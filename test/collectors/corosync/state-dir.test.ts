@@ -5,7 +5,10 @@ import {
   isStateDirWritable,
 } from '../../../exporter/collectors/corosync/state-dir.ts';
 
-vi.mock('node:fs/promises', { spy: true });
+vi.mock('node:fs/promises', async (importOriginal) => {
+  const fs = await importOriginal<typeof import('node:fs/promises')>();
+  return { ...fs, stat: vi.fn(fs.stat) };
+});
 
 // In the exporter's systemd unit, every mount is read-only, even if its file system is not.
 const mounts = (options: string, more = '') =>

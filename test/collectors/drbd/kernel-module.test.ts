@@ -15,7 +15,10 @@ import {
   writeHelperOutput,
 } from './states.ts';
 
-vi.mock('node:fs', { spy: true });
+vi.mock('node:fs', async (importOriginal) => {
+  const fs = await importOriginal<typeof import('node:fs')>();
+  return { ...fs, readFileSync: vi.fn(fs.readFileSync) };
+});
 
 type Files = Readonly<Record<string, string>>;
 

@@ -13,7 +13,10 @@ import {
   writeHelperOutput,
 } from './states.ts';
 
-vi.mock('node:fs', { spy: true });
+vi.mock('node:fs', async (importOriginal) => {
+  const fs = await importOriginal<typeof import('node:fs')>();
+  return { ...fs, openSync: vi.fn(fs.openSync) };
+});
 
 const behind = { connection: 'Connecting', outOfSync: 8 };
 
