@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 /** The working tree, or a published version of this project. */
-export type Release = 'current' | '0.6.0' | '0.5.0';
+export type Release = 'current' | '0.7.0' | '0.6.0' | '0.5.0';
 
 /** The paths of the executables of one release. */
 export interface ReleaseBuild {
@@ -14,7 +14,22 @@ export interface ReleaseBuild {
 }
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
-const COMMITS = { '0.6.0': '7b4678c', '0.5.0': '8864284' } as const;
+
+/** Where a published version is in the Git history, and where its build has the helper. */
+interface ReleaseSource {
+  readonly commit: string;
+  readonly helperDirectory: string;
+}
+
+const SOURCES: Readonly<Record<Exclude<Release, 'current'>, ReleaseSource>> = {
+  '0.7.0': { commit: '964c8a6e', helperDirectory: 'dist/helpers' },
+  '0.6.0': { commit: '7b4678c', helperDirectory: 'packaging' },
+  '0.5.0': { commit: '8864284', helperDirectory: 'packaging' },
+};
+
+/** Whether a text, such as the value of a flag, names a release. */
+export const isRelease = (text: string): text is Release =>
+  text === 'current' || Object.hasOwn(SOURCES, text);
 
 /** The executables that `npm run build` creates from the working tree. */
 export const currentBuild: ReleaseBuild = {
@@ -31,12 +46,12 @@ const builds = new Map<Release, ReleaseBuild>();
  */
 export function buildRelease(release: Release): ReleaseBuild {
   if (release === 'current') return currentBuild;
-  const build = builds.get(release) ?? buildCommit(COMMITS[release]);
+  const build = builds.get(release) ?? buildCommit(SOURCES[release]);
   builds.set(release, build);
   return build;
 }
 
-function buildCommit(commit: string): ReleaseBuild {
+function buildCommit({ commit, helperDirectory }: ReleaseSource): ReleaseBuild {
   const directory = mkdtempSync(join(tmpdir(), `corosync-exporter-${commit}-`));
   process.once('exit', () => rmSync(directory, { recursive: true, force: true }));
   // The Pacemaker helper runs as the user hacluster.
@@ -52,6 +67,6 @@ function buildCommit(commit: string): ReleaseBuild {
   });
   return {
     exporter: join(directory, 'dist/exporter/main.js'),
-    pacemakerHelper: join(directory, 'packaging/pacemaker-status'),
+    pacemakerHelper: join(directory, helperDirectory, 'pacemaker-status'),
   };
 }
