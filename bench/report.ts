@@ -18,16 +18,12 @@ const changes = run(
 );
 const commit = `${run('git', 'rev-parse', '--short', 'HEAD')}${changes && ', with uncommitted changes'}`;
 
-/** Writes docs/reports/NAME.md, with the commit, the machine and the date. */
-export function writeReport(
-  name: string,
-  title: string,
-  paragraphs: readonly string[],
-): void {
+/** Describes the commit, the date and the machine of a measurement. */
+export function describeOrigin(): string {
   const corosync = /version '([\d.]+)'/.exec(run('corosync', '-v'))?.[1];
   const prometheus = /version ([\d.]+)/.exec(run('prometheus', '--version'))?.[1];
   const [cpu] = cpus();
-  const origin = [
+  return [
     `Commit ${commit}`,
     new Date().toISOString().slice(0, 10),
     `corosync ${corosync}`,
@@ -35,8 +31,21 @@ export function writeReport(
     `Node.js ${process.versions.node}`,
     `${cpus().length} cores${cpu && ` (${cpu.model.trim()})`}`,
   ].join(' · ');
-  const file = fileURLToPath(new URL(`../docs/reports/${name}.md`, import.meta.url));
-  writeFileSync(file, `${[`# ${title}`, origin, ...paragraphs].join('\n\n')}\n`);
+}
+
+/** Returns the path of docs/reports/NAME.md. */
+export const getReportPath = (name: string): string =>
+  fileURLToPath(new URL(`../docs/reports/${name}.md`, import.meta.url));
+
+/** Writes docs/reports/NAME.md, with the commit, the machine and the date. */
+export function writeReport(
+  name: string,
+  title: string,
+  paragraphs: readonly string[],
+): void {
+  const file = getReportPath(name);
+  const blocks = [`# ${title}`, describeOrigin(), ...paragraphs];
+  writeFileSync(file, `${blocks.join('\n\n')}\n`);
   console.log(file);
 }
 

@@ -1,0 +1,83 @@
+// Measures what the exporters add to Corosync's network, on real clusters. Each part writes its
+// section of docs/reports/network.md as soon as it has finished.
+//
+//   npm run bench:network -- [FLAG...] [PART...]
+//
+// Parts: loss, loss-pacemaker, datagram, sync, idle, mixed. The default is all of them.
+// idle and mixed run in the background, and the others in the given order.
+//
+//   --release 0.7.0    Measures an earlier release, and only prints the results.
+//   --runs 3           The number of runs of loss and loss-pacemaker.
+//   --loss-seconds 75  The duration of the packet loss.
+//   --idle-minutes 60  The duration of idle. mixed takes the same, but at most five minutes.
+import { parseArgs } from 'node:util';
+import { buildRelease, isRelease } from '../test/lab/releases.ts';
+import { datagramPart } from './network/datagram.ts';
+import { idlePart } from './network/idle.ts';
+import { lossPart, pacemakerLossPart } from './network/loss.ts';
+import { buildOldReleases, mixedPart } from './network/mixed.ts';
+import type { Part, PartOptions } from './network/part.ts';
+import { writeSection } from './network/report.ts';
+import { syncPart } from './network/sync.ts';
+
+const PARTS = [
+  lossPart,
+  pacemakerLossPart,
+  datagramPart,
+  syncPart,
+  idlePart,
+  mixedPart,
+];
+
+const { values, positionals } = parseArgs({
+  options: {
+    release: { type: 'string', default: 'current' },
+    runs: { type: 'string', default: '3' },
+    'loss-seconds': { type: 'string', default: '75' },
+    'idle-minutes': { type: 'string', default: '60' },
+  },
+  allowPositionals: true,
+});
+if (!isRelease(values.release)) throw new Error(`Unknown release: ${values.release}`);
+const options: PartOptions = {
+  release: values.release,
+  runs: parsePositiveNumber('runs'),
+  lossSeconds: parsePositiveNumber('loss-seconds'),
+  idleMinutes: parsePositiveNumber('idle-minutes'),
+};
+const selected = positionals.length > 0 ? positionals.map(findPart) : PARTS;
+
+buildRelease(options.release);
+if (selected.includes(mixedPart)) buildOldReleases();
+const background = selected.filter((part) => part.runsInBackground).map(runPart);
+for (const part of selected) if (!part.runsInBackground) await runPart(part);
+await Promise.all(background);
+
+function parsePositiveNumber(flag: 'runs' | 'loss-seconds' | 'idle-minutes'): number {
+  const value = Number(values[flag]);
+  if (!(value > 0)) throw new Error(`--${flag} must be a positive number`);
+  return value;
+}
+
+function findPart(name: string): Part {
+  const part = PARTS.find((each) => each.name === name);
+  if (part !== undefined) return part;
+  const names = PARTS.map((each) => each.name).join(', ');
+  throw new Error(`Unknown part: ${name}. The parts are ${names}.`);
+}
+
+/** A part that fails keeps its previous section, and does not end the others. */
+async function runPart(part: Part): Promise<void> {
+  const start = performance.now();
+  try {
+    const paragraphs = await part.measure(options);
+    const seconds = Math.round((performance.now() - start) / 1000);
+    console.log(
+      `\n## ${part.title} (took ${seconds} s)\n\n${paragraphs.join('\n\n')}\n`,
+    );
+    if (options.release === 'current') writeSection(PARTS, part, paragraphs);
+  } catch (error) {
+    console.error(`The part ${part.name} failed:`, error);
+    process.exitCode = 1;
+  }
+}

@@ -1,0 +1,37 @@
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { describeOrigin, getReportPath } from '../report.ts';
+import type { Part } from './part.ts';
+
+const INTRODUCTION = `# Network load
+
+The exporters talk to each other on the ring that decides about quorum and fencing. \`npm run bench:network -- [PART...]\` measures what that adds to the ring, and replaces the sections of the parts that it has run.
+
+Each cluster is real, and has one link and a token timeout of 3 s. Every node runs an exporter with a state directory, which is scraped every 15 s unless a section says otherwise. The same cluster without exporters runs beside it. Bytes are those of the network interfaces, with all headers. Corosync counts the messages and tokens, and a client that is not a member of the exporters' CPG group records the sizes.`;
+
+const LIMITS = `## Limits
+
+- All nodes share one machine. The network has no latency, and loses packets independently of each other, not in bursts.
+- Only knet over UDP and IPv4 is measured.
+- Packet loss is random, and causes a membership change in some runs. That changes the traffic more than a quiet exporter does, above all with Pacemaker.
+- A rate per hour from a shorter period is extrapolated.
+- The [benchmark](benchmark.md) has the CPU time that the exporters cause in a healthy Corosync.`;
+
+/** Replaces the section of one part in docs/reports/network.md, and keeps the others. */
+export function writeSection(
+  allParts: readonly Part[],
+  part: Part,
+  paragraphs: readonly string[],
+): void {
+  const file = getReportPath('network');
+  const existing = existsSync(file)
+    ? readFileSync(file, 'utf8').split(/^(?=## )/m)
+    : [];
+  const origin = `Part \`${part.name}\` · ${describeOrigin()}`;
+  const sections = allParts.flatMap(({ title }) =>
+    title === part.title
+      ? [[`## ${title}`, origin, ...paragraphs].join('\n\n')]
+      : existing.filter((section) => section.startsWith(`## ${title}\n`)),
+  );
+  const blocks = [INTRODUCTION, ...sections, LIMITS].map((block) => block.trim());
+  writeFileSync(file, `${blocks.join('\n\n')}\n`);
+}
