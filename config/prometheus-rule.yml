@@ -13,21 +13,28 @@ spec:
   groups:
     - name: corosync
       rules:
-        # No reachable node is quorate, or its quorum flaps. After a restart, Prometheus shows the old values of a
-        # dead node for up to five minutes, but its "up" is already 0.
+        # A node is without quorum for longer than its delay, and no node is quorate. A node counts as quorate until it
+        # reports otherwise, or has been missing for 47s and two scrapes. A Prometheus that has just started first scrapes
+        # all nodes once.
         - alert: CorosyncQuorumLost
           expr: |-
             group by (cluster) (
-              (
-                corosync_health_check{check="CorosyncNodeWithoutQuorum", state="firing"}
-                or corosync_quorum_lost_seconds > 20
-                  unless on (cluster, instance) corosync_exporter_collector_success{collector="corosync"} == 1
-              ) unless on (cluster, instance) up{job="corosync"} == 0
+              last_over_time(corosync_quorum_quorate[160s]) == 0
+              and on (cluster, instance) (
+                last_over_time(corosync_health_check{check="CorosyncNodeWithoutQuorum", state="firing"}[160s])
+                or on (cluster, instance) max_over_time(corosync_quorum_lost_seconds[160s]) > 20
+                unless on (cluster, instance) (
+                  min by (cluster, instance) (last_over_time(corosync_exporter_collector_success{collector=~"corosync|health"}[160s])) == 1
+                  unless on (cluster, instance) last_over_time(corosync_health_check{check="CorosyncExporterCollectorFailed", collector="health"}[160s])
+                )
+              )
             )
+            and on (cluster) count_over_time(up{job="corosync"}[130s]) > 1
             unless on (cluster) (
-              corosync_quorum_quorate == 1
-              unless on (cluster, instance) up{job="corosync"} == 0
-              unless on (cluster, instance) changes(corosync_quorum_transitions_total{to="inquorate"}[2m]) >= 2
+              last_over_time(corosync_quorum_quorate[47s]) == 1
+              or last_over_time(corosync_quorum_quorate[160s]) == 1
+                and last_over_time(corosync_up[160s]) == 1
+                and (up{job="corosync"} == 1 or idelta(up{job="corosync"}[160s]) < 0)
             )
           labels:
             severity: critical
@@ -44,20 +51,36 @@ spec:
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncquorumlost
 
-        # Another partition has been quorate for two minutes.
+        # A node is without quorum for longer than its delay, and a quorate node misses it, or was scraped after the loss.
         - alert: CorosyncNodeWithoutQuorum
           expr: |-
             max without (check, state) (
-              (
-                corosync_health_check{check="CorosyncNodeWithoutQuorum", state="firing"}
-                or corosync_quorum_lost_seconds > 20
-                  unless on (cluster, instance) corosync_exporter_collector_success{collector="corosync"} == 1
-              ) unless on (cluster, instance) up{job="corosync"} == 0
+              last_over_time(corosync_health_check{check="CorosyncNodeWithoutQuorum", state="firing"}[160s])
+              or on (cluster, instance) max_over_time(corosync_quorum_lost_seconds[160s]) > 20
+              unless on (cluster, instance) (
+                min by (cluster, instance) (last_over_time(corosync_exporter_collector_success{collector=~"corosync|health"}[160s])) == 1
+                unless on (cluster, instance) last_over_time(corosync_health_check{check="CorosyncExporterCollectorFailed", collector="health"}[160s])
+              )
             )
-            and on (cluster) (
-              min_over_time(corosync_quorum_quorate[2m]) == 1
-              unless on (cluster, instance) min_over_time(corosync_up[2m]) == 0
-              unless on (cluster, instance) min_over_time(up{job="corosync"}[2m]) == 0
+            and on (cluster, instance) (
+              last_over_time(corosync_quorum_quorate[47s]) == 0
+              or last_over_time(corosync_quorum_quorate[160s]) == 0
+                and last_over_time(corosync_up[160s]) == 1
+                and (up{job="corosync"} == 1 or idelta(up{job="corosync"}[160s]) < 0)
+            )
+            and on (cluster, instance) (
+              corosync_node_info{local="true"} and on (cluster, node_id, node) (
+                last_over_time(corosync_membership_member[160s]) == 0
+                and on (cluster, instance) (
+                  last_over_time(corosync_quorum_quorate[47s]) == 1
+                  or last_over_time(corosync_quorum_quorate[160s]) == 1
+                    and last_over_time(corosync_up[160s]) == 1
+                    and (up{job="corosync"} == 1 or idelta(up{job="corosync"}[160s]) < 0)
+                )
+              )
+              or corosync_quorum_lost_seconds > 150
+                and on (cluster) last_over_time(corosync_quorum_quorate[75s] offset 75s) == 1
+                and on (cluster) (corosync_quorum_quorate == 1 and corosync_up == 1 and up{job="corosync"} == 1 and timestamp(up{job="corosync"}) > time() - 65)
             )
           labels:
             severity: critical
@@ -75,14 +98,27 @@ spec:
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncnodewithoutquorum
 
-        # After a restart, Prometheus may not know all nodes, and then "up" is old too. So values count for two
-        # minutes only.
+        # While quorum flaps, the latest scrape of some node can always fall between two outages. The counter misses none.
+        - alert: CorosyncQuorumFlapping
+          expr: |-
+            min by (cluster) (
+              increase(corosync_quorum_transitions_total{to="inquorate"}[5m])
+              and on (cluster, instance) (corosync_up == 1 and up{job="corosync"} == 1)
+            ) >= 3
+          labels:
+            severity: critical
+            component: corosync
+          annotations:
+            summary: '{{ $labels.cluster }}: quorum is flapping'
+            description: 'Every responding node has lost quorum at least three times in five minutes. Services that need quorum are interrupted each time. Next step, on any node: corosync-exporter history'
+            runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncquorumflapping
+
+        # Service discovery can drop the targets of a dead cluster, so a cluster is remembered for a day.
         - alert: CorosyncSilent
           expr: |-
-            max by (cluster) (
-              corosync_up and timestamp(corosync_up) > time() - 120 or 0 * up{job="corosync"}
-            ) == 0
-          for: 30s
+            group by (cluster) (last_over_time(up{job="corosync"}[1d]))
+            unless on (cluster) (corosync_up == 1 and up{job="corosync"} == 1 and timestamp(up{job="corosync"}) > time() - 65)
+          for: 45s
           labels:
             severity: critical
             component: corosync
@@ -108,10 +144,12 @@ spec:
           expr: |-
             count by (cluster) (
               corosync_membership_member == 0
-              and on (cluster, instance) corosync_quorum_quorate == 1
+              and on (cluster, instance) (corosync_quorum_quorate == 1 and corosync_up == 1 and up{job="corosync"} == 1 and timestamp(up{job="corosync"}) > time() - 65)
               and on (cluster, node_id, node) (
-                corosync_node_info{local="true"} and on (cluster, instance) corosync_quorum_quorate == 1
-                unless on (cluster, instance) up{job="corosync"} == 0
+                corosync_node_info{local="true"} and on (cluster, instance) (
+                  corosync_quorum_quorate == 1 and corosync_up == 1 and up{job="corosync"} == 1 and timestamp(up{job="corosync"}) > time() - 65
+                  unless on (cluster, instance) idelta(corosync_quorum_transitions_total{to="inquorate"}[160s]) > 0
+                )
               )
             )
           for: 90s
@@ -125,7 +163,7 @@ spec:
     - name: corosync-checks-pacemaker
       rules:
         - alert: PacemakerCloneDegraded
-          expr: max by (cluster, variant, resource, node, about, problem) (corosync_health_check{check="PacemakerCloneDegraded", state="firing"})
+          expr: max by (cluster, variant, resource, node, about, problem) (corosync_health_check{check="PacemakerCloneDegraded", state="firing"} and timestamp(corosync_health_check{check="PacemakerCloneDegraded", state="firing"}) > time() - 90)
           labels:
             severity: warning
             component: pacemaker
@@ -140,7 +178,7 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#pacemakerclonedegraded
 
         - alert: PacemakerCloneNotInterleaved
-          expr: max by (cluster, resource, about, problem) (corosync_health_check{check="PacemakerCloneNotInterleaved", state="firing"})
+          expr: max by (cluster, resource, about, problem) (corosync_health_check{check="PacemakerCloneNotInterleaved", state="firing"} and timestamp(corosync_health_check{check="PacemakerCloneNotInterleaved", state="firing"}) > time() - 90)
           labels:
             severity: warning
             component: pacemaker
@@ -155,7 +193,7 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#pacemakerclonenotinterleaved
 
         - alert: PacemakerConfigInvalid
-          expr: max by (cluster, about, problem) (corosync_health_check{check="PacemakerConfigInvalid", state="firing"})
+          expr: max by (cluster, about, problem) (corosync_health_check{check="PacemakerConfigInvalid", state="firing"} and timestamp(corosync_health_check{check="PacemakerConfigInvalid", state="firing"}) > time() - 90)
           labels:
             severity: warning
             component: pacemaker
@@ -170,7 +208,7 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#pacemakerconfiginvalid
 
         - alert: PacemakerDown
-          expr: max without (check, state) (corosync_health_check{check="PacemakerDown", state="firing"})
+          expr: max without (check, state) (corosync_health_check{check="PacemakerDown", state="firing"} and timestamp(corosync_health_check{check="PacemakerDown", state="firing"}) > time() - 90)
           labels:
             severity: warning
             component: pacemaker
@@ -185,7 +223,7 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#pacemakerdown
 
         - alert: PacemakerFailoverNotReady
-          expr: max by (cluster, resource, node, about, problem) (corosync_health_check{check="PacemakerFailoverNotReady", state="firing"})
+          expr: max by (cluster, resource, node, about, problem) (corosync_health_check{check="PacemakerFailoverNotReady", state="firing"} and timestamp(corosync_health_check{check="PacemakerFailoverNotReady", state="firing"}) > time() - 90)
           labels:
             severity: warning
             component: pacemaker
@@ -200,7 +238,7 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#pacemakerfailovernotready
 
         - alert: PacemakerFailoverUnknown
-          expr: max by (cluster, resource, about, problem) (corosync_health_check{check="PacemakerFailoverUnknown", state="firing"})
+          expr: max by (cluster, resource, about, problem) (corosync_health_check{check="PacemakerFailoverUnknown", state="firing"} and timestamp(corosync_health_check{check="PacemakerFailoverUnknown", state="firing"}) > time() - 90)
           labels:
             severity: unknown
             component: pacemaker
@@ -215,7 +253,7 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#pacemakerfailoverunknown
 
         - alert: PacemakerFenceDeviceUnavailable
-          expr: max by (cluster, resource, about, problem) (corosync_health_check{check="PacemakerFenceDeviceUnavailable", state="firing"})
+          expr: max by (cluster, resource, about, problem) (corosync_health_check{check="PacemakerFenceDeviceUnavailable", state="firing"} and timestamp(corosync_health_check{check="PacemakerFenceDeviceUnavailable", state="firing"}) > time() - 90)
           labels:
             severity: warning
             component: pacemaker
@@ -230,7 +268,7 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#pacemakerfencedeviceunavailable
 
         - alert: PacemakerFenceRace
-          expr: max by (cluster, about, problem) (corosync_health_check{check="PacemakerFenceRace", state="firing"})
+          expr: max by (cluster, about, problem) (corosync_health_check{check="PacemakerFenceRace", state="firing"} and timestamp(corosync_health_check{check="PacemakerFenceRace", state="firing"}) > time() - 90)
           labels:
             severity: warning
             component: pacemaker
@@ -245,7 +283,7 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#pacemakerfencerace
 
         - alert: PacemakerFencingDisabled
-          expr: max by (cluster, about, problem) (corosync_health_check{check="PacemakerFencingDisabled", state="firing"})
+          expr: max by (cluster, about, problem) (corosync_health_check{check="PacemakerFencingDisabled", state="firing"} and timestamp(corosync_health_check{check="PacemakerFencingDisabled", state="firing"}) > time() - 90)
           labels:
             severity: warning
             component: pacemaker
@@ -260,7 +298,7 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#pacemakerfencingdisabled
 
         - alert: PacemakerFencingTimeoutTooShort
-          expr: max by (cluster, variant, resource, about, problem) (corosync_health_check{check="PacemakerFencingTimeoutTooShort", state="firing"})
+          expr: max by (cluster, variant, resource, about, problem) (corosync_health_check{check="PacemakerFencingTimeoutTooShort", state="firing"} and timestamp(corosync_health_check{check="PacemakerFencingTimeoutTooShort", state="firing"}) > time() - 90)
           labels:
             severity: warning
             component: pacemaker
@@ -275,7 +313,7 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#pacemakerfencingtimeouttooshort
 
         - alert: PacemakerMonitorMissing
-          expr: max by (cluster, resource, about, problem) (corosync_health_check{check="PacemakerMonitorMissing", state="firing"})
+          expr: max by (cluster, resource, about, problem) (corosync_health_check{check="PacemakerMonitorMissing", state="firing"} and timestamp(corosync_health_check{check="PacemakerMonitorMissing", state="firing"}) > time() - 90)
           labels:
             severity: warning
             component: pacemaker
@@ -290,7 +328,7 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#pacemakermonitormissing
 
         - alert: PacemakerNoDc
-          expr: max by (cluster, about, problem) (corosync_health_check{check="PacemakerNoDc", state="firing"})
+          expr: max by (cluster, about, problem) (corosync_health_check{check="PacemakerNoDc", state="firing"} and timestamp(corosync_health_check{check="PacemakerNoDc", state="firing"}) > time() - 90)
           labels:
             severity: warning
             component: pacemaker
@@ -305,7 +343,7 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#pacemakernodc
 
         - alert: PacemakerNodeShuttingDown
-          expr: max by (cluster, node, about, problem) (corosync_health_check{check="PacemakerNodeShuttingDown", state="firing"})
+          expr: max by (cluster, node, about, problem) (corosync_health_check{check="PacemakerNodeShuttingDown", state="firing"} and timestamp(corosync_health_check{check="PacemakerNodeShuttingDown", state="firing"}) > time() - 90)
           labels:
             severity: warning
             component: pacemaker
@@ -320,7 +358,7 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#pacemakernodeshuttingdown
 
         - alert: PacemakerNodeUnclean
-          expr: max by (cluster, variant, node, about, problem) (corosync_health_check{check="PacemakerNodeUnclean", state="firing"})
+          expr: max by (cluster, variant, node, about, problem) (corosync_health_check{check="PacemakerNodeUnclean", state="firing"} and timestamp(corosync_health_check{check="PacemakerNodeUnclean", state="firing"}) > time() - 90)
           labels:
             severity: critical
             component: pacemaker
@@ -335,7 +373,7 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#pacemakernodeunclean
 
         - alert: PacemakerRebootUnsafe
-          expr: max by (cluster, variant, node, resource, about, problem) (corosync_health_check{check="PacemakerRebootUnsafe", state="firing"})
+          expr: max by (cluster, variant, node, resource, about, problem) (corosync_health_check{check="PacemakerRebootUnsafe", state="firing"} and timestamp(corosync_health_check{check="PacemakerRebootUnsafe", state="firing"}) > time() - 90)
           labels:
             severity: warning
             component: pacemaker
@@ -350,7 +388,7 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#pacemakerrebootunsafe
 
         - alert: PacemakerRebootWouldDuplicateResource
-          expr: max by (cluster, resource, node, about, problem) (corosync_health_check{check="PacemakerRebootWouldDuplicateResource", state="firing"})
+          expr: max by (cluster, resource, node, about, problem) (corosync_health_check{check="PacemakerRebootWouldDuplicateResource", state="firing"} and timestamp(corosync_health_check{check="PacemakerRebootWouldDuplicateResource", state="firing"}) > time() - 90)
           labels:
             severity: warning
             component: pacemaker
@@ -365,7 +403,7 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#pacemakerrebootwouldduplicateresource
 
         - alert: PacemakerRebootWouldStopResource
-          expr: max by (cluster, resource, node, about, problem) (corosync_health_check{check="PacemakerRebootWouldStopResource", state="firing"})
+          expr: max by (cluster, resource, node, about, problem) (corosync_health_check{check="PacemakerRebootWouldStopResource", state="firing"} and timestamp(corosync_health_check{check="PacemakerRebootWouldStopResource", state="firing"}) > time() - 90)
           labels:
             severity: warning
             component: pacemaker
@@ -380,7 +418,7 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#pacemakerrebootwouldstopresource
 
         - alert: PacemakerResourceDown
-          expr: max by (cluster, variant, resource, about, problem) (corosync_health_check{check="PacemakerResourceDown", state="firing"})
+          expr: max by (cluster, variant, resource, about, problem) (corosync_health_check{check="PacemakerResourceDown", state="firing"} and timestamp(corosync_health_check{check="PacemakerResourceDown", state="firing"}) > time() - 90)
           labels:
             severity: critical
             component: pacemaker
@@ -395,7 +433,7 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#pacemakerresourcedown
 
         - alert: PacemakerResourceDuplicate
-          expr: max by (cluster, variant, resource, about, problem) (corosync_health_check{check="PacemakerResourceDuplicate", state="firing"})
+          expr: max by (cluster, variant, resource, about, problem) (corosync_health_check{check="PacemakerResourceDuplicate", state="firing"} and timestamp(corosync_health_check{check="PacemakerResourceDuplicate", state="firing"}) > time() - 90)
           labels:
             severity: critical
             component: pacemaker
@@ -410,7 +448,7 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#pacemakerresourceduplicate
 
         - alert: PacemakerResourceFailing
-          expr: max by (cluster, resource, node, about, problem) (corosync_health_check{check="PacemakerResourceFailing", state="firing"})
+          expr: max by (cluster, resource, node, about, problem) (corosync_health_check{check="PacemakerResourceFailing", state="firing"} and timestamp(corosync_health_check{check="PacemakerResourceFailing", state="firing"}) > time() - 90)
           labels:
             severity: warning
             component: pacemaker
@@ -425,7 +463,7 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#pacemakerresourcefailing
 
         - alert: PacemakerResourceStarting
-          expr: max by (cluster, variant, resource, about, problem) (corosync_health_check{check="PacemakerResourceStarting", state="firing"})
+          expr: max by (cluster, variant, resource, about, problem) (corosync_health_check{check="PacemakerResourceStarting", state="firing"} and timestamp(corosync_health_check{check="PacemakerResourceStarting", state="firing"}) > time() - 90)
           labels:
             severity: critical
             component: pacemaker
@@ -440,7 +478,7 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#pacemakerresourcestarting
 
         - alert: PacemakerSbdCannotFence
-          expr: max without (check, state) (corosync_health_check{check="PacemakerSbdCannotFence", state="firing"})
+          expr: max without (check, state) (corosync_health_check{check="PacemakerSbdCannotFence", state="firing"} and timestamp(corosync_health_check{check="PacemakerSbdCannotFence", state="firing"}) > time() - 90)
           labels:
             severity: critical
             component: pacemaker
@@ -455,7 +493,7 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#pacemakersbdcannotfence
 
         - alert: PacemakerSbdDeviceDown
-          expr: max without (check, state) (corosync_health_check{check="PacemakerSbdDeviceDown", state="firing"})
+          expr: max without (check, state) (corosync_health_check{check="PacemakerSbdDeviceDown", state="firing"} and timestamp(corosync_health_check{check="PacemakerSbdDeviceDown", state="firing"}) > time() - 90)
           labels:
             severity: warning
             component: pacemaker
@@ -470,7 +508,7 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#pacemakersbddevicedown
 
         - alert: PacemakerSbdDown
-          expr: max by (cluster, node, node_id, group, about, problem) (corosync_health_check{check="PacemakerSbdDown", state="firing"})
+          expr: max by (cluster, node, node_id, group, about, problem) (corosync_health_check{check="PacemakerSbdDown", state="firing"} and timestamp(corosync_health_check{check="PacemakerSbdDown", state="firing"}) > time() - 90)
           labels:
             severity: critical
             component: pacemaker
@@ -485,7 +523,7 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#pacemakersbddown
 
         - alert: PacemakerSbdMissing
-          expr: max by (cluster, node, node_id, group, about, problem) (corosync_health_check{check="PacemakerSbdMissing", state="firing"})
+          expr: max by (cluster, node, node_id, group, about, problem) (corosync_health_check{check="PacemakerSbdMissing", state="firing"} and timestamp(corosync_health_check{check="PacemakerSbdMissing", state="firing"}) > time() - 90)
           labels:
             severity: warning
             component: pacemaker
@@ -500,7 +538,7 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#pacemakersbdmissing
 
         - alert: PacemakerSbdTimeoutConflict
-          expr: max by (cluster, variant, node, about, problem) (corosync_health_check{check="PacemakerSbdTimeoutConflict", state="firing"})
+          expr: max by (cluster, variant, node, about, problem) (corosync_health_check{check="PacemakerSbdTimeoutConflict", state="firing"} and timestamp(corosync_health_check{check="PacemakerSbdTimeoutConflict", state="firing"}) > time() - 90)
           labels:
             severity: warning
             component: pacemaker
@@ -515,7 +553,7 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#pacemakersbdtimeoutconflict
 
         - alert: PacemakerStaleNode
-          expr: max by (cluster, node, about, problem) (corosync_health_check{check="PacemakerStaleNode", state="firing"})
+          expr: max by (cluster, node, about, problem) (corosync_health_check{check="PacemakerStaleNode", state="firing"} and timestamp(corosync_health_check{check="PacemakerStaleNode", state="firing"}) > time() - 90)
           labels:
             severity: warning
             component: pacemaker
@@ -530,7 +568,7 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#pacemakerstalenode
 
         - alert: PacemakerUnattended
-          expr: max by (cluster, variant, node, resource, about, problem) (corosync_health_check{check="PacemakerUnattended", state="firing"})
+          expr: max by (cluster, variant, node, resource, about, problem) (corosync_health_check{check="PacemakerUnattended", state="firing"} and timestamp(corosync_health_check{check="PacemakerUnattended", state="firing"}) > time() - 90)
           labels:
             severity: warning
             component: pacemaker
@@ -546,7 +584,7 @@ spec:
     - name: corosync-checks-proxmox
       rules:
         - alert: ProxmoxClusterFilesystemStale
-          expr: max by (cluster, node, about, problem) (corosync_health_check{check="ProxmoxClusterFilesystemStale", state="firing"})
+          expr: max by (cluster, node, about, problem) (corosync_health_check{check="ProxmoxClusterFilesystemStale", state="firing"} and timestamp(corosync_health_check{check="ProxmoxClusterFilesystemStale", state="firing"}) > time() - 90)
           labels:
             severity: warning
             component: proxmox
@@ -561,7 +599,7 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#proxmoxclusterfilesystemstale
 
         - alert: ProxmoxFailoverNotReady
-          expr: max by (cluster, guest, node, about, problem) (corosync_health_check{check="ProxmoxFailoverNotReady", state="firing"})
+          expr: max by (cluster, guest, node, about, problem) (corosync_health_check{check="ProxmoxFailoverNotReady", state="firing"} and timestamp(corosync_health_check{check="ProxmoxFailoverNotReady", state="firing"}) > time() - 90)
           labels:
             severity: warning
             component: proxmox
@@ -576,7 +614,7 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#proxmoxfailovernotready
 
         - alert: ProxmoxFailoverUnknown
-          expr: max by (cluster, guest, about, problem) (corosync_health_check{check="ProxmoxFailoverUnknown", state="firing"})
+          expr: max by (cluster, guest, about, problem) (corosync_health_check{check="ProxmoxFailoverUnknown", state="firing"} and timestamp(corosync_health_check{check="ProxmoxFailoverUnknown", state="firing"}) > time() - 90)
           labels:
             severity: unknown
             component: proxmox
@@ -591,7 +629,7 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#proxmoxfailoverunknown
 
         - alert: ProxmoxGuestDown
-          expr: max by (cluster, variant, guest, about, problem) (corosync_health_check{check="ProxmoxGuestDown", state="firing"})
+          expr: max by (cluster, variant, guest, about, problem) (corosync_health_check{check="ProxmoxGuestDown", state="firing"} and timestamp(corosync_health_check{check="ProxmoxGuestDown", state="firing"}) > time() - 90)
           labels:
             severity: critical
             component: proxmox
@@ -606,7 +644,7 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#proxmoxguestdown
 
         - alert: ProxmoxGuestLocked
-          expr: max by (cluster, guest, node, about, problem) (corosync_health_check{check="ProxmoxGuestLocked", state="firing"})
+          expr: max by (cluster, guest, node, about, problem) (corosync_health_check{check="ProxmoxGuestLocked", state="firing"} and timestamp(corosync_health_check{check="ProxmoxGuestLocked", state="firing"}) > time() - 90)
           labels:
             severity: warning
             component: proxmox
@@ -621,7 +659,7 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#proxmoxguestlocked
 
         - alert: ProxmoxGuestQueued
-          expr: max by (cluster, variant, guest, about, problem) (corosync_health_check{check="ProxmoxGuestQueued", state="firing"})
+          expr: max by (cluster, variant, guest, about, problem) (corosync_health_check{check="ProxmoxGuestQueued", state="firing"} and timestamp(corosync_health_check{check="ProxmoxGuestQueued", state="firing"}) > time() - 90)
           labels:
             severity: warning
             component: proxmox
@@ -636,7 +674,7 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#proxmoxguestqueued
 
         - alert: ProxmoxGuestsOutsideHa
-          expr: max by (cluster, node, about, problem) (corosync_health_check{check="ProxmoxGuestsOutsideHa", state="firing"})
+          expr: max by (cluster, node, about, problem) (corosync_health_check{check="ProxmoxGuestsOutsideHa", state="firing"} and timestamp(corosync_health_check{check="ProxmoxGuestsOutsideHa", state="firing"}) > time() - 90)
           labels:
             severity: warning
             component: proxmox
@@ -651,7 +689,7 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#proxmoxguestsoutsideha
 
         - alert: ProxmoxGuestsOutsideHaDown
-          expr: max by (cluster, variant, node, about, problem) (corosync_health_check{check="ProxmoxGuestsOutsideHaDown", state="firing"})
+          expr: max by (cluster, variant, node, about, problem) (corosync_health_check{check="ProxmoxGuestsOutsideHaDown", state="firing"} and timestamp(corosync_health_check{check="ProxmoxGuestsOutsideHaDown", state="firing"}) > time() - 90)
           labels:
             severity: warning
             component: proxmox
@@ -666,7 +704,7 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#proxmoxguestsoutsidehadown
 
         - alert: ProxmoxHaDown
-          expr: max without (check, state) (corosync_health_check{check="ProxmoxHaDown", state="firing"})
+          expr: max without (check, state) (topk by (cluster, about, problem) (1, corosync_health_check{check="ProxmoxHaDown", state="firing"} and timestamp(corosync_health_check{check="ProxmoxHaDown", state="firing"}) > time() - 90))
           labels:
             severity: warning
             component: proxmox
@@ -681,7 +719,7 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#proxmoxhadown
 
         - alert: ProxmoxMaintenance
-          expr: max without (check, state) (corosync_health_check{check="ProxmoxMaintenance", state="firing"})
+          expr: max without (check, state) (topk by (cluster, node) (1, corosync_health_check{check="ProxmoxMaintenance", state="firing"} and timestamp(corosync_health_check{check="ProxmoxMaintenance", state="firing"}) > time() - 90))
           labels:
             severity: warning
             component: proxmox
@@ -696,7 +734,7 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#proxmoxmaintenance
 
         - alert: ProxmoxNodeShuttingDown
-          expr: max by (cluster, node, about, problem) (corosync_health_check{check="ProxmoxNodeShuttingDown", state="firing"})
+          expr: max by (cluster, node, about, problem) (corosync_health_check{check="ProxmoxNodeShuttingDown", state="firing"} and timestamp(corosync_health_check{check="ProxmoxNodeShuttingDown", state="firing"}) > time() - 90)
           labels:
             severity: warning
             component: proxmox
@@ -711,7 +749,7 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#proxmoxnodeshuttingdown
 
         - alert: ProxmoxNoQuorumMargin
-          expr: max by (cluster, about, problem) (corosync_health_check{check="ProxmoxNoQuorumMargin", state="firing"})
+          expr: max by (cluster, about, problem) (corosync_health_check{check="ProxmoxNoQuorumMargin", state="firing"} and timestamp(corosync_health_check{check="ProxmoxNoQuorumMargin", state="firing"}) > time() - 90)
           labels:
             severity: warning
             component: proxmox
@@ -726,7 +764,7 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#proxmoxnoquorummargin
 
         - alert: ProxmoxQdeviceInCluster
-          expr: max by (cluster, node, about, problem) (corosync_health_check{check="ProxmoxQdeviceInCluster", state="firing"})
+          expr: max by (cluster, node, about, problem) (corosync_health_check{check="ProxmoxQdeviceInCluster", state="firing"} and timestamp(corosync_health_check{check="ProxmoxQdeviceInCluster", state="firing"}) > time() - 90)
           labels:
             severity: warning
             component: proxmox
@@ -741,7 +779,7 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#proxmoxqdeviceincluster
 
         - alert: ProxmoxSlowLacpBond
-          expr: max by (cluster, node, device, about, problem) (corosync_health_check{check="ProxmoxSlowLacpBond", state="firing"})
+          expr: max by (cluster, node, device, about, problem) (corosync_health_check{check="ProxmoxSlowLacpBond", state="firing"} and timestamp(corosync_health_check{check="ProxmoxSlowLacpBond", state="firing"}) > time() - 90)
           labels:
             severity: warning
             component: proxmox
@@ -756,7 +794,7 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#proxmoxslowlacpbond
 
         - alert: ProxmoxStorageLost
-          expr: max by (cluster, storage, node, about, problem) (corosync_health_check{check="ProxmoxStorageLost", state="firing"})
+          expr: max by (cluster, storage, node, about, problem) (corosync_health_check{check="ProxmoxStorageLost", state="firing"} and timestamp(corosync_health_check{check="ProxmoxStorageLost", state="firing"}) > time() - 90)
           labels:
             severity: critical
             component: proxmox
@@ -771,7 +809,7 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#proxmoxstoragelost
 
         - alert: ProxmoxTokenTimeoutTooLong
-          expr: max by (cluster, about, problem) (corosync_health_check{check="ProxmoxTokenTimeoutTooLong", state="firing"})
+          expr: max by (cluster, about, problem) (corosync_health_check{check="ProxmoxTokenTimeoutTooLong", state="firing"} and timestamp(corosync_health_check{check="ProxmoxTokenTimeoutTooLong", state="firing"}) > time() - 90)
           labels:
             severity: warning
             component: proxmox
@@ -787,7 +825,7 @@ spec:
     - name: corosync-checks-drbd
       rules:
         - alert: DrbdBlocked
-          expr: max by (cluster, resource, about, problem) (corosync_health_check{check="DrbdBlocked", state="firing"})
+          expr: max by (cluster, resource, about, problem) (corosync_health_check{check="DrbdBlocked", state="firing"} and timestamp(corosync_health_check{check="DrbdBlocked", state="firing"}) > time() - 90)
           labels:
             severity: critical
             component: drbd
@@ -802,7 +840,7 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#drbdblocked
 
         - alert: DrbdCannotPromote
-          expr: max by (cluster, resource, node, about, problem) (corosync_health_check{check="DrbdCannotPromote", state="firing"})
+          expr: max by (cluster, resource, node, about, problem) (corosync_health_check{check="DrbdCannotPromote", state="firing"} and timestamp(corosync_health_check{check="DrbdCannotPromote", state="firing"}) > time() - 90)
           labels:
             severity: warning
             component: drbd
@@ -817,7 +855,7 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#drbdcannotpromote
 
         - alert: DrbdCannotStart
-          expr: max by (cluster, node, about, problem) (corosync_health_check{check="DrbdCannotStart", state="firing"})
+          expr: max by (cluster, node, about, problem) (corosync_health_check{check="DrbdCannotStart", state="firing"} and timestamp(corosync_health_check{check="DrbdCannotStart", state="firing"}) > time() - 90)
           labels:
             severity: warning
             component: drbd
@@ -832,7 +870,7 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#drbdcannotstart
 
         - alert: DrbdCopyOld
-          expr: max by (cluster, variant, resource, volume, node, about, problem) (corosync_health_check{check="DrbdCopyOld", state="firing"})
+          expr: max by (cluster, variant, resource, volume, node, about, problem) (corosync_health_check{check="DrbdCopyOld", state="firing"} and timestamp(corosync_health_check{check="DrbdCopyOld", state="firing"}) > time() - 90)
           labels:
             severity: warning
             component: drbd
@@ -847,7 +885,7 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#drbdcopyold
 
         - alert: DrbdDown
-          expr: max without (check, state) (corosync_health_check{check="DrbdDown", state="firing"})
+          expr: max without (check, state) (corosync_health_check{check="DrbdDown", state="firing"} and timestamp(corosync_health_check{check="DrbdDown", state="firing"}) > time() - 90)
           labels:
             severity: warning
             component: drbd
@@ -862,7 +900,7 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#drbddown
 
         - alert: DrbdKernelModuleMissing
-          expr: max by (cluster, node, about, problem) (corosync_health_check{check="DrbdKernelModuleMissing", state="firing"})
+          expr: max by (cluster, node, about, problem) (corosync_health_check{check="DrbdKernelModuleMissing", state="firing"} and timestamp(corosync_health_check{check="DrbdKernelModuleMissing", state="firing"}) > time() - 90)
           labels:
             severity: warning
             component: drbd
@@ -877,7 +915,7 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#drbdkernelmodulemissing
 
         - alert: DrbdNoCompleteCopy
-          expr: max by (cluster, variant, resource, volume, about, problem) (corosync_health_check{check="DrbdNoCompleteCopy", state="firing"})
+          expr: max by (cluster, variant, resource, volume, about, problem) (corosync_health_check{check="DrbdNoCompleteCopy", state="firing"} and timestamp(corosync_health_check{check="DrbdNoCompleteCopy", state="firing"}) > time() - 90)
           labels:
             severity: critical
             component: drbd
@@ -892,7 +930,7 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#drbdnocompletecopy
 
         - alert: DrbdQuorumAtRisk
-          expr: max by (cluster, resource, about, problem) (corosync_health_check{check="DrbdQuorumAtRisk", state="firing"})
+          expr: max by (cluster, resource, about, problem) (corosync_health_check{check="DrbdQuorumAtRisk", state="firing"} and timestamp(corosync_health_check{check="DrbdQuorumAtRisk", state="firing"}) > time() - 90)
           labels:
             severity: warning
             component: drbd
@@ -907,7 +945,7 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#drbdquorumatrisk
 
         - alert: DrbdReplicaMismatch
-          expr: max by (cluster, resource, volume, node, about, problem) (corosync_health_check{check="DrbdReplicaMismatch", state="firing"})
+          expr: max by (cluster, resource, volume, node, about, problem) (corosync_health_check{check="DrbdReplicaMismatch", state="firing"} and timestamp(corosync_health_check{check="DrbdReplicaMismatch", state="firing"}) > time() - 90)
           labels:
             severity: warning
             component: drbd
@@ -922,7 +960,7 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#drbdreplicamismatch
 
         - alert: DrbdSingleReplica
-          expr: max by (cluster, resource, node, about, problem) (corosync_health_check{check="DrbdSingleReplica", state="firing"})
+          expr: max by (cluster, resource, node, about, problem) (corosync_health_check{check="DrbdSingleReplica", state="firing"} and timestamp(corosync_health_check{check="DrbdSingleReplica", state="firing"}) > time() - 90)
           labels:
             severity: warning
             component: drbd
@@ -938,7 +976,7 @@ spec:
     - name: corosync-checks-corosync
       rules:
         - alert: CorosyncCannotWrite
-          expr: max without (check, state) (corosync_health_check{check="CorosyncCannotWrite", state="firing"})
+          expr: max without (check, state) (corosync_health_check{check="CorosyncCannotWrite", state="firing"} and timestamp(corosync_health_check{check="CorosyncCannotWrite", state="firing"}) > time() - 90)
           labels:
             severity: warning
             component: corosync
@@ -953,7 +991,7 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosynccannotwrite
 
         - alert: CorosyncConfigDiffers
-          expr: max by (cluster, node, about, problem) (corosync_health_check{check="CorosyncConfigDiffers", state="firing"})
+          expr: max by (cluster, node, about, problem) (corosync_health_check{check="CorosyncConfigDiffers", state="firing"} and timestamp(corosync_health_check{check="CorosyncConfigDiffers", state="firing"}) > time() - 90)
           labels:
             severity: warning
             component: corosync
@@ -968,7 +1006,7 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncconfigdiffers
 
         - alert: CorosyncConfigNotLoaded
-          expr: max by (cluster, node, about, problem) (corosync_health_check{check="CorosyncConfigNotLoaded", state="firing"})
+          expr: max by (cluster, node, about, problem) (corosync_health_check{check="CorosyncConfigNotLoaded", state="firing"} and timestamp(corosync_health_check{check="CorosyncConfigNotLoaded", state="firing"}) > time() - 90)
           labels:
             severity: warning
             component: corosync
@@ -983,7 +1021,7 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncconfignotloaded
 
         - alert: CorosyncConfigReloadFailed
-          expr: max without (check, state) (corosync_health_check{check="CorosyncConfigReloadFailed", state="firing"})
+          expr: max without (check, state) (corosync_health_check{check="CorosyncConfigReloadFailed", state="firing"} and timestamp(corosync_health_check{check="CorosyncConfigReloadFailed", state="firing"}) > time() - 90)
           labels:
             severity: warning
             component: corosync
@@ -998,7 +1036,7 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncconfigreloadfailed
 
         - alert: CorosyncConnectionFailed
-          expr: max without (check, state) (corosync_health_check{check="CorosyncConnectionFailed", state="firing"})
+          expr: max without (check, state) (corosync_health_check{check="CorosyncConnectionFailed", state="firing"} and timestamp(corosync_health_check{check="CorosyncConnectionFailed", state="firing"}) > time() - 90)
           labels:
             severity: warning
             component: corosync
@@ -1013,7 +1051,7 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncconnectionfailed
 
         - alert: CorosyncCpgGroupIncomplete
-          expr: max by (cluster, node, node_id, group, about, problem) (corosync_health_check{check="CorosyncCpgGroupIncomplete", state="firing"})
+          expr: max by (cluster, node, node_id, group, about, problem) (corosync_health_check{check="CorosyncCpgGroupIncomplete", state="firing"} and timestamp(corosync_health_check{check="CorosyncCpgGroupIncomplete", state="firing"}) > time() - 90)
           labels:
             severity: warning
             component: corosync
@@ -1028,7 +1066,7 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosynccpggroupincomplete
 
         - alert: CorosyncDlmLockspaceUncontrolled
-          expr: max by (cluster, node, lockspace, about, problem) (corosync_health_check{check="CorosyncDlmLockspaceUncontrolled", state="firing"})
+          expr: max by (cluster, node, lockspace, about, problem) (corosync_health_check{check="CorosyncDlmLockspaceUncontrolled", state="firing"} and timestamp(corosync_health_check{check="CorosyncDlmLockspaceUncontrolled", state="firing"}) > time() - 90)
           labels:
             severity: critical
             component: corosync
@@ -1043,7 +1081,7 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncdlmlockspaceuncontrolled
 
         - alert: CorosyncDown
-          expr: max without (check, state) (corosync_health_check{check="CorosyncDown", state="firing"})
+          expr: max without (check, state) (corosync_health_check{check="CorosyncDown", state="firing"} and timestamp(corosync_health_check{check="CorosyncDown", state="firing"}) > time() - 90)
           labels:
             severity: critical
             component: corosync
@@ -1058,7 +1096,7 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncdown
 
         - alert: CorosyncDuplicateNode
-          expr: max by (cluster, node, node_id, about, problem) (corosync_health_check{check="CorosyncDuplicateNode", state="firing"})
+          expr: max by (cluster, node, node_id, about, problem) (corosync_health_check{check="CorosyncDuplicateNode", state="firing"} and timestamp(corosync_health_check{check="CorosyncDuplicateNode", state="firing"}) > time() - 90)
           labels:
             severity: critical
             component: corosync
@@ -1073,7 +1111,7 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncduplicatenode
 
         - alert: CorosyncExpectedVotesTooLow
-          expr: max by (cluster, about, problem) (corosync_health_check{check="CorosyncExpectedVotesTooLow", state="firing"})
+          expr: max by (cluster, about, problem) (corosync_health_check{check="CorosyncExpectedVotesTooLow", state="firing"} and timestamp(corosync_health_check{check="CorosyncExpectedVotesTooLow", state="firing"}) > time() - 90)
           labels:
             severity: warning
             component: corosync
@@ -1088,7 +1126,7 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncexpectedvotestoolow
 
         - alert: CorosyncLinkDown
-          expr: max without (check, state) (corosync_health_check{check="CorosyncLinkDown", state="firing"})
+          expr: max without (check, state) (topk by (cluster, about) (1, corosync_health_check{check="CorosyncLinkDown", state="firing"} and timestamp(corosync_health_check{check="CorosyncLinkDown", state="firing"}) > time() - 90))
           labels:
             severity: warning
             component: corosync
@@ -1103,7 +1141,7 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosynclinkdown
 
         - alert: CorosyncLinkMtuMismatch
-          expr: max by (cluster, variant, link, node, node_id, peer, about, problem) (corosync_health_check{check="CorosyncLinkMtuMismatch", state="firing"})
+          expr: max by (cluster, variant, link, node, node_id, peer, about, problem) (corosync_health_check{check="CorosyncLinkMtuMismatch", state="firing"} and timestamp(corosync_health_check{check="CorosyncLinkMtuMismatch", state="firing"}) > time() - 90)
           labels:
             severity: warning
             component: corosync
@@ -1118,7 +1156,7 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosynclinkmtumismatch
 
         - alert: CorosyncLinkSlow
-          expr: max by (cluster, variant, link, node, node_id, peer, about, problem) (corosync_health_check{check="CorosyncLinkSlow", state="firing"})
+          expr: max by (cluster, variant, link, node, node_id, peer, about, problem) (corosync_health_check{check="CorosyncLinkSlow", state="firing"} and timestamp(corosync_health_check{check="CorosyncLinkSlow", state="firing"}) > time() - 90)
           labels:
             severity: warning
             component: corosync
@@ -1133,7 +1171,7 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosynclinkslow
 
         - alert: CorosyncLinksShareInterface
-          expr: max by (cluster, variant, node, about, problem) (corosync_health_check{check="CorosyncLinksShareInterface", state="firing"})
+          expr: max by (cluster, variant, node, about, problem) (corosync_health_check{check="CorosyncLinksShareInterface", state="firing"} and timestamp(corosync_health_check{check="CorosyncLinksShareInterface", state="firing"}) > time() - 90)
           labels:
             severity: warning
             component: corosync
@@ -1148,7 +1186,7 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosynclinksshareinterface
 
         - alert: CorosyncMembershipUnknown
-          expr: max by (cluster, about, problem) (corosync_health_check{check="CorosyncMembershipUnknown", state="firing"})
+          expr: max by (cluster, about, problem) (corosync_health_check{check="CorosyncMembershipUnknown", state="firing"} and timestamp(corosync_health_check{check="CorosyncMembershipUnknown", state="firing"}) > time() - 90)
           labels:
             severity: warning
             component: corosync
@@ -1163,7 +1201,7 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncmembershipunknown
 
         - alert: CorosyncNetworkTrouble
-          expr: max without (check, state) (corosync_health_check{check="CorosyncNetworkTrouble", state="firing"})
+          expr: max without (check, state) (topk by (cluster, about, node) (1, corosync_health_check{check="CorosyncNetworkTrouble", state="firing"} and timestamp(corosync_health_check{check="CorosyncNetworkTrouble", state="firing"}) > time() - 90))
           labels:
             severity: warning
             component: corosync
@@ -1178,7 +1216,7 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncnetworktrouble
 
         - alert: CorosyncNodeDroppingOut
-          expr: max by (cluster, node, node_id, about, problem) (corosync_health_check{check="CorosyncNodeDroppingOut", state="firing"})
+          expr: max by (cluster, node, node_id, about, problem) (corosync_health_check{check="CorosyncNodeDroppingOut", state="firing"} and timestamp(corosync_health_check{check="CorosyncNodeDroppingOut", state="firing"}) > time() - 90)
           labels:
             severity: warning
             component: corosync
@@ -1193,7 +1231,7 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncnodedroppingout
 
         - alert: CorosyncNodeMissing
-          expr: max by (cluster, node, node_id, about, problem) (corosync_health_check{check="CorosyncNodeMissing", state="firing"})
+          expr: max by (cluster, node, node_id, about, problem) (corosync_health_check{check="CorosyncNodeMissing", state="firing"} and timestamp(corosync_health_check{check="CorosyncNodeMissing", state="firing"}) > time() - 90)
           labels:
             severity: warning
             component: corosync
@@ -1208,7 +1246,7 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncnodemissing
 
         - alert: CorosyncNodeNotConfigured
-          expr: max by (cluster, node, about, problem) (corosync_health_check{check="CorosyncNodeNotConfigured", state="firing"})
+          expr: max by (cluster, node, about, problem) (corosync_health_check{check="CorosyncNodeNotConfigured", state="firing"} and timestamp(corosync_health_check{check="CorosyncNodeNotConfigured", state="firing"}) > time() - 90)
           labels:
             severity: critical
             component: corosync
@@ -1223,7 +1261,7 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncnodenotconfigured
 
         - alert: CorosyncNodeUnresponsive
-          expr: max by (cluster, node, node_id, about, problem) (corosync_health_check{check="CorosyncNodeUnresponsive", state="firing"})
+          expr: max by (cluster, node, node_id, about, problem) (corosync_health_check{check="CorosyncNodeUnresponsive", state="firing"} and timestamp(corosync_health_check{check="CorosyncNodeUnresponsive", state="firing"}) > time() - 90)
           labels:
             severity: critical
             component: corosync
@@ -1238,7 +1276,7 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncnodeunresponsive
 
         - alert: CorosyncNodeVanished
-          expr: max by (cluster, node, node_id, about, problem) (corosync_health_check{check="CorosyncNodeVanished", state="firing"})
+          expr: max by (cluster, node, node_id, about, problem) (corosync_health_check{check="CorosyncNodeVanished", state="firing"} and timestamp(corosync_health_check{check="CorosyncNodeVanished", state="firing"}) > time() - 90)
           labels:
             severity: warning
             component: corosync
@@ -1253,7 +1291,7 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncnodevanished
 
         - alert: CorosyncOneVoteFromQuorumLoss
-          expr: max by (cluster, node, node_id, about, problem) (corosync_health_check{check="CorosyncOneVoteFromQuorumLoss", state="firing"})
+          expr: max by (cluster, node, node_id, about, problem) (corosync_health_check{check="CorosyncOneVoteFromQuorumLoss", state="firing"} and timestamp(corosync_health_check{check="CorosyncOneVoteFromQuorumLoss", state="firing"}) > time() - 90)
           labels:
             severity: warning
             component: corosync
@@ -1268,7 +1306,7 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosynconevotefromquorumloss
 
         - alert: CorosyncQdeviceCertificatesNotLoaded
-          expr: max by (cluster, node, about, problem) (corosync_health_check{check="CorosyncQdeviceCertificatesNotLoaded", state="firing"})
+          expr: max by (cluster, node, about, problem) (corosync_health_check{check="CorosyncQdeviceCertificatesNotLoaded", state="firing"} and timestamp(corosync_health_check{check="CorosyncQdeviceCertificatesNotLoaded", state="firing"}) > time() - 90)
           labels:
             severity: warning
             component: corosync
@@ -1283,7 +1321,7 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncqdevicecertificatesnotloaded
 
         - alert: CorosyncQdeviceNotVoting
-          expr: max without (check, state) (corosync_health_check{check="CorosyncQdeviceNotVoting", state="firing"})
+          expr: max without (check, state) (corosync_health_check{check="CorosyncQdeviceNotVoting", state="firing"} and timestamp(corosync_health_check{check="CorosyncQdeviceNotVoting", state="firing"}) > time() - 90)
           labels:
             severity: warning
             component: corosync
@@ -1298,7 +1336,7 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncqdevicenotvoting
 
         - alert: CorosyncQuorumMarginUnknown
-          expr: max by (cluster, node, node_id, about, problem) (corosync_health_check{check="CorosyncQuorumMarginUnknown", state="firing"})
+          expr: max by (cluster, node, node_id, about, problem) (corosync_health_check{check="CorosyncQuorumMarginUnknown", state="firing"} and timestamp(corosync_health_check{check="CorosyncQuorumMarginUnknown", state="firing"}) > time() - 90)
           labels:
             severity: warning
             component: corosync
@@ -1313,7 +1351,7 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncquorummarginunknown
 
         - alert: CorosyncRebootLockHeld
-          expr: max by (cluster, node, node_id, about, problem) (corosync_health_check{check="CorosyncRebootLockHeld", state="firing"})
+          expr: max by (cluster, node, node_id, about, problem) (corosync_health_check{check="CorosyncRebootLockHeld", state="firing"} and timestamp(corosync_health_check{check="CorosyncRebootLockHeld", state="firing"}) > time() - 90)
           labels:
             severity: warning
             component: corosync
@@ -1328,7 +1366,7 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncrebootlockheld
 
         - alert: CorosyncRingFaulty
-          expr: max without (check, state) (corosync_health_check{check="CorosyncRingFaulty", state="firing"})
+          expr: max without (check, state) (corosync_health_check{check="CorosyncRingFaulty", state="firing"} and timestamp(corosync_health_check{check="CorosyncRingFaulty", state="firing"}) > time() - 90)
           labels:
             severity: warning
             component: corosync
@@ -1343,7 +1381,7 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncringfaulty
 
         - alert: CorosyncSplitBrainRisk
-          expr: max by (cluster, node, node_id, about, problem) (corosync_health_check{check="CorosyncSplitBrainRisk", state="firing"})
+          expr: max by (cluster, node, node_id, about, problem) (corosync_health_check{check="CorosyncSplitBrainRisk", state="firing"} and timestamp(corosync_health_check{check="CorosyncSplitBrainRisk", state="firing"}) > time() - 90)
           labels:
             severity: critical
             component: corosync
@@ -1358,7 +1396,7 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncsplitbrainrisk
 
         - alert: CorosyncStarved
-          expr: max without (check, state) (corosync_health_check{check="CorosyncStarved", state="firing"})
+          expr: max without (check, state) (corosync_health_check{check="CorosyncStarved", state="firing"} and timestamp(corosync_health_check{check="CorosyncStarved", state="firing"}) > time() - 90)
           labels:
             severity: warning
             component: corosync
@@ -1373,7 +1411,7 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncstarved
 
         - alert: CorosyncSyncStuck
-          expr: max without (check, state) (corosync_health_check{check="CorosyncSyncStuck", state="firing"})
+          expr: max without (check, state) (corosync_health_check{check="CorosyncSyncStuck", state="firing"} and timestamp(corosync_health_check{check="CorosyncSyncStuck", state="firing"}) > time() - 90)
           labels:
             severity: critical
             component: corosync
@@ -1389,7 +1427,7 @@ spec:
     - name: corosync-checks-exporter
       rules:
         - alert: CorosyncExporterCollectorFailed
-          expr: max without (check, state) (corosync_health_check{check="CorosyncExporterCollectorFailed", state="firing"})
+          expr: max without (check, state) (corosync_health_check{check="CorosyncExporterCollectorFailed", state="firing"} and timestamp(corosync_health_check{check="CorosyncExporterCollectorFailed", state="firing"}) > time() - 90)
           labels:
             severity: critical
             component: exporter
@@ -1404,7 +1442,7 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncexportercollectorfailed
 
         - alert: CorosyncExporterEmptySelection
-          expr: max by (cluster, setting, about, problem) (corosync_health_check{check="CorosyncExporterEmptySelection", state="firing"})
+          expr: max by (cluster, setting, about, problem) (corosync_health_check{check="CorosyncExporterEmptySelection", state="firing"} and timestamp(corosync_health_check{check="CorosyncExporterEmptySelection", state="firing"}) > time() - 90)
           labels:
             severity: warning
             component: exporter
@@ -1419,7 +1457,7 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncexporteremptyselection
 
         - alert: CorosyncExporterHelperMissing
-          expr: max by (cluster, software, node, about, problem) (corosync_health_check{check="CorosyncExporterHelperMissing", state="firing"})
+          expr: max by (cluster, software, node, about, problem) (corosync_health_check{check="CorosyncExporterHelperMissing", state="firing"} and timestamp(corosync_health_check{check="CorosyncExporterHelperMissing", state="firing"}) > time() - 90)
           labels:
             severity: unknown
             component: exporter
@@ -1434,7 +1472,7 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncexporterhelpermissing
 
         - alert: CorosyncExporterHelperOutdated
-          expr: max by (cluster, helper, node, about, problem) (corosync_health_check{check="CorosyncExporterHelperOutdated", state="firing"})
+          expr: max by (cluster, helper, node, about, problem) (corosync_health_check{check="CorosyncExporterHelperOutdated", state="firing"} and timestamp(corosync_health_check{check="CorosyncExporterHelperOutdated", state="firing"}) > time() - 90)
           labels:
             severity: warning
             component: exporter
@@ -1449,7 +1487,7 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncexporterhelperoutdated
 
         - alert: CorosyncExporterLimitExceeded
-          expr: max without (check, state) (corosync_health_check{check="CorosyncExporterLimitExceeded", state="firing"})
+          expr: max without (check, state) (corosync_health_check{check="CorosyncExporterLimitExceeded", state="firing"} and timestamp(corosync_health_check{check="CorosyncExporterLimitExceeded", state="firing"}) > time() - 90)
           labels:
             severity: warning
             component: exporter
@@ -1464,7 +1502,7 @@ spec:
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncexporterlimitexceeded
 
         - alert: CorosyncExporterUnusedOverride
-          expr: max by (cluster, setting, about, problem) (corosync_health_check{check="CorosyncExporterUnusedOverride", state="firing"})
+          expr: max by (cluster, setting, about, problem) (corosync_health_check{check="CorosyncExporterUnusedOverride", state="firing"} and timestamp(corosync_health_check{check="CorosyncExporterUnusedOverride", state="firing"}) > time() - 90)
           labels:
             severity: warning
             component: exporter
@@ -1485,7 +1523,7 @@ spec:
         - alert: CorosyncProblem
           expr: |-
             max by (cluster, about, problem, severity) (
-              corosync_exporter_alert{problem!="has no quorum"}
+              corosync_exporter_alert{problem!="has no quorum"} and timestamp(corosync_exporter_alert{problem!="has no quorum"}) > time() - 90
               unless (corosync_exporter_alert == 0 and on (cluster, instance) corosync_exporter_collector_success)
             )
             unless on (cluster, about, problem) last_over_time(corosync_health_check{check=~"CorosyncCannotWrite|CorosyncConfigDiffers|CorosyncConfigNotLoaded|CorosyncConfigReloadFailed|CorosyncConnectionFailed|CorosyncCpgGroupIncomplete|CorosyncDlmLockspaceUncontrolled|CorosyncDown|CorosyncDuplicateNode|CorosyncExpectedVotesTooLow|CorosyncExporterCollectorFailed|CorosyncExporterEmptySelection|CorosyncExporterHelperMissing|CorosyncExporterHelperOutdated|CorosyncExporterLimitExceeded|CorosyncExporterUnusedOverride|CorosyncLinkDown|CorosyncLinkMtuMismatch|CorosyncLinkSlow|CorosyncLinksShareInterface|CorosyncMembershipUnknown|CorosyncNetworkTrouble|CorosyncNodeDroppingOut|CorosyncNodeMissing|CorosyncNodeNotConfigured|CorosyncNodeUnresponsive|CorosyncNodeVanished|CorosyncNodeWithoutQuorum|CorosyncOneVoteFromQuorumLoss|CorosyncQdeviceCertificatesNotLoaded|CorosyncQdeviceNotVoting|CorosyncQuorumMarginUnknown|CorosyncRebootLockHeld|CorosyncRingFaulty|CorosyncSplitBrainRisk|CorosyncStarved|CorosyncSyncStuck|DrbdBlocked|DrbdCannotPromote|DrbdCannotStart|DrbdCopyOld|DrbdDown|DrbdKernelModuleMissing|DrbdNoCompleteCopy|DrbdQuorumAtRisk|DrbdReplicaMismatch|DrbdSingleReplica|PacemakerCloneDegraded|PacemakerCloneNotInterleaved|PacemakerConfigInvalid|PacemakerDown|PacemakerFailoverNotReady|PacemakerFailoverUnknown|PacemakerFenceDeviceUnavailable|PacemakerFenceRace|PacemakerFencingDisabled|PacemakerFencingTimeoutTooShort|PacemakerMonitorMissing|PacemakerNoDc|PacemakerNodeShuttingDown|PacemakerNodeUnclean|PacemakerRebootUnsafe|PacemakerRebootWouldDuplicateResource|PacemakerRebootWouldStopResource|PacemakerResourceDown|PacemakerResourceDuplicate|PacemakerResourceFailing|PacemakerResourceStarting|PacemakerSbdCannotFence|PacemakerSbdDeviceDown|PacemakerSbdDown|PacemakerSbdMissing|PacemakerSbdTimeoutConflict|PacemakerStaleNode|PacemakerUnattended|ProxmoxClusterFilesystemStale|ProxmoxFailoverNotReady|ProxmoxFailoverUnknown|ProxmoxGuestDown|ProxmoxGuestLocked|ProxmoxGuestQueued|ProxmoxGuestsOutsideHa|ProxmoxGuestsOutsideHaDown|ProxmoxHaDown|ProxmoxMaintenance|ProxmoxNoQuorumMargin|ProxmoxNodeShuttingDown|ProxmoxQdeviceInCluster|ProxmoxSlowLacpBond|ProxmoxStorageLost|ProxmoxTokenTimeoutTooLong"}[3m])

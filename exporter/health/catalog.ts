@@ -29,6 +29,7 @@ export const allChecks: readonly CheckDefinition[] = checksByComponent.flatMap(
 /** The alerts that only Prometheus can evaluate, because they compare several exporters. */
 export const PROMETHEUS_ONLY_ALERTS = [
   'CorosyncQuorumLost',
+  'CorosyncQuorumFlapping',
   'CorosyncSilent',
   'CorosyncNoTargets',
   'CorosyncSplitBrain',

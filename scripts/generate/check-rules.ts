@@ -3,7 +3,7 @@ import { getAlertReferenceUrl } from '../../exporter/health/reference-url.ts';
 import { getPrometheusAlertSeverity } from '../../exporter/health/severity.ts';
 import type { CheckDefinition } from '../../exporter/model/check.ts';
 import { fillTemplate } from '../../exporter/util/text.ts';
-import type { Rule } from './rule.ts';
+import { type Rule, selectRecent } from './rule.ts';
 
 /** The definitions that share one check ID, and so one alert. */
 export type CheckVariants = readonly [CheckDefinition, ...CheckDefinition[]];
@@ -25,10 +25,29 @@ export const listSubjectLabels = (variants: CheckVariants): readonly string[] =>
   ...new Set(variants.flatMap(({ labels }) => labels)),
 ];
 
+/**
+ * The alerts with the label `instance` whose fault several exporters can see, and the labels that
+ * identify one fault. The exporters agree on who reports it, unless they cannot reach each other.
+ */
+const SHARED_FAULT_LABELS: Readonly<Record<string, string>> = {
+  // The two ends of a link swap `node` and `peer`.
+  CorosyncLinkDown: 'about',
+  CorosyncNetworkTrouble: 'about, node',
+  ProxmoxHaDown: 'about, problem',
+  ProxmoxMaintenance: 'node',
+};
+
+/** Keeps the series of one exporter, if several report the same fault. */
+function selectOneReporter(checkId: string, series: string): string {
+  const labels = SHARED_FAULT_LABELS[checkId];
+  return labels ? `topk by (cluster, ${labels}) (1, ${series})` : series;
+}
+
 /** Creates the rule that turns a firing health check into the alert of the same name. */
 export function createCheckRule(component: string, variants: CheckVariants): Rule {
   const [check] = variants;
-  const series = `corosync_health_check{check="${check.id}", state="firing"}`;
+  const selector = `corosync_health_check{check="${check.id}", state="firing"}`;
+  const series = selectRecent(selector);
   const subject = listSubjectLabels(variants);
   const kept = [
     'cluster',
@@ -41,7 +60,7 @@ export function createCheckRule(component: string, variants: CheckVariants): Rul
   return {
     alert: check.id,
     expr: check.perInstance
-      ? `max without (check, state) (${series})`
+      ? `max without (check, state) (${selectOneReporter(check.id, series)})`
       : `max by (${kept.join(', ')}) (${series})`,
     labels: { severity: getPrometheusAlertSeverity(check), component },
     annotations: {

@@ -1,35 +1,69 @@
 import { CorosyncNodeWithoutQuorum } from '../../exporter/collectors/corosync/checks.ts';
+import { CorosyncExporterCollectorFailed } from '../../exporter/health/checks.ts';
 import { getAlertReferenceUrl } from '../../exporter/health/reference-url.ts';
 import { fillTemplate } from '../../exporter/util/text.ts';
 import { createCauseTemplate } from './check-rules.ts';
-import { dedent, type Rule } from './rule.ts';
+import { dedent, nest, type Rule } from './rule.ts';
 
 // The alerts that no exporter can raise alone, because only Prometheus sees all nodes.
+// docs/design/alert-evaluation.md explains the design, and test/alert-timelines tests it.
+//
+// A series that has ended while Prometheus was restarting stays visible for five minutes. So a
+// series that an exporter can omit is read as its last value in a range, and the two that are
+// never omitted, `up` and `corosync_up`, tell whether that value still holds. A recording rule
+// cannot replace the repeated clauses: its results would outlive a restart too.
 
 const NO_QUORUM = CorosyncNodeWithoutQuorum;
-const UNREACHABLE = 'up{job="corosync"} == 0';
+const UP = 'up{job="corosync"}';
 
-/** Nodes without quorum. The duration serves exporters before 0.7.0, and a failed collector. */
-const NODES_WITHOUT_QUORUM = `corosync_health_check{check="${NO_QUORUM.id}", state="firing"}
-    or corosync_quorum_lost_seconds > ${NO_QUORUM.forSeconds}
-      unless on (cluster, instance) corosync_exporter_collector_success{collector="corosync"} == 1`;
+/** How long a node's last report is remembered: two scrapes a minute apart, and some slack. */
+const MEMORY = '160s';
+/**
+ * How long a report counts in any case. It outlasts two missed scrapes at an interval of
+ * 15 seconds, which a restart of the exporter can cause. It is also the time until the nodes
+ * that have lost power stop counting as quorate.
+ */
+const GRACE = '47s';
+/** The age at which a scrape cannot be the latest one of a target that is still scraped. */
+const MAX_SCRAPE_AGE_SECONDS = 65;
+/** How long a cluster is expected to respond after its targets have disappeared. */
+const CLUSTER_MEMORY = '1d';
+
+/** Nodes whose Corosync responded in the latest scrape. */
+const RESPONDING_NODES = `corosync_up == 1 and ${UP} == 1 and timestamp(${UP}) > time() - ${MAX_SCRAPE_AGE_SECONDS}`;
+
+/** Selects the nodes that last reported this value of `corosync_quorum_quorate`, and are not gone. */
+const selectNodes = (quorate: 0 | 1): string =>
+  dedent(`
+    last_over_time(corosync_quorum_quorate[${GRACE}]) == ${quorate}
+    or last_over_time(corosync_quorum_quorate[${MEMORY}]) == ${quorate}
+      and last_over_time(corosync_up[${MEMORY}]) == 1
+      and (${UP} == 1 or idelta(${UP}[${MEMORY}]) < 0)`);
+
+/** Exporters that evaluate their checks, and so apply the delays of exporter.yml. */
+const EVALUATING_EXPORTERS = dedent(`
+  min by (cluster, instance) (last_over_time(corosync_exporter_collector_success{collector=~"corosync|health"}[${MEMORY}])) == 1
+  unless on (cluster, instance) last_over_time(corosync_health_check{check="${CorosyncExporterCollectorFailed.id}", collector="health"}[${MEMORY}])`);
 
 /**
- * Quorate nodes, except those that have lost quorum twice in two minutes. While quorum flaps,
- * the last scrape of some node can always fall between two outages.
+ * Nodes whose alert delay has elapsed. The health check only contributes that delay: without a
+ * working one, as before release 0.7.0, the default applies.
  */
-const QUORATE_NODES = `corosync_quorum_quorate == 1
-  unless on (cluster, instance) ${UNREACHABLE}
-  unless on (cluster, instance) changes(corosync_quorum_transitions_total{to="inquorate"}[2m]) >= 2`;
+const OVERDUE_NODES = `last_over_time(corosync_health_check{check="${NO_QUORUM.id}", state="firing"}[${MEMORY}])
+or on (cluster, instance) max_over_time(corosync_quorum_lost_seconds[${MEMORY}]) > ${NO_QUORUM.forSeconds}
+unless on (cluster, instance) ${nest(EVALUATING_EXPORTERS)}`;
 
 /**
- * Nodes that have been reachable and quorate for two minutes. When quorum returns, Prometheus
- * scrapes the nodes one after the other, so one current value would not prove a partition.
- * The range holds two values even with one scrape a minute.
+ * Nodes that have no quorum at a time when another node has it. Two values alone do not show
+ * that, because the nodes are scraped one after the other. Either a quorate node misses the
+ * node, or a node that is still quorate was scraped after the loss.
  */
-const STEADILY_QUORATE_NODES = `min_over_time(corosync_quorum_quorate[2m]) == 1
-  unless on (cluster, instance) min_over_time(corosync_up[2m]) == 0
-  unless on (cluster, instance) min_over_time(up{job="corosync"}[2m]) == 0`;
+const NODES_OUTSIDE_QUORUM = `corosync_node_info{local="true"} and on (cluster, node_id, node) ${nest(
+  `last_over_time(corosync_membership_member[${MEMORY}]) == 0\nand on (cluster, instance) ${nest(selectNodes(1))}`,
+)}
+or corosync_quorum_lost_seconds > 150
+  and on (cluster) last_over_time(corosync_quorum_quorate[75s] offset 75s) == 1
+  and on (cluster) (corosync_quorum_quorate == 1 and ${RESPONDING_NODES})`;
 
 /** The series of an older exporter has no label `node`. */
 const NODE_NAME = '{{ or $labels.node $labels.instance }}';
@@ -39,13 +73,18 @@ const noQuorumLabels = {
   problem: 'has no quorum',
 };
 
-/** The two alerts that read the check CorosyncNodeWithoutQuorum. */
+/** The alerts about nodes without quorum. */
 export const quorumRules: readonly Rule[] = [
   {
-    comment:
-      'No reachable node is quorate, or its quorum flaps. After a restart, Prometheus shows the old values of a\ndead node for up to five minutes, but its "up" is already 0.',
+    comment: `A node is without quorum for longer than its delay, and no node is quorate. A node counts as quorate until it\nreports otherwise, or has been missing for ${GRACE} and two scrapes. A Prometheus that has just started first scrapes\nall nodes once.`,
     alert: 'CorosyncQuorumLost',
-    expr: `group by (cluster) (\n  (\n    ${NODES_WITHOUT_QUORUM}\n  ) unless on (cluster, instance) ${UNREACHABLE}\n)\nunless on (cluster) (\n  ${QUORATE_NODES}\n)`,
+    expr: [
+      `group by (cluster) ${nest(
+        `last_over_time(corosync_quorum_quorate[${MEMORY}]) == 0\nand on (cluster, instance) ${nest(OVERDUE_NODES)}`,
+      )}`,
+      `and on (cluster) count_over_time(${UP}[130s]) > 1`,
+      `unless on (cluster) ${nest(selectNodes(1))}`,
+    ].join('\n'),
     labels: { ...noQuorumLabels, about: '{{ $labels.cluster }}' },
     annotations: {
       summary: '{{ $labels.cluster }}: quorum lost',
@@ -54,9 +93,14 @@ export const quorumRules: readonly Rule[] = [
     },
   },
   {
-    comment: 'Another partition has been quorate for two minutes.',
+    comment:
+      'A node is without quorum for longer than its delay, and a quorate node misses it, or was scraped after the loss.',
     alert: NO_QUORUM.id,
-    expr: `max without (check, state) (\n  (\n    ${NODES_WITHOUT_QUORUM}\n  ) unless on (cluster, instance) ${UNREACHABLE}\n)\nand on (cluster) (\n  ${STEADILY_QUORATE_NODES}\n)`,
+    expr: [
+      `max without (check, state) ${nest(OVERDUE_NODES)}`,
+      `and on (cluster, instance) ${nest(selectNodes(0))}`,
+      `and on (cluster, instance) ${nest(NODES_OUTSIDE_QUORUM)}`,
+    ].join('\n'),
     labels: {
       ...noQuorumLabels,
       node: NODE_NAME,
@@ -68,19 +112,40 @@ export const quorumRules: readonly Rule[] = [
       runbook_url: getAlertReferenceUrl(NO_QUORUM.id),
     },
   },
+  {
+    comment:
+      'While quorum flaps, the latest scrape of some node can always fall between two outages. The counter misses none.',
+    alert: 'CorosyncQuorumFlapping',
+    expr: dedent(`
+      min by (cluster) (
+        increase(corosync_quorum_transitions_total{to="inquorate"}[5m])
+        and on (cluster, instance) (corosync_up == 1 and ${UP} == 1)
+      ) >= 3`),
+    labels: { severity: 'critical', component: 'corosync' },
+    annotations: {
+      summary: '{{ $labels.cluster }}: quorum is flapping',
+      description:
+        'Every responding node has lost quorum at least three times in five minutes. Services that need quorum are interrupted each time. Next step, on any node: corosync-exporter history',
+      runbook_url: getAlertReferenceUrl('CorosyncQuorumFlapping'),
+    },
+  },
 ];
+
+/** Nodes that were quorate in their latest scrape, and have not lost quorum since the one before. */
+const STEADILY_QUORATE_NODES = dedent(`
+  corosync_quorum_quorate == 1 and ${RESPONDING_NODES}
+  unless on (cluster, instance) idelta(corosync_quorum_transitions_total{to="inquorate"}[${MEMORY}]) > 0`);
 
 /** The alerts about a cluster that is unreachable or split. */
 export const reachabilityRules: readonly Rule[] = [
   {
     comment:
-      'After a restart, Prometheus may not know all nodes, and then "up" is old too. So values count for two\nminutes only.',
+      'Service discovery can drop the targets of a dead cluster, so a cluster is remembered for a day.',
     alert: 'CorosyncSilent',
     expr: dedent(`
-      max by (cluster) (
-        corosync_up and timestamp(corosync_up) > time() - 120 or 0 * up{job="corosync"}
-      ) == 0`),
-    for: '30s',
+      group by (cluster) (last_over_time(${UP}[${CLUSTER_MEMORY}]))
+      unless on (cluster) (${RESPONDING_NODES})`),
+    for: '45s',
     labels: { severity: 'critical', component: 'corosync' },
     annotations: {
       summary: '{{ $labels.cluster }}: no node is responding',
@@ -106,15 +171,15 @@ export const reachabilityRules: readonly Rule[] = [
   {
     comment: 'A quorate node misses another node that is quorate too.',
     alert: 'CorosyncSplitBrain',
-    expr: dedent(`
-      count by (cluster) (
-        corosync_membership_member == 0
-        and on (cluster, instance) corosync_quorum_quorate == 1
-        and on (cluster, node_id, node) (
-          corosync_node_info{local="true"} and on (cluster, instance) corosync_quorum_quorate == 1
-          unless on (cluster, instance) ${UNREACHABLE}
-        )
-      )`),
+    expr: `count by (cluster) ${nest(
+      [
+        'corosync_membership_member == 0',
+        `and on (cluster, instance) (corosync_quorum_quorate == 1 and ${RESPONDING_NODES})`,
+        `and on (cluster, node_id, node) ${nest(
+          `corosync_node_info{local="true"} and on (cluster, instance) ${nest(STEADILY_QUORATE_NODES)}`,
+        )}`,
+      ].join('\n'),
+    )}`,
     for: '90s',
     labels: { severity: 'critical', component: 'corosync' },
     annotations: {
@@ -129,7 +194,7 @@ export const reachabilityRules: readonly Rule[] = [
 /** The alert about an exporter that Prometheus cannot scrape. */
 export const exporterDownRule: Rule = {
   alert: 'CorosyncExporterDown',
-  expr: UNREACHABLE,
+  expr: `${UP} == 0`,
   for: '5m',
   labels: { severity: 'warning', component: 'exporter' },
   annotations: {

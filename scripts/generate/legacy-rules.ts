@@ -1,7 +1,7 @@
 import { allChecks } from '../../exporter/health/catalog.ts';
 import { getAlertReferenceUrl } from '../../exporter/health/reference-url.ts';
 import { DOCS_URL } from '../../exporter/util/version.ts';
-import { dedent, type Rule } from './rule.ts';
+import { dedent, type Rule, selectRecent } from './rule.ts';
 
 // The alerts for exporters whose release differs from that of the rule file.
 
@@ -25,7 +25,7 @@ export const fallbackRule: Rule = {
   alert: 'CorosyncProblem',
   expr: dedent(`
     max by (cluster, about, problem, severity) (
-      corosync_exporter_alert{problem!="has no quorum"}
+      ${selectRecent('corosync_exporter_alert{problem!="has no quorum"}')}
       unless (corosync_exporter_alert == 0 and on (cluster, instance) corosync_exporter_collector_success)
     )
     unless on (cluster, about, problem) last_over_time(corosync_health_check{check=~"${knownIds}"}[3m])`),

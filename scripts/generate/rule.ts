@@ -25,3 +25,14 @@ export function dedent(text: string): string {
   const [, indent = ''] = /^\n( *)/.exec(text) ?? [];
   return text.replaceAll(`\n${indent}`, '\n').trim();
 }
+
+/** Puts an expression into parentheses, on indented lines of its own. */
+export const nest = (expression: string): string =>
+  `(\n${expression.replace(/^/gm, '  ')}\n)`;
+
+/**
+ * Selects the series that were scraped in the last 90 seconds. A series that ends while
+ * Prometheus restarts gets no staleness marker, and would stay visible for five minutes.
+ */
+export const selectRecent = (selector: string): string =>
+  `${selector} and timestamp(${selector}) > time() - 90`;
