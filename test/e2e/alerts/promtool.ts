@@ -1,8 +1,15 @@
 import { spawnSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
+import { test as vitestTest } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { tempDir } from '../../support/temp-dir.ts';
+
+/** Whether promtool, which the tests of the rules need, is on the PATH. */
+export const hasPromtool = spawnSync('promtool', ['--version']).status === 0;
+
+/** Declares a test that is skipped without promtool. */
+export const test = vitestTest.skipIf(!hasPromtool);
 
 interface Rule {
   /** Undefined in a recording rule. */
@@ -84,17 +91,20 @@ export function parseExposition(text: string, instance: string): Series {
   );
 }
 
-/** Asserts how many alerts of each name are firing after 25 minutes. */
+/** Asserts how many alerts of each name are firing after some minutes. */
 export function expectFiring(
   files: readonly string[],
   series: Series,
   counts: Readonly<Record<string, number>>,
+  minutes = 12,
 ): void {
   const exp_samples = Object.entries(counts).map(([name, value]) => ({
     labels: `{alertname="${name}"}`,
     value,
   }));
   const expr = 'count by (alertname) (ALERTS{alertstate="firing"})';
-  const promql_expr_test = [{ expr, eval_time: '25m', exp_samples }];
-  testRules(files, 60, [{ ...simulateScrapes(series, 60, 1800), promql_expr_test }]);
+  const promql_expr_test = [{ expr, eval_time: `${minutes}m`, exp_samples }];
+  testRules(files, 60, [
+    { ...simulateScrapes(series, 60, 60 * minutes), promql_expr_test },
+  ]);
 }

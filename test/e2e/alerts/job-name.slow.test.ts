@@ -1,9 +1,9 @@
 import { execFileSync } from 'node:child_process';
 import { copyFileSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { beforeAll, test } from 'vitest';
+import { beforeAll } from 'vitest';
 import { tempDir } from '../../support/temp-dir.ts';
-import { expectFiring } from './promtool.ts';
+import { expectFiring, test } from './promtool.ts';
 
 const rules = join(tempDir, 'alerts.yml');
 

@@ -1,10 +1,10 @@
-import { test, vi } from 'vitest';
+import { vi } from 'vitest';
 import { createDemoCorosync } from '../../../exporter/demo/scenario.ts';
 import { createDemoPacemakerReader } from '../../../exporter/demo/simulated-pacemaker.ts';
 import { ClusterMonitor } from '../../../exporter/monitor/cluster-monitor.ts';
 import { createScraper } from '../../support/expose-text.ts';
 import { alertingFiles } from '../../support/rule-files.ts';
-import { expectFiring, parseExposition, type Series } from './promtool.ts';
+import { expectFiring, parseExposition, type Series, test } from './promtool.ts';
 
 /** Returns the series of the demo's node1, after ten minutes with only these members. */
 async function exposeDemo(...members: number[]): Promise<Series> {
@@ -25,6 +25,7 @@ async function exposeDemo(...members: number[]): Promise<Series> {
 
 test.each([
   ['current', { CorosyncQuorumLost: 1 }],
+  ['0.7.0', { CorosyncQuorumLost: 1 }],
   ['0.6.0', { CorosyncProblem: 1 }],
   ['0.5.0', { CorosyncQuorumLost: 1 }],
 ] as const)('the %s rules report a lost quorum once', async (release, alerts) => {
@@ -35,8 +36,9 @@ const NODE_ALERTS = { CorosyncNodeMissing: 1, CorosyncNodeVanished: 1 };
 
 test.each([
   ['current', NODE_ALERTS],
+  ['0.7.0', NODE_ALERTS],
   ['0.6.0', { CorosyncProblem: 2 }],
   ['0.5.0', { ...NODE_ALERTS, PacemakerFailoverNotReady: 1 }],
 ] as const)('the %s rules report a node that has crashed', async (release, alerts) => {
-  expectFiring(alertingFiles[release].rules, await exposeDemo(1, 2, 3, 4), alerts);
+  expectFiring(alertingFiles[release].rules, await exposeDemo(1, 2, 3, 4), alerts, 25);
 });

@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { expect, test } from 'vitest';
+import { expect } from 'vitest';
 import { parse } from 'yaml';
 import { allChecks, checksByComponent } from '../../../exporter/health/catalog.ts';
 import { getLegacyLabels } from '../../../exporter/health/legacy-phrases.ts';
@@ -19,7 +19,9 @@ import {
   parseExposition,
   readRules,
   type Series,
+  type SeriesValue,
   simulateScrapes,
+  test,
   testRules,
 } from './promtool.ts';
 
@@ -49,27 +51,38 @@ async function expose(problems: readonly Problem[], instance: string): Promise<S
     read: async () => ({ ...buildCluster(), alerts }),
     recordMetricErrors() {},
   };
-  return parseExposition(await createScraper(monitor as never)(), instance);
+  const series = parseExposition(await createScraper(monitor as never)(), instance);
+  return keep(series, /^(up|corosync_(up|health|exporter|quorum))/);
 }
 
 const keep = (series: Series, pattern: RegExp): Series =>
   Object.fromEntries(Object.entries(series).filter(([name]) => pattern.test(name)));
 const HEALTH = /^corosync_(health|exporter_alert|quorum_quorate)/;
 
+const NODE1 = 'node_id="1",node="node1"';
+/** node1 has no quorum, and the quorate node2 misses it. */
+const NODE1_ISOLATED: Series = {
+  'corosync_quorum_quorate{job="corosync",cluster="lab",instance="node1"}': 0,
+  'corosync_quorum_quorate{job="corosync",cluster="lab",instance="node2"}': 1,
+  [`corosync_node_info{cluster="lab",instance="node1",${NODE1},local="true"}`]: 1,
+  [`corosync_membership_member{cluster="lab",instance="node2",${NODE1}}`]: 0,
+};
+
 test('each check raises one alert, with its summary, impact, cause, next step and runbook', async () => {
-  const tests = [];
+  const input: Record<string, SeriesValue> = {};
+  const expected = new Map<string, object[]>([['CorosyncProblem', []]]);
   for (const { name: component, checks } of checksByComponent) {
     for (const check of checks) {
+      // Each check has a cluster of its own, so that one run of promtool tests them all.
+      const cluster = `${check.id}-${check.variant}`;
       const problem = createSample(check);
       const nodes = check.perInstance ? ['node1'] : ['node2', 'node1'];
       const series = await Promise.all(nodes.map((node) => expose([problem], node)));
-      const preface =
-        check.id === 'CorosyncNodeWithoutQuorum'
-          ? 'The rest of the cluster has quorum. '
-          : '';
+      const lacksQuorum = check.id === 'CorosyncNodeWithoutQuorum';
+      const preface = lacksQuorum ? 'The rest of the cluster has quorum. ' : '';
       const alert = {
         exp_labels: {
-          cluster: 'lab',
+          cluster,
           severity: getPrometheusAlertSeverity(check),
           component,
           ...(check.perInstance && { job: 'corosync', instance: 'node1' }),
@@ -78,22 +91,26 @@ test('each check raises one alert, with its summary, impact, cause, next step an
           ...getLegacyLabels(problem),
         },
         exp_annotations: {
-          summary: `lab: ${formatProblemSummary(problem)}`,
+          summary: `${cluster}: ${formatProblemSummary(problem)}`,
           description: `${preface}${formatProblemImpact(problem)} Cause: the "cause". Next step, on node1: true   # comment`,
           runbook_url: `${DOCS}/alerts.md#${check.id.toLowerCase()}`,
         },
       };
-      tests.push({
-        name: `${check.id} ${check.variant}`,
-        ...simulateScrapes(keep(Object.assign({}, ...series), HEALTH), 60, 180),
-        alert_rule_test: [
-          { alertname: check.id, eval_time: '2m', exp_alerts: [alert] },
-          { alertname: 'CorosyncProblem', eval_time: '2m', exp_alerts: [] },
-        ],
-      });
+      const exposed = {
+        ...keep(Object.assign({}, ...series), HEALTH),
+        ...(lacksQuorum && NODE1_ISOLATED),
+      };
+      for (const [name, value] of Object.entries(exposed))
+        input[name.replace('cluster="lab"', `cluster="${cluster}"`)] = value;
+      expected.set(check.id, [...(expected.get(check.id) ?? []), alert]);
     }
   }
-  testRules(ruleFiles, 60, tests);
+  const alert_rule_test = Array.from(expected, ([alertname, exp_alerts]) => ({
+    alertname,
+    eval_time: '1m',
+    exp_alerts,
+  }));
+  testRules(ruleFiles, 60, [{ ...simulateScrapes(input, 60, 60), alert_rule_test }]);
 });
 
 /** The labels that the expressions of 0.5.0 gave each alert, besides `severity`. */
@@ -156,7 +173,12 @@ test('all 41 alerts of 0.5.0 fire with their released name, severity and labels'
   const node2 = 'node_id="2",node="node2"';
   const everything: Series = {
     ...keep(await expose(allChecks.map(createSample), 'node1'), HEALTH),
+    ...NODE1_ISOLATED,
     [`up{${target('dead')}}`]: 0,
+    [`up{${target('inquorate')}}`]: 1,
+    [`corosync_quorum_quorate{${target('inquorate')}}`]: 0,
+    [`up{${target('split')}}`]: 1,
+    [`corosync_up{${target('split')}}`]: 1,
     [`corosync_quorum_lost_seconds{${target('inquorate')}}`]: 60,
     [`corosync_quorum_quorate{${target('split')}}`]: 1,
     [`corosync_membership_member{${target('split')},${node2}}`]: 0,
@@ -206,7 +228,7 @@ test('CorosyncProblem reports an exporter of 0.6.0, unless a newer node reports 
   // The new exporter resolves at once, and the old one 90 seconds later.
   const resolved = Object.entries(keep(current, HEALTH)).map(([name]) => [
     name,
-    (second: number) => (second < 25 * 60 - 90 ? 1 : 'stale'),
+    (second: number) => (second < 12 * 60 - 90 ? 1 : 'stale'),
   ]);
   expectFiring(ruleFiles, { ...old, ...Object.fromEntries(resolved) }, {});
 });
@@ -235,7 +257,7 @@ test('the critical problems of an exporter of 0.5.0 are reported once', async ()
   const old = {
     ...keep(await expose(problems, 'node2'), /^(up|corosync_exporter_problem)/),
     'corosync_exporter_build_info{cluster="lab",instance="node2",version="0.5.0"}': 1,
-    'corosync_up{cluster="lab",instance="node2"}': 1,
+    'corosync_up{job="corosync",cluster="lab",instance="node2"}': 1,
   };
   expectFiring(ruleFiles, old, { CorosyncProblem: 1, CorosyncExporterOld: 1 });
   expectFiring(
@@ -245,6 +267,32 @@ test('the critical problems of an exporter of 0.5.0 are reported once', async ()
       PacemakerResourceDown: 1,
       CorosyncExporterOld: 1,
     },
+  );
+});
+
+test('an alert that ends while Prometheus restarts resolves, and CorosyncProblem does not join it', async () => {
+  const series = await expose([createSample(resourceDown)], 'node1');
+  // There is no staleness marker, and the last sample is 3 min 15 s old.
+  const ended = Object.keys(keep(series, /^corosync_(health|exporter_alert)/)).map(
+    (name) => [name, (second: number) => (second < 540 ? 60 : undefined)],
+  );
+  expectFiring(ruleFiles, { ...series, ...Object.fromEntries(ended) }, {});
+});
+
+test('a fault that several exporters claim raises one alert', async () => {
+  const problems = allChecks
+    .filter(
+      ({ id, variant }) =>
+        id === 'ProxmoxMaintenance' ||
+        variant === 'manager' ||
+        (id === 'CorosyncLinkDown' && variant === 'network'),
+    )
+    .filter(({ perInstance }) => perInstance)
+    .map(createSample);
+  expectFiring(
+    ruleFiles,
+    { ...(await expose(problems, 'node1')), ...(await expose(problems, 'node2')) },
+    { CorosyncLinkDown: 1, ProxmoxHaDown: 1, ProxmoxMaintenance: 1 },
   );
 });
 

@@ -1,0 +1,202 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect } from 'vitest';
+import { stringify } from 'yaml';
+import { PROMETHEUS_ONLY_ALERTS } from '../../../exporter/health/catalog.ts';
+import { ruleFiles } from '../../support/rule-files.ts';
+import { tempDir } from '../../support/temp-dir.ts';
+import {
+  readRules,
+  type Series,
+  simulateScrapes,
+  test,
+  testRules,
+} from './promtool.ts';
+
+// Tests the alerts that are written in PromQL, with promtool and constructed scrapes.
+
+const LOST = 'CorosyncQuorumLost';
+const ISOLATED = 'CorosyncNodeWithoutQuorum';
+const NO_TARGETS = 'CorosyncNoTargets';
+const ALL = [1, 2, 3];
+
+/** The series of one scrape, without the target's labels. Undefined if there was no scrape. */
+type Scrape = Readonly<Record<string, number>> | undefined;
+/** What Prometheus finds on a node, by the seconds since the fault began. */
+type Node = (second: number, id: number) => Scrape;
+
+const FAULT_AT = 180;
+const UNREACHABLE = { up: 0 };
+const COROSYNC_DOWN = { up: 1, corosync_up: 0 };
+const LOSSES = 'corosync_quorum_transitions_total{to="inquorate"}';
+const EVALUATES = { 'corosync_exporter_collector_success{collector="corosync"}': 1 };
+const CHECK = 'corosync_health_check{check="CorosyncNodeWithoutQuorum",state="firing"}';
+
+const quorate = (id: number, members = ALL): NonNullable<Scrape> => ({
+  up: 1,
+  corosync_up: 1,
+  corosync_quorum_quorate: 1,
+  corosync_quorum_lost_seconds: 0,
+  [`corosync_node_info{node_id="${id}",node="node${id}",local="true"}`]: 1,
+  ...Object.fromEntries(
+    ALL.map((each) => [
+      `corosync_membership_member{node_id="${each}",node="node${each}"}`,
+      Number(members.includes(each)),
+    ]),
+  ),
+});
+
+/** A node without quorum. Without further series, its exporter is older than 0.7.0. */
+const inquorateWith =
+  (more: Scrape = {}): Node =>
+  (second, id) => ({
+    ...quorate(id, [id]),
+    corosync_quorum_quorate: 0,
+    corosync_quorum_lost_seconds: second,
+    ...more,
+  });
+const inquorateAfter =
+  (delay: number): Node =>
+  (second, id) =>
+    inquorateWith({ ...EVALUATES, ...(second >= delay && { [CHECK]: 1 }) })(second, id);
+const inquorate = inquorateAfter(20);
+const healthy: Node = (_, id) => quorate(id);
+const majority: Node = (_, id) => quorate(id, [2, 3]);
+const poweredOff: Node = () => UNREACHABLE;
+const crashed: Node = () => COROSYNC_DOWN;
+const unscraped: Node = () => undefined;
+const forced: Node = (_, id) => quorate(id, [id]);
+const flapping: Node = (second, id) => ({
+  ...quorate(id),
+  [LOSSES]: Math.floor(second / 40),
+});
+const until =
+  (end: number, first: Node, then: Node): Node =>
+  (second, id) =>
+    (second < end ? first : then)(second, id);
+
+interface Case {
+  readonly name: string;
+  readonly nodes: readonly [Node, Node, Node];
+  /** The seconds after the fault at which each alert first and last fires. No other may fire. */
+  readonly alerts: Readonly<Record<string, readonly [first: number, last?: number]>>;
+  readonly intervalSeconds?: number;
+  /** Prometheus restarts as the fault begins, so the series that end then get no staleness marker. */
+  readonly restarts?: boolean;
+}
+
+// biome-ignore format: a table
+const CASES: readonly Case[] = [
+  { name: 'every node is isolated', nodes: [inquorate, inquorate, inquorate], alerts: { [LOST]: [30] } },
+  { name: 'two nodes lose power', nodes: [inquorate, poweredOff, poweredOff], alerts: { [LOST]: [45], CorosyncExporterDown: [315] } },
+  { name: 'two nodes lose power, with one scrape a minute', nodes: [inquorate, poweredOff, poweredOff], intervalSeconds: 60, alerts: { [LOST]: [105], CorosyncExporterDown: [345] } },
+  { name: 'Corosync dies on two nodes during a restart', nodes: [inquorate, crashed, crashed], restarts: true, alerts: { [LOST]: [45] } },
+  { name: 'Corosync dies on one node during a restart', nodes: [crashed, majority, majority], restarts: true, alerts: {} },
+  { name: 'an older exporter has no quorum', nodes: [inquorateWith(), crashed, inquorateWith()], alerts: { [LOST]: [45] } },
+  { name: 'the health checks fail', nodes: [inquorateWith({ ...EVALUATES, 'corosync_exporter_collector_success{collector="health"}': 0 }), crashed, crashed], alerts: { [LOST]: [45] } },
+  { name: 'the health checks of 0.7.0 fail', nodes: [inquorateWith({ ...EVALUATES, 'corosync_health_check{check="CorosyncExporterCollectorFailed",collector="health"}': 1 }), crashed, crashed], alerts: { [LOST]: [45] } },
+  { name: 'exporter.yml mutes the check', nodes: [inquorateAfter(Infinity), crashed, crashed], alerts: {} },
+  { name: 'exporter.yml extends the delay', nodes: [inquorateAfter(120), crashed, crashed], alerts: { [LOST]: [135] } },
+  { name: 'one node is isolated', nodes: [inquorate, majority, majority], alerts: { [ISOLATED]: [30] } },
+  { name: 'a node with an older exporter is isolated', nodes: [inquorateWith(), majority, majority], alerts: { [ISOLATED]: [30] } },
+  { name: 'a member of a quorate partition has no quorum', nodes: [inquorate, healthy, healthy], alerts: { [ISOLATED]: [165] } },
+  { name: "the quorate node's exporter misses two scrapes", nodes: [inquorate, until(60, majority, until(90, poweredOff, majority)), crashed], alerts: { [ISOLATED]: [30] } },
+  { name: "the quorate node's exporter misses one of the scrapes a minute", nodes: [inquorate, until(60, majority, until(120, poweredOff, majority)), crashed], intervalSeconds: 60, alerts: { [ISOLATED]: [45] } },
+  { name: 'a total partition reaches Prometheus node by node', nodes: [inquorate, until(60, healthy, inquorate), until(60, healthy, inquorate)], intervalSeconds: 60, alerts: { [LOST]: [105] } },
+  { name: 'the return of quorum reaches Prometheus node by node', nodes: [until(135, inquorate, healthy), until(90, inquorate, healthy), until(90, inquorate, healthy)], alerts: { [LOST]: [30, 90] } },
+  { name: 'Prometheus returns, and scrapes the isolated node first', nodes: [until(165, unscraped, inquorate), until(180, unscraped, majority), until(180, unscraped, majority)], alerts: { CorosyncSilent: [120, 165], [ISOLATED]: [195] } },
+  { name: 'quorum flaps between the scrapes', nodes: [flapping, flapping, flapping], alerts: { CorosyncQuorumFlapping: [135] } },
+  { name: 'one node flaps between the scrapes', nodes: [flapping, (_, id) => ({ ...quorate(id, [2, 3]), [LOSSES]: 0 }), majority], alerts: {} },
+  { name: 'two partitions are quorate', nodes: [forced, majority, majority], alerts: { CorosyncSplitBrain: [105] } },
+  { name: 'all nodes lose power', nodes: [poweredOff, poweredOff, poweredOff], alerts: { CorosyncSilent: [60], CorosyncExporterDown: [315] } },
+  { name: 'all targets vanish', nodes: [unscraped, unscraped, unscraped], alerts: { CorosyncSilent: [120], CorosyncNoTargets: [210] } },
+  { name: 'an exporter is too old', nodes: [(_, id) => ({ ...quorate(id), 'corosync_exporter_build_info{version="0.5.0"}': 1 }), healthy, healthy], alerts: { CorosyncExporterOld: [315] } },
+  { name: 'an exporter of 0.6.0 reports a problem', nodes: [(_, id) => ({ ...quorate(id), 'corosync_exporter_build_info{version="0.6.0"}': 1, 'corosync_exporter_alert{about="web",problem="is down"}': 0 }), healthy, healthy], alerts: { CorosyncProblem: [15] } },
+];
+
+function buildSeries({ name: cluster, nodes, restarts }: Case): Series {
+  const series = nodes.flatMap((node, index) => {
+    const id = index + 1;
+    const scrape = (second: number): Scrape =>
+      second < FAULT_AT ? quorate(id) : node(second - FAULT_AT, id);
+    const names = new Set(
+      Array.from({ length: END_SECONDS / 15 }, (_, i) =>
+        Object.keys(scrape(15 * i) ?? {}),
+      ).flat(),
+    );
+    const target = `{job="corosync",cluster="${cluster}",instance="node${id}"`;
+    return Array.from(names, (name) => [
+      name.includes('{') ? name.replace('{', `${target},`) : `${name}${target}}`,
+      (second: number) => {
+        const values = scrape(second);
+        return (
+          values?.[name] ?? (values === undefined || restarts ? undefined : 'stale')
+        );
+      },
+    ]);
+  });
+  return Object.fromEntries(series);
+}
+
+/** Writes a rule file without the rules of the health checks, which only cost time here. */
+function writeClusterRules(): string {
+  const names: readonly unknown[] = [...PROMETHEUS_ONLY_ALERTS, ISOLATED];
+  const rules = ruleFiles
+    .flatMap(readRules)
+    .filter(({ alert }) => names.includes(alert));
+  const file = join(tempDir, 'cluster-rules.yml');
+  writeFileSync(file, stringify({ groups: [{ name: 'cluster', rules }] }));
+  return file;
+}
+
+const END_SECONDS = FAULT_AT + 420;
+
+/** Runs cases as clusters of one Prometheus, which is much faster than a run for each. */
+function testCases(cases: readonly Case[]): void {
+  const input_series = cases.flatMap((each) => {
+    const { intervalSeconds = 15 } = each;
+    const { input_series } = simulateScrapes(
+      buildSeries(each),
+      intervalSeconds,
+      END_SECONDS,
+    );
+    // All series of a test share one time step.
+    const gap = ' _'.repeat(intervalSeconds / 15 - 1);
+    return input_series.map(({ series, values }) => ({
+      series,
+      values: values.replace(/\S+/g, `$&${gap}`),
+    }));
+  });
+  const expectTimes = (aggregation: 'min' | 'max', index: 0 | 1) => ({
+    expr: `${aggregation}_over_time((group by (cluster, alertname) (ALERTS{alertstate="firing"}) * time())[${END_SECONDS}s:15s]) - ${FAULT_AT}`,
+    eval_time: `${END_SECONDS + 1}s`,
+    exp_samples: cases.flatMap(({ name: cluster, alerts }) =>
+      Object.entries(alerts).map(([name, times]) => ({
+        labels:
+          `{alertname="${name}",cluster="${name === NO_TARGETS ? '' : cluster}"}`.replace(
+            ',cluster=""',
+            '',
+          ),
+        value: times[index] ?? END_SECONDS - FAULT_AT,
+      })),
+    ),
+  });
+  const promql_expr_test = [expectTimes('min', 0), expectTimes('max', 1)];
+  testRules([writeClusterRules()], 15, [
+    { interval: '3750ms', input_series, promql_expr_test },
+  ]);
+}
+
+test('each fault raises the right alerts at the right time, and no others', () => {
+  testCases(CASES.filter(({ alerts }) => !(NO_TARGETS in alerts)));
+});
+
+test('a cluster whose targets vanish keeps its alert', () => {
+  testCases(CASES.filter(({ alerts }) => NO_TARGETS in alerts));
+});
+
+test('each alert that exists only in Prometheus has a case', () => {
+  expect(CASES.flatMap(({ alerts }) => Object.keys(alerts))).toEqual(
+    expect.arrayContaining([...PROMETHEUS_ONLY_ALERTS]),
+  );
+});
