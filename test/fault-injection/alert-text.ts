@@ -3,6 +3,7 @@ import { type Alert, formatAlertName } from '../lab/prometheus.ts';
 
 /** The alerts that only Prometheus evaluates. No health check supplies a cause for them. */
 const PROMETHEUS_ONLY_ALERTS: ReadonlySet<string> = new Set([
+  'CorosyncQuorumFlapping',
   'CorosyncSilent',
   'CorosyncNoTargets',
   'CorosyncSplitBrain',

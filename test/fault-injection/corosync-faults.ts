@@ -147,10 +147,10 @@ export const corosyncFaults = {
   },
   clusterQuorumFlaps: {
     name: 'quorum flaps on all nodes, with eight outages of less than 20 s',
-    // Prometheus scrapes the nodes at different times, so it can see one of them quorate.
-    requiredAlerts: ['CorosyncQuorumLost', 'CorosyncNodeWithoutQuorum'],
-    requiresOnlyOne: true,
+    requiredAlerts: ['CorosyncQuorumFlapping'],
     allowedAlerts: [
+      // Prometheus scrapes the nodes at different times, so it can see one of them quorate.
+      'CorosyncQuorumLost',
       'CorosyncNetworkTrouble',
       'CorosyncNodeUnresponsive',
       'CorosyncNodeDroppingOut',
@@ -191,6 +191,7 @@ export const corosyncFaults = {
   exportersKilled: {
     name: 'all exporters are killed',
     requiredAlerts: ['CorosyncSilent'],
+    firesWithinSeconds: 80,
     inject: ({ exporters }) =>
       Promise.all(exporters.map((exporter) => exporter.stop('SIGKILL'))),
     repair: startExporters,

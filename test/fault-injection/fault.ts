@@ -11,8 +11,6 @@ export interface Fault extends ClusterStackOptions {
   readonly name: string;
   /** The alerts that must fire. If none is required, none may fire. */
   readonly requiredAlerts: readonly string[];
-  /** One of the required alerts is enough, because timing decides which one fires. */
-  readonly requiresOnlyOne?: boolean;
   /** Further alerts that may fire, usually after the repair. */
   readonly allowedAlerts?: readonly string[];
   /** The limit from the injection until the required alerts fire. The default is 60. */

@@ -9,6 +9,10 @@ import {
   compatibilityScenarios,
 } from './notifications/compatibility.ts';
 import {
+  OVERLAPPING_FAULT_COLUMNS,
+  overlappingFaultScenarios,
+} from './notifications/overlapping-faults.ts';
+import {
   QUORUM_COLUMNS,
   QUORUM_LIMIT_SECONDS,
   quorumScenarios,
@@ -48,6 +52,9 @@ function writeNotificationsReport(
     `When two of three nodes lose power, \`CorosyncQuorumLost\` must fire within ${firing} s and be delivered within ${delivery} s. An isolated node must raise \`CorosyncNodeWithoutQuorum\` instead. Neither fault may raise the alert of the other. After quorum has returned, the alert must resolve in Prometheus within ${resolution} s, and the first run of \`corosync-exporter check\` must no longer report it.`,
     'These clusters run Pacemaker. Scrapes of a node without power time out. The runs differ in the time between a scrape and the fault, and the phase of the rule evaluation is random.',
     table(QUORUM_COLUMNS, getRows(quorumScenarios)),
+    '## Overlapping faults',
+    'The monitoring often fails together with the cluster. These clusters run only Corosync. A delivery can take a minute longer if another critical alert of the cluster was sent first, because Alertmanager then waits for its `group_interval`.',
+    table(OVERLAPPING_FAULT_COLUMNS, getRows(overlappingFaultScenarios)),
     '## Rules and exporters of different releases',
     'Each fault must be delivered, and must fire under one alert name only, including while it resolves. The Alertmanager configuration is from the same release as the rules, and each exporter uses the Pacemaker helper of its own release. `current` is the commit above. All delays are the defaults, and resolution times count from the repair.',
     table(COMPATIBILITY_COLUMNS, getRows(compatibilityScenarios)),
@@ -62,10 +69,15 @@ function writeNotificationsReport(
 }
 
 const options = parseRunOptions();
-const scenarios = [...quorumScenarios, ...compatibilityScenarios, ...textScenarios];
+const scenarios = [
+  ...quorumScenarios,
+  ...overlappingFaultScenarios,
+  ...compatibilityScenarios,
+  ...textScenarios,
+];
 // A build blocks this process, so it must not happen during a measurement.
 if (compatibilityScenarios.some(({ name }) => options.pattern.test(name)))
-  for (const release of ['0.5.0', '0.6.0'] as const) buildRelease(release);
+  for (const release of ['0.5.0', '0.6.0', '0.7.0'] as const) buildRelease(release);
 
 const outcomes = await runScenarios(scenarios, options);
 const failures = [...outcomes].flatMap(([name, outcome]) =>

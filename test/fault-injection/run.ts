@@ -52,14 +52,13 @@ function createCase(fault: Fault, hasSlowScrapes: boolean): FaultCase {
 
 /** Lists the required alerts that have not fired by `deadlineMs`. */
 function findMissingAlerts(
-  { requiredAlerts, requiresOnlyOne }: Fault,
+  { requiredAlerts }: Fault,
   { recorder }: MonitoredCluster,
   deadlineMs: number,
 ): readonly string[] {
-  const missing = requiredAlerts.filter(
+  return requiredAlerts.filter(
     (alert) => (recorder.findFirstFiredAtMs(alert) ?? Infinity) > deadlineMs,
   );
-  return requiresOnlyOne && missing.length < requiredAlerts.length ? [] : missing;
 }
 
 /** Lists the alerts that have fired without reason. CorosyncProblem is always one of them. */

@@ -88,6 +88,12 @@ const COMBINATIONS: readonly Combination[] = [
     resourceAlert: 'CorosyncProblem web is down',
   },
   {
+    rules: '0.7.0',
+    exporters: onAllNodes('current'),
+    quorumAlert: 'CorosyncQuorumLost',
+    resourceAlert: 'PacemakerResourceDown web',
+  },
+  {
     rules: 'current',
     exporters: onAllNodes('0.5.0'),
     quorumAlert: 'CorosyncQuorumLost',
@@ -98,6 +104,12 @@ const COMBINATIONS: readonly Combination[] = [
     exporters: onAllNodes('0.6.0'),
     quorumAlert: 'CorosyncQuorumLost',
     resourceAlert: 'CorosyncProblem web is down',
+  },
+  {
+    rules: 'current',
+    exporters: onAllNodes('0.7.0'),
+    quorumAlert: 'CorosyncQuorumLost',
+    resourceAlert: 'PacemakerResourceDown web',
   },
   {
     rules: 'current',

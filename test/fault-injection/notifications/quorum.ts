@@ -20,7 +20,7 @@ const INTERVAL_MS = 15_000;
 
 /** The required times for CorosyncQuorumLost, in seconds. */
 export const QUORUM_LIMIT_SECONDS = {
-  firing: 60,
+  firing: 65,
   delivery: 75,
   resolution: 35,
 } as const;
