@@ -113,10 +113,10 @@ spec:
             description: 'Every responding node has lost quorum at least three times in five minutes. Services that need quorum are interrupted each time. Next step, on any node: corosync-exporter history'
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncquorumflapping
 
-        # Service discovery can drop the targets of a dead cluster, so a cluster is remembered for a day.
+        # Service discovery can drop the targets of a dead cluster, so a cluster is remembered for two hours.
         - alert: CorosyncSilent
           expr: |-
-            group by (cluster) (last_over_time(up{job="corosync"}[1d]))
+            group by (cluster) (last_over_time(up{job="corosync"}[2h]))
             unless on (cluster) (corosync_up == 1 and up{job="corosync"} == 1 and timestamp(up{job="corosync"}) > time() - 65)
           for: 45s
           labels:

@@ -26,8 +26,11 @@ const MEMORY = '160s';
 const GRACE = '47s';
 /** The age at which a scrape cannot be the latest one of a target that is still scraped. */
 const MAX_SCRAPE_AGE_SECONDS = 65;
-/** How long a cluster is expected to respond after its targets have disappeared. */
-const CLUSTER_MEMORY = '1d';
+/**
+ * How long a cluster is expected to respond after its targets have disappeared. Each evaluation
+ * reads the whole range, and a day would cost about a millisecond per cluster.
+ */
+const CLUSTER_MEMORY = '2h';
 
 /** Nodes whose Corosync responded in the latest scrape. */
 const RESPONDING_NODES = `corosync_up == 1 and ${UP} == 1 and timestamp(${UP}) > time() - ${MAX_SCRAPE_AGE_SECONDS}`;
@@ -140,7 +143,7 @@ const STEADILY_QUORATE_NODES = dedent(`
 export const reachabilityRules: readonly Rule[] = [
   {
     comment:
-      'Service discovery can drop the targets of a dead cluster, so a cluster is remembered for a day.',
+      'Service discovery can drop the targets of a dead cluster, so a cluster is remembered for two hours.',
     alert: 'CorosyncSilent',
     expr: dedent(`
       group by (cluster) (last_over_time(${UP}[${CLUSTER_MEMORY}]))
