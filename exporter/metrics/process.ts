@@ -25,7 +25,10 @@ export const processMetrics: readonly MetricDefinition<ClusterState>[] = [
     help: '1 if the collector ran without an internal error, else 0.',
     labelNames: ['collector'],
     read: ({ collectorErrors }) =>
-      collectors.map(({ name }) => [{ collector: name }, !(name in collectorErrors)]),
+      [...collectors.map(({ name }) => name), 'health', 'history'].map((name) => [
+        { collector: name },
+        !(name in collectorErrors),
+      ]),
   },
   {
     name: 'corosync_exporter_collector_duration_seconds',
