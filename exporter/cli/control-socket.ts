@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { rmSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
 import { connect, createServer } from 'node:net';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
@@ -46,10 +46,10 @@ export const getControlSocketPath = (stateDirectory: string): string =>
  * handler's name. An older exporter without Ceph support then does not recognize the name, so
  * it cannot approve a reboot that Ceph has refused.
  */
-export function serveControlSocket(
+export async function serveControlSocket(
   stateDirectory: string,
   handlers: ControlSocketHandlers,
-): void {
+): Promise<void> {
   const path = getControlSocketPath(stateDirectory);
   const server = createServer((socket) => {
     // An error only means that the client has disconnected.
@@ -80,7 +80,9 @@ export function serveControlSocket(
       },
     ),
   );
-  rmSync(path, { force: true });
+  // listen() blocks the event loop on a hanging disk, so it waits until the disk has responded.
+  // If the old socket cannot be removed, listen() reports that.
+  await rm(path, { force: true }).catch(() => {});
   server.listen(path);
 }
 

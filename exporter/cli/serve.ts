@@ -26,6 +26,7 @@ import { serveControlSocket } from './control-socket.ts';
 import { createClusterMonitor } from './create-monitor.ts';
 import { createDemoSocketDirectory } from './demo-directory.ts';
 import { findUsableStateDirectory } from './state-directory.ts';
+import { startWatchdogKeepAlives } from './systemd-watchdog.ts';
 import { logUnmatchedCheckOverrides } from './unused-overrides.ts';
 
 // A hanging disk or a frozen Corosync must not prevent the exporter from starting or stopping.
@@ -71,7 +72,7 @@ export async function startExporterDaemon(
     await listen(createWebServer(app, web.tls), address, web);
   const socketDirectory = demo ? createDemoSocketDirectory(config) : stateDirectory;
   if (socketDirectory)
-    serveControlSocket(socketDirectory, createControlSocketHandlers(monitor));
+    void serveControlSocket(socketDirectory, createControlSocketHandlers(monitor));
   if (socketDirectory && demo)
     exitTasks.push(() => rmSync(socketDirectory, { recursive: true, force: true }));
   // A failed background task, such as a reply to a peer, must not end the monitoring.
@@ -80,6 +81,7 @@ export async function startExporterDaemon(
       error: (error as Error)?.stack ?? `${error}`,
     }),
   );
+  startWatchdogKeepAlives();
   // Corosync is contacted last, because systemd repeats a failed start every second.
   void monitor.watch();
   if (hasNodeOrResourceOverrides(config)) logUnmatchedCheckOverrides(monitor);

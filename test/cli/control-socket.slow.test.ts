@@ -16,9 +16,9 @@ import { tempDir } from '../support/temp-dir.ts';
 const createDirectory = () => mkdtempSync(join(tempDir, 'state-'));
 
 /** Opens a control socket in a new state directory, and returns that directory. */
-function serve(handlers: Partial<ControlSocketHandlers>): string {
+async function serve(handlers: Partial<ControlSocketHandlers>): Promise<string> {
   const directory = createDirectory();
-  serveControlSocket(directory, handlers as ControlSocketHandlers);
+  await serveControlSocket(directory, handlers as ControlSocketHandlers);
   return directory;
 }
 
@@ -33,7 +33,7 @@ afterEach(() => {
 });
 
 test('check prints the reply of the running exporter', async () => {
-  const directory = serve({
+  const directory = await serve({
     check: async (node = 'all') => ({ status: 1, output: `WARNING - ${node}` }),
     'check-now': async () => ({ status: 2, output: 'CRITICAL - now' }),
   });
@@ -49,7 +49,7 @@ test('check prints the reply of the running exporter', async () => {
 test('if the exporter hangs, check evaluates alone and says so', {
   timeout: 20_000,
 }, async () => {
-  const directory = serve({ check: () => new Promise(() => {}) });
+  const directory = await serve({ check: () => new Promise(() => {}) });
   // No Corosync runs here, and its libraries may not even be installed.
   expect((await run(directory, 'check')).stdout).toMatch(
     /^CRITICAL - .*\[CorosyncDown\] \(evaluated without the service\) \|.* is not responding on |^UNKNOWN - .*\.so/s,
@@ -58,8 +58,12 @@ test('if the exporter hangs, check evaluates alone and says so', {
 
 describe('may-reboot', () => {
   const getOutput = async (yes: boolean, reason: string) =>
-    (await run(serve({ 'may-reboot': async () => ({ yes, reason }) }), 'may-reboot'))
-      .stdout;
+    (
+      await run(
+        await serve({ 'may-reboot': async () => ({ yes, reason }) }),
+        'may-reboot',
+      )
+    ).stdout;
 
   test('escapes control characters, and prints a refusal in one line', async () => {
     expect(await getOutput(false, 'a\u001b[2J\r\nha-manager b')).toBe(
@@ -77,7 +81,7 @@ describe('may-reboot', () => {
     '%s takes no lock through an exporter that knows only may-reboot',
     async (flags) => {
       const mayReboot = vi.fn(async () => ({ yes: true, reason: 'node1 may reboot.' }));
-      const directory = serve({ 'may-reboot': mayReboot });
+      const directory = await serve({ 'may-reboot': mayReboot });
       expect(await run(directory, 'may-reboot', ...flags.split(' '))).toMatchObject({
         code: 1,
         stdout: expect.stringContaining('older than this command'),
@@ -88,7 +92,7 @@ describe('may-reboot', () => {
 
   test("passes Ceph's answer to the exporter, unless it is malformed", async () => {
     const mayReboot = vi.fn(async () => ({ yes: true, reason: '' }));
-    const directory = serve({ 'may-reboot': mayReboot });
+    const directory = await serve({ 'may-reboot': mayReboot });
     const ceph = { daemons: ['osd.0'], refusal: 'a\tb\nc' };
     await sendControlRequest(directory, 'may-reboot', undefined, { ceph });
     await sendControlRequest(directory, 'may-reboot', 'node2', { ceph: {} as never });
@@ -99,7 +103,7 @@ describe('may-reboot', () => {
   });
 
   test('--json tells a temporary refusal from a permanent one', async () => {
-    const directory = serve({
+    const directory = await serve({
       'may-reboot': async (node) => ({
         yes: false,
         reason: 'No.',
@@ -149,7 +153,7 @@ describe('the state directory of the server', () => {
   });
 
   test('is not taken from a running exporter', async () => {
-    expect(await selectWithoutVariable(serve({}))).toEqual({
+    expect(await selectWithoutVariable(await serve({}))).toEqual({
       reason: 'another exporter is using it',
     });
   });

@@ -9,6 +9,7 @@ import { testMixedVersions } from './packages/mixed-versions.ts';
 import { testNpmPackage } from './packages/npm.ts';
 import { testRollingUpgrade } from './packages/rolling-upgrade.ts';
 import { testRpm } from './packages/rpm.ts';
+import { testWatchdog } from './packages/watchdog.ts';
 
 const parts: Readonly<Record<string, () => Promise<void>>> = {
   npm: testNpmPackage,
@@ -23,6 +24,7 @@ const parts: Readonly<Record<string, () => Promise<void>>> = {
   'upgrade-0.5.0-trixie': () => testRollingUpgrade('trixie', '0.5.0'),
   'upgrade-0.6.0-bookworm': () => testRollingUpgrade('bookworm', '0.6.0'),
   'upgrade-0.6.0-trixie': () => testRollingUpgrade('trixie', '0.6.0'),
+  watchdog: () => testWatchdog('bookworm'),
   ansible: () => testAnsibleRole('bookworm'),
   image: testImage,
 };
