@@ -23,4 +23,5 @@ function readExitedChildrenCpuMs(pid: number): number {
   return CLOCK_TICK_MS * (cutime + cstime);
 }
 
-const sum = (values: readonly number[]): number => values.reduce((a, b) => a + b, 0);
+export const sum = (values: readonly number[]): number =>
+  values.reduce((a, b) => a + b, 0);

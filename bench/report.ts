@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { cpus } from 'node:os';
 import { fileURLToPath } from 'node:url';
 
@@ -47,6 +47,37 @@ export function writeReport(
   const blocks = [`# ${title}`, describeOrigin(), ...paragraphs];
   writeFileSync(file, `${blocks.join('\n\n')}\n`);
   console.log(file);
+}
+
+/** A report whose sections are measured separately. */
+export interface SectionedReport {
+  /** The name of the file in docs/reports, without its extension. */
+  readonly name: string;
+  readonly introduction: string;
+  /** The headings of the measured sections, in order. */
+  readonly titles: readonly string[];
+  /** The last section. */
+  readonly limits: string;
+}
+
+/** Replaces the section of one part in a report, and keeps those of the other parts. */
+export function writeSection(
+  { name, introduction, titles, limits }: SectionedReport,
+  part: { readonly name: string; readonly title: string },
+  paragraphs: readonly string[],
+): void {
+  const file = getReportPath(name);
+  const existing = existsSync(file)
+    ? readFileSync(file, 'utf8').split(/^(?=## )/m)
+    : [];
+  const origin = `Part \`${part.name}\` · ${describeOrigin()}`;
+  const sections = titles.flatMap((title) =>
+    title === part.title
+      ? [[`## ${title}`, origin, ...paragraphs].join('\n\n')]
+      : existing.filter((section) => section.startsWith(`## ${title}\n`)),
+  );
+  const blocks = [introduction, ...sections, limits].map((block) => block.trim());
+  writeFileSync(file, `${blocks.join('\n\n')}\n`);
 }
 
 /** Formats a header and rows as a Markdown table. */

@@ -14,6 +14,8 @@ export interface ScrapingOptions {
   readonly nodeids?: readonly number[];
   readonly port?: number;
   readonly intervalMs?: number;
+  /** Ends the scraping before the lab is removed. */
+  readonly signal?: AbortSignal;
 }
 
 /**
@@ -26,6 +28,7 @@ export function startScraping(
     nodeids = lab.nodes.map(({ nodeid }) => nodeid),
     port = EXPORTER_PORT,
     intervalMs = SCRAPE_INTERVAL_MS,
+    signal,
   }: ScrapingOptions = {},
 ): readonly number[] {
   const urls = nodeids.map((nodeid) => `http://node${nodeid}:${port}/metrics`);
@@ -34,6 +37,7 @@ export function startScraping(
     ['--import', 'tsx', SCRAPER, String(intervalMs), ...urls],
     { stdio: ['ignore', 'pipe', 'inherit'] },
   );
+  signal?.addEventListener('abort', () => scraper.kill());
   const durationsMs: number[] = [];
   forEachOutputLine(scraper, (line) => durationsMs.push(Number(line)));
   return durationsMs;
