@@ -88,7 +88,7 @@ async function redirectCurrentVersion() {
     proxmox: ({ onChange }) =>
       new ProxmoxHaStatusReader(join(runDirectory, 'proxmox'), onChange),
     drbd: ({ onChange }) =>
-      new DrbdStatusReader(join(runDirectory, 'drbd'), procDrbd, undefined, onChange),
+      new DrbdStatusReader(join(runDirectory, 'drbd'), procDrbd, onChange),
   };
   for (const collector of (await load('collectors/index')).collectors)
     if (collector.name in factories) collector.createReader = factories[collector.name];

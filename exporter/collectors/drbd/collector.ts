@@ -3,6 +3,7 @@ import { memoizeByObjectIdentity } from '../../util/memoize.ts';
 import type { Collector } from '../collector.ts';
 import { getStatusIfAvailable } from '../corosync/daemon.ts';
 import * as checks from './checks.ts';
+import { KernelModuleProbe, withKernelModuleFault } from './kernel-module.ts';
 import { drbdMetrics } from './metrics.ts';
 import { findDrbdProblems, listDrbdChecksLackingData } from './problems.ts';
 import { DrbdStatusReader } from './reader.ts';
@@ -14,7 +15,10 @@ export const drbdCollector: Collector<CorosyncStateWithDrbd> = {
   metrics: drbdMetrics,
   checks: listCheckDefinitionsInModule(checks),
   createReader: ({ onChange }) =>
-    new DrbdStatusReader(undefined, undefined, undefined, onChange),
+    withKernelModuleFault(
+      new DrbdStatusReader(undefined, undefined, onChange),
+      new KernelModuleProbe(),
+    ),
   findProblems: findDrbdProblems,
   findUnknownChecks: listDrbdChecksLackingData,
   listSubjects(state) {

@@ -1,14 +1,21 @@
-import { type Dirent, readdirSync, readFileSync } from 'node:fs';
+import { type Dirent, existsSync } from 'node:fs';
+import { readdir, readFile } from 'node:fs/promises';
 import { hostname, release } from 'node:os';
 import { join } from 'node:path';
+import { withDeadline } from '../../util/deadline.ts';
+import type { ComponentStatusReader } from '../collector.ts';
+import type { CorosyncState } from '../corosync/state.ts';
 import { shortenHostName } from './node-names.ts';
-import type { MissingOrOldKernelModule } from './state.ts';
+import type { DrbdStatusReader } from './reader.ts';
+import type { CorosyncStateWithDrbd, MissingOrOldKernelModule } from './state.ts';
 
 /**
  * How long the result of the search for a usable DRBD kernel module is cached. Loading or
  * unloading the module invalidates it earlier.
  */
 const RESULT_TTL_MS = 60_000;
+/** How long a scrape waits for that search, which hangs if the disk does. */
+const SEARCH_TIMEOUT_MS = 500;
 
 /** Where the operator and LINSTOR put resource files. drbd-utils itself installs none. */
 const RESOURCE_DIRECTORIES: readonly string[] = ['etc/drbd.d', 'var/lib/linstor.d'];
@@ -19,16 +26,34 @@ const RESOURCE_DIRECTORIES: readonly string[] = ['etc/drbd.d', 'var/lib/linstor.
  */
 export interface KernelModuleProbeOptions {
   /** The path of /proc/drbd. */
-  readonly procFile: string;
+  readonly procFile?: string;
   /** The directory that contains etc/, lib/ and var/. */
   readonly root?: string;
+}
+
+/** Returns a reader that adds the result of `probe` to the state that `reader` reports. */
+export function withKernelModuleFault(
+  reader: DrbdStatusReader,
+  probe: KernelModuleProbe,
+): ComponentStatusReader<CorosyncStateWithDrbd> {
+  const report = (corosync: CorosyncState) => {
+    const result = reader.report(corosync);
+    return { ...result, state: { ...result.state, drbdModuleFault: probe.getFault() } };
+  };
+  return {
+    name: reader.name,
+    report: (corosync) =>
+      probe.isSearchDue()
+        ? probe.search().then(() => report(corosync))
+        : report(corosync),
+  };
 }
 
 /**
  * Detects that DRBD resources are configured for this host, but the running kernel has no
  * module that can run them. It needs no privileges, and reports a fault only if the module is
  * known to be missing or too old. A module that is installed but not loaded yet is not a
- * fault.
+ * fault. Files are read one at a time, so a hanging disk blocks only one thread of the pool.
  */
 export class KernelModuleProbe {
   readonly #procFile: string;
@@ -41,50 +66,67 @@ export class KernelModuleProbe {
       }
     | undefined;
 
-  constructor({ procFile, root = '/' }: KernelModuleProbeOptions) {
+  constructor({ procFile = '/proc/drbd', root = '/' }: KernelModuleProbeOptions = {}) {
     this.#procFile = procFile;
     this.#root = root;
   }
 
   /**
-   * Returns the details if DRBD resources are configured for this host, but the kernel module
-   * is missing or too old for them. `isLoaded` says whether a DRBD module is loaded now.
+   * Returns the details if the last search found DRBD resources for this host, but a kernel
+   * module that is missing or too old for them.
    */
-  findFault(isLoaded: boolean): MissingOrOldKernelModule | undefined {
-    const nowMs = performance.now();
-    if (this.#cached?.isLoaded !== isLoaded || nowMs > this.#cached.expiresAtMs) {
-      const fault = isLoaded ? this.#findOldModule() : this.#findMissingModule();
-      this.#cached = { fault, isLoaded, expiresAtMs: nowMs + RESULT_TTL_MS };
-    }
-    return this.#cached.fault;
+  getFault(): MissingOrOldKernelModule | undefined {
+    return this.#cached?.isLoaded === this.#isLoaded() ? this.#cached.fault : undefined;
   }
 
-  #findMissingModule(): MissingOrOldKernelModule | undefined {
-    const files = this.#listResourceFiles();
+  isSearchDue(): boolean {
+    return (
+      this.#cached?.isLoaded !== this.#isLoaded() ||
+      performance.now() > this.#cached.expiresAtMs
+    );
+  }
+
+  /** Updates the result of `getFault()`. After a timeout, the search continues in the background. */
+  readonly search = withDeadline(SEARCH_TIMEOUT_MS, async () => {
+    const isLoaded = this.#isLoaded();
+    const fault = await (isLoaded ? this.#findOldModule() : this.#findMissingModule());
+    this.#cached = { fault, isLoaded, expiresAtMs: performance.now() + RESULT_TTL_MS };
+  });
+
+  #isLoaded(): boolean {
+    return existsSync(this.#procFile);
+  }
+
+  async #findMissingModule(): Promise<MissingOrOldKernelModule | undefined> {
+    const files = await this.#listResourceFiles();
     if (files.length === 0) return undefined;
     const kernel = release();
-    if (this.#hasModule(kernel) !== false) return undefined;
-    const namesThisHost = files.map((file) => {
-      const config = tryReadConfig(file);
-      return config === undefined ? undefined : includesLocalHost(config);
-    });
-    const hasHadModule = (): boolean =>
-      tryListDirectory(join(this.#root, 'lib/modules')).some(({ name }) =>
-        this.#hasModule(name),
-      );
+    if ((await this.#hasModule(kernel)) !== false) return undefined;
+    let unreadableFile: string | undefined;
+    for (const file of files) {
+      const config = await tryReadConfig(file);
+      if (config === undefined) unreadableFile ??= file;
+      else if (includesLocalHost(config))
+        return { kind: 'missing', kernel, configFile: file };
+    }
     // A resource file can hold a shared secret, so often only root may read it. It may also
     // be a copy that names only other hosts, so it needs a sign that this host uses DRBD.
-    const configFile =
-      files[namesThisHost.indexOf(true)] ??
-      (namesThisHost.includes(undefined) &&
-        hasHadModule() &&
-        files[namesThisHost.indexOf(undefined)]);
-    return configFile ? { kind: 'missing', kernel, configFile } : undefined;
+    return unreadableFile && (await this.#anyKernelHasModule())
+      ? { kind: 'missing', kernel, configFile: unreadableFile }
+      : undefined;
+  }
+
+  async #anyKernelHasModule(): Promise<boolean> {
+    for (const { name } of await tryListDirectory(join(this.#root, 'lib/modules')))
+      if (await this.#hasModule(name)) return true;
+    return false;
   }
 
   /** Whether a kernel has a DRBD module. Undefined without its index, as in a container. */
-  #hasModule(kernel: string): boolean | undefined {
-    const index = tryReadFile(join(this.#root, 'lib/modules', kernel, 'modules.dep'));
+  async #hasModule(kernel: string): Promise<boolean | undefined> {
+    const index = await tryReadFile(
+      join(this.#root, 'lib/modules', kernel, 'modules.dep'),
+    );
     return index ? index.includes('/drbd.ko') : undefined;
   }
 
@@ -92,45 +134,44 @@ export class KernelModuleProbe {
    * Returns a fault if DRBD 8.4 is loaded, although a resource file for this host needs DRBD
    * 9. A kernel that lacks LINBIT's DRBD 9 module loads the 8.4 module of Linux instead.
    */
-  #findOldModule(): MissingOrOldKernelModule | undefined {
-    if (!tryReadFile(this.#procFile)?.startsWith('version: 8')) return undefined;
-    const configFile = this.#listResourceFiles().find((file) => {
-      const config = tryReadConfig(file) ?? '';
-      return requiresDrbd9(config) && includesLocalHost(config);
-    });
-    return configFile ? { kind: 'tooOld', kernel: release(), configFile } : undefined;
+  async #findOldModule(): Promise<MissingOrOldKernelModule | undefined> {
+    if (!(await tryReadFile(this.#procFile))?.startsWith('version: 8'))
+      return undefined;
+    for (const configFile of await this.#listResourceFiles()) {
+      const config = (await tryReadConfig(configFile)) ?? '';
+      if (requiresDrbd9(config) && includesLocalHost(config))
+        return { kind: 'tooOld', kernel: release(), configFile };
+    }
+    return undefined;
   }
 
-  #listResourceFiles(): readonly string[] {
-    return RESOURCE_DIRECTORIES.flatMap((relativePath) => {
+  async #listResourceFiles(): Promise<readonly string[]> {
+    const files: string[] = [];
+    for (const relativePath of RESOURCE_DIRECTORIES) {
       const directory = join(this.#root, relativePath);
-      return tryListDirectory(directory)
+      const paths = (await tryListDirectory(directory))
         .filter((entry) => entry.name.endsWith('.res') && !entry.isDirectory())
-        .map(({ name }) => join(directory, name))
-        .sort();
-    });
+        .map(({ name }) => join(directory, name));
+      files.push(...paths.sort());
+    }
+    return files;
   }
 }
 
-function tryListDirectory(path: string): readonly Dirent[] {
-  try {
-    return readdirSync(path, { withFileTypes: true });
-  } catch {
-    return [];
-  }
-}
+const tryListDirectory = (path: string): Promise<readonly Dirent[]> =>
+  readdir(path, { withFileTypes: true }).catch(() => []);
 
 /** Returns the content of a file: empty if it does not exist, undefined if unreadable. */
-function tryReadFile(path: string): string | undefined {
+async function tryReadFile(path: string): Promise<string | undefined> {
   try {
-    return readFileSync(path, 'utf8');
+    return await readFile(path, 'utf8');
   } catch (error) {
     return (error as NodeJS.ErrnoException).code === 'ENOENT' ? '' : undefined;
   }
 }
 
-const tryReadConfig = (path: string): string | undefined =>
-  tryReadFile(path)?.replace(/#.*|"/g, '');
+const tryReadConfig = async (path: string): Promise<string | undefined> =>
+  (await tryReadFile(path))?.replace(/#.*|"/g, '');
 
 /**
  * Whether a DRBD resource file has an `on HOST` section for the local host. Such files are

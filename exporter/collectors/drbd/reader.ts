@@ -6,7 +6,6 @@ import type { ComponentStatusReader, ComponentStatusReadResult } from '../collec
 import type { CorosyncState } from '../corosync/state.ts';
 import { LargeStatusFileWatcher } from '../large-file-watcher.ts';
 import { listPeerDisconnectEvents, listReplicaRecoveryEvents } from './events.ts';
-import { KernelModuleProbe } from './kernel-module.ts';
 import {
   createHostToNodeNameMapper,
   getLocalAndPeerNodeNames,
@@ -68,7 +67,6 @@ export class DrbdStatusReader implements ComponentStatusReader<CorosyncStateWith
   readonly name = 'drbd';
   readonly #statusFile: string;
   readonly #procFile: string;
-  readonly #moduleProbe: KernelModuleProbe;
   readonly #watcher: LargeStatusFileWatcher | undefined;
   #cached: CachedFile | undefined;
   #lastNames: LocalAndPeerNodeNames | undefined;
@@ -82,12 +80,10 @@ export class DrbdStatusReader implements ComponentStatusReader<CorosyncStateWith
   constructor(
     statusFile = '/run/corosync-exporter/drbd',
     procFile = '/proc/drbd',
-    moduleProbe = new KernelModuleProbe({ procFile }),
     onChange?: () => void,
   ) {
     this.#statusFile = statusFile;
     this.#procFile = procFile;
-    this.#moduleProbe = moduleProbe;
     this.#watcher =
       onChange &&
       new LargeStatusFileWatcher(statusFile, () => {
@@ -98,18 +94,16 @@ export class DrbdStatusReader implements ComponentStatusReader<CorosyncStateWith
   }
 
   report(corosync: CorosyncState): ComponentStatusReadResult<CorosyncStateWithDrbd> {
-    const isLoaded = existsSync(this.#procFile);
-    const drbdModuleFault = this.#moduleProbe.findFault(isLoaded);
-    if (!isLoaded) return { state: { drbd: 'absent', drbdModuleFault } };
+    if (!existsSync(this.#procFile)) return { state: { drbd: 'absent' } };
     const names = getLocalAndPeerNodeNames(corosync);
     this.#lastNames = names;
     const drbd = this.#read(names);
     if (drbd === 'tooLarge')
       return {
-        state: { drbd: 'outdated', drbdModuleFault },
+        state: { drbd: 'outdated' },
         exceededLimit: EXCEEDED_LIMIT,
       };
-    const state = { drbd, drbdModuleFault };
+    const state = { drbd };
     if (typeof drbd === 'string') return { state };
     return { state, events: this.#listEvents(drbd, JSON.stringify(names)) };
   }

@@ -1,8 +1,12 @@
-import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
 import { hostname, release } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterEach, expect, test, vi } from 'vitest';
-import { KernelModuleProbe } from '../../../exporter/collectors/drbd/kernel-module.ts';
+import {
+  KernelModuleProbe,
+  withKernelModuleFault,
+} from '../../../exporter/collectors/drbd/kernel-module.ts';
 import { DrbdStatusReader } from '../../../exporter/collectors/drbd/reader.ts';
 import { selectProblemsReportedByThisNode } from '../../../exporter/health/ownership.ts';
 import { buildCluster } from '../../support/states.ts';
@@ -15,9 +19,9 @@ import {
   writeHelperOutput,
 } from './states.ts';
 
-vi.mock('node:fs', async (importOriginal) => {
-  const fs = await importOriginal<typeof import('node:fs')>();
-  return { ...fs, readFileSync: vi.fn(fs.readFileSync) };
+vi.mock('node:fs/promises', async (importOriginal) => {
+  const fs = await importOriginal<typeof import('node:fs/promises')>();
+  return { ...fs, readFile: vi.fn(fs.readFile) };
 });
 
 type Files = Readonly<Record<string, string>>;
@@ -34,7 +38,7 @@ const configured = { 'etc/drbd.d/db.res': drbd84Config };
 
 afterEach(() => {
   rmSync(root, { recursive: true, force: true });
-  vi.mocked(readFileSync).mockReset();
+  vi.mocked(readFile).mockReset();
   vi.useRealTimers();
 });
 
@@ -51,19 +55,18 @@ function createHost(files: Files, loadedVersion?: string) {
   writeHelperOutput([]);
   if (loadedVersion) writeFileSync(procDrbdFile, `version: ${loadedVersion}\n`);
   else rmSync(procDrbdFile);
-  const reader = new DrbdStatusReader(
-    helperOutputFile,
-    procDrbdFile,
+  const reader = withKernelModuleFault(
+    new DrbdStatusReader(helperOutputFile, procDrbdFile),
     new KernelModuleProbe({ procFile: procDrbdFile, root }),
   );
-  return () => {
+  return async () => {
     const cluster = buildCluster();
-    return listDrbdProblems({ ...cluster, ...reader.report(cluster).state });
+    return listDrbdProblems({ ...cluster, ...(await reader.report(cluster)).state });
   };
 }
 
-test('DrbdCannotStart fails on a node that has a resource but no module, and allows a reboot', () => {
-  expect(createHost({ ...configured, ...withoutModule })()).toMatchObject([
+test('DrbdCannotStart fails on a node that has a resource but no module, and allows a reboot', async () => {
+  expect(await createHost({ ...configured, ...withoutModule })()).toMatchObject([
     {
       check: { id: 'DrbdCannotStart' },
       labels: { node: 'node1' },
@@ -73,9 +76,9 @@ test('DrbdCannotStart fails on a node that has a resource but no module, and all
   ]);
 });
 
-test('DrbdCannotStart fails if DRBD 8.4 is loaded, but a resource of LINSTOR needs DRBD 9', () => {
+test('DrbdCannotStart fails if DRBD 8.4 is loaded, but a resource of LINSTOR needs DRBD 9', async () => {
   expect(
-    createHost({ 'var/lib/linstor.d/db.res': drbd9Config }, '8.4.11')(),
+    await createHost({ 'var/lib/linstor.d/db.res': drbd9Config }, '8.4.11')(),
   ).toMatchObject([
     {
       check: { id: 'DrbdCannotStart' },
@@ -92,18 +95,19 @@ test.each([
   ],
   ['raises no alert on a host that has never had the module', 'other.ko.xz', []],
 ])('a resource file that only root may read %s', async (_, otherModule, expected) => {
-  const fs = await vi.importActual<typeof import('node:fs')>('node:fs');
+  const fs =
+    await vi.importActual<typeof import('node:fs/promises')>('node:fs/promises');
   const listProblems = createHost({
     'etc/drbd.d/db.res': '',
     'lib/modules/4.18.0-1/modules.dep': `extra/${otherModule}:\n`,
     ...withoutModule,
   });
-  vi.mocked(readFileSync).mockImplementation((path, options) => {
+  vi.mocked(readFile).mockImplementation(async (path, options) => {
     if (`${path}`.endsWith('.res'))
       throw Object.assign(new Error(), { code: 'EACCES' });
-    return fs.readFileSync(path, options);
+    return fs.readFile(path, options);
   });
-  expect(listProblems().map(({ check }) => check.id)).toEqual(expected);
+  expect((await listProblems()).map(({ check }) => check.id)).toEqual(expected);
 });
 
 test.each<[title: string, files: Files, loadedVersion?: string]>([
@@ -139,25 +143,39 @@ test.each<[title: string, files: Files, loadedVersion?: string]>([
     { ...withoutModule, 'etc/drbd.d/db.res': drbd9Config },
     '9.2.17',
   ],
-])('DrbdCannotStart passes if %s', (_, files, loadedVersion) => {
-  expect(createHost(files, loadedVersion)()).toEqual([]);
+])('DrbdCannotStart passes if %s', async (_, files, loadedVersion) => {
+  expect(await createHost(files, loadedVersion)()).toEqual([]);
 });
 
-test('DrbdCannotStart resolves as soon as the module is loaded', () => {
+test('DrbdCannotStart resolves as soon as the module is loaded', async () => {
   const listProblems = createHost({ ...configured, ...withoutModule });
-  expect(listProblems()).toHaveLength(1);
+  expect(await listProblems()).toHaveLength(1);
   writeFileSync(procDrbdFile, 'version: 9.2.17\n');
-  expect(listProblems()).toEqual([]);
+  expect(await listProblems()).toEqual([]);
 });
 
-test('the module index is read again after a minute, and not in every scrape', () => {
+test('the module index is read again after a minute, and not in every scrape', async () => {
   vi.useFakeTimers({ toFake: ['performance'] });
   const listProblems = createHost({ ...configured, ...withoutModule });
-  expect(listProblems()).toHaveLength(1);
+  expect(await listProblems()).toHaveLength(1);
   writeFiles(withModule);
-  expect(listProblems()).toHaveLength(1);
+  expect(await listProblems()).toHaveLength(1);
   vi.advanceTimersByTime(61_000);
-  expect(listProblems()).toEqual([]);
+  expect(await listProblems()).toEqual([]);
+});
+
+test('while the disk hangs, the last result is reported and only one read waits', async () => {
+  vi.useFakeTimers({ toFake: ['performance'] });
+  const listProblems = createHost({ ...configured, ...withoutModule });
+  expect(await listProblems()).toHaveLength(1);
+  vi.mocked(readFile)
+    .mockClear()
+    .mockReturnValue(new Promise<never>(() => {}));
+  for (let minute = 1; minute <= 3; minute += 1) {
+    vi.advanceTimersByTime(61_000);
+    expect(await listProblems()).toHaveLength(1);
+  }
+  await expect.poll(() => readFile).toHaveBeenCalledOnce();
 });
 
 test('DrbdKernelModuleMissing blocks the reboot of that node only, and that node reports it', () => {

@@ -100,12 +100,7 @@ slowTest(
 
 test('a large file is parsed when it is written, and the next read has its events', async () => {
   const onChange = vi.fn();
-  const reader = new DrbdStatusReader(
-    helperOutputFile,
-    procDrbdFile,
-    undefined,
-    onChange,
-  );
+  const reader = new DrbdStatusReader(helperOutputFile, procDrbdFile, onChange);
   writeHelperOutput(buildResources(200, { node2: behind }));
   reader.report(buildCluster());
   writeHelperOutput(buildResources(200));
