@@ -1,19 +1,27 @@
-import { readFileSync } from 'node:fs';
+import { readFile, stat } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 import {
   createSecureContext,
   type SecureContextOptions,
   type SecureVersion,
 } from 'node:tls';
+import { withDeadline } from '../util/deadline.ts';
+import { log } from '../util/log.ts';
 import type { YamlSetting } from './yaml.ts';
+
+/** How long a connection waits for the check for a renewed certificate, if the disk hangs. */
+const RELOAD_TIMEOUT_MS = 500;
 
 /** The TLS settings of the web server. */
 export interface TlsConfig {
-  /** The paths of the certificate, the key and the client CA, if there is one. */
-  readonly files: readonly string[];
   readonly requireClientCertificate: boolean;
-  /** Reads the files from disk. Throws a ConfigError if they cannot be used. */
-  load(): SecureContextOptions;
+  /** The certificate, the key and the client CA, as they were at the start. */
+  readonly initialOptions: SecureContextOptions;
+  /**
+   * Reloads the files if they have changed. Returns the same object as before if they have
+   * not, if they cannot be used, or if the disk hangs.
+   */
+  readCurrentOptions(): Promise<SecureContextOptions>;
 }
 
 type Settings = ReadonlyMap<string, YamlSetting>;
@@ -22,7 +30,10 @@ type Settings = ReadonlyMap<string, YamlSetting>;
  * Validates the section `tls_server_config`, and loads its files once. Relative paths start
  * at the directory of `file`. Returns undefined if the section is empty.
  */
-export function readTlsConfig(file: string, all: Settings): TlsConfig | undefined {
+export async function readTlsConfig(
+  file: string,
+  all: Settings,
+): Promise<TlsConfig | undefined> {
   const settings = new Map([...all].filter(([, { value }]) => value));
   const [first] = settings.values();
   if (first === undefined) return undefined;
@@ -35,12 +46,12 @@ export function readTlsConfig(file: string, all: Settings): TlsConfig | undefine
   const resolvePath = ({ value }: YamlSetting) => resolve(dirname(file), `${value}`);
   const read = (setting: YamlSetting, pemLabel: string) =>
     readPem(resolvePath(setting), pemLabel, setting);
-  const load = (): SecureContextOptions => {
+  const load = async (): Promise<SecureContextOptions> => {
     const options = {
       minVersion,
-      cert: read(cert, 'CERTIFICATE'),
-      key: read(key, 'PRIVATE KEY'),
-      ...(ca && { ca: read(ca, 'CERTIFICATE') }),
+      cert: await read(cert, 'CERTIFICATE'),
+      key: await read(key, 'PRIVATE KEY'),
+      ...(ca && { ca: await read(ca, 'CERTIFICATE') }),
     };
     try {
       createSecureContext(options);
@@ -49,9 +60,46 @@ export function readTlsConfig(file: string, all: Settings): TlsConfig | undefine
     }
     return options;
   };
-  load();
   const files = [cert, key, ...(ca ? [ca] : [])].map(resolvePath);
-  return { files, requireClientCertificate, load };
+  return { requireClientCertificate, ...(await loadAndTrack(files, load)) };
+}
+
+/** Calls `load` now, and again on request if one of the files has changed. */
+async function loadAndTrack(
+  files: readonly string[],
+  load: () => Promise<SecureContextOptions>,
+): Promise<Omit<TlsConfig, 'requireClientCertificate'>> {
+  let loadedVersion = await readChangeTimes(files);
+  let options = await load();
+  const reloadIfChanged = withDeadline(RELOAD_TIMEOUT_MS, async () => {
+    const version = await readChangeTimes(files);
+    if (version === loadedVersion) return;
+    loadedVersion = version;
+    try {
+      options = await load();
+      log.info('Reloaded the TLS certificate');
+    } catch (error) {
+      log.warn('Cannot load the new TLS certificate; keeping the old one', {
+        error: (error as Error).message,
+      });
+    }
+  });
+  return {
+    initialOptions: options,
+    readCurrentOptions: () => reloadIfChanged().then(() => options),
+  };
+}
+
+/**
+ * Returns the ctimes of the files as one string. Unlike mtime, ctime also changes when the
+ * operator corrects the permissions.
+ */
+async function readChangeTimes(files: readonly string[]): Promise<string> {
+  const times: (number | undefined)[] = [];
+  // One at a time, so that a hanging disk blocks only one thread of the pool.
+  for (const file of files)
+    times.push((await stat(file).catch(() => undefined))?.ctimeMs);
+  return times.join();
 }
 
 function parseMinVersion(settings: Settings): SecureVersion {
@@ -78,10 +126,14 @@ function parseClientAuth(settings: Settings, first: YamlSetting): boolean {
   );
 }
 
-function readPem(path: string, pemLabel: string, { error }: YamlSetting): string {
+async function readPem(
+  path: string,
+  pemLabel: string,
+  { error }: YamlSetting,
+): Promise<string> {
   let text: string;
   try {
-    text = readFileSync(path, 'latin1');
+    text = await readFile(path, 'latin1');
   } catch (reason) {
     const { code } = reason as NodeJS.ErrnoException;
     throw error(`${path} cannot be read (${code}). Check the path and the permissions`);

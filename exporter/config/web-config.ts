@@ -44,7 +44,7 @@ export async function readWebConfig(file: string | undefined): Promise<WebConfig
   const { readYamlSettings } = await import('./yaml.ts');
   const settings = (await readYamlSettings(file)).filter(validateSetting);
   return {
-    tls: readTlsConfig(file, selectSection('tls_server_config.', settings)),
+    tls: await readTlsConfig(file, selectSection('tls_server_config.', settings)),
     users: readUsers(selectSection('basic_auth_users.', settings)),
     headers: readHeaders(selectSection('http_server_config.headers.', settings)),
   };

@@ -1,10 +1,8 @@
-import { statSync } from 'node:fs';
 import { createServer, type Server } from 'node:http';
 import { createServer as createTlsServer } from 'node:https';
 import type { Socket } from 'node:net';
 import type { Express } from 'express';
 import type { TlsConfig } from '../config/tls-config.ts';
-import { log } from '../util/log.ts';
 
 /**
  * The web server's limits on the duration and header size of a request. The timeouts are in
@@ -71,41 +69,29 @@ function routeRequests(server: Server, app: Express): void {
 }
 
 function createSecureServer({
-  files,
   requireClientCertificate,
-  load,
+  initialOptions,
+  readCurrentOptions,
 }: TlsConfig): Server {
-  const readVersion = () => files.map(getChangeTimeMs).join();
-  let loadedVersion = readVersion();
+  let servedOptions = initialOptions;
   const server = createTlsServer({
     ...REQUEST_LIMITS,
     handshakeTimeout: 5_000,
-    ...load(),
+    ...initialOptions,
     requestCert: requireClientCertificate,
   });
-  // This runs before the handshake, so that the connection gets a renewed certificate.
-  server.prependListener('connection', () => {
-    const version = readVersion();
-    if (version === loadedVersion) return;
-    loadedVersion = version;
-    try {
-      server.setSecureContext(load());
-      log.info('Reloaded the TLS certificate');
-    } catch (error) {
-      log.warn('Cannot load the new TLS certificate; keeping the old one', {
-        error: (error as Error).message,
-      });
-    }
+  // Node.js starts the handshake in its own listener. That listener is delayed, so that the
+  // connection gets a renewed certificate. SNICallback would miss clients that use an IP address.
+  const handshakeListeners = server.listeners('connection');
+  server.removeAllListeners('connection');
+  server.on('connection', async (socket: Socket) => {
+    // An error only means that the client has disconnected.
+    socket.on('error', () => {});
+    const options = await readCurrentOptions();
+    if (options !== servedOptions) server.setSecureContext(options);
+    servedOptions = options;
+    if (!socket.readable) return void socket.destroy();
+    for (const listener of handshakeListeners) listener.call(server, socket);
   });
   return server;
-}
-
-/** Returns the ctime of a file, or undefined if the file is not accessible. */
-function getChangeTimeMs(file: string): number | undefined {
-  try {
-    // Unlike mtime, ctime also changes when the operator corrects the permissions.
-    return statSync(file).ctimeMs;
-  } catch {
-    return undefined;
-  }
 }

@@ -8,6 +8,7 @@ import {
   utimesSync,
   writeFileSync,
 } from 'node:fs';
+import { stat } from 'node:fs/promises';
 import type { IncomingMessage, Server } from 'node:http';
 import { request } from 'node:https';
 import { type AddressInfo, connect } from 'node:net';
@@ -26,6 +27,11 @@ import { ClusterMonitor } from '../../exporter/monitor/cluster-monitor.ts';
 import { log } from '../../exporter/util/log.ts';
 import { scaleRuns, slowTest } from '../support/quick-run.ts';
 import { tempDir } from '../support/temp-dir.ts';
+
+vi.mock('node:fs/promises', async (importOriginal) => {
+  const fs = await importOriginal<typeof import('node:fs/promises')>();
+  return { ...fs, stat: vi.fn(fs.stat) };
+});
 
 const certificate = (name: string) => new URL(`certificates/${name}`, import.meta.url);
 for (const name of ['server.pem', 'server.key', 'ca.pem'])
@@ -362,6 +368,16 @@ test.each([
 });
 
 describe('with TLS', () => {
+  test('while the disk hangs, connections get the loaded certificate', async () => {
+    const port = await serve(tls);
+    vi.mocked(stat)
+      .mockClear()
+      .mockReturnValueOnce(new Promise<never>(() => {}));
+    expect(await get(port)).toEqual(['server', 200, 'Healthy\n']);
+    expect(await get(port)).toEqual(['server', 200, 'Healthy\n']);
+    expect(stat).toHaveBeenCalledOnce();
+  });
+
   test('a renewed certificate is served without a restart, and a broken one is not', async () => {
     const port = await serve(tls);
     expect(await get(port)).toEqual(['server', 200, 'Healthy\n']);
