@@ -82,7 +82,7 @@ export async function startExporterDaemon(
     }),
   );
   startWatchdogKeepAlives();
-  // Corosync is contacted last, because systemd repeats a failed start every second.
+  // Corosync is contacted last, because systemd repeats a failed start indefinitely.
   void monitor.watch();
   if (hasNodeOrResourceOverrides(config)) logUnmatchedCheckOverrides(monitor);
 }
