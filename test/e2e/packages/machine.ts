@@ -44,13 +44,14 @@ export class Machine {
     return this.sh(`curl --silent --show-error --max-time 10 localhost:15405${path}`);
   }
 
-  async boot(): Promise<void> {
+  /** Boots the machine. `extraFlags` are passed to systemd-nspawn. */
+  async boot(...extraFlags: string[]): Promise<void> {
     const flags = ['--register=no', '--keep-unit', '--private-network', '--boot'];
     const users = ['--private-users=pick', '--private-users-ownership=map'];
     // Each machine needs new cgroups, because those of an earlier one belong to other user IDs.
     const enter =
       'for group; do mkdir "$group" && echo $$ >"$group/cgroup.procs"; done';
-    const nspawn = `exec systemd-nspawn -D ${this.root} ${[...flags, ...users].join(' ')}`;
+    const nspawn = `exec systemd-nspawn -D ${this.root} ${[...flags, ...users, ...extraFlags].join(' ')}`;
     this.#nspawn = spawn('sh', ['-c', `${enter}; ${nspawn}`, 'sh', ...this.#cgroups], {
       stdio: 'ignore',
     });

@@ -13,6 +13,7 @@ const FAULT_DURATION_MS = 100_000;
 export async function testWatchdog(suite: Suite): Promise<void> {
   console.log(`The watchdog on ${suite}`);
   const machine = new Machine(suite, 'minimal');
+  const disk = `${machine.root}-disk`;
   const show = (property: string) =>
     machine.sh(`systemctl show corosync-exporter --value -p ${property}`).trim();
   const expectNoRestart = async (fault: string) => {
@@ -25,8 +26,8 @@ export async function testWatchdog(suite: Suite): Promise<void> {
   };
   try {
     machine.copy(findPackage('deb'), '/root/exporter.deb');
-    const disk = mountOwnDisk(machine);
-    await machine.boot();
+    mountNewDisk(disk, `${machine.root}/root/disk.img`);
+    await machine.boot(`--bind=${disk}:${STATE_DIRECTORY}:idmap`);
     machine.sh('apt-get install --yes /root/exporter.deb');
     await step('the exporter connects', () => isUp(machine));
     machine.sh('systemctl daemon-reload');
@@ -35,17 +36,26 @@ export async function testWatchdog(suite: Suite): Promise<void> {
     run('fsfreeze', '--freeze', disk);
     try {
       machine.sh('systemctl kill --signal=STOP corosync');
+      // The hog shares one core with the exporter, so that the other cores remain free.
+      machine.sh(`taskset --all-tasks --cpu-list --pid 0 ${show('MainPID')}`);
       machine.sh(
-        `systemd-run --unit=hogs sh -c 'for i in $(seq $((8 * $(nproc)))); do sha1sum /dev/zero & done; wait'`,
+        'systemd-run --unit=hog --nice=5 taskset --cpu-list 0 sha1sum /dev/zero',
       );
-      await expectNoRestart('with a frozen Corosync, a hanging disk and CPU hogs');
-      machine.sh('systemctl stop hogs; systemctl kill --signal=CONT corosync');
+      await expectNoRestart('with a frozen Corosync, a hanging disk and a busy core');
+      // Both faults have reached the exporter: state D is a thread that waits for the disk.
+      assertMatch(machine.get('/metrics'), /^corosync_up 0$/m);
+      assertMatch(machine.sh(`cat /proc/${show('MainPID')}/task/*/stat`), /\) D /);
+      machine.sh('systemctl stop hog; systemctl kill --signal=CONT corosync');
     } finally {
       run('fsfreeze', '--unfreeze', disk);
     }
     await step('the exporter recovers', () => isUp(machine));
 
     const pid = show('MainPID');
+    // The restart takes longest if the exporter hangs just after a keep-alive.
+    const readKeepAliveTime = () => show('WatchdogTimestampMonotonic');
+    const lastKeepAlive = readKeepAliveTime();
+    await step('a keep-alive arrives', () => readKeepAliveTime() !== lastKeepAlive);
     const suspendedAtMs = Date.now();
     machine.sh(`kill -STOP ${pid}`);
     const getSeconds = () => Math.round((Date.now() - suspendedAtMs) / 1000);
@@ -53,18 +63,20 @@ export async function testWatchdog(suite: Suite): Promise<void> {
       await sleep(1_000);
     await step('the exporter connects again', () => isUp(machine));
     if (getSeconds() >= 120) throw new Error('The restart took two minutes or more');
+    assertMatch(machine.sh('journalctl --unit=corosync-exporter'), /Watchdog timeout/);
     console.log(`  ok  a suspended exporter is back after ${getSeconds()} s`);
   } finally {
     await machine.shutDown();
-    run('sh', '-c', 'umount "$0" || true', machine.root + STATE_DIRECTORY);
+    run('sh', '-c', 'umount "$0"; rmdir "$0" || true', disk);
     await machine.destroy();
   }
 }
 
-/** Puts the state directory on a file system that can be frozen, and returns its path on the host. */
-function mountOwnDisk({ root }: Machine): string {
-  const [image, directory] = [`${root}/root/state.img`, root + STATE_DIRECTORY];
+/**
+ * Mounts a new file system that can be frozen. It must be outside the machine's root, because
+ * systemd-nspawn cannot map the user IDs of a root with a mount below it.
+ */
+function mountNewDisk(directory: string, image: string): void {
   run('mkfs.ext4', '-q', image, '16M');
   run('mount', '--mkdir', '-o', 'loop', image, directory);
-  return directory;
 }
