@@ -1,6 +1,7 @@
 export { Cmap } from './cmap.ts';
 export { Cpg, type CpgOptions } from './cpg.ts';
 export { CorosyncError, CsError, type CsErrorName, csErrorName } from './cs-error.ts';
+export { FlowControl } from './flow-control.ts';
 export { checkLibraries, LibraryError } from './library.ts';
 export { Quorum } from './quorum.ts';
 export * from './types.ts';
