@@ -21,15 +21,11 @@ for (const name of Object.keys(client))
   if (corosync[name]) client[name] = corosync[name].bind(corosync);
 configureCluster();
 
-/** The messages that each peer repeats, by node ID. */
-const peerMessages = {};
-/** The messages that the exporter has sent to its peers since the last command. */
-const sentMessages = [];
 const deliver = corosync.deliver.bind(corosync);
 const listPeers = () => corosync.members.filter((id) => id !== localId);
 corosync.deliver = (id, text, group = PEER_GROUP) => {
   deliver(id, text, group);
-  if (group === PEER_GROUP) return void sentMessages.push(text);
+  if (group === PEER_GROUP) return;
   // The peers approve every reboot.
   const { question, reboot, dryRun } = JSON.parse(text);
   const approval = JSON.stringify({ question: dryRun ?? question, reason: '' });
@@ -43,13 +39,9 @@ process.on('message', (command) => {
   if (command.members) corosync.join(command.members);
   if (command.corosyncDelayMs !== undefined) setDelay(command.corosyncDelayMs);
   if (command.cmapKeys) corosync.configure(command.cmapKeys);
-  if (command.peerMessages) {
-    Object.assign(peerMessages, command.peerMessages);
-    sendPeerMessages();
-  }
   // Unlike a signal, this lets --cpu-prof write its file.
   if (command.exit) process.exit();
-  process.send(sentMessages.splice(0));
+  process.send([]);
 });
 process.argv.splice(1, Infinity, main, ...args);
 await load('main');
@@ -57,8 +49,7 @@ process.send([]);
 
 function sendPeerMessages() {
   const healthy = { quorate: true, down: {}, notReady: [], stays: [], dryRun: true };
-  for (const id of listPeers())
-    for (const text of peerMessages[id] ?? [JSON.stringify(healthy)]) deliver(id, text);
+  for (const id of listPeers()) deliver(id, JSON.stringify(healthy));
 }
 
 function configureCluster() {

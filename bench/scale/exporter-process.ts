@@ -45,8 +45,6 @@ export interface SimulatedClusterChange {
   readonly corosyncDelayMs?: number;
   /** Keys of cmap to set, as a reload does. */
   readonly cmapKeys?: Readonly<Record<string, string | number>>;
-  /** The CPG messages that peers send now and repeat every 15 seconds, by node ID. */
-  readonly peerMessages?: Readonly<Record<number, readonly string[]>>;
 }
 
 /** The status and body of an HTTP response. */

@@ -1,4 +1,11 @@
-import type { Cmap, CmapMap, Cpg, Quorum, Votequorum } from '../../src/index.ts';
+import type {
+  Cmap,
+  CmapMap,
+  Cpg,
+  FlowControl,
+  Quorum,
+  Votequorum,
+} from '../../src/index.ts';
 
 /** The names of the methods that a connection to any Corosync service has. */
 export type CommonConnectionMethodName = 'dispatch' | 'endDispatch' | 'close' | 'fdGet';
@@ -32,6 +39,9 @@ export type CmapConnection = Pick<
   CommonConnectionMethodName | 'get' | 'keys' | 'track'
 >;
 
+/** Shows whether Corosync holds back requests, without sending one. */
+export type FlowControlProbe = Pick<FlowControl, 'isHoldingRequests' | 'close'>;
+
 /**
  * The exporter's access to the local Corosync: its IPC services and its files. `--demo`
  * and the unit tests use a simulated implementation.
@@ -39,6 +49,7 @@ export type CmapConnection = Pick<
 export interface CorosyncClient extends CorosyncFileAccess {
   quorum(): Promise<QuorumConnection>;
   votequorum(): Promise<VotequorumConnection>;
+  flowControl(): Promise<FlowControlProbe>;
   cpg(): Promise<CpgConnection>;
   cmap(map: CmapMap): Promise<CmapConnection>;
   /**

@@ -16,7 +16,8 @@ export const bootId = readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').sl
  * mean that the machine was paused.
  */
 const SETTLING_SECONDS = 3600;
-const MIN_STEP_MS = 1_000;
+/** The smallest jump of the wall clock that counts as a step. */
+export const MIN_STEP_MS = 1_000;
 
 /** A step of the wall clock which shows that earlier timestamps were wrong. */
 export interface WallClockStep {
@@ -33,7 +34,22 @@ export interface WallClockStep {
  * Returns the wall-clock time at which the monotonic clock was zero. The result changes
  * whenever the wall clock is stepped.
  */
-const getMonotonicOrigin = (): number => Date.now() - performance.now();
+export const getMonotonicOrigin = (): number => Date.now() - performance.now();
+
+/** Counts the steps of the wall clock. After one, the peers must measure the clock again. */
+export class ClockStepCounter {
+  #origin = getMonotonicOrigin();
+  #steps = 0;
+
+  get steps(): number {
+    const origin = getMonotonicOrigin();
+    if (Math.abs(origin - this.#origin) >= MIN_STEP_MS) {
+      this.#origin = origin;
+      this.#steps += 1;
+    }
+    return this.#steps;
+  }
+}
 
 /** Detects steps of the wall clock by comparing it with the monotonic clock. */
 export class ClockStepDetector {

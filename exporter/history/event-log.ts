@@ -99,7 +99,7 @@ export class ObservedEventRecorder {
         receivedAt === undefined ? now : Date.now() - (performance.now() - receivedAt);
       this.peerClocks.addSample(
         peer,
-        message.bootId,
+        message,
         sentAt - arrivedAt,
         receivedAt ?? performance.now(),
       );

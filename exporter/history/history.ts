@@ -21,7 +21,7 @@ import {
   deriveMembershipEvents,
 } from './derive-events.ts';
 import { isEventSentToPeers, ObservedEventRecorder } from './event-log.ts';
-import { getEventsForLegacyPeers, isLegacyPeer } from './legacy-departures.ts';
+import { getEventsForLegacyPeers } from './legacy-departures.ts';
 import { parsePeerHistory, serializePeerHistory } from './legacy-sync-format.ts';
 import { type MembershipChange, MembershipLog } from './membership-log.ts';
 import type { MembershipRecord } from './membership-record.ts';
@@ -33,18 +33,22 @@ import { buildTimeline, sortNewestFirst } from './timeline.ts';
 const MAX_RECORDS = 1_000;
 /** The same applies if the records name more resources than this, in total. */
 const MAX_RESOURCE_NAMES_IN_RECORDS = 100_000;
-/** An exporter sends this many of its most recent events to its peers. */
+/** An exporter shares this many of its most recent events with its peers, whatever their age. */
 const MAX_SHARED_EVENTS = 40;
+/** It also shares all of this period's records and events that only it could observe. */
+const SHARED_PERIOD_MS = 86_400_000;
 /**
  * The greatest age, since its detection, at which a node failure still increases the failure
  * counter when this exporter learns of it.
  */
 const MAX_COUNTED_AGE_MS = 3_600_000;
 /**
- * How long the history waits for the other exporters. A message from every running exporter
- * is expected within this time.
+ * How long the history waits for the other exporters. On a calm network, the history of every
+ * running exporter is expected within this time.
  */
-const PEER_WAIT_MS = 30_000;
+const PEER_WAIT_MS = 90_000;
+/** How long every running exporter needs to notice that the ring numbers have started again. */
+const SEQUENCE_RESET_WAIT_MS = 30_000;
 
 /** Options of an `EventHistory`. */
 export interface EventHistoryOptions {
@@ -104,7 +108,7 @@ export class EventHistory {
   readonly #failureCountByNode = new Map<number, number>();
   /**
    * The monotonic time until which a crash of the local node is not reported, unless a peer's
-   * message arrives first. After a reboot, peers may know that this node was shut down
+   * history arrives first. After a reboot, peers may know that this node was shut down
    * cleanly.
    */
   #waitForPeersUntil = performance.now() + PEER_WAIT_MS;
@@ -128,12 +132,20 @@ export class EventHistory {
   readonly #listFailures = memoizeLast((timeline: readonly ClusterEvent[]) =>
     timeline.filter(isNodeFailure),
   );
-  readonly #selectSharedEventsCached = memoizeLast(
-    (derived: DerivedMembershipEvents | undefined, _eventsVersion: number) =>
-      selectEventsToShare([
-        ...this.#store.events,
-        ...(derived ? getEventsForLegacyPeers(derived) : []),
-      ]),
+  readonly #selectSharedCached = memoizeLast(
+    (
+      derived: DerivedMembershipEvents | undefined,
+      _eventsVersion: number,
+      _recordsVersion: number,
+    ): WirePeerHistory => {
+      const since = Date.now() - SHARED_PERIOD_MS;
+      const legacyEvents = derived ? getEventsForLegacyPeers(derived) : [];
+      return serializePeerHistory({
+        events: selectEventsToShare([...this.#store.events, ...legacyEvents], since),
+        records: this.#membershipLog.getRecordsToShare(since),
+        bootId,
+      });
+    },
   );
 
   constructor({
@@ -245,11 +257,6 @@ export class EventHistory {
     this.#membershipLog.servicesByNode.set(nodeId, services);
   }
 
-  /** Resumes sharing membership records, because a new peer may not have them. */
-  notePeerJoined(): void {
-    this.#membershipLog.startSharing();
-  }
-
   /** Records that the local node entered a new membership, or that its quorum changed. */
   recordMembership(entry: MembershipChange): void {
     if (this.#localNodeId === undefined) {
@@ -288,7 +295,7 @@ export class EventHistory {
     if (!isReset) return;
     // Continuing the old numbering once closes the outages that are still open.
     this.#membershipLog.append(localNodeId, { ...entry, sequence: lastSequence + 1 });
-    const ignorePeersUntil = performance.now() + PEER_WAIT_MS;
+    const ignorePeersUntil = performance.now() + SEQUENCE_RESET_WAIT_MS;
     this.#prune(() => performance.now() < ignorePeersUntil);
   }
 
@@ -302,29 +309,25 @@ export class EventHistory {
   }
 
   /**
-   * Merges the latest message of each peer, given by node ID, and returns the history's part
-   * of this exporter's next message. `now` is the time on the local clock.
+   * Merges the events and records in a peer's message, and measures that peer's clock. `now` is
+   * the time on the local clock.
    */
-  exchange(
-    messages: Readonly<Record<number, ReceivedPeerHistory>>,
-    now: number,
-  ): WirePeerHistory {
-    let hasLegacyPeer = false;
-    for (const [id, sync] of Object.entries(messages)) {
-      if (Number(id) === this.#localNodeId) continue;
-      const message = parsePeerHistory(sync);
-      this.#waitForPeersUntil = 0;
-      hasLegacyPeer ||= isLegacyPeer(message);
-      this.#membershipLog.merge(message.records ?? []);
-      this.#eventLog.merge(this.resolveNode(Number(id)), message, now);
-    }
-    this.reportDerivedEvents();
-    const events = this.#selectSharedEventsCached(
-      hasLegacyPeer ? this.#derived : undefined,
-      this.#store.eventsVersion,
-    );
-    const records = this.#membershipLog.getRecordsToShare();
-    return serializePeerHistory({ events, records, bootId });
+  receive(nodeId: number, history: ReceivedPeerHistory, now: number): void {
+    const message = parsePeerHistory(history);
+    // A current exporter sends its history later than its report.
+    if (!history.isPaced) this.#waitForPeersUntil = 0;
+    this.#membershipLog.merge(message.records ?? []);
+    this.#eventLog.merge(this.resolveNode(nodeId), message, now);
+  }
+
+  /**
+   * Returns the events and records that the peers should have. The result is reused until
+   * something changes. A peer before version 0.6.0 needs the derived events too.
+   */
+  getSharedHistory(hasLegacyPeer = false): WirePeerHistory {
+    const { eventsVersion, recordsVersion } = this.#store;
+    const derived = hasLegacyPeer ? this.#derived : undefined;
+    return this.#selectSharedCached(derived, eventsVersion, recordsVersion);
   }
 
   /**
@@ -385,17 +388,20 @@ export class EventHistory {
 /**
  * Returns the most recent events that peers need, oldest first. Half of the room is reserved
  * for events that are not about a resource, because a failover can produce thousands of those.
+ * The others are all included from `since` on.
  */
-function selectEventsToShare(events: readonly ClusterEvent[]): readonly ClusterEvent[] {
+function selectEventsToShare(
+  events: readonly ClusterEvent[],
+  since: number,
+): readonly ClusterEvent[] {
   const candidates = sortNewestFirst(
     events.filter((event) => isEventSentToPeers(event) && !event.from),
   );
-  const reserved = candidates
-    .filter((event) => !('resource' in event))
-    .slice(0, MAX_SHARED_EVENTS / 2);
-  const selected = new Set(reserved);
+  const observed = candidates.filter((event) => !('resource' in event));
+  const selected = new Set(observed.slice(0, MAX_SHARED_EVENTS / 2));
   for (const event of candidates)
     if (selected.size < MAX_SHARED_EVENTS) selected.add(event);
+  for (const event of observed) if (event.time >= since) selected.add(event);
   return candidates.filter((event) => selected.has(event)).reverse();
 }
 

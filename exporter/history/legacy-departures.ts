@@ -26,7 +26,7 @@ const SAME_DEPARTURE_WINDOW_MS = 180_000;
 const CLEAN_SHUTDOWN_RANK = 8;
 
 /** Whether a message comes from an exporter older than 0.6.0. */
-export const isLegacyPeer = (message: ParsedPeerHistory): boolean =>
+const isLegacyPeer = (message: ParsedPeerHistory): boolean =>
   message.records === undefined;
 
 /**

@@ -24,13 +24,9 @@ export interface ParsedPeerHistory {
   /** When the message arrived, on the local monotonic clock. */
   readonly receivedAtMonotonicMs?: number | undefined;
   readonly bootId: string | undefined;
+  /** How often the peer's wall clock has been stepped. */
+  readonly clockSteps?: number | undefined;
 }
-
-/**
- * Caches the parsed membership records by the array that was received. A peer's last message
- * is merged on every read, but its records are parsed only once.
- */
-const parsedRecords = new WeakMap<object, readonly MembershipRecord[]>();
 
 /**
  * Converts events and membership records to the wire format in which they are sent to the
@@ -57,21 +53,15 @@ export function parsePeerHistory({
   stays,
   clock,
   boot,
+  clockSteps,
   receivedAtMonotonicMs,
 }: ReceivedPeerHistory): ParsedPeerHistory {
   return {
     events: news ?? [],
-    records: stays && parseRecords(stays),
+    records: stays?.flatMap((value) => parseMembershipRecord(value) ?? []),
     sentAt: clock,
     receivedAtMonotonicMs,
     bootId: boot,
+    clockSteps,
   };
-}
-
-function parseRecords(serialized: readonly unknown[]): readonly MembershipRecord[] {
-  const records =
-    parsedRecords.get(serialized) ??
-    serialized.flatMap((value) => parseMembershipRecord(value) ?? []);
-  parsedRecords.set(serialized, records);
-  return records;
 }

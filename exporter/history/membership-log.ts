@@ -16,8 +16,8 @@ import {
 import type { HistoryStore } from './store.ts';
 
 /**
- * The size limit of the membership records in one message to the other exporters, which is
- * half of the message's limit.
+ * The size up to which older records, and those of other nodes, are added to the records that
+ * are shared with the other exporters.
  */
 const MAX_SHARED_BYTES = 8_192;
 /**
@@ -26,11 +26,6 @@ const MAX_SHARED_BYTES = 8_192;
  */
 const MAX_SHARED_RECORD_BYTES = 2_048;
 const HEARTBEAT_INTERVAL_MS = 44_000;
-/**
- * How long an exporter keeps sending its membership records to its peers after a membership
- * change or the arrival of a peer.
- */
-const SHARING_PERIOD_MS = 600_000;
 
 /**
  * A Corosync ring that the local node has entered, with what it observed about the nodes that
@@ -55,11 +50,7 @@ export class MembershipLog {
    */
   readonly servicesByNode = new Map<number, readonly string[]>();
   readonly #store: HistoryStore;
-  /**
-   * When the current period of sending membership records to peers began. It is on the
-   * monotonic clock, like `#nextHeartbeatAt`.
-   */
-  #sharingStartedAt = performance.now();
+  /** When the next heartbeat is due, on the monotonic clock. */
   #nextHeartbeatAt = 0;
   /** Corosync has exited, so the current record must not grow any more. */
   #hasCorosyncExited = false;
@@ -74,19 +65,11 @@ export class MembershipLog {
   }
 
   /**
-   * Resumes sending membership records to the other exporters for `SHARING_PERIOD_MS`,
-   * because a node or its exporter may have missed some.
+   * Returns the records that the peers should have. Local records come first, newest first,
+   * and include all that lasted until `since`. If there is room, other nodes' records follow,
+   * in case a node has lost its disk.
    */
-  startSharing(): void {
-    this.#sharingStartedAt = performance.now();
-  }
-
-  /**
-   * Returns the records to send to peers. Local records come first, newest first. If there
-   * is room, other nodes' records follow, in case a node has lost its disk.
-   */
-  getRecordsToShare(): readonly MembershipRecord[] {
-    if (performance.now() - this.#sharingStartedAt > SHARING_PERIOD_MS) return [];
+  getRecordsToShare(since: number): readonly MembershipRecord[] {
     const { records, localRecords } = this.#store;
     const received = records.filter((record) => !isRecordedByLocalNode(record));
     const selected: MembershipRecord[] = [];
@@ -96,7 +79,9 @@ export class MembershipLog {
       if (measureBytes(shared) > MAX_SHARED_RECORD_BYTES)
         shared = omitResourceLists(shared);
       bytes += measureBytes(shared);
-      if (bytes >= MAX_SHARED_BYTES) break;
+      const isRecent =
+        isRecordedByLocalNode(record) && record.startedAt + record.durationMs >= since;
+      if (bytes >= MAX_SHARED_BYTES && !isRecent) break;
       selected.push(shared);
     }
     return selected;
@@ -119,7 +104,6 @@ export class MembershipLog {
 
   /** Closes the record of the local node's previous membership, and opens the next one. */
   append(localNodeId: number, entry: MembershipChange): void {
-    this.startSharing();
     this.#hasCorosyncExited = false;
     const previous = this.#store.currentRecord;
     // If the exporter missed the start of this ring, the end of the last one is unknown.

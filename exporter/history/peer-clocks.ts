@@ -1,18 +1,27 @@
 import type { Node } from '../model/node.ts';
+import { getMonotonicOrigin, MIN_STEP_MS } from './clock.ts';
 import {
   CLOCK_SKEW_TOLERANCE_MS,
   type ClockOffsetMsByBootId,
   MIN_CORRECTED_CLOCK_OFFSET_MS,
 } from './clock-offset.ts';
+import type { ParsedPeerHistory } from './legacy-sync-format.ts';
 
-/** How long a measurement of a peer's clock is compared with later ones. */
-const SAMPLE_WINDOW_MS = 60_000;
+/**
+ * How long a measurement of a peer's clock is compared with later ones. An idle peer sends a
+ * message every five minutes.
+ */
+const SAMPLE_WINDOW_MS = 660_000;
 const MAX_SAMPLES = 16;
 
 interface Sample {
   readonly offsetMs: number;
   /** When the message arrived, on the monotonic clock. */
   readonly receivedAt: number;
+  /** How often the peer's clock had been stepped. */
+  readonly peerSteps: number | undefined;
+  /** The result of `getMonotonicOrigin()`, which changes when the local clock is stepped. */
+  readonly localOrigin: number;
 }
 
 interface PeerClock {
@@ -45,21 +54,24 @@ export class PeerClockOffsetEstimator {
    */
   addSample(
     { name }: Node,
-    bootId: string | undefined,
+    { bootId, clockSteps: peerSteps }: Pick<ParsedPeerHistory, 'bootId' | 'clockSteps'>,
     offsetMs: number,
     receivedAt: number,
   ): void {
     const previous = this.#clocksByNodeName.get(name);
     const earlier = (previous?.bootId === bootId ? previous?.samples : undefined) ?? [];
+    const localOrigin = getMonotonicOrigin();
     const samples = earlier
       .filter(
         (sample) =>
           sample.receivedAt !== receivedAt &&
           receivedAt - sample.receivedAt < SAMPLE_WINDOW_MS &&
-          // A larger difference means that one of the two clocks was stepped.
+          sample.peerSteps === peerSteps &&
+          Math.abs(sample.localOrigin - localOrigin) < MIN_STEP_MS &&
+          // A larger difference means that an older exporter's clock was stepped.
           Math.abs(sample.offsetMs - offsetMs) < CLOCK_SKEW_TOLERANCE_MS,
       )
-      .concat({ offsetMs, receivedAt })
+      .concat({ offsetMs, receivedAt, peerSteps, localOrigin })
       .slice(-MAX_SAMPLES);
     const bestMs = Math.max(...samples.map((sample) => sample.offsetMs));
     // Keeping an estimate that has hardly changed saves deriving the events again.

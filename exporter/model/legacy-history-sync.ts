@@ -30,6 +30,13 @@ export interface WirePeerHistory {
 export interface ReceivedPeerHistory extends WirePeerHistory {
   /** When a report with `clock` arrived, on the local monotonic clock. It is never sent. */
   readonly receivedAtMonotonicMs?: number | undefined;
+  /**
+   * The exporter sends its report on change, and understands pieces and separate history, as it
+   * does since version 0.8.0.
+   */
+  readonly isPaced?: boolean | undefined;
+  /** How often the sender's wall clock has been stepped. Exporters send it since version 0.8.0. */
+  readonly clockSteps?: number | undefined;
 }
 
 /** One node's record of one Corosync ring, as exporters send it to each other. */

@@ -11,6 +11,8 @@ export interface MeasuredLinkQuality {
    * between two readings count once, and so does an outage of any length.
    */
   readonly lossEpisodes: number;
+  /** The pings without a reply in the last 45 seconds. It is not sent to the peers. */
+  readonly recentlyLostPings?: number | undefined;
   /** Pings have been lost repeatedly, and that has not stopped. */
   readonly isLossRecurring: boolean;
   /** The largest payload that knet can send, which is the path MTU less all headers. */

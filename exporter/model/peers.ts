@@ -45,6 +45,23 @@ export interface NodeReportSharedWithPeers extends ReceivedPeerHistory {
   readonly answersDryRun?: boolean | undefined;
 }
 
+/** What a CPG message of an exporter can carry. */
+export const PEER_MESSAGE_KINDS = ['report', 'history', 'prediction', 'lock'] as const;
+
+/** One of `PEER_MESSAGE_KINDS`. */
+export type PeerMessageKind = (typeof PEER_MESSAGE_KINDS)[number];
+
+/** What an exporter has sent of one kind of message since it started. */
+export interface PeerTraffic {
+  readonly messages: number;
+  readonly bytes: number;
+  /** How often a message was due, but had to wait for the budget or for a calm network. */
+  readonly deferrals: number;
+}
+
+/** All that an exporter has sent on Corosync's network since it started. */
+export type PeerTrafficByKind = Readonly<Record<PeerMessageKind, PeerTraffic>>;
+
 /** Counts of the events in the exporters' own CPG group. */
 export interface ExporterCpgGroupStats {
   /** Exporters that joined or left the group, by `cpg_reason_t`. */
@@ -65,6 +82,13 @@ export interface RebootLockState {
 export interface PeerExportersState extends RebootLockState {
   /** Counts for the exporters' own CPG group. Undefined with `--cpg.join=false`. */
   readonly peerGroupStats?: ExporterCpgGroupStats | undefined;
+  /** What this exporter has sent. Undefined with `--cpg.join=false`. */
+  readonly peerTraffic?: PeerTrafficByKind | undefined;
+  /**
+   * For how many seconds the history of an exporter that has joined has been outstanding.
+   * Infinity if this exporter has had no history at all, and undefined if none is expected.
+   */
+  readonly peerHistoryWaitSeconds?: number | undefined;
   /**
    * The report of each exporter in this partition, including the local one, by node ID.
    * During a membership change, these are the last reports from before it.

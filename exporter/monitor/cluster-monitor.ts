@@ -113,7 +113,6 @@ export class ClusterMonitor {
       guard: this.#corosyncGuard,
       statsPattern: options.statsPattern,
       simulated: options.simulated ?? false,
-      sendProbeMessage: () => this.#peers.resendReport(),
       listener: {
         onEvent: (event) => guard.run('event', () => this.#history.record(event)),
         onLivenessChange: (event, isStart) =>
@@ -149,9 +148,7 @@ export class ClusterMonitor {
     });
     session.subscribe({
       onPeerGroupEvent: (event) => {
-        if (event.kind !== 'confchg') return;
-        this.#shutdowns.handleGroupChange(event);
-        if (event.joined.length > 0) this.#history.notePeerJoined();
+        if (event.kind === 'confchg') this.#shutdowns.handleGroupChange(event);
       },
     });
   }
@@ -334,13 +331,15 @@ export class ClusterMonitor {
     corosync: CorosyncState,
     results: readonly CollectorRunOutcome[],
   ): void {
-    // Not the reports in the snapshot: a node can have left since it was taken.
-    const historySync = this.#historyGuard.run('exchange', () =>
-      this.#history.exchange(this.#peers.reports, corosync.time),
-    );
+    const history = this.#historyGuard.run('exchange', () => {
+      for (const { nodeId, history } of this.#peers.takeHistoryMessages())
+        this.#history.receive(nodeId, history, corosync.time);
+      this.#history.reportDerivedEvents();
+      return this.#history.getSharedHistory(this.#peers.hasPeerWithoutRecords);
+    });
     const reports = results.map(({ report }) => report);
     const hasPrediction = reports.some((report) => report.blockedResources);
-    this.#peers.publish(corosync.localId, {
+    this.#peers.publish(corosync, history ?? {}, {
       quorate: this.#corosync.isQuorate,
       downLinks: listDownLinksByNodeId(corosync),
       linkQuality: buildLinkQualityPeerReport(corosync),
@@ -348,8 +347,6 @@ export class ClusterMonitor {
         ? reports.flatMap((report) => report.blockedResources ?? [])
         : undefined,
       failoverBlockers: reports.flatMap((report) => report.failoverBlockers ?? []),
-      // Peers recognize an exporter that has the reboot lock by its list of membership records.
-      ...(historySync ?? { stays: [] }),
       configHash: corosync.configuration?.hash,
       isStateDirWritable: corosync.isStateDirWritable,
       pendingChanges: corosync.pendingChanges,

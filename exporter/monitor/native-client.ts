@@ -1,4 +1,4 @@
-import { Cmap, Cpg, Quorum, Votequorum } from '../../src/index.ts';
+import { Cmap, Cpg, FlowControl, Quorum, Votequorum } from '../../src/index.ts';
 import { pollReadable } from '../../src/libc.ts';
 import { findPendingQdeviceAndDrbdChanges } from '../collectors/corosync/changed-files.ts';
 import { createConfigFileReader } from '../collectors/corosync/config-file.ts';
@@ -12,6 +12,7 @@ import type { CorosyncClient } from '../corosync-client/client.ts';
 export const nativeCorosyncClient: CorosyncClient = {
   quorum: () => Quorum.connect(),
   votequorum: () => Votequorum.connect(),
+  flowControl: () => FlowControl.connect(),
   cpg: () => Cpg.connect(),
   cmap: (map) => Cmap.connect(map),
   waitUntilReadable: pollReadable,

@@ -1,3 +1,7 @@
+import type { CpgEvent } from '../../src/index.ts';
+import type { CorosyncState } from '../collectors/corosync/state.ts';
+import { bootId, ClockStepCounter } from '../history/clock.ts';
+import type { WirePeerHistory } from '../model/legacy-history-sync.ts';
 import type { ExceededInputLimit } from '../model/limit.ts';
 import type { Node } from '../model/node.ts';
 import type {
@@ -5,14 +9,22 @@ import type {
   NodeReportSharedWithPeers,
   PeerExportersState,
 } from '../model/peers.ts';
-import {
-  MAX_COMPRESSED_REPORT_KIB,
-  MAX_UNCOMPRESSED_REPORT_KIB,
-} from '../peers/compressed-report.ts';
+import { CalmDetector, type PacketLossEvidence } from '../peers/calm-detector.ts';
+import { MAX_COMPRESSED_KIB, MAX_UNCOMPRESSED_KIB } from '../peers/datagrams.ts';
 import { DuplicateNodeDetector, readUptimeSeconds } from '../peers/duplicate-node.ts';
-import { PeerReportExchange } from '../peers/exchange.ts';
-import { MAX_PEER_REPORT_BYTES } from '../peers/legacy-protocol.ts';
+import { HistoryDeliveries } from '../peers/history-deliveries.ts';
+import { PeerHistoryWait } from '../peers/history-wait.ts';
+import { supportsRebootLock } from '../peers/legacy-protocol.ts';
+import { LockChannel } from '../peers/lock-channel.ts';
+import { MAX_UNPACED_REPORT_KIB } from '../peers/outgoing-messages.ts';
 import { RebootLock, type RebootLockOptions } from '../peers/reboot-lock.ts';
+import {
+  type HistoryMessage,
+  MAX_EVENTS_IN_REPORT,
+  PeerMessageReceiver,
+} from '../peers/receiver.ts';
+import { PeerMessageSender } from '../peers/sender.ts';
+import { PeerTrafficCounter } from '../peers/traffic-counter.ts';
 import { formatList } from '../util/text.ts';
 import type { CorosyncSession } from './session.ts';
 
@@ -32,8 +44,22 @@ export class PeerExporterMessaging {
   readonly rebootLock: RebootLock;
   readonly #session: CorosyncSession;
   readonly #resolveNode: (id: number) => Node;
-  readonly #exchange = new PeerReportExchange();
+  readonly #calm = new CalmDetector();
+  readonly #deliveries = new HistoryDeliveries();
+  readonly #traffic = new PeerTrafficCounter();
+  readonly #receiver = new PeerMessageReceiver(this.#deliveries);
+  readonly #sender = new PeerMessageSender({
+    calm: this.#calm,
+    deliveries: this.#deliveries,
+    traffic: this.#traffic,
+    getPeers: () => this.#peerReports,
+  });
+  readonly #lockChannel = new LockChannel(this.#traffic);
+  readonly #historyWait = new PeerHistoryWait();
+  readonly #clockSteps = new ClockStepCounter();
   readonly #duplicates = new DuplicateNodeDetector();
+  #localId: number | undefined;
+  #localReport: NodeReportSharedWithPeers | undefined;
   #uptimeAtJoinSeconds = 0;
   /** The members in the last quorum event. */
   #members: readonly number[] | undefined;
@@ -61,12 +87,17 @@ export class PeerExporterMessaging {
     session.subscribe({
       onCpgConnected: () => {
         this.#uptimeAtJoinSeconds = readUptimeSeconds();
-        if (session.joinsGroups) this.#exchange.reset();
+        this.#receiver.reset();
+        this.#sender.reset();
       },
-      onPeerGroupEvent: (event) => this.#exchange.handle(event),
-      onLockGroupEvent: (event) => this.rebootLock.handle(event),
+      onPeerGroupEvent: (event) => this.#handleGroupEvent(event),
+      onLockGroupEvent: (piece) => {
+        const event = this.#lockChannel.reassemble(piece);
+        if (event !== undefined) this.rebootLock.handle(event);
+      },
       onQuorumEvent: ({ members }) => {
         this.#members = members;
+        this.#calm.noteMembershipChange();
         // A node that finds itself alone might have been paused, and its clock with it.
         if (members.length === 1) this.#duplicates.forgetSightings();
       },
@@ -78,7 +109,19 @@ export class PeerExporterMessaging {
    * expire during a membership change, because no exporter can send one then.
    */
   get reports(): Readonly<Record<number, NodeReportSharedWithPeers>> {
-    return this.#exchange.getReports(this.#membershipConfirmedAt);
+    const reports = Object.fromEntries(this.#peerReports);
+    if (this.#localId !== undefined && this.#localReport !== undefined)
+      reports[this.#localId] = this.#localReport;
+    return reports;
+  }
+
+  /** Whether an exporter before version 0.6.0, which has no membership records, is in the group. */
+  get hasPeerWithoutRecords(): boolean {
+    return ![...this.#peerReports.values()].every(supportsRebootLock);
+  }
+
+  get #peerReports(): ReadonlyMap<number, NodeReportSharedWithPeers> {
+    return this.#receiver.getReports(this.#membershipConfirmedAt);
   }
 
   /**
@@ -87,7 +130,9 @@ export class PeerExporterMessaging {
    */
   getState(isCorosyncUp: boolean): PeerExportersState & DuplicateNodeIdState {
     return {
-      peerGroupStats: this.#session.joinsGroups ? this.#exchange.stats : undefined,
+      peerGroupStats: this.#session.joinsGroups ? this.#receiver.stats : undefined,
+      peerTraffic: this.#session.joinsGroups ? this.#traffic.counts : undefined,
+      peerHistoryWaitSeconds: this.#historyWait.getSeconds(this.#peerReports),
       peerReports: isCorosyncUp ? this.reports : {},
       duplicateNodeIds: this.#duplicates.duplicateIds,
       rebootLockHolder: this.rebootLock.holder,
@@ -97,22 +142,22 @@ export class PeerExporterMessaging {
 
   /** Returns the limit, if any, that keeps a peer from getting all of this node's report. */
   listExceededLimits(): readonly ExceededInputLimit[] {
-    const recipients = this.#exchange.completeReportRecipients;
-    if (recipients === 'all') return [];
+    const { prediction } = this.#sender;
+    if (prediction === undefined) return [];
     const input = 'peer report';
-    const loss = "may not know this node's events and failover prediction";
-    if (recipients === 'none') {
-      const cause = `it has more than ${MAX_UNCOMPRESSED_REPORT_KIB} KiB, or ${MAX_COMPRESSED_REPORT_KIB} KiB when compressed, so the other exporters ${loss}`;
+    const loss = "may not know this node's failover prediction";
+    if (prediction.datagrams.length === 0) {
+      const cause = `it has more than ${MAX_UNCOMPRESSED_KIB} KiB, or ${MAX_COMPRESSED_KIB} KiB when compressed, so the other exporters ${loss}`;
       return [
         { input, cause, command: 'corosync-exporter check --now   # on this node' },
       ];
     }
-    // Dry runs and compressed reports both came with version 0.7.0.
-    const outdated = Object.entries(this.reports)
-      .filter(([, { answersDryRun }]) => !answersDryRun)
-      .map(([id]) => this.#resolveNode(Number(id)).name);
-    if (outdated.length === 0) return [];
-    const cause = `it has more than ${MAX_PEER_REPORT_BYTES / 1024} KiB, so the older exporter on ${formatList(outdated)} ${loss}`;
+    const outdated = [...this.#peerReports]
+      .filter(([, { isPaced }]) => !isPaced)
+      .map(([id]) => this.#resolveNode(id).name);
+    if (outdated.length === 0 || prediction.bytes < MAX_UNPACED_REPORT_KIB * 1024)
+      return [];
+    const cause = `it has more than ${MAX_UNPACED_REPORT_KIB} KiB, so the older exporter on ${formatList(outdated)} ${loss}`;
     const command =
       'corosync-exporter --version   # on each node, then upgrade the older ones';
     return [{ input, cause, command, isInformational: true }];
@@ -127,22 +172,42 @@ export class PeerExporterMessaging {
     this.#duplicates.update(this.reports, failureDetectionSeconds);
   }
 
-  /** Stores the local node's report, and sends it to the peers if it has changed. */
-  publish(localId: number | undefined, localReport: NodeReportSharedWithPeers): void {
-    const report: NodeReportSharedWithPeers = {
-      ...localReport,
-      uptimeAtJoinSeconds: this.#uptimeAtJoinSeconds,
-      answersDryRun: true,
-    };
-    if (localId !== undefined) this.#exchange.storeLocalReport(localId, report);
-    if (this.#session.joinsGroups)
-      void this.#session.cpg.use((cpg) => this.#exchange.sendIfChanged(cpg, report));
+  /**
+   * Returns the history that the peers have sent since the last call. The current reports
+   * follow without history, because their send times show the peers' clocks.
+   */
+  takeHistoryMessages(): readonly HistoryMessage[] {
+    const messages = this.#receiver.takeHistoryMessages();
+    for (const { nodeId } of messages) this.#historyWait.noteHistory(nodeId);
+    const clocks = Array.from(this.#peerReports, ([nodeId, report]) => ({
+      nodeId,
+      history: { ...report, news: undefined, stays: report.stays && [] },
+    }));
+    return [...messages, ...clocks];
   }
 
-  /** Sends the last report again, and resolves when Corosync has accepted it. */
-  async resendReport(): Promise<void> {
-    const { cpg } = this.#session;
-    await cpg.use((each) => this.#exchange.resend(each, () => cpg.connected));
+  /** Stores the local node's report, and sends the peers what they lack of it and the history. */
+  publish(
+    corosync: CorosyncState,
+    history: WirePeerHistory,
+    localReport: NodeReportSharedWithPeers,
+  ): void {
+    const report: NodeReportSharedWithPeers = {
+      ...localReport,
+      // Peers recognize an exporter that has the reboot lock by its list of membership records.
+      stays: [],
+      boot: bootId,
+      clockSteps: this.#clockSteps.steps,
+      uptimeAtJoinSeconds: this.#uptimeAtJoinSeconds,
+      answersDryRun: true,
+      isPaced: true,
+    };
+    this.#localId = corosync.localId;
+    this.#localReport = { ...report, news: history.news?.slice(-MAX_EVENTS_IN_REPORT) };
+    if (!this.#session.joinsGroups) return;
+    this.#calm.update(findPacketLoss(corosync));
+    this.#sender.update(report, history);
+    this.#sendNext();
   }
 
   /**
@@ -155,11 +220,35 @@ export class PeerExporterMessaging {
     await this.rebootLock.handOver();
   }
 
+  #handleGroupEvent(event: CpgEvent): void {
+    if (event.kind === 'confchg' && event.joined.length > 0) {
+      this.#calm.noteMembershipChange();
+      this.#historyWait.noteJoin(event.joined.map(({ nodeid }) => nodeid));
+    }
+    this.#receiver.handle(event, this.#localId);
+    if (this.#sender.handle(event, this.#localId)) this.#sendNext();
+  }
+
+  /** Connecting is a request, which must wait for a read: a membership change may be under way. */
+  #sendNext(): void {
+    const { cpg } = this.#session;
+    if (cpg.connected && this.#localId !== undefined)
+      void cpg.use((each) => this.#sender.sendNext(each));
+  }
+
   async #sendLockMessage(text: string): Promise<boolean> {
-    const isSent = await this.#session.lockGroup.use(async (cpg) => {
-      await cpg.mcastJoined(Buffer.from(text));
-      return true;
-    });
+    const maySplit = [...this.#peerReports.values()].every(({ isPaced }) => isPaced);
+    const isSent = await this.#session.lockGroup.use((cpg) =>
+      this.#lockChannel.send(cpg, text, maySplit),
+    );
     return isSent ?? false;
   }
 }
+
+const findPacketLoss = ({ links = [], totem }: CorosyncState): PacketLossEvidence => ({
+  recentlyLostPings: Math.max(
+    0,
+    ...links.map(({ quality }) => quality?.recentlyLostPings ?? 0),
+  ),
+  totemErrors: totem && totem.mcast_retx + totem.operational_token_lost,
+});

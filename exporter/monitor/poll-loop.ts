@@ -56,7 +56,8 @@ export async function runPollLoop({
       wakeAt = Math.max(getNextReadAt(), performance.now() + pauseMs);
       if ((await waitForEvents(wakeAt)) !== true) continue;
       session.drain();
-      await sleep(pauseMs);
+      // The exporters' messages have a budget, and a pause would delay a change of quorum.
+      if (!session.hasDrainedOnlyPeerEvents) await sleep(pauseMs);
     } catch (error) {
       onError(error);
       await sleep(RETRY_DELAY_MS);

@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import {
   type CmapEvent,
   CmapMap,
@@ -10,6 +11,7 @@ import type {
   CmapConnection,
   CorosyncClient,
   CpgConnection,
+  FlowControlProbe,
   QuorumConnection,
   VotequorumConnection,
 } from '../corosync-client/client.ts';
@@ -19,6 +21,8 @@ import {
 } from '../corosync-client/connection.ts';
 import { PEER_REPORT_CPG_GROUP, REBOOT_LOCK_CPG_GROUP } from '../model/peers.ts';
 import type { NamedStepExceptionGuard } from './exception-guard.ts';
+
+const FLOW_CONTROL_POLL_INTERVAL_MS = 50;
 
 /** Receives the events of a `CorosyncSession`. Every method is optional. */
 export interface CorosyncSessionListener {
@@ -66,16 +70,17 @@ export class CorosyncSession {
   readonly cpg: ReconnectingIpcConnection<CpgConnection, CpgEvent>;
   readonly cmap: ReconnectingIpcConnection<CmapConnection, CmapEvent>;
   readonly stats: ReconnectingIpcConnection<CmapConnection, CmapEvent>;
-  /**
-   * The CPG connection for the messages of the reboot lock. Each message in its group wakes
-   * the exporter, so nothing else may use the group.
-   */
+  /** The CPG connection for the messages of the reboot lock. */
   readonly lockGroup: ReconnectingIpcConnection<CpgConnection, CpgEvent>;
   /** Whether the exporter joins the exporters' CPG groups: the setting `cpg.join`. */
   readonly joinsGroups: boolean;
   readonly #client: CorosyncClient;
   readonly #guard: NamedStepExceptionGuard;
   readonly #listeners: CorosyncSessionListener[] = [];
+  /** It is opened with the quorum connection, so it is as old as any that Corosync holds. */
+  #flowControl: FlowControlProbe | undefined;
+  /** The listener methods that the last `drain()` has called. */
+  readonly #drainedHandlers = new Set<keyof CorosyncSessionListener>();
 
   /**
    * Creates the session without connecting to Corosync. Each connection is opened when it is
@@ -87,7 +92,9 @@ export class CorosyncSession {
     this.joinsGroups = joinsGroups;
     this.quorum = new ReconnectingIpcConnection('quorum', {
       connect: () => client.quorum(),
-      setUp: (quorum) => {
+      setUp: async (quorum) => {
+        this.#flowControl?.close();
+        this.#flowControl = await client.flowControl();
         this.#notify('onQuorumConnected', (listener) =>
           listener.onQuorumConnected?.(quorum.provider),
         );
@@ -166,6 +173,13 @@ export class CorosyncSession {
     return this.#reported.flatMap(({ connectErrorCode }) => connectErrorCode ?? []);
   }
 
+  /** Whether the last `drain()` found events in the group of the peer reports, and no others. */
+  get hasDrainedOnlyPeerEvents(): boolean {
+    return (
+      this.#drainedHandlers.size === 1 && this.#drainedHandlers.has('onPeerGroupEvent')
+    );
+  }
+
   /** Adds a listener. Listeners are called in the order in which they were added. */
   subscribe(listener: CorosyncSessionListener): void {
     this.#listeners.push(listener);
@@ -174,17 +188,27 @@ export class CorosyncSession {
   /** Delivers the queued events of all connections. It never blocks. */
   drain(): void {
     const wasConnected = this.quorum.connected;
+    this.#drainedHandlers.clear();
     for (const connection of [...this.#reported, this.lockGroup]) connection.drain();
-    if (wasConnected && !this.quorum.connected)
+    if (wasConnected && !this.quorum.connected) {
+      this.#flowControl?.close();
       this.#notify('onQuorumDisconnected', (listener) =>
         listener.onQuorumDisconnected?.(),
       );
+    }
   }
 
   /**
-   * Resolves to true when there are events to drain, or to false after the timeout. Peer
-   * reports do not end the wait, because they can stay queued until the next read.
+   * Resolves when no membership change is in progress. During a change, Corosync answers only
+   * votequorum, and uses a whole CPU while any other request waits. So this sends no request.
    */
+  async waitUntilRequestsAreAccepted(): Promise<void> {
+    // If Corosync dies during the change, its flag stays set in the shared memory.
+    while (this.quorum.connected && this.#flowControl?.isHoldingRequests)
+      await sleep(FLOW_CONTROL_POLL_INTERVAL_MS);
+  }
+
+  /** Resolves to true when there are events to drain, or to false after the timeout. */
   waitForEvents(timeoutMs: number): Promise<boolean> {
     const descriptors = this.#watched.flatMap(({ descriptor }) => descriptor ?? []);
     return this.#client.waitUntilReadable(descriptors, timeoutMs);
@@ -212,13 +236,15 @@ export class CorosyncSession {
 
   /** The connections that are normally quiet, and whose events are handled at once. */
   get #watched() {
-    return [this.quorum, this.cmap, this.stats, this.lockGroup] as const;
+    const groups = this.joinsGroups ? [this.cpg, this.lockGroup] : [];
+    return [this.quorum, this.cmap, this.stats, ...groups] as const;
   }
 
   #notify(
     handler: keyof CorosyncSessionListener,
     call: (listener: CorosyncSessionListener) => void,
   ): void {
+    this.#drainedHandlers.add(handler);
     for (const [index, listener] of this.#listeners.entries())
       if (listener[handler])
         this.#guard.run(`${handler} ${index}`, () => call(listener));

@@ -101,11 +101,6 @@ export interface CorosyncSnapshotReaderOptions {
   readonly listener: CorosyncChangeListener;
   /** Catches exceptions in the handling of quorum events. */
   readonly guard: NamedStepExceptionGuard;
-  /**
-   * Sends a CPG message, and resolves when Corosync has accepted it. It is called only if
-   * the session joins the exporters' groups.
-   */
-  readonly sendProbeMessage: () => Promise<void>;
   /** Selects additional keys of the stats map. */
   readonly statsPattern: RegExp | undefined;
   readonly simulated: boolean;
@@ -156,7 +151,7 @@ export class CorosyncSnapshotReader {
     this.#askQuorum(),
   );
   readonly #probeSync = withTimeoutExcludingOwnDelay(PROBE_TIMEOUT_MS, () =>
-    this.#waitForSync(),
+    this.#session.waitUntilRequestsAreAccepted(),
   );
   readonly #configTask = createDetailTask(() => this.#readConfig());
   /**
@@ -165,8 +160,8 @@ export class CorosyncSnapshotReader {
    */
   readonly #detailTasks = [
     createDetailTask(() => this.#readLinksAndTotem()),
-    createDetailTask(() => this.#joinLockGroup()),
     createDetailTask(() => this.#readGroups()),
+    createDetailTask(() => this.#joinLockGroup()),
     createDetailTask(() => this.#readDlmLockspaces()),
     createDetailTask(() => this.#readFiles()),
     createDetailTask(() => this.#readSelectedStats()),
@@ -239,6 +234,7 @@ export class CorosyncSnapshotReader {
 
   /** Reads how many shutdown announcements Corosync has received since it started. */
   async readShutdownCount(): Promise<number | undefined> {
+    await this.#session.waitUntilRequestsAreAccepted();
     const count = await this.#session.cmap.use((cmap) => cmap.get(SHUTDOWN_COUNT_KEY));
     return count === undefined ? undefined : Number(count);
   }
@@ -372,17 +368,6 @@ export class CorosyncSnapshotReader {
     if (this.#isDeviceVoting === !isVoting)
       listener.onEvent({ time: Date.now(), kind: 'device', votes: isVoting });
     this.#isDeviceVoting = isVoting;
-  }
-
-  /**
-   * Resolves when no membership change is in progress. During a change, Corosync answers only
-   * votequorum, and uses a whole CPU while any other request waits. So this probes with a CPG
-   * message, which fails instead of waiting, and uses a quorum request only if `cpg.join` is
-   * off.
-   */
-  async #waitForSync(): Promise<void> {
-    if (this.#session.joinsGroups) await this.#options.sendProbeMessage();
-    else await this.#session.quorum.use((quorum) => quorum.getquorate());
   }
 
   async #readDetails(deadline: number): Promise<readonly DetailResult[]> {

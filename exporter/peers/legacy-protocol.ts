@@ -1,10 +1,12 @@
 // The messages that exporters send to each other, with the keys that were released.
 // docs/formats/peer-messages.md describes them.
 
+import { createHash } from 'node:crypto';
 import { isClusterEvent } from '../model/event.ts';
 import { isEventListedInStateV1 } from '../model/legacy-event.ts';
 import {
   isWireMembershipRecord,
+  type ReceivedPeerHistory,
   type WirePeerHistory,
 } from '../model/legacy-history-sync.ts';
 import type { NodeReportSharedWithPeers } from '../model/peers.ts';
@@ -27,15 +29,15 @@ import {
 /** The size limit of a peer report, in bytes. Exporters ignore larger messages. */
 export const MAX_PEER_REPORT_BYTES = 16_384;
 
-/** A message that is valid JSON but not a report, so that every exporter ignores it. */
-export const NO_OP_PEER_MESSAGE = '{}';
-
 /**
  * The bytes of a peer report's size limit that are reserved for the timestamp that
  * `appendSendTimeToReport()` adds.
  */
 const SEND_TIME_BYTES = 32;
-const COMPLETE_REPORT_ID_SUFFIX = /,"complete":"(\w+)"}$/;
+const DETAILS_ID_LENGTH = 16;
+const DETAILS_ID_SUFFIX = /,"complete":"(\w+)"}$/;
+const PREDICTION_PREFIX = '{"prediction":';
+const HISTORY_PREFIX = '{"history":';
 const SEND_TIME_SUFFIX = /,"clock":(\d+)}$/;
 /**
  * The text with which every message of the reboot lock starts. Version 0.6.0 ignores a lock
@@ -55,6 +57,8 @@ interface WireReport extends WirePeerHistory {
   readonly unread?: readonly string[] | undefined;
   readonly dryRun?: boolean | undefined;
   readonly links?: WireLinkQualityReport | undefined;
+  readonly paced?: boolean | undefined;
+  readonly steps?: number | undefined;
 }
 
 interface WireFailoverBlocker {
@@ -67,7 +71,16 @@ interface WireFailoverBlocker {
 }
 
 /** One entry of `views` in /api/v1/state: the keys of a peer report that it has always had. */
-export type PeerReportV1 = Omit<WireReport, 'stays' | 'dryRun' | 'links'>;
+export type PeerReportV1 = Omit<
+  WireReport,
+  'stays' | 'dryRun' | 'links' | 'paced' | 'steps'
+>;
+
+/** The part of a peer report that says which of the node's resources could not fail over. */
+export type ReportedPrediction = Pick<
+  NodeReportSharedWithPeers,
+  'blockedResources' | 'failoverBlockers'
+>;
 
 /**
  * A request, reply or release that exporters send each other to agree on the cluster-wide
@@ -95,60 +108,86 @@ type WireLockMessage =
   | { readonly question: string; readonly reason: string; readonly permanent?: true }
   | { readonly question: string; readonly over: true };
 
-/** Encodes a peer report as JSON, whatever its size. */
-export const encodeCompletePeerReport = (report: NodeReportSharedWithPeers): string =>
-  JSON.stringify({ ...toWireReport(report), clock: undefined });
-
-/** Whether an encoded peer report is within the size limit that all versions accept. */
-export const fitsIntoOnePeerMessage = (reportJson: string): boolean =>
-  Buffer.byteLength(reportJson) < MAX_PEER_REPORT_BYTES - SEND_TIME_BYTES;
-
 /**
- * Encodes a peer report as JSON within the size limit. If necessary, it drops the link quality
- * and the events first, because they matter less than the failover prediction; then the failover
- * blockers; then the resource list; then the membership records. Undefined if the report still
- * does not fit. `completeReportId` refers to a compressed message with the whole report.
+ * Encodes a peer report as JSON. To stay within `maxBytes`, it drops the link quality first,
+ * then the failover blockers, then the resource list, and then all but the node's identity.
+ * `detailsId` refers to a prediction that is sent apart. `history` is added whatever its size.
  */
 export function encodePeerReport(
   report: NodeReportSharedWithPeers,
-  completeReportId?: string,
-): string | undefined {
-  const full = {
-    ...toWireReport(report),
-    clock: undefined,
-    complete: completeReportId,
-  };
+  detailsId?: string,
+  maxBytes = Number.POSITIVE_INFINITY,
+  history: WirePeerHistory = {},
+): string {
+  const full = { ...toWireReport(report), clock: undefined };
   const withoutLinks = { ...full, links: undefined };
-  const withoutEvents = { ...withoutLinks, news: undefined };
-  const withoutBlockers = { ...withoutEvents, losses: undefined };
+  const withoutBlockers = { ...withoutLinks, losses: undefined };
   const withoutResources = { ...withoutBlockers, notReady: undefined };
-  // The key `stays` must remain, or the peers would take this for a version before 0.6.0.
-  const minimal = { ...withoutResources, stays: [] };
-  for (const candidate of [
-    full,
-    withoutLinks,
-    withoutEvents,
-    withoutBlockers,
-    withoutResources,
-    minimal,
-  ]) {
-    const text = JSON.stringify(candidate);
-    if (fitsIntoOnePeerMessage(text)) return text;
-  }
-  return undefined;
+  const minimal = { ...withoutResources, down: undefined, unread: undefined };
+  const fits = (candidate: WireReport): boolean =>
+    maxBytes === Number.POSITIVE_INFINITY ||
+    Buffer.byteLength(JSON.stringify(candidate)) < maxBytes - SEND_TIME_BYTES;
+  const fitting = [full, withoutLinks, withoutBlockers, withoutResources].find(fits);
+  return JSON.stringify({ ...(fitting ?? minimal), ...history, complete: detailsId });
 }
 
-/** Returns the ID of the complete report to which a shortened peer report refers, if any. */
-export const findCompleteReportId = (shortenedJson: string): string | undefined =>
-  COMPLETE_REPORT_ID_SUFFIX.exec(shortenedJson.slice(-64))?.[1];
+/** Returns the ID by which a peer report refers to the JSON of a message that completes it. */
+export const computeDetailsId = (json: string): string =>
+  createHash('sha256').update(json).digest('hex').slice(0, DETAILS_ID_LENGTH);
+
+/** Returns the ID of the message that completes a peer report, if it has one. */
+export const findDetailsId = (reportJson: string): string | undefined =>
+  DETAILS_ID_SUFFIX.exec(reportJson.slice(-64))?.[1];
+
+/** Encodes the failover prediction of a report as a message of its own. */
+export const encodePredictionMessage = (prediction: ReportedPrediction): string =>
+  JSON.stringify({
+    prediction: {
+      notReady: prediction.blockedResources,
+      losses: prediction.failoverBlockers?.map(toWireBlocker),
+    },
+  });
+
+/** Decodes and validates a failover prediction. Returns undefined for any other text. */
+export function decodePredictionMessage(text: string): ReportedPrediction | undefined {
+  if (!text.startsWith(PREDICTION_PREFIX)) return undefined;
+  const part = decodeReportPart(parseJsonObject(text).prediction);
+  return (
+    part && {
+      blockedResources: part.blockedResources,
+      failoverBlockers: part.failoverBlockers,
+    }
+  );
+}
+
+/** Encodes events and membership records as a message of their own. */
+export const encodeHistoryMessage = (history: ReceivedPeerHistory): string => {
+  const { stays, news, boot, clockSteps: steps } = history;
+  return JSON.stringify({ history: { stays, news, boot, steps } });
+};
+
+/** Decodes and validates a history message. Returns undefined for any other text. */
+export function decodeHistoryMessage(text: string): ReceivedPeerHistory | undefined {
+  if (!text.startsWith(HISTORY_PREFIX)) return undefined;
+  const part = decodeReportPart(parseJsonObject(text).history);
+  if (part === undefined) return undefined;
+  const { stays = [], news, boot, clockSteps } = part;
+  return { stays, news, boot, clockSteps };
+}
+
+/** Validates an object that has some keys of a peer report. */
+const decodeReportPart = (part: unknown): NodeReportSharedWithPeers | undefined =>
+  fromWireReport({ ...Object(part), quorate: false });
 
 /**
  * Decodes and validates a peer report. Returns undefined for any other text, since every
  * process that Corosync admits can write to the group. Unknown keys and unknown kinds of
  * events are skipped, because a later version may send them.
  */
-export function decodePeerReport(text: string): NodeReportSharedWithPeers | undefined {
-  const message: unknown = parseJsonObject(text);
+export const decodePeerReport = (text: string): NodeReportSharedWithPeers | undefined =>
+  fromWireReport(parseJsonObject(text));
+
+function fromWireReport(message: unknown): NodeReportSharedWithPeers | undefined {
   if (!isWireReport(message)) return undefined;
   return {
     quorate: message.quorate,
@@ -160,6 +199,8 @@ export function decodePeerReport(text: string): NodeReportSharedWithPeers | unde
     isStateDirWritable: message.canWrite,
     pendingChanges: message.unread,
     answersDryRun: message.dryRun,
+    isPaced: message.paced,
+    clockSteps: message.steps,
     linkQuality: message.links && decodeLinkQualityReport(message.links),
     news: message.news?.filter(isClusterEvent),
     stays: message.stays?.filter(isWireMembershipRecord),
@@ -168,11 +209,9 @@ export function decodePeerReport(text: string): NodeReportSharedWithPeers | unde
   };
 }
 
-/** Adds the sender's wall clock to an encoded report, if it can have events to be dated. */
+/** Adds the sender's wall clock to an encoded report or history message, as its last key. */
 export const appendSendTimeToReport = (text: string, nowMs: number): string =>
-  text.includes('"news":') || findCompleteReportId(text)
-    ? `${text.slice(0, -1)},"clock":${nowMs}}`
-    : text;
+  `${text.slice(0, -1)},"clock":${nowMs}}`;
 
 /**
  * Splits a received peer report into its JSON text and the send time that
@@ -202,7 +241,7 @@ export function serializePeerReportsV1(
 ): Record<string, PeerReportV1> {
   return Object.fromEntries(
     Object.entries(reports).map(([nodeId, report]) => {
-      const { stays, dryRun, links, ...view } = toWireReport(report);
+      const { stays, dryRun, links, paced, steps, ...view } = toWireReport(report);
       const news = view.news?.filter(isEventListedInStateV1);
       const hasOnlyNewKinds = news?.length === 0 && view.news?.length !== 0;
       return [nodeId, { ...view, news: hasOnlyNewKinds ? undefined : news }];
@@ -270,6 +309,8 @@ const toWireReport = (report: NodeReportSharedWithPeers): WireReport => ({
   unread: report.pendingChanges,
   dryRun: report.answersDryRun,
   links: report.linkQuality && encodeLinkQualityReport(report.linkQuality),
+  paced: report.isPaced,
+  steps: report.clockSteps,
   clock: report.clock,
 });
 
@@ -322,6 +363,8 @@ const REPORT_VALIDATORS: Readonly<Record<keyof WireReport, Validator>> = {
   unread: isStringList,
   dryRun: isBoolean,
   links: isWireLinkQualityReport,
+  paced: isBoolean,
+  steps: Number.isInteger,
   news: Array.isArray,
   stays: Array.isArray,
   clock: Number.isFinite,

@@ -36,6 +36,12 @@ export interface RebootLockClaim extends Omit<WireRebootLockClaim, 'remainingMs'
   readonly expiresAt: number;
 }
 
+interface ClaimEnd {
+  readonly how: 'released' | 'lapsed';
+  /** When this exporter first learned of the end, on the monotonic clock. */
+  readonly at: number;
+}
+
 /**
  * One exporter's record of the reservations (claims) of the reboot lock, both active and
  * ended. Each belongs to one request to reboot a node.
@@ -52,7 +58,7 @@ export class RebootLockClaims {
    * How each past reservation of the reboot lock ended, by request ID, the oldest first. It
    * prevents a late message from a peer from restoring an ended reservation.
    */
-  readonly #ended = new Map<string, 'released' | 'lapsed'>();
+  readonly #ended = new Map<string, ClaimEnd>();
 
   /** Creates an empty record. `onChange` is called when a reservation starts, changes or ends. */
   constructor(
@@ -65,10 +71,14 @@ export class RebootLockClaims {
 
   /**
    * The IDs of the latest reboot lock requests that were withdrawn after a refusal, or
-   * released by an operator.
+   * released by an operator. After the TTL, no exporter can still hold their claims.
    */
   get releasedIds(): readonly string[] {
-    return [...this.#ended].filter(([, how]) => how === 'released').map(([id]) => id);
+    return [...this.#ended]
+      .filter(
+        ([, { how, at }]) => how === 'released' && performance.now() - at < LOCK_TTL_MS,
+      )
+      .map(([id]) => id);
   }
 
   /** Lists the active reservations of the reboot lock, the earliest expiry first. */
@@ -134,9 +144,12 @@ export class RebootLockClaims {
       : bootId !== undefined && bootId !== node.bootId;
   }
 
-  #end(requestId: string, how: 'released' | 'lapsed'): void {
+  #end(requestId: string, how: ClaimEnd['how']): void {
     this.#claims.delete(requestId);
-    this.#ended.set(requestId, how);
+    this.#ended.set(requestId, {
+      how,
+      at: this.#ended.get(requestId)?.at ?? performance.now(),
+    });
     const [oldestId = ''] = this.#ended.keys();
     if (this.#ended.size > MAX_ENDED_CLAIMS) this.#ended.delete(oldestId);
     this.#onChange();

@@ -25,6 +25,8 @@ const REPLY_POLL_INTERVAL_MS = 20;
 const SAVE_TIMEOUT_MS = 3_000;
 const SEND_RETRY_DELAY_MS = 100;
 const SEND_TIMEOUT_MS = 3_000;
+const CLAIMS_PER_HANDOVER = 5;
+const RELEASED_IDS_PER_HANDOVER = 19;
 
 /** A message that asks every exporter about a node's reboot. */
 type LockRequest = Extract<LockGroupMessage, { kind: 'request' | 'dryRun' }>;
@@ -48,7 +50,7 @@ export interface RebootLockOptions {
   readonly store?: RebootLockStore | undefined;
   /**
    * Multicasts a message to the lock's CPG group. Resolves to false while Corosync accepts
-   * no messages, as during a membership change.
+   * no messages, as during a membership change, or while the budget is used up.
    */
   send(text: string): Promise<boolean>;
   /** Passes the messages that have arrived to `RebootLock.handle()`. */
@@ -193,8 +195,16 @@ export class RebootLock {
    */
   async handOver(): Promise<void> {
     const { claims, releasedIds } = this.#getState();
-    if (claims.length > 0 || releasedIds.length > 0)
-      await this.#send({ kind: 'handover', claims, releasedIds });
+    // Each message is complete and fits into a datagram, because the version of an exporter
+    // that has just joined is unknown, and an older one cannot join pieces.
+    for (let i = 0; i < claims.length; i += CLAIMS_PER_HANDOVER) {
+      const some = claims.slice(i, i + CLAIMS_PER_HANDOVER);
+      await this.#send({ kind: 'handover', claims: some, releasedIds: [] });
+    }
+    for (let i = 0; i < releasedIds.length; i += RELEASED_IDS_PER_HANDOVER) {
+      const some = releasedIds.slice(i, i + RELEASED_IDS_PER_HANDOVER);
+      await this.#send({ kind: 'handover', claims: [], releasedIds: some });
+    }
   }
 
   /** Handles an event in the lock's CPG group. */
@@ -247,7 +257,13 @@ export class RebootLock {
     const findRefusal = () => [...replies.values()].find((each) => each !== undefined);
     this.#openRequests.set(request.requestId, { replies, ceph });
     const until = performance.now() + REPLY_TIMEOUT_MS;
-    await this.#send(request);
+    if (!(await this.#send(request))) {
+      this.#openRequests.delete(request.requestId);
+      return {
+        reason:
+          'Cannot ask the other exporters: Corosync accepts no messages now, or this exporter has sent too many reboot requests. Try again in a minute.',
+      };
+    }
     await this.#waitUntil(
       () => findMissing() === undefined || findRefusal() !== undefined,
       until - performance.now(),
@@ -258,7 +274,7 @@ export class RebootLock {
     if (refusal !== undefined || missingId === undefined) return refusal;
     const { name } = this.#options.resolveNode(missingId);
     return {
-      reason: `Cannot acquire the reboot lock: corosync-exporter is not responding on ${name}, so the effect on that node is unknown. Run on ${name}: systemctl restart corosync-exporter`,
+      reason: `Cannot acquire the reboot lock: corosync-exporter is not responding on ${name}, or runs there with metrics-only or cpg.join=false, so the effect on that node is unknown. Run on ${name}: corosync-exporter doctor`,
     };
   }
 

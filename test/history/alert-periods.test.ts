@@ -5,6 +5,7 @@ import { groupEventsIntoIncidents } from '../../exporter/history/incidents.ts';
 import { HistoryStore } from '../../exporter/history/store.ts';
 import { defineCheck } from '../../exporter/model/check.ts';
 import { type Alert, createProblem } from '../../exporter/model/problem.ts';
+import { exchange } from './builders.ts';
 
 beforeEach(() =>
   vi.useFakeTimers({
@@ -96,19 +97,19 @@ test('an alert of two exporters appears once on every node, with its end', () =>
     new EventHistory(),
     new EventHistory(),
   ];
-  const exchange = () => {
+  const exchangeAll = () => {
     const messages = {
-      1: first.exchange({}, Date.now()),
-      2: second.exchange({}, Date.now()),
+      1: exchange(first, {}, Date.now()),
+      2: exchange(second, {}, Date.now()),
     };
-    bystander.exchange(messages, Date.now());
-    first.exchange({ 2: messages[2] }, Date.now());
+    exchange(bystander, messages, Date.now());
+    exchange(first, { 2: messages[2] }, Date.now());
   };
   keep([first], [buildAlert('vm1')], 1);
   keep([first, second], [buildAlert('vm1')], 59);
-  exchange();
+  exchangeAll();
   keep([first, second], [], 3);
-  exchange();
+  exchangeAll();
   for (const history of [first, bystander])
     expect(listEntries(history)).toEqual(ONE_HOUR);
 });

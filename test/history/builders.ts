@@ -1,7 +1,11 @@
+import type { EventHistory } from '../../exporter/history/history.ts';
 import { serializePeerHistory } from '../../exporter/history/legacy-sync-format.ts';
 import type { MembershipChange } from '../../exporter/history/membership-log.ts';
 import type { MembershipRecord } from '../../exporter/history/membership-record.ts';
-import type { WirePeerHistory } from '../../exporter/model/legacy-history-sync.ts';
+import type {
+  ReceivedPeerHistory,
+  WirePeerHistory,
+} from '../../exporter/model/legacy-history-sync.ts';
 
 /** Builds a quorate membership that the local node enters now. */
 export const buildEntry = (
@@ -35,3 +39,15 @@ export const buildPeerRecord = (
 /** Builds a peer message that contains only membership records. */
 export const buildSync = (records: readonly MembershipRecord[]): WirePeerHistory =>
   serializePeerHistory({ events: [], records, bootId: undefined });
+
+/** Passes one message of each peer to a history, and returns what that history then shares. */
+export function exchange(
+  history: EventHistory,
+  messages: Readonly<Record<number, ReceivedPeerHistory>> = {},
+  now = 0,
+): WirePeerHistory {
+  for (const [nodeId, message] of Object.entries(messages))
+    history.receive(Number(nodeId), message, now);
+  history.reportDerivedEvents();
+  return history.getSharedHistory(Object.values(messages).some(({ stays }) => !stays));
+}

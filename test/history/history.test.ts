@@ -3,7 +3,7 @@ import { EventHistory } from '../../exporter/history/history.ts';
 import type { ClusterEvent } from '../../exporter/model/event.ts';
 import { describeEvent, logEvent } from '../../exporter/model/event.ts';
 import { log } from '../../exporter/util/log.ts';
-import { buildEntry, buildPeerRecord, buildSync } from './builders.ts';
+import { buildEntry, buildPeerRecord, buildSync, exchange } from './builders.ts';
 
 const link = (time: number, id: number): ClusterEvent => {
   return {
@@ -53,7 +53,7 @@ test('a node failure is counted once, even if a peer reports it first', () => {
     history.recordMembership(buildEntry(8, [1, 2, 3]));
   }
   first.recordMembership(buildEntry(12, [1, 2]));
-  second.exchange({ 1: first.exchange({}, 0) }, 0);
+  exchange(second, { 1: exchange(first, {}, 0) }, 0);
   second.recordMembership(buildEntry(12, [1, 2]));
   second.reportDerivedEvents();
   expect([1, 2, 3].map((id) => second.getFailureStats(id).failures)).toEqual([0, 0, 1]);
@@ -77,18 +77,18 @@ test('crashes are exchanged with an exporter of version 0.5.0 in both directions
   history.setLocalNodeId(1);
   history.recordMembership(buildEntry(8, [1, 2, 3]));
   const firstBoot = buildPeerRecord(2, 8, [1, 2, 3], 'a');
-  history.exchange({ 2: buildSync([firstBoot]) }, 0);
+  exchange(history, { 2: buildSync([firstBoot]) }, 0);
   history.recordMembership(buildEntry(12, [1]));
   expect(titles()).toEqual(['3 left unexpectedly', '2 left unexpectedly']);
   history.recordMembership(buildEntry(16, [1, 2, 3]));
   const secondBoot = buildPeerRecord(2, 16, [1, 2, 3], 'b');
-  history.exchange({ 2: buildSync([secondBoot]) }, 0);
+  exchange(history, { 2: buildSync([secondBoot]) }, 0);
   const node = { id: 3, name: 'node3', boot: 'c' };
   const time = Date.now() - 40_000;
   const crash = { kind: 'loss', time, node, resources: [], died: true } as const;
-  const { news } = history.exchange({ 3: { news: [crash] } }, 0);
+  const { news } = exchange(history, { 3: { news: [crash] } }, 0);
   expect(titles()).toEqual(['2 and 3 joined', '3 crashed', '2 crashed']);
-  expect(history.exchange({}, 0).news).toBeUndefined();
+  expect(exchange(history, {}, 0).news).toBeUndefined();
   expect(news).toContainEqual(
     expect.objectContaining({ id: 'loss a', kind: 'loss', died: true }),
   );
@@ -142,7 +142,7 @@ test('a start that two exporters noticed at different times appears once, and th
     history.recordServiceEvents([event('stopped', 60_000)]);
   local.recordServiceEvents([event('started', 20_000)]);
   peer.recordServiceEvents([event('started', 10_000)]);
-  local.exchange({ 2: peer.exchange({}, 0) }, 0);
+  exchange(local, { 2: exchange(peer, {}, 0) }, 0);
   local.recordServiceEvents([event('stopped', 2_000), event('started', 1_000)]);
   expect(local.timeline.map(({ kind }) => kind).join(' ')).toBe(
     'started stopped started stopped',

@@ -4,7 +4,7 @@ import { EventHistory } from '../../exporter/history/history.ts';
 import { groupEventsIntoIncidents } from '../../exporter/history/incidents.ts';
 import { HistoryStore } from '../../exporter/history/store.ts';
 import type { HaService } from '../../exporter/model/service.ts';
-import { buildEntry } from './builders.ts';
+import { buildEntry, exchange } from './builders.ts';
 
 const HOUR_MS = 3_600_000;
 const START = Date.parse('2026-07-15T00:00Z');
@@ -66,8 +66,7 @@ test.each([333, 3_000])(
         },
         { title: 'vm:1 failed on 1', entries: { length: 2 } },
       ]);
-    history.notePeerJoined();
-    const { stays, news } = history.exchange({}, 0);
+    const { stays, news } = exchange(history, {}, 0);
     expect(stays?.map(({ ring }) => ring)).toEqual([12, 8]);
     expect(news?.map(({ kind }) => kind)).toContain('pause');
   },

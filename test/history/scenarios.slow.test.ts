@@ -66,7 +66,7 @@ test('a crash is dated and counted correctly if the clock is corrected before it
   cluster.machine(1).clockErrorMs = -2 * hours;
   // The exporter has no peers, so it waits before it reports its own crash.
   await cluster.boot(1);
-  await cluster.run('setClock 1, 1 min');
+  await cluster.run('setClock 1, 3 min');
   expect(await cluster.getAlerts()).toContain('node1 at 02:59');
   expect(await cluster.scrape(1)).toMatch(/losses_total\{.*node="node1"\} 1$/m);
 });
@@ -222,9 +222,9 @@ test('crashes and shutdowns are classified correctly if the exporter exited hour
 test('each event is logged once although several peers report it', async () => {
   const cluster = await SimulatedCluster.start(5);
   await cluster.run(
-    '01:00, partition 1 2 | 3 4 5, 1 min, crash 2, 1 min, heal, boot 2',
+    '01:00, partition 1 2 | 3 4 5, 1 min, crash 2, 1 min, heal, settle, boot 2',
   );
-  await cluster.run('1 min');
+  await cluster.run('settle');
   const lines = cluster
     .machine(1)
     .log.filter((line) => /node2 (crashed|left unexpectedly)/.test(line));

@@ -33,7 +33,7 @@ const activeMachine = vi.hoisted(() => ({ boot: '', uptime: 0, pressure: {} }));
 vi.mock('../../exporter/history/clock.ts', async (original) => {
   const real = await original<typeof import('../../exporter/history/clock.ts')>();
   return {
-    ClockStepDetector: real.ClockStepDetector,
+    ...real,
     get bootId() {
       return activeMachine.boot;
     },
@@ -187,6 +187,8 @@ export class SimulatedCluster {
   /** The true time. */
   now: number;
   #ring = 8n;
+  /** The exporters have had time to exchange their history since the last join or ring. */
+  #isSettled = false;
   /** IDs of the nodes whose Corosync has lost its last ring sequence number. */
   readonly #nodesWithResetRing = new Set<number>();
 
@@ -238,6 +240,14 @@ export class SimulatedCluster {
       for (const machine of this.machinesWithExporter)
         await this.#runOn(machine, () => machine.monitor?.read());
     }
+  }
+
+  /** Waits until the network counts as calm, and the exporters have exchanged their history. */
+  async settle(): Promise<void> {
+    if (this.#isSettled) return;
+    this.#isSettled = true;
+    this.now += 20 * seconds;
+    await this.poll(5);
   }
 
   /** Advances time, so that the last heartbeat is nearly as old as it can be. */
@@ -383,12 +393,11 @@ export class SimulatedCluster {
   }
 
   async startExporter(id: number): Promise<void> {
+    this.#isSettled = false;
     const machine = this.machine(id);
     await this.#runOn(machine, () => this.#createMonitor(machine));
-    for (const other of this.#getPartition(machine)) {
-      const groups = other.corosync?.groups;
-      groups?.set(GROUP, new Map([...(groups.get(GROUP) ?? []), [id, 1]]));
-    }
+    for (const other of this.#getPartition(machine))
+      if (other !== machine) other.corosync?.startExporter(id);
   }
 
   async #createMonitor(machine: Machine): Promise<void> {
@@ -526,6 +535,7 @@ export class SimulatedCluster {
 
   /** Forms a new ring in each partition whose members have changed. */
   #formRings(): void {
+    this.#isSettled = false;
     this.#ring += 4n;
     for (const machine of this.machines) {
       const members = this.#getPartition(machine).map(({ id }) => id);
@@ -540,8 +550,9 @@ export class SimulatedCluster {
     }
   }
 
-  readState(id: number): Promise<ClusterState> {
+  async readState(id: number): Promise<ClusterState> {
     const machine = this.machine(id);
+    if (this.#getPartition(machine).length > 1) await this.settle();
     return this.#runOn(machine, () => (machine.monitor as ClusterMonitor).read());
   }
 

@@ -21,7 +21,7 @@ import { log } from '../../exporter/util/log.ts';
 import { scaleRuns, slowTest } from '../support/quick-run.ts';
 import { buildCluster } from '../support/states.ts';
 import { tempDir } from '../support/temp-dir.ts';
-import { buildEntry, buildPeerRecord, buildSync } from './builders.ts';
+import { buildEntry, buildPeerRecord, buildSync, exchange } from './builders.ts';
 
 const node = (id: number) => ({ id, name: `node${id}` });
 const minute = 60_000;
@@ -76,7 +76,7 @@ test('a file of version 0.5.0 is read completely, and an upgrade without a reboo
       ...buildEntry(800, [1, 2, 3]),
       predatesConnection: true,
     });
-    const { records } = parsePeerHistory(history.exchange({}, 0));
+    const { records } = parsePeerHistory(exchange(history, {}, 0));
     sharedRings.push(records?.map(({ position }) => position));
     const ids = history.timeline.map((event) => ('id' in event ? event.id : ''));
     expect(ids.includes('2 after 0/2')).toBe(last !== bootId);
@@ -92,7 +92,7 @@ test('after an upgrade and a crash, the history has the old events and the crash
   });
   history.setLocalNodeId(1);
   history.recordMembership(buildEntry(8, [1]));
-  history.exchange({ 2: buildSync([]) }, 0);
+  exchange(history, { 2: buildSync([]) }, 0);
   const titles = history.timeline.map((event) => describeEvent(event)[0]);
   expect(titles).toHaveLength(13);
   expect(titles).toEqual(expect.arrayContaining(['node1 crashed', 'node3 crashed']));
@@ -202,7 +202,7 @@ test("a local event reaches a peer once, converted to the peer's clock", () => {
   ];
   sender.record({ time: 5, kind: 'pause', seconds: 20.9 });
   for (let i = 0; i < 2; i += 1)
-    receiver.exchange({ 3: { ...sender.exchange({}, 0), clock: 0 } }, 60 * minute);
+    exchange(receiver, { 3: { ...exchange(sender, {}, 0), clock: 0 } }, 60 * minute);
   const received = receiver.timeline.map((event) => [
     event.time,
     describeEvent(event)[0],
@@ -210,7 +210,7 @@ test("a local event reaches a peer once, converted to the peer's clock", () => {
   expect(received).toEqual([
     [60 * minute + 5, 'Corosync on node3 was not scheduled for 20.9 s'],
   ]);
-  expect(receiver.exchange({}, 0).news).toBeUndefined();
+  expect(exchange(receiver, {}, 0).news).toBeUndefined();
 });
 
 slowTest('the file stays small after 8,000 events without a restart', async () => {
@@ -296,7 +296,7 @@ test("a peer's record never makes the history look like that of another node", (
   history.setLocalNodeId(1);
   history.record({ time: 1, kind: 'pause', seconds: 2 });
   const record = { ...buildPeerRecord(2, 8, [1, 2], 'a'), startUptimeSeconds: 5 };
-  history.exchange({ 2: buildSync([record]) }, 0);
+  exchange(history, { 2: buildSync([record]) }, 0);
   history.setLocalNodeId(1);
   expect(history.timeline).toHaveLength(1);
 });
@@ -314,7 +314,7 @@ slowTest(
       vi.advanceTimersByTime(minute);
       history.recordMembership(buildEntry(ring, [1, 2]));
     }
-    history.exchange({ 2: buildSync([first]) }, 0);
+    exchange(history, { 2: buildSync([first]) }, 0);
     vi.useRealTimers();
     const rings = store.records.map(({ position }) => position);
     expect(Math.min(...rings)).toBeGreaterThan(12);

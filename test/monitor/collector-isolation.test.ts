@@ -14,7 +14,14 @@ import {
 } from '../../exporter/monitor/cluster-monitor.ts';
 import { log } from '../../exporter/util/log.ts';
 
-const ALL_SUCCEED = { corosync: 1, drbd: 1, pacemaker: 1, proxmox: 1 };
+const ALL_SUCCEED = {
+  corosync: 1,
+  drbd: 1,
+  health: 1,
+  history: 1,
+  pacemaker: 1,
+  proxmox: 1,
+};
 
 let server: Server | undefined;
 
@@ -194,7 +201,7 @@ test('an exception in the alert tracker fires an alert and refuses reboots until
   const { monitor, get } = await serve();
   const metrics = await get('/metrics');
   expect(listFiringFailures(metrics)).toEqual(['health']);
-  expect(parseSuccess(metrics)).toEqual(ALL_SUCCEED);
+  expect(parseSuccess(metrics)).toEqual({ ...ALL_SUCCEED, health: 0 });
   expect(await monitor.reboots.decide({})).toMatchObject({ yes: false });
   expect(log.error).toHaveBeenCalledOnce();
   update.mockRestore();

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { MembershipTracker } from '../../exporter/collectors/corosync/membership.ts';
 import { EventHistory } from '../../exporter/history/history.ts';
-import { PeerReportExchange } from '../../exporter/peers/exchange.ts';
+import { PeerMessageReceiver } from '../../exporter/peers/receiver.ts';
 import { log } from '../../exporter/util/log.ts';
 import { changes, cluster, corosync, pass, read } from '../support/simulation.ts';
 
@@ -39,7 +39,7 @@ test('after an exception in a quorum event, the members are unknown until the ne
 
 test('an exception in the handling of one peer message does not lose the next one', async () => {
   await read();
-  vi.spyOn(PeerReportExchange.prototype, 'handle').mockImplementationOnce(throwBug);
+  vi.spyOn(PeerMessageReceiver.prototype, 'handle').mockImplementationOnce(throwBug);
   corosync.deliver(2, '{"quorate":true,"hash":2}');
   corosync.deliver(3, '{"quorate":true,"hash":3}');
   expect((await read()).peerReports[3]?.configHash).toBe(3);
@@ -50,7 +50,7 @@ test.each([
   'applyClockCorrection',
   'recordHeartbeat',
   'reportDerivedEvents',
-  'exchange',
+  'getSharedHistory',
 ] as const)(
   'an exception in the history (%s) loses only the history',
   async (method) => {
@@ -65,11 +65,13 @@ test.each([
 
 test('the history records later memberships after an exception in one', async () => {
   vi.spyOn(EventHistory.prototype, 'recordMembership').mockImplementationOnce(throwBug);
+  const deliver = vi.spyOn(corosync, 'deliver');
   corosync.join([1, 2, 3, 4]);
   await pass(2);
   corosync.join([1, 2, 3]);
   await pass(2);
-  const stays = (await read()).peerReports[1]?.stays ?? [];
+  await pass(40);
+  const stays = deliver.mock.calls.flatMap(([, text]) => JSON.parse(text).stays);
   expect(stays.map(({ members }) => members)).toContainEqual([1, 2, 3]);
 });
 

@@ -1,7 +1,7 @@
-import { expect, test, vi } from 'vitest';
-import type { ComponentStatusReader } from '../../exporter/collectors/collector.ts';
+import { createHash } from 'node:crypto';
+import { deflateRawSync } from 'node:zlib';
+import { expect, test } from 'vitest';
 import type { NodeReportSharedWithPeers } from '../../exporter/model/peers.ts';
-import { ClusterMonitor } from '../../exporter/monitor/cluster-monitor.ts';
 import { CpgReason } from '../../src/index.ts';
 import { corosync, pass, read, scrape } from '../support/simulation.ts';
 
@@ -73,7 +73,8 @@ test('joins, leaves and messages in the CPG group are counted', async () => {
   corosync.join([1, 2, 3]);
   corosync.join([1, 2, 3, 4]);
   corosync.deliver(4, 'hello');
-  // The second message is the local exporter's own report.
+  await read();
+  // The second message is the local exporter's own report, for the exporter that has joined.
   expect(await messages()).toBe(before + 2);
   const {
     CPG_REASON_JOIN: join,
@@ -87,43 +88,37 @@ test('joins, leaves and messages in the CPG group are counted', async () => {
   });
 });
 
-test('a changed report is sent at once, and an unchanged one is repeated before it expires', async () => {
-  const deliver = vi.spyOn(corosync, 'deliver');
-  corosync.setStats({ 'stats.knet.node2.link0.connected': 0 });
-  await pass(2);
-  expect(JSON.parse(String(deliver.mock.lastCall?.[1]))).toMatchObject({
-    quorate: true,
-    down: { 2: [0] },
-  });
-  deliver.mockClear();
-  await pass(44);
-  expect(deliver.mock.calls.length).toBeGreaterThan(0);
-  expect(deliver.mock.calls.length).toBeLessThan(4);
+test('the report of a current exporter lasts beyond its repetition, and expires if it hangs', async () => {
+  corosync.deliver(2, '{"quorate":true,"stays":[],"paced":true}');
+  await pass(340);
+  expect(await listReportingNodes()).toBe('1,2');
+  await pass(40);
+  expect(await listReportingNodes()).toBe('1');
 });
 
-test('frequent reads repeat the report at most once a second', async () => {
-  const deliver = vi.spyOn(corosync, 'deliver');
-  for (let i = 0; i < 50; i += 1) {
-    void read();
-    await pass(0.1);
-  }
-  expect(deliver.mock.calls.length).toBeLessThanOrEqual(6);
+test('a report that version 0.7.0 has compressed completes its shortened one', async () => {
+  const complete = '{"quorate":true,"notReady":["vip"],"stays":[]}';
+  const id = createHash('sha256').update(complete).digest('hex').slice(0, 16);
+  const deflated = deflateRawSync(complete).toString('base64');
+  corosync.deliver(2, JSON.stringify({ deflated }));
+  corosync.deliver(2, `{"quorate":true,"stays":[],"complete":"${id}","clock":1}`);
+  expect((await read()).peerReports[2]?.blockedResources).toEqual(['vip']);
+  corosync.deliver(2, '{"quorate":true,"stays":[],"complete":"0123456789abcdef"}');
+  expect((await read()).peerReports[2]?.blockedResources).toBeUndefined();
 });
 
-test.each([
-  ['are sent to the peers', 1, ['прокси-0']],
-  ['are left out if they do not fit into one message', 900, undefined],
-])('resources that cannot fail over %s', async (_, count, received) => {
-  const notReady = Array.from({ length: count }, (_, i) => `прокси-${i}`);
-  const readers: ComponentStatusReader[] = [
-    { name: 'pacemaker', report: () => ({ blockedResources: notReady }) },
-  ];
-  const deliver = vi.spyOn(corosync, 'deliver');
-  await read(new ClusterMonitor({ corosync, joinsGroups: true, readers }));
-  await pass(1);
-  corosync.deliver(2, String(deliver.mock.lastCall?.[1]));
-  const report = (await read()).peerReports[2];
-  expect(report?.quorate).toBe(true);
-  expect(report?.downLinks).toEqual({});
-  expect(report?.blockedResources).toEqual(received);
+test('a late message does not make the clock of its sender look slow, but a step does', async () => {
+  const send = async (lagMs: number, steps: number) => {
+    const clock = Date.now() - lagMs;
+    const news = [
+      { kind: 'pause', time: clock, seconds: 2, id: `${clock}`, clock: 'b' },
+    ];
+    corosync.deliver(2, JSON.stringify({ history: { news, boot: 'b', steps }, clock }));
+    const { events } = await read();
+    return Number(events.find(({ id }) => id === `${clock}`)?.time) - clock;
+  };
+  expect(await send(0, 0)).toBe(0);
+  await pass(300);
+  expect(await send(10_000, 0)).toBe(0);
+  expect(await send(11_000, 1)).toBeCloseTo(11_000, -3);
 });

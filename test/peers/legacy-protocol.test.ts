@@ -4,9 +4,13 @@ import type { NodeReportSharedWithPeers } from '../../exporter/model/peers.ts';
 import type { FailoverBlocker } from '../../exporter/model/service.ts';
 import {
   appendSendTimeToReport,
+  decodeHistoryMessage,
   decodePeerReport,
+  decodePredictionMessage,
   decodeRebootLockMessage,
+  encodeHistoryMessage,
   encodePeerReport,
+  encodePredictionMessage,
   encodeRebootLockMessage,
   MAX_PEER_REPORT_BYTES,
   type RebootLockMessage,
@@ -60,6 +64,8 @@ const peerReport = fc.record<NodeReportSharedWithPeers>({
   news: optional(fc.array(pauseEvent)),
   stays: optional(fc.array(membershipRecord, { maxLength: 3 })),
   boot: optional(text),
+  isPaced: optional(fc.boolean()),
+  clockSteps: optional(fc.nat()),
 });
 const lockMessage: fc.Arbitrary<RebootLockMessage> = fc.oneof(
   fc.record({ kind: fc.constant('request' as const), requestId: text, nodeId }),
@@ -86,12 +92,41 @@ test('every peer report survives encoding and decoding', () => {
   );
 });
 
-test('the send time is added only to reports with events, and can be split off again', () => {
+test('a prediction and a history message survive encoding, and are no reports', () => {
+  fc.assert(
+    fc.property(peerReport, (report) => {
+      const {
+        blockedResources,
+        failoverBlockers,
+        stays = [],
+        news,
+        boot,
+        clockSteps,
+      } = report;
+      const [prediction, history] = [
+        encodePredictionMessage(report),
+        encodeHistoryMessage(report),
+      ];
+      expect(decodePredictionMessage(prediction)).toEqual({
+        blockedResources,
+        failoverBlockers,
+      });
+      expect(decodeHistoryMessage(history)).toEqual({ stays, news, boot, clockSteps });
+      expect([prediction, history].map(decodePeerReport)).toEqual([
+        undefined,
+        undefined,
+      ]);
+    }),
+    SEEDED,
+  );
+});
+
+test('the send time can be split off a report again', () => {
   fc.assert(
     fc.property(peerReport, fc.nat(), (report, now) => {
       const content = encodePeerReport(report) ?? '';
       const message = appendSendTimeToReport(content, now);
-      const sentAtMs = report.news ? now : undefined;
+      const sentAtMs = now;
       expect(splitSendTimeFromReport(message)).toEqual({ content, sentAtMs });
       expect(JSON.parse(message).clock).toBe(sentAtMs);
     }),
@@ -134,28 +169,24 @@ test('arbitrary text is neither a report nor a lock message', () => {
   );
 });
 
-test('an oversized report drops its events, then its blockers, then its resources', () => {
+test('an oversized report drops its blockers, then its resources, then its pending changes', () => {
   const large = 'x'.repeat(MAX_PEER_REPORT_BYTES);
-  const encodeWithLarge = (
-    part: 'none' | 'event' | 'blocker' | 'resource' | 'drift',
-  ) => {
+  const encodeWithLarge = (part: 'none' | 'blocker' | 'resource' | 'drift') => {
     const pick = (name: string) => (part === name ? large : 'small');
     const report: NodeReportSharedWithPeers = {
       quorate: true,
-      news: [{ kind: 'pause', time: 1, seconds: 1, id: pick('event') }],
       failoverBlockers: [{ resources: [], cause: pick('blocker'), command: '' }],
       blockedResources: [pick('resource')],
       pendingChanges: [pick('drift')],
       stays: [],
     };
-    const message = encodePeerReport(report);
-    return message && Object.keys(JSON.parse(message)).join(' ');
+    const message = encodePeerReport(report, undefined, MAX_PEER_REPORT_BYTES);
+    return Object.keys(JSON.parse(message)).join(' ');
   };
-  expect(encodeWithLarge('none')).toBe('quorate notReady losses news stays unread');
-  expect(encodeWithLarge('event')).toBe('quorate notReady losses stays unread');
+  expect(encodeWithLarge('none')).toBe('quorate notReady losses stays unread');
   expect(encodeWithLarge('blocker')).toBe('quorate notReady stays unread');
   expect(encodeWithLarge('resource')).toBe('quorate stays unread');
-  expect(encodeWithLarge('drift')).toBeUndefined();
+  expect(encodeWithLarge('drift')).toBe('quorate stays');
 });
 
 test('only a report with membership records comes from a version with the reboot lock', () => {
@@ -168,7 +199,9 @@ test('only a report with membership records comes from a version with the reboot
 test('/api/v1/state shows each report as it was sent, without the membership records', () => {
   fc.assert(
     fc.property(peerReport, (report) => {
-      const { stays, ...sent } = JSON.parse(encodePeerReport(report) ?? '');
+      const { stays, paced, steps, ...sent } = JSON.parse(
+        encodePeerReport(report) ?? '',
+      );
       expect(serializePeerReportsV1({ 2: report })).toEqual({ 2: sent });
     }),
     SEEDED,

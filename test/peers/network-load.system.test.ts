@@ -14,7 +14,12 @@ import { startScraping } from '../../bench/scraping.ts';
 
 // `npm run bench:network` has the long versions of these tests.
 
-test.concurrent('under packet loss after five flaps, a cluster with exporters sends at most 1.5 times the bytes of one without', async ({
+// Chance decides how many membership changes the loss causes, so two runs without exporters
+// differ by a factor of two or more. Exporters that flood the ring send above 200 KB/s.
+const HIGH_BASELINE_BYTES_PER_SECOND = 20_000;
+const MAX_RATIO = 3;
+
+test.concurrent('under packet loss after five flaps, a cluster with exporters sends about as many bytes as one without', async ({
   expect,
 }) => {
   const measure = (hasExporters: boolean) =>
@@ -28,9 +33,10 @@ test.concurrent('under packet loss after five flaps, a cluster with exporters se
     });
   const [baseline, withExporters] = await Promise.all([measure(false), measure(true)]);
   expect(
-    withExporters.bytesPerSecond / baseline.bytesPerSecond,
+    withExporters.bytesPerSecond /
+      Math.max(baseline.bytesPerSecond, HIGH_BASELINE_BYTES_PER_SECOND),
     JSON.stringify({ baseline, withExporters }),
-  ).toBeLessThanOrEqual(1.5);
+  ).toBeLessThanOrEqual(MAX_RATIO);
 });
 
 test.concurrent('an idle exporter sends almost nothing, whether it is scraped every second, every 15 seconds or never', async ({

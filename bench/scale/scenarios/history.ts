@@ -1,4 +1,3 @@
-import { decodeCompressedReportMessage } from '../../../exporter/peers/compressed-report.ts';
 import type { ScaleScenario } from '../scenario.ts';
 import { SimulatedProxmoxCluster } from '../simulated-proxmox.ts';
 
@@ -30,14 +29,6 @@ export const historyScenarios: readonly ScaleScenario[] = [333, 1_666].map(
       await exporter.changeCluster({ members: [1, 2] });
       await request();
       await request();
-      const reports = (await exporter.changeCluster()).map((message) =>
-        JSON.parse(decodeCompressedReportMessage(message) ?? message),
-      );
-      // A large report is sent twice: complete, and shortened.
-      const recordCount = Math.max(
-        0,
-        ...reports.map(({ stays }) => stays?.length ?? 0),
-      );
       for (const vmid of proxmox.listGuests('node3')) proxmox.moveGuest(vmid, 'node2');
       run.record('scrape, the guests are recovered (CPU ms)', (await request()).cpuMs);
       run.record('next scrape (CPU ms)', (await request()).cpuMs);
@@ -51,7 +42,6 @@ export const historyScenarios: readonly ScaleScenario[] = [333, 1_666].map(
       const { changes } = JSON.parse((await request('/api/v1/state')).body);
       const isKept = changes.some(({ kind }: { kind: string }) => kind === 'failed');
       run.record('the earlier failure is kept', isKept ? 'yes' : 'no');
-      run.record('membership records sent to peers', recordCount);
     },
   }),
 );

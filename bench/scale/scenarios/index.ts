@@ -3,7 +3,6 @@ import { drbdScenarios } from './drbd.ts';
 import { failedResourcesScenario } from './failed-resources.ts';
 import { historyScenarios } from './history.ts';
 import { pacemakerScenarios } from './pacemaker.ts';
-import { peerReportScenario } from './peer-report.ts';
 import { proxmoxScenarios } from './proxmox.ts';
 import { responsivenessScenarios } from './responsiveness.ts';
 
@@ -14,6 +13,5 @@ export const scaleScenarios: readonly ScaleScenario[] = [
   ...drbdScenarios,
   ...historyScenarios,
   ...responsivenessScenarios,
-  peerReportScenario,
   failedResourcesScenario,
 ];

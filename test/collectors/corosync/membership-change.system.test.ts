@@ -5,6 +5,17 @@ import { formatElapsedSeconds, recordFaultReportRow } from '../../lab/fault-repo
 import { Lab } from '../../lab/lab.ts';
 import { addQdevice, startQdevice, startQnetd } from '../../lab/qdevice.ts';
 
+/** A program that prints the flow control flag whenever it changes. */
+const WATCH_FLOW_CONTROL = `
+  import { FlowControl } from '${EXPORTER_PATH.replace('exporter/main.js', 'src/index.js')}';
+  const flowControl = await FlowControl.connect();
+  let last;
+  setInterval(() => {
+    const flag = flowControl.isHoldingRequests;
+    if (flag !== last) console.log(String(flag));
+    last = flag;
+  }, 20);`;
+
 let lab: Lab;
 beforeAll(async () => (lab = await Lab.up({ nodes: 2, configure: addQdevice })));
 afterAll(() => lab?.down());
@@ -31,6 +42,14 @@ test('during a stalled membership change, Corosync is up and idle, votes are cur
   await exporter.scrapeUntil(
     ({ value }) => value(total) === 3 && votes.every((name) => value(name) === 1),
   );
+  const flags: string[] = [];
+  const watcher = lab.spawn(1, process.execPath, [
+    '--input-type=module',
+    '-e',
+    WATCH_FLOW_CONTROL,
+  ]);
+  watcher.stdout?.on('data', (text) => flags.push(...`${text}`.trim().split('\n')));
+  await expect.poll(() => flags).toEqual(['false']);
   qdevice.kill('SIGSTOP');
   await lab.node(2).stop();
   await expect
@@ -51,6 +70,7 @@ test('during a stalled membership change, Corosync is up and idle, votes are cur
   expect((lab.node(1).cpuTimeMs - before) / (performance.now() - began)).toBeLessThan(
     0.3,
   );
+  expect(flags).toEqual(['false', 'true']);
   // An exporter that starts now must not take the change for a frozen Corosync.
   expect((await lab.exec(1, EXPORTER_PATH, ['--once'])).stdout).toMatch(
     /^corosync_sync_in_progress 1$/m,
@@ -66,6 +86,7 @@ test('during a stalled membership change, Corosync is up and idle, votes are cur
       value('corosync_membership_members') === 1 &&
       value('corosync_sync_in_progress') === 0,
   );
+  await expect.poll(() => flags).toEqual(['false', 'true', 'false']);
   recordFaultReportRow(
     'a quorum device holds a membership change',
     `corosync_sync_in_progress 1, votes live; a scrape took ${Math.round(durationMs)} ms`,

@@ -23,6 +23,7 @@ export async function startExporter(
     checkLibraries: () => {},
     Quorum: { connect: () => corosync.connectQuorum() },
     Votequorum: { connect: () => corosync.connectVotequorum() },
+    FlowControl: { connect: async () => ({ isHoldingRequests: false, close() {} }) },
     Cpg: { connect: () => corosync.connectCpg() },
     Cmap: { connect: (map?: number) => corosync.connectCmap(map) },
   }));

@@ -128,12 +128,16 @@ export class TestCluster {
     });
     const listSent = (group: string) =>
       this.corosync.sent.filter((each) => each.group === group).map(({ text }) => text);
+    const lockMessages = listSent(LOCK_GROUP).map((text) => text.replace(UUID, 'UUID'));
+    const savedFiles = Object.fromEntries(files);
+    const countAtEnd = listSent(REPORT_GROUP).length;
+    await this.wait(HISTORY_DELAY_SECONDS);
     return {
       ...exposition,
       state,
-      files: Object.fromEntries(files),
-      report: listSent(REPORT_GROUP).at(-1) ?? null,
-      lockMessages: listSent(LOCK_GROUP).map((text) => text.replace(UUID, 'UUID')),
+      files: savedFiles,
+      report: joinReports(listSent(REPORT_GROUP), countAtEnd),
+      lockMessages,
       responses: this.#responses,
     };
   }
@@ -167,6 +171,23 @@ export class TestCluster {
       this.corosync.deliver(id, REPORT_GROUP, text);
     }
   }
+}
+
+/** Since version 0.8.0, the history is sent in several messages, when the network is calm. */
+const HISTORY_DELAY_SECONDS = 90;
+
+/**
+ * Returns the last of the first `count` messages that is a report. An exporter that sends its
+ * history only once gets the history of all messages added.
+ */
+function joinReports(texts: readonly string[], count: number): string | null {
+  const last = texts.slice(0, count).findLast((text) => text.startsWith('{"quorate":'));
+  if (!last?.includes('"paced":true')) return last ?? null;
+  const messages = texts.map((text) => JSON.parse(text));
+  const [stays, news] = [RECORDS_KEY, 'news'].map((key) =>
+    messages.flatMap((each) => each[key] ?? []),
+  );
+  return JSON.stringify({ ...JSON.parse(last), [RECORDS_KEY]: stays, news });
 }
 
 const UUID = /[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}/;

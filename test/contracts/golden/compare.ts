@@ -43,7 +43,7 @@ export function findDifferences(released: Output, actual: Output): Difference[] 
     ...compareState(released.state, actual.state),
     ...compare('history', indexHistory(released), indexHistory(actual), true),
     ...compare('problems', indexProblems(released), indexProblems(actual), true),
-    ...compare('report', parse(released.report), parse(actual.report), true),
+    ...compare('report', indexReport(released), indexReport(actual), true),
     ...compare('lock', indexLockMessages(released), indexLockMessages(actual), true),
     ...compare('responses', released.responses, actual.responses, true),
   ];
@@ -129,6 +129,25 @@ function indexHistory({ files }: Output): JsonObject {
     if (isObject(stay)) return `[ring ${stay.ring} by ${stay.by} in ${stay.boot}]`;
     return `[${id ?? `${kind} ${time}`}]`;
   });
+}
+
+/** A report, with its membership records and events by identity. */
+function indexReport({ report }: Output): Json {
+  if (report === null) return null;
+  const { stays = [], news = [], ...rest } = Object(parse(report));
+  return {
+    ...rest,
+    stays: indexBy(
+      stays,
+      ({ ring, by, boot, lasted }) =>
+        `[ring ${ring} by ${by} in ${boot}${lasted ? ', closed' : ''}]`,
+    ),
+    news: indexBy(
+      news,
+      ({ id, kind, time, resource, node }) =>
+        `[${id ?? `${kind} ${time} ${resource} ${node}`}]`,
+    ),
+  };
 }
 
 /** The file `problems` is a list of pairs: a problem and its age. */

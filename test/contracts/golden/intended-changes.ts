@@ -45,6 +45,12 @@ const intendedChanges: readonly IntendedChange[] = [
     scenario: /^proxmox\/(broken|guests break)/,
     path: /^problems\[node2 is shutting down\]\.patience$/,
   },
+  {
+    reason: 'The history is sent only while another exporter can receive it',
+    scenario:
+      /^(\w+\/quorum lost|corosync\/(stopped|frozen|two nodes without fencing))$/,
+    path: /^report\.(stays|news)\[/,
+  },
 ];
 
 /** Whether a difference from the release at this path is intended. */

@@ -35,6 +35,7 @@ const CONFIRMING_READINGS = 3;
 /** A replugged cable loses pings once, and a restarting switch often twice. */
 const MIN_LOSS_EPISODES = 3;
 const LOSS_RATIO_LOOKBACK_SECONDS = 10 * MINUTE_SECONDS;
+const RECENT_LOSS_SECONDS = 45;
 /** Until its path MTU discovery has finished, knet assumes IPv4's minimum, less headers. */
 const UNDISCOVERED_MTU_BYTES = 576;
 /** knet truncates its average to whole microseconds after each pong. */
@@ -92,6 +93,11 @@ export class LinkQualityEstimator {
         latencies.length === CONFIRMING_READINGS ? Math.min(...latencies) : undefined,
       lossRatio: this.#getLossRatio(nowSeconds),
       lossEpisodes: lossAgesSeconds.length,
+      recentlyLostPings: this.#intervals
+        .filter(
+          ({ endedAtSeconds }) => nowSeconds - endedAtSeconds < RECENT_LOSS_SECONDS,
+        )
+        .reduce((sum, { lost }) => sum + lost, 0),
       isLossRecurring: isFaultStillRecurring(lossAgesSeconds, MIN_LOSS_EPISODES),
       // A lost probe of the path MTU discovery lowers the value for a while.
       mtuBytes: mtus.length > 0 ? Math.max(...mtus) : undefined,

@@ -1,6 +1,7 @@
 import { CpgReason } from '../../../../src/index.ts';
 import type { MetricDefinition, Sample } from '../../../model/metric.ts';
 import { getNodeMetricLabels } from '../../../model/node.ts';
+import type { PeerTraffic } from '../../../model/peers.ts';
 import { findMemberNodes } from '../membership.ts';
 import type { CorosyncState } from '../state.ts';
 
@@ -38,7 +39,37 @@ export const cpgMetrics: readonly MetricDefinition<CorosyncState>[] = [
     help: "Number of messages delivered in the exporters' own CPG group.",
     read: ({ peerGroupStats }) => peerGroupStats?.deliveries,
   },
+  {
+    name: 'corosync_exporter_sent_messages_total',
+    type: 'counter',
+    help: "Number of CPG messages that this exporter has sent on Corosync's network.",
+    labelNames: ['kind'],
+    read: (state) => listTraffic(state, 'messages'),
+  },
+  {
+    name: 'corosync_exporter_sent_bytes_total',
+    type: 'counter',
+    help: 'Payload of the CPG messages that this exporter has sent, in bytes.',
+    labelNames: ['kind'],
+    read: (state) => listTraffic(state, 'bytes'),
+  },
+  {
+    name: 'corosync_exporter_send_deferrals_total',
+    type: 'counter',
+    help: 'Number of times that a CPG message was due, but had to wait for the budget or for a calm network.',
+    labelNames: ['kind'],
+    read: (state) => listTraffic(state, 'deferrals'),
+  },
 ];
+
+const listTraffic = (
+  { peerTraffic }: CorosyncState,
+  counter: keyof PeerTraffic,
+): readonly Sample[] =>
+  Object.entries(peerTraffic ?? {}).map(([kind, counts]) => [
+    { kind },
+    counts[counter],
+  ]);
 
 function listGroupMembers(state: CorosyncState): readonly Sample[] {
   const nodes = findMemberNodes(state);

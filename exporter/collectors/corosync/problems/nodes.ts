@@ -15,11 +15,13 @@ import type { CorosyncState } from '../state.ts';
 import { explainWhyNodeIsOffline } from './departures.ts';
 
 /**
- * The alert delay for a node failure while no other exporter has sent its history, which may
- * show a clean shutdown. It is long enough for two exporters to read their state, which takes
- * each up to 16 s.
+ * The alert delay for a node failure while another exporter has yet to send its history, which
+ * may show a clean shutdown. It is long enough for the network to count as calm after a join,
+ * and for two exporters to read their state, which takes each up to 16 s.
  */
-const PEER_HISTORY_WAIT_SECONDS = 40;
+const PEER_HISTORY_WAIT_SECONDS = 90;
+/** A ring is recorded this long before its CPG events are handled, at most. */
+const JOIN_TOLERANCE_SECONDS = 5;
 
 /**
  * Finds members that no local link reaches. Corosync removes them only after its timeouts,
@@ -78,11 +80,14 @@ export function* findOfflineNodes(state: CorosyncState): Iterable<Problem> {
 
 /** Finds nodes that have left unexpectedly within the last hour, even if they are back. */
 export function* findRecentNodeFailures(state: CorosyncState): Iterable<Problem> {
-  const { membershipStats, members = [], peerReports } = state;
-  // A peer may have seen a clean shutdown before this exporter started. Even with a peer
-  // report, the check has a short delay: the exporter of a node that has just rejoined
-  // has yet to send its own history.
-  const awaitsPeers = members.length > 1 && Object.keys(peerReports).length < 2;
+  const { membershipStats, members = [], peerReports, peerHistoryWaitSeconds } = state;
+  // A peer may have seen a clean shutdown before this exporter started, or before a partition
+  // merged. A failure that was detected before the wait began has been reported already.
+  const isAlone = members.length > 1 && Object.keys(peerReports).length < 2;
+  const awaitsPeers = (ageSeconds: number): boolean =>
+    isAlone ||
+    (peerHistoryWaitSeconds !== undefined &&
+      ageSeconds <= peerHistoryWaitSeconds + JOIN_TOLERANCE_SECONDS);
   for (const {
     node,
     lastFailureAt = 0,
@@ -95,7 +100,9 @@ export function* findRecentNodeFailures(state: CorosyncState): Iterable<Problem>
     yield createProblem(checks.CorosyncNodeVanished, getNodeMetricLabels(node), {
       cause: `${event} at ${time} UTC${status}`,
       command,
-      forSeconds: awaitsPeers ? PEER_HISTORY_WAIT_SECONDS : undefined,
+      forSeconds: awaitsPeers(failureAgeSeconds)
+        ? PEER_HISTORY_WAIT_SECONDS
+        : undefined,
     });
   }
 }
