@@ -299,8 +299,13 @@ export class ClusterMonitor {
         ...this.#historyGuard.run('failures', () =>
           this.#history.getFailureStats(counts.node.id),
         ),
-        // Outside the CPG group, a clean shutdown can look like a failure.
+        // Outside the CPG group, a clean shutdown of another node can look like a failure.
         ...(!this.#session.joinsGroups && { failures: undefined }),
+        ...(!this.#session.joinsGroups &&
+          counts.node.id !== snapshot.localId && {
+            lastFailureAt: undefined,
+            failureAgeSeconds: undefined,
+          }),
       })),
       ...this.#peers.getState(snapshot.up),
       historyStartedAt: this.#history.since,

@@ -25,9 +25,9 @@ export interface NodeJoinLeaveStats {
   /** How often it left without a clean shutdown. Undefined with `--cpg.join=false`. */
   readonly failures?: number | undefined;
   /** When it last left without a clean shutdown, in milliseconds since the epoch. */
-  readonly lastFailureAt?: number;
+  readonly lastFailureAt?: number | undefined;
   /** Seconds since this exporter learned that the node last left without a clean shutdown. */
-  readonly failureAgeSeconds?: number;
+  readonly failureAgeSeconds?: number | undefined;
 }
 
 /** The part of a snapshot that comes from the events of Corosync's quorum service. */

@@ -120,6 +120,21 @@ test('an isolated node does not count the others as failed, even if it rejoins b
   expect(brief.lost).toEqual([]);
 });
 
+test('with --cpg.join=false, a node that leaves is not reported as failed', async () => {
+  const corosync = createDemoCorosync();
+  const cluster = new ClusterMonitor({ corosync, joinsGroups: false });
+  await cluster.read();
+  corosync.join([1, 2, 3, 4]);
+  await cluster.read();
+  const checkIds = (await cluster.read()).alerts.map(({ check }) => check.id);
+  expect(checkIds).toContain('CorosyncNodeMissing');
+  corosync.join(all);
+  await cluster.read();
+  const { alerts, membershipStats } = await cluster.read();
+  expect(alerts.map(({ check }) => check.id)).not.toContain('CorosyncNodeVanished');
+  expect(membershipStats.filter(({ lastFailureAt }) => lastFailureAt)).toEqual([]);
+});
+
 test('with --cpg.join=false, failures are not counted', async () => {
   const exposition = await createScraper(
     new ClusterMonitor({ corosync: createDemoCorosync(), joinsGroups: false }),
