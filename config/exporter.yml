@@ -2,6 +2,9 @@
 # To change a setting, remove the # from its line and from its section, such as "dispatch:". Then run:
 # corosync-exporter --config.check && systemctl restart corosync-exporter
 
+# With true, the exporter joins no CPG group, writes no file, and serves no status page, JSON API or reboot lock.
+#metrics-only: false
+
 #web:
 #  listen-address: :15405
 #  telemetry-path: /metrics
@@ -19,6 +22,10 @@
 #  join: true
 
 #collector:
+# With false, the component has no metrics and no checks, and needs no helper. Use the same values on all nodes.
+#  pacemaker: true
+#  proxmox: true
+#  drbd: true
 # Example: also expose the matching keys of Corosync's stats map. "corosync-cmapctl -m stats" lists the keys.
 #  stats: ^stats.srp
 

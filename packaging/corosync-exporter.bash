@@ -33,7 +33,7 @@ _corosync_exporter() {
     esac
   done
   case ${command:-serve} in
-    serve) flags='--config.check --once --version --config.file --demo --help --web.listen-address --web.telemetry-path --web.config.file --web.reboot-lock --dispatch.interval --cpg.join --collector.stats --pacemaker.attributes --log.level --log.format' ;;
+    serve) flags='--config.check --once --version --config.file --demo --help --web.listen-address --web.telemetry-path --web.config.file --web.reboot-lock --dispatch.interval --cpg.join --metrics-only --no-metrics-only --collector.pacemaker --no-collector.pacemaker --collector.proxmox --no-collector.proxmox --collector.drbd --no-collector.drbd --collector.stats --pacemaker.attributes --log.level --log.format' ;;
     status) flags='--all --json --config.file --demo --help' ;;
     history) flags='--since --json --config.file --demo --help' ;;
     check) flags='--now --json --config.file --demo --help' ;;

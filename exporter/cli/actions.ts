@@ -69,8 +69,9 @@ async function obtainRebootAnswer(
     const { reboots } = await createOneShotMonitor(config, demo);
     return release ? reboots.release(node, force) : reboots.decide({ node, dryRun });
   }
-  if (release) return requestRelease(directory, node, force);
+  const isMetricsOnly = config['metrics-only'];
+  if (release) return requestRelease(directory, node, force, isMetricsOnly);
   const { askCephIfLocalDaemonsCanStop } = await import('./ceph-query.ts');
   const ceph = demo ? undefined : await askCephIfLocalDaemonsCanStop();
-  return requestReboot(directory, { node, dryRun, ceph });
+  return requestReboot(directory, { node, dryRun, ceph }, isMetricsOnly);
 }

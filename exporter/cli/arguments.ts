@@ -2,7 +2,7 @@ import { type ParseArgsConfig, parseArgs } from 'node:util';
 import type { FlagValuesBySettingName } from '../config/config.ts';
 import { ConfigError } from '../config/config-error.ts';
 import { parseDurationMs } from '../config/duration.ts';
-import { isSettingName, pathMayExist } from '../config/settings.ts';
+import { pathMayExist } from '../config/settings.ts';
 import { formatList } from '../util/text.ts';
 import {
   ACTION_FLAGS,
@@ -12,6 +12,7 @@ import {
   type CommandName,
   DEFAULT_CONFIG_FILE,
   isCommandName,
+  listFlagNames,
   SETTING_FLAGS,
 } from './commands.ts';
 
@@ -83,10 +84,24 @@ export function parseCommandLine(args: readonly string[]): CommandLine {
     configFile:
       (values['config.file'] as string | undefined) ??
       (pathMayExist(DEFAULT_CONFIG_FILE) ? DEFAULT_CONFIG_FILE : undefined),
-    flags: Object.fromEntries(
-      Object.entries(values).filter(([name]) => isSettingName(name)),
-    ) as FlagValuesBySettingName,
+    flags: selectSettings(values),
   };
+}
+
+/** Returns the settings among the flags, with a flag that takes no value as `true` or `false`. */
+function selectSettings(values: FlagValues): FlagValuesBySettingName {
+  const selected: Record<string, string | readonly string[]> = {};
+  for (const { name } of SETTING_FLAGS) {
+    const value = values[name] as true | string | readonly string[] | undefined;
+    const isNegated = values[`no-${name}`] === true;
+    if (value && isNegated)
+      throw new ConfigError(
+        `--${name} cannot be combined with --no-${name}. ${SEE_HELP}`,
+      );
+    if (isNegated) selected[name] = 'false';
+    else if (value !== undefined) selected[name] = value === true ? 'true' : value;
+  }
+  return selected;
 }
 
 const referToHelp = (command: CommandName): string =>
@@ -130,10 +145,12 @@ function parseFlags(args: readonly string[]): ReturnType<typeof parseArgs> {
   ];
   const options: ParseArgsConfig['options'] = {
     ...Object.fromEntries(
-      flags.map(({ name, placeholder }) => [
-        name,
-        { type: placeholder ? 'string' : 'boolean' } as const,
-      ]),
+      flags.flatMap((flag) =>
+        listFlagNames(flag).map((name) => [
+          name,
+          { type: flag.placeholder ? 'string' : 'boolean' } as const,
+        ]),
+      ),
     ),
     'web.listen-address': { type: 'string', multiple: true },
     help: { type: 'boolean', short: 'h' },

@@ -26,6 +26,7 @@ export async function runCheckCommand(
     const name = now ? 'check-now' : 'check';
     const request = json ? (`${name}-json` as const) : name;
     const answer = await askRunningExporter(
+      config,
       directory,
       request,
       node,

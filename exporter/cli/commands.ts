@@ -17,7 +17,9 @@ export interface FlagDefinition {
   /** The name without the leading dashes. */
   readonly name: string;
   /** Stands for the value, such as `FILE`. A flag without a placeholder takes no value. */
-  readonly placeholder?: string;
+  readonly placeholder?: string | undefined;
+  /** Whether the flag also exists as `--no-NAME`. */
+  readonly isNegatable?: boolean;
   readonly help: string;
   /** The values that bash completion offers. */
   readonly suggestedValues?: readonly string[] | undefined;
@@ -43,10 +45,17 @@ export const SETTING_FLAGS: readonly FlagDefinition[] = Object.entries(settings)
   ([name, { placeholder, help, default: value, choices }]) => ({
     name,
     placeholder,
+    isNegatable: placeholder === undefined,
     help: value ? `${help} (default ${value})` : help,
     suggestedValues: choices,
   }),
 );
+
+/** Lists the spellings of a flag, without the leading dashes. */
+export const listFlagNames = ({
+  name,
+  isNegatable,
+}: FlagDefinition): readonly string[] => (isNegatable ? [name, `no-${name}`] : [name]);
 
 /** The flags that every subcommand accepts, apart from the settings. */
 export const COMMON_FLAGS: readonly FlagDefinition[] = [
@@ -87,6 +96,10 @@ export const COMMANDS: Readonly<Record<CommandName, CommandDefinition>> = {
       {
         purpose: 'Listen on one address only',
         command: 'corosync-exporter --web.listen-address=192.0.2.1:15405',
+      },
+      {
+        purpose: 'Serve only metrics, and none about Pacemaker',
+        command: 'corosync-exporter --metrics-only --no-collector.pacemaker',
       },
       {
         purpose: 'Try the exporter without a cluster',

@@ -113,10 +113,19 @@ export interface ControlSocketFailure {
   readonly command: string;
 }
 
+/** Why there is no control socket, if the setting `metrics-only` is on. */
+export const METRICS_ONLY_FAILURE: ControlSocketFailure = {
+  cause:
+    'metrics-only is set, so the exporter on this node has no control socket, event history or reboot lock',
+  command:
+    'less /etc/corosync-exporter/exporter.yml   # if you need them, remove metrics-only and restart the exporter',
+};
+
 /** Explains an error of `sendControlRequest()` to the operator. */
 export function explainControlSocketFailure(
   stateDirectory: string,
   error: unknown,
+  isMetricsOnly = false,
 ): ControlSocketFailure {
   const path = getControlSocketPath(stateDirectory);
   if (error instanceof EmptyReplyError)
@@ -131,9 +140,13 @@ export function explainControlSocketFailure(
       cause: `this user may not access ${path}`,
       command: 'sudo -i   # then run the command again as root',
     };
+  if (isMetricsOnly && (code === 'ENOENT' || code === 'ECONNREFUSED'))
+    return METRICS_ONLY_FAILURE;
+  const reasons =
+    'corosync-exporter is either not running, or was started with --metrics-only or without this state directory (STATE_DIRECTORY)';
   const causes: Readonly<Record<string, string>> = {
-    ENOENT: `${path} does not exist, so corosync-exporter is either not running, or was started without this state directory (STATE_DIRECTORY)`,
-    ECONNREFUSED: `no process listens on ${path}, so corosync-exporter is either not running, or was started without this state directory (STATE_DIRECTORY)`,
+    ENOENT: `${path} does not exist, so ${reasons}`,
+    ECONNREFUSED: `no process listens on ${path}, so ${reasons}`,
   };
   return {
     cause: causes[code ?? ''] ?? `corosync-exporter is not responding on ${path}`,

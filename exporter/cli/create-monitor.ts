@@ -1,6 +1,8 @@
 import { checkLibraries } from '../../src/index.ts';
+import { createDisabledReader } from '../collectors/disabled-reader.ts';
 import { createComponentStatusReaders } from '../collectors/index.ts';
-import type { ExporterConfig } from '../config/config.ts';
+import { pacemakerCollector } from '../collectors/pacemaker/collector.ts';
+import { type ExporterConfig, listDisabledCollectors } from '../config/config.ts';
 import type { ClusterState } from '../health/state.ts';
 import { listLocalCephDaemons } from '../monitor/ceph-daemons.ts';
 import { ClusterMonitor, type MonitorOptions } from '../monitor/cluster-monitor.ts';
@@ -12,6 +14,7 @@ export async function createClusterMonitor(
   demo: boolean,
   extraOptions: Partial<MonitorOptions> = {},
 ): Promise<ClusterMonitor> {
+  const disabledCollectors = listDisabledCollectors(config);
   const options = {
     dispatchIntervalMs: config['dispatch.interval'],
     joinsGroups: config['cpg.join'],
@@ -19,6 +22,8 @@ export async function createClusterMonitor(
     settings: {
       overrides: config.overrides,
       selectsAttributes: config['pacemaker.attributes'] !== undefined,
+      disabledCollectors,
+      isMetricsOnly: config['metrics-only'],
     },
     ...extraOptions,
   };
@@ -27,12 +32,15 @@ export async function createClusterMonitor(
   const monitor: ClusterMonitor = new ClusterMonitor({
     corosync: nativeCorosyncClient,
     listCephDaemons: listLocalCephDaemons,
-    readers: createComponentStatusReaders({
-      attributes: config['pacemaker.attributes'],
-      // Pacemaker deletes a failure as soon as it has fenced the node for it, so every
-      // status update is read, even between scrapes.
-      onChange: () => monitor.readInBackground(),
-    }),
+    readers: createComponentStatusReaders(
+      {
+        attributes: config['pacemaker.attributes'],
+        // Pacemaker deletes a failure as soon as it has fenced the node for it, so every
+        // status update is read, even between scrapes.
+        onChange: () => monitor.readInBackground(),
+      },
+      disabledCollectors,
+    ),
     ...options,
   });
   return monitor;
@@ -68,7 +76,11 @@ async function createDemoMonitor(
   const { corosync, pacemaker } = startDemoCluster();
   return new ClusterMonitor({
     corosync,
-    readers: [pacemaker],
+    readers: [
+      options.settings?.disabledCollectors?.includes(pacemaker.name)
+        ? createDisabledReader(pacemakerCollector)
+        : pacemaker,
+    ],
     simulated: true,
     ...options,
   });

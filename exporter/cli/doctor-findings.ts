@@ -54,6 +54,12 @@ export function diagnoseCluster(state: ClusterState): readonly DoctorTestResult[
       .map(
         ([name]): DoctorTestResult => ({ level: 'ok', text: `${name} is responding` }),
       ),
+    ...(state.settings.disabledCollectors ?? []).map(
+      (name): DoctorTestResult => ({
+        level: 'note',
+        text: `collector.${name} is false, so its component is not tested`,
+      }),
+    ),
     ...findMissingAddresses(state),
     ...describeProblems(state),
     ...failedCalls

@@ -1,12 +1,19 @@
 import { spawnSync } from 'node:child_process';
+import { once } from 'node:events';
 import { existsSync } from 'node:fs';
+import { connect } from 'node:net';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { exitImmediately } from '../../src/libc.ts';
 import type { ExporterConfig } from '../config/config.ts';
 import { ConfigError } from '../config/config-error.ts';
+import type { ListenAddress } from '../config/settings.ts';
 import { describeTlsAndAuthentication, readWebConfig } from '../config/web-config.ts';
-import { explainControlSocketFailure, sendControlRequest } from './control-socket.ts';
+import {
+  type ControlSocketFailure,
+  explainControlSocketFailure,
+  sendControlRequest,
+} from './control-socket.ts';
 import { readClusterOnce } from './create-monitor.ts';
 import { checkServiceBootId } from './doctor-boot-id.ts';
 import {
@@ -46,9 +53,10 @@ export async function runDoctor(config: ExporterConfig, demo: boolean): Promise<
     user,
     ...diagnoseCluster(await readClusterOnce(config, demo)),
     ...(directory
-      ? [await checkService(directory, !demo && isServiceInstalled())]
+      ? [await checkService(config, directory, !demo && isServiceInstalled())]
       : []),
-    ...(demo ? [] : checkServiceBootId()),
+    // Only the reboot lock and the history depend on the boot ID.
+    ...(demo || config['metrics-only'] ? [] : checkServiceBootId()),
     await checkWebConfig(config),
   ];
   const hasFailed = findings.some(({ level }) => level === 'FAIL');
@@ -110,12 +118,15 @@ const isServiceInstalled = (): boolean =>
 
 /** Tests whether the exporter responds. That is required only if its unit is installed. */
 async function checkService(
+  config: ExporterConfig,
   stateDirectory: string,
   isInstalled: boolean,
 ): Promise<DoctorTestResult> {
   const deadline = performance.now() + (isInstalled ? SERVICE_START_TIMEOUT_MS : 0);
+  const address = config['web.listen-address'];
   for (;;) {
     try {
+      if (config['metrics-only']) return await checkPort(address);
       await sendControlRequest(stateDirectory, 'check', undefined, {
         timeoutMs: SERVICE_START_TIMEOUT_MS,
       });
@@ -125,7 +136,9 @@ async function checkService(
       };
     } catch (error) {
       if (performance.now() >= deadline) {
-        const { cause, command } = explainControlSocketFailure(stateDirectory, error);
+        const { cause, command } = config['metrics-only']
+          ? explainPortFailure(address, error)
+          : explainControlSocketFailure(stateDirectory, error);
         return {
           level: isInstalled ? 'FAIL' : 'note',
           text: `Cannot reach the ${EXPORTER_SERVICE_NAME} service`,
@@ -139,6 +152,36 @@ async function checkService(
     await sleep(RETRY_INTERVAL_MS);
   }
 }
+
+/**
+ * Tests the port of an exporter with `metrics-only`, which has no control socket. It sends no
+ * request, because that can need a password or a client certificate. Throws on failure.
+ */
+async function checkPort({
+  host = 'localhost',
+  port,
+}: ListenAddress): Promise<DoctorTestResult> {
+  const socket = connect({ host, port });
+  try {
+    await once(socket, 'connect', {
+      signal: AbortSignal.timeout(SERVICE_START_TIMEOUT_MS),
+    });
+    return {
+      level: 'ok',
+      text: `metrics-only is set, and port ${port} accepts connections`,
+    };
+  } finally {
+    socket.destroy();
+  }
+}
+
+const explainPortFailure = (
+  { port }: ListenAddress,
+  error: unknown,
+): ControlSocketFailure => ({
+  cause: `port ${port} accepts no connections (${(error as NodeJS.ErrnoException).code})`,
+  command: `systemctl status ${EXPORTER_SERVICE_NAME}`,
+});
 
 async function checkWebConfig(config: ExporterConfig): Promise<DoctorTestResult> {
   // Relative paths must resolve as in the service, whose working directory is /.

@@ -51,8 +51,12 @@ export const formatCommandSyntax = (name: CommandName): string =>
   COMMANDS[name].acceptsNode ? `${name} [NODE]` : name;
 
 /** Formats a flag with the placeholder of its value, such as `--since=DURATION`. */
-export const formatFlagSyntax = ({ name, placeholder }: FlagDefinition): string =>
-  placeholder ? `--${name}=${placeholder}` : `--${name}`;
+export const formatFlagSyntax = ({
+  name,
+  placeholder,
+  isNegatable,
+}: FlagDefinition): string =>
+  placeholder ? `--${name}=${placeholder}` : `--${isNegatable ? '[no-]' : ''}${name}`;
 
 const formatSettings = (): readonly string[] =>
   formatFlags(

@@ -31,9 +31,17 @@ export async function runHistoryCommand(
     const { readClusterOnce } = await import('./create-monitor.ts');
     return print(serializeHistoryV1(await readClusterOnce(config, demo), sinceMs));
   }
-  const answer = await askRunningExporter(directory, 'history', sinceMs?.toString());
+  const answer = await askRunningExporter(
+    config,
+    directory,
+    'history',
+    sinceMs?.toString(),
+  );
   if ('reply' in answer) return print(answer.reply);
+  const alternative = config['metrics-only']
+    ? 'Only an exporter without that setting has a history'
+    : 'The exporters on the other nodes also have a history';
   printErrorAndExit(
-    `Cannot read the history: ${answer.failure.cause}. The exporters on the other nodes also have a history. Next step: ${answer.failure.command}`,
+    `Cannot read the history: ${answer.failure.cause}. ${alternative}. Next step: ${answer.failure.command}`,
   );
 }

@@ -4,7 +4,12 @@ import type {
   RebootRequest,
 } from '../model/reboot.ts';
 import { pluralize } from '../util/text.ts';
-import { explainControlSocketFailure, sendControlRequest } from './control-socket.ts';
+import {
+  type ControlSocketFailure,
+  explainControlSocketFailure,
+  METRICS_ONLY_FAILURE,
+  sendControlRequest,
+} from './control-socket.ts';
 import { escapeControlCharacters } from './terminal.ts';
 
 /**
@@ -14,6 +19,7 @@ import { escapeControlCharacters } from './terminal.ts';
 export async function requestReboot(
   stateDirectory: string,
   { node, dryRun, ceph }: RebootRequest,
+  isMetricsOnly = false,
 ): Promise<RebootAnswer> {
   // A dry run is not an option of `may-reboot`, which version 0.6.0 would answer with a lock.
   const command = dryRun ? 'reboot-check' : 'may-reboot';
@@ -23,9 +29,12 @@ export async function requestReboot(
     return answer.yes ? answer : { ...answer, permanent: answer.permanent === true };
   } catch (error) {
     const action = dryRun ? 'check the reboot' : 'acquire the reboot lock';
+    const failure = explainControlSocketFailure(stateDirectory, error, isMetricsOnly);
     return {
-      ...describeFailure(action, stateDirectory, error),
-      permanent: (error as NodeJS.ErrnoException).code === 'EACCES',
+      ...describeFailure(action, failure),
+      permanent:
+        failure === METRICS_ONLY_FAILURE ||
+        (error as NodeJS.ErrnoException).code === 'EACCES',
       notChecked: ['the whole cluster'],
     };
   }
@@ -36,12 +45,16 @@ export async function requestRelease(
   stateDirectory: string,
   node: string | undefined,
   force: boolean,
+  isMetricsOnly = false,
 ): Promise<LockReleaseResult> {
   try {
     const command = force ? 'force-release-lock' : 'release-lock';
     return await sendControlRequest(stateDirectory, command, node);
   } catch (error) {
-    return describeFailure('release the reboot lock', stateDirectory, error);
+    return describeFailure(
+      'release the reboot lock',
+      explainControlSocketFailure(stateDirectory, error, isMetricsOnly),
+    );
   }
 }
 
@@ -79,9 +92,7 @@ function* listNotes(answer: RebootAnswer): Iterable<string> {
 
 function describeFailure(
   action: string,
-  stateDirectory: string,
-  error: unknown,
+  { cause, command }: ControlSocketFailure,
 ): LockReleaseResult {
-  const { cause, command } = explainControlSocketFailure(stateDirectory, error);
   return { yes: false, reason: `Cannot ${action}: ${cause}. Next step: ${command}` };
 }

@@ -30,6 +30,7 @@ export async function findControlSocketDirectory(
 
 /** Sends a request to the running exporter, and returns its reply or explains the failure. */
 export async function askRunningExporter<Command extends keyof ControlSocketHandlers>(
+  config: ExporterConfig,
   directory: string,
   command: Command,
   argument: string | undefined,
@@ -42,7 +43,9 @@ export async function askRunningExporter<Command extends keyof ControlSocketHand
       reply: await sendControlRequest(directory, command, argument, { timeoutMs }),
     };
   } catch (error) {
-    return { failure: explainControlSocketFailure(directory, error) };
+    return {
+      failure: explainControlSocketFailure(directory, error, config['metrics-only']),
+    };
   }
 }
 

@@ -44,7 +44,9 @@ export async function startExporterDaemon(
 ): Promise<void> {
   const web = await readWebConfig(config['web.config.file']);
   returnLargeBlocks();
-  const stateDirectory = demo ? undefined : await findUsableStateDirectory();
+  const isMetricsOnly = config['metrics-only'];
+  const stateDirectory =
+    demo || isMetricsOnly ? undefined : await findUsableStateDirectory();
   const history = stateDirectory ? await openHistory(stateDirectory) : undefined;
   const exitTasks: ExitTask[] = [];
   exitOnSignal(exitTasks, history);
@@ -67,10 +69,12 @@ export async function startExporterDaemon(
     port: config['web.listen-address'].port,
     metricsPath: config['web.telemetry-path'],
     allowsLocking: config['web.reboot-lock'],
+    isMetricsOnly,
   });
   for (const address of config.listenAddresses)
     await listen(createWebServer(app, web.tls), address, web);
-  const socketDirectory = demo ? createDemoSocketDirectory(config) : stateDirectory;
+  const socketDirectory =
+    demo && !isMetricsOnly ? createDemoSocketDirectory(config) : stateDirectory;
   if (socketDirectory)
     void serveControlSocket(socketDirectory, createControlSocketHandlers(monitor));
   if (socketDirectory && demo)

@@ -33,6 +33,7 @@ export async function runStatusCommand(
     directory === undefined
       ? undefined
       : await askRunningExporter(
+          config,
           directory,
           'status',
           undefined,

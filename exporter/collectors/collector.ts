@@ -25,6 +25,11 @@ export interface Collector<State extends CorosyncState = CorosyncState> {
    */
   createReader?(options: ComponentStatusReaderOptions): ComponentStatusReader<State>;
   /**
+   * Finds out whether the component runs, without its helper, for when the collector is
+   * disabled. `unwatched` means that it does, and `outdated` that this is unknown now.
+   */
+  detectComponent?(corosync: CorosyncState): 'absent' | 'unwatched' | 'outdated';
+  /**
    * Runs this collector's health checks and returns the failures. `manager` has the combined
    * services and nodes of Pacemaker and Proxmox VE HA.
    */

@@ -4,6 +4,7 @@ import type {
   ComponentStatusReaderOptions,
 } from './collector.ts';
 import { corosyncCollector } from './corosync/collector.ts';
+import { createDisabledReader } from './disabled-reader.ts';
 import { drbdCollector } from './drbd/collector.ts';
 import { pacemakerCollector } from './pacemaker/collector.ts';
 import { proxmoxCollector } from './proxmox/collector.ts';
@@ -16,11 +17,22 @@ export const collectors: readonly Collector[] = [
   corosyncCollector,
 ];
 
+/** Lists the collectors whose metrics and checks the operator has not disabled. */
+export const listEnabledCollectors = (
+  disabledNames: readonly string[] = [],
+): readonly Collector[] =>
+  collectors.filter(({ name }) => !disabledNames.includes(name));
+
 /**
  * Creates the objects that read the local state of Pacemaker, Proxmox VE and DRBD, one per
  * collector.
  */
 export const createComponentStatusReaders = (
   options: ComponentStatusReaderOptions = {},
+  disabledNames: readonly string[] = [],
 ): ComponentStatusReader[] =>
-  collectors.flatMap((collector) => collector.createReader?.(options) ?? []);
+  collectors.flatMap((collector) =>
+    disabledNames.includes(collector.name)
+      ? createDisabledReader(collector)
+      : (collector.createReader?.(options) ?? []),
+  );

@@ -30,8 +30,8 @@ export type FlagValuesBySettingName = Readonly<
 >;
 
 /**
- * Reads the configuration. Flags take precedence over the file. Throws a ConfigError for
- * an unknown or invalid setting.
+ * Reads the configuration. Flags take precedence over the file, and `metrics-only` over
+ * `cpg.join`. Throws a ConfigError for an unknown or invalid setting.
  */
 export async function readConfig(
   flags: FlagValuesBySettingName,
@@ -58,8 +58,15 @@ export async function readConfig(
     }
   }
   for (const [name, value] of Object.entries(flags)) apply(toFlagSetting(name, value));
+  if (config['metrics-only']) config['cpg.join'] = false;
   return config as unknown as ExporterConfig;
 }
+
+/** Lists the names of the collectors that the operator has disabled. */
+export const listDisabledCollectors = (config: ExporterConfig): readonly string[] =>
+  (['pacemaker', 'proxmox', 'drbd'] as const).filter(
+    (name) => !config[`collector.${name}`],
+  );
 
 /**
  * Whether any entry under `checks` in exporter.yml is limited to a named node or resource.
@@ -84,13 +91,16 @@ function validateKey(setting: YamlSetting): setting is KnownSetting {
   const { key, value, error } = setting;
   if (isSettingName(key)) return value !== undefined;
   const names = Object.keys(settings);
+  const fullName = names.find((name) => name.endsWith(`.${key}`));
   if (names.some((name) => name.startsWith(`${key}.`))) {
     if (value === undefined) return false;
-    throw error('indent the settings below it');
+    const alternative = fullName ? `, or write ${fullName}` : '';
+    throw error(`indent the settings below it${alternative}`);
   }
   const parent = names.find((name) => key.startsWith(`${name}.`));
   if (parent) throw error(`${parent} takes one value. Put it in quotes`);
-  const fullName = names.find((name) => name.endsWith(`.${key}`));
+  const negated = names.find((name) => key === `no-${name}`);
+  if (negated) throw error(`only a flag can start with no-. Write ${negated}: false`);
   if (fullName) throw error(`indent it below its section, or write ${fullName}`);
   throw error(`unknown setting. Use one of ${names.join(', ')}, checks`);
 }

@@ -24,6 +24,10 @@ export interface SettingValues {
   /** The pause after each batch of Corosync events, in milliseconds. It limits CPU usage. */
   readonly 'dispatch.interval': number;
   readonly 'cpg.join': boolean;
+  readonly 'metrics-only': boolean;
+  readonly 'collector.pacemaker': boolean;
+  readonly 'collector.proxmox': boolean;
+  readonly 'collector.drbd': boolean;
   readonly 'collector.stats': RegExp | undefined;
   readonly 'pacemaker.attributes': RegExp | undefined;
   readonly 'log.level': LogLevel;
@@ -36,8 +40,11 @@ export type SettingName = keyof SettingValues;
 /** Declares how one setting is parsed, and how `--help` describes it. */
 export interface SettingDefinition<Value> {
   readonly default?: string;
-  /** Stands for the value in `--help`, such as `FILE`. */
-  readonly placeholder: string;
+  /**
+   * Stands for the value in `--help`, such as `FILE`. Without it, the flag takes no value:
+   * `--NAME` means true, and `--no-NAME` false.
+   */
+  readonly placeholder?: string;
   readonly help: string;
   /** The valid values, if there are only a few. Bash completion offers them. */
   readonly choices?: readonly string[];
@@ -90,6 +97,26 @@ export const settings: {
     placeholder: 'BOOLEAN',
     help: 'Exchange reports with the other exporters in a CPG group',
     choices: BOOLEAN_CHOICES,
+    parse: parseBoolean,
+  },
+  'metrics-only': {
+    default: 'false',
+    help: 'Join no CPG group, write no file, and serve no status page, JSON API or reboot lock',
+    parse: parseBoolean,
+  },
+  'collector.pacemaker': {
+    default: 'true',
+    help: 'Monitor Pacemaker and SBD',
+    parse: parseBoolean,
+  },
+  'collector.proxmox': {
+    default: 'true',
+    help: 'Monitor Proxmox VE HA',
+    parse: parseBoolean,
+  },
+  'collector.drbd': {
+    default: 'true',
+    help: 'Monitor DRBD',
     parse: parseBoolean,
   },
   'collector.stats': {

@@ -1,4 +1,4 @@
-import { collectors } from '../collectors/index.ts';
+import { collectors, listEnabledCollectors } from '../collectors/index.ts';
 import { getProblemKey, type Problem } from '../model/problem.ts';
 import type { ResourceManagerState } from '../model/service.ts';
 import { findAlertLimitProblems } from './alert-limit.ts';
@@ -84,7 +84,7 @@ function runCollectorChecks(
 ): { failing: readonly Problem[]; unknownIds: readonly string[] } {
   const failing: Problem[] = [];
   const unknownIds: string[] = [];
-  for (const collector of collectors) {
+  for (const collector of listEnabledCollectors(state.settings.disabledCollectors)) {
     try {
       for (const problem of collector.findProblems(state, manager))
         failing.push(problem);

@@ -1,3 +1,4 @@
+import { getLocalNodeName } from '../collectors/corosync/config.ts';
 import { getStatusIfAvailable } from '../collectors/corosync/daemon.ts';
 import { findNodesOutsidePartition } from '../collectors/corosync/membership.ts';
 import type { Problem } from '../model/problem.ts';
@@ -34,7 +35,8 @@ export function decideReboot(state: ClusterState, node?: string): RebootDecision
       reason: unlisted,
       permanent: state.configuration !== undefined,
     };
-  const blocked = refuseForProblems(aliases, state);
+  const blocked =
+    refuseForDisabledCollector(state) ?? refuseForProblems(aliases, state);
   if (blocked !== undefined) return blocked;
   const refusal = refuseDuringTransition(state);
   return refusal === undefined
@@ -97,6 +99,27 @@ function refuseUnlistedNode(
   return manager.nodes.some(({ id, name }) => name === node && id === undefined)
     ? `${node} is a Pacemaker remote node, and may-reboot covers Corosync nodes only. Put it in standby, and wait until its resources have moved.`
     : formatUnknownNodeError(listed, node);
+}
+
+/** Refuses every reboot while the component of a disabled collector is not known to be absent. */
+function refuseForDisabledCollector(state: ClusterState): RebootDecision | undefined {
+  const { pacemaker, proxmox, drbd, settings } = state;
+  const components = [
+    { collector: 'pacemaker', name: 'Pacemaker', reading: pacemaker },
+    { collector: 'proxmox', name: 'Proxmox VE', reading: proxmox },
+    { collector: 'drbd', name: 'DRBD', reading: drbd },
+  ].filter(({ collector }) => settings.disabledCollectors?.includes(collector));
+  const running = components.find(({ reading }) => reading === 'unwatched');
+  const unknown = running ?? components.find(({ reading }) => reading !== 'absent');
+  if (unknown === undefined) return undefined;
+  const evidence = running
+    ? `${unknown.name} is running`
+    : `Corosync does not show now whether ${unknown.name} is running`;
+  return {
+    yes: false,
+    reason: `The effects of a reboot are unknown: ${evidence}, and collector.${unknown.collector} is false on ${getLocalNodeName(state)}.`,
+    permanent: running !== undefined,
+  };
 }
 
 function refuseForProblems(

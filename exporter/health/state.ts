@@ -29,4 +29,8 @@ export interface HealthCheckSettings {
    * metrics, is set.
    */
   readonly selectsAttributes?: boolean;
+  /** The names of the collectors that are turned off, as with `--no-collector.drbd`. */
+  readonly disabledCollectors?: readonly string[];
+  /** The setting `metrics-only`. */
+  readonly isMetricsOnly?: boolean;
 }

@@ -30,6 +30,8 @@ export interface ExpressAppOptions extends WebConfig {
   readonly metricsPath?: string;
   /** Whether /api/v1/may-reboot may acquire the reboot lock: `web.reboot-lock`. */
   readonly allowsLocking?: boolean;
+  /** Whether to omit the status page and the JSON API: `metrics-only`. */
+  readonly isMetricsOnly?: boolean;
 }
 
 /** Creates the Express application with all HTTP routes of the exporter. */
@@ -39,6 +41,7 @@ export function createExpressApp(
     port,
     metricsPath = DEFAULT_METRICS_PATH,
     allowsLocking = true,
+    isMetricsOnly = false,
     tls,
     users,
     headers,
@@ -51,26 +54,8 @@ export function createExpressApp(
     .use(setHeaders(headers), allowOnlyGet);
   if (users.size > 0) app.use(requireBasicAuth(users));
 
-  const share = (format: (state: ClusterState) => string): (() => Promise<Buffer>) =>
-    shareResponseBetweenRequests(() => monitor.read(), format);
-  const readPage = shareResponseBetweenRequests(
-    () => monitor.read(),
-    (state, expansion: HistoryExpansion) => renderPage(state, metricsPath, expansion),
-  );
-  const readStateV1 = share((state) => JSON.stringify(serializeStateV1(state)));
-
   app.get(metricsPath, createMetricsHandler(createMetricsScrapeFunction(monitor)));
-  app.get('/', async ({ query }, response) => {
-    response.set('Content-Security-Policy', contentSecurityPolicy).type('html');
-    response.send(await readPage(parseHistoryExpansion(query)));
-  });
-  app.get('/api/v1/state', async (_, response) => {
-    response.type('json').send(await readStateV1());
-  });
-  app.get('/api/v1/status', createStatusJsonHandler(share));
-  app.get('/api/v1/history', createHistoryJsonHandler(share));
-  app.get('/api/v1/may-reboot', createMayRebootHandler(monitor.reboots, allowsLocking));
-  app.get('/api/v1/reboot-check', createRebootCheckHandler(monitor.reboots));
+  if (!isMetricsOnly) addPageAndApiRoutes(app, monitor, metricsPath, allowsLocking);
   app.get(
     '/http_sd',
     createServiceDiscoveryHandler(monitor, {
@@ -86,9 +71,39 @@ export function createExpressApp(
       .status(up ? 200 : 503)
       .send(up ? 'Ready\n' : 'Corosync is not responding\n');
   });
+  const hint = isMetricsOnly
+    ? `. This exporter runs with metrics-only: see ${metricsPath}`
+    : '';
   // The default handler of Express would wait for the request body first.
-  app.use((_, response) => void response.status(404).send('Not found\n'));
+  app.use((_, response) => void response.status(404).send(`Not found${hint}\n`));
   return app.use(handleError);
+}
+
+function addPageAndApiRoutes(
+  app: Express,
+  monitor: ClusterMonitor,
+  metricsPath: string,
+  allowsLocking: boolean,
+): void {
+  const share = (format: (state: ClusterState) => string): (() => Promise<Buffer>) =>
+    shareResponseBetweenRequests(() => monitor.read(), format);
+  const readPage = shareResponseBetweenRequests(
+    () => monitor.read(),
+    (state, expansion: HistoryExpansion) => renderPage(state, metricsPath, expansion),
+  );
+  const readStateV1 = share((state) => JSON.stringify(serializeStateV1(state)));
+
+  app.get('/', async ({ query }, response) => {
+    response.set('Content-Security-Policy', contentSecurityPolicy).type('html');
+    response.send(await readPage(parseHistoryExpansion(query)));
+  });
+  app.get('/api/v1/state', async (_, response) => {
+    response.type('json').send(await readStateV1());
+  });
+  app.get('/api/v1/status', createStatusJsonHandler(share));
+  app.get('/api/v1/history', createHistoryJsonHandler(share));
+  app.get('/api/v1/may-reboot', createMayRebootHandler(monitor.reboots, allowsLocking));
+  app.get('/api/v1/reboot-check', createRebootCheckHandler(monitor.reboots));
 }
 
 const setHeaders =

@@ -1,5 +1,5 @@
 import { readdirSync } from 'node:fs';
-import { collectors } from '../collectors/index.ts';
+import { listEnabledCollectors } from '../collectors/index.ts';
 import type { ClusterState } from '../health/state.ts';
 import type { MetricDefinition } from '../model/metric.ts';
 import { version } from '../util/version.ts';
@@ -24,22 +24,22 @@ export const processMetrics: readonly MetricDefinition<ClusterState>[] = [
     type: 'gauge',
     help: '1 if the collector ran without an internal error, else 0.',
     labelNames: ['collector'],
-    read: ({ collectorErrors }) =>
-      [...collectors.map(({ name }) => name), 'health', 'history'].map((name) => [
-        { collector: name },
-        !(name in collectorErrors),
-      ]),
+    read: ({ collectorErrors, settings }) =>
+      [
+        ...listEnabledCollectors(settings.disabledCollectors).map(({ name }) => name),
+        'health',
+        'history',
+      ].map((name) => [{ collector: name }, !(name in collectorErrors)]),
   },
   {
     name: 'corosync_exporter_collector_duration_seconds',
     type: 'gauge',
     help: 'Time that the collector took to read its component, in seconds.',
     labelNames: ['collector'],
-    read: ({ collectorSeconds }) =>
-      Object.entries(collectorSeconds).map(([collector, seconds]) => [
-        { collector },
-        seconds,
-      ]),
+    read: ({ collectorSeconds, settings }) =>
+      Object.entries(collectorSeconds)
+        .filter(([name]) => !settings.disabledCollectors?.includes(name))
+        .map(([collector, seconds]) => [{ collector }, seconds]),
   },
   {
     name: 'process_cpu_seconds_total',

@@ -31,6 +31,12 @@ const WITHOUT_GROUPS: RebootRefusal = {
   permanent: true,
 };
 
+const WITH_METRICS_ONLY: RebootRefusal = {
+  reason:
+    'Cannot acquire the reboot lock: metrics-only is set, so all nodes could reboot at the same time. Remove metrics-only from the settings of this exporter.',
+  permanent: true,
+};
+
 /** What a `RebootApprover` needs from the monitor. */
 export interface RebootApproverOptions {
   readonly lock: RebootLock;
@@ -118,6 +124,7 @@ export class RebootApprover {
     const decision = decideRebootIfKnown(state, request.node);
     const nodeId = decision.yes ? findNodeId(state, request.node) : undefined;
     if (nodeId === undefined) return decision;
+    if (state.settings.isMetricsOnly) return { yes: false, ...WITH_METRICS_ONLY };
     if (!joinsGroups) return { yes: false, ...WITHOUT_GROUPS };
     const members = state.members ?? [];
     const { dryRun, ceph } = request;

@@ -4,6 +4,7 @@ import {
   COMMON_FLAGS,
   type CommandName,
   type FlagDefinition,
+  listFlagNames,
   SETTING_FLAGS,
 } from '../../exporter/cli/commands.ts';
 
@@ -81,5 +82,8 @@ function renderCommandCase(command: CommandName): string {
     ...COMMON_FLAGS,
     ...(command === 'serve' ? SETTING_FLAGS : []),
   ];
-  return `    ${command}) flags='${flags.map(({ name }) => `--${name}`).join(' ')}' ;;`;
+  return `    ${command}) flags='${flags
+    .flatMap(listFlagNames)
+    .map((name) => `--${name}`)
+    .join(' ')}' ;;`;
 }

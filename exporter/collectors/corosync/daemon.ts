@@ -26,7 +26,8 @@ export interface MonitoredDaemonDescriptor {
  * The status of a daemon, or the reason why it is not available:
  *
  * - `absent`: the daemon does not run in this cluster.
- * - `unwatched`: the daemon runs, but no helper publishes its status.
+ * - `unwatched`: the daemon runs, but no helper publishes its status, or its collector is
+ *   disabled.
  * - `silent`: the daemon should respond on this node, but does not.
  * - `outdated`: Corosync does not respond fully, or a membership change is in progress.
  *   The daemon may not have noticed that yet, so its status is stale.
@@ -64,6 +65,15 @@ export const classifyDaemonWithoutStatus = (
   state: CpgGroupsState,
 ): 'unwatched' | 'absent' =>
   findNodesInGroup(state, group).length > 0 ? 'unwatched' : 'absent';
+
+/** Tells from the CPG groups whether a daemon runs. Returns `outdated` if they are unknown. */
+export const detectDaemon = (
+  daemon: MonitoredDaemonDescriptor,
+  state: CpgGroupsState,
+): 'unwatched' | 'absent' | 'outdated' =>
+  state.groups && state.configuration
+    ? classifyDaemonWithoutStatus(daemon, state)
+    : 'outdated';
 
 /**
  * Creates the problem for a daemon that runs, but whose status the exporter cannot read.

@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { listCheckDefinitionsInModule } from '../../model/check.ts';
 import { memoizeByObjectIdentity } from '../../util/memoize.ts';
 import type { Collector } from '../collector.ts';
@@ -6,7 +7,7 @@ import * as checks from './checks.ts';
 import { KernelModuleProbe, withKernelModuleFault } from './kernel-module.ts';
 import { drbdMetrics } from './metrics.ts';
 import { findDrbdProblems, listDrbdChecksLackingData } from './problems.ts';
-import { DrbdStatusReader } from './reader.ts';
+import { DRBD_PROC_FILE, DrbdStatusReader } from './reader.ts';
 import type { CorosyncStateWithDrbd, DrbdState } from './state.ts';
 
 /** Monitors the DRBD resources of the local node: their replicas, connections and quorum. */
@@ -19,6 +20,7 @@ export const drbdCollector: Collector<CorosyncStateWithDrbd> = {
       new DrbdStatusReader(undefined, undefined, onChange),
       new KernelModuleProbe(),
     ),
+  detectComponent: () => (existsSync(DRBD_PROC_FILE) ? 'unwatched' : 'absent'),
   findProblems: findDrbdProblems,
   findUnknownChecks: listDrbdChecksLackingData,
   listSubjects(state) {

@@ -19,6 +19,9 @@ import {
   readDrbdStatusFileFrame,
 } from './status-file.ts';
 
+/** The file that exists only while the DRBD module is loaded. */
+export const DRBD_PROC_FILE = '/proc/drbd';
+
 /** The age at which the helper's file is stale. drbd-status writes every ten seconds. */
 const MAX_FILE_AGE_MS = 30_000;
 /** The age up to which an incomplete file is taken to be still being written. */
@@ -79,7 +82,7 @@ export class DrbdStatusReader implements ComponentStatusReader<CorosyncStateWith
    */
   constructor(
     statusFile = '/run/corosync-exporter/drbd',
-    procFile = '/proc/drbd',
+    procFile = DRBD_PROC_FILE,
     onChange?: () => void,
   ) {
     this.#statusFile = statusFile;

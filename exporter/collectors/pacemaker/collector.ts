@@ -5,6 +5,7 @@ import type { Collector } from '../collector.ts';
 import { getLocalNodeName } from '../corosync/config.ts';
 import {
   createMissingStatusHelperProblem,
+  detectDaemon,
   getStatusIfAvailable,
 } from '../corosync/daemon.ts';
 import { createOutdatedStatusHelperProblem } from '../helper-problems.ts';
@@ -41,6 +42,7 @@ export const pacemakerCollector: Collector<CorosyncStateWithPacemaker> = {
       requestPacemakerStatusRefresh,
       createSettingsReportReader(),
     ),
+  detectComponent: (corosync) => detectDaemon(PACEMAKER_DAEMON_IDENTIFIERS, corosync),
   findProblems,
   findUnknownChecks: listPacemakerChecksLackingData,
   describeServices,

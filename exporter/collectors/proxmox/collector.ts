@@ -8,6 +8,7 @@ import type { Collector } from '../collector.ts';
 import { getLocalNodeName } from '../corosync/config.ts';
 import {
   createMissingStatusHelperProblem,
+  detectDaemon,
   getStatusIfAvailable,
 } from '../corosync/daemon.ts';
 import { CorosyncExporterHelperMissing } from '../helper-checks.ts';
@@ -34,6 +35,7 @@ export const proxmoxCollector: Collector<CorosyncStateWithProxmox> = {
   metrics: proxmoxMetrics,
   checks: allChecks,
   createReader: ({ onChange }) => new ProxmoxHaStatusReader(undefined, onChange),
+  detectComponent: (corosync) => detectDaemon(PMXCFS_DAEMON_IDENTIFIERS, corosync),
   findProblems,
   findUnknownChecks,
   describeServices,

@@ -74,11 +74,16 @@ function* reportDownLink(
   const location = locateLinkFault(pairs);
   if (location.scope === 'pair') {
     const isToLocal = to.id === state.localId;
+    const areAllPairsKnown = listNodePairLinks(state).every(
+      ({ isInLocalPartition, downLinks }) => !isInLocalPartition || downLinks,
+    );
     yield createProblem(
       checks.CorosyncLinkDown.pair,
       { link, ...getNodeMetricLabels(target), peer: observer.name },
       {
-        cause: 'knet gets no replies on it, and no other pair of nodes is affected',
+        cause: areAllPairsKnown
+          ? 'knet gets no replies on it, and no other pair of nodes is affected'
+          : 'knet gets no replies on it. Other pairs of nodes may be affected too',
         command: wrapCommandInSshIfRemote(
           isToLocal ? to : from,
           state.localId,
