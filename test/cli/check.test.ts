@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { buildNagiosCheckResult } from '../../exporter/cli/check.ts';
+import { listCurrentProblems } from '../../exporter/cli/current-problems.ts';
 import { formatNagiosOutput } from '../../exporter/cli/plugin-output.ts';
 import { listProblems } from '../../exporter/health/evaluate.ts';
 import type { ClusterState } from '../../exporter/health/state.ts';
@@ -128,13 +129,17 @@ describe('alert states', () => {
     }
   });
 
-  test('missing reports of other nodes are pending only if the process could receive them', () => {
+  test('missing reports of other nodes never alert, and are listed only if the process could receive them', () => {
     const pacemaker = buildPacemaker([vip, buildResource('db', ['node2'])]);
     const { peerReports, ...cluster } = buildCluster({ pacemaker });
     const alone = { ...cluster, peerReports: { 1: peerReports[1] } } as ClusterState;
     expect(getFirstLine(checkNow(alone))).toBe('OK - no firing alerts');
     const joined = { ...alone, peerGroupStats: {} } as ClusterState;
-    expect(checkNow(joined).output).toContain('pending: PacemakerFailoverUnknown db');
+    expect(getFirstLine(checkNow(joined))).toBe('OK - no firing alerts');
+    expect(listCurrentProblems(alone)).toEqual([]);
+    expect(listCurrentProblems(joined)).toMatchObject([
+      { check: { id: 'PacemakerFailoverUnknown' } },
+    ]);
   });
 
   test('an OK names a problem that another node reports', () => {

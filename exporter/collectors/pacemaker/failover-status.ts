@@ -60,7 +60,7 @@ function explainMissingPrediction(
   nodes: readonly string[],
   withoutExporter: readonly string[],
   state: PacemakerState,
-): { reason: string; command: string } {
+): Pick<PacemakerServiceStatus, 'reason' | 'command' | 'lacksPeerReport'> {
   const isRemote = (name: string): boolean => {
     const node = findNodeByName(state, name);
     return node !== undefined && node.id === undefined;
@@ -76,6 +76,7 @@ function explainMissingPrediction(
     return {
       reason: `no exporter reports from ${formatList(withoutExporter)}`,
       command: wrapCommandInSsh(node, 'systemctl status corosync-exporter'),
+      lacksPeerReport: true,
     };
   }
   if (state.exceededSimulationLimit) {

@@ -66,6 +66,8 @@ export interface PacemakerServiceStatus {
    * they do not explain. The longer alert delay for unmanaged resources then does not apply.
    */
   readonly hasManagedFault?: boolean;
+  /** For the kind `failoverUnknown`: the cause is that no exporter reports from its node. */
+  readonly lacksPeerReport?: boolean;
 }
 
 /**

@@ -118,7 +118,7 @@ function checkReplication(
   const command = formatReplicationStatusCommand(node);
   if (blockedGuests === undefined) {
     const cause = `only ${node} knows whether replication works, and no exporter reports from there`;
-    return { kind: 'unknown', cause, command };
+    return { kind: 'unknown', cause, command, lacksPeerReport: true };
   }
   if (!blockedGuests.has(id)) return undefined;
   return { cause: `${node} reports a missing or outdated replica`, command };

@@ -15,7 +15,10 @@ export type GuestStatus =
   /** `ready`: it runs and can fail over. `off`: the operator has stopped or disabled it. */
   | { readonly kind: 'ready' | 'off' }
   /** It runs, but cannot fail over, is pinned to its node, or has an unknown prediction. */
-  | (CauseAndSuggestedCommand & { readonly kind: 'notReady' | 'pinned' | 'unknown' })
+  | (CauseAndSuggestedCommand & {
+      readonly kind: 'notReady' | 'pinned' | 'unknown';
+      readonly lacksPeerReport?: boolean;
+    })
   /** It counts as running, but its node cannot reach the storage of one of its disks. */
   | (CauseAndSuggestedCommand & { readonly kind: 'storageLost' })
   /** It should run, but does not. These are the variants of ProxmoxGuestDown. */

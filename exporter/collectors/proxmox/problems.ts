@@ -310,7 +310,12 @@ function reportGuest(guest: HaGuest, status: GuestStatus): Problem | undefined {
     case 'notReady':
       return createProblem(checks.ProxmoxFailoverNotReady, labels, details);
     case 'unknown':
-      return createProblem(checks.ProxmoxFailoverUnknown, labels, details);
+      // An exporter with `metrics-only` sends no report, and CorosyncExporterDown covers one
+      // that has failed.
+      return createProblem(checks.ProxmoxFailoverUnknown, labels, {
+        ...details,
+        forSeconds: status.lacksPeerReport ? Infinity : undefined,
+      });
     case 'stopped':
     case 'error':
       return createProblem(checks.ProxmoxGuestDown[kind], labels, details);

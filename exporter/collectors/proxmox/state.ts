@@ -153,6 +153,8 @@ export interface GuestRecoveryBlocker extends CauseAndSuggestedCommand {
    * might start, but this exporter cannot determine that. Omitted for an ordinary fault.
    */
   readonly kind?: 'pinned' | 'unknown';
+  /** For the kind `unknown`: the cause is that no exporter reports from the guest's node. */
+  readonly lacksPeerReport?: boolean;
 }
 
 /**

@@ -378,6 +378,14 @@ test('uncertain failover on a remote node, or on a node without an exporter, is 
   expect(
     selectProblemsReportedByThisNode(cluster, problems).map(formatIdentity),
   ).toEqual(['PacemakerFailoverUnknown app', 'PacemakerFailoverUnknown db']);
+  // node3 may run with metrics-only, so its missing report only blocks its reboot.
+  const findProblem = (resource: string) =>
+    problems.find(({ labels }) => labels.resource === resource);
+  expect(findProblem('db')).toMatchObject({
+    forSeconds: Infinity,
+    blocksRebootOf: ['node3'],
+  });
+  expect(findProblem('mail')).toMatchObject({ forSeconds: 3600 });
 });
 
 describe('SBD', () => {

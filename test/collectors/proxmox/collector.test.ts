@@ -94,6 +94,17 @@ test("the exporter on a guest's own node decides whether its replication works",
     command,
     problems: ['ProxmoxFailoverUnknown vm:100'],
   });
+  // node2 may run with metrics-only, so its missing report only blocks its reboot.
+  const withoutReport = takeSnapshot([1, 2, 3], files, { 2: { quorate: true } });
+  expect([
+    ...proxmoxCollector.findProblems(withoutReport, { services: [], nodes: [] }),
+  ]).toContainEqual(
+    expect.objectContaining({
+      labels: { guest: 'vm:100' },
+      forSeconds: Infinity,
+      blocksRebootOf: ['node2'],
+    }),
+  );
 });
 
 test('the report for the peers lists the local guests that cannot fail over', () => {

@@ -55,7 +55,13 @@ function findServiceProblem(
       );
     case 'failoverUnknown':
     case 'stoppedForUnknownReason':
-      return createProblem(checks.PacemakerFailoverUnknown, { resource }, details);
+      // An exporter with `metrics-only` sends no report, and CorosyncExporterDown covers one
+      // that has failed.
+      return createProblem(
+        checks.PacemakerFailoverUnknown,
+        { resource },
+        { ...details, forSeconds: status.lacksPeerReport ? Infinity : undefined },
+      );
     // findMultipleActiveProblems() reports this kind.
     case 'duplicate':
     case 'disabled':
