@@ -90,8 +90,12 @@ function renderCommand(name: CommandName): readonly string[] {
   ];
 }
 
+/** Writes out both spellings of a negatable flag, so that a search in the pager finds them. */
+const formatSpellings = (flag: FlagDefinition): string =>
+  flag.isNegatable ? `--${flag.name}, --no-${flag.name}` : formatFlagSyntax(flag);
+
 const renderFlags = (flags: readonly FlagDefinition[]): readonly string[] =>
-  renderTerms(flags.map((flag) => [formatFlagSyntax(flag), `${flag.help}.`]));
+  renderTerms(flags.map((flag) => [formatSpellings(flag), `${flag.help}.`]));
 
 const renderTerms = (
   entries: readonly (readonly [term: string, explanation: string])[],
