@@ -129,10 +129,10 @@ export class SimulatedExporterProcess {
     return Math.round((Number(/VmHWM:\s*(\d+)/.exec(status)?.[1]) * 1024) / 1e6);
   }
 
-  /** Changes the cluster. Resolves to the peer reports that were sent since the last call. */
-  changeCluster(change: SimulatedClusterChange = {}): Promise<readonly string[]> {
+  /** Changes the cluster, and resolves when that is done. */
+  async changeCluster(change: SimulatedClusterChange): Promise<void> {
     this.child.send(change, () => {});
-    return this.#receiveMessage();
+    await this.#receiveMessage();
   }
 
   /** Requests a path on a new connection. */
