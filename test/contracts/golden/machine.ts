@@ -23,6 +23,8 @@ const REDIRECTED_PATHS = [
   '/etc/sysconfig/corosync',
   '/etc/systemd/system/corosync.service',
   '/etc/kernel',
+  '/etc/drbd.d',
+  '/var/lib/linstor.d',
   '/proc/drbd',
   '/proc/pressure',
   '/proc/stat',
