@@ -3,7 +3,7 @@ import { deflateRawSync } from 'node:zlib';
 import { expect, test } from 'vitest';
 import type { NodeReportSharedWithPeers } from '../../exporter/model/peers.ts';
 import { CpgReason } from '../../src/index.ts';
-import { corosync, pass, read, scrape } from '../support/simulation.ts';
+import { cluster, corosync, pass, read, scrape } from '../support/simulation.ts';
 
 /** The IDs of the nodes for which the local exporter has a report. */
 const listReportingNodes = async () => Object.keys((await read()).peerReports).join();
@@ -121,4 +121,30 @@ test('a late message does not make the clock of its sender look slow, but a step
   await pass(300);
   expect(await send(10_000, 0)).toBe(0);
   expect(await send(11_000, 1)).toBeCloseTo(11_000, -3);
+});
+
+test('a node failure waits for the history of the peers, which may show a clean shutdown', async () => {
+  const getDelay = async () =>
+    (await read()).alerts.find(({ check }) => check.id === 'CorosyncNodeVanished')
+      ?.forSeconds;
+  corosync.deliver(2, '{"quorate":true,"stays":[],"paced":true}');
+  corosync.join([1, 2, 3, 4]);
+  await pass(2);
+  expect(await getDelay()).toBe(90);
+  const news = [{ kind: 'pause', time: Date.now(), seconds: 2 }];
+  corosync.deliver(2, JSON.stringify({ history: { news } }));
+  await read();
+  expect(await getDelay()).toBe(10);
+});
+
+test('a released reboot request is handed over only while its claim could still be held', async () => {
+  const group = 'corosync-exporter-questions';
+  const sent: string[] = [];
+  corosync.onMulticast = (text, to) => void (to === group && sent.push(text));
+  corosync.deliver(2, '{"question":"a","over":true}', group);
+  await cluster.prepareExit();
+  expect(sent).toEqual(['{"claims":[],"released":["a"]}']);
+  await pass(600);
+  await cluster.prepareExit();
+  expect(sent).toHaveLength(1);
 });

@@ -179,7 +179,7 @@ test.each([
     });
     expect(sent.length).toBeLessThanOrEqual(limit);
     expect(sent.length).toBeGreaterThan(limit - 4);
-    await run(75);
+    await run(150);
     expect((await read()).peerReports[2]?.failoverBlockers?.[0]?.cause).toBe('119');
   },
 );
