@@ -11,6 +11,7 @@ Each cluster is real, and has one link and a token timeout of 3 s. Every node ru
 const LIMITS = `## Limits
 
 - All nodes share one machine. The network has no latency, and loses packets independently of each other, not in bursts.
+- A fragment is not attributed to its sender, so those of Corosync's own messages are counted too.
 - Only knet over UDP and IPv4 is measured.
 - Packet loss is random, and causes a membership change in some runs. That changes the traffic more than a quiet exporter does, above all with Pacemaker.
 - A rate per hour from a shorter period is extrapolated.
