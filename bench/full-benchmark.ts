@@ -2,7 +2,7 @@ import { createClusterPart } from './cost/cluster.ts';
 import { FULL_TIMING, type Part, type PartOptions, SMOKE_TIMING } from './cost/part.ts';
 import { simulatedPart } from './cost/simulated.ts';
 import { findMetricsOnlyFlag } from './exporters.ts';
-import { type SectionedReport, writeSection } from './report.ts';
+import { runPart, type SectionedReport } from './report.ts';
 import type { Version } from './versions.ts';
 
 /** The parts of `npm run bench`, in the order of the report. */
@@ -35,7 +35,7 @@ The figures are means over all nodes. CPU time comes from the kernel's schedstat
 
 /**
  * Runs parts of the benchmark. Each replaces its section of docs/reports/benchmark.md as soon
- * as it has finished, except in a smoke run. A part that fails does not end the others.
+ * as it has finished, except in a smoke run.
  */
 export async function runFullBenchmark(
   parts: readonly Part[],
@@ -49,18 +49,6 @@ export async function runFullBenchmark(
         metricsOnlyFlag: findMetricsOnlyFlag('current'),
       }
     : { baseline, timing: FULL_TIMING, metricsOnlyFlag: '--metrics-only' };
-  for (const part of parts) {
-    const start = performance.now();
-    try {
-      const paragraphs = await part.measure(options);
-      const seconds = Math.round((performance.now() - start) / 1000);
-      console.log(
-        `\n## ${part.title} (took ${seconds} s)\n\n${paragraphs.join('\n\n')}\n`,
-      );
-      if (!isSmokeRun) writeSection(REPORT, part, paragraphs);
-    } catch (error) {
-      console.error(`The part ${part.name} failed:`, error);
-      process.exitCode = 1;
-    }
-  }
+  for (const part of parts)
+    await runPart(part, () => part.measure(options), isSmokeRun ? undefined : REPORT);
 }

@@ -17,8 +17,9 @@ import { idlePart } from './network/idle.ts';
 import { lossPart, pacemakerLossPart } from './network/loss.ts';
 import { buildOldReleases, mixedPart } from './network/mixed.ts';
 import type { Part, PartOptions } from './network/part.ts';
-import { writeSection } from './network/report.ts';
+import { describeReport } from './network/report.ts';
 import { syncPart } from './network/sync.ts';
+import { runPart } from './report.ts';
 
 const PARTS = [
   lossPart,
@@ -46,11 +47,13 @@ const options: PartOptions = {
   idleMinutes: parsePositiveNumber('idle-minutes'),
 };
 const selected = positionals.length > 0 ? positionals.map(findPart) : PARTS;
+const report = options.release === 'current' ? describeReport(PARTS) : undefined;
+const run = (part: Part) => runPart(part, () => part.measure(options), report);
 
 buildRelease(options.release);
 if (selected.includes(mixedPart)) buildOldReleases();
-const background = selected.filter((part) => part.runsInBackground).map(runPart);
-for (const part of selected) if (!part.runsInBackground) await runPart(part);
+const background = selected.filter((part) => part.runsInBackground).map(run);
+for (const part of selected) if (!part.runsInBackground) await run(part);
 await Promise.all(background);
 
 function parsePositiveNumber(flag: 'runs' | 'loss-seconds' | 'idle-minutes'): number {
@@ -64,20 +67,4 @@ function findPart(name: string): Part {
   if (part !== undefined) return part;
   const names = PARTS.map((each) => each.name).join(', ');
   throw new Error(`Unknown part: ${name}. The parts are ${names}.`);
-}
-
-/** A part that fails keeps its previous section, and does not end the others. */
-async function runPart(part: Part): Promise<void> {
-  const start = performance.now();
-  try {
-    const paragraphs = await part.measure(options);
-    const seconds = Math.round((performance.now() - start) / 1000);
-    console.log(
-      `\n## ${part.title} (took ${seconds} s)\n\n${paragraphs.join('\n\n')}\n`,
-    );
-    if (options.release === 'current') writeSection(PARTS, part, paragraphs);
-  } catch (error) {
-    console.error(`The part ${part.name} failed:`, error);
-    process.exitCode = 1;
-  }
 }

@@ -60,8 +60,30 @@ export interface SectionedReport {
   readonly limits: string;
 }
 
-/** Replaces the section of one part in a report, and keeps those of the other parts. */
-export function writeSection(
+/**
+ * Measures a part and prints its result. With a report, it also replaces the part's section. A
+ * part that fails keeps its previous section, and does not end the others.
+ */
+export async function runPart(
+  part: { readonly name: string; readonly title: string },
+  measure: () => Promise<readonly string[]>,
+  report: SectionedReport | undefined,
+): Promise<void> {
+  const start = performance.now();
+  try {
+    const paragraphs = await measure();
+    const seconds = Math.round((performance.now() - start) / 1000);
+    console.log(
+      `\n## ${part.title} (took ${seconds} s)\n\n${paragraphs.join('\n\n')}\n`,
+    );
+    if (report !== undefined) writeSection(report, part, paragraphs);
+  } catch (error) {
+    console.error(`The part ${part.name} failed:`, error);
+    process.exitCode = 1;
+  }
+}
+
+function writeSection(
   { name, introduction, titles, limits }: SectionedReport,
   part: { readonly name: string; readonly title: string },
   paragraphs: readonly string[],

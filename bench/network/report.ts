@@ -1,5 +1,4 @@
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
-import { describeOrigin, getReportPath } from '../report.ts';
+import type { SectionedReport } from '../report.ts';
 import type { Part } from './part.ts';
 
 const INTRODUCTION = `# Network load
@@ -17,22 +16,10 @@ const LIMITS = `## Limits
 - A rate per hour from a shorter period is extrapolated.
 - The [benchmark](benchmark.md) has the CPU time that the exporters cause in a healthy Corosync.`;
 
-/** Replaces the section of one part in docs/reports/network.md, and keeps the others. */
-export function writeSection(
-  allParts: readonly Part[],
-  part: Part,
-  paragraphs: readonly string[],
-): void {
-  const file = getReportPath('network');
-  const existing = existsSync(file)
-    ? readFileSync(file, 'utf8').split(/^(?=## )/m)
-    : [];
-  const origin = `Part \`${part.name}\` · ${describeOrigin()}`;
-  const sections = allParts.flatMap(({ title }) =>
-    title === part.title
-      ? [[`## ${title}`, origin, ...paragraphs].join('\n\n')]
-      : existing.filter((section) => section.startsWith(`## ${title}\n`)),
-  );
-  const blocks = [INTRODUCTION, ...sections, LIMITS].map((block) => block.trim());
-  writeFileSync(file, `${blocks.join('\n\n')}\n`);
-}
+/** Describes docs/reports/network.md, which has one section for each part. */
+export const describeReport = (parts: readonly Part[]): SectionedReport => ({
+  name: 'network',
+  introduction: INTRODUCTION,
+  titles: parts.map(({ title }) => title),
+  limits: LIMITS,
+});
