@@ -1,3 +1,9 @@
+/** How many pings were sent on a link, and how many of them got no reply. */
+export interface PingCounts {
+  readonly sent: number;
+  readonly lost: number;
+}
+
 /** What one node has measured on one knet link to one peer. Undefined means unknown. */
 export interface MeasuredLinkQuality {
   /** The mean round trip between the last two readings, which are 10 to 16 s apart. */
@@ -11,8 +17,11 @@ export interface MeasuredLinkQuality {
    * between two readings count once, and so does an outage of any length.
    */
   readonly lossEpisodes: number;
-  /** The pings without a reply in the last 45 seconds. It is not sent to the peers. */
-  readonly recentlyLostPings?: number | undefined;
+  /**
+   * The pings of the last 45 seconds, or since the peer has joined. It is undefined while the
+   * link is down, and is not sent to the peers.
+   */
+  readonly recentPings?: PingCounts | undefined;
   /** Pings have been lost repeatedly, and that has not stopped. */
   readonly isLossRecurring: boolean;
   /** The largest payload that knet can send, which is the path MTU less all headers. */

@@ -246,9 +246,6 @@ export class PeerExporterMessaging {
 }
 
 const findPacketLoss = ({ links = [], totem }: CorosyncState): PacketLossEvidence => ({
-  recentlyLostPings: Math.max(
-    0,
-    ...links.map(({ quality }) => quality?.recentlyLostPings ?? 0),
-  ),
+  recentPings: links.flatMap(({ quality }) => quality?.recentPings ?? []),
   totemErrors: totem && totem.mcast_retx + totem.operational_token_lost,
 });

@@ -1,12 +1,14 @@
+import type { PingCounts } from '../model/link-quality.ts';
+
 /** How long the network counts as troubled after a membership change or a retransmit. */
 const SETTLING_MS = 20_000;
-/** One missing reply can belong to a ping that is still in flight. */
-const MIN_LOST_PINGS = 2;
+/** This allows one of the usual 60 recent pings, which may still be in flight. */
+const MAX_LOSS_RATIO = 0.02;
 
 /** What one read of Corosync shows about packet loss. */
 export interface PacketLossEvidence {
-  /** The most pings that any one link has lost recently. */
-  readonly recentlyLostPings: number;
+  /** The recent pings of each link that is up. */
+  readonly recentPings: readonly PingCounts[];
   /** The sum of Totem's counters of retransmits and token losses, if they are known. */
   readonly totemErrors: number | undefined;
 }
@@ -17,11 +19,13 @@ export interface PacketLossEvidence {
  */
 export class CalmDetector {
   #disturbedAt = performance.now();
-  #isLosingPings = false;
+  #mayBeLosingPings = false;
   #totemErrors: number | undefined;
 
   get isCalm(): boolean {
-    return !this.#isLosingPings && performance.now() - this.#disturbedAt >= SETTLING_MS;
+    return (
+      !this.#mayBeLosingPings && performance.now() - this.#disturbedAt >= SETTLING_MS
+    );
   }
 
   /** Notes that the members of the cluster have changed, or that an exporter has joined. */
@@ -29,8 +33,11 @@ export class CalmDetector {
     this.#disturbedAt = performance.now();
   }
 
-  update({ recentlyLostPings, totemErrors }: PacketLossEvidence): void {
-    this.#isLosingPings = recentlyLostPings >= MIN_LOST_PINGS;
+  update({ recentPings, totemErrors }: PacketLossEvidence): void {
+    // After a membership change, a link has no pings yet that could show a loss.
+    this.#mayBeLosingPings = recentPings.some(
+      ({ sent, lost }) => sent === 0 || lost > sent * MAX_LOSS_RATIO,
+    );
     if (totemErrors === undefined) return;
     if (totemErrors > (this.#totemErrors ?? totemErrors))
       this.#disturbedAt = performance.now();

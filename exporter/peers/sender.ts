@@ -28,6 +28,11 @@ const TROUBLED_UNPACED_MESSAGES_PER_MINUTE = 4;
 /** An unchanged report is repeated, so that the peers notice an exporter that hangs. */
 const REPEAT_INTERVAL_MS = 300_000;
 /**
+ * A message costs Corosync little if the token has not come to rest since the last one. So a
+ * repetition follows a peer's message this much earlier, and all nodes repeat together.
+ */
+const EARLY_REPEAT_MS = 30_000;
+/**
  * Exporters before 0.8.0 drop a report after 45 s, and look only at the latest one on each of
  * their reads. Reads are up to 16 s apart, so this interval satisfies both limits.
  */
@@ -54,6 +59,8 @@ interface DeliveredReport {
   readonly linkQuality: string;
   /** When it was sent, on the monotonic clock. */
   readonly sentAt: number;
+  /** A peer has sent a message shortly before the repetition was due. */
+  readonly repeatsEarly?: true;
 }
 
 /** What a `PeerMessageSender` shares with the rest of the peer exchange. */
@@ -122,8 +129,10 @@ export class PeerMessageSender {
   /** Handles an event in the group. Returns true if the next datagram may now be sent. */
   handle(event: CpgEvent, localId: number | undefined): boolean {
     if (event.kind === 'confchg' && event.joined.length > 0) this.#handleJoin();
+    if (event.kind !== 'deliver') return false;
+    if (event.nodeid !== localId) return this.#advanceRepetition();
     const message = this.#inFlight?.message;
-    if (event.kind !== 'deliver' || event.nodeid !== localId || !message) return false;
+    if (!message) return false;
     if (Buffer.from(event.message).toString() !== message.datagrams[0]) return false;
     this.#inFlight = undefined;
     message.datagrams.shift();
@@ -167,6 +176,16 @@ export class PeerMessageSender {
     this.#deliveredReport = undefined;
     this.#deliveredPredictionId = undefined;
     this.#unfinished.clear();
+  }
+
+  /** Makes the repetition of the report due now, if it is nearly due. Returns whether it was. */
+  #advanceRepetition(): boolean {
+    const delivered = this.#deliveredReport;
+    if (delivered === undefined || delivered.repeatsEarly) return false;
+    const ageMs = performance.now() - delivered.sentAt;
+    if (ageMs < REPEAT_INTERVAL_MS - EARLY_REPEAT_MS) return false;
+    this.#deliveredReport = { ...delivered, repeatsEarly: true };
+    return true;
   }
 
   /** Returns the most urgent message that may be sent now, and counts those that must wait. */
@@ -215,6 +234,7 @@ export class PeerMessageSender {
     const { essentials, linkQuality, sentAt } = this.#describe(report);
     const ageMs = sentAt - delivered.sentAt;
     return (
+      delivered.repeatsEarly ||
       essentials !== delivered.essentials ||
       (linkQuality !== delivered.linkQuality && ageMs >= LINK_QUALITY_INTERVAL_MS) ||
       ageMs >= (hasOlderPeer ? UNPACED_INTERVAL_MS : REPEAT_INTERVAL_MS)

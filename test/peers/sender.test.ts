@@ -107,6 +107,22 @@ test.each([
   },
 );
 
+test('a repetition that is nearly due follows the message of a peer at once', async () => {
+  setSimulatedLinkState(corosync, 3, 1, false);
+  await pass(2);
+  sent = [];
+  const deliverAndCount = async () => {
+    corosync.deliver(2, peerReport);
+    await pass(0.1);
+    return sent.length;
+  };
+  await pass(260);
+  expect(await deliverAndCount()).toBe(0);
+  await pass(15);
+  expect(await deliverAndCount()).toBe(1);
+  expect(await deliverAndCount()).toBe(1);
+});
+
 test('a changed report is sent at once, and once', async () => {
   setSimulatedLinkState(corosync, 3, 1, false);
   await pass(2);
@@ -144,6 +160,20 @@ test('under packet loss, history waits and trickles, and all of it is sent once 
   expect(
     value('corosync_exporter_send_deferrals_total{kind="history"}'),
   ).toBeGreaterThan(50);
+});
+
+test('after a membership change, history waits until pings have shown that the links are good', async () => {
+  corosync.join([1, 3, 4, 5]);
+  await pass(5);
+  corosync.join([1, 2, 3, 4, 5]);
+  pause();
+  await pass(35);
+  lostPings = 1;
+  await run(120);
+  expect(listSentPauses()).toEqual([]);
+  lostPings = 0;
+  await run(60);
+  expect(listSentPauses()).toHaveLength(1);
 });
 
 test('history waits while Totem retransmits', async () => {

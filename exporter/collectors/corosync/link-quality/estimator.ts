@@ -1,4 +1,4 @@
-import type { MeasuredLinkQuality } from '../../../model/link-quality.ts';
+import type { MeasuredLinkQuality, PingCounts } from '../../../model/link-quality.ts';
 import { MINUTE_SECONDS } from '../../../util/time.ts';
 import { PROXMOX_MAX_ROUND_TRIP_SECONDS } from './limits.ts';
 import { isFaultStillRecurring, NETWORK_FAULT_LOOKBACK_SECONDS } from './recurrence.ts';
@@ -24,10 +24,8 @@ export interface KnetLinkCounterReading {
 }
 
 /** The pings between two readings. */
-interface PingInterval {
+interface PingInterval extends PingCounts {
   readonly endedAtSeconds: number;
-  readonly sent: number;
-  readonly lost: number;
 }
 
 /** How many consecutive readings must agree on a high latency or a small MTU. */
@@ -49,6 +47,7 @@ export class LinkQualityEstimator {
   #previous: KnetLinkCounterReading | undefined;
   /** Oldest first. Beyond the period of the loss ratio, only those with losses are kept. */
   #intervals: readonly PingInterval[] = [];
+  #interruptedAtSeconds = Number.NEGATIVE_INFINITY;
   #latenciesSeconds: readonly number[] = [];
   #mtusBytes: readonly number[] = [];
 
@@ -71,6 +70,7 @@ export class LinkQualityEstimator {
       this.#intervals = this.#intervals.filter(
         ({ endedAtSeconds }) => endedAtSeconds < previous.atSeconds,
       );
+      this.#interruptedAtSeconds = reading.atSeconds;
       this.#latenciesSeconds = [];
       this.#mtusBytes = [];
     }
@@ -86,18 +86,18 @@ export class LinkQualityEstimator {
       .filter((age) => age < NETWORK_FAULT_LOOKBACK_SECONDS);
     const latencies = isConnected ? this.#latenciesSeconds : [];
     const mtus = isConnected ? this.#mtusBytes : [];
+    const all = this.#countPingsSince(nowSeconds - LOSS_RATIO_LOOKBACK_SECONDS);
+    const recent = this.#countPingsSince(
+      Math.max(nowSeconds - RECENT_LOSS_SECONDS, this.#interruptedAtSeconds),
+    );
     return {
       recentLatencySeconds: latencies.at(-1),
       // A busy host delays some pings, whereas a slow network delays all of them.
       sustainedLatencySeconds:
         latencies.length === CONFIRMING_READINGS ? Math.min(...latencies) : undefined,
-      lossRatio: this.#getLossRatio(nowSeconds),
+      lossRatio: all.sent > 0 ? all.lost / all.sent : undefined,
       lossEpisodes: lossAgesSeconds.length,
-      recentlyLostPings: this.#intervals
-        .filter(
-          ({ endedAtSeconds }) => nowSeconds - endedAtSeconds < RECENT_LOSS_SECONDS,
-        )
-        .reduce((sum, { lost }) => sum + lost, 0),
+      recentPings: isConnected && this.#previous ? recent : undefined,
       isLossRecurring: isFaultStillRecurring(lossAgesSeconds, MIN_LOSS_EPISODES),
       // A lost probe of the path MTU discovery lowers the value for a while.
       mtuBytes: mtus.length > 0 ? Math.max(...mtus) : undefined,
@@ -121,14 +121,14 @@ export class LinkQualityEstimator {
     ];
   }
 
-  #getLossRatio(nowSeconds: number): number | undefined {
+  #countPingsSince(sinceSeconds: number): PingCounts {
     let [sent, lost] = [0, 0];
     for (const interval of this.#intervals) {
-      if (nowSeconds - interval.endedAtSeconds >= LOSS_RATIO_LOOKBACK_SECONDS) continue;
+      if (interval.endedAtSeconds <= sinceSeconds) continue;
       sent += interval.sent;
       lost += interval.lost;
     }
-    return sent > 0 ? lost / sent : undefined;
+    return { sent, lost };
   }
 }
 

@@ -180,7 +180,7 @@ function selectAffectedPairs(
 function combineEnds({ from, to, ends }: ReportedPair): DegradedNodePairLink {
   const pick = (
     choose: (...values: number[]) => number,
-    key: Exclude<keyof MeasuredLinkQuality, 'isLossRecurring'>,
+    key: Exclude<keyof MeasuredLinkQuality, 'isLossRecurring' | 'recentPings'>,
   ): number | undefined => {
     const values = ends.flatMap((end) => end[key] ?? []);
     return values.length > 0 ? choose(...values) : undefined;

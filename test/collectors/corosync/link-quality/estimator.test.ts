@@ -159,7 +159,7 @@ test('a link that is down has no latency and no MTU', () => {
   const link = new SimulatedLink();
   link.advanceQuietly(60);
   expect(link.qualityWhileDown).toEqual({
-    recentlyLostPings: 0,
+    recentPings: undefined,
     lossRatio: 0,
     lossEpisodes: 0,
     isLossRecurring: false,
