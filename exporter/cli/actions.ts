@@ -3,7 +3,11 @@ import type { RebootAnswer } from '../model/reboot.ts';
 import { version } from '../util/version.ts';
 import type { CommandLine } from './arguments.ts';
 import { formatCommandHelp, formatProgramHelp } from './help.ts';
-import { formatRebootAnswer, requestReboot, requestRelease } from './may-reboot.ts';
+import {
+  formatRebootAnswer,
+  requestReboot,
+  requestRelease,
+} from './may-reboot/command.ts';
 import { findControlSocketDirectory } from './running-exporter.ts';
 import { formatJsonLine, printAndExit } from './terminal.ts';
 
@@ -12,7 +16,7 @@ type Action = (config: ExporterConfig, commandLine: CommandLine) => Promise<void
 /** The implementation of each command. Each one imports only the modules that it needs. */
 export const commandHandlers: Readonly<Record<CommandLine['action'], Action>> = {
   async serve(config, { demo }) {
-    const { startExporterDaemon } = await import('./serve.ts');
+    const { startExporterDaemon } = await import('./serve/serve.ts');
     await startExporterDaemon(config, demo);
   },
   async once(config, { demo }) {
@@ -23,15 +27,15 @@ export const commandHandlers: Readonly<Record<CommandLine['action'], Action>> = 
     printAndExit(text, /^corosync_up 1$/m.test(text) ? 0 : 1);
   },
   async status(config, commandLine) {
-    const { runStatusCommand } = await import('./status-command.ts');
+    const { runStatusCommand } = await import('./status/command.ts');
     await runStatusCommand(config, commandLine);
   },
   async history(config, commandLine) {
-    const { runHistoryCommand } = await import('./history-command.ts');
+    const { runHistoryCommand } = await import('./history/command.ts');
     await runHistoryCommand(config, commandLine);
   },
   async check(config, commandLine) {
-    const { runCheckCommand } = await import('./check-command.ts');
+    const { runCheckCommand } = await import('./check/command.ts');
     await runCheckCommand(config, commandLine);
   },
   async 'may-reboot'(config, commandLine) {
@@ -40,7 +44,7 @@ export const commandHandlers: Readonly<Record<CommandLine['action'], Action>> = 
     printAndExit(format(answer), answer.yes ? 0 : 1);
   },
   async doctor(config, { demo }) {
-    const { runDoctor } = await import('./doctor.ts');
+    const { runDoctor } = await import('./doctor/doctor.ts');
     await runDoctor(config, demo);
   },
   async 'config.check'(config) {
@@ -71,7 +75,7 @@ async function obtainRebootAnswer(
   }
   const isMetricsOnly = config['metrics-only'];
   if (release) return requestRelease(directory, node, force, isMetricsOnly);
-  const { askCephIfLocalDaemonsCanStop } = await import('./ceph-query.ts');
+  const { askCephIfLocalDaemonsCanStop } = await import('../reboot/ceph/query.ts');
   const ceph = demo ? undefined : await askCephIfLocalDaemonsCanStop();
   return requestReboot(directory, { node, dryRun, ceph }, isMetricsOnly);
 }

@@ -9,8 +9,8 @@ import { type CephOkToStopResult, isCephOkToStopResult } from '../model/ceph.ts'
 import type { LockReleaseResult, RebootAnswer } from '../model/reboot.ts';
 import { log } from '../util/log.ts';
 import { parseJsonObject } from '../util/validate.ts';
-import type { NagiosCheckResult } from './check.ts';
-import type { CheckJsonV1 } from './check-json-v1.ts';
+import type { NagiosCheckResult } from './check/check.ts';
+import type { CheckJsonV1 } from './check/json-v1.ts';
 
 /** The requests that the running exporter accepts on its control socket, by name. */
 export interface ControlSocketHandlers {

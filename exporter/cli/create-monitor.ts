@@ -4,9 +4,9 @@ import { createComponentStatusReaders } from '../collectors/index.ts';
 import { pacemakerCollector } from '../collectors/pacemaker/collector.ts';
 import { type ExporterConfig, listDisabledCollectors } from '../config/config.ts';
 import type { ClusterState } from '../health/state.ts';
-import { listLocalCephDaemons } from '../monitor/ceph-daemons.ts';
 import { ClusterMonitor, type MonitorOptions } from '../monitor/cluster-monitor.ts';
 import { nativeCorosyncClient } from '../monitor/native-client.ts';
+import { listLocalCephDaemons } from '../reboot/ceph/daemons.ts';
 
 /** Creates the monitor for the local cluster, or for the simulated cluster of `--demo`. */
 export async function createClusterMonitor(

@@ -1,11 +1,11 @@
 import { listProblems } from '../health/evaluate.ts';
-import { removeSshToLocalNode } from '../health/local-commands.ts';
 import {
   getCombinedResourceManagerState,
   listAllNamesOfNode,
 } from '../health/resource-managers.ts';
 import type { ClusterState } from '../health/state.ts';
 import { needsOperatorAction, type Problem } from '../model/problem.ts';
+import { removeSshToLocalNode } from '../status/local-commands.ts';
 
 /**
  * Lists the current problems for `check`, `doctor` and `status`. If this process has not

@@ -5,8 +5,11 @@ import {
   explainControlSocketFailure,
   sendControlRequest,
 } from './control-socket.ts';
-import { findDemoSocketDirectory } from './demo-directory.ts';
-import { getStateDirectory, isControlSocketListening } from './state-directory.ts';
+import { findDemoSocketDirectory } from './serve/demo-directory.ts';
+import {
+  getStateDirectory,
+  isControlSocketListening,
+} from './serve/state-directory.ts';
 
 /** A running exporter's reply to a request, or why it could not be asked. */
 export type ExporterReplyOrFailure<Reply> =

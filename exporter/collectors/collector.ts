@@ -1,3 +1,4 @@
+import type { CorosyncState } from '../corosync/state.ts';
 import type { CheckDefinition } from '../model/check.ts';
 import type { ExceededInputLimit } from '../model/limit.ts';
 import type { MetricDefinition } from '../model/metric.ts';
@@ -7,7 +8,6 @@ import type {
   ResourceManagerEvent,
   ResourceManagerState,
 } from '../model/service.ts';
-import type { CorosyncState } from './corosync/state.ts';
 
 /**
  * Monitors one component of the cluster, such as Pacemaker or DRBD. Apart from its reader,

@@ -1,5 +1,5 @@
+import { parseLegacyOverrideKey } from '../compat/phrases.ts';
 import { allChecks, PROMETHEUS_ONLY_ALERTS } from '../health/catalog.ts';
-import { parseLegacyOverrideKey } from '../health/legacy-phrases.ts';
 import type { AlertDelayOverride, CheckResultSelector } from '../health/overrides.ts';
 import { parseDurationMs } from './duration.ts';
 import type { YamlSetting } from './yaml.ts';

@@ -3,7 +3,7 @@ import type { PacemakerStatusReader } from '../collectors/pacemaker/reader.ts';
 import {
   decodeLockGroupMessage,
   encodeLockGroupMessage,
-} from '../peers/lock-messages.ts';
+} from '../formats/lock-messages.ts';
 import { SimulatedCorosync } from './simulated-corosync.ts';
 import { createDemoPacemakerReader } from './simulated-pacemaker.ts';
 

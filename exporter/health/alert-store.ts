@@ -1,15 +1,15 @@
 import { readFileSync, renameSync, statSync } from 'node:fs';
 import { rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Problem } from '../model/problem.ts';
-import { log } from '../util/log.ts';
 import {
   getAlertTimerFileKey,
   type ProblemWithDuration,
   parseAlertTimerFile,
   type SavedFailingCheckDuration,
   serializeAlertTimerFile,
-} from './legacy-timer-file.ts';
+} from '../formats/timer-file.ts';
+import type { Problem } from '../model/problem.ts';
+import { log } from '../util/log.ts';
 
 const SAVE_INTERVAL_SECONDS = 30;
 /**

@@ -1,8 +1,8 @@
-import type { Problem } from '../model/problem.ts';
 import {
   type LegacyOverrideKeyPattern,
   matchesLegacySelector,
-} from './legacy-phrases.ts';
+} from '../compat/phrases.ts';
+import type { Problem } from '../model/problem.ts';
 
 /** Selects the results of one check, optionally only those for one node or resource. */
 export interface CheckResultSelector {

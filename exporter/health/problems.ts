@@ -1,12 +1,12 @@
-import { getLocalNodeName } from '../collectors/corosync/config.ts';
-import { getStatusIfAvailable } from '../collectors/corosync/daemon.ts';
 import { collectors } from '../collectors/index.ts';
+import { legacySelectorNamesKnownObjects } from '../compat/phrases.ts';
+import { getLocalNodeName } from '../corosync/config.ts';
+import { getStatusIfAvailable } from '../corosync/daemon.ts';
 import type { ExceededInputLimit } from '../model/limit.ts';
 import { createProblem, type Problem } from '../model/problem.ts';
 import type { ResourceManagerState } from '../model/service.ts';
 import { allChecks } from './catalog.ts';
 import * as checks from './checks.ts';
-import { legacySelectorNamesKnownObjects } from './legacy-phrases.ts';
 import type { AlertDelayOverride, CheckResultSelector } from './overrides.ts';
 import type { ClusterState } from './state.ts';
 

@@ -1,6 +1,6 @@
-import { getStatusIfAvailable } from '../collectors/corosync/daemon.ts';
 import { warnIfFailoverLacksUpToDateReplica } from '../collectors/drbd/service-data.ts';
 import { collectors } from '../collectors/index.ts';
+import { getStatusIfAvailable } from '../corosync/daemon.ts';
 import type { HaService, ResourceManagerState } from '../model/service.ts';
 import type { ClusterState } from './state.ts';
 

@@ -1,3 +1,5 @@
+import { isLegacyPeerReportingOwnFailure } from '../compat/departures.ts';
+import type { ParsedPeerHistory } from '../formats/history-message.ts';
 import {
   type ClusterEvent,
   getEventId,
@@ -9,8 +11,6 @@ import type { Node } from '../model/node.ts';
 import type { ResourceManagerEvent } from '../model/service.ts';
 import { bootId } from './clock.ts';
 import { CLOCK_SKEW_TOLERANCE_MS } from './clock-offset.ts';
-import { isLegacyPeerReportingOwnFailure } from './legacy-departures.ts';
-import type { ParsedPeerHistory } from './legacy-sync-format.ts';
 import { PeerClockOffsetEstimator } from './peer-clocks.ts';
 import type { HistoryStore } from './store.ts';
 

@@ -1,3 +1,5 @@
+import { getEventsForLegacyPeers } from '../compat/departures.ts';
+import { parsePeerHistory, serializePeerHistory } from '../formats/history-message.ts';
 import {
   type ClusterEvent,
   getDepartureKind,
@@ -6,10 +8,7 @@ import {
   isNodeFailure,
   type NodeFailureEvent,
 } from '../model/event.ts';
-import type {
-  ReceivedPeerHistory,
-  WirePeerHistory,
-} from '../model/legacy-history-sync.ts';
+import type { ReceivedPeerHistory, WirePeerHistory } from '../model/history-sync.ts';
 import type { Node } from '../model/node.ts';
 import type { Alert } from '../model/problem.ts';
 import type { ResourceManagerEvent } from '../model/service.ts';
@@ -21,8 +20,6 @@ import {
   deriveMembershipEvents,
 } from './derive-events.ts';
 import { isEventSentToPeers, ObservedEventRecorder } from './event-log.ts';
-import { getEventsForLegacyPeers } from './legacy-departures.ts';
-import { parsePeerHistory, serializePeerHistory } from './legacy-sync-format.ts';
 import { type MembershipChange, MembershipLog } from './membership-log.ts';
 import type { MembershipRecord } from './membership-record.ts';
 import { getRingSequence } from './ring-position.ts';

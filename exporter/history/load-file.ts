@@ -1,6 +1,6 @@
 import { copyFile, readFile, rename, stat } from 'node:fs/promises';
+import { type HistoryFileContents, parseHistoryFile } from '../formats/history-file.ts';
 import { log } from '../util/log.ts';
-import { type HistoryFileContents, parseHistoryFile } from './file-format.ts';
 import { getMembershipRecordKey } from './membership-record.ts';
 
 // The retention limits keep a history file well below these. A larger one would exhaust the

@@ -1,7 +1,7 @@
 import { uptime } from 'node:os';
+import { serializeMembershipRecord } from '../formats/membership-record.ts';
 import type { JoinedRing } from '../model/ring.ts';
 import { bootId } from './clock.ts';
-import { serializeMembershipRecord } from './legacy-record-format.ts';
 import {
   extendRecordDurationToNow,
   isRecordedByLocalNode,

@@ -1,3 +1,4 @@
+import type { ParsedPeerHistory } from '../formats/history-message.ts';
 import type { Node } from '../model/node.ts';
 import { getMonotonicOrigin, MIN_STEP_MS } from './clock.ts';
 import {
@@ -5,7 +6,6 @@ import {
   type ClockOffsetMsByBootId,
   MIN_CORRECTED_CLOCK_OFFSET_MS,
 } from './clock-offset.ts';
-import type { ParsedPeerHistory } from './legacy-sync-format.ts';
 
 /**
  * How long a measurement of a peer's clock is compared with later ones. An idle peer sends a

@@ -1,5 +1,3 @@
-import { type ClusterEvent, getEventId } from '../model/event.ts';
-import { bootId, ClockStepDetector } from './clock.ts';
 import {
   formatEventLine,
   formatHistoryFile,
@@ -7,7 +5,9 @@ import {
   HISTORY_FILE_NAME,
   type HistoryFileContents,
   parseHistoryFile,
-} from './file-format.ts';
+} from '../formats/history-file.ts';
+import { type ClusterEvent, getEventId } from '../model/event.ts';
+import { bootId, ClockStepDetector } from './clock.ts';
 import { DurableAppendOnlyFile } from './journal.ts';
 import { loadHistoryFile } from './load-file.ts';
 import {

@@ -1,3 +1,4 @@
+import { mergeStoredAndDerivedDepartures } from '../compat/departures.ts';
 import {
   type ClusterEvent,
   getDepartedNode,
@@ -7,7 +8,6 @@ import type { Node } from '../model/node.ts';
 import { mergeAlertPeriodsOfAllExporters } from './alert-periods.ts';
 import { CLOCK_SKEW_TOLERANCE_MS, convertEventToLocalClock } from './clock-offset.ts';
 import type { DerivedMembershipEvents } from './derive-events.ts';
-import { mergeStoredAndDerivedDepartures } from './legacy-departures.ts';
 
 type ResourceEvent = Extract<ClusterEvent, { readonly resource: string }>;
 

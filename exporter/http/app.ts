@@ -4,6 +4,7 @@ import express, {
   type Request,
   type RequestHandler,
 } from 'express';
+import { serializeStateV1 } from '../compat/state-v1/state.ts';
 import { DEFAULT_METRICS_PATH } from '../config/settings.ts';
 import type { WebConfig } from '../config/web-config.ts';
 import type { ClusterState } from '../health/state.ts';
@@ -16,7 +17,6 @@ import type { ClusterMonitor } from '../monitor/cluster-monitor.ts';
 import { log } from '../util/log.ts';
 import { createHistoryJsonHandler, createStatusJsonHandler } from './api/routes.ts';
 import { requireBasicAuth } from './basic-auth.ts';
-import { serializeStateV1 } from './legacy-state-v1.ts';
 import { createMayRebootHandler, createRebootCheckHandler } from './reboot-routes.ts';
 import { createServiceDiscoveryHandler } from './service-discovery.ts';
 import { shareResponseBetweenRequests } from './shared-response.ts';

@@ -1,6 +1,6 @@
 import type { Request, RequestHandler, Response } from 'express';
 import type { RebootAnswer } from '../model/reboot.ts';
-import type { RebootApprover } from '../monitor/reboot-approver.ts';
+import type { RebootApprover } from '../reboot/approver.ts';
 
 /** The headers with which browsers mark a request that no user has asked for yet. */
 const PREFETCH_HEADERS = ['Sec-Purpose', 'Purpose', 'X-Purpose', 'X-Moz'] as const;

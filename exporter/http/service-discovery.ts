@@ -1,6 +1,6 @@
 import { isIP, isIPv6 } from 'node:net';
 import type { RequestHandler } from 'express';
-import type { ConfiguredNode } from '../collectors/corosync/config.ts';
+import type { ConfiguredNode } from '../corosync/config.ts';
 import type { ClusterMonitor } from '../monitor/cluster-monitor.ts';
 
 /** One target group in the format of Prometheus' HTTP service discovery. */

@@ -1,4 +1,4 @@
-import type { ReceivedPeerHistory } from './legacy-history-sync.ts';
+import type { ReceivedPeerHistory } from './history-sync.ts';
 import type { LinkQualityPeerReport } from './link-quality.ts';
 import type { Node } from './node.ts';
 import type { FailoverBlocker } from './service.ts';

@@ -1,10 +1,16 @@
 import type { ComponentStatusReader } from '../collectors/collector.ts';
-import { getFailureDetectionSeconds } from '../collectors/corosync/config.ts';
-import { buildLinkQualityPeerReport } from '../collectors/corosync/link-quality/peer-report.ts';
-import { listDownLinksByNodeId } from '../collectors/corosync/links.ts';
-import type { CorosyncState } from '../collectors/corosync/state.ts';
 import { collectors } from '../collectors/index.ts';
-import type { CorosyncClient } from '../corosync-client/client.ts';
+import { listDownLinksByNodeId } from '../collectors/links/links.ts';
+import { buildLinkQualityPeerReport } from '../collectors/links/quality/peer-report.ts';
+import type { CorosyncClient } from '../corosync/client.ts';
+import { getFailureDetectionSeconds } from '../corosync/config.ts';
+import { runPollLoop } from '../corosync/poll-loop.ts';
+import { CorosyncSession } from '../corosync/session.ts';
+import {
+  CorosyncSnapshotReader,
+  type LocalCorosyncSnapshot,
+} from '../corosync/snapshot-reader.ts';
+import type { CorosyncState } from '../corosync/state.ts';
 import { AlertTracker } from '../health/alert-tracker.ts';
 import { evaluateChecks } from '../health/evaluate.ts';
 import { createCollectorFailureProblem } from '../health/problems.ts';
@@ -14,22 +20,16 @@ import { EventHistory } from '../history/history.ts';
 import type { HistoryStore } from '../history/store.ts';
 import type { CephDaemon } from '../model/ceph.ts';
 import type { ClusterEvent } from '../model/event.ts';
-import type { RebootLockStore } from '../peers/lock-store.ts';
+import { RebootApprover } from '../reboot/approver.ts';
+import type { RebootLockStore } from '../reboot/lock/store.ts';
+import { NamedStepExceptionGuard } from '../util/exception-guard.ts';
 import { CollectorErrorLog } from './collector-error-log.ts';
 import {
   type CollectorRunOutcome,
   runStatusReaderCatchingErrors,
 } from './collector-runner.ts';
-import { NamedStepExceptionGuard } from './exception-guard.ts';
 import { PeerExporterMessaging } from './peer-network.ts';
-import { runPollLoop } from './poll-loop.ts';
-import { RebootApprover } from './reboot-approver.ts';
 import { ScrapeTimeBudget } from './scrape-budget.ts';
-import { CorosyncSession } from './session.ts';
-import {
-  CorosyncSnapshotReader,
-  type LocalCorosyncSnapshot,
-} from './snapshot-reader.ts';
 
 const DEFAULT_DISPATCH_INTERVAL_MS = 1_000;
 /**

@@ -2,7 +2,7 @@ import type {
   ComponentStatusReader,
   ComponentStatusReadResult,
 } from '../collectors/collector.ts';
-import type { CorosyncState } from '../collectors/corosync/state.ts';
+import type { CorosyncState } from '../corosync/state.ts';
 import type { ClusterState } from '../health/state.ts';
 
 /** The outcome of running one collector's reader. */

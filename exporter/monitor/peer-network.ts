@@ -1,7 +1,9 @@
 import type { CpgEvent } from '../../src/index.ts';
-import type { CorosyncState } from '../collectors/corosync/state.ts';
+import type { CorosyncSession } from '../corosync/session.ts';
+import type { CorosyncState } from '../corosync/state.ts';
+import { supportsRebootLock } from '../formats/peer-messages.ts';
 import { bootId, ClockStepCounter } from '../history/clock.ts';
-import type { WirePeerHistory } from '../model/legacy-history-sync.ts';
+import type { WirePeerHistory } from '../model/history-sync.ts';
 import type { ExceededInputLimit } from '../model/limit.ts';
 import type { Node } from '../model/node.ts';
 import type {
@@ -14,10 +16,8 @@ import { MAX_COMPRESSED_KIB, MAX_UNCOMPRESSED_KIB } from '../peers/datagrams.ts'
 import { DuplicateNodeDetector, readUptimeSeconds } from '../peers/duplicate-node.ts';
 import { HistoryDeliveries } from '../peers/history-deliveries.ts';
 import { PeerHistoryWait } from '../peers/history-wait.ts';
-import { supportsRebootLock } from '../peers/legacy-protocol.ts';
 import { LockChannel } from '../peers/lock-channel.ts';
 import { MAX_UNPACED_REPORT_KIB } from '../peers/outgoing-messages.ts';
-import { RebootLock, type RebootLockOptions } from '../peers/reboot-lock.ts';
 import {
   type HistoryMessage,
   MAX_EVENTS_IN_REPORT,
@@ -25,8 +25,8 @@ import {
 } from '../peers/receiver.ts';
 import { PeerMessageSender } from '../peers/sender.ts';
 import { PeerTrafficCounter } from '../peers/traffic-counter.ts';
+import { RebootLock, type RebootLockOptions } from '../reboot/lock/reboot-lock.ts';
 import { formatList } from '../util/text.ts';
-import type { CorosyncSession } from './session.ts';
 
 /** What a `PeerExporterMessaging` needs from the rest of the exporter. */
 export interface PeerExporterMessagingOptions {

@@ -4,10 +4,7 @@ import {
   getEventId,
   isNodeDeparture,
 } from '../model/event.ts';
-import type {
-  WireMembershipRecord,
-  WirePeerHistory,
-} from '../model/legacy-history-sync.ts';
+import type { WireMembershipRecord, WirePeerHistory } from '../model/history-sync.ts';
 import type { NodeReportSharedWithPeers } from '../model/peers.ts';
 import { memoizeByObjectIdentity } from '../util/memoize.ts';
 

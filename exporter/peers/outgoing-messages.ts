@@ -1,15 +1,15 @@
 // Builds the messages that an exporter sends about its own node. sender.ts decides when.
 
-import type { LinkQualityPeerReport } from '../model/link-quality.ts';
-import type { NodeReportSharedWithPeers } from '../model/peers.ts';
-import { MAX_DATAGRAM_BYTES, splitIntoDatagrams } from './datagrams.ts';
-import { type HistoryItem, toWireHistory } from './history-deliveries.ts';
 import {
   appendSendTimeToReport,
   computeDetailsId,
   encodeHistoryMessage,
   encodePeerReport,
-} from './legacy-protocol.ts';
+} from '../formats/peer-messages.ts';
+import type { LinkQualityPeerReport } from '../model/link-quality.ts';
+import type { NodeReportSharedWithPeers } from '../model/peers.ts';
+import { MAX_DATAGRAM_BYTES, splitIntoDatagrams } from './datagrams.ts';
+import { type HistoryItem, toWireHistory } from './history-deliveries.ts';
 
 /** A larger failover prediction is sent apart from the report. With it, that takes two datagrams. */
 const MAX_INLINE_PREDICTION_BYTES = 1_000;

@@ -1,13 +1,5 @@
 import type { CpgEvent } from '../../src/index.ts';
-import { getEventId } from '../model/event.ts';
-import type { ReceivedPeerHistory } from '../model/legacy-history-sync.ts';
-import type {
-  ExporterCpgGroupStats,
-  NodeReportSharedWithPeers,
-} from '../model/peers.ts';
-import { DatagramReassembler, MAX_COMPRESSED_KIB } from './datagrams.ts';
-import type { HistoryDeliveries } from './history-deliveries.ts';
-import { decodeCompressedReportMessage } from './legacy-compressed-report.ts';
+import { decodeCompressedReportMessage } from '../compat/compressed-report.ts';
 import {
   computeDetailsId,
   decodeHistoryMessage,
@@ -16,7 +8,15 @@ import {
   findDetailsId,
   MAX_PEER_REPORT_BYTES,
   splitSendTimeFromReport,
-} from './legacy-protocol.ts';
+} from '../formats/peer-messages.ts';
+import { getEventId } from '../model/event.ts';
+import type { ReceivedPeerHistory } from '../model/history-sync.ts';
+import type {
+  ExporterCpgGroupStats,
+  NodeReportSharedWithPeers,
+} from '../model/peers.ts';
+import { DatagramReassembler, MAX_COMPRESSED_KIB } from './datagrams.ts';
+import type { HistoryDeliveries } from './history-deliveries.ts';
 
 /** A report expires if its sender, which repeats it every five minutes, has hung this long. */
 const REPORT_TTL_MS = 360_000;

@@ -1,12 +1,12 @@
 import type { CpgEvent } from '../../src/index.ts';
-import type { CpgConnection } from '../corosync-client/client.ts';
-import type { WirePeerHistory } from '../model/legacy-history-sync.ts';
+import type { CpgConnection } from '../corosync/client.ts';
+import { encodePeerReport, encodePredictionMessage } from '../formats/peer-messages.ts';
+import type { WirePeerHistory } from '../model/history-sync.ts';
 import type { NodeReportSharedWithPeers, PeerMessageKind } from '../model/peers.ts';
 import { memoizeLast } from '../util/memoize.ts';
 import type { CalmDetector } from './calm-detector.ts';
 import { MAX_DATAGRAM_BYTES } from './datagrams.ts';
 import type { HistoryDeliveries, HistoryItem } from './history-deliveries.ts';
-import { encodePeerReport, encodePredictionMessage } from './legacy-protocol.ts';
 import {
   buildHistoryDatagrams,
   buildReportDatagrams,

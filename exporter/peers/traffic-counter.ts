@@ -1,5 +1,5 @@
 import { CorosyncError, CsError } from '../../src/index.ts';
-import type { CpgConnection } from '../corosync-client/client.ts';
+import type { CpgConnection } from '../corosync/client.ts';
 import {
   PEER_MESSAGE_KINDS,
   type PeerMessageKind,

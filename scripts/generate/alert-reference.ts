@@ -30,6 +30,12 @@ const TITLES: Readonly<Record<string, string>> = {
   exporter: 'The exporter',
 };
 
+/** Where a component keeps its reference.md, if not in `collectors`. */
+const DIRECTORIES: Readonly<Record<string, string>> = {
+  corosync: 'corosync',
+  exporter: 'health',
+};
+
 /** Returns a Markdown link to an alert's entry in the given page. */
 export const linkToAlert = (id: string, page = ''): string =>
   `[${id}](${page}#${id.toLowerCase()})`;
@@ -59,8 +65,7 @@ function renderPrometheusAlerts(): string {
 }
 
 function renderComponent(component: ComponentHealthChecks): string {
-  const directory =
-    component.name === 'exporter' ? 'health' : `collectors/${component.name}`;
+  const directory = DIRECTORIES[component.name] ?? `collectors/${component.name}`;
   const texts = readEntries(`exporter/${directory}/reference.md`);
   const entries = groupVariants(component).map((variants) => {
     const [{ id }] = variants;

@@ -1,4 +1,4 @@
-import { CorosyncNodeWithoutQuorum } from '../../exporter/collectors/corosync/checks.ts';
+import { CorosyncNodeWithoutQuorum } from '../../exporter/corosync/checks.ts';
 import { CorosyncExporterCollectorFailed } from '../../exporter/health/checks.ts';
 import { getAlertReferenceUrl } from '../../exporter/health/reference-url.ts';
 import { fillTemplate } from '../../exporter/util/text.ts';

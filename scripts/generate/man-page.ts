@@ -8,7 +8,7 @@ import {
   SETTING_FLAGS,
 } from '../../exporter/cli/commands.ts';
 import { formatCommandSyntax, formatFlagSyntax } from '../../exporter/cli/help.ts';
-import { DEFAULT_STATE_DIRECTORY } from '../../exporter/cli/state-directory.ts';
+import { DEFAULT_STATE_DIRECTORY } from '../../exporter/cli/serve/state-directory.ts';
 
 const ENVIRONMENT = {
   STATE_DIRECTORY: `The directory with the event history, the alert timers and the control socket. The commands need the same value as the running exporter. The default is ${DEFAULT_STATE_DIRECTORY}.`,

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { buildNagiosCheckResult } from '../../exporter/cli/check.ts';
+import { buildNagiosCheckResult } from '../../exporter/cli/check/check.ts';
+import { formatNagiosOutput } from '../../exporter/cli/check/plugin-output.ts';
 import { listCurrentProblems } from '../../exporter/cli/current-problems.ts';
-import { formatNagiosOutput } from '../../exporter/cli/plugin-output.ts';
 import { listProblems } from '../../exporter/health/evaluate.ts';
 import type { ClusterState } from '../../exporter/health/state.ts';
 import type { Alert } from '../../exporter/model/problem.ts';

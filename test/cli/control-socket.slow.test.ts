@@ -8,7 +8,7 @@ import {
   sendControlRequest,
   serveControlSocket,
 } from '../../exporter/cli/control-socket.ts';
-import { findUsableStateDirectory } from '../../exporter/cli/state-directory.ts';
+import { findUsableStateDirectory } from '../../exporter/cli/serve/state-directory.ts';
 import { log } from '../../exporter/util/log.ts';
 import { EXPORTER_PATH } from '../lab/exporter.ts';
 import { tempDir } from '../support/temp-dir.ts';

@@ -7,7 +7,7 @@ import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import {
   createDemoSocketDirectory,
   findDemoSocketDirectory,
-} from '../../exporter/cli/demo-directory.ts';
+} from '../../exporter/cli/serve/demo-directory.ts';
 import { readConfig } from '../../exporter/config/config.ts';
 import { log } from '../../exporter/util/log.ts';
 import { EXPORTER_PATH } from '../lab/exporter.ts';

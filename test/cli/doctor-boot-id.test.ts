@@ -1,7 +1,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { checkServiceBootId } from '../../exporter/cli/doctor-boot-id.ts';
+import { checkServiceBootId } from '../../exporter/cli/doctor/boot-id.ts';
 import { tempDir } from '../support/temp-dir.ts';
 
 function writeBootId(procDirectory: string, id: string) {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { diagnoseCluster } from '../../exporter/cli/doctor-findings.ts';
+import { diagnoseCluster } from '../../exporter/cli/doctor/findings.ts';
 import { listProblems } from '../../exporter/health/evaluate.ts';
 import type { ClusterState } from '../../exporter/health/state.ts';
 import { formatProblemImpact, type Problem } from '../../exporter/model/problem.ts';

@@ -1,7 +1,7 @@
 import { assert, property, string } from 'fast-check';
 import { expect, test } from 'vitest';
-import { buildNagiosCheckResult } from '../../exporter/cli/check.ts';
-import { diagnoseCluster } from '../../exporter/cli/doctor-findings.ts';
+import { buildNagiosCheckResult } from '../../exporter/cli/check/check.ts';
+import { diagnoseCluster } from '../../exporter/cli/doctor/findings.ts';
 import { listProblems } from '../../exporter/health/evaluate.ts';
 import { serializeStatusV1 } from '../../exporter/http/api/status-v1.ts';
 import { renderPage } from '../../exporter/http/status-page/page.ts';

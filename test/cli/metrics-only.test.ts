@@ -4,7 +4,7 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { parseCommandLine } from '../../exporter/cli/arguments.ts';
-import { requestReboot } from '../../exporter/cli/may-reboot.ts';
+import { requestReboot } from '../../exporter/cli/may-reboot/command.ts';
 import { listDisabledCollectors, readConfig } from '../../exporter/config/config.ts';
 import { readWebConfig } from '../../exporter/config/web-config.ts';
 import { createDemoCorosync } from '../../exporter/demo/scenario.ts';

@@ -1,11 +1,11 @@
 import { stripVTControlCharacters } from 'node:util';
 import { array, assert, integer, property, string, stringMatching } from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { formatHistoryText } from '../../exporter/cli/history-text.ts';
+import { formatHistoryText } from '../../exporter/cli/history/text.ts';
 import {
   formatStatusText,
   type StatusTextOptions,
-} from '../../exporter/cli/status-text.ts';
+} from '../../exporter/cli/status/text.ts';
 import { formatJsonLine, wrapWithHangingIndent } from '../../exporter/cli/terminal.ts';
 import type { ClusterState } from '../../exporter/health/state.ts';
 import { serializeHistoryV1 } from '../../exporter/http/api/history-v1.ts';

@@ -39,7 +39,16 @@ function listStrings(node: Syntax): string[] {
 }
 
 /** The top-level declarations of the source files that can suggest commands. */
-const declarations = ['collectors', 'health', 'history', 'model', 'peers']
+const declarations = [
+  'corosync',
+  'collectors',
+  'reboot',
+  'status',
+  'health',
+  'history',
+  'model',
+  'peers',
+]
   .flatMap((name) =>
     readdirSync(join('exporter', name), { recursive: true, encoding: 'utf8' })
       .filter((file) => file.endsWith('.ts'))
@@ -82,7 +91,7 @@ test('code that suggests a command with side effects also adds a comment to it',
     // The next test covers this file, which assembles its commands in several steps.
     .filter(({ file }) => !file.endsWith('pacemaker/causes.ts'))
     // This file lists numbered steps, which state their risks in prose.
-    .filter(({ file }) => !file.endsWith('health/reboot-procedure.ts'))
+    .filter(({ file }) => !file.endsWith('reboot/procedure.ts'))
     // These DRBD functions add the comment, or return only a part of a command or comment.
     .filter(
       ({ source }) =>

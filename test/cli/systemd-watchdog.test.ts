@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
-import { startWatchdogKeepAlives } from '../../exporter/cli/systemd-watchdog.ts';
+import { startWatchdogKeepAlives } from '../../exporter/cli/serve/systemd-watchdog.ts';
 import { log } from '../../exporter/util/log.ts';
 import { tempDir } from '../support/temp-dir.ts';
 

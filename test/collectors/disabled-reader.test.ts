@@ -3,8 +3,8 @@ import { createDisabledReader } from '../../exporter/collectors/disabled-reader.
 import { pacemakerCollector } from '../../exporter/collectors/pacemaker/collector.ts';
 import { proxmoxCollector } from '../../exporter/collectors/proxmox/collector.ts';
 import { listProblems } from '../../exporter/health/evaluate.ts';
-import { decideReboot } from '../../exporter/health/reboot-blockers.ts';
 import type { ClusterState } from '../../exporter/health/state.ts';
+import { decideReboot } from '../../exporter/reboot/blockers.ts';
 import { buildCluster } from '../support/states.ts';
 
 test.each([

@@ -10,8 +10,8 @@ import {
 } from 'fast-check';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { stringify } from 'yaml';
-import { buildNagiosCheckResult } from '../../exporter/cli/check.ts';
-import { diagnoseCluster } from '../../exporter/cli/doctor-findings.ts';
+import { buildNagiosCheckResult } from '../../exporter/cli/check/check.ts';
+import { diagnoseCluster } from '../../exporter/cli/doctor/findings.ts';
 import { logUnmatchedCheckOverrides } from '../../exporter/cli/unused-overrides.ts';
 import { readConfig } from '../../exporter/config/config.ts';
 import { ConfigError } from '../../exporter/config/config-error.ts';

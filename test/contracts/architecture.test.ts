@@ -32,13 +32,36 @@ function listImports(file: string): { all: string[]; values: string[] } {
 const layers = [
   ['util'],
   ['model'],
-  ['corosync-client'],
+  ['corosync'],
   ['collectors', 'peers', 'history'],
   ['health'],
-  ['config', 'monitor'],
+  ['config', 'reboot'],
+  ['status', 'monitor'],
   ['metrics', 'demo'],
   ['http'],
   ['cli'],
+];
+
+/** These translate between the types of any layer and stored or transmitted data. */
+const translators = ['formats', 'compat'];
+
+/** The files that still import from a higher layer. Do not add any. */
+const exceptions = [
+  // The checks.
+  'exporter/corosync/collector.ts',
+  'exporter/corosync/problems/nodes.ts',
+  'exporter/corosync/problems/quorum-loss.ts',
+  'exporter/corosync/problems/votes.ts',
+  // The reads.
+  'exporter/corosync/config-reader.ts',
+  'exporter/corosync/snapshot-reader.ts',
+  'exporter/corosync/state.ts',
+  // The components.
+  'exporter/collectors/drbd/problems.ts',
+  'exporter/collectors/proxmox/daemon.ts',
+  'exporter/corosync/daemon.ts',
+  // The reboots.
+  'exporter/reboot/approver.ts',
 ];
 
 const getDirectory = (path: string) => /^exporter\/([^/]+)\//.exec(path)?.[1];
@@ -49,19 +72,21 @@ const getLayer = (directory = '') =>
 
 function mayImport(file: string, target: string): boolean {
   if (file.startsWith('src/')) return target.startsWith('src/');
+  if (exceptions.includes(file)) return true;
   if (file === 'exporter/main.ts' || target.startsWith('src/')) return true;
   const [from, to] = [getCollector(file), getCollector(target)];
-  if (from && to) return from === to || to === 'corosync';
+  if (from && to) return from === to;
   const [directory, other] = [getDirectory(file), getDirectory(target)];
+  if (translators.some((each) => each === directory || each === other)) return true;
   return (
     directory === other ||
     (other !== undefined && getLayer(other) < getLayer(directory))
   );
 }
 
-test('imports point to lower layers, and collectors share only the Corosync collector', () => {
+test('imports point to lower layers, and collectors do not import each other', () => {
   const directories = new Set(files.flatMap((file) => getDirectory(file) ?? []));
-  expect([...directories].sort()).toEqual(layers.flat().sort());
+  expect([...directories].sort()).toEqual([...layers.flat(), ...translators].sort());
   const violations = files.flatMap((file) =>
     listImports(file)
       .all.filter((target) => target.endsWith('.ts') && !mayImport(file, target))

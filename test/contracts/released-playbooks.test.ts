@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { parseCommandLine } from '../../exporter/cli/arguments.ts';
-import { formatRebootAnswer } from '../../exporter/cli/may-reboot.ts';
+import { formatRebootAnswer } from '../../exporter/cli/may-reboot/command.ts';
 
 const STOP_COMMAND = 'ha-manager set vm:101 --state stopped   # stops the guest';
 

@@ -9,9 +9,9 @@ import {
 import { join } from 'node:path';
 import { anything, assert, property } from 'fast-check';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+import { parseAlertTimerFile } from '../../exporter/formats/timer-file.ts';
 import { AlertTimerStore } from '../../exporter/health/alert-store.ts';
 import { AlertTracker } from '../../exporter/health/alert-tracker.ts';
-import { parseAlertTimerFile } from '../../exporter/health/legacy-timer-file.ts';
 import { defineCheck } from '../../exporter/model/check.ts';
 import { createProblem, type Problem } from '../../exporter/model/problem.ts';
 import { log } from '../../exporter/util/log.ts';

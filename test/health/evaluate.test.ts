@@ -3,19 +3,19 @@ import {
   PacemakerResourceDown,
   PacemakerResourceStarting,
 } from '../../exporter/collectors/pacemaker/checks.ts';
+import { parseLegacyOverrideKey } from '../../exporter/compat/phrases.ts';
 import { allChecks } from '../../exporter/health/catalog.ts';
 import { evaluateChecks } from '../../exporter/health/evaluate.ts';
 import { createIsInhibitedPredicate } from '../../exporter/health/inhibition.ts';
-import { parseLegacyOverrideKey } from '../../exporter/health/legacy-phrases.ts';
 import { groupProblemsIntoMessages } from '../../exporter/health/messages.ts';
 import type { AlertDelayOverride } from '../../exporter/health/overrides.ts';
 import {
   selectProblemsAlertedByThisNode,
   selectProblemsReportedByThisNode,
 } from '../../exporter/health/ownership.ts';
-import { decideReboot } from '../../exporter/health/reboot-blockers.ts';
 import type { ClusterState } from '../../exporter/health/state.ts';
 import { createProblem, type Problem } from '../../exporter/model/problem.ts';
+import { decideReboot } from '../../exporter/reboot/blockers.ts';
 import { buildCluster, buildPacemaker, buildResource } from '../support/states.ts';
 
 const listIds = (state: ClusterState) =>

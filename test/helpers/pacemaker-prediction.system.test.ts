@@ -5,7 +5,7 @@ import { pacemakerMetrics } from '../../exporter/collectors/pacemaker/metrics.ts
 import { parseSimulatedObstacles } from '../../exporter/collectors/pacemaker/parse/simulation.ts';
 import { PacemakerStatusReader } from '../../exporter/collectors/pacemaker/reader.ts';
 import { evaluateChecks } from '../../exporter/health/evaluate.ts';
-import { decideReboot } from '../../exporter/health/reboot-blockers.ts';
+import { decideReboot } from '../../exporter/reboot/blockers.ts';
 import { currentBuild } from '../lab/releases.ts';
 import { buildLargeCib, type LargeCibOptions } from '../support/large-cib.ts';
 import { buildCluster } from '../support/states.ts';

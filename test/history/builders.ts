@@ -1,11 +1,11 @@
+import { serializePeerHistory } from '../../exporter/formats/history-message.ts';
 import type { EventHistory } from '../../exporter/history/history.ts';
-import { serializePeerHistory } from '../../exporter/history/legacy-sync-format.ts';
 import type { MembershipChange } from '../../exporter/history/membership-log.ts';
 import type { MembershipRecord } from '../../exporter/history/membership-record.ts';
 import type {
   ReceivedPeerHistory,
   WirePeerHistory,
-} from '../../exporter/model/legacy-history-sync.ts';
+} from '../../exporter/model/history-sync.ts';
 
 /** Builds a quorate membership that the local node enters now. */
 export const buildEntry = (

@@ -4,7 +4,7 @@ import { expect } from 'vitest';
 import {
   HISTORY_FILE_NAME,
   parseHistoryFile,
-} from '../../exporter/history/file-format.ts';
+} from '../../exporter/formats/history-file.ts';
 import type { MembershipRecord } from '../../exporter/history/membership-record.ts';
 import type { ClusterEvent } from '../../exporter/model/event.ts';
 import type { Exporter } from '../lab/exporter.ts';

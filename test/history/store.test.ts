@@ -11,9 +11,9 @@ import {
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { expect, test, vi } from 'vitest';
+import { parsePeerHistory } from '../../exporter/formats/history-message.ts';
 import { bootId } from '../../exporter/history/clock.ts';
 import { EventHistory } from '../../exporter/history/history.ts';
-import { parsePeerHistory } from '../../exporter/history/legacy-sync-format.ts';
 import { HistoryStore } from '../../exporter/history/store.ts';
 import { renderPage } from '../../exporter/http/status-page/page.ts';
 import { describeEvent } from '../../exporter/model/event.ts';

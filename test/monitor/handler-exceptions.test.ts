@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { MembershipTracker } from '../../exporter/collectors/corosync/membership.ts';
+import { MembershipTracker } from '../../exporter/corosync/membership.ts';
 import { EventHistory } from '../../exporter/history/history.ts';
 import { PeerMessageReceiver } from '../../exporter/peers/receiver.ts';
 import { log } from '../../exporter/util/log.ts';

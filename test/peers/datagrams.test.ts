@@ -2,11 +2,11 @@ import { createHash } from 'node:crypto';
 import { deflateRawSync } from 'node:zlib';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { decodeCompressedReportMessage } from '../../exporter/compat/compressed-report.ts';
 import {
   DatagramReassembler,
   splitIntoDatagrams,
 } from '../../exporter/peers/datagrams.ts';
-import { decodeCompressedReportMessage } from '../../exporter/peers/legacy-compressed-report.ts';
 
 const SEEDED = { seed: 1, numRuns: 100 };
 

@@ -1,16 +1,13 @@
 // The exporter's side of the comparison. Each input line has the helper's files of all
 // nodes, and each output line has the answers for all nodes. Only Corosync is simulated.
 import { createInterface } from 'node:readline';
-import type { RunningCorosyncConfig } from '../../exporter/collectors/corosync/config.ts';
 import { pacemakerMetrics } from '../../exporter/collectors/pacemaker/metrics.ts';
 import { PacemakerStatusReader } from '../../exporter/collectors/pacemaker/reader.ts';
+import type { RunningCorosyncConfig } from '../../exporter/corosync/config.ts';
 import { createDemoCorosync } from '../../exporter/demo/scenario.ts';
-import {
-  decideReboot,
-  findRebootBlockers,
-} from '../../exporter/health/reboot-blockers.ts';
 import type { ClusterState } from '../../exporter/health/state.ts';
 import { ClusterMonitor } from '../../exporter/monitor/cluster-monitor.ts';
+import { decideReboot, findRebootBlockers } from '../../exporter/reboot/blockers.ts';
 import type { VotequorumInfo } from '../../src/index.ts';
 import { buildHealthyVotes, type OracleQuestion } from './question.ts';
 

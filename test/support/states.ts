@@ -1,5 +1,4 @@
 import { beforeEach } from 'vitest';
-import type { RunningCorosyncConfig } from '../../exporter/collectors/corosync/config.ts';
 import {
   explainObstacleWithNextStep,
   isPinningConstraint,
@@ -10,6 +9,7 @@ import type {
   PacemakerResource,
   PacemakerState,
 } from '../../exporter/collectors/pacemaker/state.ts';
+import type { RunningCorosyncConfig } from '../../exporter/corosync/config.ts';
 import { createDemoCorosync } from '../../exporter/demo/scenario.ts';
 import type { ClusterState } from '../../exporter/health/state.ts';
 import type { FailoverBlocker } from '../../exporter/model/service.ts';

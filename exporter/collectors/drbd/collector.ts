@@ -1,8 +1,8 @@
 import { existsSync } from 'node:fs';
+import { getStatusIfAvailable } from '../../corosync/daemon.ts';
 import { listCheckDefinitionsInModule } from '../../model/check.ts';
 import { memoizeByObjectIdentity } from '../../util/memoize.ts';
 import type { Collector } from '../collector.ts';
-import { getStatusIfAvailable } from '../corosync/daemon.ts';
 import * as checks from './checks.ts';
 import { KernelModuleProbe, withKernelModuleFault } from './kernel-module.ts';
 import { drbdMetrics } from './metrics.ts';

@@ -1,6 +1,6 @@
+import { getStatusIfAvailable, isDaemonResponding } from '../../corosync/daemon.ts';
 import type { MetricDefinition, Sample } from '../../model/metric.ts';
 import { memoizeByObjectIdentity } from '../../util/memoize.ts';
-import { getStatusIfAvailable, isDaemonResponding } from '../corosync/daemon.ts';
 import type { CorosyncStateWithDrbd, DrbdResource, DrbdState } from './state.ts';
 
 /** The `drbd_*` metrics: whether resources are usable, and replicas are up to date. */

@@ -1,5 +1,5 @@
 import { hostname } from 'node:os';
-import { type CorosyncConfigState, findLocalNode } from '../corosync/config.ts';
+import { type CorosyncConfigState, findLocalNode } from '../../corosync/config.ts';
 
 /** The placeholder that drbd-status uses for the peer of DRBD 8.4, which has no name. */
 export const DRBD8_PEER_PLACEHOLDER_NAME = 'peer';

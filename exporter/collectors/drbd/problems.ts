@@ -1,12 +1,12 @@
+import { getStatusIfAvailable } from '../../corosync/daemon.ts';
+import { findNodesOutsidePartition } from '../../corosync/membership.ts';
 import {
   type CheckDefinition,
   listCheckDefinitionsInModule,
 } from '../../model/check.ts';
 import { createProblem, type Problem } from '../../model/problem.ts';
 import { memoizeByObjectIdentity, memoizeLast } from '../../util/memoize.ts';
-import { getStatusIfAvailable } from '../corosync/daemon.ts';
-import { findNodesOutsidePartition } from '../corosync/membership.ts';
-import { DRBD_MODULE_MISSING_MARKER } from '../corosync/pending-changes.ts';
+import { DRBD_MODULE_MISSING_MARKER } from '../config/pending-changes.ts';
 import { CorosyncExporterHelperMissing } from '../helper-checks.ts';
 import {
   createOutdatedStatusHelperProblem,

@@ -1,5 +1,5 @@
-import type { StatusOrUnavailable } from '../corosync/daemon.ts';
-import type { CorosyncState } from '../corosync/state.ts';
+import type { StatusOrUnavailable } from '../../corosync/daemon.ts';
+import type { CorosyncState } from '../../corosync/state.ts';
 
 /** A Corosync snapshot, extended with the state of DRBD on the local node. */
 export interface CorosyncStateWithDrbd extends CorosyncState {

@@ -1,9 +1,9 @@
-import { defineCheck, defineCheckVariants } from '../../model/check.ts';
-import { HOUR_SECONDS, MINUTE_SECONDS } from '../../util/time.ts';
 import {
   COROSYNC_UNAVAILABLE_INHIBITORS,
   NO_STABLE_QUORUM_INHIBITORS,
-} from '../corosync/inhibitors.ts';
+} from '../../corosync/inhibitors.ts';
+import { defineCheck, defineCheckVariants } from '../../model/check.ts';
+import { HOUR_SECONDS, MINUTE_SECONDS } from '../../util/time.ts';
 
 /** Fails when Corosync runs on the local node, but Pacemaker does not respond there. */
 export const PacemakerDown = defineCheck({

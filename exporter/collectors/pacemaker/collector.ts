@@ -1,13 +1,13 @@
-import { listCheckDefinitionsInModule } from '../../model/check.ts';
-import { createProblem, type Problem } from '../../model/problem.ts';
-import type { ResourceManagerState } from '../../model/service.ts';
-import type { Collector } from '../collector.ts';
-import { getLocalNodeName } from '../corosync/config.ts';
+import { getLocalNodeName } from '../../corosync/config.ts';
 import {
   createMissingStatusHelperProblem,
   detectDaemon,
   getStatusIfAvailable,
-} from '../corosync/daemon.ts';
+} from '../../corosync/daemon.ts';
+import { listCheckDefinitionsInModule } from '../../model/check.ts';
+import { createProblem, type Problem } from '../../model/problem.ts';
+import type { ResourceManagerState } from '../../model/service.ts';
+import type { Collector } from '../collector.ts';
 import { createOutdatedStatusHelperProblem } from '../helper-problems.ts';
 import {
   evaluateServicesAndProblems,

@@ -1,10 +1,10 @@
+import { getStatusIfAvailable, isDaemonResponding } from '../../corosync/daemon.ts';
 import type { MetricDefinition, Sample } from '../../model/metric.ts';
 import type { ResourceManagerEvent } from '../../model/service.ts';
 import {
   memoizeByIdentityAndDeepEquality,
   memoizeByObjectIdentity,
 } from '../../util/memoize.ts';
-import { getStatusIfAvailable, isDaemonResponding } from '../corosync/daemon.ts';
 import { listResourcesOnNode } from './failover.ts';
 import { findFailoverRisk, type NodeFailoverPrediction } from './failover-status.ts';
 import { isNodeJoiningPacemaker } from './problems/nodes.ts';

@@ -1,13 +1,13 @@
-import type { ExceededInputLimit } from '../../model/limit.ts';
-import { memoizeLast } from '../../util/memoize.ts';
-import type { ComponentStatusReader, ComponentStatusReadResult } from '../collector.ts';
 import {
   classifyDaemonWithoutStatus,
   type MonitoredDaemonDescriptor,
   type StatusOrUnavailable,
-} from '../corosync/daemon.ts';
-import type { CorosyncState } from '../corosync/state.ts';
-import { keepsQuorumWithoutNode } from '../corosync/votequorum.ts';
+} from '../../corosync/daemon.ts';
+import type { CorosyncState } from '../../corosync/state.ts';
+import { keepsQuorumWithoutNode } from '../../corosync/votequorum.ts';
+import type { ExceededInputLimit } from '../../model/limit.ts';
+import { memoizeLast } from '../../util/memoize.ts';
+import type { ComponentStatusReader, ComponentStatusReadResult } from '../collector.ts';
 import { findFailoverBlockers, listResourceIdsServedOnlyByNode } from './failover.ts';
 import type { NodeFailoverPrediction } from './failover-status.ts';
 import {

@@ -1,6 +1,6 @@
+import type { StatusOrUnavailable } from '../../corosync/daemon.ts';
+import type { CorosyncState } from '../../corosync/state.ts';
 import type { ResourceManagerEvent } from '../../model/service.ts';
-import type { StatusOrUnavailable } from '../corosync/daemon.ts';
-import type { CorosyncState } from '../corosync/state.ts';
 import type { ResourceObstacle } from './causes.ts';
 
 /** A Corosync snapshot, extended with the status of Pacemaker and SBD on the local node. */

@@ -1,6 +1,6 @@
+import { NO_STABLE_QUORUM_INHIBITORS } from '../../corosync/inhibitors.ts';
 import { defineCheck, defineCheckVariants } from '../../model/check.ts';
 import { HOUR_SECONDS, MINUTE_SECONDS } from '../../util/time.ts';
-import { NO_STABLE_QUORUM_INHIBITORS } from '../corosync/inhibitors.ts';
 
 /** Fails when the HA manager or a node's local resource manager (LRM) is not working. */
 export const ProxmoxHaDown = defineCheckVariants(

@@ -1,3 +1,9 @@
+import { getLocalNodeName } from '../../corosync/config.ts';
+import {
+  createMissingStatusHelperProblem,
+  detectDaemon,
+  getStatusIfAvailable,
+} from '../../corosync/daemon.ts';
 import {
   type CheckDefinition,
   listCheckDefinitionsInModule,
@@ -5,12 +11,6 @@ import {
 import { createProblem, type Problem } from '../../model/problem.ts';
 import type { ResourceManagerState } from '../../model/service.ts';
 import type { Collector } from '../collector.ts';
-import { getLocalNodeName } from '../corosync/config.ts';
-import {
-  createMissingStatusHelperProblem,
-  detectDaemon,
-  getStatusIfAvailable,
-} from '../corosync/daemon.ts';
 import { CorosyncExporterHelperMissing } from '../helper-checks.ts';
 import * as checks from './checks.ts';
 import { isClusterFilesystemStale, PMXCFS_DAEMON_IDENTIFIERS } from './daemon.ts';

@@ -1,8 +1,8 @@
+import { hasLeftUnexpectedly } from '../../corosync/problems/departures.ts';
+import type { CorosyncState } from '../../corosync/state.ts';
 import { createProblem, type Problem } from '../../model/problem.ts';
 import { sh, wrapCommandInSsh } from '../../util/shell.ts';
 import { formatList, pluralize } from '../../util/text.ts';
-import { hasLeftUnexpectedly } from '../corosync/problems/departures.ts';
-import type { CorosyncState } from '../corosync/state.ts';
 import * as checks from './checks.ts';
 import type { ProxmoxState } from './state.ts';
 

@@ -1,5 +1,5 @@
+import type { NodeJoinLeaveStats } from '../../corosync/membership.ts';
 import { HOUR_SECONDS } from '../../util/time.ts';
-import type { NodeJoinLeaveStats } from '../corosync/membership.ts';
 import type { ProxmoxState } from './state.ts';
 
 /** The guests outside HA that a node was running when it last left the cluster. */

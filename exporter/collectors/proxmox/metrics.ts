@@ -1,6 +1,6 @@
+import { getStatusIfAvailable, isDaemonResponding } from '../../corosync/daemon.ts';
 import type { MetricDefinition, Sample } from '../../model/metric.ts';
 import { memoizeByIdentityAndDeepEquality } from '../../util/memoize.ts';
-import { getStatusIfAvailable, isDaemonResponding } from '../corosync/daemon.ts';
 import {
   type GuestFailoverReadiness,
   listLocalGuestFailoverReadiness,

@@ -1,13 +1,13 @@
 import { readFileSync, statSync } from 'node:fs';
+import {
+  classifyDaemonWithoutStatus,
+  type StatusOrUnavailable,
+} from '../../corosync/daemon.ts';
+import type { CorosyncState } from '../../corosync/state.ts';
 import type { ExceededInputLimit } from '../../model/limit.ts';
 import { groupBy } from '../../util/group-by.ts';
 import { memoizeLast } from '../../util/memoize.ts';
 import type { ComponentStatusReader, ComponentStatusReadResult } from '../collector.ts';
-import {
-  classifyDaemonWithoutStatus,
-  type StatusOrUnavailable,
-} from '../corosync/daemon.ts';
-import type { CorosyncState } from '../corosync/state.ts';
 import { LargeStatusFileWatcher } from '../large-file-watcher.ts';
 import { isClusterFilesystemStale, PMXCFS_DAEMON_IDENTIFIERS } from './daemon.ts';
 import { deriveGuestEvents } from './events.ts';

@@ -1,6 +1,6 @@
+import type { StatusOrUnavailable } from '../../corosync/daemon.ts';
+import type { CorosyncState } from '../../corosync/state.ts';
 import type { ResourceManagerEvent } from '../../model/service.ts';
-import type { StatusOrUnavailable } from '../corosync/daemon.ts';
-import type { CorosyncState } from '../corosync/state.ts';
 
 /** A cluster snapshot that includes the state of Proxmox VE. */
 export interface CorosyncStateWithProxmox extends CorosyncState {

@@ -1,11 +1,11 @@
-import { createProblem, type Problem } from '../../model/problem.ts';
-import { sh } from '../../util/shell.ts';
 import {
   getConfigIfUpToDate,
   getFailureDetectionSeconds,
   getLocalNodeName,
-} from '../corosync/config.ts';
-import type { CorosyncState } from '../corosync/state.ts';
+} from '../../corosync/config.ts';
+import type { CorosyncState } from '../../corosync/state.ts';
+import { createProblem, type Problem } from '../../model/problem.ts';
+import { sh } from '../../util/shell.ts';
 import * as checks from './checks.ts';
 import { isHaInUse } from './queries.ts';
 import type { ProxmoxState } from './state.ts';

@@ -1,4 +1,4 @@
-import { findLocalNode } from '../../collectors/corosync/config.ts';
+import { findLocalNode } from '../../corosync/config.ts';
 import type { ClusterState } from '../../health/state.ts';
 
 /** The keys of the status and history JSON that say which node reported it, and when. */

@@ -1,19 +1,19 @@
-import { findSingleLinkHint } from '../../collectors/corosync/link-quality/single-link-hint.ts';
-import { countSpareVotes } from '../../collectors/corosync/votequorum.ts';
+import { findSingleLinkHint } from '../../collectors/links/quality/single-link-hint.ts';
+import { countSpareVotes } from '../../corosync/votequorum.ts';
+import { getCombinedResourceManagerState } from '../../health/resource-managers.ts';
+import type { ClusterState } from '../../health/state.ts';
+import type { Problem } from '../../model/problem.ts';
 import {
   formatLinkMeasurements,
   type LinkOverview,
   listLinkOverviews,
-} from '../../health/link-overview.ts';
-import { listNodeOverviews, type NodeOverview } from '../../health/node-overview.ts';
-import { getCombinedResourceManagerState } from '../../health/resource-managers.ts';
+} from '../../status/link-overview.ts';
+import { listNodeOverviews, type NodeOverview } from '../../status/node-overview.ts';
 import {
   listServiceOverviews,
   type ServiceOverview,
-} from '../../health/service-overview.ts';
-import type { ClusterState } from '../../health/state.ts';
-import { summarizeHealth } from '../../health/summary.ts';
-import type { Problem } from '../../model/problem.ts';
+} from '../../status/service-overview.ts';
+import { summarizeHealth } from '../../status/summary.ts';
 import {
   type FailingCheckJsonV1,
   serializeFailingChecksV1,

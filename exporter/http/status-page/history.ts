@@ -1,4 +1,4 @@
-import { getStatusIfAvailable } from '../../collectors/corosync/daemon.ts';
+import { getStatusIfAvailable } from '../../corosync/daemon.ts';
 import type { ClusterState } from '../../health/state.ts';
 import { MAX_NAMED_SERVICES, type ServiceDowntime } from '../../history/downtime.ts';
 import {

@@ -1,20 +1,20 @@
 import { createHash } from 'node:crypto';
-import { getLocalNodeName } from '../../collectors/corosync/config.ts';
-import { listLinkQualityFaults } from '../../collectors/corosync/link-quality/faults.ts';
-import { findSingleLinkHint } from '../../collectors/corosync/link-quality/single-link-hint.ts';
-import { listNodePairLinks } from '../../collectors/corosync/links.ts';
+import { listNodePairLinks } from '../../collectors/links/links.ts';
+import { listLinkQualityFaults } from '../../collectors/links/quality/faults.ts';
+import { findSingleLinkHint } from '../../collectors/links/quality/single-link-hint.ts';
 import { DEFAULT_METRICS_PATH } from '../../config/settings.ts';
+import { getLocalNodeName } from '../../corosync/config.ts';
+import { getCombinedResourceManagerState } from '../../health/resource-managers.ts';
+import type { ClusterState } from '../../health/state.ts';
+import type { ResourceManagerState } from '../../model/service.ts';
 import {
   formatLinkMeasurements,
   type LinkOverview,
   listLinkOverviews,
-} from '../../health/link-overview.ts';
-import { listNodeOverviews } from '../../health/node-overview.ts';
-import { getCombinedResourceManagerState } from '../../health/resource-managers.ts';
-import { listServiceOverviews } from '../../health/service-overview.ts';
-import type { ClusterState } from '../../health/state.ts';
-import { summarizeHealth } from '../../health/summary.ts';
-import type { ResourceManagerState } from '../../model/service.ts';
+} from '../../status/link-overview.ts';
+import { listNodeOverviews } from '../../status/node-overview.ts';
+import { listServiceOverviews } from '../../status/service-overview.ts';
+import { summarizeHealth } from '../../status/summary.ts';
 import { REFRESH_SCRIPT, STYLE_SHEET } from './assets.ts';
 import { formatTimeOfDay, type HistoryExpansion, renderHistory } from './history.ts';
 import { Html, html } from './html.ts';

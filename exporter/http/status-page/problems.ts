@@ -1,6 +1,6 @@
 import type { GroupedProblemsMessage } from '../../health/messages.ts';
 import { getAlertReferenceUrl } from '../../health/reference-url.ts';
-import type { HealthSummary } from '../../health/summary.ts';
+import type { HealthSummary } from '../../status/summary.ts';
 import { type Html, html } from './html.ts';
 
 /**

@@ -2,7 +2,7 @@ import {
   isServiceWithoutProblem,
   mergeServicesWithSameStatus,
   type ServiceOverview,
-} from '../../health/service-overview.ts';
+} from '../../status/service-overview.ts';
 import { formatList, pluralize } from '../../util/text.ts';
 import { type Html, html } from './html.ts';
 

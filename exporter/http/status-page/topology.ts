@@ -1,10 +1,10 @@
-import { describeLinkQualityFault } from '../../collectors/corosync/link-quality/describe.ts';
+import type { NodePairLinkStatus } from '../../collectors/links/links.ts';
+import { describeLinkQualityFault } from '../../collectors/links/quality/describe.ts';
 import type {
   LinkQualityFault,
   LinkQualityFaultKind,
-} from '../../collectors/corosync/link-quality/faults.ts';
-import type { NodePairLinkStatus } from '../../collectors/corosync/links.ts';
-import type { NodeOverview } from '../../health/node-overview.ts';
+} from '../../collectors/links/quality/faults.ts';
+import type { NodeOverview } from '../../status/node-overview.ts';
 import { pluralize } from '../../util/text.ts';
 import { type Html, html } from './html.ts';
 import { renderTopologyLegend } from './legend.ts';

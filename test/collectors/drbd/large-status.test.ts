@@ -5,8 +5,8 @@ import { parseDrbdResource } from '../../../exporter/collectors/drbd/parse.ts';
 import { DrbdStatusReader } from '../../../exporter/collectors/drbd/reader.ts';
 import { createDemoCorosync } from '../../../exporter/demo/scenario.ts';
 import { listProblems } from '../../../exporter/health/evaluate.ts';
-import { decideReboot } from '../../../exporter/health/reboot-blockers.ts';
 import { ClusterMonitor } from '../../../exporter/monitor/cluster-monitor.ts';
+import { decideReboot } from '../../../exporter/reboot/blockers.ts';
 import {
   setDrbdsetupOutput,
   startDrbdHelper,

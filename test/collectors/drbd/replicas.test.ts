@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { drbdCollector } from '../../../exporter/collectors/drbd/collector.ts';
-import { getLegacyLabels } from '../../../exporter/health/legacy-phrases.ts';
+import { getLegacyLabels } from '../../../exporter/compat/phrases.ts';
 import { groupProblemsIntoMessages } from '../../../exporter/health/messages.ts';
 import {
   formatProblemSummary,

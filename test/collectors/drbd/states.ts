@@ -1,14 +1,14 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach } from 'vitest';
-import { buildNagiosCheckResult } from '../../../exporter/cli/check.ts';
+import { buildNagiosCheckResult } from '../../../exporter/cli/check/check.ts';
 import { drbdCollector } from '../../../exporter/collectors/drbd/collector.ts';
 import { DrbdStatusReader } from '../../../exporter/collectors/drbd/reader.ts';
 import { listProblems } from '../../../exporter/health/evaluate.ts';
-import { decideReboot } from '../../../exporter/health/reboot-blockers.ts';
 import type { ClusterState } from '../../../exporter/health/state.ts';
 import { renderPage } from '../../../exporter/http/status-page/page.ts';
 import { needsOperatorAction, type Problem } from '../../../exporter/model/problem.ts';
+import { decideReboot } from '../../../exporter/reboot/blockers.ts';
 import { buildCluster } from '../../support/states.ts';
 import { tempDir } from '../../support/temp-dir.ts';
 

@@ -7,11 +7,11 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
-import { isDaemonResponding } from '../../../exporter/collectors/corosync/daemon.ts';
 import { createStatusFileReader } from '../../../exporter/collectors/pacemaker/helper-client.ts';
 import { PacemakerStatusReader } from '../../../exporter/collectors/pacemaker/reader.ts';
+import { isDaemonResponding } from '../../../exporter/corosync/daemon.ts';
 import { evaluateChecks } from '../../../exporter/health/evaluate.ts';
-import { decideReboot } from '../../../exporter/health/reboot-blockers.ts';
+import { decideReboot } from '../../../exporter/reboot/blockers.ts';
 import { buildCluster } from '../../support/states.ts';
 import { tempDir } from '../../support/temp-dir.ts';
 import { readRecordedXml } from './situation.ts';

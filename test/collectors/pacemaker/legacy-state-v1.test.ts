@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { serializePacemakerForApiV1 } from '../../../exporter/collectors/pacemaker/legacy-state-v1.ts';
 import { parsePacemakerStatus } from '../../../exporter/collectors/pacemaker/parse/crm-mon.ts';
 import type { PacemakerState } from '../../../exporter/collectors/pacemaker/state.ts';
+import { serializePacemakerForApiV1 } from '../../../exporter/compat/state-v1/pacemaker.ts';
 import { loadState } from './situation.ts';
 
 // Checks the fields that /api/v1/state has had since release 0.5.0, under their released keys.

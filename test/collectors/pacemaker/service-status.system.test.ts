@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { serializePacemakerForApiV1 } from '../../../exporter/collectors/pacemaker/legacy-state-v1.ts';
+import { serializePacemakerForApiV1 } from '../../../exporter/compat/state-v1/pacemaker.ts';
 import { expectedStatus, formatIdentity } from './assess.ts';
 import { type Attributes, clone, group, primitive, Scheduler } from './scheduler.ts';
 

@@ -2,7 +2,6 @@ import { execFileSync } from 'node:child_process';
 import { resolve } from 'node:path';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import type { RunningCorosyncConfig } from '../../../exporter/collectors/corosync/config.ts';
 import { parsePacemakerStatus } from '../../../exporter/collectors/pacemaker/parse/crm-mon.ts';
 import {
   parseCrmVerifyErrors,
@@ -11,6 +10,7 @@ import {
 import { parsePacemakerDurationSeconds } from '../../../exporter/collectors/pacemaker/parse/values.ts';
 import { findContradictorySettings } from '../../../exporter/collectors/pacemaker/problems/settings.ts';
 import type { PacemakerState } from '../../../exporter/collectors/pacemaker/state.ts';
+import type { RunningCorosyncConfig } from '../../../exporter/corosync/config.ts';
 import { buildCluster } from '../../support/states.ts';
 import { tempDir } from '../../support/temp-dir.ts';
 

@@ -39,7 +39,7 @@ const listFiles = (directory: string): string[] =>
 
 const files = [
   ...['exporter/collectors/proxmox', 'docs', 'config'].flatMap(listFiles),
-  ...listFiles('exporter/collectors/corosync').filter((path) => path.endsWith('.md')),
+  ...listFiles('exporter/corosync').filter((path) => path.endsWith('.md')),
 ];
 
 /** Finds the ha-manager commands in a text, each with its section and what follows it. */

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { getLegacyLabels } from '../../../exporter/health/legacy-phrases.ts';
+import { getLegacyLabels } from '../../../exporter/compat/phrases.ts';
 import { needsOperatorAction } from '../../../exporter/model/problem.ts';
 import {
   assess,

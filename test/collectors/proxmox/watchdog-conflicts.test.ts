@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import type { RunningCorosyncConfig } from '../../../exporter/collectors/corosync/config.ts';
 import { findSettingsSlowerThanHaWatchdog } from '../../../exporter/collectors/proxmox/watchdog-conflicts.ts';
+import type { RunningCorosyncConfig } from '../../../exporter/corosync/config.ts';
 import { buildCluster } from '../../support/states.ts';
 import { identifyProblem, readState, status, THREE_GUESTS } from './pve.ts';
 

@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { expect } from 'vitest';
 import { parse } from 'yaml';
+import { getLegacyLabels } from '../../../exporter/compat/phrases.ts';
 import { allChecks, checksByComponent } from '../../../exporter/health/catalog.ts';
-import { getLegacyLabels } from '../../../exporter/health/legacy-phrases.ts';
 import { getPrometheusAlertSeverity } from '../../../exporter/health/severity.ts';
 import type { CheckDefinition } from '../../../exporter/model/check.ts';
 import {

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
-import type { RunningCorosyncConfig } from '../../../exporter/collectors/corosync/config.ts';
+import type { RunningCorosyncConfig } from '../../../exporter/corosync/config.ts';
 import { listProblems } from '../../../exporter/health/evaluate.ts';
 import type { ClusterState } from '../../../exporter/health/state.ts';
 import { renderPage } from '../../../exporter/http/status-page/page.ts';

@@ -1,8 +1,8 @@
 import { VotequorumFlag } from '../../../../src/index.ts';
+import type { CorosyncState } from '../../../corosync/state.ts';
+import { hasVotequorumFlag } from '../../../corosync/votequorum.ts';
 import { createProblem, type Problem } from '../../../model/problem.ts';
 import { sh } from '../../../util/shell.ts';
-import type { CorosyncState } from '../../corosync/state.ts';
-import { hasVotequorumFlag } from '../../corosync/votequorum.ts';
 import { explainObstacleWithNextStep } from '../causes.ts';
 import * as checks from '../checks.ts';
 import { listFenceDevices } from '../fencing.ts';

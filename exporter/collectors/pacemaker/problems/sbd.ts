@@ -1,6 +1,6 @@
+import { getLocalNodeName } from '../../../corosync/config.ts';
 import { getNodeMetricLabels, wrapCommandInSshIfRemote } from '../../../model/node.ts';
 import { createProblem, type Problem } from '../../../model/problem.ts';
-import { getLocalNodeName } from '../../corosync/config.ts';
 import * as checks from '../checks.ts';
 import type { CorosyncStateWithPacemaker } from '../state.ts';
 

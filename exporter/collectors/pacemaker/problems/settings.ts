@@ -1,6 +1,9 @@
+import {
+  getFailureDetectionSeconds,
+  getLocalNodeName,
+} from '../../../corosync/config.ts';
 import { createProblem, type Problem } from '../../../model/problem.ts';
 import { sh } from '../../../util/shell.ts';
-import { getFailureDetectionSeconds, getLocalNodeName } from '../../corosync/config.ts';
 import * as checks from '../checks.ts';
 import { listFenceDevices } from '../fencing.ts';
 import type { CorosyncStateWithPacemaker, PacemakerState } from '../state.ts';

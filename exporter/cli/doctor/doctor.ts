@@ -1,0 +1,199 @@
+import { spawnSync } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync } from 'node:fs';
+import { connect } from 'node:net';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { exitImmediately } from '../../../src/libc.ts';
+import type { ExporterConfig } from '../../config/config.ts';
+import { ConfigError } from '../../config/config-error.ts';
+import type { ListenAddress } from '../../config/settings.ts';
+import {
+  describeTlsAndAuthentication,
+  readWebConfig,
+} from '../../config/web-config.ts';
+import {
+  type ControlSocketFailure,
+  explainControlSocketFailure,
+  sendControlRequest,
+} from '../control-socket.ts';
+import { readClusterOnce } from '../create-monitor.ts';
+import { findControlSocketDirectory } from '../running-exporter.ts';
+import { escapeControlCharacters, printAndExit } from '../terminal.ts';
+import { checkServiceBootId } from './boot-id.ts';
+import {
+  type DoctorTestResult,
+  diagnoseCluster,
+  EXPORTER_SERVICE_NAME,
+} from './findings.ts';
+
+const UNIT_DIRECTORIES = [
+  '/etc/systemd/system',
+  '/run/systemd/system',
+  '/usr/local/lib/systemd/system',
+  '/usr/lib/systemd/system',
+  '/lib/systemd/system',
+];
+/**
+ * How long `doctor` waits for the exporter's systemd service to respond. Operators run
+ * `doctor` right after the installation, while the service is starting.
+ */
+const SERVICE_START_TIMEOUT_MS = 5_000;
+const RETRY_INTERVAL_MS = 250;
+const DEMO_NOTE: DoctorTestResult = {
+  level: 'note',
+  text: 'Testing a healthy simulated cluster, not this machine',
+};
+
+/**
+ * Runs the `doctor` command, which tests what the exporter needs on this node and prints
+ * the next step for each finding. It exits with status 1 if a test fails.
+ */
+export async function runDoctor(config: ExporterConfig, demo: boolean): Promise<void> {
+  const user = demo ? DEMO_NOTE : checkUser();
+  const directory = await findControlSocketDirectory(config, demo);
+  const findings = [
+    user,
+    ...diagnoseCluster(await readClusterOnce(config, demo)),
+    ...(directory
+      ? [await checkService(config, directory, !demo && isServiceInstalled())]
+      : []),
+    // Only the reboot lock and the history depend on the boot ID.
+    ...(demo || config['metrics-only'] ? [] : checkServiceBootId()),
+    await checkWebConfig(config),
+  ];
+  const hasFailed = findings.some(({ level }) => level === 'FAIL');
+  const conclusion = hasFailed
+    ? 'Fix the lines marked FAIL, then run corosync-exporter doctor again.'
+    : `The exporter can work on ${demo ? 'the simulated' : 'this'} node.`;
+  const lines = [...findings.flatMap(formatFinding), '', conclusion];
+  printAndExit(`${lines.map(escapeControlCharacters).join('\n')}\n`, hasFailed ? 1 : 0);
+}
+
+const formatFinding = ({
+  level,
+  text,
+  details = [],
+}: DoctorTestResult): readonly string[] => [
+  `${level.padEnd(4)}  ${text}`,
+  ...details.map((line) => `        ${line}`),
+];
+
+/**
+ * Returns the `doctor` result that says which user the tests run as. Corosync always grants
+ * access to root, so if the service user exists, root instead runs `doctor` again as that
+ * user and exits with its status.
+ */
+function checkUser(): DoctorTestResult {
+  const [uid, gid] = [process.getuid?.(), process.getgid?.()];
+  const serviceGroup = spawnSync('id', ['-g', EXPORTER_SERVICE_NAME], {
+    encoding: 'utf8',
+  });
+  const hasServiceUser = serviceGroup.status === 0;
+  if (uid !== 0) {
+    // The suggested commands would grant access to the wrong group.
+    if (hasServiceUser && Number(serviceGroup.stdout) !== gid)
+      throw new ConfigError(
+        'run doctor as root, so that it can test as the service user',
+      );
+    return { level: 'ok', text: `Testing as user ${uid}, group ${gid}` };
+  }
+  if (!hasServiceUser)
+    return {
+      level: 'note',
+      text: `The user ${EXPORTER_SERVICE_NAME} does not exist. Testing as root, which always has access to Corosync`,
+    };
+  const command = [process.execPath, ...process.execArgv, ...process.argv.slice(1)];
+  const { status } = spawnSync(
+    'runuser',
+    ['-u', EXPORTER_SERVICE_NAME, '--', ...command],
+    {
+      stdio: 'inherit',
+    },
+  );
+  return exitImmediately(status ?? 1);
+}
+
+const isServiceInstalled = (): boolean =>
+  UNIT_DIRECTORIES.some((directory) =>
+    existsSync(join(directory, `${EXPORTER_SERVICE_NAME}.service`)),
+  );
+
+/** Tests whether the exporter responds. That is required only if its unit is installed. */
+async function checkService(
+  config: ExporterConfig,
+  stateDirectory: string,
+  isInstalled: boolean,
+): Promise<DoctorTestResult> {
+  const deadline = performance.now() + (isInstalled ? SERVICE_START_TIMEOUT_MS : 0);
+  const address = config['web.listen-address'];
+  for (;;) {
+    try {
+      if (config['metrics-only']) return await checkPort(address);
+      await sendControlRequest(stateDirectory, 'check', undefined, {
+        timeoutMs: SERVICE_START_TIMEOUT_MS,
+      });
+      return {
+        level: 'ok',
+        text: `The ${EXPORTER_SERVICE_NAME} service is responding`,
+      };
+    } catch (error) {
+      if (performance.now() >= deadline) {
+        const { cause, command } = config['metrics-only']
+          ? explainPortFailure(address, error)
+          : explainControlSocketFailure(stateDirectory, error);
+        return {
+          level: isInstalled ? 'FAIL' : 'note',
+          text: `Cannot reach the ${EXPORTER_SERVICE_NAME} service`,
+          details: [
+            `Cause: ${cause}.`,
+            ...(isInstalled ? [`Next step: ${command}`] : []),
+          ],
+        };
+      }
+    }
+    await sleep(RETRY_INTERVAL_MS);
+  }
+}
+
+/**
+ * Tests the port of an exporter with `metrics-only`, which has no control socket. It sends no
+ * request, because that can need a password or a client certificate. Throws on failure.
+ */
+async function checkPort({
+  host = 'localhost',
+  port,
+}: ListenAddress): Promise<DoctorTestResult> {
+  const socket = connect({ host, port });
+  try {
+    await once(socket, 'connect', {
+      signal: AbortSignal.timeout(SERVICE_START_TIMEOUT_MS),
+    });
+    return {
+      level: 'ok',
+      text: `metrics-only is set, and port ${port} accepts connections`,
+    };
+  } finally {
+    socket.destroy();
+  }
+}
+
+const explainPortFailure = (
+  { port }: ListenAddress,
+  error: unknown,
+): ControlSocketFailure => ({
+  cause: `port ${port} accepts no connections (${(error as NodeJS.ErrnoException).code})`,
+  command: `systemctl status ${EXPORTER_SERVICE_NAME}`,
+});
+
+async function checkWebConfig(config: ExporterConfig): Promise<DoctorTestResult> {
+  // Relative paths must resolve as in the service, whose working directory is /.
+  process.chdir('/');
+  try {
+    const web = await readWebConfig(config['web.config.file']);
+    return { level: 'ok', text: `Web server: ${describeTlsAndAuthentication(web)}` };
+  } catch (error) {
+    if (!(error instanceof ConfigError)) throw error;
+    return { level: 'FAIL', text: error.message };
+  }
+}

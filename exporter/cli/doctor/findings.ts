@@ -1,0 +1,161 @@
+import { spawnSync } from 'node:child_process';
+import { BlockList, isIP, isIPv6 } from 'node:net';
+import { networkInterfaces } from 'node:os';
+import { CorosyncExporterUnusedOverride } from '../../health/checks.ts';
+import { groupProblemsIntoMessages } from '../../health/messages.ts';
+import type { ClusterState } from '../../health/state.ts';
+import {
+  COROSYNC_UNREACHABLE_DESCRIPTIONS,
+  type CorosyncUnreachableReason,
+} from '../../model/event.ts';
+import { listCurrentProblems } from '../current-problems.ts';
+
+/** The name of the exporter's systemd unit, user and group. */
+export const EXPORTER_SERVICE_NAME = 'corosync-exporter';
+
+/** One result in the output of `doctor`. A `FAIL` makes the exit status 1. */
+export interface DoctorTestResult {
+  readonly level: 'ok' | 'note' | 'FAIL';
+  readonly text: string;
+  /** Indented lines below the text, such as the cause and the commands to run. */
+  readonly details?: readonly string[];
+}
+
+/**
+ * The IDs of the health checks that `doctor` reports as `FAIL` instead of as a note. A dead
+ * link is usually a mistake in the setup, and nothing else makes it noticeable.
+ */
+const FAILING_CHECK_IDS: ReadonlySet<string> = new Set([
+  'CorosyncLinkDown',
+  'CorosyncRingFaulty',
+]);
+
+/** Lists what `doctor` reports about a snapshot: access to each component, and its problems. */
+export function diagnoseCluster(state: ClusterState): readonly DoctorTestResult[] {
+  const failedCalls = listFailedCalls(state);
+  if (state.outage !== undefined) {
+    const details = [
+      ...suggestCommands(state.outage),
+      ...failedCalls.map(({ text }) => `# ${text}`),
+    ];
+    const checkId = state.up ? 'CorosyncConnectionFailed' : 'CorosyncDown';
+    const text = `${checkId}: ${COROSYNC_UNREACHABLE_DESCRIPTIONS[state.outage].title}`;
+    return [{ level: 'FAIL', text, details }];
+  }
+  const readings = {
+    Corosync: state,
+    Pacemaker: state.pacemaker,
+    'Proxmox VE': state.proxmox,
+    DRBD: state.drbd,
+  };
+  return [
+    ...Object.entries(readings)
+      .filter(([, reading]) => typeof reading !== 'string')
+      .map(
+        ([name]): DoctorTestResult => ({ level: 'ok', text: `${name} is responding` }),
+      ),
+    ...(state.settings.disabledCollectors ?? []).map(
+      (name): DoctorTestResult => ({
+        level: 'note',
+        text: `collector.${name} is false, so its component is not tested`,
+      }),
+    ),
+    ...findMissingAddresses(state),
+    ...describeProblems(state),
+    ...failedCalls
+      // Corosync 2 has no stats map.
+      .filter(({ code }) => code !== 'CS_ERR_NOT_SUPPORTED')
+      .map(({ text }): DoctorTestResult => ({ level: 'FAIL', text })),
+  ];
+}
+
+function listFailedCalls({
+  connectionStats,
+}: ClusterState): readonly { code: string; text: string }[] {
+  return Object.values(connectionStats).flatMap(({ callErrors }) =>
+    Object.entries(callErrors).flatMap(([call, codes]) =>
+      Object.keys(codes).map((code) => ({ code, text: `${call} returned ${code}` })),
+    ),
+  );
+}
+
+/**
+ * Returns the `doctor` results for the problems that would raise an alert, and for the
+ * entries under `checks` in exporter.yml that name no existing node or resource.
+ */
+function describeProblems(state: ClusterState): readonly DoctorTestResult[] {
+  const problems = listCurrentProblems(state).filter(
+    ({ check, forSeconds }) =>
+      forSeconds !== Infinity || check === CorosyncExporterUnusedOverride,
+  );
+  return groupProblemsIntoMessages(problems).map(
+    ({ checkId, title, cause, impact, command }) => ({
+      level: FAILING_CHECK_IDS.has(checkId) ? 'FAIL' : 'note',
+      text: `${checkId}: ${title}`,
+      details: [
+        ...(cause ? [`Cause: ${cause}.`] : []),
+        `Impact: ${impact}`,
+        ...(command ? [`Next step: ${command}`] : []),
+      ],
+    }),
+  );
+}
+
+/**
+ * Returns a `doctor` failure for each link address that corosync.conf assigns to this node,
+ * but that no local interface has. Corosync starts anyway, and then reaches no peer on that
+ * link. If that is the only link, the node merely appears to have no quorum.
+ */
+function findMissingAddresses(state: ClusterState): readonly DoctorTestResult[] {
+  const { configuration, localId, links = [] } = state;
+  const getFamily = (address: string) => (isIPv6(address) ? 'ipv6' : 'ipv4');
+  // A BlockList compares addresses regardless of their notation.
+  const ownAddresses = new BlockList();
+  for (const { address } of Object.values(networkInterfaces()).flatMap(
+    (all = []) => all,
+  ))
+    ownAddresses.addAddress(address, getFamily(address));
+  const localLinks = configuration?.nodes.find(({ id }) => id === localId)?.links ?? [];
+  return localLinks
+    .filter(
+      ({ number }) => !links.some((link) => link.number === number && link.connected),
+    )
+    .filter(
+      ({ address }) =>
+        isIP(address) && !ownAddresses.check(address, getFamily(address)),
+    )
+    .map(({ number, address }) => ({
+      level: 'FAIL',
+      text: `No active interface has the address ${address}, which corosync.conf assigns to link ${number}`,
+      details: ['Next step: ip address'],
+    }));
+}
+
+function suggestCommands(outage: CorosyncUnreachableReason): readonly string[] {
+  switch (outage) {
+    case 'refused':
+      return suggestGrantingAccess();
+    case 'frozen':
+      return [
+        'uptime; free -m   # shows whether the node is overloaded',
+        'systemctl kill --signal=KILL corosync   # last resort: the other nodes may fence this one. Start Corosync again afterwards',
+      ];
+    case 'isolated':
+      return ['# In a container, use --ipc=host.'];
+    case 'full':
+      return ['df -h /dev/shm   # the exporter needs 16 MiB'];
+    case 'stopped':
+      return ['systemctl status corosync   # in a container, use --network=host'];
+  }
+}
+
+function suggestGrantingAccess(): readonly string[] {
+  const gid = process.getgid?.();
+  const file = `/etc/corosync/uidgid.d/${EXPORTER_SERVICE_NAME}`;
+  const grantNow = `corosync-cmapctl -s uidgid.gid.${gid} u8 1   # grants access until Corosync restarts`;
+  if (spawnSync('grep', ['-qw', `${gid}`, file]).status === 0) return [grantNow];
+  return [
+    grantNow,
+    `mkdir -p /etc/corosync/uidgid.d; printf 'uidgid {\\n  gid: ${gid}\\n}\\n' > ${file}   # grants access after a restart`,
+  ];
+}

@@ -1,0 +1,71 @@
+import type { HistoryJsonV1, IncidentJsonV1 } from '../../http/api/history-v1.ts';
+import { pluralize } from '../../util/text.ts';
+import { HOUR_SECONDS, MINUTE_SECONDS } from '../../util/time.ts';
+import { describeReportOrigin, formatDateAndTime } from '../report-origin.ts';
+import {
+  alignTableColumns,
+  applyTextStyle,
+  escapeControlCharactersInJson,
+  type TerminalCapabilities,
+  wrapWithHangingIndent,
+} from '../terminal.ts';
+
+/** Formats the output of the `history` command: every incident, its downtime and its events. */
+export function formatHistoryText(
+  json: HistoryJsonV1,
+  terminal: TerminalCapabilities,
+): string {
+  const history = escapeControlCharactersInJson(json);
+  const { incidents, since, recordedSince } = history;
+  const count = `${incidents.length || 'No'} ${pluralize('incident', incidents.length)}`;
+  const period = since ? ` since ${formatDateAndTime(since)}` : '';
+  const lines = [
+    `History of ${describeReportOrigin(history)}`,
+    `${count}${period}. Recording began at ${formatDateAndTime(recordedSince)}.`,
+    ...incidents.flatMap((incident) => ['', ...formatIncident(incident, terminal)]),
+  ];
+  return `${lines.join('\n')}\n`;
+}
+
+function formatIncident(
+  incident: IncidentJsonV1,
+  terminal: TerminalCapabilities,
+): readonly string[] {
+  const { title, severity, firstEventAt, lastEventAt, offlineNodes } = incident;
+  // The date is repeated only if the incident spans midnight.
+  const isOneDay = firstEventAt.slice(0, 10) === lastEventAt.slice(0, 10);
+  const formatTime = (time: string): string =>
+    time.slice(isOneDay ? 11 : 0, 19).replace('T', ' ');
+  const downtimeRows = incident.downtimes.map(
+    ({ service, startedAt, seconds, ongoing }) => [
+      service,
+      `${formatSecondsExactly(seconds)} in total, first down at ${formatTime(startedAt)}${ongoing ? ', still down' : ''}`,
+    ],
+  );
+  const heading = `${formatDateAndTime(incident.time)}  ${title}`;
+  return [
+    applyTextStyle(heading, severity === 'info' ? 'bold' : severity, terminal),
+    ...(offlineNodes.length > 0 ? [`  Still offline: ${offlineNodes.join(', ')}`] : []),
+    ...(downtimeRows.length > 0 ? ['  Downtime:'] : []),
+    ...alignTableColumns(downtimeRows).map((row) => `    ${row}`),
+    '  Timeline:',
+    ...incident.events.flatMap(({ time, text, detail }) =>
+      wrapWithHangingIndent(
+        `    ${formatTime(time)}  `,
+        detail ? `${text} (${detail})` : text,
+        terminal.columns,
+      ),
+    ),
+  ];
+}
+
+/** Formats a duration without rounding, such as "1 h 2 min 5 s". */
+function formatSecondsExactly(seconds: number): string {
+  const amounts = {
+    h: Math.floor(seconds / HOUR_SECONDS),
+    min: Math.floor((seconds % HOUR_SECONDS) / MINUTE_SECONDS),
+    s: seconds % MINUTE_SECONDS,
+  };
+  const parts = Object.entries(amounts).filter(([, amount]) => amount > 0);
+  return parts.map(([unit, amount]) => `${amount} ${unit}`).join(' ') || '0 s';
+}

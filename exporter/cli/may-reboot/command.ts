@@ -1,0 +1,98 @@
+import type {
+  LockReleaseResult,
+  RebootAnswer,
+  RebootRequest,
+} from '../../model/reboot.ts';
+import { pluralize } from '../../util/text.ts';
+import {
+  type ControlSocketFailure,
+  explainControlSocketFailure,
+  METRICS_ONLY_FAILURE,
+  sendControlRequest,
+} from '../control-socket.ts';
+import { escapeControlCharacters } from '../terminal.ts';
+
+/**
+ * Asks the running exporter whether a node may reboot. Only that process is connected to
+ * the other nodes, so the reboot is refused if it cannot be reached.
+ */
+export async function requestReboot(
+  stateDirectory: string,
+  { node, dryRun, ceph }: RebootRequest,
+  isMetricsOnly = false,
+): Promise<RebootAnswer> {
+  // A dry run is not an option of `may-reboot`, which version 0.6.0 would answer with a lock.
+  const command = dryRun ? 'reboot-check' : 'may-reboot';
+  try {
+    const answer = await sendControlRequest(stateDirectory, command, node, { ceph });
+    // Version 0.6.0 does not say whether a refusal is permanent.
+    return answer.yes ? answer : { ...answer, permanent: answer.permanent === true };
+  } catch (error) {
+    const action = dryRun ? 'check the reboot' : 'acquire the reboot lock';
+    const failure = explainControlSocketFailure(stateDirectory, error, isMetricsOnly);
+    return {
+      ...describeFailure(action, failure),
+      permanent:
+        failure === METRICS_ONLY_FAILURE ||
+        (error as NodeJS.ErrnoException).code === 'EACCES',
+      notChecked: ['the whole cluster'],
+    };
+  }
+}
+
+/** Asks the running exporter to release the reboot lock. */
+export async function requestRelease(
+  stateDirectory: string,
+  node: string | undefined,
+  force: boolean,
+  isMetricsOnly = false,
+): Promise<LockReleaseResult> {
+  try {
+    const command = force ? 'force-release-lock' : 'release-lock';
+    return await sendControlRequest(stateDirectory, command, node);
+  } catch (error) {
+    return describeFailure(
+      'release the reboot lock',
+      explainControlSocketFailure(stateDirectory, error, isMetricsOnly),
+    );
+  }
+}
+
+/**
+ * Formats the output of `may-reboot`. The reason for a refusal is always one line. The reason
+ * for an approval can be followed by one line per `ha-manager` command that stops a guest.
+ * The Ansible playbooks of earlier releases run every line that starts with `ha-manager`, so
+ * no other line may start that way.
+ */
+export function formatRebootAnswer(answer: RebootAnswer): string {
+  const { yes, reason } = answer;
+  const lines = [...(yes ? reason.split('\n') : [reason]), ...listNotes(answer)];
+  return `${lines.map(escapeControlCharacters).join('\n')}\n`;
+}
+
+function* listNotes(answer: RebootAnswer): Iterable<string> {
+  const {
+    yes,
+    permanent,
+    procedure = [],
+    lockExpiresAt,
+    unmanagedGuests,
+    notChecked,
+  } = answer;
+  if (permanent) yield 'Waiting will not help.';
+  yield* procedure.map((step, i) => `${i + 1}. ${step}`);
+  if (lockExpiresAt !== undefined)
+    yield `The reboot lock expires at ${lockExpiresAt.slice(11, 19)} UTC. To reboot later than that, ask again.`;
+  if (yes && answer.dryRun)
+    yield 'This was a dry run, which takes no lock. Ask without --dry-run before you reboot.';
+  if (unmanagedGuests !== undefined)
+    yield `${unmanagedGuests} ${pluralize('guest', unmanagedGuests)} outside HA will stop if the node reboots.`;
+  if (notChecked !== undefined) yield `Not checked: ${notChecked.join('; ')}.`;
+}
+
+function describeFailure(
+  action: string,
+  { cause, command }: ControlSocketFailure,
+): LockReleaseResult {
+  return { yes: false, reason: `Cannot ${action}: ${cause}. Next step: ${command}` };
+}

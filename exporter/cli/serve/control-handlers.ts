@@ -1,0 +1,27 @@
+import { serializeHistoryV1 } from '../../http/api/history-v1.ts';
+import { serializeStatusV1 } from '../../http/api/status-v1.ts';
+import type { ClusterMonitor } from '../../monitor/cluster-monitor.ts';
+import { buildCheckJsonV1, buildNagiosCheckResult } from '../check/check.ts';
+import type { ControlSocketHandlers } from '../control-socket.ts';
+
+/** Creates the functions with which the running exporter answers requests on its control socket. */
+export function createControlSocketHandlers(
+  monitor: ClusterMonitor,
+): ControlSocketHandlers {
+  const { reboots } = monitor;
+  return {
+    status: async () => serializeStatusV1(await monitor.read()),
+    history: async (maxAgeMs) =>
+      serializeHistoryV1(await monitor.read(), maxAgeMs ? Number(maxAgeMs) : undefined),
+    check: async (node) => buildNagiosCheckResult(await monitor.read(), node),
+    'check-now': async (node) =>
+      buildNagiosCheckResult(await monitor.read(), node, true),
+    'check-json': async (node) => buildCheckJsonV1(await monitor.read(), node),
+    'check-now-json': async (node) =>
+      buildCheckJsonV1(await monitor.read(), node, true),
+    'may-reboot': (node, ceph) => reboots.decide({ node, ceph }),
+    'reboot-check': (node, ceph) => reboots.decide({ node, ceph, dryRun: true }),
+    'release-lock': (node) => reboots.release(node, false),
+    'force-release-lock': (node) => reboots.release(node, true),
+  };
+}

@@ -1,0 +1,144 @@
+import { once } from 'node:events';
+import { rmSync } from 'node:fs';
+import type { Server } from 'node:http';
+import { isIPv6 } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { exitImmediately, returnLargeBlocks } from '../../../src/libc.ts';
+import {
+  type ExporterConfig,
+  hasNodeOrResourceOverrides,
+} from '../../config/config.ts';
+import type { ListenAddress } from '../../config/settings.ts';
+import {
+  describeTlsAndAuthentication,
+  readWebConfig,
+  type WebConfig,
+} from '../../config/web-config.ts';
+import { AlertTimerStore } from '../../health/alert-store.ts';
+import { AlertTracker } from '../../health/alert-tracker.ts';
+import { bootId } from '../../history/clock.ts';
+import { HistoryStore } from '../../history/store.ts';
+import { createExpressApp } from '../../http/app.ts';
+import { createWebServer } from '../../http/server.ts';
+import { logEvent } from '../../model/event.ts';
+import { RebootLockFileStore } from '../../reboot/lock/store.ts';
+import { log } from '../../util/log.ts';
+import { version } from '../../util/version.ts';
+import { serveControlSocket } from '../control-socket.ts';
+import { createClusterMonitor } from '../create-monitor.ts';
+import { logUnmatchedCheckOverrides } from '../unused-overrides.ts';
+import { createControlSocketHandlers } from './control-handlers.ts';
+import { createDemoSocketDirectory } from './demo-directory.ts';
+import { findUsableStateDirectory } from './state-directory.ts';
+import { startWatchdogKeepAlives } from './systemd-watchdog.ts';
+
+// A hanging disk or a frozen Corosync must not prevent the exporter from starting or stopping.
+// A disk is busiest just after a boot, which is when the history matters most.
+const HISTORY_LOAD_TIMEOUT_MS = 20_000;
+const HISTORY_SAVE_TIMEOUT_MS = 10_000;
+const EXIT_TIMEOUT_MS = 1_000;
+
+type ExitTask = () => unknown;
+
+/** Starts the web server, the control socket and the poll loop. They run until a signal. */
+export async function startExporterDaemon(
+  config: ExporterConfig,
+  demo: boolean,
+): Promise<void> {
+  const web = await readWebConfig(config['web.config.file']);
+  returnLargeBlocks();
+  const isMetricsOnly = config['metrics-only'];
+  const stateDirectory =
+    demo || isMetricsOnly ? undefined : await findUsableStateDirectory();
+  const history = stateDirectory ? await openHistory(stateDirectory) : undefined;
+  const exitTasks: ExitTask[] = [];
+  exitOnSignal(exitTasks, history);
+  // The timers and the lock are read synchronously, so only from a disk that has just responded.
+  const alertStore =
+    history && stateDirectory ? new AlertTimerStore(stateDirectory) : undefined;
+  const lockStore =
+    history && stateDirectory
+      ? new RebootLockFileStore(stateDirectory, bootId)
+      : undefined;
+  const monitor = await createClusterMonitor(config, demo, {
+    onEvent: logEvent,
+    historyStore: history,
+    lockStore,
+    alertTracker: new AlertTracker(alertStore),
+  });
+  exitTasks.push(() => monitor.prepareExit());
+  const app = createExpressApp(monitor, {
+    ...web,
+    port: config['web.listen-address'].port,
+    metricsPath: config['web.telemetry-path'],
+    allowsLocking: config['web.reboot-lock'],
+    isMetricsOnly,
+  });
+  for (const address of config.listenAddresses)
+    await listen(createWebServer(app, web.tls), address, web);
+  const socketDirectory =
+    demo && !isMetricsOnly ? createDemoSocketDirectory(config) : stateDirectory;
+  if (socketDirectory)
+    void serveControlSocket(socketDirectory, createControlSocketHandlers(monitor));
+  if (socketDirectory && demo)
+    exitTasks.push(() => rmSync(socketDirectory, { recursive: true, force: true }));
+  // A failed background task, such as a reply to a peer, must not end the monitoring.
+  process.on('unhandledRejection', (error) =>
+    log.error('Background task failed', {
+      error: (error as Error)?.stack ?? `${error}`,
+    }),
+  );
+  startWatchdogKeepAlives();
+  // Corosync is contacted last, because systemd repeats a failed start indefinitely.
+  void monitor.watch();
+  if (hasNodeOrResourceOverrides(config)) logUnmatchedCheckOverrides(monitor);
+}
+
+async function openHistory(directory: string): Promise<HistoryStore | undefined> {
+  const store = await Promise.race([
+    HistoryStore.open(directory),
+    sleep(HISTORY_LOAD_TIMEOUT_MS, undefined),
+  ]);
+  if (store === undefined)
+    log.warn(
+      'Timed out reading the event history; new events and alert timers will be lost on restart',
+      { directory },
+    );
+  return store;
+}
+
+function exitOnSignal(
+  tasks: readonly ExitTask[],
+  history: HistoryStore | undefined,
+): void {
+  for (const signal of ['SIGTERM', 'SIGINT'] as const) {
+    process.once(signal, async () => {
+      const saved = history?.recordExit().catch(() => {});
+      const done = Promise.allSettled(tasks.map((task) => task()));
+      await Promise.race([done, sleep(EXIT_TIMEOUT_MS)]);
+      // Without this record, a reboot that no peer sees would be reported as a crash.
+      await Promise.race([saved, sleep(HISTORY_SAVE_TIMEOUT_MS)]);
+      // process.exit() would wait for a call that a frozen Corosync never answers.
+      exitImmediately(0);
+    });
+  }
+}
+
+async function listen(
+  server: Server,
+  address: ListenAddress,
+  web: WebConfig,
+): Promise<void> {
+  const { host = 'localhost', port } = address;
+  const url = `${web.tls ? 'https' : 'http'}://${isIPv6(host) ? `[${host}]` : host}:${port}/`;
+  try {
+    await once(server.listen(address), 'listening');
+    log.info('Listening', { url, access: describeTlsAndAuthentication(web), version });
+  } catch (error) {
+    log.error(
+      'Cannot listen. Stop the program that uses the port, or change web.listen-address',
+      { url, error: (error as NodeJS.ErrnoException).code },
+    );
+    exitImmediately(1);
+  }
+}

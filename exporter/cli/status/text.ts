@@ -1,0 +1,267 @@
+import type { FailingCheckJsonV1 } from '../../http/api/failing-checks-v1.ts';
+import type {
+  LinkJsonV1,
+  NodeJsonV1,
+  QuorumJsonV1,
+  RebootLockJsonV1,
+  ServiceJsonV1,
+  StatusJsonV1,
+  StatusLevelJsonV1,
+} from '../../http/api/status-v1.ts';
+import { groupBy } from '../../util/group-by.ts';
+import { formatList, pluralize } from '../../util/text.ts';
+import { describeReportOrigin, formatDateAndTime } from '../report-origin.ts';
+import {
+  alignTableColumns,
+  applyTextStyle,
+  escapeControlCharactersInJson,
+  type TerminalCapabilities,
+  type TerminalTextStyle,
+  wrapWithHangingIndent,
+} from '../terminal.ts';
+
+/** How the `status` command formats its text. */
+export interface StatusTextOptions extends TerminalCapabilities {
+  /** `--all`: long lists are not summarized. */
+  readonly listsAll: boolean;
+}
+
+const MAX_NODE_NAMES = 8;
+const MAX_SERVICE_ROWS = 8;
+/** The most checks that are shown with their impact, cause and next step. */
+const MAX_DETAILED_CHECKS = 4;
+const LABEL_WIDTH = 'Reboot lock: '.length;
+
+const STYLES: Readonly<Record<StatusLevelJsonV1, TerminalTextStyle | undefined>> = {
+  ok: 'ok',
+  info: undefined,
+  unknown: 'warning',
+  warning: 'warning',
+  critical: 'critical',
+};
+
+const NODE_STYLES: Readonly<Record<NodeJsonV1['state'], TerminalTextStyle>> = {
+  online: 'ok',
+  noQuorum: 'critical',
+  corosyncDown: 'critical',
+  offline: 'critical',
+  unknown: 'warning',
+};
+
+/** Formats the output of the `status` command. It says nothing that is not in the JSON. */
+export function formatStatusText(
+  json: StatusJsonV1,
+  options: StatusTextOptions,
+): string {
+  const status = escapeControlCharactersInJson(json);
+  const notes = status.checks.filter(({ severity }) => severity === 'info');
+  const failures = status.checks.filter(({ severity }) => severity !== 'info');
+  const sections = [
+    formatOverview(status, options),
+    formatServices(status.services, options),
+    formatChecks('Failing checks', failures, options),
+    formatChecks('Within the last hour', status.pastChecks, options),
+    formatChecks('Notes', notes, options),
+    formatUnreachableExporter(status, options),
+  ];
+  return `${sections
+    .filter((lines) => lines.length > 0)
+    .map((lines) => lines.join('\n'))
+    .join('\n\n')}\n`;
+}
+
+function formatOverview(
+  status: StatusJsonV1,
+  options: StatusTextOptions,
+): readonly string[] {
+  const { level, summary, detail } = status.health;
+  const fields: Readonly<Record<string, readonly (string | undefined)[]>> = {
+    Cluster: [describeReportOrigin(status)],
+    Health: [
+      `${applyTextStyle(level.toUpperCase(), level, options)} - ${summary}`,
+      detail,
+    ],
+    Quorum: [describeVotes(status.quorum, options)],
+    Nodes: describeNodes(status.nodes, options),
+    Links: [
+      ...status.links.map((link) => describeLink(link, options)),
+      status.linkHint,
+    ],
+    Watchdog: [status.watchdog],
+    'Reboot lock': [describeRebootLock(status.rebootLock)],
+  };
+  return Object.entries(fields).flatMap(([label, texts]) =>
+    texts
+      .filter((text) => text !== undefined)
+      .flatMap((text, index) =>
+        wrapWithHangingIndent(
+          (index === 0 ? `${label}:` : '').padEnd(LABEL_WIDTH),
+          text,
+          options.columns,
+        ),
+      ),
+  );
+}
+
+function describeVotes(
+  { quorate, votes, expectedVotes, neededVotes }: QuorumJsonV1,
+  options: StatusTextOptions,
+): string {
+  if (quorate === undefined) return applyTextStyle('unknown', 'warning', options);
+  const state = quorate
+    ? applyTextStyle('quorate', 'ok', options)
+    : applyTextStyle('no quorum', 'critical', options);
+  return votes === undefined
+    ? state
+    : `${state}, ${votes} of ${expectedVotes} votes, ${neededVotes} needed`;
+}
+
+/** Returns one line for each state, such as "online: node1, node2". */
+function describeNodes(
+  nodes: readonly NodeJsonV1[],
+  options: StatusTextOptions,
+): readonly string[] {
+  const groups = groupBy(nodes, ({ stateText, note }) =>
+    note ? `${stateText} (${note})` : stateText,
+  );
+  return Array.from(groups, ([text, group]) => {
+    const [shown, hidden] = splitAtLimit(group, MAX_NODE_NAMES, options);
+    const names = shown.map(({ name }) => name).join(', ');
+    const { state, note } = group[0];
+    const style = note && state === 'online' ? 'warning' : NODE_STYLES[state];
+    const more = hidden.length > 0 ? ` and ${hidden.length} more` : '';
+    return `${applyTextStyle(text, style, options)}: ${names}${more}`;
+  });
+}
+
+const describeLink = (
+  { number, level, stateText, measurementsText }: LinkJsonV1,
+  options: StatusTextOptions,
+): string =>
+  `link ${number}: ${applyTextStyle(stateText, STYLES[level], options)}${measurementsText ? `; from here: ${measurementsText}` : ''}`;
+
+function describeRebootLock({ state, node, expiresAt }: RebootLockJsonV1): string {
+  if (state !== 'held') return state;
+  return `held by ${node}${expiresAt ? ` until ${formatDateAndTime(expiresAt)}` : ''}`;
+}
+
+/** Formats a table of the services. In a long list, those with the same status share a row. */
+function formatServices(
+  services: readonly ServiceJsonV1[],
+  options: StatusTextOptions,
+): readonly string[] {
+  if (services.length === 0) return [];
+  const merges = !options.listsAll && services.length > MAX_SERVICE_ROWS;
+  const groups = groupBy(services, (service) =>
+    merges ? `${service.level} ${service.stateText} ${service.failoverText}` : service,
+  );
+  const [shown, hidden] = splitAtLimit([...groups.values()], MAX_SERVICE_ROWS, options);
+  const heading = ['SERVICE', 'STATE', 'NODES', 'FAILOVER'].map((text) =>
+    applyTextStyle(text, 'bold', options),
+  );
+  const hiddenCount = hidden.flat().length;
+  return [
+    ...alignTableColumns([
+      heading,
+      ...shown.map((each) => toServiceRow(each, options)),
+    ]),
+    ...(hiddenCount > 0
+      ? [`and ${hiddenCount} more ${pluralize('service', hiddenCount)}`]
+      : []),
+    ...(merges ? [`To list all ${services.length} services, add --all.`] : []),
+  ];
+}
+
+function toServiceRow(
+  group: readonly [ServiceJsonV1, ...ServiceJsonV1[]],
+  options: StatusTextOptions,
+): readonly string[] {
+  const [{ name, level, stateText, nodesText, failoverText }, ...others] = group;
+  const highlight = (text: string): string =>
+    applyTextStyle(text, STYLES[level], options);
+  const nodes =
+    others.length === 0
+      ? nodesText
+      : formatList([...new Set(group.flatMap((service) => service.nodes))].sort());
+  return [
+    others.length === 0 ? name : `${name} and ${others.length} more`,
+    failoverText ? stateText : highlight(stateText),
+    nodes || '-',
+    failoverText ? highlight(failoverText) : '-',
+  ];
+}
+
+function formatChecks(
+  heading: string,
+  checks: readonly FailingCheckJsonV1[],
+  options: StatusTextOptions,
+): readonly string[] {
+  if (checks.length === 0) return [];
+  const [shown, hidden] = splitShownAndHiddenChecks(checks, options);
+  const counts = Array.from(
+    groupBy(hidden, ({ id }) => id),
+    ([id, group]) => `${group.length} ${id}`,
+  );
+  return [
+    applyTextStyle(`${heading}:`, 'bold', options),
+    ...shown.flatMap((check) => formatCheck(check, options)),
+    ...(hidden.length > 0
+      ? wrapWithHangingIndent(
+          '  ',
+          `Not shown: ${counts.join(', ')}. To list them, add --all.`,
+          options.columns,
+        )
+      : []),
+  ];
+}
+
+/** In a long list, shows one result per check, so that a mass failure does not hide its cause. */
+function splitShownAndHiddenChecks(
+  checks: readonly FailingCheckJsonV1[],
+  options: StatusTextOptions,
+): readonly [readonly FailingCheckJsonV1[], readonly FailingCheckJsonV1[]] {
+  if (options.listsAll || checks.length <= MAX_DETAILED_CHECKS) return [checks, []];
+  const shown = [...groupBy(checks, ({ id }) => id).values()]
+    .map(([first]) => first)
+    .slice(0, MAX_DETAILED_CHECKS);
+  return [shown, checks.filter((check) => !shown.includes(check))];
+}
+
+function formatCheck(
+  { id, severity, alert, summary, impact, cause, command }: FailingCheckJsonV1,
+  options: StatusTextOptions,
+): readonly string[] {
+  const wrap = (prefix: string, text: string): readonly string[] =>
+    wrapWithHangingIndent(prefix, text, options.columns);
+  const label = applyTextStyle(severity.toUpperCase(), STYLES[severity], options);
+  const alertState = alert === 'none' ? '' : `, alert ${alert}`;
+  return [
+    ...wrap(`  ${label} `, `${summary} [${id}${alertState}]`),
+    ...wrap('    Impact:    ', impact),
+    ...(cause ? wrap('    Cause:     ', `${cause}.`) : []),
+    // A command is not wrapped, so that it can be copied.
+    ...(command ? [`    Next step: ${command}`] : []),
+  ];
+}
+
+function formatUnreachableExporter(
+  { exporterUnreachable: failure }: StatusJsonV1,
+  options: StatusTextOptions,
+): readonly string[] {
+  if (failure === undefined) return [];
+  return [
+    ...wrapWithHangingIndent(
+      `${applyTextStyle('Incomplete:', 'warning', options)} `,
+      `status read the cluster alone, without alert timers, the event history or reports from other nodes. Cause: ${failure.cause}.`,
+      options.columns,
+    ),
+    `Next step:  ${failure.command}`,
+  ];
+}
+
+const splitAtLimit = <Item>(
+  items: readonly Item[],
+  limit: number,
+  { listsAll }: StatusTextOptions,
+): readonly [shown: readonly Item[], hidden: readonly Item[]] =>
+  listsAll ? [items, []] : [items.slice(0, limit), items.slice(limit)];

@@ -1,0 +1,156 @@
+import * as checks from '../../corosync/checks.ts';
+import { findLocalNode, getLocalNodeName } from '../../corosync/config.ts';
+import {
+  findMemberNodes,
+  findNodesOutsidePartition,
+} from '../../corosync/membership.ts';
+import {
+  COROSYNC_CONF_PATH,
+  formatConfigDiffCommand,
+} from '../../corosync/problems/commands.ts';
+import type { CorosyncState } from '../../corosync/state.ts';
+import { type Node, wrapCommandInSshIfRemote } from '../../model/node.ts';
+import { createProblem, type Problem } from '../../model/problem.ts';
+import { formatList } from '../../util/text.ts';
+import {
+  CONFIG_SYNTAX_ERROR_MARKER,
+  KEYS_NEEDING_RESTART,
+  QDEVICE_CERTS_CHANGED_MARKER,
+  selectUnappliedConfigKeys,
+} from './pending-changes.ts';
+
+const SHOW_LOG = 'journalctl -u corosync -n 20';
+
+/** Checks that the local node, on which Corosync runs, is still in corosync.conf. */
+export function* findLocalNodeMissingFromNodelist(
+  state: CorosyncState,
+): Iterable<Problem> {
+  const localNode = findLocalNode(state);
+  if (!localNode?.unlisted) return;
+  yield createProblem(
+    checks.CorosyncNodeNotConfigured,
+    { node: localNode.name },
+    {
+      cause:
+        'the node was removed from the nodelist, but Corosync still runs there. Stop Corosync, or add the node again',
+      command: `less ${COROSYNC_CONF_PATH}`,
+    },
+  );
+}
+
+/** Checks that the last reload of corosync.conf succeeded on the local node. */
+export function* findFailedReload(state: CorosyncState): Iterable<Problem> {
+  if (!state.configuration?.reloadFailed) return;
+  yield createProblem(
+    checks.CorosyncConfigReloadFailed,
+    { node: getLocalNodeName(state) },
+    {
+      cause: 'Corosync could not read or apply the file',
+      command: SHOW_LOG,
+    },
+  );
+}
+
+/** Finds the nodes whose running configuration differs from the most common one. */
+export function* findNodesWithDifferingConfig(state: CorosyncState): Iterable<Problem> {
+  const getHash = ({ id }: Node) => state.peerReports[id]?.configHash;
+  const nodes = state.configuration?.nodes.filter(getHash) ?? [];
+  if (new Set(nodes.map(getHash)).size < 2) return;
+  const countEqual = (node: Node) =>
+    nodes.filter((other) => getHash(other) === getHash(node)).length;
+  const [reference] = [...nodes].sort((a, b) => countEqual(b) - countEqual(a));
+  for (const node of nodes) {
+    if (reference === undefined || getHash(node) === getHash(reference)) continue;
+    const diff = formatConfigDiffCommand(node.id === state.localId ? reference : node);
+    yield createProblem(
+      checks.CorosyncConfigDiffers,
+      { node: node.name },
+      {
+        cause: `it runs with other settings than ${reference.name}`,
+        command: `${diff}   # if the files are equal, reload them on all nodes: corosync-cfgtool -R`,
+      },
+    );
+  }
+}
+
+/** Finds the nodes on which corosync.conf or the qdevice certificates were not loaded. */
+export function* findUnappliedConfigAndCertChanges(
+  state: CorosyncState,
+): Iterable<Problem> {
+  // CorosyncConfigReloadFailed alerts for a rejected file, and another reload would fail too.
+  const afterRejection = state.configuration?.reloadFailed
+    ? { forSeconds: Infinity, command: SHOW_LOG }
+    : {};
+  for (const node of state.configuration?.nodes ?? []) {
+    const pendingChanges = state.peerReports[node.id]?.pendingChanges ?? [];
+    const labels = { node: node.name };
+    const scope = { blocksRebootOf: [node.name], owners: [node.name] };
+    const keys = selectUnappliedConfigKeys(pendingChanges);
+    if (pendingChanges.includes(CONFIG_SYNTAX_ERROR_MARKER)) {
+      yield createProblem(checks.CorosyncConfigNotLoaded, labels, {
+        ...scope,
+        cause: 'the file has a syntax error, so Corosync would not start',
+        command: wrapCommandInSshIfRemote(node, state.localId, 'corosync -t'),
+        ...afterRejection,
+      });
+    } else if (keys.length > 0) {
+      yield createProblem(checks.CorosyncConfigNotLoaded, labels, {
+        ...scope,
+        cause: `the file differs from the running configuration in ${formatList(keys)}`,
+        command: chooseReloadStep(state, node, keys),
+        ...afterRejection,
+      });
+    }
+    if (pendingChanges.includes(QDEVICE_CERTS_CHANGED_MARKER)) {
+      yield createProblem(checks.CorosyncQdeviceCertificatesNotLoaded, labels, {
+        ...scope,
+        cause: 'its certificates have changed, and it reads them only when it starts',
+        command: wrapCommandInSshIfRemote(
+          node,
+          state.localId,
+          chooseQdeviceStep(state),
+        ),
+      });
+    }
+  }
+}
+
+/**
+ * Returns the shell command to suggest for a node whose corosync.conf has unapplied changes.
+ * A reload affects all nodes, so it is suggested only if all have the same changes.
+ */
+function chooseReloadStep(
+  state: CorosyncState,
+  node: Node,
+  keys: readonly string[],
+): string {
+  if (keys.some((key) => KEYS_NEEDING_RESTART.has(key))) {
+    const show = wrapCommandInSshIfRemote(
+      node,
+      state.localId,
+      `cat ${COROSYNC_CONF_PATH}`,
+    );
+    return `${show}   # a reload cannot apply this. Undo the change, or stop Corosync on all nodes before you start it again`;
+  }
+  // Releases list the keys in different orders.
+  const serialize = (names: readonly string[]) => [...names].sort().join();
+  const differing = findMemberNodes(state).find(
+    ({ id }) =>
+      serialize(selectUnappliedConfigKeys(state.peerReports[id]?.pendingChanges)) !==
+      serialize(keys),
+  );
+  if (differing === undefined)
+    return 'corosync-cfgtool -R   # reloads the file on all nodes, so it must be the same everywhere';
+  const diff = formatConfigDiffCommand(node.id === state.localId ? differing : node);
+  return `${diff}   # make the file the same on all nodes, then reload it: corosync-cfgtool -R`;
+}
+
+/**
+ * Returns the shell command to suggest when corosync-qdevice has not loaded its new
+ * certificates. It advises against a restart while a node is offline, because quorum can then
+ * depend on the vote that a restart interrupts.
+ */
+const chooseQdeviceStep = (state: CorosyncState): string =>
+  findNodesOutsidePartition(state).length > 0
+    ? 'corosync-qdevice-tool -s   # restart corosync-qdevice only when all nodes are online'
+    : "systemctl restart corosync-qdevice   # interrupts the device's vote, so restart one node at a time";

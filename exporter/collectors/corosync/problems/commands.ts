@@ -1,9 +1,0 @@
-import type { Node } from '../../../model/node.ts';
-import { wrapCommandInSsh } from '../../../util/shell.ts';
-
-/** The default path of Corosync's configuration file. */
-export const COROSYNC_CONF_PATH = '/etc/corosync/corosync.conf';
-
-/** Returns a command that compares the local corosync.conf with that of another node. */
-export const formatConfigDiffCommand = ({ name }: Node): string =>
-  `diff ${COROSYNC_CONF_PATH} <(${wrapCommandInSsh(name, `cat ${COROSYNC_CONF_PATH}`)})`;

@@ -1,0 +1,90 @@
+import { CpgIterationType } from '../../../src/index.ts';
+import type { CpgConnection } from '../../corosync/client.ts';
+import type { CorosyncConfigState } from '../../corosync/config.ts';
+import type { Node } from '../../model/node.ts';
+import { REBOOT_LOCK_CPG_GROUP } from '../../model/peers.ts';
+
+/** The part of a snapshot that says on which nodes each cluster daemon runs. */
+export interface CpgGroupsState extends CorosyncConfigState {
+  /** The CPG groups of the cluster's daemons, with their members. */
+  readonly groups?: readonly CpgGroup[] | undefined;
+  /** The IDs of the nodes in the local partition, including the local node. */
+  readonly members?: readonly number[] | undefined;
+}
+
+/** A closed process group (CPG), such as the group of Pacemaker's fencer. */
+export interface CpgGroup {
+  readonly name: string;
+  /**
+   * The number of processes in the group, by node ID. It is 0 after the last process has
+   * left, and missing for a node that never had one.
+   */
+  readonly members: Readonly<Record<number, number>>;
+  /** The ID of the local process, or 0 if there is none. A restart of the daemon changes it. */
+  readonly pid?: number;
+}
+
+/** The CPG group of Pacemaker's controller. */
+export const PACEMAKER_CONTROLLER_GROUP = 'crmd';
+
+const GROUP_LIST_INTERVAL_MS = 60_000;
+
+/** Reads the CPG groups of the cluster and their members, without joining them. */
+export class CpgGroupReader {
+  #groups: readonly CpgGroup[] = [];
+  #names: readonly string[] = [];
+  #listedAt = Number.NEGATIVE_INFINITY;
+
+  /** Makes the next read list the groups again, because one may have appeared or gone. */
+  invalidateGroupList(): void {
+    this.#listedAt = Number.NEGATIVE_INFINITY;
+  }
+
+  /** Reads the current members of all known groups. */
+  async read(cpg: CpgConnection, localId: number | undefined): Promise<CpgGroup[]> {
+    // The groups are listed rarely, because the call never returns if Corosync dies.
+    if (performance.now() - this.#listedAt > GROUP_LIST_INTERVAL_MS)
+      await this.#listNames(cpg);
+    const groups: CpgGroup[] = [];
+    // Pacemaker's status is valid only while its controller runs, so that group is read
+    // even before it is listed. The names of Pacemaker's groups end in a NUL.
+    for (const rawName of new Set([
+      ...this.#names,
+      `${PACEMAKER_CONTROLLER_GROUP}\0`,
+    ])) {
+      const processes = await cpg.membershipGet(rawName);
+      if (processes.length === 0 && !this.#names.includes(rawName)) continue;
+      const name = rawName.replaceAll('\0', '');
+      const before = this.#groups.find((group) => group.name === name)?.members ?? {};
+      const members = Object.fromEntries(Object.keys(before).map((id) => [id, 0]));
+      for (const { nodeid } of processes) members[nodeid] = (members[nodeid] ?? 0) + 1;
+      const pid = processes.find(({ nodeid }) => nodeid === localId)?.pid ?? 0;
+      groups.push({ name, members, pid });
+    }
+    this.#groups = groups;
+    return groups;
+  }
+
+  async #listNames(cpg: CpgConnection): Promise<void> {
+    this.#listedAt = performance.now();
+    try {
+      const entries = await cpg.iterate(CpgIterationType.CPG_ITERATION_NAME_ONLY);
+      // The group of the reboot lock does not stand for a cluster daemon.
+      this.#names = entries
+        .map(({ group }) => group)
+        .filter((name) => name !== REBOOT_LOCK_CPG_GROUP);
+    } catch (error) {
+      this.invalidateGroupList();
+      throw error;
+    }
+  }
+}
+
+/** Lists the nodes that have a process in the CPG group with this name. */
+export function findNodesInGroup(
+  { groups = [], configuration }: CpgGroupsState,
+  groupName: string,
+): readonly Node[] {
+  const processCounts = groups.find(({ name }) => name === groupName)?.members ?? {};
+  return configuration?.nodes.filter(({ id }) => processCounts[id]) ?? [];
+}

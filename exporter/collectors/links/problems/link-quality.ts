@@ -1,0 +1,217 @@
+import * as checks from '../../../corosync/checks.ts';
+import {
+  findLowestNodeWithExporter,
+  findMemberNodes,
+} from '../../../corosync/membership.ts';
+import type { CorosyncState } from '../../../corosync/state.ts';
+import { getDepartureKind, isNodeFailure } from '../../../model/event.ts';
+import {
+  getNodeMetricLabels,
+  type Node,
+  wrapCommandInSshIfRemote,
+} from '../../../model/node.ts';
+import {
+  createProblem,
+  type Problem,
+  type ProblemCauseCommandAndOptions,
+} from '../../../model/problem.ts';
+import { sh } from '../../../util/shell.ts';
+import { formatRoundTripAsMilliseconds } from '../quality/describe.ts';
+import type { LinkFaultLocation } from '../quality/fault-location.ts';
+import {
+  getLargestMtuBytes,
+  type LinkQualityFault,
+  listLinkQualityFaults,
+} from '../quality/faults.ts';
+import {
+  type CorosyncStateWithPlatform,
+  getLinkLatencyLimit,
+} from '../quality/limits.ts';
+import { isFaultStillRecurring } from '../quality/recurrence.ts';
+
+/** One drop-out can be a replugged cable. `CorosyncNodeVanished` reports that. */
+const MIN_DROP_OUTS = 2;
+
+/**
+ * The alert delay for a fault of one pair in a larger cluster. A node's fault looks like that
+ * while it begins or ends, until each exporter has read its links and sent its report.
+ */
+const SINGLE_PAIR_DELAY_SECONDS = 20;
+
+const CHECKS_BY_FAULT_KIND = {
+  unstable: checks.CorosyncNetworkTrouble,
+  slow: checks.CorosyncLinkSlow,
+  smallMtu: checks.CorosyncLinkMtuMismatch,
+} as const;
+
+/** Finds the links that are unstable, slow or have a smaller MTU, and names the culprit. */
+export function* findDegradedLinks(
+  state: CorosyncStateWithPlatform,
+): Iterable<Problem> {
+  for (const fault of listLinkQualityFaults(state)) {
+    const { link, location } = fault;
+    const variants = CHECKS_BY_FAULT_KIND[fault.kind];
+    const details = explainFault(state, fault);
+    if (location.scope === 'network') {
+      yield createProblem(variants.network, { link }, details);
+      continue;
+    }
+    const labels = { link, ...getNodeMetricLabels(location.node) };
+    if (location.scope === 'node') {
+      yield createProblem(variants.node, labels, details);
+      continue;
+    }
+    const minDelaySeconds =
+      findMemberNodes(state).length > 2 ? SINGLE_PAIR_DELAY_SECONDS : 0;
+    yield createProblem(
+      variants.pair,
+      { ...labels, peer: location.peer.name },
+      {
+        ...details,
+        forSeconds: Math.max(variants.pair.forSeconds ?? 0, minDelaySeconds),
+      },
+    );
+  }
+}
+
+function explainFault(
+  state: CorosyncStateWithPlatform,
+  fault: LinkQualityFault,
+): ProblemCauseCommandAndOptions {
+  switch (fault.kind) {
+    case 'unstable':
+      return explainUnstableLink(state, fault);
+    case 'slow':
+      return explainSlowLink(state, fault);
+    case 'smallMtu':
+      return explainSmallMtu(state, fault);
+  }
+}
+
+function explainUnstableLink(
+  state: CorosyncStateWithPlatform,
+  fault: LinkQualityFault,
+): ProblemCauseCommandAndOptions {
+  const { location } = fault;
+  const hasSpare = hasWorkingSpareLink(state, fault);
+  const culprits = listCulprits(location);
+  const isCulprit = ({ id }: Node): boolean => culprits.some((node) => node.id === id);
+  const spare = hasSpare ? 'but another link works' : 'and no other link works';
+  return {
+    cause: `it has flapped or lost packets at least three times within an hour, ${spare}`,
+    command: `${runOnCulprit(state, location, 'ip -statistics -statistics link')}   # look for errors, drops and carrier changes`,
+    // A reboot elsewhere would make quorum depend on the unstable link.
+    blocksRebootOf: hasSpare
+      ? []
+      : findMemberNodes(state)
+          .filter((node) => !isCulprit(node))
+          .map(({ name }) => name),
+    // Prometheus may not reach the node at fault.
+    alertingNode:
+      location.scope === 'pair'
+        ? location.peer.name
+        : findLowestNodeWithExporter(state, culprits[0])?.name,
+  };
+}
+
+/** Whether each affected pair of nodes has another link that is up and stable. */
+function hasWorkingSpareLink(
+  state: CorosyncStateWithPlatform,
+  { pairs }: LinkQualityFault,
+): boolean {
+  const unstable = listLinkQualityFaults(state).filter(
+    ({ kind }) => kind === 'unstable',
+  );
+  const listDownLinks = (node: Node, peer: Node): readonly number[] =>
+    state.peerReports[node.id]?.downLinks?.[peer.id] ?? [];
+  return pairs.every(({ from, to }) => {
+    const unusable = [
+      ...listDownLinks(from, to),
+      ...listDownLinks(to, from),
+      ...unstable
+        .filter((fault) =>
+          fault.pairs.some((pair) => pair.from.id === from.id && pair.to.id === to.id),
+        )
+        .map(({ link }) => link),
+    ];
+    const links =
+      state.configuration?.nodes.find(({ id }) => id === from.id)?.links ?? [];
+    return links.some(({ number }) => !unusable.includes(number));
+  });
+}
+
+function explainSlowLink(
+  state: CorosyncStateWithPlatform,
+  { link, pairs }: LinkQualityFault,
+): ProblemCauseCommandAndOptions {
+  const { seconds = 0, source } = getLinkLatencyLimit(state) ?? {};
+  const reason =
+    source === 'proxmox'
+      ? 'the limit of Proxmox VE'
+      : `a twentieth of the token timeout of ${state.configuration?.tokenTimeoutSeconds} s`;
+  const pair =
+    pairs.find(({ from, to }) => [from.id, to.id].includes(state.localId ?? 0)) ??
+    pairs[0];
+  const [sender, target] =
+    pair?.to.id === state.localId ? [pair?.to, pair?.from] : [pair?.from, pair?.to];
+  const address = state.configuration?.nodes
+    .find(({ id }) => id === target?.id)
+    ?.links.find(({ number }) => number === link)?.address;
+  const ping = sh`ping -c 10 ${address ?? target?.name}`;
+  return {
+    cause: `its round trip stays above ${formatRoundTripAsMilliseconds(seconds)}, ${reason}`,
+    command: sender ? wrapCommandInSshIfRemote(sender, state.localId, ping) : ping,
+  };
+}
+
+function explainSmallMtu(
+  state: CorosyncStateWithPlatform,
+  { link, location, pairs }: LinkQualityFault,
+): ProblemCauseCommandAndOptions {
+  const smallest = Math.min(
+    ...pairs.map(({ quality }) => quality.mtuBytes ?? Infinity),
+  );
+  return {
+    cause: `knet can send ${smallest} bytes per packet there, and ${getLargestMtuBytes(state, link)} elsewhere on this link`,
+    command: `${runOnCulprit(state, location, 'ip address')}   # compare the mtu with that of the other nodes`,
+    // A tunnel between two sites has a smaller MTU by design.
+    forSeconds: location.scope === 'network' ? Infinity : undefined,
+  };
+}
+
+function listCulprits(location: LinkFaultLocation): readonly Node[] {
+  if (location.scope === 'network') return [];
+  return location.scope === 'node' ? [location.node] : [location.node, location.peer];
+}
+
+const runOnCulprit = (
+  { localId }: CorosyncState,
+  location: LinkFaultLocation,
+  command: string,
+): string =>
+  location.scope === 'network'
+    ? command
+    : wrapCommandInSshIfRemote(location.node, localId, command);
+
+/**
+ * Finds the members that the network keeps cutting off. The history must show that the node
+ * left and rejoined without a reboot, and its own exporter that Corosync kept running.
+ */
+export function* findNodesDroppingOut(state: CorosyncState): Iterable<Problem> {
+  for (const node of findMemberNodes(state)) {
+    const isolations = state.peerReports[node.id]?.linkQuality?.networkIsolations ?? 0;
+    if (isolations < MIN_DROP_OUTS) continue;
+    const agesSeconds = state.events
+      .filter(isNodeFailure)
+      .filter(
+        (each) => each.node.id === node.id && getDepartureKind(each) === 'isolated',
+      )
+      .map(({ time, until = time }) => (state.time - until) / 1000);
+    if (!isFaultStillRecurring(agesSeconds, MIN_DROP_OUTS)) continue;
+    yield createProblem(checks.CorosyncNodeDroppingOut, getNodeMetricLabels(node), {
+      cause:
+        'its links went down at least twice within an hour while its Corosync kept running, as on a saturated or faulty network',
+      command: `${wrapCommandInSshIfRemote(node, state.localId, 'ip -statistics -statistics link')}   # look for heavy traffic, drops and carrier changes`,
+    });
+  }
+}

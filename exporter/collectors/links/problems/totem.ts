@@ -1,0 +1,123 @@
+import * as checks from '../../../corosync/checks.ts';
+import { getLocalNodeName } from '../../../corosync/config.ts';
+import type { CorosyncState } from '../../../corosync/state.ts';
+import type { ClusterEvent } from '../../../model/event.ts';
+import { wrapCommandInSshIfRemote } from '../../../model/node.ts';
+import { createProblem, type Problem } from '../../../model/problem.ts';
+import { formatList } from '../../../util/text.ts';
+import { listLinkQualityFaults } from '../quality/faults.ts';
+import { TOTEM_ERROR_LOOKBACK_MS } from '../totem.ts';
+
+/**
+ * The most retransmits in three minutes that are not reported as packet loss. A healthy
+ * network also needs some.
+ */
+const MAX_RETRANSMITS = 100;
+/**
+ * The most link failures in three minutes that are not reported as packet loss. A node that
+ * restarts loses its links only once or twice.
+ */
+const MAX_LINK_FAILURES = 3;
+/**
+ * The kinds of events after which lost tokens and retransmits are not reported as packet
+ * loss, because these events cause them on a healthy network too.
+ */
+const MEMBERSHIP_EVENT_KINDS: ReadonlySet<ClusterEvent['kind']> = new Set([
+  'membership',
+  'loss',
+  'quorum',
+  'up',
+]);
+
+const listRecentEvents = ({ events, time }: CorosyncState): readonly ClusterEvent[] =>
+  events.filter((event) => time - event.time < TOTEM_ERROR_LOOKBACK_MS);
+
+/** Finds the nodes on which Corosync has recently gone without CPU time for too long. */
+export function* findSchedulingDelays(state: CorosyncState): Iterable<Problem> {
+  const { localId, configuration } = state;
+  const delays = listRecentEvents(state).filter((event) => event.kind === 'pause');
+  if (delays.length === 0 || configuration === undefined) return;
+  const { nodes, tokenTimeoutSeconds } = configuration;
+  const timeout = tokenTimeoutSeconds
+    ? `. The token timeout is ${tokenTimeoutSeconds} s`
+    : '';
+  for (const node of nodes) {
+    const lengths = delays
+      .filter(({ from }) => (from?.id ?? localId) === node.id)
+      .map(({ seconds }) => seconds);
+    if (lengths.length === 0) continue;
+    yield createProblem(
+      checks.CorosyncStarved,
+      { node: node.name },
+      {
+        cause: `it was not scheduled for ${Math.max(...lengths).toFixed(1)} s${timeout}`,
+        command: wrapCommandInSshIfRemote(node, localId, 'vmstat 1 5'),
+        alertingNode: node.name,
+      },
+    );
+  }
+}
+
+/**
+ * Checks for recent packet loss on the local node that no unstable link explains. The check
+ * has a delay, because Corosync loses the token some time before it reports that a node has left.
+ */
+export function* findPacketLoss(state: CorosyncState): Iterable<Problem> {
+  if (isUnstableLinkKnown(state)) return;
+  const events = listRecentEvents(state);
+  const hasMembershipChanged = events.some(({ kind }) =>
+    MEMBERSHIP_EVENT_KINDS.has(kind),
+  );
+  const symptoms = [
+    ...(hasMembershipChanged ? [] : listTotemSymptoms(state)),
+    ...(countLocalLinkFailures(events, state.localId) > MAX_LINK_FAILURES
+      ? [`links went down more than ${MAX_LINK_FAILURES} times`]
+      : []),
+  ];
+  if (symptoms.length === 0) return;
+  yield createProblem(
+    checks.CorosyncNetworkTrouble.unlocated,
+    { node: getLocalNodeName(state) },
+    {
+      cause: `in the last three minutes, ${formatList(symptoms)}`,
+      command: 'ip -statistics link   # look for errors and drops',
+    },
+  );
+}
+
+/** Whether a link is unstable, or was so until the node at its other end dropped out. */
+const isUnstableLinkKnown = (state: CorosyncState): boolean =>
+  listLinkQualityFaults(state).some(({ kind }) => kind === 'unstable') ||
+  (state.links ?? []).some(
+    ({ node, quality }) =>
+      quality?.isLossRecurring && !state.members?.includes(node.id),
+  );
+
+function* listTotemSymptoms({
+  recentTotemErrors,
+  totem,
+}: CorosyncState): Iterable<string> {
+  const { tokenLosses = 0, retransmits = 0 } = recentTotemErrors ?? {};
+  if (tokenLosses > 0) yield 'the token was lost';
+  if (retransmits > MAX_RETRANSMITS)
+    yield `more than ${MAX_RETRANSMITS} messages were retransmitted`;
+  if (totem?.firewall_enabled_or_nic_failure === 1)
+    yield 'Corosync could not send (firewall_enabled_or_nic_failure)';
+}
+
+/**
+ * Counts the events in which a link of the local node went down. Links to a node that was
+ * shut down are excluded, as are failures that other nodes reported.
+ */
+function countLocalLinkFailures(
+  events: readonly ClusterEvent[],
+  localId: number | undefined,
+): number {
+  const departed = events.flatMap((event) =>
+    event.kind === 'membership' ? event.left : [],
+  );
+  return events
+    .filter((event) => event.kind === 'links')
+    .filter(({ connected, from }) => !connected && (from?.id ?? localId) === localId)
+    .filter(({ node }) => !departed.some(({ id }) => id === node.id)).length;
+}

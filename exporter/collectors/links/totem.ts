@@ -1,0 +1,147 @@
+import type { CmapValue } from '../../../src/index.ts';
+import type { CmapConnection } from '../../corosync/client.ts';
+import type { CorosyncState } from '../../corosync/state.ts';
+import type { CmapStatsReader } from '../../corosync/stats.ts';
+
+/** The keys below `stats.srp.` that every release of Corosync has. See cmap_keys(7). */
+export interface TotemStats {
+  readonly operational_token_lost: number;
+  readonly mcast_retx: number;
+  readonly consensus_timeouts: number;
+  /** The average time between two arrivals of the token, in milliseconds. */
+  readonly mtt_rx_token: number;
+  readonly firewall_enabled_or_nic_failure: number;
+}
+
+const TOTEM_KEYS: readonly (keyof TotemStats)[] = [
+  'operational_token_lost',
+  'mcast_retx',
+  'consensus_timeouts',
+  'mtt_rx_token',
+  'firewall_enabled_or_nic_failure',
+];
+
+/** The period that the checks for packet loss and scheduling delays look back on. */
+export const TOTEM_ERROR_LOOKBACK_MS = 3 * 60_000;
+
+/** The increase of the totem error counters within `TOTEM_ERROR_LOOKBACK_MS`. */
+export interface RecentTotemErrors {
+  readonly tokenLosses: number;
+  readonly retransmits: number;
+}
+
+/** A period in which Corosync got no CPU time, from `stats.schedmiss`. */
+export interface SchedulingDelay {
+  /** When Corosync recorded it, in milliseconds since the epoch. */
+  readonly time: number;
+  readonly seconds: number;
+}
+
+/** The part of a snapshot that describes the totem protocol. */
+export type TotemSnapshot = Pick<
+  CorosyncState,
+  'totem' | 'recentTotemErrors' | 'lastSchedulingDelaySeconds' | 'faultyRings'
+>;
+
+/**
+ * The shortest time between two stored samples of the totem counters. It limits the number of
+ * samples, however often the exporter is scraped.
+ */
+const MIN_SAMPLE_INTERVAL_MS = 5_000;
+
+/** Reads the totem statistics of Corosync 3, and reports new scheduling delays. */
+export class TotemStatsReader {
+  /** The number of scheduling delays since the exporter started. */
+  schedulingDelayCount = 0;
+  #lastDelay: SchedulingDelay | undefined;
+  #isFirstRead = true;
+  /**
+   * Samples of the totem counters for the last three minutes (`TOTEM_ERROR_LOOKBACK_MS`),
+   * oldest first.
+   */
+  #samples: readonly { readonly at: number; readonly totem: TotemStats }[] = [];
+  readonly #onDelay: (delay: SchedulingDelay) => void;
+
+  constructor(onDelay: (delay: SchedulingDelay) => void) {
+    this.#onDelay = onDelay;
+  }
+
+  /** Reads the current statistics. */
+  async read(stats: CmapStatsReader): Promise<TotemSnapshot> {
+    const delay = await readLastSchedulingDelay(stats, this.#lastDelay);
+    if (delay && delay !== this.#lastDelay && !this.#isFirstRead) {
+      this.schedulingDelayCount += 1;
+      this.#onDelay(delay);
+    }
+    this.#lastDelay = delay;
+    this.#isFirstRead = false;
+    const totem = await readTotemStats((name) => {
+      const key = `stats.srp.${name}`;
+      // This average changes all the time, so it is not tracked.
+      return name === 'mtt_rx_token' ? stats.get(key) : stats.getTracked(key);
+    });
+    return {
+      totem,
+      recentTotemErrors: totem && this.#countRecentErrors(totem),
+      lastSchedulingDelaySeconds: this.#lastDelay?.seconds,
+    };
+  }
+
+  #countRecentErrors(totem: TotemStats): RecentTotemErrors {
+    const at = performance.now();
+    const lastSampleAt = this.#samples.at(-1)?.at ?? Number.NEGATIVE_INFINITY;
+    if (at - lastSampleAt > MIN_SAMPLE_INTERVAL_MS) {
+      const recent = this.#samples.filter(
+        (sample) => at - sample.at < TOTEM_ERROR_LOOKBACK_MS,
+      );
+      this.#samples = [...recent, { at, totem }];
+    }
+    const oldest = this.#samples[0]?.totem ?? totem;
+    return {
+      tokenLosses: totem.operational_token_lost - oldest.operational_token_lost,
+      retransmits: totem.mcast_retx - oldest.mcast_retx,
+    };
+  }
+}
+
+/** Reads the totem statistics and ring states of Corosync 2, which has no stats map. */
+export async function readCorosync2Totem(cmap: CmapConnection): Promise<TotemSnapshot> {
+  const prefix = 'runtime.totem.pg.mrp';
+  const faultyRings: boolean[] = [];
+  for (;;) {
+    const faulty = await cmap.get(`${prefix}.rrp.${faultyRings.length}.faulty`);
+    if (faulty === undefined) break;
+    faultyRings.push(faulty === 1);
+  }
+  return {
+    totem: await readTotemStats((name) => cmap.get(`${prefix}.srp.${name}`)),
+    faultyRings,
+  };
+}
+
+/**
+ * Reads the totem statistics, calling `get` for each key. Resolves to undefined if any of the
+ * keys is missing.
+ */
+async function readTotemStats(
+  get: (name: keyof TotemStats) => Promise<CmapValue | undefined>,
+): Promise<TotemStats | undefined> {
+  const totem = {} as Record<keyof TotemStats, number>;
+  for (const name of TOTEM_KEYS) totem[name] = Number(await get(name));
+  return Object.values(totem).some(Number.isNaN) ? undefined : totem;
+}
+
+/**
+ * Reads the most recent period in which Corosync got no CPU time, from `stats.schedmiss`.
+ * Resolves to `known` if there is no newer one. A restart of Corosync clears the list.
+ */
+async function readLastSchedulingDelay(
+  stats: CmapStatsReader,
+  known: SchedulingDelay | undefined,
+): Promise<SchedulingDelay | undefined> {
+  const time = await stats.get('stats.schedmiss.0.timestamp');
+  if (time === undefined) return undefined;
+  if (Number(time) === known?.time) return known;
+  const milliseconds = await stats.get('stats.schedmiss.0.delay');
+  return { time: Number(time), seconds: Number(milliseconds) / 1000 };
+}

@@ -1,0 +1,92 @@
+import type {
+  BlockedIoReason,
+  CorosyncStateWithDrbd,
+  DrbdResource,
+  VolumeReplica,
+} from '../../collectors/drbd/state.ts';
+import type { StatusOrUnavailable } from '../../corosync/daemon.ts';
+
+/** The value of `drbd` in /api/v1/state while DRBD responds. */
+export interface DrbdApiV1Json {
+  readonly resources: readonly ResourceV1[];
+  readonly isOld: boolean;
+}
+
+interface ResourceV1 {
+  readonly name: string;
+  readonly primary: boolean;
+  readonly blocked: string | undefined;
+  readonly copies: readonly ReplicaV1[];
+  readonly quorum:
+    | { readonly needed: readonly string[]; readonly lost: readonly string[] }
+    | undefined;
+}
+
+interface ReplicaV1 {
+  readonly volume: number;
+  readonly node: string;
+  readonly disk: string;
+  readonly host: string | undefined;
+  readonly since: number | undefined;
+  readonly connection: 'local' | 'connected' | 'lost' | 'refused';
+  readonly complete: boolean | undefined;
+  readonly differing: number | undefined;
+  readonly synced: number | undefined;
+  readonly paused: boolean | undefined;
+  readonly pausedOn: string | undefined;
+  readonly stuck: boolean | undefined;
+}
+
+const CONNECTIONS_V1: Readonly<
+  Record<VolumeReplica['connection'], ReplicaV1['connection']>
+> = {
+  local: 'local',
+  connected: 'connected',
+  disconnected: 'lost',
+  standAlone: 'refused',
+};
+
+/** Returns the DRBD part of /api/v1/state, with the keys and values of release 0.6.0. */
+export function serializeDrbdForApiV1({ drbd }: CorosyncStateWithDrbd): {
+  readonly drbd: StatusOrUnavailable<DrbdApiV1Json>;
+} {
+  if (typeof drbd === 'string') return { drbd };
+  const resources = drbd.resources.map((each) =>
+    serializeResource(each, drbd.localNode),
+  );
+  return { drbd: { resources, isOld: drbd.isHelperOutdated } };
+}
+
+const serializeResource = (
+  { name, isPrimary, ioBlocker, replicas, quorum }: DrbdResource,
+  localNode: string,
+): ResourceV1 => ({
+  name,
+  primary: isPrimary,
+  blocked: ioBlocker && serializeIoBlocker(ioBlocker, localNode),
+  copies: replicas.map(serializeReplica),
+  quorum: quorum && { needed: quorum.requiredNodes, lost: quorum.disconnectedVoters },
+});
+
+const serializeIoBlocker = (blocker: BlockedIoReason, node: string): string =>
+  ({
+    noQuorum: `DRBD on ${node} has no quorum`,
+    forcedIoFailures: `programs on ${node} still use it, and get errors since it had no quorum`,
+    noData: `${node} reaches no complete copy`,
+    suspended: `DRBD on ${node} has suspended it`,
+  })[blocker];
+
+const serializeReplica = (replica: VolumeReplica): ReplicaV1 => ({
+  volume: replica.volume,
+  node: replica.node,
+  disk: replica.diskState,
+  host: replica.peerName,
+  since: replica.staleSinceMs,
+  connection: CONNECTIONS_V1[replica.connection],
+  complete: replica.isUpToDate,
+  differing: replica.mismatchKiB,
+  synced: replica.resync?.percentInSync,
+  paused: replica.resync && replica.resync.pausedOn !== undefined,
+  pausedOn: replica.resync?.pausedOn,
+  stuck: replica.resync?.isStalled,
+});

@@ -1,0 +1,48 @@
+import { getStatusIfAvailable, isDaemonResponding } from '../../corosync/daemon.ts';
+import { serializePeerReportsV1 } from '../../formats/peer-messages.ts';
+import type { ClusterState, HealthCheckSettings } from '../../health/state.ts';
+import { isEventListedInStateV1 } from '../../model/legacy-event.ts';
+import { dedupeByLegacyLabels, serializeLegacyAlert } from '../phrases.ts';
+import { serializeCorosyncStateV1 } from './corosync.ts';
+import { serializeDrbdForApiV1 } from './drbd.ts';
+import { serializePacemakerForApiV1 } from './pacemaker.ts';
+import { serializeProxmoxForApiV1 } from './proxmox.ts';
+
+/**
+ * Maps a snapshot to the frozen JSON format of /api/v1/state. Each serializer lists its keys
+ * explicitly, so a new or renamed field of the snapshot does not change the format.
+ */
+export function serializeStateV1(state: ClusterState): object {
+  const proxmox = getStatusIfAvailable(state.proxmox) ?? state.lastProxmox;
+  const firing = state.alerts.filter((alert) => alert.state === 'firing');
+  return {
+    ...serializeCorosyncStateV1(state),
+    ...serializePacemakerForApiV1(state),
+    ...serializeDrbdForApiV1(state),
+    proxmoxUp: isDaemonResponding(state.proxmox),
+    proxmox: proxmox && serializeProxmoxForApiV1(proxmox),
+    // The fields of an event are a released format themselves, in the history file too.
+    changes: state.events.filter(isEventListedInStateV1),
+    views: serializePeerReportsV1(state.peerReports),
+    alerts: dedupeByLegacyLabels(firing).map(serializeLegacyAlert),
+    settings: serializeLegacySettings(state.settings),
+  };
+}
+
+/**
+ * Converts the health check settings to the key `settings` of /api/v1/state. As in release
+ * 0.6.0, each alert delay from exporter.yml is listed as it was written, and once more for
+ * each node or resource that it names.
+ */
+function serializeLegacySettings({
+  overrides,
+  selectsAttributes,
+}: HealthCheckSettings): object {
+  const entries = overrides.flatMap(({ key, selector, forSeconds }) => {
+    const value = forSeconds === Infinity ? 'never' : forSeconds;
+    const singular =
+      'phrase' in selector ? `${selector.subject ?? ''} ${selector.phrase}` : key;
+    return [key, singular.trim()].map((name) => [name, value]);
+  });
+  return { problems: Object.fromEntries(entries), attributes: selectsAttributes };
+}

@@ -1,0 +1,276 @@
+import { createHash } from 'node:crypto';
+import { type CmapEvent, CmapTrack, CsError } from '../../src/index.ts';
+import { listChangedCmapKeys } from '../collectors/config/config-drift.ts';
+import type { Node } from '../model/node.ts';
+import type { CmapConnection } from './client.ts';
+import type {
+  ConfiguredNode,
+  RunningCmapSettings,
+  RunningCorosyncConfig,
+} from './config.ts';
+import type { ReconnectingIpcConnection } from './connection.ts';
+import {
+  addResolvedIpsAndUnlistedMembers,
+  type CmapSettings,
+  type KnownMemberIdsAndNames,
+  NODELIST_ENTRY_KEYS,
+  parseNodelist,
+  readMemberAddresses,
+} from './nodelist.ts';
+
+/** The raw settings from cmap, and the configuration that was parsed from them. */
+interface LoadedConfiguration extends RunningCmapSettings {
+  readonly value: RunningCorosyncConfig;
+}
+
+/**
+ * Reads Corosync's running configuration from cmap, and caches it until the next change.
+ * After a rejected reload, cmap differs from what Corosync uses, so the earlier settings
+ * are kept.
+ */
+export class CorosyncConfigReader {
+  /** The last configuration that was read. It is kept while Corosync is down. */
+  value: RunningCorosyncConfig | undefined;
+  /**
+   * The settings and parsed configuration that were last read on the current cmap connection.
+   */
+  #loaded: LoadedConfiguration | undefined;
+  /**
+   * The cmap settings from the last time that the local node was in a membership with another
+   * node.
+   */
+  #settingsAtLastContact: CmapSettings | undefined;
+  /** Increases whenever the configuration may have changed. */
+  #revision = 1;
+  #loadedRevision = 0;
+  readonly #names = new Map<number, string>();
+
+  /**
+   * The running configuration with its raw cmap settings. Undefined until it has been read on
+   * the current cmap connection.
+   */
+  get running(): RunningCmapSettings | undefined {
+    return this.#loaded;
+  }
+
+  /** Whether the configuration has been read since it last changed. */
+  get isCurrent(): boolean {
+    return this.#loadedRevision === this.#revision;
+  }
+
+  /** Marks the cached configuration as stale. */
+  invalidate(): void {
+    this.#revision += 1;
+  }
+
+  /** Discards the settings, because a restarted Corosync can have different ones. */
+  reset(): void {
+    this.invalidate();
+    this.#loaded = undefined;
+  }
+
+  /** Reads the configuration until it is current, or the connection fails. */
+  async read(
+    cmap: ReconnectingIpcConnection<CmapConnection, CmapEvent>,
+    getObservedNodes: () => Omit<KnownMemberIdsAndNames, 'names'>,
+  ): Promise<void> {
+    while (!this.isCurrent && cmap.connected) {
+      const revision = this.#revision;
+      const loaded = await cmap.use((connection) =>
+        readConfiguration(
+          connection,
+          { ...getObservedNodes(), names: this.#names },
+          this.#loaded,
+        ),
+      );
+      if (loaded === undefined) return;
+      cmap.drain();
+      // After a reload in between, a part of the result may be from before it.
+      if (revision !== this.#revision) continue;
+      this.#loadedRevision = revision;
+      this.#store(loaded, getObservedNodes().members);
+    }
+  }
+
+  #store(loaded: LoadedConfiguration, members: readonly number[]): void {
+    const { settings, value } = loaded;
+    this.#loaded = loaded;
+    if (members.length > 1) this.#settingsAtLastContact = settings;
+    const keysChangedSinceLastContact =
+      this.#settingsAtLastContact &&
+      listChangedCmapKeys(this.#settingsAtLastContact, settings);
+    this.value = { ...value, keysChangedSinceLastContact };
+    for (const { id, name } of value.nodes) this.#names.set(id, name);
+  }
+
+  /**
+   * Returns the node with an ID. Its name is looked up on each access, because a reload
+   * that adds the node may not have been read yet.
+   */
+  readonly resolveNode = (id: number): Node => {
+    const names = this.#names;
+    return {
+      id,
+      get name() {
+        return names.get(id) ?? String(id);
+      },
+    };
+  };
+}
+
+/** The prefixes of the cmap keys that `readConfiguration()` depends on. */
+const TRACKED_PREFIXES = [
+  'nodelist.',
+  'totem.',
+  'quorum.',
+  'system.',
+  'config.',
+  'runtime.config.totem.token',
+  'runtime.config.totem.consensus',
+  'runtime.votequorum.wait_for_all_status',
+];
+const TRACK_ANY_CHANGE =
+  CmapTrack.CMAP_TRACK_ADD |
+  CmapTrack.CMAP_TRACK_DELETE |
+  CmapTrack.CMAP_TRACK_MODIFY |
+  CmapTrack.CMAP_TRACK_PREFIX;
+
+/** Subscribes a cmap connection to every change of the configuration. */
+export async function subscribeToConfigChanges(cmap: CmapConnection): Promise<void> {
+  for (const prefix of TRACKED_PREFIXES) await cmap.track(prefix, TRACK_ANY_CHANGE);
+}
+
+/**
+ * Reads Corosync's running configuration from cmap, and parses it. `previous` is the last
+ * result on the same connection, whose settings are reused after a rejected reload.
+ */
+async function readConfiguration(
+  cmap: CmapConnection,
+  observed: KnownMemberIdsAndNames,
+  previous: LoadedConfiguration | undefined,
+): Promise<LoadedConfiguration> {
+  const { wasRejected, reloadFailed } = await readReloadStatus(cmap);
+  const settings = (wasRejected && previous?.settings) || (await readSettings(cmap));
+  const listed = parseNodelist(settings);
+  const isCorosync2 = !(await cmap.get('runtime.config.totem.knet_pmtud_interval'));
+  const readAddresses = (id: number) => readMemberAddresses(cmap, id, isCorosync2);
+  const value = {
+    ...parseOptions(settings, previous?.value, isCorosync2),
+    nodes: await addResolvedIpsAndUnlistedMembers(listed, observed, readAddresses),
+    hasNodeList: listed.length > 0,
+    hash: wasRejected ? undefined : hashSettings(settings, listed),
+    reloadFailed,
+    waitingForAll: (await cmap.get('runtime.votequorum.wait_for_all_status')) === 1,
+  };
+  // The first reload creates this key. It is read last, to cover a reload in between.
+  const wasReloaded = (await cmap.get('config.reload_in_progress')) !== undefined;
+  const startupSettings = wasReloaded ? previous?.startupSettings : settings;
+  return { settings, value, isCorosync2, wasReloaded, startupSettings };
+}
+
+const DEFAULT_QDEVICE_SYNC_TIMEOUT_MS = 30_000;
+
+function parseOptions(
+  settings: CmapSettings,
+  previous: RunningCorosyncConfig | undefined,
+  isCorosync2: boolean,
+): Omit<RunningCorosyncConfig, 'nodes' | 'hasNodeList' | 'waitingForAll'> {
+  const get = (key: string) => settings.get(key) || undefined;
+  const getNumber = (key: string) => Number(get(key) ?? 0);
+  return {
+    // A reload cannot change these two settings, but it can delete them from cmap.
+    clusterName: previous?.clusterName ?? get('totem.cluster_name') ?? '',
+    transport:
+      previous?.transport ?? get('totem.transport') ?? (isCorosync2 ? 'udp' : 'knet'),
+    version: getNumber('totem.config_version'),
+    cryptoCipher: get('totem.crypto_cipher') ?? 'default',
+    cryptoHash: get('totem.crypto_hash') ?? 'default',
+    qdevice: get('quorum.device.model') !== undefined,
+    qdeviceSyncTimeoutSeconds: get('quorum.device.model')
+      ? (getNumber('quorum.device.sync_timeout') || DEFAULT_QDEVICE_SYNC_TIMEOUT_MS) /
+        1000
+      : undefined,
+    qnetdHost: get('quorum.device.net.host'),
+    autoTieBreakerNode: get('quorum.auto_tie_breaker_node') ?? 'lowest',
+    expectedVotes: getNumber('quorum.expected_votes'),
+    tokenTimeoutSeconds: getNumber('runtime.config.totem.token') / 1000 || undefined,
+    consensusTimeoutSeconds:
+      getNumber('runtime.config.totem.consensus') / 1000 || undefined,
+    stateDir: get('system.state_dir') ?? '/var/lib/corosync',
+  };
+}
+
+/** The outcome of the last reload of corosync.conf. */
+interface ReloadStatus {
+  /**
+   * Corosync rejected the file and continues with its old settings. cmap, however, has
+   * lost the keys that the new file does not have.
+   */
+  readonly wasRejected: boolean;
+  /** The reload failed for any reason. Corosync before 3.1.0 does not report that. */
+  readonly reloadFailed?: boolean;
+}
+
+async function readReloadStatus(cmap: CmapConnection): Promise<ReloadStatus> {
+  const status = await cmap.get('config.reload_status');
+  const wasRejected = status !== undefined && status !== CsError.CS_OK;
+  const reportsFailures = (await cmap.get('runtime.services.cfg.4.tx')) !== undefined;
+  if (!reportsFailures) return { wasRejected };
+  const message = await cmap.get('config.reload_error_message');
+  // This flag remains set if Corosync could not read the file.
+  const isReloading = (await cmap.get('config.totemconfig_reload_in_progress')) === 1;
+  return { wasRejected, reloadFailed: wasRejected || Boolean(message) || isReloading };
+}
+
+async function readSettings(cmap: CmapConnection): Promise<CmapSettings> {
+  const settings = new Map<string, string>();
+  const add = async (key: string) => {
+    const value = await cmap.get(key);
+    if (value !== undefined) settings.set(key, `${value}`);
+  };
+  const keys = [...(await cmap.keys('totem.')), ...(await cmap.keys('quorum.'))];
+  // totem.key is a secret.
+  for (const key of keys.filter((each) => each !== 'totem.key').sort()) await add(key);
+  await add('runtime.config.totem.token');
+  await add('runtime.config.totem.consensus');
+  await add('system.state_dir');
+  // The nodes are read by position. If a reload happens while a client iterates over
+  // `nodelist.`, Corosync loses a key.
+  for (let position = 0, size = -1; size < settings.size; position += 1) {
+    size = settings.size;
+    for (const key of NODELIST_ENTRY_KEYS)
+      await add(`nodelist.node.${position}.${key}`);
+  }
+  return settings;
+}
+
+/**
+ * Matches the cmap keys that the configuration hash excludes: those that differ between the
+ * nodes of a healthy cluster, or that a reload deletes.
+ */
+const UNHASHED_KEY =
+  /^(nodelist|runtime|system)|^totem\.(nodeid|interface\.\d+\.(bindnetaddr|mcastaddr|mcastport))$|^quorum\.cancel_wait_for_all$/;
+
+/**
+ * Hashes the Corosync configuration, so that it can be compared between nodes. The result has
+ * 48 bits, which a Prometheus gauge holds exactly, and does not depend on the order of the
+ * nodes.
+ */
+function hashSettings(
+  settings: CmapSettings,
+  nodes: readonly ConfiguredNode[],
+): number {
+  // Peers of other releases compare this hash, so the keys are spelled out.
+  const sorted = [...nodes]
+    .sort((a, b) => a.id - b.id)
+    .map((node) => ({
+      id: node.id,
+      name: node.name,
+      votes: node.votes,
+      links: node.links.map((link) => ({ number: link.number, address: link.address })),
+    }));
+  const hash = createHash('sha256').update(JSON.stringify(sorted));
+  for (const [key, value] of settings)
+    if (!UNHASHED_KEY.test(key)) hash.update(`\n${key}=${value}`);
+  return hash.digest().readUIntBE(0, 6);
+}

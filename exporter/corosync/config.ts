@@ -1,0 +1,149 @@
+import type { Node } from '../model/node.ts';
+
+/** The part of a snapshot that holds Corosync's running configuration. */
+export interface CorosyncConfigState {
+  /** The ID of the local node. It is kept while Corosync is down. */
+  readonly localId?: number | undefined;
+  /** The last configuration that was read. It is kept while Corosync is down. */
+  readonly configuration?: RunningCorosyncConfig | undefined;
+  /**
+   * Whether `configuration` is known to be up to date: it has been read since Corosync last
+   * changed it.
+   */
+  readonly configurationConfirmed: boolean;
+  /**
+   * The changes that would take effect at the next restart of the local node: edited keys of
+   * corosync.conf, `certificates` for new qdevice certificates, and `drbd` if the newest
+   * kernel lacks the DRBD module. Undefined if the files could not be checked in time.
+   */
+  readonly pendingChanges?: readonly string[] | undefined;
+  /**
+   * True if corosync.conf could not be located or read, so that the list of unapplied changes
+   * in `pendingChanges` may be incomplete.
+   */
+  readonly isConfigFileUnknown?: boolean | undefined;
+}
+
+/** The settings of corosync.conf that are in effect. */
+export interface RunningCorosyncConfig {
+  readonly clusterName: string;
+  readonly transport: string;
+  /**
+   * The value of `totem.crypto_cipher`. It is `default` if the key is not set, because the
+   * default cipher depends on the Corosync release.
+   */
+  readonly cryptoCipher: string;
+  readonly cryptoHash: string;
+  readonly nodes: readonly ConfiguredNode[];
+  /**
+   * Whether corosync.conf has a `nodelist`, which is optional with multicast. Without one,
+   * `nodes` has the members seen so far.
+   */
+  readonly hasNodeList: boolean;
+  /** The value of `totem.config_version`. */
+  readonly version: number;
+  /**
+   * A hash that is equal on all nodes with the same configuration. Undefined after a
+   * rejected reload, which deletes keys from cmap.
+   */
+  readonly hash?: number | undefined;
+  /** The last reload failed. Undefined before Corosync 3.1.0, which does not report it. */
+  readonly reloadFailed?: boolean | undefined;
+  /** The token timeout that is in effect, in seconds. */
+  readonly tokenTimeoutSeconds?: number | undefined;
+  /**
+   * The consensus timeout that is in effect, in seconds: how long Corosync waits for the
+   * remaining nodes to agree on a new membership.
+   */
+  readonly consensusTimeoutSeconds?: number | undefined;
+  /** A quorum device is configured. */
+  readonly qdevice: boolean;
+  /** How long a membership change waits for the quorum device. Undefined without one. */
+  readonly qdeviceSyncTimeoutSeconds?: number | undefined;
+  /** The name or address of the quorum device's server, corosync-qnetd. */
+  readonly qnetdHost?: string | undefined;
+  /**
+   * The value of `auto_tie_breaker_node`: `lowest`, `highest`, or a list of node IDs, of
+   * which the first one that is a member counts.
+   */
+  readonly autoTieBreakerNode: string;
+  /** `wait_for_all` withholds quorum, because not all nodes have been seen yet. */
+  readonly waitingForAll: boolean;
+  /** The value of `quorum.expected_votes`. 0 means the sum of all votes. */
+  readonly expectedVotes: number;
+  /** The directory in which Corosync stores its ring ID. */
+  readonly stateDir: string;
+  /**
+   * While the local node is alone: the keys whose running value has changed since it was
+   * last in a partition with another node, as after a restart with an edited file.
+   */
+  readonly keysChangedSinceLastContact?: readonly string[] | undefined;
+}
+
+/** What cmap tells about the configuration of the running Corosync. */
+export interface RunningCmapSettings {
+  /** The raw settings, by their cmap keys. */
+  readonly settings: ReadonlyMap<string, string>;
+  readonly value: Pick<RunningCorosyncConfig, 'transport' | 'nodes'>;
+  readonly isCorosync2: boolean;
+  /** Corosync has reloaded its file, so cmap can hold values that are not in effect. */
+  readonly wasReloaded: boolean;
+  /**
+   * The cmap settings from before Corosync's first configuration reload. Undefined if the
+   * exporter did not read them before that reload.
+   */
+  readonly startupSettings?: ReadonlyMap<string, string> | undefined;
+}
+
+/** A node with its settings from the `nodelist` of corosync.conf. */
+export interface ConfiguredNode extends Node {
+  readonly votes: number;
+  /** The node is a member, although corosync.conf does not list it. */
+  readonly unlisted?: boolean;
+  readonly links: readonly LinkAddress[];
+}
+
+/** The address of a node on one link, from `ringX_addr`. */
+export interface LinkAddress {
+  readonly number: number;
+  readonly address: string;
+}
+
+/** Returns the configuration if it is known to be current, and undefined otherwise. */
+export const getConfigIfUpToDate = ({
+  configuration,
+  configurationConfirmed,
+}: CorosyncConfigState): RunningCorosyncConfig | undefined =>
+  configurationConfirmed ? configuration : undefined;
+
+/**
+ * Returns the seconds after which Corosync removes an unresponsive node: the token timeout
+ * plus the consensus timeout, which by default is 1.2 times as long. Undefined if that is
+ * unknown.
+ */
+export function getFailureDetectionSeconds({
+  configuration,
+}: Pick<CorosyncConfigState, 'configuration'>): number | undefined {
+  const token = configuration?.tokenTimeoutSeconds;
+  if (token === undefined) return undefined;
+  const consensus = configuration?.consensusTimeoutSeconds ?? 1.2 * token;
+  // Corosync counts in milliseconds, and the sum of two fractions can be slightly off.
+  return Math.round(1000 * (token + consensus)) / 1000;
+}
+
+/** Returns the local node, if the configuration is known. */
+export const findLocalNode = ({
+  configuration,
+  localId,
+}: CorosyncConfigState): ConfiguredNode | undefined =>
+  configuration?.nodes.find(({ id }) => id === localId);
+
+/** Returns the name of the local node, or "this node" if the name is unknown. */
+export const getLocalNodeName = (state: CorosyncConfigState): string =>
+  findLocalNode(state)?.name ?? 'this node';
+
+/** Lists the nodes in corosync.conf, without members that were removed from the file. */
+export const listConfiguredNodes = ({
+  configuration,
+}: CorosyncConfigState): readonly ConfiguredNode[] =>
+  configuration?.nodes.filter(({ unlisted }) => !unlisted) ?? [];

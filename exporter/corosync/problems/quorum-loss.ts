@@ -1,0 +1,267 @@
+import { PACEMAKER_CONTROLLER_GROUP } from '../../collectors/cpg/cpg-groups.ts';
+import { isNodeReachable } from '../../collectors/links/links.ts';
+import type { Node } from '../../model/node.ts';
+import { createProblem, type Problem } from '../../model/problem.ts';
+import type { ResourceManagerState } from '../../model/service.ts';
+import { sh, wrapCommandInSsh } from '../../util/shell.ts';
+import { formatList, formatListWithIsOrAre, pluralize } from '../../util/text.ts';
+import * as checks from '../checks.ts';
+import { type ConfiguredNode, getLocalNodeName } from '../config.ts';
+import { findMemberNodes, findNodesOutsidePartition } from '../membership.ts';
+import type { CorosyncState } from '../state.ts';
+import { lacksQdeviceVote } from '../votequorum.ts';
+import { formatConfigDiffCommand } from './commands.ts';
+import { wasShutDownCleanly } from './departures.ts';
+import { explainMissingQdeviceVote } from './votes.ts';
+
+/**
+ * The likely reason why the local partition has no quorum, based on the most specific facts
+ * available, and the command that the operator should run next.
+ */
+interface Diagnosis {
+  /**
+   * A sentence, without a final period, on why quorum is missing. Omitted if the list of
+   * missing votes is explanation enough.
+   */
+  readonly evidence?: string;
+  readonly command: string;
+}
+
+/** The nodes outside the local partition, by what is known about how they left. */
+interface MissingNodes {
+  readonly all: readonly ConfiguredNode[];
+  readonly shutDown: readonly ConfiguredNode[];
+  readonly unexplained: readonly ConfiguredNode[];
+}
+
+/** The keys of corosync.conf that must match for two nodes to communicate. */
+const CONNECTION_KEYS: ReadonlySet<string> = new Set([
+  'cluster_name',
+  'transport',
+  'knet_transport',
+  'ip_version',
+  'broadcast',
+  'mcastaddr',
+  'mcastport',
+  'secauth',
+  'keyfile',
+  'crypto_cipher',
+  'crypto_hash',
+  ...Array.from({ length: 8 }, (_, number) => `ring${number}_addr`),
+]);
+
+/**
+ * Checks that the local partition has quorum. The problem's message gives the votes, the
+ * missing nodes, the likely reason behind the suggested command, and the effect on the local
+ * services.
+ */
+export function* findQuorumLoss(
+  state: CorosyncState,
+  manager: ResourceManagerState,
+): Iterable<Problem> {
+  if (state.quorum?.quorate !== false) return;
+  const all = findNodesOutsidePartition(state);
+  const shutDown = all.filter(({ id }) => wasShutDownCleanly(id, state.events));
+  const unexplained = all.filter((node) => !shutDown.includes(node));
+  const missing = { all, shutDown, unexplained };
+  const { evidence, command } = diagnose(state, missing);
+  const sentences = [
+    describeVotes(state),
+    describeMissingVoters(state, missing),
+    state.configuration?.waitingForAll &&
+      `wait_for_all withholds quorum until ${getLocalNodeName(state)} has seen all nodes, or joins a quorate partition`,
+    evidence,
+    ...describeEffects(state, manager),
+  ];
+  yield createProblem(
+    checks.CorosyncNodeWithoutQuorum,
+    { node: getLocalNodeName(state) },
+    { cause: sentences.filter(Boolean).join('. '), command },
+  );
+}
+
+/** Describes the votes of the local partition. It names the node, for readers of a notification. */
+function describeVotes(state: CorosyncState): string {
+  const { votes } = state;
+  if (votes === undefined) return 'votequorum does not report the votes';
+  const { totalVotes, nodeExpectedVotes, quorum } = votes;
+  const expected = `${nodeExpectedVotes} ${pluralize('vote', nodeExpectedVotes)}`;
+  return `the partition of ${getLocalNodeName(state)} has ${totalVotes} of ${expected}, and quorum needs ${quorum}`;
+}
+
+function describeMissingVoters(
+  state: CorosyncState,
+  { all, shutDown }: MissingNodes,
+): string | undefined {
+  const voters = [
+    ...(all.length > 0 ? [formatNames(all)] : []),
+    ...(lacksQdeviceVote(state) ? ['the vote of the quorum device'] : []),
+  ];
+  if (voters.length === 0) return state.members && 'All configured nodes are members';
+  const missing = `Missing: ${voters.join(', and ')}`;
+  return shutDown.length > 0
+    ? `${missing}. Corosync was shut down cleanly on ${formatNames(shutDown)}`
+    : missing;
+}
+
+/**
+ * Returns the likely reason why the local partition has no quorum, and a command to run next.
+ * It tries the explanations in order, the one with the most specific evidence first.
+ */
+function diagnose(state: CorosyncState, missing: MissingNodes): Diagnosis {
+  return (
+    diagnoseConfigChange(state, missing) ??
+    diagnoseConnectedNonMember(state, missing) ??
+    diagnoseShutdown(state, missing) ??
+    diagnoseQdevice(state, missing) ??
+    diagnoseUnreachableNodes(state, missing) ?? { command: 'corosync-quorumtool -s' }
+  );
+}
+
+/**
+ * Explains a loss of quorum by a local change to the connection settings in corosync.conf, if
+ * there is one. A changed file does not prove that the other nodes use it, so the suggested
+ * command compares the files.
+ */
+function diagnoseConfigChange(
+  state: CorosyncState,
+  { all }: MissingNodes,
+): Diagnosis | undefined {
+  const other = all.find(({ id }) => !isNodeReachable(state, id));
+  if (other === undefined) return undefined;
+  const select = (keys: readonly string[] = []) =>
+    keys.filter((key) => CONNECTION_KEYS.has(key));
+  const diff = formatConfigDiffCommand(other);
+  const restart = 'systemctl restart corosync, which stops the services on this node';
+  const unapplied = select(state.pendingChanges);
+  if (unapplied.length > 0) {
+    return {
+      evidence: `corosync.conf on ${getLocalNodeName(state)} has unapplied changes to ${formatList(unapplied)}, which the other nodes may already use`,
+      command: `${diff}   # if Corosync there has started with the same file: ${restart}`,
+    };
+  }
+  const applied = select(state.configuration?.keysChangedSinceLastContact);
+  if (applied.length === 0) return undefined;
+  return {
+    evidence: `${getLocalNodeName(state)} has changed ${formatList(applied)} since it last reached another node`,
+    command: `${diff}   # if Corosync there still runs with the old settings, undo the change here, then: ${restart}`,
+  };
+}
+
+/**
+ * Explains a loss of quorum by nodes that have a connected link, but are not members, if
+ * there are any. knet connects a link only if Corosync runs at the other end, with the same
+ * key.
+ */
+function diagnoseConnectedNonMember(
+  state: CorosyncState,
+  { unexplained }: MissingNodes,
+): Diagnosis | undefined {
+  const connected = unexplained.filter(({ id }) => isNodeReachable(state, id));
+  if (connected.length === 0) return undefined;
+  return {
+    evidence: `${formatListWithIsOrAre(connected.map(({ name }) => name))} connected, but not in the membership`,
+    command: 'journalctl -u corosync -n 30',
+  };
+}
+
+/**
+ * Suggests starting a node that was shut down cleanly, if starting such nodes is enough to
+ * regain quorum. Returns undefined otherwise.
+ */
+function diagnoseShutdown(
+  state: CorosyncState,
+  { shutDown, unexplained }: MissingNodes,
+): Diagnosis | undefined {
+  const [first] = shutDown;
+  if (first === undefined) return undefined;
+  const theirVotes = shutDown.reduce((sum, node) => sum + node.votes, 0);
+  if (unexplained.length > 0 && !wouldRegainQuorum(state, theirVotes)) return undefined;
+  // Starting Pacemaker also starts Corosync.
+  const unit = hasPacemaker(state) ? 'pacemaker' : 'corosync';
+  return {
+    command: `${wrapCommandInSsh(first.name, `systemctl start ${unit}`)}   # services can start or move once quorum returns. If the node is off, power it on`,
+  };
+}
+
+/**
+ * Explains a loss of quorum by the quorum device, if only its vote is missing or that vote
+ * may restore quorum. Returns undefined otherwise.
+ */
+function diagnoseQdevice(
+  state: CorosyncState,
+  { all }: MissingNodes,
+): Diagnosis | undefined {
+  const { votes } = state;
+  if (votes === undefined || !lacksQdeviceVote(state)) return undefined;
+  // A device that is not registered reports no votes. It has at least one.
+  const deviceVotes = Math.max(votes.qdeviceVotes, 1);
+  if (all.length > 0 && !wouldRegainQuorum(state, deviceVotes)) return undefined;
+  const { cause, command } = explainMissingQdeviceVote(votes);
+  return { evidence: cause, command };
+}
+
+function diagnoseUnreachableNodes(
+  state: CorosyncState,
+  { unexplained }: MissingNodes,
+): Diagnosis | undefined {
+  const [first] = unexplained;
+  if (first === undefined) return undefined;
+  // The name of a node can belong to another network than the one that Corosync uses.
+  const ping = sh`ping -c 3 ${first.links[0]?.address ?? first.name}`;
+  const command = `${ping}   # if ${sh`${first.name}`} replies, check its Corosync and firewall. If not, check its power and network`;
+  const localName = getLocalNodeName(state);
+  const others = findMemberNodes(state).filter(({ id }) => id !== state.localId);
+  if (others.length > 0) {
+    return {
+      evidence: `${localName} still reaches ${formatNames(others)}, so the missing nodes are down or in another partition`,
+      command,
+    };
+  }
+  // A node that is alone cannot distinguish its own network failure from dead peers.
+  const observation = state.links?.length
+    ? `All links of ${localName} are down`
+    : `${localName} reaches no other node`;
+  return {
+    evidence: `${observation}: either its own network has failed, or the other nodes are down or unreachable`,
+    command,
+  };
+}
+
+function wouldRegainQuorum(
+  { votes, configuration }: CorosyncState,
+  addedVotes: number,
+): boolean {
+  if (votes === undefined || configuration?.waitingForAll) return false;
+  return votes.totalVotes + addedVotes >= votes.quorum;
+}
+
+/** Returns sentences on what the loss of quorum does to the services of the local node. */
+function describeEffects(
+  state: CorosyncState,
+  manager: ResourceManagerState,
+): readonly string[] {
+  const effects = [describePacemakerPolicy(state, manager), manager.watchdog];
+  return effects.filter((effect) => effect !== undefined);
+}
+
+function describePacemakerPolicy(
+  state: CorosyncState,
+  { ignoresQuorum, freezesWithoutQuorum }: ResourceManagerState,
+): string | undefined {
+  if (ignoresQuorum)
+    return 'Pacemaker keeps running services (no-quorum-policy=ignore)';
+  if (freezesWithoutQuorum)
+    return 'Pacemaker leaves running services alone, but recovers none (no-quorum-policy=freeze)';
+  const controller = state.groups?.find(
+    ({ name }) => name === PACEMAKER_CONTROLLER_GROUP,
+  );
+  if (!controller?.pid) return undefined;
+  return 'Pacemaker applies its no-quorum-policy, which by default stops all services in the partition';
+}
+
+const hasPacemaker = ({ groups = [] }: CorosyncState): boolean =>
+  groups.some(({ name }) => name === PACEMAKER_CONTROLLER_GROUP);
+
+const formatNames = (nodes: readonly Node[]): string =>
+  formatList(nodes.map(({ name }) => name));

@@ -1,0 +1,195 @@
+import { VotequorumFlag, type VotequorumInfo } from '../../../src/index.ts';
+import { PACEMAKER_GROUPS } from '../../collectors/cpg/problems/cpg-groups.ts';
+import { getNodeMetricLabels } from '../../model/node.ts';
+import { PEER_REPORT_CPG_GROUP } from '../../model/peers.ts';
+import {
+  createProblem,
+  type Problem,
+  type ProblemCauseCommandAndOptions,
+} from '../../model/problem.ts';
+import type { ResourceManagerState } from '../../model/service.ts';
+import { sh } from '../../util/shell.ts';
+import * as checks from '../checks.ts';
+import { getLocalNodeName } from '../config.ts';
+import { findMemberNodes, findNodesOutsidePartition } from '../membership.ts';
+import type { CorosyncState } from '../state.ts';
+import {
+  allowsTwoQuoratePartitions,
+  countConfiguredVotes,
+  countVotesWithoutNode,
+  hasVotequorumFlag,
+  isQnetdHostedOnNode,
+  keepsQuorumWithoutNode,
+  lacksQdeviceVote,
+  lowersExpectedVotesAutomatically,
+} from '../votequorum.ts';
+import { wasShutDownCleanly } from './departures.ts';
+
+const SHOW_VOTES = 'corosync-quorumtool -s';
+
+/** Returns a phrase such as "2 votes are needed". */
+const formatNeededVotes = (count: number): string =>
+  `${count} ${count === 1 ? 'vote is' : 'votes are'} needed`;
+
+/** Checks that a configured quorum device votes for the local node. */
+export function* findQdeviceProblems(state: CorosyncState): Iterable<Problem> {
+  if (state.votes === undefined || !lacksQdeviceVote(state)) return;
+  yield createProblem(
+    checks.CorosyncQdeviceNotVoting,
+    { node: getLocalNodeName(state) },
+    explainMissingQdeviceVote(state.votes),
+  );
+}
+
+/** Returns the cause and the next step for a quorum device that does not vote. */
+export function explainMissingQdeviceVote(
+  votes: VotequorumInfo,
+): Pick<ProblemCauseCommandAndOptions, 'command'> & { readonly cause: string } {
+  if (!hasVotequorumFlag(votes, VotequorumFlag.VOTEQUORUM_INFO_QDEVICE_REGISTERED)) {
+    return {
+      cause: 'corosync-qdevice is not registered with Corosync',
+      command: 'systemctl status corosync-qdevice',
+    };
+  }
+  return {
+    cause: hasVotequorumFlag(votes, VotequorumFlag.VOTEQUORUM_INFO_QDEVICE_ALIVE)
+      ? 'corosync-qdevice runs, but its server is unreachable or votes for another partition'
+      : 'corosync-qdevice is registered, but sends no heartbeat',
+    command: 'timeout 5 corosync-qdevice-tool -sv',
+  };
+}
+
+/** Checks that quorum needs a majority of all votes, both now and after a restart. */
+export function* findLowExpectedVotes(state: CorosyncState): Iterable<Problem> {
+  const report = (cause: string): Problem =>
+    createProblem(
+      checks.CorosyncExpectedVotesTooLow,
+      {},
+      { cause, command: SHOW_VOTES },
+    );
+  const describeShare = (needed: number | undefined) =>
+    `quorum needs only ${needed} of ${countConfiguredVotes(state)} votes`;
+  if (allowsTwoQuoratePartitions(state)) {
+    yield report(describeShare(state.votes?.quorum));
+    return;
+  }
+  // The expected votes rise when nodes join, but a restart begins with the file's value.
+  const expected = state.configuration?.expectedVotes;
+  if (!expected) return;
+  const needed = Math.floor(expected / 2) + 1;
+  if (allowsTwoQuoratePartitions(state, needed))
+    yield report(
+      `after a restart, ${describeShare(needed)} (expected_votes: ${expected})`,
+    );
+}
+
+/** Finds the members without which the others would, or might, lose quorum. */
+export function* findNodesNeededForQuorum(
+  state: CorosyncState,
+  manager: ResourceManagerState,
+): Iterable<Problem> {
+  const { votes, quorum } = state;
+  // Without a quorum provider, there are neither votes nor quorum.
+  if (votes === undefined && quorum === undefined) return;
+  if (quorum?.quorate === false) return;
+  for (const node of findMemberNodes(state)) {
+    const keepsQuorum = keepsQuorumWithoutNode(state, node.id);
+    if (keepsQuorum) continue;
+    const details = {
+      command: SHOW_VOTES,
+      blocksRebootOf: [node.name],
+      owners: [node.name],
+    };
+    if (keepsQuorum === undefined || votes === undefined) {
+      const cause = explainUnknownMargin(state, node.id);
+      yield createProblem(
+        checks.CorosyncQuorumMarginUnknown,
+        getNodeMetricLabels(node),
+        {
+          ...details,
+          cause,
+        },
+      );
+      continue;
+    }
+    const remaining = countVotesWithoutNode(state, node.id);
+    const qnetd = isQnetdHostedOnNode(state, node.id)
+      ? '. The server of the quorum device runs on that node'
+      : '';
+    const canHaveSpareVote = votes.nodeExpectedVotes > votes.quorum;
+    yield createProblem(
+      checks.CorosyncOneVoteFromQuorumLoss,
+      getNodeMetricLabels(node),
+      {
+        ...details,
+        cause: `${formatNeededVotes(votes.quorum)}, and ${remaining} would remain${qnetd}`,
+        forSeconds: canHaveSpareVote ? undefined : Infinity,
+        blocksRebootOf: canRunWithoutQuorum(state, manager) ? [] : [node.name],
+      },
+    );
+  }
+}
+
+/**
+ * Whether this is a two-node cluster in which nothing needs quorum. Pacemaker must ignore
+ * it, and be Corosync's only client: DLM, pmxcfs and sbd need quorum, and so might any other.
+ */
+function canRunWithoutQuorum(
+  { configuration, groups }: CorosyncState,
+  { ignoresQuorum, watchdog }: ResourceManagerState,
+): boolean {
+  if (!ignoresQuorum || watchdog || configuration?.nodes.length !== 2) return false;
+  const active = groups?.filter(({ members }) => Object.values(members).some(Boolean));
+  return (
+    active?.every(
+      ({ name }) => name === PEER_REPORT_CPG_GROUP || PACEMAKER_GROUPS.has(name),
+    ) === true
+  );
+}
+
+function explainUnknownMargin(state: CorosyncState, nodeId: number): string {
+  if (state.votes === undefined) return 'votequorum does not report the votes';
+  return countVotesWithoutNode(state, nodeId) === undefined
+    ? 'the current votes differ from those in corosync.conf'
+    : 'the quorum device uses master_wins, and does not report which node it prefers';
+}
+
+/**
+ * Finds unreachable nodes that could run the same services as this partition, because
+ * they do not need it for quorum and will not be fenced.
+ */
+export function* findSplitBrainRisks(
+  state: CorosyncState,
+  { fencingDisabled, ignoresQuorum, watchdog, services }: ResourceManagerState,
+): Iterable<Problem> {
+  // A watchdog fences a node only if that node has lost quorum.
+  const reliesOnWatchdog = Boolean(watchdog) && services.length > 0;
+  if (!fencingDisabled && !reliesOnWatchdog) return;
+  const { votes, events } = state;
+  const unreachable = findNodesOutsidePartition(state).filter(
+    ({ id }) => !wasShutDownCleanly(id, events),
+  );
+  const theirVotes = unreachable.reduce((sum, node) => sum + node.votes, 0);
+  const canBeQuorate =
+    votes !== undefined &&
+    !lowersExpectedVotesAutomatically(votes) &&
+    theirVotes >= votes.quorum;
+  if (!canBeQuorate && !ignoresQuorum) return;
+  const independence = canBeQuorate
+    ? `can keep quorum without this partition (${describeLowQuorum(votes)})`
+    : 'keeps its services without quorum (no-quorum-policy=ignore)';
+  const fencing = fencingDisabled
+    ? 'fencing is disabled'
+    : 'its watchdog does not reset it while it has quorum';
+  for (const node of unreachable) {
+    yield createProblem(checks.CorosyncSplitBrainRisk, getNodeMetricLabels(node), {
+      cause: `it is unreachable, ${independence}, and ${fencing}`,
+      command: sh`ping -c 3 ${node.name}   # if it is running, stop the services on one side before you repair the network`,
+    });
+  }
+}
+
+const describeLowQuorum = (votes: VotequorumInfo): string =>
+  hasVotequorumFlag(votes, VotequorumFlag.VOTEQUORUM_INFO_TWONODE)
+    ? 'two_node'
+    : `only ${formatNeededVotes(votes.quorum)}`;

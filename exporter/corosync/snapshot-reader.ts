@@ -1,0 +1,521 @@
+import {
+  type CmapValue,
+  CsError,
+  VotequorumFlag,
+  type VotequorumInfo,
+} from '../../src/index.ts';
+import { readPendingChanges } from '../collectors/config/pending-changes-reader.ts';
+import { CpgGroupReader } from '../collectors/cpg/cpg-groups.ts';
+import { findDlmLockspacesNotJoinedByNode } from '../collectors/cpg/dlm-lockspaces.ts';
+import { readLocalInterfacesOfLinks } from '../collectors/links/link-interfaces.ts';
+import { KnetLinkReader } from '../collectors/links/links.ts';
+import { NetworkIsolationCounter } from '../collectors/links/quality/isolation-counter.ts';
+import { LinkQualitySampler } from '../collectors/links/quality/sampler.ts';
+import { readCorosync2Totem, TotemStatsReader } from '../collectors/links/totem.ts';
+import type { ClusterEvent, CorosyncUnreachableReason } from '../model/event.ts';
+import type { Node } from '../model/node.ts';
+import type { DuplicateNodeIdState, PeerExportersState } from '../model/peers.ts';
+import type { JoinedRing } from '../model/ring.ts';
+import {
+  type TaskWithDeadline,
+  TIMED_OUT,
+  withDeadline,
+  withTimeoutExcludingOwnDelay,
+} from '../util/deadline.ts';
+import type { NamedStepExceptionGuard } from '../util/exception-guard.ts';
+import { memoizeLast } from '../util/memoize.ts';
+import type { CorosyncFileAccess, VotequorumConnection } from './client.ts';
+import type { RunningCmapSettings } from './config.ts';
+import { CorosyncConfigReader } from './config-reader.ts';
+import { CorosyncLivenessTracker } from './liveness.ts';
+import { MembershipTracker } from './membership.ts';
+import type { CorosyncSession, CorosyncSessionListener } from './session.ts';
+import type { CorosyncState } from './state.ts';
+import { CmapStatsReader, readStatsMatchingPattern } from './stats.ts';
+import { hasVotequorumFlag } from './votequorum.ts';
+
+const PROBE_TIMEOUT_MS = 1_000;
+const DETAIL_TIMEOUT_MS = 2_000;
+/** The time that the details get even if the deadline of the read has already passed. */
+const MIN_DETAIL_WAIT_MS = 200;
+const DRIFT_CHECK_INTERVAL_MS = 60_000;
+/** Counts the shutdown announcements (`corosync-cfgtool -H`) that Corosync has received. */
+const SHUTDOWN_COUNT_KEY = 'runtime.services.cfg.2.rx';
+
+/**
+ * Why Corosync is unreachable, by the result code of a failed connection attempt. Codes that
+ * are not listed prove no particular reason.
+ */
+const OUTAGE_BY_ERROR_CODE: ReadonlyMap<number | undefined, CorosyncUnreachableReason> =
+  new Map([
+    [CsError.CS_ERR_ACCESS, 'refused'],
+    [CsError.CS_ERR_NOT_EXIST, 'isolated'],
+    [CsError.CS_ERR_NO_SPACE, 'full'],
+    [CsError.CS_ERR_NO_MEMORY, 'full'],
+  ]);
+
+/**
+ * The state that is read directly from the local Corosync. The reports of other exporters and
+ * the event history are added to it later.
+ */
+export type LocalCorosyncSnapshot = Omit<
+  CorosyncState,
+  keyof PeerExportersState | keyof DuplicateNodeIdState | 'historyStartedAt' | 'events'
+>;
+
+/** The result of one read of Corosync. */
+export interface CorosyncSnapshotWithErrors {
+  readonly snapshot: LocalCorosyncSnapshot;
+  /**
+   * The exceptions thrown while parts of the snapshot were read, such as the links or the CPG
+   * groups. Those parts are missing from the snapshot.
+   */
+  readonly errors: readonly unknown[];
+}
+
+/** Receives what a `CorosyncSnapshotReader` observes, both during and between reads. */
+export interface CorosyncChangeListener {
+  /**
+   * Called when a knet link goes up or down, the quorum device changes its vote, or Corosync
+   * was not scheduled in time.
+   */
+  onEvent(event: ClusterEvent): void;
+  /** Corosync has started or stopped responding. `isStart`: it answered the first probe. */
+  onLivenessChange(event: ClusterEvent, isStart: boolean): void;
+  /** The local node has gained or lost quorum. */
+  onQuorumChange(event: ClusterEvent): void;
+  /** The local node has entered these rings, oldest first. */
+  onRings(rings: readonly JoinedRing[]): void;
+}
+
+/** What a `CorosyncSnapshotReader` reads, and where its events go. */
+export interface CorosyncSnapshotReaderOptions {
+  readonly session: CorosyncSession;
+  readonly files: CorosyncFileAccess;
+  readonly listener: CorosyncChangeListener;
+  /** Catches exceptions in the handling of quorum events. */
+  readonly guard: NamedStepExceptionGuard;
+  /** Selects additional keys of the stats map. */
+  readonly statsPattern: RegExp | undefined;
+  readonly simulated: boolean;
+}
+
+/** Corosync's response to the liveness probe. */
+interface ProbeResponse {
+  readonly quorate: boolean;
+  /**
+   * The votes and flags that votequorum reports for the local node. Undefined without
+   * votequorum.
+   */
+  readonly votes?: VotequorumInfo;
+  /** The total votes as another member counts them. */
+  readonly totalVotesAtPeer?: number;
+}
+
+type Details = Partial<LocalCorosyncSnapshot>;
+type DetailResult =
+  | { readonly details: Details | undefined }
+  | { readonly error: unknown };
+
+/**
+ * Takes snapshots of the local Corosync. A read has a deadline, and omits whatever Corosync
+ * has not confirmed by then. docs/design/corosync-ipc.md explains the order of its steps.
+ */
+export class CorosyncSnapshotReader {
+  readonly #options: CorosyncSnapshotReaderOptions;
+  readonly #session: CorosyncSession;
+  readonly #liveness: CorosyncLivenessTracker;
+  readonly #membership: MembershipTracker;
+  readonly #links: KnetLinkReader;
+  readonly #linkQuality = new LinkQualitySampler();
+  readonly #isolations = new NetworkIsolationCounter();
+  readonly #totem: TotemStatsReader;
+  readonly #config = new CorosyncConfigReader();
+  readonly #groups = new CpgGroupReader();
+  /** The last values that Corosync has announced for tracked keys of the stats map. */
+  readonly #trackedStats = new Map<string, CmapValue | undefined>();
+  #localId: number | undefined;
+  /** Whether the quorum device voted for this node at the last probe. */
+  #isDeviceVoting: boolean | undefined;
+  /** votequorum's flags at the last probe. */
+  #flags: number | undefined;
+  #lastReadAt = Number.NEGATIVE_INFINITY;
+
+  readonly #probeLiveness = withTimeoutExcludingOwnDelay(PROBE_TIMEOUT_MS, () =>
+    this.#askQuorum(),
+  );
+  readonly #probeSync = withTimeoutExcludingOwnDelay(PROBE_TIMEOUT_MS, () =>
+    this.#session.waitUntilRequestsAreAccepted(),
+  );
+  readonly #configTask = createDetailTask(() => this.#readConfig());
+  /**
+   * The tasks that read the optional parts of a snapshot, such as links, CPG groups and
+   * files. Each has its own deadline, so a slow one does not lose the others' results.
+   */
+  readonly #detailTasks = [
+    createDetailTask(() => this.#readLinksAndTotem()),
+    createDetailTask(() => this.#readGroups()),
+    createDetailTask(() => this.#joinLockGroup()),
+    createDetailTask(() => this.#readDlmLockspaces()),
+    createDetailTask(() => this.#readFiles()),
+    createDetailTask(() => this.#readSelectedStats()),
+  ];
+  /**
+   * Lists the changes on disk that would take effect at a restart, such as edits to
+   * corosync.conf. The result is cached until the running configuration or votequorum's flags
+   * change, or the caller passes a new `_interval` to make it expire.
+   */
+  readonly #readPendingChanges = memoizeLast(
+    (running: RunningCmapSettings, flags: number | undefined, _interval: number) =>
+      readPendingChanges(this.#options.files, running, {
+        flags,
+        localId: this.#localId,
+      }),
+  );
+  /** Looks up the links' interfaces, and caches them in the same way. */
+  readonly #readLinkInterfaces = memoizeLast(
+    (
+      { value }: RunningCmapSettings,
+      localId: number | undefined,
+      _interval: number,
+    ) => {
+      const { network } = this.#options.files;
+      return network ? readLocalInterfacesOfLinks(network, value.nodes, localId) : [];
+    },
+  );
+
+  constructor(options: CorosyncSnapshotReaderOptions) {
+    const { session, listener } = options;
+    this.#options = options;
+    this.#session = session;
+    this.#liveness = new CorosyncLivenessTracker((event, isStart) =>
+      listener.onLivenessChange(event, isStart),
+    );
+    this.#membership = new MembershipTracker(
+      { enter: (rings) => listener.onRings(rings) },
+      (event) => listener.onQuorumChange(event),
+    );
+    this.#links = new KnetLinkReader((event) => listener.onEvent(event));
+    this.#totem = new TotemStatsReader((pause) =>
+      listener.onEvent({ kind: 'pause', ...pause }),
+    );
+    session.subscribe(this.#createSessionListener());
+  }
+
+  /** When the last read started, on the monotonic clock. */
+  get lastReadAt(): number {
+    return this.#lastReadAt;
+  }
+
+  /** Whether Corosync has announced a change of configuration or links since it was read. */
+  get hasUnreadChanges(): boolean {
+    const { cmap, stats } = this.#session;
+    return (
+      (cmap.connected && !this.#config.isCurrent) ||
+      (stats.connected && this.#links.isStale)
+    );
+  }
+
+  /** The quorum state in Corosync's last notification, which can be newer than a snapshot. */
+  get isQuorate(): boolean {
+    return this.#membership.quorate ?? false;
+  }
+
+  /** Returns the node with this ID, named as in the configuration. */
+  resolveNode(id: number): Node {
+    return this.#config.resolveNode(id);
+  }
+
+  /** Reads how many shutdown announcements Corosync has received since it started. */
+  async readShutdownCount(): Promise<number | undefined> {
+    await this.#session.waitUntilRequestsAreAccepted();
+    const count = await this.#session.cmap.use((cmap) => cmap.get(SHUTDOWN_COUNT_KEY));
+    return count === undefined ? undefined : Number(count);
+  }
+
+  /**
+   * Takes a snapshot, and omits the details that have not arrived after `timeoutMs`. The probes
+   * have timeouts of their own, because a probe that is cut short would report a fault.
+   * Concurrent reads share their calls to Corosync.
+   */
+  async read(timeoutMs: number): Promise<CorosyncSnapshotWithErrors> {
+    this.#lastReadAt = performance.now();
+    const until = this.#lastReadAt + timeoutMs;
+    const probed = await this.#probeAndDrain();
+    // During a membership change, no request may be sent except to votequorum.
+    const wasSyncing =
+      probed !== undefined &&
+      (this.#isSyncing || (await this.#probeSync()) === TIMED_OUT);
+    const results = probed && !wasSyncing ? await this.#readDetails(until) : [];
+    // Corosync can have stopped meanwhile, or have begun a membership change.
+    const response = this.#liveness.outage ? undefined : probed;
+    const syncing = response !== undefined && (wasSyncing || this.#isSyncing);
+    if (syncing) this.#session.abortStalledRequests();
+    const details: Details = {};
+    const errors: unknown[] = [];
+    for (const result of results) {
+      if ('error' in result) errors.push(result.error);
+      else Object.assign(details, result.details);
+    }
+    return { snapshot: this.#buildSnapshot(response, syncing, details), errors };
+  }
+
+  /** False from an exception in a quorum event until the next event of the same kind. */
+  get #isMembershipKnown(): boolean {
+    const { guard } = this.#options;
+    return !guard.isFailing('nodelist') && !guard.isFailing('quorum');
+  }
+
+  get #isSyncing(): boolean {
+    return this.#membership.syncing && this.#isMembershipKnown;
+  }
+
+  #createSessionListener(): CorosyncSessionListener {
+    return {
+      onQuorumConnected: (hasProvider) => {
+        this.#membership.handleReconnect(this.#localId, hasProvider);
+        this.#linkQuality.reset();
+        this.#isolations.reset();
+      },
+      onQuorumEvent: (event) => {
+        this.#options.guard.run(event.kind, () => this.#membership.handle(event));
+        // The members' addresses are in cmap, and a reload may have just added them.
+        this.#config.invalidate();
+      },
+      // Corosync might be running again before the next probe.
+      onQuorumDisconnected: () => this.#liveness.recordProbe('stopped'),
+      onCpgConnected: () => this.#groups.invalidateGroupList(),
+      onPeerGroupEvent: ({ kind }) => {
+        // The exporters' own group is listed only after this event.
+        if (kind === 'confchg') this.#groups.invalidateGroupList();
+      },
+      onCmapConnected: () => this.#config.reset(),
+      onConfigChange: () => this.#config.invalidate(),
+      onStatsConnected: () => this.#trackedStats.clear(),
+      onStatsChange: ({ key, value }) => {
+        this.#trackedStats.set(key, value);
+        if (key.startsWith('stats.knet.')) this.#links.isStale = true;
+      },
+    };
+  }
+
+  /**
+   * Checks that Corosync responds, and then handles the queued events. In this order, the
+   * events are at least as recent as the response.
+   */
+  async #probeAndDrain(): Promise<ProbeResponse | undefined> {
+    const response = await this.#probeLiveness();
+    this.#liveness.recordProbe(this.#classifyOutage(response));
+    this.#session.drain();
+    return response === TIMED_OUT ? undefined : response;
+  }
+
+  #classifyOutage(
+    response: ProbeResponse | undefined | typeof TIMED_OUT,
+  ): CorosyncUnreachableReason | undefined {
+    if (response === TIMED_OUT) return 'frozen';
+    if (response !== undefined) return undefined;
+    return OUTAGE_BY_ERROR_CODE.get(this.#session.quorum.connectErrorCode) ?? 'stopped';
+  }
+
+  /**
+   * The liveness probe. Corosync answers it even during a membership change, so no response
+   * means that Corosync is frozen or not running.
+   */
+  async #askQuorum(): Promise<ProbeResponse | undefined> {
+    const { quorum, votequorum } = this.#session;
+    if (!quorum.connected) await quorum.connect();
+    if (!quorum.connected) return undefined;
+    // votequorum comes first: a request to quorum waits for the end of a membership change.
+    const response = this.#membership.hasProvider
+      ? await votequorum.use((connection) => this.#readVotes(connection))
+      : undefined;
+    if (response) return response;
+    const quorate = await quorum.use((connection) => connection.getquorate());
+    return quorate === undefined ? undefined : { quorate };
+  }
+
+  async #readVotes(votequorum: VotequorumConnection): Promise<ProbeResponse> {
+    const votes = await votequorum.getinfo(0);
+    this.#localId = votes.nodeid;
+    this.#flags = votes.flags;
+    this.#trackDeviceVote(votes);
+    const otherId = this.#membership.members?.find((id) => id !== votes.nodeid) ?? 0;
+    // A quorum device can vote for some nodes only. The call fails if the other node has
+    // just left.
+    const otherVotes = this.#config.value?.qdevice
+      ? await votequorum.getinfo(otherId).catch(() => votes)
+      : votes;
+    return {
+      votes,
+      totalVotesAtPeer: otherVotes.totalVotes,
+      quorate: hasVotequorumFlag(votes, VotequorumFlag.VOTEQUORUM_INFO_QUORATE),
+    };
+  }
+
+  #trackDeviceVote(votes: VotequorumInfo): void {
+    const isVoting = hasVotequorumFlag(
+      votes,
+      VotequorumFlag.VOTEQUORUM_INFO_QDEVICE_CAST_VOTE,
+    );
+    const { listener } = this.#options;
+    if (this.#isDeviceVoting === !isVoting)
+      listener.onEvent({ time: Date.now(), kind: 'device', votes: isVoting });
+    this.#isDeviceVoting = isVoting;
+  }
+
+  async #readDetails(deadline: number): Promise<readonly DetailResult[]> {
+    const until = Math.max(deadline, performance.now() + MIN_DETAIL_WAIT_MS);
+    const isConfigCurrent = this.#config.isCurrent && this.#session.cmap.connected;
+    const needsConfig = !isConfigCurrent || this.#localId === undefined;
+    const results = [
+      ...(needsConfig ? [await this.#configTask(until)] : []),
+      ...(await Promise.all(this.#detailTasks.map((task) => task(until)))),
+    ];
+    return results.filter((result) => typeof result === 'object');
+  }
+
+  async #readConfig(): Promise<undefined> {
+    const { cpg, cmap } = this.#session;
+    if (this.#localId === undefined)
+      this.#localId = await cpg.use((connection) => connection.localGet());
+    // Connecting starts the tracking, which reveals changes that happen during the read.
+    await cmap.connect();
+    await this.#config.read(cmap, () => ({
+      members: this.#membership.members ?? [],
+      seen: [...this.#membership.countsByNode.keys()],
+    }));
+  }
+
+  async #readLinksAndTotem(): Promise<Details | undefined> {
+    const { stats, cmap } = this.#session;
+    const others = this.#config.value?.nodes.filter(({ id }) => id !== this.#localId);
+    const details = await stats.use(async (connection) => {
+      const map = new CmapStatsReader(connection, this.#trackedStats);
+      const statuses = await this.#links.read(map, others ?? []);
+      const links = await this.#linkQuality.measure(map, statuses, this.#membership);
+      const totem = await this.#totem.read(map);
+      const networkIsolationCount = this.#isolations.update(
+        links,
+        this.#membership,
+        this.#totem.schedulingDelayCount,
+      );
+      return { links, networkIsolationCount, ...totem };
+    });
+    // Corosync 2 has no stats map.
+    return stats.connected ? details : cmap.use(readCorosync2Totem);
+  }
+
+  /**
+   * Joins the CPG group of the reboot lock, if `cpg.join` is on. Joining is a request to
+   * Corosync, so it has to wait until no membership change is in progress.
+   */
+  async #joinLockGroup(): Promise<undefined> {
+    if (this.#session.joinsGroups) await this.#session.lockGroup.connect();
+  }
+
+  async #readGroups(): Promise<Details> {
+    const { cpg } = this.#session;
+    return { groups: await cpg.use((each) => this.#groups.read(each, this.#localId)) };
+  }
+
+  async #readDlmLockspaces(): Promise<Details | undefined> {
+    const lockspaces = this.#options.files.listDlmLockspaces();
+    const localId = this.#localId;
+    if (lockspaces.length === 0) return { uncontrolledDlmLockspaces: [] };
+    if (localId === undefined) return undefined;
+    return {
+      uncontrolledDlmLockspaces: await this.#session.cpg.use((cpg) =>
+        findDlmLockspacesNotJoinedByNode(cpg, lockspaces, localId),
+      ),
+    };
+  }
+
+  async #readFiles(): Promise<Details | undefined> {
+    const { value: configuration, running } = this.#config;
+    if (!configuration || !running) return undefined;
+    const isStateDirWritable = await this.#options.files.isStateDirWritable(
+      configuration.stateDir,
+    );
+    const interval = Math.floor(performance.now() / DRIFT_CHECK_INTERVAL_MS);
+    const flags = this.#membership.hasProvider ? this.#flags : undefined;
+    return {
+      isStateDirWritable,
+      linkInterfaces: this.#readLinkInterfaces(running, this.#localId, interval),
+      ...(await this.#readPendingChanges(running, flags, interval)),
+    };
+  }
+
+  async #readSelectedStats(): Promise<Details | undefined> {
+    const { statsPattern } = this.#options;
+    if (!statsPattern) return undefined;
+    return {
+      stats: await this.#session.stats.use((map) =>
+        readStatsMatchingPattern(map, statsPattern),
+      ),
+    };
+  }
+
+  #buildSnapshot(
+    response: ProbeResponse | undefined,
+    syncing: boolean,
+    details: Details,
+  ): LocalCorosyncSnapshot {
+    const up = response !== undefined;
+    const isStable = up && !syncing;
+    // Corosync can refuse some connections and accept others.
+    const refusal = this.#session.connectErrorCodes
+      .map((code) => OUTAGE_BY_ERROR_CODE.get(code))
+      .find((outage) => outage !== undefined);
+    return {
+      time: Date.now(),
+      simulated: this.#options.simulated,
+      up,
+      syncing,
+      downSeconds: this.#liveness.downSeconds,
+      outage: this.#liveness.outage ?? refusal,
+      ...this.#session.state,
+      localId: this.#localId,
+      configuration: this.#config.value,
+      configurationConfirmed:
+        isStable && this.#session.cmap.connected && this.#config.isCurrent,
+      votes: response?.votes,
+      totalVotesAtPeer: response?.totalVotesAtPeer,
+      ...this.#membership.getSnapshot(
+        response?.quorate,
+        isStable && this.#isMembershipKnown,
+      ),
+      membershipStats: this.#countJoinsAndLeaves(),
+      ...(isStable && details),
+      schedulingDelayCount: this.#totem.schedulingDelayCount,
+    };
+  }
+
+  /**
+   * Returns how often each node has joined and left the local partition. It covers every node
+   * that is configured, or has ever been a member.
+   */
+  #countJoinsAndLeaves(): LocalCorosyncSnapshot['membershipStats'] {
+    const { countsByNode: moves } = this.#membership;
+    const configuredIds = this.#config.value?.nodes.map(({ id }) => id) ?? [];
+    return [...new Set([...moves.keys(), ...configuredIds])].map((id) => ({
+      node: this.resolveNode(id),
+      ...(moves.get(id) ?? { joins: 0, leaves: 0 }),
+    }));
+  }
+}
+
+/**
+ * Wraps a function that reads one part of a snapshot, so that it has a deadline and returns
+ * an exception as a result instead of throwing it.
+ */
+function createDetailTask(
+  read: () => Promise<Details | undefined>,
+): TaskWithDeadline<DetailResult> {
+  return withDeadline<DetailResult>(DETAIL_TIMEOUT_MS, () =>
+    read().then(
+      (details) => ({ details }),
+      (error: unknown) => ({ error }),
+    ),
+  );
+}

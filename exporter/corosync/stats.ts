@@ -1,0 +1,68 @@
+import { CmapTrack, type CmapValue } from '../../src/index.ts';
+import type { CmapConnection } from './client.ts';
+
+/** Reads Corosync's stats map, either directly or from its change notifications. */
+export class CmapStatsReader {
+  readonly #connection: CmapConnection;
+  readonly #trackedValues: Map<string, CmapValue | undefined>;
+
+  /**
+   * Creates a reader for the stats map on a cmap connection. The caller must store the value
+   * of each change notification of that connection in `trackedValues`.
+   */
+  constructor(
+    connection: CmapConnection,
+    trackedValues: Map<string, CmapValue | undefined>,
+  ) {
+    this.#connection = connection;
+    this.#trackedValues = trackedValues;
+  }
+
+  /** Asks Corosync for the current value of a key. */
+  get(key: string): Promise<CmapValue | undefined> {
+    return this.#connection.get(key);
+  }
+
+  /**
+   * Returns the value of a stats key from its last change notification. Only the first call
+   * for a key sends requests to Corosync, to read the key and subscribe to it. Corosync
+   * checks for changes every 1.5 s.
+   */
+  async getTracked(key: string): Promise<CmapValue | undefined> {
+    if (this.#trackedValues.has(key)) return this.#trackedValues.get(key);
+    if ((await this.get(key)) === undefined) return undefined;
+    // Deletions are not tracked: Corosync before 3.0.4 can crash when it reports one.
+    await this.#connection.track(key, CmapTrack.CMAP_TRACK_MODIFY);
+    const value = await this.get(key);
+    // A notification that has arrived in the meantime is newer.
+    if (!this.#trackedValues.has(key)) this.#trackedValues.set(key, value);
+    return this.#trackedValues.get(key);
+  }
+}
+
+/**
+ * The prefixes that are safe to iterate over. Keys below `stats.ipcs.service` come and go
+ * with clients, and Corosync before 3.1.4 can crash if one is deleted during an iteration.
+ */
+const STABLE_PREFIXES = [
+  'stats.pg.',
+  'stats.srp.',
+  'stats.knet.',
+  'stats.ipcs.global.',
+];
+
+/** Reads every numeric key of the stats map that matches a pattern. */
+export async function readStatsMatchingPattern(
+  connection: CmapConnection,
+  pattern: RegExp,
+): Promise<Record<string, number>> {
+  const values: Record<string, number> = {};
+  for (const prefix of STABLE_PREFIXES) {
+    for (const key of await connection.keys(prefix)) {
+      const value = pattern.test(key) ? await connection.get(key) : undefined;
+      if (typeof value === 'number' || typeof value === 'bigint')
+        values[key] = Number(value);
+    }
+  }
+  return values;
+}

@@ -1,0 +1,177 @@
+import { VotequorumFlag, type VotequorumInfo } from '../../src/index.ts';
+import { listConfiguredNodes } from './config.ts';
+import type { CorosyncState } from './state.ts';
+
+const {
+  VOTEQUORUM_INFO_QUORATE: QUORATE,
+  VOTEQUORUM_INFO_TWONODE: TWO_NODE,
+  VOTEQUORUM_INFO_AUTO_TIE_BREAKER: AUTO_TIE_BREAKER,
+  VOTEQUORUM_INFO_QDEVICE_CAST_VOTE: QDEVICE_CAST_VOTE,
+  VOTEQUORUM_INFO_QDEVICE_MASTER_WINS: QDEVICE_MASTER_WINS,
+  VOTEQUORUM_INFO_LAST_MAN_STANDING: LAST_MAN_STANDING,
+  VOTEQUORUM_INFO_ALLOW_DOWNSCALE: ALLOW_DOWNSCALE,
+} = VotequorumFlag;
+
+/** Whether votequorum reports a bit of `VotequorumFlag` as set. */
+export const hasVotequorumFlag = ({ flags }: VotequorumInfo, flag: number): boolean =>
+  (flags & flag) !== 0;
+
+/** Whether the other nodes would keep quorum if a node failed now. Undefined if unknown. */
+export function keepsQuorumWithoutNode(
+  state: CorosyncState,
+  nodeId: number,
+): boolean | undefined {
+  const { votes, members, configuration } = state;
+  if (votes === undefined || members === undefined) return undefined;
+  const isQuorate = hasVotequorumFlag(votes, QUORATE);
+  if (!isQuorate || !members.includes(nodeId)) return isQuorate;
+  const remaining = countVotesWithoutNode(state, nodeId);
+  if (remaining === undefined) return undefined;
+  // A failure never changes the votes that quorum needs: last_man_standing lowers them
+  // only later, and allow_downscale only after a clean shutdown.
+  if (remaining >= votes.quorum) return true;
+  // Votequorum does not report which node the quorum device prefers.
+  if (hasVotequorumFlag(votes, QDEVICE_MASTER_WINS)) return undefined;
+  const isHalf = remaining === Math.floor(votes.nodeExpectedVotes / 2);
+  if (!isHalf || !hasVotequorumFlag(votes, AUTO_TIE_BREAKER)) return false;
+  if (configuration === undefined) return undefined;
+  const preferredId = findTieBreakerNode(configuration.autoTieBreakerNode, members);
+  return preferredId !== undefined && preferredId !== nodeId;
+}
+
+/** Counts the votes that would remain if a member failed. Undefined if that is unknown. */
+export function countVotesWithoutNode(
+  state: CorosyncState,
+  nodeId: number,
+): number | undefined {
+  const total = countVotesSeenBySurvivors(state, nodeId);
+  if (total === undefined || state.votes === undefined) return undefined;
+  const lostDeviceVotes = isQnetdHostedOnNode(state, nodeId)
+    ? countDeviceVotes(state.votes)
+    : 0;
+  return total - getNodeVotes(state, nodeId) - lostDeviceVotes;
+}
+
+/**
+ * Counts the votes that the partition has beyond quorum. Undefined if the failure of some
+ * member would lose quorum, or if that is unknown.
+ */
+export function countSpareVotes(state: CorosyncState): number | undefined {
+  const { votes, members, peerReports } = state;
+  // Where Corosync cannot write, it exits at the next failure of another node.
+  const canAllWrite = Object.values(peerReports).every(
+    ({ isStateDirWritable }) => isStateDirWritable !== false,
+  );
+  return canAllWrite &&
+    votes &&
+    members?.every((id) => keepsQuorumWithoutNode(state, id))
+    ? votes.totalVotes - votes.quorum
+    : undefined;
+}
+
+/**
+ * Whether two partitions could be quorate at the same time, if `neededVotes` are enough
+ * for quorum. That happens when the operator has lowered the expected votes, or has added a
+ * third node and kept `two_node`.
+ */
+export function allowsTwoQuoratePartitions(
+  state: CorosyncState,
+  neededVotes?: number,
+): boolean {
+  const { votes } = state;
+  if (votes === undefined || lowersExpectedVotesAutomatically(votes)) return false;
+  const configuredVotes = countConfiguredVotes(state);
+  const isTwoNodeCluster = hasVotequorumFlag(votes, TWO_NODE) && configuredVotes === 2;
+  return !isTwoNodeCluster && 2 * (neededVotes ?? votes.quorum) <= configuredVotes;
+}
+
+/** Whether Corosync lowers the expected votes by itself when nodes leave. */
+export const lowersExpectedVotesAutomatically = (votes: VotequorumInfo): boolean =>
+  hasVotequorumFlag(votes, LAST_MAN_STANDING) ||
+  hasVotequorumFlag(votes, ALLOW_DOWNSCALE);
+
+/** Counts the votes of all nodes in corosync.conf, whether they are members or not. */
+export const countConfiguredVotes = (state: CorosyncState): number =>
+  state.configuration?.hasNodeList
+    ? listConfiguredNodes(state).reduce((sum, node) => sum + node.votes, 0)
+    : (state.configuration?.expectedVotes ?? 0);
+
+/** Whether a quorum device is configured, and is known not to vote for the local node. */
+export const lacksQdeviceVote = ({ configuration, votes }: CorosyncState): boolean =>
+  configuration?.qdevice === true &&
+  votes !== undefined &&
+  !hasVotequorumFlag(votes, QDEVICE_CAST_VOTE);
+
+/**
+ * Whether corosync-qnetd runs on a cluster node, so that the device's vote fails with that
+ * node. It should run outside the cluster.
+ */
+export function isQnetdHostedOnNode(
+  { configuration }: CorosyncState,
+  nodeId: number,
+): boolean {
+  const host = configuration?.qnetdHost;
+  if (host === undefined) return false;
+  const node = configuration?.nodes.find(({ id }) => id === nodeId);
+  if (node === undefined) return false;
+  return node.name === host || node.links.some(({ address }) => address === host);
+}
+
+const countDeviceVotes = (votes: VotequorumInfo): number =>
+  hasVotequorumFlag(votes, QDEVICE_CAST_VOTE) ? votes.qdeviceVotes : 0;
+
+/**
+ * Returns the number of quorum votes that a node has, or NaN if the node is not in the
+ * configuration.
+ */
+function getNodeVotes({ votes, configuration }: CorosyncState, nodeId: number): number {
+  if (nodeId === votes?.nodeid) return votes.nodeVotes;
+  return configuration?.nodes.find(({ id }) => id === nodeId)?.votes ?? Number.NaN;
+}
+
+/** Counts the partition's current votes as the nodes other than `failingId` see them. */
+function countVotesSeenBySurvivors(
+  state: CorosyncState,
+  failingId: number,
+): number | undefined {
+  const { votes, totalVotesAtPeer } = state;
+  if (votes === undefined) return undefined;
+  if (failingId === votes.nodeid) return totalVotesAtPeer ?? votes.totalVotes;
+  // corosync-quorumtool can give a node other votes than corosync.conf does.
+  const configured = countConfiguredMemberVotes(state, votes);
+  return configured === votes.totalVotes ? configured : undefined;
+}
+
+/**
+ * Caches the sum of the members' configured votes for each snapshot, because the sum is
+ * needed once for each node that might fail.
+ */
+const memberVotesBySnapshot = new WeakMap<CorosyncState, number>();
+
+/** Counts the configured votes of the members, and those that the quorum device casts. */
+function countConfiguredMemberVotes(
+  state: CorosyncState,
+  votes: VotequorumInfo,
+): number {
+  const total =
+    memberVotesBySnapshot.get(state) ??
+    (state.members ?? []).reduce(
+      (sum, id) => sum + getNodeVotes(state, id),
+      countDeviceVotes(votes),
+    );
+  memberVotesBySnapshot.set(state, total);
+  return total;
+}
+
+/** Returns the member whose partition keeps quorum with exactly half of the votes. */
+function findTieBreakerNode(
+  setting: string,
+  members: readonly number[],
+): number | undefined {
+  if (setting === 'lowest') return Math.min(...members);
+  if (setting === 'highest') return Math.max(...members);
+  return setting
+    .split(' ')
+    .map(Number)
+    .find((id) => members.includes(id));
+}

@@ -1,0 +1,98 @@
+// The lines of the history file. docs/formats/history-file.md specifies the format.
+
+import { convertV1HeartbeatToMembershipRecord } from '../compat/history-file-1.ts';
+import type { MembershipRecord } from '../history/membership-record.ts';
+import { type ClusterEvent, isClusterEvent, isKnownEventKind } from '../model/event.ts';
+import { isTimestampMs, parseJsonObject } from '../util/validate.ts';
+import {
+  parseMembershipRecord,
+  serializeMembershipRecord,
+} from './membership-record.ts';
+
+/** The name of the history file in the exporter's state directory. */
+export const HISTORY_FILE_NAME = 'story';
+
+/** The format that this version writes. It must be able to read all earlier ones. */
+const FORMAT_VERSION = 2;
+
+/**
+ * The JSON key under which a line of the history file holds a membership record. The record
+ * is nested, because version 0.5.0 takes any line with a top-level `boot` for the start of a
+ * boot.
+ */
+const RECORD_KEY = 'stay';
+
+/**
+ * The events and membership records in a history file. If two entries have the same event ID
+ * or record key, the later one replaces the earlier one.
+ */
+export interface HistoryFileContents {
+  /** When the history began; undefined if the file has no header. */
+  readonly since: number | undefined;
+  readonly events: readonly ClusterEvent[];
+  readonly records: readonly MembershipRecord[];
+}
+
+/** The contents of a history file, and how much of it was unusable. */
+export interface ParsedHistoryFile extends HistoryFileContents {
+  /**
+   * The number of malformed lines. It excludes lines of an unknown kind, which a later version
+   * may have written, and a last line that a power failure has cut short.
+   */
+  readonly damagedLineCount: number;
+}
+
+/** Parses a history file of format 1 or 2. Unknown and malformed lines are skipped. */
+export function parseHistoryFile(text: string): ParsedHistoryFile {
+  const texts = text.split('\n').filter((line) => line !== '');
+  const lines = texts.map((line) => parseJsonObject(line));
+  const events: ClusterEvent[] = [];
+  const records = [convertV1HeartbeatToMembershipRecord(lines)];
+  let damagedLineCount = 0;
+  for (const [index, line] of lines.entries()) {
+    const { kind, since, [RECORD_KEY]: serializedRecord } = line;
+    const record = parseMembershipRecord(serializedRecord);
+    const isCutShort = index > 0 && index === lines.length - 1;
+    if (isClusterEvent(line)) events.push(line);
+    else if (record) records.push(record);
+    else if (
+      isKnownEventKind(kind) ||
+      serializedRecord !== undefined ||
+      (since !== undefined && !isTimestampMs(since)) ||
+      (Object.keys(line).length === 0 && !isCutShort)
+    )
+      damagedLineCount += 1;
+  }
+  return {
+    since: lines.map(({ since }) => since).find(isTimestampMs) as number | undefined,
+    events,
+    records: records.filter((record) => record !== undefined),
+    damagedLineCount,
+  };
+}
+
+/** Returns the text of a complete history file in the current format. */
+export function formatHistoryFile({
+  since,
+  events,
+  records,
+}: HistoryFileContents): string {
+  return [
+    formatLine({ format: FORMAT_VERSION, since }),
+    ...events.map(formatEventLine),
+    ...records.map(formatMembershipRecordLine),
+  ].join('');
+}
+
+/** Returns the text to append to the history file for one event. */
+export const formatEventLine = (event: ClusterEvent): string => formatLine(event);
+
+/** Returns the text to append to the history file for one membership record. */
+export const formatMembershipRecordLine = (record: MembershipRecord): string =>
+  formatLine({ [RECORD_KEY]: serializeMembershipRecord(record) });
+
+/**
+ * Formats a value as one JSON line of the history file. The newline comes first, so a line
+ * that a power failure cut short cannot spoil the next.
+ */
+const formatLine = (value: object): string => `\n${JSON.stringify(value)}`;

@@ -1,0 +1,157 @@
+import type { WireRebootLockClaim } from '../../formats/lock-messages.ts';
+
+/**
+ * The time to live of the reboot lock. A node that has not rebooted within this time loses
+ * the lock.
+ */
+export const LOCK_TTL_MS = 600_000;
+/**
+ * The most released or expired reboot lock requests that are remembered. It limits memory
+ * use, and the size of the message that sends the lock's state to a joining exporter.
+ */
+const MAX_ENDED_CLAIMS = 100;
+
+/**
+ * The facts about a node that show whether it has rebooted or rejoined, which ends its hold
+ * on the reboot lock.
+ */
+export interface NodeMembershipAndBootId {
+  /** The node is known not to be a member of the cluster. */
+  readonly isOffline: boolean;
+  /** The boot ID that the node's exporter reports. Undefined while it reports none. */
+  readonly bootId: string | undefined;
+}
+
+/**
+ * A reservation of the reboot lock for one node. It starts when Corosync delivers the lock
+ * request, and ends when it is released or expires, or the node is back from its reboot.
+ */
+export interface RebootLockClaim extends Omit<WireRebootLockClaim, 'remainingMs'> {
+  /** When this reservation of the reboot lock expires, on the monotonic clock. */
+  readonly deadline: number;
+  /**
+   * When this reservation of the reboot lock expires, in milliseconds since the Unix epoch.
+   * It is only displayed.
+   */
+  readonly expiresAt: number;
+}
+
+interface ClaimEnd {
+  readonly how: 'released' | 'lapsed';
+  /** When this exporter first learned of the end, on the monotonic clock. */
+  readonly at: number;
+}
+
+/**
+ * One exporter's record of the reservations (claims) of the reboot lock, both active and
+ * ended. Each belongs to one request to reboot a node.
+ */
+export class RebootLockClaims {
+  readonly #getNodeStatus: (nodeId: number) => NodeMembershipAndBootId;
+  readonly #onChange: () => void;
+  /**
+   * The active reservations of the reboot lock, by request ID, so that a denied request
+   * releases only its own reservation.
+   */
+  readonly #claims = new Map<string, RebootLockClaim>();
+  /**
+   * How each past reservation of the reboot lock ended, by request ID, the oldest first. It
+   * prevents a late message from a peer from restoring an ended reservation.
+   */
+  readonly #ended = new Map<string, ClaimEnd>();
+
+  /** Creates an empty record. `onChange` is called when a reservation starts, changes or ends. */
+  constructor(
+    getNodeStatus: (nodeId: number) => NodeMembershipAndBootId,
+    onChange: () => void,
+  ) {
+    this.#getNodeStatus = getNodeStatus;
+    this.#onChange = onChange;
+  }
+
+  /**
+   * The IDs of the latest reboot lock requests that were withdrawn after a refusal, or
+   * released by an operator. After the TTL, no exporter can still hold their claims.
+   */
+  get releasedIds(): readonly string[] {
+    return [...this.#ended]
+      .filter(
+        ([, { how, at }]) => how === 'released' && performance.now() - at < LOCK_TTL_MS,
+      )
+      .map(([id]) => id);
+  }
+
+  /** Lists the active reservations of the reboot lock, the earliest expiry first. */
+  list(): readonly RebootLockClaim[] {
+    for (const claim of this.#claims.values())
+      if (this.#hasLapsed(claim)) this.#end(claim.requestId, 'lapsed');
+    return [...this.#claims.values()].sort((a, b) => a.deadline - b.deadline);
+  }
+
+  /**
+   * Lists the active reservations of the reboot lock for sending to other exporters. Each has
+   * its remaining time instead of a deadline on the local clock.
+   */
+  share(): readonly WireRebootLockClaim[] {
+    return this.list().map(({ deadline, expiresAt, ...claim }) => ({
+      ...claim,
+      remainingMs: Math.ceil(deadline - performance.now()),
+    }));
+  }
+
+  /**
+   * Reserves the reboot lock for a node, when Corosync has just delivered the request for it.
+   */
+  add(requestId: string, nodeId: number): void {
+    const { isOffline, bootId } = this.#getNodeStatus(nodeId);
+    const remainingMs = LOCK_TTL_MS;
+    this.adopt({ requestId, nodeId, bootId, wasOffline: isOffline, remainingMs });
+  }
+
+  /**
+   * Stores a reservation of the reboot lock, such as one received from another exporter,
+   * unless it is known to have ended.
+   */
+  adopt({ remainingMs, ...claim }: WireRebootLockClaim): void {
+    if (this.#ended.has(claim.requestId)) return;
+    const known = this.#claims.get(claim.requestId);
+    const ttlMs = Math.min(remainingMs, LOCK_TTL_MS);
+    this.#claims.set(claim.requestId, {
+      ...claim,
+      deadline: performance.now() + ttlMs,
+      expiresAt: Date.now() + ttlMs,
+      ...known,
+      // An exporter that had just started may have had no report from the node.
+      bootId: known?.bootId ?? claim.bootId,
+    });
+    this.#onChange();
+  }
+
+  /**
+   * Ends a request's reservation of the reboot lock. If this exporter does not know the
+   * reservation yet, it will ignore it when a peer sends it.
+   */
+  release(requestId: string): void {
+    this.#end(requestId, 'released');
+  }
+
+  #hasLapsed({ nodeId, deadline, bootId, wasOffline }: RebootLockClaim): boolean {
+    if (performance.now() >= deadline) return true;
+    const node = this.#getNodeStatus(nodeId);
+    if (node.bootId === undefined) return false;
+    return wasOffline
+      ? !node.isOffline
+      : bootId !== undefined && bootId !== node.bootId;
+  }
+
+  #end(requestId: string, how: ClaimEnd['how']): void {
+    this.#claims.delete(requestId);
+    this.#ended.set(requestId, {
+      how,
+      at: this.#ended.get(requestId)?.at ?? performance.now(),
+    });
+    const [oldestId = ''] = this.#ended.keys();
+    if (this.#ended.size > MAX_ENDED_CLAIMS) this.#ended.delete(oldestId);
+    this.#onChange();
+  }
+}

@@ -1,0 +1,383 @@
+import { randomUUID } from 'node:crypto';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { CpgEvent } from '../../../src/index.ts';
+import {
+  type ActiveAndReleasedLockClaims,
+  decodeLockGroupMessage,
+  encodeLockGroupMessage,
+  type LockGroupMessage,
+} from '../../formats/lock-messages.ts';
+import { supportsRebootLock } from '../../formats/peer-messages.ts';
+import type { CephOkToStopResult } from '../../model/ceph.ts';
+import type { Node } from '../../model/node.ts';
+import type { NodeReportSharedWithPeers } from '../../model/peers.ts';
+import type { LockReleaseResult, RebootRefusal } from '../../model/reboot.ts';
+import { RebootLockClaims } from './claims.ts';
+import type { RebootLockStore } from './store.ts';
+
+/**
+ * How long a request for the reboot lock waits for the replies of all exporters. Each one
+ * refreshes Pacemaker's status and reads its whole state before it replies.
+ */
+const REPLY_TIMEOUT_MS = 7_000;
+const REPLY_POLL_INTERVAL_MS = 20;
+/** How long a reply waits for the request to be saved. A hanging disk must not block it. */
+const SAVE_TIMEOUT_MS = 3_000;
+const SEND_RETRY_DELAY_MS = 100;
+const SEND_TIMEOUT_MS = 3_000;
+const CLAIMS_PER_HANDOVER = 5;
+const RELEASED_IDS_PER_HANDOVER = 19;
+
+/** A message that asks every exporter about a node's reboot. */
+type LockRequest = Extract<LockGroupMessage, { kind: 'request' | 'dryRun' }>;
+
+/** The replies to one request: for each node ID, its refusal, or undefined for approval. */
+type Replies = Map<number, RebootRefusal | undefined>;
+
+/** A request of this exporter that is waiting for replies. */
+interface OpenRequest {
+  readonly replies: Replies;
+  /**
+   * Ceph's answer to whether the local Ceph daemons can stop. It is valid for this reboot
+   * request only, and is never sent to the peers.
+   */
+  readonly ceph: CephOkToStopResult | undefined;
+}
+
+/** What the reboot lock needs from the rest of the exporter. */
+export interface RebootLockOptions {
+  /** Keeps the lock across restarts. Without it, only the other exporters can restore it. */
+  readonly store?: RebootLockStore | undefined;
+  /**
+   * Multicasts a message to the lock's CPG group. Resolves to false while Corosync accepts
+   * no messages, as during a membership change, or while the budget is used up.
+   */
+  send(text: string): Promise<boolean>;
+  /** Passes the messages that have arrived to `RebootLock.handle()`. */
+  receive(): void;
+  resolveNode(id: number): Node;
+  /** Whether a node is known not to be a member of the cluster. */
+  isOffline(nodeId: number): boolean;
+  /** Returns the current report of the exporter on a node. */
+  getPeerReport(nodeId: number): NodeReportSharedWithPeers | undefined;
+  /**
+   * Resolves to the local node's reason to refuse a node's reboot, if it has one. `ceph` says
+   * whether the local Ceph daemons can stop. It is present only if this exporter made the
+   * request, and the CLI supplied that answer.
+   */
+  findRebootBlocker(
+    nodeId: number,
+    ceph?: CephOkToStopResult,
+  ): Promise<RebootRefusal | undefined>;
+}
+
+/**
+ * A cluster-wide lock that lets one node reboot at a time. Corosync delivers the requests in
+ * the same order everywhere, so all exporters agree on the holder. The lock is granted if
+ * every exporter approves. Its state is saved, and sent to each exporter that joins the CPG
+ * group. See docs/design/reboot-lock.md.
+ */
+export class RebootLock {
+  readonly #options: RebootLockOptions;
+  readonly #claims: RebootLockClaims;
+  /** This exporter's lock requests and dry runs that are waiting for replies, by request ID. */
+  readonly #openRequests = new Map<string, OpenRequest>();
+  /** Resolves when the last change has been saved. */
+  #saved: Promise<void> | undefined;
+
+  constructor(options: RebootLockOptions) {
+    this.#options = options;
+    this.#claims = new RebootLockClaims(
+      (nodeId) => ({
+        isOffline: options.isOffline(nodeId),
+        bootId: options.getPeerReport(nodeId)?.boot,
+      }),
+      () => {
+        this.#saved = options.store?.save(() => this.#getState());
+      },
+    );
+    const restored = options.store?.load();
+    if (restored !== undefined) this.#merge(restored);
+  }
+
+  /** The node that holds the lock, if any. */
+  get holder(): Node | undefined {
+    const claim = this.#claims.list().at(-1);
+    return claim && this.#options.resolveNode(claim.nodeId);
+  }
+
+  /** When the lock expires, in milliseconds since the Unix epoch. Undefined if it is free. */
+  get expiresAt(): number | undefined {
+    return this.#claims.list().at(-1)?.expiresAt;
+  }
+
+  /**
+   * Requests the lock for a node from the exporters on all members. Resolves to the reason
+   * if the request is denied, and to undefined if the lock is granted.
+   */
+  async acquire(
+    nodeId: number,
+    members: readonly number[],
+    ceph?: CephOkToStopResult,
+  ): Promise<RebootRefusal | undefined> {
+    const requestId = randomUUID();
+    const denial =
+      (await this.#askAll({ kind: 'request', requestId, nodeId }, members, ceph)) ??
+      this.#verifyClaim(requestId, nodeId);
+    if (denial !== undefined) await this.#send({ kind: 'release', requestId });
+    return denial;
+  }
+
+  /**
+   * Asks the exporters on all members whether a node may reboot, without taking the lock.
+   * Resolves to the reason for a refusal, or to undefined. Exporters before 0.7.0 take no
+   * part.
+   */
+  async dryRun(
+    nodeId: number,
+    members: readonly number[],
+    ceph?: CephOkToStopResult,
+  ): Promise<RebootRefusal | undefined> {
+    const request = { kind: 'dryRun', requestId: randomUUID(), nodeId } as const;
+    return (
+      (await this.#askAll(request, members, ceph)) ?? this.#refuseUnaskedNode(nodeId)
+    );
+  }
+
+  /**
+   * Releases the lock on all nodes. With `nodeId`, it does so only if that node holds it.
+   * Without `force`, it refuses while the holder might be rebooting.
+   */
+  async release(
+    nodeId: number | undefined,
+    force: boolean,
+  ): Promise<LockReleaseResult> {
+    const { resolveNode, isOffline, getPeerReport } = this.#options;
+    const listClaims = () =>
+      this.#claims.list().filter((claim) => claim.nodeId === (nodeId ?? claim.nodeId));
+    const claims = listClaims();
+    const [first] = claims;
+    if (first === undefined) {
+      const subject =
+        nodeId === undefined
+          ? 'No node holds'
+          : `${resolveNode(nodeId).name} does not hold`;
+      return { yes: true, reason: `${subject} the reboot lock.` };
+    }
+    // At shutdown, the exporter stops before Corosync does.
+    const away = claims.find(
+      (claim) => isOffline(claim.nodeId) || getPeerReport(claim.nodeId) === undefined,
+    );
+    const { name } = resolveNode((away ?? first).nodeId);
+    if (away !== undefined && !force)
+      return {
+        yes: false,
+        reason: `The reboot lock was not released: ${name} holds it, and that node or its exporter is offline, so it may be rebooting. If you are sure that it is not, add --force.`,
+      };
+    // These are the messages that withdraw a request, so version 0.6.0 follows them too.
+    for (const { requestId } of claims)
+      if (!(await this.#send({ kind: 'release', requestId }))) break;
+    const isReleased = await this.#waitUntil(
+      () => listClaims().length === 0,
+      SEND_TIMEOUT_MS,
+    );
+    return isReleased
+      ? {
+          yes: true,
+          reason: `${name} no longer holds the reboot lock. Run may-reboot again before you reboot it.`,
+        }
+      : { yes: false, reason: `${name} still holds the reboot lock. Try again.` };
+  }
+
+  /**
+   * Sends the active reservations of the lock and the IDs of released requests to the other
+   * exporters, so that a newly joined one learns them. Sends nothing if there are none.
+   */
+  async handOver(): Promise<void> {
+    const { claims, releasedIds } = this.#getState();
+    // Each message is complete and fits into a datagram, because the version of an exporter
+    // that has just joined is unknown, and an older one cannot join pieces.
+    for (let i = 0; i < claims.length; i += CLAIMS_PER_HANDOVER) {
+      const some = claims.slice(i, i + CLAIMS_PER_HANDOVER);
+      await this.#send({ kind: 'handover', claims: some, releasedIds: [] });
+    }
+    for (let i = 0; i < releasedIds.length; i += RELEASED_IDS_PER_HANDOVER) {
+      const some = releasedIds.slice(i, i + RELEASED_IDS_PER_HANDOVER);
+      await this.#send({ kind: 'handover', claims: [], releasedIds: some });
+    }
+  }
+
+  /** Handles an event in the lock's CPG group. */
+  handle(event: CpgEvent): void {
+    if (event.kind === 'confchg' && event.joined.length > 0) void this.handOver();
+    if (event.kind !== 'deliver') return;
+    const message = decodeLockGroupMessage(Buffer.from(event.message).toString());
+    switch (message?.kind) {
+      case 'request':
+      case 'dryRun':
+        void this.#reply(message);
+        break;
+      case 'reply': {
+        const { requestId, refusal: reason, permanent } = message;
+        const refusal = reason === undefined ? undefined : { reason, permanent };
+        this.#openRequests.get(requestId)?.replies.set(event.nodeid, refusal);
+        break;
+      }
+      case 'release':
+        this.#claims.release(message.requestId);
+        break;
+      case 'handover':
+        this.#merge(message);
+        break;
+    }
+  }
+
+  #getState(): ActiveAndReleasedLockClaims {
+    return { claims: this.#claims.share(), releasedIds: this.#claims.releasedIds };
+  }
+
+  #merge({ claims, releasedIds }: ActiveAndReleasedLockClaims): void {
+    for (const requestId of releasedIds) this.#claims.release(requestId);
+    for (const claim of claims) this.#claims.adopt(claim);
+  }
+
+  /**
+   * Sends a lock request or dry run to all exporters, and waits for their replies. Resolves
+   * to the first refusal, or to undefined if all approve. A missing reply counts as a
+   * refusal.
+   */
+  async #askAll(
+    request: LockRequest,
+    members: readonly number[],
+    ceph: CephOkToStopResult | undefined,
+  ): Promise<RebootRefusal | undefined> {
+    const replies: Replies = new Map();
+    const findMissing = () =>
+      members.find((id) => !replies.has(id) && this.#expectsReply(id, request));
+    const findRefusal = () => [...replies.values()].find((each) => each !== undefined);
+    this.#openRequests.set(request.requestId, { replies, ceph });
+    const until = performance.now() + REPLY_TIMEOUT_MS;
+    if (!(await this.#send(request))) {
+      this.#openRequests.delete(request.requestId);
+      return {
+        reason:
+          'Cannot ask the other exporters: Corosync accepts no messages now, or this exporter has sent too many reboot requests. Try again in a minute.',
+      };
+    }
+    await this.#waitUntil(
+      () => findMissing() === undefined || findRefusal() !== undefined,
+      until - performance.now(),
+    );
+    this.#openRequests.delete(request.requestId);
+    const refusal = findRefusal();
+    const missingId = findMissing();
+    if (refusal !== undefined || missingId === undefined) return refusal;
+    const { name } = this.#options.resolveNode(missingId);
+    return {
+      reason: `Cannot acquire the reboot lock: corosync-exporter is not responding on ${name}, or runs there with metrics-only or cpg.join=false, so the effect on that node is unknown. Run on ${name}: corosync-exporter doctor`,
+    };
+  }
+
+  /**
+   * Whether to wait for a reply from the exporter on a node. False if that exporter is too
+   * old to understand the request.
+   */
+  #expectsReply(nodeId: number, { kind }: LockRequest): boolean {
+    const report = this.#options.getPeerReport(nodeId);
+    if (report === undefined) return true;
+    return kind === 'dryRun'
+      ? report.answersDryRun === true
+      : supportsRebootLock(report);
+  }
+
+  /**
+   * Refuses a dry run if the node to reboot runs exporter version 0.6.0, which ignores dry
+   * runs. Some reboot blockers are known only on that node, so an approval would be
+   * unreliable.
+   */
+  #refuseUnaskedNode(nodeId: number): RebootRefusal | undefined {
+    const report = this.#options.getPeerReport(nodeId);
+    if (!report || report.answersDryRun || !supportsRebootLock(report))
+      return undefined;
+    const { name } = this.#options.resolveNode(nodeId);
+    return {
+      reason: `Cannot check the reboot: the exporter on ${name} is too old for a dry run. Upgrade it, or ask without a dry run, which takes the lock.`,
+      permanent: true,
+    };
+  }
+
+  /**
+   * Checks that a request that every exporter has approved still holds the lock, and that no
+   * other node holds it too. Returns a refusal otherwise.
+   */
+  #verifyClaim(requestId: string, nodeId: number): RebootRefusal | undefined {
+    if (this.#claims.list().some((claim) => claim.requestId === requestId))
+      return this.#refuseForOtherHolder(nodeId);
+    const { name } = this.#options.resolveNode(nodeId);
+    return {
+      reason: `Cannot acquire the reboot lock: ${name} rebooted during the request, or the lock was released.`,
+    };
+  }
+
+  /**
+   * Returns a refusal if the lock is reserved for a node other than `nodeId`. After exporters
+   * have exchanged their lock state, it can be reserved for several nodes, and each of them
+   * then blocks the others.
+   */
+  #refuseForOtherHolder(nodeId: number): RebootRefusal | undefined {
+    const other = this.#claims.list().find((claim) => claim.nodeId !== nodeId);
+    if (other === undefined) return undefined;
+    const { name } = this.#options.resolveNode(other.nodeId);
+    return { reason: `${name} holds the reboot lock and is about to reboot.` };
+  }
+
+  async #reply(request: LockRequest): Promise<void> {
+    const { requestId, nodeId } = request;
+    let refusal = this.#refuseForOtherHolder(nodeId);
+    if (refusal === undefined) {
+      // The holder may request the lock again. The claim comes before the first await,
+      // because it must follow the order in which the requests were delivered.
+      if (request.kind === 'request') this.#claims.add(requestId, nodeId);
+      const saved =
+        request.kind === 'request' &&
+        Promise.race([this.#saved, sleep(SAVE_TIMEOUT_MS, undefined, { ref: false })]);
+      const ceph = this.#openRequests.get(requestId)?.ceph;
+      refusal = await this.#options.findRebootBlocker(nodeId, ceph).catch((error) => ({
+        reason: `An exporter failed to check for reboot blockers (${error}).`,
+      }));
+      // Once this exporter has approved, it must not forget the claim, even after SIGKILL.
+      if (refusal === undefined) await saved;
+    }
+    await this.#send({
+      kind: 'reply',
+      requestId,
+      refusal: refusal?.reason,
+      permanent: refusal?.permanent,
+    });
+  }
+
+  /** Receives messages until the condition holds. Resolves to false after the timeout. */
+  async #waitUntil(condition: () => boolean, timeoutMs: number): Promise<boolean> {
+    const until = performance.now() + timeoutMs;
+    while (!condition()) {
+      if (performance.now() >= until) return false;
+      await sleep(REPLY_POLL_INTERVAL_MS);
+      this.#options.receive();
+    }
+    return true;
+  }
+
+  /**
+   * Multicasts a message to the lock's CPG group, with retries. Resolves to false if Corosync
+   * did not accept it in time.
+   */
+  async #send(message: LockGroupMessage): Promise<boolean> {
+    const until = performance.now() + SEND_TIMEOUT_MS;
+    const text = encodeLockGroupMessage(message);
+    while (!(await this.#options.send(text))) {
+      if (performance.now() >= until) return false;
+      await sleep(SEND_RETRY_DELAY_MS);
+    }
+    return true;
+  }
+}

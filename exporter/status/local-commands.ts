@@ -1,0 +1,23 @@
+import { listAllNamesOfNode } from '../health/resource-managers.ts';
+import type { ClusterState } from '../health/state.ts';
+import type { ResourceManagerState } from '../model/service.ts';
+import { unwrapCommandFromSsh } from '../util/shell.ts';
+
+/**
+ * Removes `ssh NODE` from the suggested commands that would connect to the local node, for
+ * output that this node shows. The collectors keep that prefix, because their commands also
+ * reach other nodes and notifications, whose reader must be told where to run them.
+ */
+export function removeSshToLocalNode<
+  Item extends { readonly command?: string | undefined },
+>(
+  items: readonly Item[],
+  state: ClusterState,
+  manager: ResourceManagerState,
+): readonly Item[] {
+  const localNames = listAllNamesOfNode(state, manager);
+  return items.map((item) => {
+    const command = item.command && unwrapCommandFromSsh(item.command, localNames);
+    return command === item.command ? item : { ...item, command };
+  });
+}

@@ -1,0 +1,125 @@
+import type { ClusterState } from '../health/state.ts';
+import {
+  type FailoverReadiness,
+  type HaService,
+  type HaServiceStatus,
+  type ResourceManagerState,
+  sortServicesWorstFirst,
+} from '../model/service.ts';
+import { groupBy } from '../util/group-by.ts';
+import { formatList } from '../util/text.ts';
+import { removeSshToLocalNode } from './local-commands.ts';
+
+/** A service as a row of the status page and of the `status` command. */
+export interface ServiceOverview {
+  /** The name of the service, or several after `mergeServicesWithSameStatus`. */
+  readonly names: readonly string[];
+  /** The resources of a group or bundle. Empty for a single resource or guest. */
+  readonly members: readonly string[];
+  /** The nodes on which the service is active. */
+  readonly nodes: readonly string[];
+  readonly promoted: readonly string[];
+  /** The level of `failover` if the service is running, and otherwise that of `state`. */
+  readonly level: HaServiceStatus['level'];
+  /** The column "State", such as "running", "down" or "disabled". */
+  readonly state: string;
+  /** The column "Nodes", such as "node2 (promoted), node3". Empty if it is not active. */
+  readonly location: string;
+  /** The column "Failover". Undefined unless the service is running. */
+  readonly failover:
+    | { readonly readiness: FailoverReadiness; readonly text: string }
+    | undefined;
+  /** Why the service has this state or cannot fail over, as a clause without a final period. */
+  readonly reason: string | undefined;
+  /** The suggested next step, as a shell command. */
+  readonly command: string | undefined;
+}
+
+/** Lists the services with their state and their failover readiness, the worst first. */
+export function listServiceOverviews(
+  state: ClusterState,
+  manager: ResourceManagerState,
+): readonly ServiceOverview[] {
+  const { services, ignoresQuorum } = manager;
+  const lacksQuorum = state.quorum?.quorate === false && !ignoresQuorum;
+  const overviews = sortServicesWorstFirst(
+    lacksQuorum ? services.map(limitToPartition) : services,
+  ).map(toOverview);
+  return removeSshToLocalNode(overviews, state, manager);
+}
+
+/** Whether a service can fail over, or is stopped or pinned on purpose. */
+export const isServiceWithoutProblem = ({ level }: ServiceOverview): boolean =>
+  level === 'good' || level === 'off';
+
+/** Merges services that have the same status into one row, so that a common cause is shown once. */
+export function mergeServicesWithSameStatus(
+  services: readonly ServiceOverview[],
+): readonly ServiceOverview[] {
+  const groups = groupBy(services, ({ level, state, failover, reason, command }) =>
+    JSON.stringify([level, state, failover, reason, command]),
+  );
+  return Array.from(groups.values(), (group) => {
+    if (group.length === 1) return group[0];
+    const nodes = [...new Set(group.flatMap((each) => each.nodes))];
+    const names = group.flatMap((each) => each.names);
+    const location = formatList(nodes);
+    return { ...group[0], names, members: [], nodes, promoted: [], location };
+  });
+}
+
+/**
+ * Replaces a service's status with what a partition without quorum can know about it. Such a
+ * partition does not know what runs elsewhere. Nor does an active resource necessarily work
+ * there: DLM, for example, blocks GFS2 until quorum returns.
+ */
+function limitToPartition(service: HaService): HaService {
+  const { level, failover } = service.status;
+  if (level === 'off' && failover === undefined) return service;
+  const status: HaServiceStatus =
+    service.nodes.length > 0
+      ? { level: 'unknown', text: 'may be blocked without quorum' }
+      : { level: 'bad', text: 'not running in this partition' };
+  return { ...service, status };
+}
+
+function toOverview(service: HaService): ServiceOverview {
+  const { names, parts, nodes, promoted = [], status } = service;
+  const members = parts.map(({ id }) => id);
+  return {
+    names,
+    members: members.join() === names.join() ? [] : members,
+    nodes,
+    promoted,
+    level: status.level,
+    state: status.failover ? 'running' : status.text,
+    location: describeLocation(service),
+    failover: status.failover && {
+      readiness: status.failover,
+      text: describeFailover(service),
+    },
+    reason: status.reason,
+    command: status.level === 'off' ? undefined : status.command,
+  };
+}
+
+function describeLocation({
+  nodes,
+  promoted = [],
+  everywhere,
+  status,
+}: HaService): string {
+  if (everywhere && status.level === 'good') return 'all available nodes';
+  if (promoted.length === 0) return formatList(nodes);
+  const others = nodes.filter((node) => !promoted.includes(node));
+  return [`${formatList(promoted)} (promoted)`, formatList(others)]
+    .filter(Boolean)
+    .join(', ');
+}
+
+function describeFailover({ nodes, everywhere, status }: HaService): string {
+  if (everywhere && status.level === 'good') return 'not needed';
+  return status.node !== undefined && nodes.length > 1
+    ? `${status.text} from ${status.node}`
+    : status.text;
+}

@@ -1,0 +1,96 @@
+import { findNodesOutsidePartition } from '../corosync/membership.ts';
+import { countSpareVotes } from '../corosync/votequorum.ts';
+import { listProblems } from '../health/evaluate.ts';
+import {
+  type GroupedProblemsMessage,
+  groupProblemsIntoMessages,
+} from '../health/messages.ts';
+import type { ClusterState } from '../health/state.ts';
+import type { Severity } from '../model/check.ts';
+import type { Problem } from '../model/problem.ts';
+import type { ResourceManagerState } from '../model/service.ts';
+import { pluralize } from '../util/text.ts';
+import { removeSshToLocalNode } from './local-commands.ts';
+
+/** The headline and the problems at the top of the status page and of the `status` command. */
+export interface HealthSummary {
+  readonly level: 'good' | 'warning' | 'bad';
+  /** The summary of the worst current problem, or "Quorate" if none needs action. */
+  readonly title: string;
+  /** A few sentences on quorum and failover readiness. */
+  readonly text: string;
+  /** The most severe problem, which the title names. Omitted if no problem needs action. */
+  readonly worst?: GroupedProblemsMessage;
+  /** The remaining problems, the most severe first. */
+  readonly otherProblems: readonly GroupedProblemsMessage[];
+  /** The problems that report a recent event, such as a crash. They do not affect the title. */
+  readonly pastProblems: readonly GroupedProblemsMessage[];
+}
+
+const LEVELS: Readonly<Record<Severity, HealthSummary['level']>> = {
+  critical: 'bad',
+  warning: 'warning',
+  unknown: 'warning',
+  info: 'good',
+};
+
+/** Summarizes the current problems and the quorum in a headline and a few sentences. */
+export function summarizeHealth(
+  state: ClusterState,
+  manager: ResourceManagerState,
+  allProblems: readonly Problem[] = listProblems(state),
+): HealthSummary {
+  const problems = removeSshToLocalNode(allProblems, state, manager);
+  const messages = groupProblemsIntoMessages(
+    problems.filter(({ check }) => !check.reportsPastEvent),
+  );
+  const pastProblems = groupProblemsIntoMessages(
+    problems.filter(({ check }) => check.reportsPastEvent),
+  );
+  const [worst, ...others] = messages;
+  if (worst === undefined || worst.severity === 'info') {
+    const sentences = [
+      state.members &&
+        findNodesOutsidePartition(state).length === 0 &&
+        'All nodes are online.',
+      describeQuorum(state),
+      // An informational problem can qualify this, such as guests that are not in HA.
+      messages.length === 0 && canAllFailOver(manager) && 'All services can fail over.',
+    ];
+    return {
+      level: 'good',
+      title: state.quorum ? 'Quorate' : 'Corosync is running',
+      text: sentences.filter(Boolean).join(' '),
+      otherProblems: messages,
+      pastProblems,
+    };
+  }
+  return {
+    level: LEVELS[worst.severity],
+    title: worst.title,
+    text: describeQuorum(state),
+    worst,
+    otherProblems: others,
+    pastProblems,
+  };
+}
+
+/** Says how many votes the cluster can lose. Empty without quorum, which is a problem of its own. */
+export function describeQuorum(state: ClusterState): string {
+  if (state.up && state.votes === undefined) return 'No quorum provider is configured.';
+  // During a membership change, it is not known whether the new members have quorum.
+  if (!state.quorum?.quorate || state.syncing) return '';
+  const hasNoSpareVote = state.votes && state.votes.totalVotes === state.votes.quorum;
+  const votes = hasNoSpareVote ? 0 : countSpareVotes(state);
+  if (votes === undefined) return 'The cluster is quorate.';
+  return votes === 0
+    ? 'The cluster is quorate, but cannot lose another vote.'
+    : `The cluster is quorate, and can lose ${votes} ${pluralize('vote', votes)}.`;
+}
+
+function canAllFailOver({ services }: ResourceManagerState): boolean {
+  const enabled = services.filter(
+    ({ nodes, status }) => nodes.length > 0 || status.level !== 'off',
+  );
+  return enabled.length > 0 && enabled.every(({ status }) => status.level === 'good');
+}

@@ -1,0 +1,91 @@
+import { expect, test } from 'vitest';
+import type { ClusterEvent } from '../../../exporter/model/event.ts';
+import { findProblems, listCheckIds } from '../../corosync/find-problems.ts';
+import { corosync, pass, read } from '../../support/simulation.ts';
+import { buildCluster } from '../../support/states.ts';
+
+test('packet loss is a problem, unless a node has joined or left', async () => {
+  const readCause = async () =>
+    findProblems(await read(), 'CorosyncNetworkTrouble')[0]?.cause;
+  // Waits until the initial joins are no longer recent.
+  await pass(600);
+  corosync.setStats({ 'stats.srp.mcast_retx': 100 });
+  await pass(60);
+  expect(await readCause()).toBeUndefined();
+  corosync.setStats({ 'stats.srp.mcast_retx': 201 });
+  await pass(60);
+  expect(await readCause()).toBe(
+    'in the last three minutes, more than 100 messages were retransmitted',
+  );
+  await pass(180);
+  expect(await readCause()).toBeUndefined();
+  corosync.setStats({ 'stats.srp.operational_token_lost': 1 });
+  await pass(20);
+  expect(await readCause()).toMatch(/the token was lost$/);
+  corosync.join([1, 2, 3, 4]);
+  corosync.join([1, 2, 3, 4, 5]);
+  await pass(2);
+  expect(await readCause()).toBeUndefined();
+});
+
+test('a recent scheduling delay is reported for its node, with its length and the token timeout', () => {
+  const state = buildCluster();
+  const pause = { kind: 'pause', seconds: 2.4 } as const;
+  const from = { id: 2, name: 'node2', time: state.time };
+  const problems = (seconds: number) => {
+    const time = state.time - 1000 * seconds;
+    const changes = [
+      { ...pause, time },
+      { ...pause, time, from },
+    ];
+    return findProblems({ ...state, events: changes }, 'CorosyncStarved');
+  };
+  const cause = `it was not scheduled for 2.4 s. The token timeout is ${state.configuration?.tokenTimeoutSeconds} s`;
+  expect(problems(60)).toMatchObject([
+    { labels: { node: 'node1' }, alertingNode: 'node1', cause, command: 'vmstat 1 5' },
+    {
+      labels: { node: 'node2' },
+      alertingNode: 'node2',
+      cause,
+      command: 'ssh node2 vmstat 1 5',
+    },
+  ]);
+  expect(problems(200)).toEqual([]);
+});
+
+test('links to a node that was shut down, and links of peers, do not count as packet loss', () => {
+  const node = (id: number) => ({ id, name: `node${id}` });
+  const state = buildCluster({ nodes: 6 });
+  const { time } = state;
+  const down = (to: number, from: number): ClusterEvent => ({
+    time,
+    kind: 'links',
+    node: node(to),
+    others: [],
+    numbers: [0],
+    connected: false,
+    from: { ...node(from), time },
+  });
+  const stop = (id: number): ClusterEvent => ({
+    time,
+    kind: 'membership',
+    joined: [],
+    left: [node(id)],
+  });
+  const hasPacketLoss = (changes: ClusterEvent[]) =>
+    listCheckIds({ ...state, events: changes }).includes('CorosyncNetworkTrouble');
+  const ids = [2, 3, 4, 5];
+  expect(hasPacketLoss(ids.map((id) => down(id, 1)))).toBe(true);
+  expect(hasPacketLoss(ids.map((id) => down(6, id)))).toBe(false);
+  expect(hasPacketLoss(ids.flatMap((id) => [down(id, 1), stop(id)]))).toBe(false);
+});
+
+test('a lost token is not packet loss if quorum has just changed', () => {
+  const state = {
+    ...buildCluster(),
+    recentTotemErrors: { tokenLosses: 1, retransmits: 0 },
+  };
+  const back = { time: state.time, kind: 'quorum', quorate: true } as const;
+  expect(listCheckIds(state)).toEqual(['CorosyncNetworkTrouble']);
+  expect(listCheckIds({ ...state, events: [back] })).toEqual([]);
+});

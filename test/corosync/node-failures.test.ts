@@ -1,0 +1,191 @@
+import { expect, test, vi } from 'vitest';
+import type { NodeJoinLeaveStats } from '../../exporter/corosync/membership.ts';
+import { createDemoCorosync } from '../../exporter/demo/scenario.ts';
+import type { SimulatedCorosync } from '../../exporter/demo/simulated-corosync.ts';
+import { createDemoPacemakerReader } from '../../exporter/demo/simulated-pacemaker.ts';
+import type { NodeReportSharedWithPeers } from '../../exporter/model/peers.ts';
+import { ClusterMonitor } from '../../exporter/monitor/cluster-monitor.ts';
+import { createScraper } from '../support/expose-text.ts';
+import { buildCluster } from '../support/states.ts';
+import { findProblems } from './find-problems.ts';
+
+/** Plays events in a cluster of five, and returns what the exporter on node1 records. */
+async function playEvents(...events: ((corosync: SimulatedCorosync) => void)[]) {
+  const corosync = createDemoCorosync();
+  const cluster = new ClusterMonitor({ corosync, joinsGroups: true });
+  await cluster.read();
+  for (const event of events) {
+    event(corosync);
+    await cluster.read();
+  }
+  const { membershipStats, events: changes } = await cluster.read();
+  return {
+    lost: membershipStats
+      .filter(({ failures = 0 }) => failures > 0)
+      .map(({ node }) => node.id),
+    changes,
+  };
+}
+
+const all = [1, 2, 3, 4, 5];
+
+test('a node that leaves unexpectedly is one event', async () => {
+  const { lost, changes } = await playEvents((corosync) => corosync.join([1, 2, 3, 4]));
+  expect(lost).toEqual([5]);
+  expect(changes.map(({ kind }) => kind)).toEqual(['loss']);
+});
+
+test('a failure lists the resources of the node, even if Pacemaker detected it first', async () => {
+  const corosync = createDemoCorosync();
+  let online = all;
+  const readers = [createDemoPacemakerReader(() => online)];
+  const cluster = new ClusterMonitor({ corosync, joinsGroups: true, readers });
+  await cluster.read();
+  online = [1, 2, 3, 5];
+  await cluster.read();
+  corosync.join(online);
+  await cluster.read();
+  const { events } = await cluster.read();
+  expect(events.find(({ kind }) => kind === 'loss')).toMatchObject({
+    resources: ['mail', 'fence'],
+  });
+});
+
+test('two consecutive failures are both counted, even if the exporter reads them at once', async () => {
+  const { lost } = await playEvents((corosync) => {
+    corosync.join([1, 2, 3, 4]);
+    corosync.join([1, 2, 3]);
+  });
+  expect(lost).toEqual([4, 5]);
+});
+
+test('a node without an exporter counts as failed, unless Corosync was shut down cleanly', async () => {
+  const leave = (stops: bigint) => (corosync: SimulatedCorosync) => {
+    corosync.groups.get('corosync-exporter')?.delete(5);
+    corosync.configure({ 'runtime.services.cfg.2.rx': stops });
+    corosync.join([1, 2, 3, 4]);
+  };
+  expect((await playEvents(leave(0n))).lost).toEqual([5]);
+  expect((await playEvents(leave(1n))).lost).toEqual([]);
+});
+
+test('a clean shutdown that is announced late is not a failure, but the next crash is', async () => {
+  const stop = (corosync: SimulatedCorosync) => {
+    corosync.configure({ 'runtime.services.cfg.2.rx': 1n });
+    corosync.join([1, 2, 3, 4]);
+  };
+  expect((await playEvents(stop)).lost).toEqual([]);
+  expect((await playEvents(stop, (corosync) => corosync.join([1, 2, 3]))).lost).toEqual(
+    [4],
+  );
+});
+
+test('a failure has the time at which the node left, although the membership change took minutes', async () => {
+  // Both clocks must advance, or the history would take this for a clock correction.
+  vi.useFakeTimers({ toFake: ['Date', 'performance'] });
+  const start = Date.now();
+  const { changes } = await playEvents(
+    (corosync) => corosync.announceMembers([1, 2, 3, 4]),
+    (corosync) => {
+      vi.advanceTimersByTime(300_000);
+      corosync.announceQuorum();
+    },
+  );
+  vi.useRealTimers();
+  const loss = changes.find(({ kind }) => kind === 'loss');
+  expect(Math.abs(Number(loss?.time) - start)).toBeLessThan(60_000);
+});
+
+test('the departure of a node that rejoins at once is ordered before its return', async () => {
+  vi.setSystemTime(Date.now());
+  const { changes } = await playEvents((corosync) => {
+    corosync.announceMembers([1, 2, 3, 4]);
+    corosync.join(all);
+  });
+  vi.useRealTimers();
+  expect(changes.map(({ kind }) => kind)).toEqual(['membership', 'loss']);
+});
+
+test('an isolated node does not count the others as failed, even if it rejoins before losing quorum', async () => {
+  const cut = await playEvents(
+    (corosync) => corosync.join([1]),
+    (corosync) => corosync.join(all),
+  );
+  expect(cut.lost).toEqual([]);
+  const brief = await playEvents((corosync) => {
+    corosync.announceMembers([1]);
+    corosync.announceMembers(all);
+    corosync.announceQuorum();
+  });
+  expect(brief.lost).toEqual([]);
+});
+
+test('with --cpg.join=false, a node that leaves is not reported as failed', async () => {
+  const corosync = createDemoCorosync();
+  const cluster = new ClusterMonitor({ corosync, joinsGroups: false });
+  await cluster.read();
+  corosync.join([1, 2, 3, 4]);
+  await cluster.read();
+  const checkIds = (await cluster.read()).alerts.map(({ check }) => check.id);
+  expect(checkIds).toContain('CorosyncNodeMissing');
+  corosync.join(all);
+  await cluster.read();
+  const { alerts, membershipStats } = await cluster.read();
+  expect(alerts.map(({ check }) => check.id)).not.toContain('CorosyncNodeVanished');
+  expect(membershipStats.filter(({ lastFailureAt }) => lastFailureAt)).toEqual([]);
+});
+
+test('with --cpg.join=false, failures are not counted', async () => {
+  const exposition = await createScraper(
+    new ClusterMonitor({ corosync: createDemoCorosync(), joinsGroups: false }),
+  )();
+  expect(exposition).toMatch(/^corosync_membership_node_leaves_total\{/m);
+  expect(exposition).not.toMatch(
+    /^corosync_(membership_node_losses|cpg_confchg|cpg_deliveries)_total\b/m,
+  );
+});
+
+test('a failure alert has a longer delay until a peer has sent its history', () => {
+  const node = { id: 2, name: 'node2' };
+  const moves: NodeJoinLeaveStats[] = [
+    { node, joins: 0, leaves: 0, lastFailureAt: 0, failureAgeSeconds: 1 },
+  ];
+  const report = { quorate: true };
+  const getDelay = (views: Record<number, NodeReportSharedWithPeers>) =>
+    findProblems(
+      buildCluster({ absent: [2], membershipStats: moves, peerReports: views }),
+      'CorosyncNodeVanished',
+    )[0]?.forSeconds;
+  // Each of two exporters can need 16 seconds for its next read.
+  expect(getDelay({ 1: report })).toBeGreaterThan(32);
+  expect(getDelay({ 1: report, 3: report })).toBe(10);
+});
+
+test('the log of the previous boot is suggested only if the node is known to have rebooted', () => {
+  const node = { id: 2, name: 'node2' };
+  const moves: NodeJoinLeaveStats[] = [
+    { node, joins: 1, leaves: 1, lastFailureAt: 0, failureAgeSeconds: 1 },
+  ];
+  const getCommand = (boot: string | false, died = false) => {
+    const changes = [
+      { kind: 'loss', time: 0, node: { ...node, boot }, died, resources: [] } as const,
+    ];
+    return findProblems(
+      buildCluster({ membershipStats: moves, events: changes }),
+      'CorosyncNodeVanished',
+    )[0]?.command;
+  };
+  expect(getCommand('earlier', true)).toContain('--boot=-1');
+  expect(getCommand('earlier')).toBe('journalctl -u corosync --since=-1h');
+  expect(getCommand(false)).toBe('ssh node2 journalctl -u corosync --since=-1h');
+});
+
+test('the cause of a missing node says whether it left unexpectedly', () => {
+  const node = { id: 2, name: 'node2', boot: 'earlier' };
+  const failure = { kind: 'loss', time: 0, node, died: false, resources: [] } as const;
+  const getCause = (events: readonly (typeof failure)[]) =>
+    findProblems(buildCluster({ absent: [2], events }), 'CorosyncNodeMissing')[0]
+      ?.cause;
+  expect(getCause([failure])).toContain('without a clean shutdown');
+  expect(getCause([])).toContain('does not show how it left');
+});

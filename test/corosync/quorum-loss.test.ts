@@ -1,0 +1,188 @@
+import { expect, test } from 'vitest';
+import { corosyncCollector } from '../../exporter/corosync/collector.ts';
+import type { RunningCorosyncConfig } from '../../exporter/corosync/config.ts';
+import type { ClusterState } from '../../exporter/health/state.ts';
+import type { ClusterEvent } from '../../exporter/model/event.ts';
+import { CLEAN_SHUTDOWN_MARKER } from '../../exporter/model/legacy-event.ts';
+import type { ResourceManagerState } from '../../exporter/model/service.ts';
+import { VotequorumFlag } from '../../src/index.ts';
+import { buildCluster } from '../support/states.ts';
+import { listCheckIds } from './find-problems.ts';
+
+/** Returns the cause and the next step of `CorosyncNodeWithoutQuorum`. */
+function explain(
+  state: ClusterState,
+  manager: Partial<ResourceManagerState> = {},
+): { cause: string; command: string } {
+  const problems = corosyncCollector.findProblems(state, {
+    services: [],
+    nodes: [],
+    ...manager,
+  });
+  const { cause = '', command = '' } =
+    [...problems].find(({ check }) => check.id === 'CorosyncNodeWithoutQuorum') ?? {};
+  return { cause, command };
+}
+
+const withConfig = (
+  state: ClusterState,
+  changes: Partial<RunningCorosyncConfig>,
+): ClusterState => ({
+  ...state,
+  configuration: { ...(state.configuration as RunningCorosyncConfig), ...changes },
+});
+
+const shutDown = (id: number): ClusterEvent => ({
+  time: 1,
+  kind: 'membership',
+  joined: [],
+  left: [{ id, name: `node${id}` }],
+  ...CLEAN_SHUTDOWN_MARKER,
+});
+
+const pacemakerGroups = [{ name: 'crmd', members: { 1: 1 }, pid: 7 }];
+
+test('a lone survivor states the votes, and blames neither its network nor the other nodes', () => {
+  const { cause, command } = explain(buildCluster({ absent: [2, 3] }));
+  expect(cause).toBe(
+    'the partition of node1 has 1 of 3 votes, and quorum needs 2. Missing: node2 and node3. All links of node1 are down: either its own network has failed, or the other nodes are down or unreachable',
+  );
+  expect(command).toMatch(/^ping -c 3 192\.0\.2\.0 {3}#/);
+  expect(command).not.toMatch(/restart|undo|diff/);
+});
+
+test('without knet, the cause says nothing about links', () => {
+  const { cause } = explain(buildCluster({ absent: [2, 3], links: undefined }));
+  expect(cause).toContain('node1 reaches no other node');
+});
+
+test('a node in a minority partition names the nodes that it still reaches', () => {
+  const { cause, command } = explain(buildCluster({ nodes: 5, absent: [3, 4, 5] }));
+  expect(cause).toContain(
+    '2 of 5 votes, and quorum needs 3. Missing: node3, node4 and node5',
+  );
+  expect(cause).toContain('still reaches node2');
+  expect(command).toMatch(/^ping /);
+});
+
+test('a node that was shut down is to be started, through Pacemaker if the cluster has it', () => {
+  const state = buildCluster({ absent: [2, 3], events: [shutDown(3)] });
+  expect(explain(state).cause).toContain('shut down cleanly on node3');
+  expect(explain(state).command).toMatch(/^ssh node3 systemctl start corosync {3}#/);
+  expect(explain({ ...state, groups: pacemakerGroups }).command).toMatch(
+    /^ssh node3 systemctl start pacemaker {3}#/,
+  );
+});
+
+test('a shutdown is not the lead if that node cannot restore quorum, or has failed since', () => {
+  const changes = [shutDown(5)];
+  expect(
+    explain(buildCluster({ nodes: 5, absent: [2, 3, 4, 5], events: changes })).command,
+  ).toMatch(/^ping /);
+  const failure: ClusterEvent = {
+    time: 2,
+    kind: 'loss',
+    node: { id: 3, name: 'node3' },
+    resources: [],
+  };
+  expect(
+    explain(buildCluster({ absent: [2, 3], events: [failure, shutDown(3)] })).command,
+  ).toMatch(/^ping /);
+});
+
+test('a quorum device that could restore quorum is the lead', () => {
+  const options = { nodes: 2, device: 1, absent: [2] };
+  const stopped = explain(buildCluster(options));
+  expect(stopped.cause).toContain('Missing: node2, and the vote of the quorum device');
+  expect(stopped.command).toBe('systemctl status corosync-qdevice');
+  const flags =
+    VotequorumFlag.VOTEQUORUM_INFO_QDEVICE_REGISTERED |
+    VotequorumFlag.VOTEQUORUM_INFO_QDEVICE_ALIVE;
+  expect(explain(buildCluster({ ...options, flags })).command).toContain(
+    'corosync-qdevice-tool',
+  );
+  expect(
+    explain(buildCluster({ nodes: 4, device: 1, absent: [2, 3, 4] })).command,
+  ).toMatch(/^ping /);
+});
+
+test('wait_for_all is named, and needs the missing node instead of the quorum device', () => {
+  const state = buildCluster({ nodes: 2, device: 1, absent: [2] });
+  const { cause, command } = explain(withConfig(state, { waitingForAll: true }));
+  expect(cause).toContain('wait_for_all');
+  expect(command).toMatch(/^ping /);
+});
+
+test('if all nodes are members, the next step is to look at the votes', () => {
+  const { cause, command } = explain(buildCluster({ needed: 4 }));
+  expect(cause).toContain('All configured nodes are members');
+  expect(command).toBe('corosync-quorumtool -s');
+});
+
+test('a node whose links are up, but which is not a member, points to the log', () => {
+  const state = buildCluster({ absent: [2, 3] });
+  const links = state.links?.map((link) => ({
+    ...link,
+    connected: link.node.id === 2,
+  }));
+  const { cause, command } = explain({ ...state, links });
+  expect(cause).toContain('node2 is connected, but not in the membership');
+  expect(command).toMatch(/^journalctl /);
+});
+
+test('corosync.conf is suspected only after a change that can disconnect a node', () => {
+  const state = buildCluster({ absent: [2, 3] });
+  expect(explain({ ...state, pendingChanges: ['mcastport'] }).command).toMatch(
+    /^diff .*#.*systemctl restart corosync/,
+  );
+  expect(
+    explain({ ...state, pendingChanges: ['token', 'config_version', 'drbd'] }).command,
+  ).toMatch(/^ping /);
+  const afterRestart = (key: string) =>
+    explain(withConfig(state, { keysChangedSinceLastContact: [key] })).command;
+  expect(afterRestart('transport')).toMatch(/^diff .*#.*undo the change/);
+  expect(afterRestart('token')).toMatch(/^ping /);
+});
+
+test('the cause ends with the effect on the local services', () => {
+  const state = buildCluster({ absent: [2, 3], groups: pacemakerGroups });
+  expect(explain(state).cause).toMatch(
+    /no-quorum-policy, which by default stops all services in the partition$/,
+  );
+  expect(explain(state, { ignoresQuorum: true }).cause).toMatch(
+    /no-quorum-policy=ignore\)$/,
+  );
+  expect(explain(state, { freezesWithoutQuorum: true }).cause).toMatch(
+    /no-quorum-policy=freeze\)$/,
+  );
+  const { cause } = explain(
+    { ...state, groups: [] },
+    { watchdog: 'The watchdog resets this node' },
+  );
+  expect(cause).toMatch(/\. The watchdog resets this node$/);
+  expect(cause).not.toContain('Pacemaker');
+});
+
+test.each<[string, Parameters<typeof buildCluster>[0]]>([
+  ['CorosyncNodeWithoutQuorum', { absent: [2, 3] }],
+  ['CorosyncNodeWithoutQuorum', { nodes: 2, device: 1, absent: [2] }],
+  [
+    'CorosyncSyncStuck',
+    { absent: [3], syncing: true, members: undefined, links: undefined },
+  ],
+  ['CorosyncSyncStuck', { absent: [2, 3], quorum: undefined }],
+  [
+    'CorosyncDown',
+    {
+      device: 1,
+      up: false,
+      outage: 'frozen',
+      votes: undefined,
+      quorum: undefined,
+      members: undefined,
+      peerReports: {},
+    },
+  ],
+])('%s is not accompanied by problems that only follow from it', (checkId, options) => {
+  expect(listCheckIds(buildCluster(options))).toEqual([checkId]);
+});

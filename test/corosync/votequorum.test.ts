@@ -1,0 +1,254 @@
+import { expect, test } from 'vitest';
+import { corosyncCollector } from '../../exporter/corosync/collector.ts';
+import type { RunningCorosyncConfig } from '../../exporter/corosync/config.ts';
+import {
+  allowsTwoQuoratePartitions,
+  keepsQuorumWithoutNode,
+} from '../../exporter/corosync/votequorum.ts';
+import { getCombinedResourceManagerState } from '../../exporter/health/resource-managers.ts';
+import { CLEAN_SHUTDOWN_MARKER } from '../../exporter/model/legacy-event.ts';
+import { VotequorumFlag as Flag } from '../../src/index.ts';
+import { buildCluster, buildPacemaker, buildResource } from '../support/states.ts';
+import { findProblems, listCheckIds } from './find-problems.ts';
+
+/** Returns, for each node, whether the others would keep quorum without it. */
+const predictQuorum = (...options: Parameters<typeof buildCluster>) => {
+  const state = buildCluster(...options);
+  return state.configuration?.nodes.map(({ id }) => keepsQuorumWithoutNode(state, id));
+};
+
+test('quorum survives a failure only if a majority of the votes remains', () => {
+  expect(predictQuorum({ nodes: [1, 1, 1] })).toEqual([true, true, true]);
+  expect(predictQuorum({ nodes: [2, 1, 1] })).toEqual([false, true, true]);
+  expect(predictQuorum({ nodes: [1, 1] })).toEqual([false, false]);
+  expect(predictQuorum({ nodes: [1, 0] })).toEqual([false, true]);
+});
+
+test('the failure of a node that is already offline changes nothing', () => {
+  expect(predictQuorum({ nodes: [1, 1, 1], absent: [3] })).toEqual([
+    false,
+    false,
+    true,
+  ]);
+  expect(predictQuorum({ nodes: [1, 1, 1], absent: [2, 3] })).toEqual([
+    false,
+    false,
+    false,
+  ]);
+});
+
+test('with two_node, one of two nodes is enough', () => {
+  const flags = Flag.VOTEQUORUM_INFO_TWONODE;
+  expect(predictQuorum({ nodes: [1, 1], flags, needed: 1 })).toEqual([true, true]);
+  expect(predictQuorum({ nodes: [1, 1], flags, needed: 1, absent: [2] })).toEqual([
+    false,
+    true,
+  ]);
+});
+
+test('the votes of a quorum device count only while it casts them', () => {
+  const flags = Flag.VOTEQUORUM_INFO_QDEVICE_CAST_VOTE;
+  expect(predictQuorum({ nodes: [1, 1], flags, device: 1 })).toEqual([true, true]);
+  expect(predictQuorum({ nodes: [1, 1], device: 1 })).toEqual([false, false]);
+  // With the lms algorithm, the device has one vote less than there are nodes.
+  expect(predictQuorum({ nodes: [1, 1, 1], flags, device: 2, absent: [3] })).toEqual([
+    true,
+    true,
+    true,
+  ]);
+});
+
+test.each(['node2', '192.0.2.0'])(
+  'the vote of the quorum device is lost with the node that runs its server: %s',
+  (deviceHost) => {
+    const flags = Flag.VOTEQUORUM_INFO_QDEVICE_CAST_VOTE;
+    const state = buildCluster({ nodes: [1, 1], flags, device: 1 });
+    const nodes = state.configuration?.nodes.map((node) =>
+      node.id === 2 ? node : { ...node, links: [] },
+    );
+    const configuration = {
+      ...state.configuration,
+      nodes,
+      qnetdHost: deviceHost,
+    } as RunningCorosyncConfig;
+    const own = { ...state, configuration };
+    expect([1, 2].map((id) => keepsQuorumWithoutNode(own, id))).toEqual([true, false]);
+  },
+);
+
+test('last_man_standing helps only after it has lowered the votes needed', () => {
+  const flags = Flag.VOTEQUORUM_INFO_LAST_MAN_STANDING;
+  expect(predictQuorum({ nodes: [1, 1, 1, 1, 1], flags, absent: [4, 5] })).toEqual([
+    false,
+    false,
+    false,
+    true,
+    true,
+  ]);
+  expect(
+    predictQuorum({ nodes: [1, 1, 1, 1, 1], flags, absent: [4, 5], needed: 2 })?.[0],
+  ).toBe(true);
+});
+
+test('with auto_tie_breaker, half of the votes is enough for the side that has the preferred node', () => {
+  const flags = Flag.VOTEQUORUM_INFO_AUTO_TIE_BREAKER;
+  const without = (nodes: number[], tieBreaker: string, absent: number[] = []) => {
+    const state = buildCluster({ nodes, flags, absent });
+    const configuration: RunningCorosyncConfig = {
+      ...(state.configuration as RunningCorosyncConfig),
+      autoTieBreakerNode: tieBreaker,
+    };
+    return nodes.map((_, i) =>
+      keepsQuorumWithoutNode({ ...state, configuration }, i + 1),
+    );
+  };
+  expect(predictQuorum({ nodes: [1, 1], flags })).toEqual([false, true]);
+  expect(without([1, 1], 'highest')).toEqual([true, false]);
+  expect(without([1, 1, 1, 1], 'lowest')).toEqual([true, true, true, true]);
+  expect(without([1, 1, 1, 1], '4 2 3', [4])).toEqual([true, false, true, true]);
+  expect(without([1, 1, 1, 1], '4', [4])).toEqual([false, false, false, true]);
+});
+
+test('the result is unknown if the current votes differ from corosync.conf', () => {
+  expect(predictQuorum({ nodes: [1, 1, 1], total: 5 })).toEqual([
+    true,
+    undefined,
+    undefined,
+  ]);
+  expect(
+    keepsQuorumWithoutNode({ ...buildCluster(), votes: undefined }, 1),
+  ).toBeUndefined();
+});
+
+test('expected votes are too low if two partitions could have quorum', () => {
+  const isLow = (nodes: number, expected: number, options = {}) => {
+    const needed = Math.floor(expected / 2) + 1;
+    return allowsTwoQuoratePartitions(buildCluster({ nodes, needed, ...options }));
+  };
+  expect([3, 2, 1].map((expected) => isLow(3, expected))).toEqual([false, false, true]);
+  expect([5, 4, 3].map((expected) => isLow(5, expected))).toEqual([false, false, true]);
+  // Corosync has started with a quorum device, and without the third node.
+  expect(isLow(3, 3, { device: 1 })).toBe(false);
+  // With last_man_standing, Corosync lowers the expected votes by design.
+  const flags = Flag.VOTEQUORUM_INFO_LAST_MAN_STANDING;
+  expect(isLow(5, 3, { flags })).toBe(false);
+});
+
+test('a low expected_votes in corosync.conf is reported, because it applies again after a restart', () => {
+  const listCauses = (nodes: number, expectedVotes: number, options = {}) => {
+    const state = buildCluster({ nodes, ...options });
+    const configuration = {
+      ...(state.configuration as RunningCorosyncConfig),
+      expectedVotes,
+    };
+    return findProblems({ ...state, configuration }, 'CorosyncExpectedVotesTooLow').map(
+      ({ cause }) => cause,
+    );
+  };
+  expect(listCauses(2, 1)).toEqual([
+    'after a restart, quorum needs only 1 of 2 votes (expected_votes: 1)',
+  ]);
+  expect(
+    [listCauses(4, 3), listCauses(3, 2), listCauses(3, 0)].map(({ length }) => length),
+  ).toEqual([1, 0, 0]);
+  const flags = Flag.VOTEQUORUM_INFO_TWONODE;
+  expect(listCauses(2, 1, { flags, needed: 1 })).toEqual([]);
+});
+
+test('two_node is a problem with three nodes, but not with two', () => {
+  const flags = Flag.VOTEQUORUM_INFO_TWONODE;
+  const problems = (nodes: number) =>
+    listCheckIds(buildCluster({ nodes, flags, needed: 1 }));
+  expect(problems(3)).toContain('CorosyncExpectedVotesTooLow');
+  expect(problems(2)).toEqual([]);
+});
+
+test('without a nodelist, a replaced node does not count as a third node for two_node', () => {
+  const flags = Flag.VOTEQUORUM_INFO_TWONODE;
+  const state = buildCluster({ nodes: 3, absent: [3], flags, needed: 1 });
+  const configuration = {
+    ...(state.configuration as RunningCorosyncConfig),
+    hasNodeList: false,
+    expectedVotes: 2,
+  };
+  const found = listCheckIds({ ...state, configuration });
+  expect(found).not.toContain('CorosyncExpectedVotesTooLow');
+});
+
+test('an unreachable node that keeps quorum and is not fenced is a split-brain risk', () => {
+  const flags = Flag.VOTEQUORUM_INFO_TWONODE;
+  const web = [buildResource('web', ['node1'])];
+  const hasRisk = (options: Parameters<typeof buildCluster>[0], fencing = false) =>
+    findProblems(
+      buildCluster({
+        pacemaker: buildPacemaker(web, { fencingEnabled: fencing }, 2),
+        absent: [2],
+        ...options,
+      }),
+      'CorosyncSplitBrainRisk',
+    ).some(({ severity }) => severity === 'critical');
+  expect(hasRisk({ nodes: 2, flags, needed: 1 })).toBe(true);
+  expect(hasRisk({ nodes: 2, flags, needed: 1 }, true)).toBe(false);
+  expect(hasRisk({ nodes: 3 })).toBe(false);
+  // A node that was shut down cleanly runs no services.
+  const shutdown = {
+    time: 1,
+    kind: 'membership',
+    joined: [],
+    left: [{ id: 2, name: 'node2' }],
+    ...CLEAN_SHUTDOWN_MARKER,
+  };
+  expect(hasRisk({ nodes: 2, flags, needed: 1, events: [shutdown as never] })).toBe(
+    false,
+  );
+});
+
+test('a watchdog does not prevent a split brain after the expected votes were lowered', () => {
+  const pacemaker = buildPacemaker([buildResource('vm:100', ['node1'])]);
+  const state = buildCluster({ absent: [2, 3], needed: 1, pacemaker });
+  const manager = {
+    ...getCombinedResourceManagerState(state),
+    watchdog: 'It resets this node.',
+  };
+  const listIds = (services: typeof manager.services) =>
+    Array.from(
+      corosyncCollector.findProblems(state, { ...manager, services }),
+      ({ check }) => check.id,
+    );
+  expect(listIds(manager.services)).toContain('CorosyncSplitBrainRisk');
+  expect(listIds([])).not.toContain('CorosyncSplitBrainRisk');
+});
+
+test('a node that quorum depends on is reported with the votes needed and remaining', () => {
+  const problems = findProblems(
+    buildCluster({ absent: [3] }),
+    'CorosyncOneVoteFromQuorumLoss',
+  );
+  const cause = '2 votes are needed, and 1 would remain';
+  expect(problems).toMatchObject([
+    { labels: { node: 'node1' }, cause, forSeconds: 300, blocksRebootOf: ['node1'] },
+    { labels: { node: 'node2' }, cause, forSeconds: 300, owners: ['node2'] },
+  ]);
+});
+
+test('in a cluster that never has a spare vote, that problem is informational', () => {
+  const [problem] = findProblems(
+    buildCluster({ nodes: 2 }),
+    'CorosyncOneVoteFromQuorumLoss',
+  );
+  expect(problem).toMatchObject({
+    severity: 'info',
+    forSeconds: Infinity,
+    blocksRebootOf: ['node1'],
+  });
+});
+
+test('the vote of the quorum device is unknown, not missing, if votequorum does not respond', () => {
+  const state = buildCluster({ nodes: 2, device: 1 });
+  expect(listCheckIds(state)).toContain('CorosyncQdeviceNotVoting');
+  const withoutVotes = { ...state, votes: undefined };
+  expect(listCheckIds(withoutVotes)).not.toContain('CorosyncQdeviceNotVoting');
+  expect(
+    corosyncCollector.findUnknownChecks?.(withoutVotes).map(({ id }) => id),
+  ).toContain('CorosyncQdeviceNotVoting');
+});
