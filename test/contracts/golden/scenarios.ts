@@ -392,5 +392,6 @@ export const scenarios: readonly (readonly [string, Scenario])[] = [
   [UPGRADE_SOURCE, upgradeSource],
   ...createUpgradeScenarios('0.5.0'),
   ...createUpgradeScenarios('0.6.0'),
+  ...createUpgradeScenarios('0.7.0'),
   ...Object.entries(lockScenarios),
 ];
