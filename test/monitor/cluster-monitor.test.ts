@@ -5,6 +5,7 @@ import { createDemoCorosync } from '../../exporter/demo/scenario.ts';
 import { ClusterMonitor } from '../../exporter/monitor/cluster-monitor.ts';
 import { CsError } from '../../src/index.ts';
 import { createScraper } from '../support/expose-text.ts';
+import { slowTest } from '../support/quick-run.ts';
 import {
   changes,
   cluster,
@@ -262,7 +263,7 @@ test('each scheduling delay is counted once, even across a reconnect', async () 
   expect(await readPauses()).toEqual([2, undefined]);
 });
 
-test('reading a frozen Corosync does not leak memory', async () => {
+slowTest('reading a frozen Corosync does not leak memory', async () => {
   setFlagsFromString('--expose-gc');
   const collect = runInNewContext('gc');
   const heapAfter = async (reads: number) => {

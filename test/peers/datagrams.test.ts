@@ -7,8 +7,9 @@ import {
   DatagramReassembler,
   splitIntoDatagrams,
 } from '../../exporter/peers/datagrams.ts';
+import { scaleRuns } from '../support/quick-run.ts';
 
-const SEEDED = { seed: 1, numRuns: 100 };
+const SEEDED = { seed: 1, numRuns: scaleRuns(100) };
 
 /** Builds JSON that compresses badly, with 90 bytes for each line. */
 const buildJson = (lines: number, salt = '') =>

@@ -10,6 +10,7 @@ import type { FailoverBlocker } from '../../exporter/model/service.ts';
 import { ClusterMonitor } from '../../exporter/monitor/cluster-monitor.ts';
 import { DatagramReassembler } from '../../exporter/peers/datagrams.ts';
 import { createScraper } from '../support/expose-text.ts';
+import { slowTest } from '../support/quick-run.ts';
 import { pass, read, corosync as receiver, scrape } from '../support/simulation.ts';
 
 // The exporter under test has a Corosync of its own, with one simulated peer. Its messages
@@ -94,7 +95,7 @@ const listLimitProblems = async () =>
     ({ check }) => check.id === 'CorosyncExporterLimitExceeded',
   );
 
-test.each([
+slowTest.each([
   [3_600, 60, 12],
   [600, 2, 2],
 ])(
@@ -295,22 +296,25 @@ test('nothing is sent or requested during a membership change, whatever the scra
   expect((await read(monitor)).syncing).toBe(false);
 });
 
-test('a flood of reboot requests stays within the budget of the lock, and is refused', async () => {
-  const multicast = corosync.onMulticast;
-  corosync.onMulticast = (text, group) =>
-    multicast?.(text, group.replace('questions', 'none'));
-  const answers = Array.from({ length: 100 }, () =>
-    monitor.reboots.decide({ node: 'node1', dryRun: true }),
-  );
-  await pass(10);
-  expect(sent.length).toBeGreaterThan(30);
-  expect(sent.length).toBeLessThanOrEqual(60 + 10);
-  await pass(5);
-  expect((await Promise.all(answers)).at(-1)).toMatchObject({
-    yes: false,
-    reason: expect.stringContaining('too many'),
-  });
-});
+slowTest(
+  'a flood of reboot requests stays within the budget of the lock, and is refused',
+  async () => {
+    const multicast = corosync.onMulticast;
+    corosync.onMulticast = (text, group) =>
+      multicast?.(text, group.replace('questions', 'none'));
+    const answers = Array.from({ length: 100 }, () =>
+      monitor.reboots.decide({ node: 'node1', dryRun: true }),
+    );
+    await pass(10);
+    expect(sent.length).toBeGreaterThan(30);
+    expect(sent.length).toBeLessThanOrEqual(60 + 10);
+    await pass(5);
+    expect((await Promise.all(answers)).at(-1)).toMatchObject({
+      yes: false,
+      reason: expect.stringContaining('too many'),
+    });
+  },
+);
 
 test('the metrics count every message and byte', async () => {
   const total = async (name: string) => {
