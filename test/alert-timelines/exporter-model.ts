@@ -6,6 +6,13 @@ export type Scrape = ReadonlyMap<string, number>;
 
 const DEFAULT_DELAY_SECONDS = 20;
 const FLAP_WINDOW_SECONDS = 90;
+const MAX_HOLD_SECONDS = 300;
+
+interface Timer {
+  firstFailedAt: number;
+  lastFailedAt: number;
+  lastActiveAt: number;
+}
 
 /**
  * A fast model of the series that the quorum rules read, for one run of one exporter. It does not
@@ -17,9 +24,7 @@ export class ExporterModel {
   #changedAt = 0;
   #losses = 0;
   #wasDisconnected = false;
-  #timer:
-    | { firstFailedAt: number; lastFailedAt: number; lastActiveAt: number }
-    | undefined;
+  #timer: Timer | undefined;
 
   constructor(timeline: Pick<Timeline, 'size' | 'override' | 'oldExporters'>) {
     this.#timeline = timeline;
@@ -27,7 +32,11 @@ export class ExporterModel {
 
   /** Shows the exporter the state of its node. Call it for every second. */
   observe({ daemon, quorate }: NodeState, time: number): void {
-    if (this.#timer && time - this.#timer.lastActiveAt > FLAP_WINDOW_SECONDS)
+    if (
+      this.#timer &&
+      (time - this.#timer.lastActiveAt > FLAP_WINDOW_SECONDS ||
+        time - this.#timer.lastFailedAt > MAX_HOLD_SECONDS)
+    )
       this.#timer = undefined;
     if (quorate === undefined) {
       this.#wasDisconnected ||= daemon !== 'frozen';
@@ -39,16 +48,11 @@ export class ExporterModel {
     if (this.#wasDisconnected && this.#quorate) this.#setQuorate(false, time);
     this.#wasDisconnected = false;
     this.#setQuorate(quorate, time);
-    if (!quorate)
-      this.#timer = {
-        firstFailedAt: this.#timer?.firstFailedAt ?? time,
-        lastFailedAt: time,
-        lastActiveAt: time,
-      };
+    if (!quorate) this.#recordFailure(time);
   }
 
   scrape({ id, members, quorate, failsEvaluation }: NodeState, time: number): Scrape {
-    const { size, override = DEFAULT_DELAY_SECONDS, oldExporters } = this.#timeline;
+    const { size, oldExporters } = this.#timeline;
     const series = new Map([
       ['up', 1],
       ['corosync_up', Number(members !== undefined)],
@@ -67,22 +71,37 @@ export class ExporterModel {
     }
     if (oldExporters.includes(id)) return series;
     series.set('corosync_exporter_collector_success collector=corosync', 1);
-    const timer = this.#quorate ? undefined : this.#timer;
+    // The exporter learns the name of its node from Corosync.
+    const nodeLabel = this.#quorate === undefined ? '' : ` node=node${id}`;
     if (failsEvaluation)
       series.set(
-        `corosync_health_check check=CorosyncExporterCollectorFailed collector=health node=node${id} state=firing`,
+        `corosync_health_check check=CorosyncExporterCollectorFailed collector=health${nodeLabel} state=firing`,
         1,
       );
-    else if (
-      timer &&
-      override !== 'never' &&
-      timer.lastFailedAt - timer.firstFailedAt >= override
-    )
+    else if (!this.#quorate && this.#timer && this.#isFiring(this.#timer))
       series.set(
         `corosync_health_check check=CorosyncNodeWithoutQuorum node=node${id} state=firing`,
         1,
       );
     return series;
+  }
+
+  #isFiring({ firstFailedAt, lastFailedAt }: Timer): boolean {
+    const { override = DEFAULT_DELAY_SECONDS } = this.#timeline;
+    return override !== 'never' && lastFailedAt - firstFailedAt >= override;
+  }
+
+  #recordFailure(time: number): void {
+    const timer = this.#timer ?? {
+      firstFailedAt: time,
+      lastFailedAt: time,
+      lastActiveAt: time,
+    };
+    // A long hold pauses a pending timer.
+    const gapSeconds = time - timer.lastFailedAt;
+    if (gapSeconds > FLAP_WINDOW_SECONDS && !this.#isFiring(timer))
+      timer.firstFailedAt += gapSeconds;
+    this.#timer = { ...timer, lastFailedAt: time, lastActiveAt: time };
   }
 
   #setQuorate(quorate: boolean, time: number): void {
