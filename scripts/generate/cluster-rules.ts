@@ -12,6 +12,9 @@ import { dedent, nest, type Rule } from './rule.ts';
 // series that an exporter can omit is read as its last value in a range, and the two that are
 // never omitted, `up` and `corosync_up`, tell whether that value still holds. A recording rule
 // cannot replace the repeated clauses: its results would outlive a restart too.
+//
+// Prometheus reads every selector, even if the other operand is empty, so each one costs CPU time
+// in a healthy cluster too.
 
 const NO_QUORUM = CorosyncNodeWithoutQuorum;
 const UP = 'up{job="corosync"}';
@@ -25,23 +28,26 @@ const MEMORY = '160s';
  */
 const GRACE = '47s';
 /** The age at which a scrape cannot be the latest one of a target that is still scraped. */
-const MAX_SCRAPE_AGE_SECONDS = 65;
-/**
- * How long a cluster is expected to respond after its targets have disappeared. Each evaluation
- * reads the whole range, and a day would cost about a millisecond per cluster.
- */
-const CLUSTER_MEMORY = '2h';
+const MAX_SCRAPE_AGE = '65s';
 
 /** Nodes whose Corosync responded in the latest scrape. */
-const RESPONDING_NODES = `corosync_up == 1 and ${UP} == 1 and timestamp(${UP}) > time() - ${MAX_SCRAPE_AGE_SECONDS}`;
+const RESPONDING_NODES = `corosync_up == 1 and last_over_time(${UP}[${MAX_SCRAPE_AGE}]) == 1`;
 
-/** Selects the nodes that last reported this value of `corosync_quorum_quorate`, and are not gone. */
-const selectNodes = (quorate: 0 | 1): string =>
-  dedent(`
-    last_over_time(corosync_quorum_quorate[${GRACE}]) == ${quorate}
-    or last_over_time(corosync_quorum_quorate[${MEMORY}]) == ${quorate}
-      and last_over_time(corosync_up[${MEMORY}]) == 1
-      and (${UP} == 1 or idelta(${UP}[${MEMORY}]) < 0)`);
+/**
+ * Nodes that were quorate within the longest scrape interval. This is cheaper than QUORATE_NODES,
+ * but counts a failed node for longer, so it suits only conditions that must last longer still.
+ */
+const RECENTLY_QUORATE_NODES = `last_over_time(corosync_quorum_quorate[${MAX_SCRAPE_AGE}]) == 1`;
+
+/** Nodes that last reported quorum, and are not gone. */
+const QUORATE_NODES = dedent(`
+  last_over_time(corosync_quorum_quorate[${GRACE}]) == 1
+  or last_over_time(corosync_quorum_quorate[${MEMORY}]) == 1
+    and last_over_time(corosync_up[${MEMORY}]) == 1
+    and (${UP} == 1 or idelta(${UP}[${MEMORY}]) < 0)`);
+
+/** Nodes that last reported no quorum. */
+const INQUORATE_NODES = `last_over_time(corosync_quorum_quorate[${MEMORY}]) == 0`;
 
 /** Exporters that evaluate their checks, and so apply the delays of exporter.yml. */
 const EVALUATING_EXPORTERS = dedent(`
@@ -62,11 +68,11 @@ unless on (cluster, instance) ${nest(EVALUATING_EXPORTERS)}`;
  * node, or a node that is still quorate was scraped after the loss.
  */
 const NODES_OUTSIDE_QUORUM = `corosync_node_info{local="true"} and on (cluster, node_id, node) ${nest(
-  `last_over_time(corosync_membership_member[${MEMORY}]) == 0\nand on (cluster, instance) ${nest(selectNodes(1))}`,
+  `last_over_time(corosync_membership_member[${MEMORY}]) == 0\nand on (cluster, instance) ${nest(QUORATE_NODES)}`,
 )}
 or corosync_quorum_lost_seconds > 150
   and on (cluster) last_over_time(corosync_quorum_quorate[75s] offset 75s) == 1
-  and on (cluster) (corosync_quorum_quorate == 1 and ${RESPONDING_NODES})`;
+  and on (cluster) ${RECENTLY_QUORATE_NODES}`;
 
 /** The series of an older exporter has no label `node`. */
 const NODE_NAME = '{{ or $labels.node $labels.instance }}';
@@ -83,10 +89,10 @@ export const quorumRules: readonly Rule[] = [
     alert: 'CorosyncQuorumLost',
     expr: [
       `group by (cluster) ${nest(
-        `last_over_time(corosync_quorum_quorate[${MEMORY}]) == 0\nand on (cluster, instance) ${nest(OVERDUE_NODES)}`,
+        `${INQUORATE_NODES}\nand on (cluster, instance) ${nest(OVERDUE_NODES)}`,
       )}`,
       `and on (cluster) count_over_time(${UP}[130s]) > 1`,
-      `unless on (cluster) ${nest(selectNodes(1))}`,
+      `unless on (cluster) ${nest(QUORATE_NODES)}`,
     ].join('\n'),
     labels: { ...noQuorumLabels, about: '{{ $labels.cluster }}' },
     annotations: {
@@ -101,7 +107,7 @@ export const quorumRules: readonly Rule[] = [
     alert: NO_QUORUM.id,
     expr: [
       `max without (check, state) ${nest(OVERDUE_NODES)}`,
-      `and on (cluster, instance) ${nest(selectNodes(0))}`,
+      `and on (cluster, instance) (${INQUORATE_NODES} and corosync_up == 1 and ${UP} == 1)`,
       `and on (cluster, instance) ${nest(NODES_OUTSIDE_QUORUM)}`,
     ].join('\n'),
     labels: {
@@ -134,10 +140,17 @@ export const quorumRules: readonly Rule[] = [
   },
 ];
 
-/** Nodes that were quorate in their latest scrape, and have not lost quorum since the one before. */
-const STEADILY_QUORATE_NODES = dedent(`
-  corosync_quorum_quorate == 1 and ${RESPONDING_NODES}
-  unless on (cluster, instance) idelta(corosync_quorum_transitions_total{to="inquorate"}[${MEMORY}]) > 0`);
+/**
+ * What the quorate nodes say about each node: 0 from one that misses it, and 1 from the node
+ * itself, unless it has lost quorum between its last two scrapes.
+ */
+const QUORATE_VIEWS = dedent(`
+  (
+    corosync_membership_member == 0
+    or corosync_node_info{local="true"}
+      unless on (cluster, instance) idelta(corosync_quorum_transitions_total{to="inquorate"}[${MEMORY}]) > 0
+  )
+  and on (cluster, instance) ${RECENTLY_QUORATE_NODES}`);
 
 /** The alerts about a cluster that is unreachable or split. */
 export const reachabilityRules: readonly Rule[] = [
@@ -145,9 +158,7 @@ export const reachabilityRules: readonly Rule[] = [
     comment:
       'Service discovery can drop the targets of a dead cluster, so a cluster is remembered for two hours.',
     alert: 'CorosyncSilent',
-    expr: dedent(`
-      group by (cluster) (last_over_time(${UP}[${CLUSTER_MEMORY}]))
-      unless on (cluster) (${RESPONDING_NODES})`),
+    expr: `group by (cluster) (last_over_time(${UP}[2h]))\nunless on (cluster) (${RESPONDING_NODES})`,
     for: '45s',
     labels: { severity: 'critical', component: 'corosync' },
     annotations: {
@@ -172,16 +183,11 @@ export const reachabilityRules: readonly Rule[] = [
     },
   },
   {
-    comment: 'A quorate node misses another node that is quorate too.',
+    comment:
+      'A quorate node misses another node (0) that is quorate too (1), so the average is between the two.',
     alert: 'CorosyncSplitBrain',
     expr: `count by (cluster) ${nest(
-      [
-        'corosync_membership_member == 0',
-        `and on (cluster, instance) (corosync_quorum_quorate == 1 and ${RESPONDING_NODES})`,
-        `and on (cluster, node_id, node) ${nest(
-          `corosync_node_info{local="true"} and on (cluster, instance) ${nest(STEADILY_QUORATE_NODES)}`,
-        )}`,
-      ].join('\n'),
+      `avg by (cluster, node_id, node) ${nest(QUORATE_VIEWS)} > 0 < 1`,
     )}`,
     for: '90s',
     labels: { severity: 'critical', component: 'corosync' },

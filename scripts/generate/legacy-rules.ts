@@ -26,7 +26,7 @@ export const fallbackRule: Rule = {
   expr: dedent(`
     max by (cluster, about, problem, severity) (
       ${selectRecent('corosync_exporter_alert{problem!="has no quorum"}')}
-      unless (corosync_exporter_alert == 0 and on (cluster, instance) corosync_exporter_collector_success)
+      unless (corosync_exporter_alert == 0 and on (cluster, instance) corosync_exporter_collector_success{collector="corosync"})
     )
     unless on (cluster, about, problem) last_over_time(corosync_health_check{check=~"${knownIds}"}[3m])`),
   annotations: annotateProblem('corosync_exporter_alert'),

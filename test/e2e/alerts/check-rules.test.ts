@@ -62,6 +62,8 @@ const HEALTH = /^corosync_(health|exporter_alert|quorum_quorate)/;
 const NODE1 = 'node_id="1",node="node1"';
 /** node1 has no quorum, and the quorate node2 misses it. */
 const NODE1_ISOLATED: Series = {
+  'up{job="corosync",cluster="lab",instance="node1"}': 1,
+  'corosync_up{job="corosync",cluster="lab",instance="node1"}': 1,
   'corosync_quorum_quorate{job="corosync",cluster="lab",instance="node1"}': 0,
   'corosync_quorum_quorate{job="corosync",cluster="lab",instance="node2"}': 1,
   [`corosync_node_info{cluster="lab",instance="node1",${NODE1},local="true"}`]: 1,
