@@ -141,6 +141,15 @@ export const quorumRules: readonly Rule[] = [
 ];
 
 /**
+ * The clusters that are expected to respond. Each evaluation reads its ranges in full, and a whole
+ * day would cost about a millisecond per cluster. The first and the last hour of the day give the
+ * same result, unless Prometheus has a longer gap between them.
+ */
+const KNOWN_CLUSTERS = dedent(`
+  group by (cluster) (last_over_time(${UP}[1h]))
+  or group by (cluster) (last_over_time(${UP}[1h] offset 23h))`);
+
+/**
  * What the quorate nodes say about each node: 0 from one that misses it, and 1 from the node
  * itself, unless it has lost quorum between its last two scrapes.
  */
@@ -156,9 +165,9 @@ const QUORATE_VIEWS = dedent(`
 export const reachabilityRules: readonly Rule[] = [
   {
     comment:
-      'Service discovery can drop the targets of a dead cluster, so a cluster is remembered for two hours.',
+      'Service discovery can drop the targets of a dead cluster, so a cluster is remembered for a day.',
     alert: 'CorosyncSilent',
-    expr: `group by (cluster) (last_over_time(${UP}[2h]))\nunless on (cluster) (${RESPONDING_NODES})`,
+    expr: `${nest(KNOWN_CLUSTERS)}\nunless on (cluster) (${RESPONDING_NODES})`,
     for: '45s',
     labels: { severity: 'critical', component: 'corosync' },
     annotations: {

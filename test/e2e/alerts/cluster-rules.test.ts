@@ -198,6 +198,28 @@ test('a cluster whose targets vanish keeps its alert', () => {
   testCases(CASES.filter(({ alerts }) => NO_TARGETS in alerts));
 });
 
+test('CorosyncSilent fires without a break until a day after the last scrape', () => {
+  // Each step is half an hour, and the targets vanish after 25 hours.
+  const firing = 'ALERTS{alertname="CorosyncSilent", alertstate="firing"}';
+  const expectValue = (expr: string, value: number) => ({
+    expr: `sum(${expr})`,
+    eval_time: '50h',
+    exp_samples: [{ labels: '{}', value }],
+  });
+  testRules([writeClusterRules()], 1_800, [
+    {
+      input_series: ['up', 'corosync_up'].map((name) => ({
+        series: `${name}{job="corosync",cluster="lab",instance="node1"}`,
+        values: '1x50',
+      })),
+      promql_expr_test: [
+        expectValue(`count_over_time(${firing}[24h15m] offset 1h15m)`, 46),
+        expectValue(`absent_over_time(${firing}[45m])`, 1),
+      ],
+    },
+  ]);
+});
+
 test('each alert that exists only in Prometheus has a case', () => {
   expect(CASES.flatMap(({ alerts }) => Object.keys(alerts))).toEqual(
     expect.arrayContaining([...PROMETHEUS_ONLY_ALERTS]),
