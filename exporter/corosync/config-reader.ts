@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { type CmapEvent, CmapTrack, CsError } from '../../src/index.ts';
-import { listChangedCmapKeys } from '../collectors/config/config-drift.ts';
 import type { Node } from '../model/node.ts';
+import { listChangedCmapKeys } from './changed-keys.ts';
 import type { CmapConnection } from './client.ts';
 import type {
   ConfiguredNode,

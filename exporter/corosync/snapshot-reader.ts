@@ -5,8 +5,8 @@ import {
   type VotequorumInfo,
 } from '../../src/index.ts';
 import { readPendingChanges } from '../collectors/config/pending-changes-reader.ts';
-import { CpgGroupReader } from '../collectors/cpg/cpg-groups.ts';
 import { findDlmLockspacesNotJoinedByNode } from '../collectors/cpg/dlm-lockspaces.ts';
+import { CpgGroupReader } from '../collectors/cpg/group-reader.ts';
 import { readLocalInterfacesOfLinks } from '../collectors/links/link-interfaces.ts';
 import { KnetLinkReader } from '../collectors/links/links.ts';
 import { NetworkIsolationCounter } from '../collectors/links/quality/isolation-counter.ts';

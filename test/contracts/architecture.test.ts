@@ -53,9 +53,7 @@ const exceptions = [
   'exporter/corosync/problems/quorum-loss.ts',
   'exporter/corosync/problems/votes.ts',
   // The reads.
-  'exporter/corosync/config-reader.ts',
   'exporter/corosync/snapshot-reader.ts',
-  'exporter/corosync/state.ts',
   // The components.
   'exporter/collectors/drbd/problems.ts',
   'exporter/collectors/proxmox/daemon.ts',

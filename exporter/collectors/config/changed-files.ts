@@ -1,9 +1,9 @@
 import { stat } from 'node:fs/promises';
-import { isDrbdMissingAfterReboot } from './drbd-module.ts';
 import {
   DRBD_MODULE_MISSING_MARKER,
   QDEVICE_CERTS_CHANGED_MARKER,
-} from './pending-changes.ts';
+} from '../../model/pending-changes.ts';
+import { isDrbdMissingAfterReboot } from './drbd-module.ts';
 
 /**
  * Lists the changes outside corosync.conf that would take effect when this node restarts:

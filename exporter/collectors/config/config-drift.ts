@@ -1,17 +1,17 @@
 import { isIPv4 } from 'node:net';
+import { getShortName } from '../../corosync/changed-keys.ts';
 import type { RunningCmapSettings } from '../../corosync/config.ts';
 import { type CmapSettings, NODELIST_ENTRY_KEYS } from '../../corosync/nodelist.ts';
+import {
+  CONFIG_SYNTAX_ERROR_MARKER,
+  KEYS_NEEDING_RESTART,
+} from '../../model/pending-changes.ts';
 import {
   compareSettingsWithObservedFlagsAndSockets,
   getDefaultPort,
   type ObservedFlagsAndSockets,
 } from './applied-settings.ts';
 import { parseCorosyncConf } from './config-parser.ts';
-import {
-  CONFIG_SYNTAX_ERROR_MARKER,
-  isPendingChangeMarker,
-  KEYS_NEEDING_RESTART,
-} from './pending-changes.ts';
 
 /**
  * The maximum number of unapplied corosync.conf keys that are listed. It keeps the report to
@@ -51,27 +51,6 @@ export function findUnappliedConfigKeys(
   if (names.length <= MAX_REPORTED_KEYS) return names;
   const rank = (name: string) => Number(!KEYS_NEEDING_RESTART.has(name));
   return names.sort((a, b) => rank(a) - rank(b)).slice(0, MAX_REPORTED_KEYS);
-}
-
-/** Lists the keys, without their sections, in which two sets of running settings differ. */
-export function listChangedCmapKeys(
-  before: CmapSettings,
-  after: CmapSettings,
-): readonly string[] {
-  const changed = [...before.keys(), ...after.keys()].filter(
-    (key) => before.get(key) !== after.get(key),
-  );
-  return [...new Set(changed.map(getShortName))];
-}
-
-/**
- * Converts a cmap key to its name in corosync.conf, such as `token` for `totem.token`. The
- * exporters on other nodes expect this form, whatever their release.
- */
-function getShortName(key: string): string {
-  if (/^totem\.interface\.\d+\.member\./.test(key)) return 'memberaddr';
-  const name = key.slice(key.lastIndexOf('.') + 1);
-  return name === '' || isPendingChangeMarker(name) ? key : name;
 }
 
 const IGNORED_KEYS: ReadonlySet<string> = new Set([

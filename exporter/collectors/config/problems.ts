@@ -10,14 +10,14 @@ import {
 } from '../../corosync/problems/commands.ts';
 import type { CorosyncState } from '../../corosync/state.ts';
 import { type Node, wrapCommandInSshIfRemote } from '../../model/node.ts';
-import { createProblem, type Problem } from '../../model/problem.ts';
-import { formatList } from '../../util/text.ts';
 import {
   CONFIG_SYNTAX_ERROR_MARKER,
   KEYS_NEEDING_RESTART,
   QDEVICE_CERTS_CHANGED_MARKER,
   selectUnappliedConfigKeys,
-} from './pending-changes.ts';
+} from '../../model/pending-changes.ts';
+import { createProblem, type Problem } from '../../model/problem.ts';
+import { formatList } from '../../util/text.ts';
 
 const SHOW_LOG = 'journalctl -u corosync -n 20';
 

@@ -4,9 +4,9 @@ import {
   type CheckDefinition,
   listCheckDefinitionsInModule,
 } from '../../model/check.ts';
+import { DRBD_MODULE_MISSING_MARKER } from '../../model/pending-changes.ts';
 import { createProblem, type Problem } from '../../model/problem.ts';
 import { memoizeByObjectIdentity, memoizeLast } from '../../util/memoize.ts';
-import { DRBD_MODULE_MISSING_MARKER } from '../config/pending-changes.ts';
 import { CorosyncExporterHelperMissing } from '../helper-checks.ts';
 import {
   createOutdatedStatusHelperProblem,

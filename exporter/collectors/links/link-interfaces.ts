@@ -1,19 +1,7 @@
 import type { KernelNetworkFiles } from '../../corosync/client.ts';
 import type { ConfiguredNode } from '../../corosync/config.ts';
+import type { LocalInterfacesOfLink } from '../../model/link.ts';
 import { findInterfaceOfLocalAddress } from './local-addresses.ts';
-
-/** The network interfaces that one Corosync link uses on the local node. */
-export interface LocalInterfacesOfLink {
-  /** The link number. */
-  readonly link: number;
-  /**
-   * The sorted names of the interfaces at the bottom of any VLANs, bridges and bonds, which
-   * are usually network cards. Empty if they are unknown.
-   */
-  readonly ports: readonly string[];
-  /** The 802.3ad bond with `lacp_rate slow` through which all of the link's traffic passes. */
-  readonly slowLacpBond?: string | undefined;
-}
 
 const SYSFS = '/sys/class/net';
 /** IFF_LOOPBACK and IFF_NOARP, which mark loopback, dummy, VRF and tunnel interfaces. */

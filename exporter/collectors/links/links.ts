@@ -2,22 +2,8 @@ import type { ConfiguredNode } from '../../corosync/config.ts';
 import type { CorosyncState } from '../../corosync/state.ts';
 import type { CmapStatsReader } from '../../corosync/stats.ts';
 import type { ClusterEvent } from '../../model/event.ts';
-import type { MeasuredLinkQuality } from '../../model/link-quality.ts';
+import type { KnetLinkStatus } from '../../model/link.ts';
 import type { Node } from '../../model/node.ts';
-
-/** One knet link from the local node to another node. */
-export interface KnetLinkStatus {
-  /** The node at the other end. */
-  readonly node: Node;
-  readonly number: number;
-  readonly connected: boolean;
-  /** The average round-trip time, in seconds. Undefined while the link is down. */
-  readonly latencySeconds?: number | undefined;
-  /** How often the link has gone down since Corosync started. */
-  readonly downCount: number;
-  /** The recent latency, packet loss and MTU. */
-  readonly quality?: MeasuredLinkQuality | undefined;
-}
 
 /** Reads the local node's links, and reports their changes. Only knet has links. */
 export class KnetLinkReader {
@@ -111,16 +97,6 @@ export function listDownLinksByNodeId({
   for (const { node, number, connected } of links)
     if (!connected) down[node.id] = [...(down[node.id] ?? []), number];
   return down;
-}
-
-/** Whether any local link to a node is up. Undefined if the links are unknown. */
-export function isNodeReachable(
-  { links = [] }: CorosyncState,
-  nodeId: number,
-): boolean | undefined {
-  const linksToNode = links.filter(({ node }) => node.id === nodeId);
-  if (linksToNode.length === 0) return undefined;
-  return linksToNode.some(({ connected }) => connected);
 }
 
 /** The state of all links between two nodes. */

@@ -1,7 +1,7 @@
 import type { CorosyncState } from '../../corosync/state.ts';
+import type { KnetLinkStatus } from '../../model/link.ts';
 import type { MetricDefinition, Sample } from '../../model/metric.ts';
 import { getNodeMetricLabels } from '../../model/node.ts';
-import type { KnetLinkStatus } from './links.ts';
 
 const getLinkLabels = ({ node, number }: KnetLinkStatus): Sample[0] => ({
   ...getNodeMetricLabels(node),

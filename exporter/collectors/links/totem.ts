@@ -2,16 +2,11 @@ import type { CmapValue } from '../../../src/index.ts';
 import type { CmapConnection } from '../../corosync/client.ts';
 import type { CorosyncState } from '../../corosync/state.ts';
 import type { CmapStatsReader } from '../../corosync/stats.ts';
-
-/** The keys below `stats.srp.` that every release of Corosync has. See cmap_keys(7). */
-export interface TotemStats {
-  readonly operational_token_lost: number;
-  readonly mcast_retx: number;
-  readonly consensus_timeouts: number;
-  /** The average time between two arrivals of the token, in milliseconds. */
-  readonly mtt_rx_token: number;
-  readonly firewall_enabled_or_nic_failure: number;
-}
+import {
+  type RecentTotemErrors,
+  TOTEM_ERROR_LOOKBACK_MS,
+  type TotemStats,
+} from '../../model/totem.ts';
 
 const TOTEM_KEYS: readonly (keyof TotemStats)[] = [
   'operational_token_lost',
@@ -20,15 +15,6 @@ const TOTEM_KEYS: readonly (keyof TotemStats)[] = [
   'mtt_rx_token',
   'firewall_enabled_or_nic_failure',
 ];
-
-/** The period that the checks for packet loss and scheduling delays look back on. */
-export const TOTEM_ERROR_LOOKBACK_MS = 3 * 60_000;
-
-/** The increase of the totem error counters within `TOTEM_ERROR_LOOKBACK_MS`. */
-export interface RecentTotemErrors {
-  readonly tokenLosses: number;
-  readonly retransmits: number;
-}
 
 /** A period in which Corosync got no CPU time, from `stats.schedmiss`. */
 export interface SchedulingDelay {

@@ -2,11 +2,11 @@
 // types of this file. A key whose value is undefined is absent from the JSON.
 
 import type { VotequorumInfo } from '../../../src/index.ts';
-import type { TotemStats } from '../../collectors/links/totem.ts';
 import type { RunningCorosyncConfig } from '../../corosync/config.ts';
 import type { ConnectionStats } from '../../corosync/connection.ts';
 import type { CorosyncState } from '../../corosync/state.ts';
 import type { Node } from '../../model/node.ts';
+import type { TotemStats } from '../../model/totem.ts';
 
 type Counts = Readonly<Record<string, number>>;
 

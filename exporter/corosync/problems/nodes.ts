@@ -1,5 +1,5 @@
-import { isNodeReachable } from '../../collectors/links/links.ts';
 import { getDepartureKind, isNodeFailure } from '../../model/event.ts';
+import { isNodeReachable } from '../../model/link.ts';
 import {
   getNodeMetricLabels,
   type Node,

@@ -1,5 +1,4 @@
-import { PACEMAKER_CONTROLLER_GROUP } from '../../collectors/cpg/cpg-groups.ts';
-import { isNodeReachable } from '../../collectors/links/links.ts';
+import { isNodeReachable } from '../../model/link.ts';
 import type { Node } from '../../model/node.ts';
 import { createProblem, type Problem } from '../../model/problem.ts';
 import type { ResourceManagerState } from '../../model/service.ts';
@@ -7,6 +6,7 @@ import { sh, wrapCommandInSsh } from '../../util/shell.ts';
 import { formatList, formatListWithIsOrAre, pluralize } from '../../util/text.ts';
 import * as checks from '../checks.ts';
 import { type ConfiguredNode, getLocalNodeName } from '../config.ts';
+import { PACEMAKER_CONTROLLER_GROUP } from '../cpg-groups.ts';
 import { findMemberNodes, findNodesOutsidePartition } from '../membership.ts';
 import type { CorosyncState } from '../state.ts';
 import { lacksQdeviceVote } from '../votequorum.ts';

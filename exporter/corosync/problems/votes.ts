@@ -1,5 +1,4 @@
 import { VotequorumFlag, type VotequorumInfo } from '../../../src/index.ts';
-import { PACEMAKER_GROUPS } from '../../collectors/cpg/problems/cpg-groups.ts';
 import { getNodeMetricLabels } from '../../model/node.ts';
 import { PEER_REPORT_CPG_GROUP } from '../../model/peers.ts';
 import {
@@ -11,6 +10,7 @@ import type { ResourceManagerState } from '../../model/service.ts';
 import { sh } from '../../util/shell.ts';
 import * as checks from '../checks.ts';
 import { getLocalNodeName } from '../config.ts';
+import { PACEMAKER_GROUPS } from '../cpg-groups.ts';
 import { findMemberNodes, findNodesOutsidePartition } from '../membership.ts';
 import type { CorosyncState } from '../state.ts';
 import {

@@ -1,20 +1,11 @@
 import * as checks from '../../../corosync/checks.ts';
+import { type CpgGroup, PACEMAKER_GROUPS } from '../../../corosync/cpg-groups.ts';
 import { findMemberNodes } from '../../../corosync/membership.ts';
 import type { CorosyncState } from '../../../corosync/state.ts';
 import { getNodeMetricLabels, wrapCommandInSshIfRemote } from '../../../model/node.ts';
 import { PEER_REPORT_CPG_GROUP } from '../../../model/peers.ts';
 import { createProblem, type Problem } from '../../../model/problem.ts';
 import { formatList, pluralize } from '../../../util/text.ts';
-import { type CpgGroup, PACEMAKER_CONTROLLER_GROUP } from '../cpg-groups.ts';
-
-/** The CPG groups of Pacemaker's daemons. */
-export const PACEMAKER_GROUPS: ReadonlySet<string> = new Set([
-  PACEMAKER_CONTROLLER_GROUP,
-  'attrd',
-  'cib',
-  'stonith-ng',
-  'pacemakerd',
-]);
 
 /**
  * Finds daemons that have left their CPG group on one member, but still run on others.

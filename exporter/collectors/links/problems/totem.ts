@@ -4,9 +4,9 @@ import type { CorosyncState } from '../../../corosync/state.ts';
 import type { ClusterEvent } from '../../../model/event.ts';
 import { wrapCommandInSshIfRemote } from '../../../model/node.ts';
 import { createProblem, type Problem } from '../../../model/problem.ts';
+import { TOTEM_ERROR_LOOKBACK_MS } from '../../../model/totem.ts';
 import { formatList } from '../../../util/text.ts';
 import { listLinkQualityFaults } from '../quality/faults.ts';
-import { TOTEM_ERROR_LOOKBACK_MS } from '../totem.ts';
 
 /**
  * The most retransmits in three minutes that are not reported as packet loss. A healthy

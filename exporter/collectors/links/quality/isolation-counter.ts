@@ -1,5 +1,5 @@
 import type { MembershipTracker } from '../../../corosync/membership.ts';
-import type { KnetLinkStatus } from '../links.ts';
+import type { KnetLinkStatus } from '../../../model/link.ts';
 import { NETWORK_FAULT_LOOKBACK_SECONDS } from './recurrence.ts';
 
 /** The counters that show whether, and why, the local node lost contact with its peers. */

@@ -1,6 +1,6 @@
 import type { MembershipTracker } from '../../../corosync/membership.ts';
 import type { CmapStatsReader } from '../../../corosync/stats.ts';
-import type { KnetLinkStatus } from '../links.ts';
+import type { KnetLinkStatus } from '../../../model/link.ts';
 import { LinkQualityEstimator } from './estimator.ts';
 import { type KnetLinkCounters, readLinkCounters } from './link-counters.ts';
 

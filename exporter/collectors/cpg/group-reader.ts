@@ -1,31 +1,10 @@
 import { CpgIterationType } from '../../../src/index.ts';
 import type { CpgConnection } from '../../corosync/client.ts';
-import type { CorosyncConfigState } from '../../corosync/config.ts';
-import type { Node } from '../../model/node.ts';
+import {
+  type CpgGroup,
+  PACEMAKER_CONTROLLER_GROUP,
+} from '../../corosync/cpg-groups.ts';
 import { REBOOT_LOCK_CPG_GROUP } from '../../model/peers.ts';
-
-/** The part of a snapshot that says on which nodes each cluster daemon runs. */
-export interface CpgGroupsState extends CorosyncConfigState {
-  /** The CPG groups of the cluster's daemons, with their members. */
-  readonly groups?: readonly CpgGroup[] | undefined;
-  /** The IDs of the nodes in the local partition, including the local node. */
-  readonly members?: readonly number[] | undefined;
-}
-
-/** A closed process group (CPG), such as the group of Pacemaker's fencer. */
-export interface CpgGroup {
-  readonly name: string;
-  /**
-   * The number of processes in the group, by node ID. It is 0 after the last process has
-   * left, and missing for a node that never had one.
-   */
-  readonly members: Readonly<Record<number, number>>;
-  /** The ID of the local process, or 0 if there is none. A restart of the daemon changes it. */
-  readonly pid?: number;
-}
-
-/** The CPG group of Pacemaker's controller. */
-export const PACEMAKER_CONTROLLER_GROUP = 'crmd';
 
 const GROUP_LIST_INTERVAL_MS = 60_000;
 
@@ -78,13 +57,4 @@ export class CpgGroupReader {
       throw error;
     }
   }
-}
-
-/** Lists the nodes that have a process in the CPG group with this name. */
-export function findNodesInGroup(
-  { groups = [], configuration }: CpgGroupsState,
-  groupName: string,
-): readonly Node[] {
-  const processCounts = groups.find(({ name }) => name === groupName)?.members ?? {};
-  return configuration?.nodes.filter(({ id }) => processCounts[id]) ?? [];
 }
