@@ -1,5 +1,6 @@
 import type { CorosyncState } from '../corosync/state.ts';
 import type { CheckDefinition } from '../model/check.ts';
+import type { ComponentReading } from '../model/component.ts';
 import type { ExceededInputLimit } from '../model/limit.ts';
 import type { MetricDefinition } from '../model/metric.ts';
 import type { Problem } from '../model/problem.ts';
@@ -26,9 +27,9 @@ export interface Collector<State extends CorosyncState = CorosyncState> {
   createReader?(options: ComponentStatusReaderOptions): ComponentStatusReader<State>;
   /**
    * Finds out whether the component runs, without its helper, for when the collector is
-   * disabled. `unwatched` means that it does, and `outdated` that this is unknown now.
+   * disabled.
    */
-  detectComponent?(corosync: CorosyncState): 'absent' | 'unwatched' | 'outdated';
+  detectComponent?(corosync: CorosyncState): ComponentReading<never>;
   /**
    * Runs this collector's health checks and returns the failures. `manager` has the combined
    * services and nodes of Pacemaker and Proxmox VE HA.

@@ -1,3 +1,4 @@
+import { UNKNOWN_COMPONENT } from '../model/component.ts';
 import type { Collector, ComponentStatusReader } from './collector.ts';
 
 /**
@@ -10,6 +11,6 @@ export const createDisabledReader = ({
 }: Collector): ComponentStatusReader => ({
   name,
   report: (corosync) => ({
-    state: { [name]: detectComponent?.(corosync) ?? 'outdated' },
+    state: { [name]: detectComponent?.(corosync) ?? UNKNOWN_COMPONENT },
   }),
 });

@@ -1,7 +1,7 @@
 import { collectors } from '../collectors/index.ts';
 import { legacySelectorNamesKnownObjects } from '../compat/phrases.ts';
 import { getLocalNodeName } from '../corosync/config.ts';
-import { getStatusIfAvailable } from '../corosync/daemon.ts';
+import { getStatusIfAvailable } from '../model/component.ts';
 import type { ExceededInputLimit } from '../model/limit.ts';
 import { createProblem, type Problem } from '../model/problem.ts';
 import type { ResourceManagerState } from '../model/service.ts';
@@ -149,7 +149,7 @@ function areAllNamesKnown(state: ClusterState): boolean {
   return (
     state.configuration !== undefined &&
     Object.keys(state.collectorErrors).length === 0 &&
-    readings.every((reading) => reading === 'absent' || typeof reading === 'object')
+    readings.every(({ isInstalled, status }) => isInstalled === false || status)
   );
 }
 

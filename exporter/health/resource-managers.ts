@@ -1,6 +1,6 @@
 import { warnIfFailoverLacksUpToDateReplica } from '../collectors/drbd/service-data.ts';
 import { collectors } from '../collectors/index.ts';
-import { getStatusIfAvailable } from '../corosync/daemon.ts';
+import { getStatusIfAvailable } from '../model/component.ts';
 import type { HaService, ResourceManagerState } from '../model/service.ts';
 import type { ClusterState } from './state.ts';
 

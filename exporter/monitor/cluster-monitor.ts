@@ -19,6 +19,7 @@ import { CleanShutdownDetector } from '../history/clean-shutdown.ts';
 import { EventHistory } from '../history/history.ts';
 import type { HistoryStore } from '../history/store.ts';
 import type { CephDaemon } from '../model/ceph.ts';
+import { type ComponentReading, NOT_INSTALLED } from '../model/component.ts';
 import type { ClusterEvent } from '../model/event.ts';
 import { RebootApprover } from '../reboot/approver.ts';
 import type { RebootLockStore } from '../reboot/lock/store.ts';
@@ -39,12 +40,14 @@ const DEFAULT_DISPATCH_INTERVAL_MS = 1_000;
 const DEFAULT_FAILURE_DETECTION_SECONDS = 60;
 
 /**
- * The default state of Pacemaker, Proxmox VE and DRBD in a snapshot. Each is `absent` unless
+ * The default state of Pacemaker, Proxmox VE and DRBD in a snapshot. Each is absent unless
  * its collector reports otherwise.
  */
 const ABSENT_COMPONENTS = Object.fromEntries(
-  collectors.filter((each) => each.createReader).map(({ name }) => [name, 'absent']),
-) as Record<'pacemaker' | 'proxmox' | 'drbd', 'absent'>;
+  collectors
+    .filter((each) => each.createReader)
+    .map(({ name }) => [name, NOT_INSTALLED]),
+) as Record<'pacemaker' | 'proxmox' | 'drbd', ComponentReading<never>>;
 
 /** The dependencies and settings of a `ClusterMonitor`. */
 export interface MonitorOptions {

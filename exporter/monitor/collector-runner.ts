@@ -4,6 +4,7 @@ import type {
 } from '../collectors/collector.ts';
 import type { CorosyncState } from '../corosync/state.ts';
 import type { ClusterState } from '../health/state.ts';
+import { UNKNOWN_COMPONENT } from '../model/component.ts';
 
 /** The outcome of running one collector's reader. */
 export interface CollectorRunOutcome {
@@ -34,7 +35,7 @@ export async function runStatusReaderCatchingErrors(
   } catch (error) {
     return {
       name,
-      report: { state: { [name]: 'outdated' } },
+      report: { state: { [name]: UNKNOWN_COMPONENT } },
       durationSeconds: getElapsedSeconds(),
       failure: { error },
     };

@@ -1,5 +1,4 @@
 import { getLocalNodeName } from '../corosync/config.ts';
-import { getStatusIfAvailable } from '../corosync/daemon.ts';
 import { findNodesOutsidePartition } from '../corosync/membership.ts';
 import { evaluateChecks } from '../health/evaluate.ts';
 import { groupProblemsIntoMessages } from '../health/messages.ts';
@@ -8,6 +7,7 @@ import {
   listAllNamesOfNode,
 } from '../health/resource-managers.ts';
 import type { ClusterState } from '../health/state.ts';
+import { getStatusIfAvailable } from '../model/component.ts';
 import type { Problem } from '../model/problem.ts';
 import type { RebootAnswer } from '../model/reboot.ts';
 import type { ResourceManagerState } from '../model/service.ts';
@@ -109,8 +109,9 @@ function refuseForDisabledCollector(state: ClusterState): RebootDecision | undef
     { collector: 'proxmox', name: 'Proxmox VE', reading: proxmox },
     { collector: 'drbd', name: 'DRBD', reading: drbd },
   ].filter(({ collector }) => settings.disabledCollectors?.includes(collector));
-  const running = components.find(({ reading }) => reading === 'unwatched');
-  const unknown = running ?? components.find(({ reading }) => reading !== 'absent');
+  const running = components.find(({ reading }) => reading.isInstalled);
+  const unknown =
+    running ?? components.find(({ reading }) => reading.isInstalled !== false);
   if (unknown === undefined) return undefined;
   const evidence = running
     ? `${unknown.name} is running`

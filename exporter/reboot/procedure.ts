@@ -1,8 +1,8 @@
 import { CorosyncOneVoteFromQuorumLoss } from '../corosync/checks.ts';
-import { getStatusIfAvailable } from '../corosync/daemon.ts';
 import { findNodesOutsidePartition } from '../corosync/membership.ts';
 import { countVotesWithoutNode, lacksQdeviceVote } from '../corosync/votequorum.ts';
 import type { ClusterState } from '../health/state.ts';
+import { getStatusIfAvailable } from '../model/component.ts';
 import type { Problem } from '../model/problem.ts';
 
 /**

@@ -1,4 +1,3 @@
-import { getStatusIfAvailable } from '../corosync/daemon.ts';
 import { findMemberNodes } from '../corosync/membership.ts';
 import { supportsRebootLock } from '../formats/peer-messages.ts';
 import {
@@ -6,6 +5,7 @@ import {
   listAllNamesOfNode,
 } from '../health/resource-managers.ts';
 import type { ClusterState } from '../health/state.ts';
+import { getStatusIfAvailable } from '../model/component.ts';
 import type { RebootRequest } from '../model/reboot.ts';
 import { formatList } from '../util/text.ts';
 
@@ -43,12 +43,10 @@ export function listTopicsNotCheckedBeforeReboot(
     'replication and quorum inside applications',
     'storage outside the cluster, such as a SAN or an external Ceph',
   ];
-  // Without quorum, Proxmox VE is `outdated` even on a node that has never had it.
-  const hasProxmox =
-    state.proxmox === 'outdated'
-      ? state.lastProxmox !== undefined
-      : state.proxmox !== 'absent';
-  if (hasProxmox && countGuestsOutsideHaOnNode(state, node) === undefined)
+  if (
+    state.proxmox.isInstalled &&
+    countGuestsOutsideHaOnNode(state, node) === undefined
+  )
     risks.push('the number of guests outside HA');
   if (state.isConfigFileUnknown) risks.push('unapplied changes in corosync.conf');
   const outdated = findMemberNodes(state).filter(({ id }) => {

@@ -1,6 +1,6 @@
 import { accessSync } from 'node:fs';
 import { expect, test, vi } from 'vitest';
-import { createMissingStatusHelperProblem } from '../../exporter/corosync/daemon.ts';
+import { createMissingStatusHelperProblem } from '../../exporter/collectors/daemon.ts';
 import { buildCluster } from '../support/states.ts';
 
 // The tests run as root, which may read any directory.

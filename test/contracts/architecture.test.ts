@@ -54,10 +54,6 @@ const exceptions = [
   'exporter/corosync/problems/votes.ts',
   // The reads.
   'exporter/corosync/snapshot-reader.ts',
-  // The components.
-  'exporter/collectors/drbd/problems.ts',
-  'exporter/collectors/proxmox/daemon.ts',
-  'exporter/corosync/daemon.ts',
   // The reboots.
   'exporter/reboot/approver.ts',
 ];

@@ -79,9 +79,9 @@ test('the status of Pacemaker is stale during a membership change', async () => 
   await import('../../exporter/collectors/pacemaker/parse/crm-mon.ts');
   const readers = [createDemoPacemakerReader(() => corosync.members)];
   const other = new ClusterMonitor({ corosync, joinsGroups: true, readers });
-  expect((await read(other)).pacemaker).toBeTypeOf('object');
+  expect((await read(other)).pacemaker.status).toBeTypeOf('object');
   corosync.condition = 'syncing';
   corosync.announceMembers([1, 2, 3]);
   await pass(1);
-  expect((await read(other)).pacemaker).toBe('outdated');
+  expect((await read(other)).pacemaker.noStatusReason).toBe('outdated');
 });

@@ -33,7 +33,7 @@ import {
 
 const readReplicas = async () => {
   const { drbd } = await waitForNextState({ nodes: 2 });
-  return typeof drbd === 'object' && drbd.resources.flatMap((each) => each.replicas);
+  return drbd.status?.resources.flatMap((each) => each.replicas);
 };
 
 test('remembers across restarts since when a replica is stale, until it is UpToDate', async () => {
@@ -149,7 +149,7 @@ ${options
 `;
   const readQuorum = async () => {
     const { drbd } = await waitForNextState({ nodes: 4 });
-    return typeof drbd === 'object' ? drbd.resources[0]?.quorum : drbd;
+    return drbd.status ? drbd.status.resources[0]?.quorum : drbd.noStatusReason;
   };
   const peers = {
     node2: {},
@@ -192,7 +192,7 @@ test('does not run drbdsetup while the module is not loaded (ClusterLabs/ha_clus
   startDrbdHelper();
   await waitForNextState();
   rmSync(procDrbdFile);
-  expect(readClusterState().drbd).toBe('absent');
+  expect(readClusterState().drbd.isInstalled).toBe(false);
   await stopDrbdHelper();
   // drbdsetup would load the module.
   writeFileSync(callLog, '');
@@ -227,15 +227,15 @@ test('reports DRBD as unresponsive if the output is old, and as unmonitored if i
   await expect
     .poll(() => {
       utimesSync(helperOutputFile, old, old);
-      return readClusterState().drbd;
+      return readClusterState().drbd.noStatusReason;
     })
     .toBe('silent');
-  expect(runCheckNow({ ...buildCluster(), drbd: 'silent' }).output).toContain(
+  expect(runCheckNow(buildCluster({ drbd: 'silent' })).output).toContain(
     'Next step: timeout 5 drbdsetup status',
   );
   rmSync(helperOutputFile);
-  expect(readClusterState().drbd).toBe('unwatched');
-  expect(runCheckNow({ ...buildCluster(), drbd: 'unwatched' }).output).toContain(
+  expect(readClusterState().drbd.noStatusReason).toBe('unwatched');
+  expect(runCheckNow(buildCluster({ drbd: 'unwatched' })).output).toContain(
     'systemctl enable --now corosync-exporter-drbd',
   );
 });

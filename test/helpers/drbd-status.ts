@@ -88,6 +88,6 @@ export async function waitForNextState(
       .poll(() => existsSync(helperOutputFile), { timeout: 20_000 })
       .toBe(true);
   }
-  await expect.poll(() => typeof readClusterState(options).drbd).toBe('object');
+  await expect.poll(() => typeof readClusterState(options).drbd.status).toBe('object');
   return readClusterState(options);
 }

@@ -1,3 +1,4 @@
+import { NOT_INSTALLED, UNKNOWN_COMPONENT } from '../../exporter/model/component.ts';
 import { once } from 'node:events';
 import type { Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -145,8 +146,8 @@ test('the component of a throwing reader is outdated, not absent, and blocks reb
     readers: [{ name: 'pacemaker', report: throwBug }],
   });
   expect(await monitor.read()).toMatchObject({
-    pacemaker: 'outdated',
-    proxmox: 'absent',
+    pacemaker: UNKNOWN_COMPONENT,
+    proxmox: NOT_INSTALLED,
     collectorErrors: { pacemaker: 'Error: test bug' },
   });
   expect(await monitor.reboots.decide({})).toMatchObject({ yes: false });

@@ -14,6 +14,7 @@ import {
   buildCluster,
   buildPacemaker,
   buildPacemakerNode,
+  buildReading,
   buildResource,
 } from '../support/states.ts';
 
@@ -237,7 +238,7 @@ describe('anything unknown is a refusal', () => {
       'CorosyncExporterCollectorFailed',
     ],
   ] as const)('%s', (_, fields, id) => {
-    const state = { ...buildCluster({ pacemaker: buildPacemaker(web) }), ...fields };
+    const state = buildCluster({ pacemaker: buildPacemaker(web), ...fields });
     expect(listBlockers(state, 'node1')).toEqual([id]);
   });
 
@@ -283,7 +284,7 @@ describe('anything unknown is a refusal', () => {
     let drbd: 'absent' | 'silent' = 'absent';
     const reader = {
       name: 'drbd',
-      report: () => ({ state: { drbd } as never }),
+      report: () => ({ state: { drbd: buildReading(drbd) } as never }),
       refresh: async () => '',
     };
     const monitor = new ClusterMonitor({
@@ -416,7 +417,7 @@ describe('on Proxmox VE', () => {
     const phrase = 'the number of guests outside HA';
     expect(listTopicsNotCheckedBeforeReboot(state, {})).not.toContain(phrase);
     expect(listTopicsNotCheckedBeforeReboot(buildProxmox({}), {})).toContain(phrase);
-    const withoutQuorum = buildCluster({ absent: [2, 3], proxmox: 'outdated' });
+    const withoutQuorum = buildCluster({ absent: [2, 3] });
     expect(listTopicsNotCheckedBeforeReboot(withoutQuorum, {})).not.toContain(phrase);
   });
 

@@ -1,4 +1,5 @@
 import { beforeEach } from 'vitest';
+import type { DrbdState } from '../../exporter/collectors/drbd/state.ts';
 import {
   explainObstacleWithNextStep,
   isPinningConstraint,
@@ -9,15 +10,43 @@ import type {
   PacemakerResource,
   PacemakerState,
 } from '../../exporter/collectors/pacemaker/state.ts';
+import type { ProxmoxState } from '../../exporter/collectors/proxmox/state.ts';
 import type { RunningCorosyncConfig } from '../../exporter/corosync/config.ts';
 import { createDemoCorosync } from '../../exporter/demo/scenario.ts';
 import type { ClusterState } from '../../exporter/health/state.ts';
+import {
+  type ComponentReading,
+  createReading,
+  NOT_INSTALLED,
+  type NoStatusReason,
+} from '../../exporter/model/component.ts';
 import type { FailoverBlocker } from '../../exporter/model/service.ts';
 import { ClusterMonitor } from '../../exporter/monitor/cluster-monitor.ts';
 import { VotequorumFlag } from '../../src/index.ts';
 
+/** A component's reading, or as a shorthand its status or the reason for none. */
+type ReadingOption<Status extends object> =
+  | ComponentReading<Status>
+  | Status
+  | NoStatusReason
+  | 'absent';
+
+/** Expands the shorthand for a component's reading. */
+export function buildReading<Status extends object = never>(
+  option: ReadingOption<Status> = 'absent',
+): ComponentReading<Status> {
+  if (option === 'absent') return NOT_INSTALLED;
+  return typeof option === 'object' && 'isInstalled' in option
+    ? option
+    : createReading(option);
+}
+
 /** How a test cluster differs from three healthy nodes with two links each. */
-interface ClusterOptions extends Partial<ClusterState> {
+interface ClusterOptions
+  extends Partial<Omit<ClusterState, 'pacemaker' | 'proxmox' | 'drbd'>> {
+  readonly pacemaker?: ReadingOption<PacemakerState>;
+  readonly proxmox?: ReadingOption<ProxmoxState>;
+  readonly drbd?: ReadingOption<DrbdState>;
   /** The number of nodes, or the votes of each node. */
   readonly nodes?: number | readonly number[];
   /** Returns the name of a node. The default is node1, node2 and so on. */
@@ -60,6 +89,7 @@ export function buildCluster(options: ClusterOptions = {}): ClusterState {
     ...more
   } = options;
   const { flags = 0, device = 0, needed, total, ...rest } = more;
+  const pacemaker = buildReading(rest.pacemaker);
   const votes =
     typeof nodes === 'number' ? Array.from({ length: nodes }, () => 1) : nodes;
   const links = [0, 1].map((number) => ({ number, address: `192.0.2.${number}` }));
@@ -133,7 +163,7 @@ export function buildCluster(options: ClusterOptions = {}): ClusterState {
           blockedResources: notReady[id] ?? [],
           failoverBlockers: buildBlockers(
             notReady[id],
-            cause ?? deriveCauseFromBans(rest.pacemaker),
+            cause ?? deriveCauseFromBans(pacemaker.status),
           ),
         },
       ]),
@@ -141,6 +171,9 @@ export function buildCluster(options: ClusterOptions = {}): ClusterState {
     historyStartedAt: Date.UTC(2026, 11, 17),
     events: [],
     ...rest,
+    pacemaker,
+    proxmox: buildReading(rest.proxmox),
+    drbd: buildReading(rest.drbd),
   };
 }
 
@@ -161,8 +194,8 @@ function buildBlockers(
 }
 
 /** Assumes that all bans concern the same resource. */
-function deriveCauseFromBans(pacemaker?: unknown): ResourceObstacle {
-  const { bans = [] } = (pacemaker ?? {}) as Partial<PacemakerState>;
+function deriveCauseFromBans(pacemaker?: PacemakerState): ResourceObstacle {
+  const { bans = [] } = pacemaker ?? {};
   const [ban] = bans;
   if (ban === undefined) return { kind: 'noNode' };
   const kind = ban.id.startsWith('cli-') ? 'ban' : 'constraint';

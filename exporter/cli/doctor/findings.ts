@@ -44,13 +44,13 @@ export function diagnoseCluster(state: ClusterState): readonly DoctorTestResult[
   }
   const readings = {
     Corosync: state,
-    Pacemaker: state.pacemaker,
-    'Proxmox VE': state.proxmox,
-    DRBD: state.drbd,
+    Pacemaker: state.pacemaker.status,
+    'Proxmox VE': state.proxmox.status,
+    DRBD: state.drbd.status,
   };
   return [
     ...Object.entries(readings)
-      .filter(([, reading]) => typeof reading !== 'string')
+      .filter(([, reading]) => reading !== undefined)
       .map(
         ([name]): DoctorTestResult => ({ level: 'ok', text: `${name} is responding` }),
       ),

@@ -1,6 +1,10 @@
 import { existsSync } from 'node:fs';
-import { getStatusIfAvailable } from '../../corosync/daemon.ts';
 import { listCheckDefinitionsInModule } from '../../model/check.ts';
+import {
+  createReading,
+  getStatusIfAvailable,
+  NOT_INSTALLED,
+} from '../../model/component.ts';
 import { memoizeByObjectIdentity } from '../../util/memoize.ts';
 import type { Collector } from '../collector.ts';
 import * as checks from './checks.ts';
@@ -20,7 +24,8 @@ export const drbdCollector: Collector<CorosyncStateWithDrbd> = {
       new DrbdStatusReader(undefined, undefined, onChange),
       new KernelModuleProbe(),
     ),
-  detectComponent: () => (existsSync(DRBD_PROC_FILE) ? 'unwatched' : 'absent'),
+  detectComponent: () =>
+    existsSync(DRBD_PROC_FILE) ? createReading('unwatched') : NOT_INSTALLED,
   findProblems: findDrbdProblems,
   findUnknownChecks: listDrbdChecksLackingData,
   listSubjects(state) {

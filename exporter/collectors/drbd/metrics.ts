@@ -1,4 +1,4 @@
-import { getStatusIfAvailable, isDaemonResponding } from '../../corosync/daemon.ts';
+import { getStatusIfAvailable, isDaemonResponding } from '../../model/component.ts';
 import type { MetricDefinition, Sample } from '../../model/metric.ts';
 import { memoizeByObjectIdentity } from '../../util/memoize.ts';
 import type { CorosyncStateWithDrbd, DrbdResource, DrbdState } from './state.ts';

@@ -1,9 +1,9 @@
-import { getStatusIfAvailable } from '../../corosync/daemon.ts';
 import { findNodesOutsidePartition } from '../../corosync/membership.ts';
 import {
   type CheckDefinition,
   listCheckDefinitionsInModule,
 } from '../../model/check.ts';
+import { getStatusIfAvailable } from '../../model/component.ts';
 import { DRBD_MODULE_MISSING_MARKER } from '../../model/pending-changes.ts';
 import { createProblem, type Problem } from '../../model/problem.ts';
 import { memoizeByObjectIdentity, memoizeLast } from '../../util/memoize.ts';
@@ -64,7 +64,7 @@ export function* findDrbdProblems(state: CorosyncStateWithDrbd): Iterable<Proble
 export function listDrbdChecksLackingData(
   state: CorosyncStateWithDrbd,
 ): readonly CheckDefinition[] {
-  const isUnreadable = typeof state.drbd === 'string' && state.drbd !== 'absent';
+  const isUnreadable = state.drbd.noStatusReason !== undefined;
   return [
     ...(isUnreadable ? DATA_CHECKS : []),
     // The exporters exchange the result of this check through Corosync.
@@ -101,9 +101,9 @@ function listDataProblems(
 
 function* findHelperProblems(state: CorosyncStateWithDrbd): Iterable<Problem> {
   const { drbd } = state;
-  if (drbd === 'absent') return;
+  if (drbd.isInstalled === false) return;
   const node = getLocalAndPeerNodeNames(state).local;
-  if (drbd === 'silent') {
+  if (drbd.noStatusReason === 'silent') {
     yield createProblem(
       checks.DrbdDown,
       { node },
@@ -112,7 +112,7 @@ function* findHelperProblems(state: CorosyncStateWithDrbd): Iterable<Problem> {
         command: `timeout 5 drbdsetup status   # if that responds, check ${HELPER_UNIT}`,
       },
     );
-  } else if (drbd === 'unwatched') {
+  } else if (drbd.noStatusReason === 'unwatched') {
     yield createProblem(
       CorosyncExporterHelperMissing,
       { software: 'DRBD', node },

@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { closeSync, existsSync, openSync, statSync } from 'node:fs';
 import type { CorosyncState } from '../../corosync/state.ts';
+import { createReading, NOT_INSTALLED } from '../../model/component.ts';
 import type { ExceededInputLimit } from '../../model/limit.ts';
 import type { ResourceManagerEvent } from '../../model/service.ts';
 import type { ComponentStatusReader, ComponentStatusReadResult } from '../collector.ts';
@@ -97,16 +98,16 @@ export class DrbdStatusReader implements ComponentStatusReader<CorosyncStateWith
   }
 
   report(corosync: CorosyncState): ComponentStatusReadResult<CorosyncStateWithDrbd> {
-    if (!existsSync(this.#procFile)) return { state: { drbd: 'absent' } };
+    if (!existsSync(this.#procFile)) return { state: { drbd: NOT_INSTALLED } };
     const names = getLocalAndPeerNodeNames(corosync);
     this.#lastNames = names;
     const drbd = this.#read(names);
     if (drbd === 'tooLarge')
       return {
-        state: { drbd: 'outdated' },
+        state: { drbd: createReading('outdated') },
         exceededLimit: EXCEEDED_LIMIT,
       };
-    const state = { drbd };
+    const state = { drbd: createReading(drbd) };
     if (typeof drbd === 'string') return { state };
     return { state, events: this.#listEvents(drbd, JSON.stringify(names)) };
   }

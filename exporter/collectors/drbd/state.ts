@@ -1,9 +1,9 @@
-import type { StatusOrUnavailable } from '../../corosync/daemon.ts';
 import type { CorosyncState } from '../../corosync/state.ts';
+import type { ComponentReading } from '../../model/component.ts';
 
 /** A Corosync snapshot, extended with the state of DRBD on the local node. */
 export interface CorosyncStateWithDrbd extends CorosyncState {
-  readonly drbd: StatusOrUnavailable<DrbdState>;
+  readonly drbd: ComponentReading<DrbdState>;
   /** Set if DRBD is configured on the local node, but the running kernel cannot run it. */
   readonly drbdModuleFault?: MissingOrOldKernelModule | undefined;
 }

@@ -1,13 +1,10 @@
 import { getLocalNodeName } from '../../corosync/config.ts';
-import {
-  createMissingStatusHelperProblem,
-  detectDaemon,
-  getStatusIfAvailable,
-} from '../../corosync/daemon.ts';
 import { listCheckDefinitionsInModule } from '../../model/check.ts';
+import { getStatusIfAvailable } from '../../model/component.ts';
 import { createProblem, type Problem } from '../../model/problem.ts';
 import type { ResourceManagerState } from '../../model/service.ts';
 import type { Collector } from '../collector.ts';
+import { createMissingStatusHelperProblem, detectDaemon } from '../daemon.ts';
 import { createOutdatedStatusHelperProblem } from '../helper-problems.ts';
 import {
   evaluateServicesAndProblems,
@@ -52,8 +49,8 @@ export const pacemakerCollector: Collector<CorosyncStateWithPacemaker> = {
 function* findProblems(cluster: CorosyncStateWithPacemaker): Iterable<Problem> {
   yield* findNodesWithoutSbd(cluster);
   yield* findLostSbdDevices(cluster);
-  if (cluster.pacemaker === 'silent') yield reportUnresponsive(cluster);
-  if (cluster.pacemaker === 'unwatched')
+  if (cluster.pacemaker.noStatusReason === 'silent') yield reportUnresponsive(cluster);
+  if (cluster.pacemaker.noStatusReason === 'unwatched')
     yield createMissingStatusHelperProblem(PACEMAKER_DAEMON_IDENTIFIERS, cluster);
 
   const state = getStatusIfAvailable(cluster.pacemaker);

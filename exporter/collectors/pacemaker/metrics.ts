@@ -1,4 +1,4 @@
-import { getStatusIfAvailable, isDaemonResponding } from '../../corosync/daemon.ts';
+import { getStatusIfAvailable, isDaemonResponding } from '../../model/component.ts';
 import type { MetricDefinition, Sample } from '../../model/metric.ts';
 import type { ResourceManagerEvent } from '../../model/service.ts';
 import {
@@ -222,7 +222,7 @@ function sampleLastEvents(
       event,
     ]),
   );
-  return Array.from(latest.values(), ({ time, kind, ...labels }) => [
+  return Array.from(latest.values(), ({ time, kind, task, ...labels }) => [
     labels,
     time / 1000,
   ]);

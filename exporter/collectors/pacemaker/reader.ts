@@ -1,13 +1,13 @@
-import {
-  classifyDaemonWithoutStatus,
-  type MonitoredDaemonDescriptor,
-  type StatusOrUnavailable,
-} from '../../corosync/daemon.ts';
 import type { CorosyncState } from '../../corosync/state.ts';
 import { keepsQuorumWithoutNode } from '../../corosync/votequorum.ts';
+import { createReading, UNKNOWN_COMPONENT } from '../../model/component.ts';
 import type { ExceededInputLimit } from '../../model/limit.ts';
 import { memoizeLast } from '../../util/memoize.ts';
 import type { ComponentStatusReader, ComponentStatusReadResult } from '../collector.ts';
+import {
+  classifyDaemonWithoutStatus,
+  type MonitoredDaemonDescriptor,
+} from '../daemon.ts';
 import { findFailoverBlockers, listResourceIdsServedOnlyByNode } from './failover.ts';
 import type { NodeFailoverPrediction } from './failover-status.ts';
 import {
@@ -87,26 +87,29 @@ export class PacemakerStatusReader
   async report(
     corosync: CorosyncState,
   ): Promise<ComponentStatusReadResult<CorosyncStateWithPacemaker>> {
-    if (!corosync.up) return { state: { pacemaker: 'outdated' } };
+    if (!corosync.up) return { state: { pacemaker: UNKNOWN_COMPONENT } };
     const status = this.#readFile('status');
     const configuration = status && this.#readFile('configuration');
     const isTooLarge = status?.isTooLarge || configuration?.isTooLarge;
     if (status && isTooLarge && isStatusCurrent(status, corosync))
       return {
-        state: { pacemaker: 'outdated', sbd: status.sbd },
+        state: { pacemaker: createReading('outdated'), sbd: status.sbd },
         exceededLimit: EXCEEDED_LIMIT,
       };
     const reading = status
-      ? this.#readState(status, configuration?.text, corosync)
+      ? createReading(this.#readState(status, configuration?.text, corosync))
       : classifyDaemonWithoutStatus(PACEMAKER_DAEMON_IDENTIFIERS, corosync);
-    const history =
-      typeof reading === 'string' ? {} : this.#summarizeForHistory(reading);
+    const state = reading.status;
+    const history = state && this.#summarizeForHistory(state);
     // During a membership change, Pacemaker reports stale data. Without the CPG groups, it
     // is unknown whether the controller that produced the status still runs.
     if (corosync.syncing || (status?.controllerPid && !corosync.groups))
-      return { ...history, state: { pacemaker: 'outdated' } };
+      return {
+        ...history,
+        state: { pacemaker: status ? createReading('outdated') : UNKNOWN_COMPONENT },
+      };
     const isCurrent = status !== undefined && status.ageMs < MAX_STATUS_AGE_MS;
-    const hasState = status !== undefined && typeof reading !== 'string';
+    const hasState = status !== undefined && state !== undefined;
     return {
       ...history,
       state: {
@@ -114,7 +117,7 @@ export class PacemakerStatusReader
         sbd: isCurrent ? status.sbd : undefined,
         ...(hasState && this.#readSettings()),
       },
-      ...(hasState && this.#readPrediction(status, reading, corosync)),
+      ...(hasState && this.#readPrediction(status, state, corosync)),
     };
   }
 
@@ -130,7 +133,7 @@ export class PacemakerStatusReader
     status: StatusFileWithLiveness,
     configuration: string | undefined,
     corosync: CorosyncState,
-  ): StatusOrUnavailable<PacemakerState> {
+  ): PacemakerState | 'silent' {
     if (!isStatusCurrent(status, corosync)) return 'silent';
     const { localId } = corosync;
     const state = this.#parse(

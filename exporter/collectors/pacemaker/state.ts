@@ -1,11 +1,11 @@
-import type { StatusOrUnavailable } from '../../corosync/daemon.ts';
 import type { CorosyncState } from '../../corosync/state.ts';
+import type { ComponentReading } from '../../model/component.ts';
 import type { ResourceManagerEvent } from '../../model/service.ts';
 import type { ResourceObstacle } from './causes.ts';
 
 /** A Corosync snapshot, extended with the status of Pacemaker and SBD on the local node. */
 export interface CorosyncStateWithPacemaker extends CorosyncState {
-  readonly pacemaker: StatusOrUnavailable<PacemakerState>;
+  readonly pacemaker: ComponentReading<PacemakerState>;
   /**
    * The SBD devices configured on this node. Empty if sbd does not run here, and undefined if
    * the helper program pacemaker-status has no current status.

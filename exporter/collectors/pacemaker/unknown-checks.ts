@@ -47,14 +47,15 @@ const NEED_SIMULATION = listCheckDefinitionsInModule({
 export function listPacemakerChecksLackingData(
   cluster: CorosyncStateWithPacemaker,
 ): CheckDefinition[] {
-  const { pacemaker, groups, sbd, votes, peerReports, localId = 0 } = cluster;
-  if (pacemaker === 'absent') return [];
+  const { status: pacemaker, isInstalled, noStatusReason } = cluster.pacemaker;
+  const { groups, sbd, votes, peerReports, localId = 0 } = cluster;
+  if (isInstalled === false) return [];
   const unknown: CheckDefinition[] = [];
   if (!groups) unknown.push(PacemakerSbdDown, PacemakerSbdMissing);
   if (!sbd) unknown.push(PacemakerSbdCannotFence, PacemakerSbdDeviceDown);
-  if (typeof pacemaker === 'string') {
-    if (pacemaker !== 'silent') unknown.push(PacemakerDown);
-    if (pacemaker === 'outdated') unknown.push(CorosyncExporterHelperMissing);
+  if (!pacemaker) {
+    if (noStatusReason !== 'silent') unknown.push(PacemakerDown);
+    if (noStatusReason === 'outdated') unknown.push(CorosyncExporterHelperMissing);
     return [...unknown, ...NEED_STATUS];
   }
   if (pacemaker.isSimulationPending || !cluster.crmVerifyErrors)

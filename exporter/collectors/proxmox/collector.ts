@@ -1,16 +1,13 @@
 import { getLocalNodeName } from '../../corosync/config.ts';
 import {
-  createMissingStatusHelperProblem,
-  detectDaemon,
-  getStatusIfAvailable,
-} from '../../corosync/daemon.ts';
-import {
   type CheckDefinition,
   listCheckDefinitionsInModule,
 } from '../../model/check.ts';
+import { getStatusIfAvailable } from '../../model/component.ts';
 import { createProblem, type Problem } from '../../model/problem.ts';
 import type { ResourceManagerState } from '../../model/service.ts';
 import type { Collector } from '../collector.ts';
+import { createMissingStatusHelperProblem, detectDaemon } from '../daemon.ts';
 import { CorosyncExporterHelperMissing } from '../helper-checks.ts';
 import * as checks from './checks.ts';
 import { isClusterFilesystemStale, PMXCFS_DAEMON_IDENTIFIERS } from './daemon.ts';
@@ -49,17 +46,17 @@ function listSubjects({ proxmox }: CorosyncStateWithProxmox): readonly string[] 
 }
 
 function findProblems(cluster: CorosyncStateWithProxmox): Iterable<Problem> {
-  const { proxmox } = cluster;
-  if (typeof proxmox !== 'string')
+  const { status: proxmox, noStatusReason } = cluster.proxmox;
+  if (proxmox)
     return [
       ...findHaProblems(proxmox, collectQuorumAndPeerReports(cluster, proxmox)),
       ...findUnmanagedGuestsOnFailedNodes(proxmox, cluster),
       ...findGuestsNotRestartedAfterNodeFailure(proxmox, cluster.interruptedGuestIds),
       ...findSettingsSlowerThanHaWatchdog(proxmox, cluster),
     ];
-  if (proxmox === 'unwatched')
+  if (noStatusReason === 'unwatched')
     return [createMissingStatusHelperProblem(PMXCFS_DAEMON_IDENTIFIERS, cluster)];
-  return proxmox === 'silent' ? [reportUnreadableStatus(cluster)] : [];
+  return noStatusReason === 'silent' ? [reportUnreadableStatus(cluster)] : [];
 }
 
 function reportUnreadableStatus(cluster: CorosyncStateWithProxmox): Problem {
@@ -86,11 +83,12 @@ function reportUnreadableStatus(cluster: CorosyncStateWithProxmox): Problem {
 function findUnknownChecks(
   cluster: CorosyncStateWithProxmox,
 ): readonly CheckDefinition[] {
-  const { proxmox } = cluster;
-  if (proxmox === 'absent') return [];
-  if (proxmox === 'outdated') return [...allChecks, CorosyncExporterHelperMissing];
+  const { status: proxmox, isInstalled, noStatusReason } = cluster.proxmox;
+  if (isInstalled === false) return [];
+  if (noStatusReason === 'outdated')
+    return [...allChecks, CorosyncExporterHelperMissing];
   // Corosync alone shows whether /etc/pve is stale.
-  if (typeof proxmox === 'string')
+  if (!proxmox)
     return allChecks.filter((check) => check !== checks.ProxmoxClusterFilesystemStale);
   const { keepsQuorumWithout } = collectQuorumAndPeerReports(cluster, proxmox);
   const areVotesKnown = proxmox.nodes.every(

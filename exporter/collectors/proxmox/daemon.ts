@@ -1,5 +1,5 @@
 import { type CpgGroupsState, findNodesInGroup } from '../../corosync/cpg-groups.ts';
-import type { MonitoredDaemonDescriptor } from '../../corosync/daemon.ts';
+import type { MonitoredDaemonDescriptor } from '../daemon.ts';
 
 /** Identifies pmxcfs, the daemon behind /etc/pve, in Corosync and in systemd. */
 export const PMXCFS_DAEMON_IDENTIFIERS: MonitoredDaemonDescriptor = {

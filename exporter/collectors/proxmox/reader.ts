@@ -1,13 +1,15 @@
-import { readFileSync, statSync } from 'node:fs';
-import {
-  classifyDaemonWithoutStatus,
-  type StatusOrUnavailable,
-} from '../../corosync/daemon.ts';
+import { existsSync, readFileSync, statSync } from 'node:fs';
 import type { CorosyncState } from '../../corosync/state.ts';
+import {
+  type ComponentReading,
+  createReading,
+  NOT_INSTALLED,
+} from '../../model/component.ts';
 import type { ExceededInputLimit } from '../../model/limit.ts';
 import { groupBy } from '../../util/group-by.ts';
 import { memoizeLast } from '../../util/memoize.ts';
 import type { ComponentStatusReader, ComponentStatusReadResult } from '../collector.ts';
+import { classifyDaemonWithoutStatus, detectDaemon } from '../daemon.ts';
 import { LargeStatusFileWatcher } from '../large-file-watcher.ts';
 import { isClusterFilesystemStale, PMXCFS_DAEMON_IDENTIFIERS } from './daemon.ts';
 import { deriveGuestEvents } from './events.ts';
@@ -64,6 +66,8 @@ export class ProxmoxHaStatusReader
    */
   #text = '';
   #lastState: ProxmoxState | undefined;
+  /** Whether Proxmox VE is installed, from the last read that could tell. */
+  #isInstalled: boolean | undefined;
   #parseGuests = createHaGuestListParser();
   /**
    * Parses the configuration part of the status file, and reuses the result while that text
@@ -93,22 +97,24 @@ export class ProxmoxHaStatusReader
       cluster.membershipStats,
       this.#lastState,
     );
-    const proxmox = this.#takeReading(cluster);
-    this.#lastCluster = typeof proxmox === 'string' ? undefined : cluster;
-    if (proxmox === 'tooLarge')
+    const reading = this.#takeReading(cluster);
+    this.#isInstalled = reading === 'tooLarge' || reading.isInstalled;
+    this.#lastCluster = reading !== 'tooLarge' && reading.status ? cluster : undefined;
+    if (reading === 'tooLarge')
       return {
-        state: { proxmox: 'outdated', lastProxmox: this.last },
+        state: { proxmox: createReading('outdated'), lastProxmox: this.last },
         exceededLimit: EXCEEDED_LIMIT,
       };
     const isPveUnmounted =
-      proxmox === 'silent' && EMPTY_MEMBERS_SECTION.test(this.#text);
+      reading.noStatusReason === 'silent' && EMPTY_MEMBERS_SECTION.test(this.#text);
     const state = {
-      proxmox,
+      proxmox: reading,
       lastProxmox: this.last,
       interruptedGuestIds,
       isPveUnmounted,
     };
-    if (typeof proxmox === 'string') return { state };
+    const proxmox = reading.status;
+    if (!proxmox) return { state };
     const running = this.#groupRunningGuests(proxmox.guests);
     const places = proxmox.nodes
       .filter((node) => node.online)
@@ -179,19 +185,34 @@ export class ProxmoxHaStatusReader
     }
   }
 
-  #takeReading(cluster: CorosyncState): StatusOrUnavailable<ProxmoxState> | 'tooLarge' {
+  #takeReading(cluster: CorosyncState): ComponentReading<ProxmoxState> | 'tooLarge' {
     const { quorum, syncing, members } = cluster;
     // /etc/pve accepts no writes without quorum, or during a membership change.
-    if (!quorum?.quorate || syncing) return 'outdated';
+    if (!quorum?.quorate || syncing) return this.#detectWithoutStatus(cluster);
     if (isClusterFilesystemStale(cluster)) {
       // The file still shows whether /etc/pve is mounted at all.
       this.#readWithoutEvents(members ?? []);
-      return 'silent';
+      return createReading('silent');
     }
     const reading = this.read(members);
+    if (reading === 'tooLarge') return reading;
     return reading === 'absent'
       ? classifyDaemonWithoutStatus(PMXCFS_DAEMON_IDENTIFIERS, cluster)
-      : reading;
+      : createReading(reading);
+  }
+
+  /**
+   * Finds out whether Proxmox VE is installed while its status would be stale. The last answer
+   * holds while the CPG groups are unknown, because a membership change installs nothing.
+   */
+  #detectWithoutStatus(cluster: CorosyncState): ComponentReading<never> {
+    const isInstalled =
+      existsSync(this.#path) ||
+      (detectDaemon(PMXCFS_DAEMON_IDENTIFIERS, cluster).isInstalled ??
+        this.#isInstalled);
+    return isInstalled === false
+      ? NOT_INSTALLED
+      : { isInstalled, noStatusReason: 'outdated' };
   }
 
   /**

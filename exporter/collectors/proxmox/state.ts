@@ -1,10 +1,10 @@
-import type { StatusOrUnavailable } from '../../corosync/daemon.ts';
 import type { CorosyncState } from '../../corosync/state.ts';
+import type { ComponentReading } from '../../model/component.ts';
 import type { ResourceManagerEvent } from '../../model/service.ts';
 
 /** A cluster snapshot that includes the state of Proxmox VE. */
 export interface CorosyncStateWithProxmox extends CorosyncState {
-  readonly proxmox: StatusOrUnavailable<ProxmoxState>;
+  readonly proxmox: ComponentReading<ProxmoxState>;
   /**
    * The last state that could be read, without its guests, which may have moved since. It
    * shows whether the watchdog is armed, which does not change when quorum is lost.

@@ -4,7 +4,7 @@ import type {
   DrbdResource,
   VolumeReplica,
 } from '../../collectors/drbd/state.ts';
-import type { StatusOrUnavailable } from '../../corosync/daemon.ts';
+import type { NoStatusReason } from '../../model/component.ts';
 
 /** The value of `drbd` in /api/v1/state while DRBD responds. */
 export interface DrbdApiV1Json {
@@ -47,10 +47,11 @@ const CONNECTIONS_V1: Readonly<
 };
 
 /** Returns the DRBD part of /api/v1/state, with the keys and values of release 0.6.0. */
-export function serializeDrbdForApiV1({ drbd }: CorosyncStateWithDrbd): {
-  readonly drbd: StatusOrUnavailable<DrbdApiV1Json>;
+export function serializeDrbdForApiV1({ drbd: reading }: CorosyncStateWithDrbd): {
+  readonly drbd: DrbdApiV1Json | NoStatusReason | 'absent';
 } {
-  if (typeof drbd === 'string') return { drbd };
+  const drbd = reading.status;
+  if (!drbd) return { drbd: reading.noStatusReason ?? 'absent' };
   const resources = drbd.resources.map((each) =>
     serializeResource(each, drbd.localNode),
   );

@@ -7,7 +7,7 @@ import type {
   PacemakerState,
   SimulatedResourceRisk,
 } from '../../collectors/pacemaker/state.ts';
-import { getStatusIfAvailable, isDaemonResponding } from '../../corosync/daemon.ts';
+import { getStatusIfAvailable, isDaemonResponding } from '../../model/component.ts';
 import type { ResourceManagerEvent } from '../../model/service.ts';
 
 // The types below are the frozen JSON of /api/v1/state. An undefined value omits its key.

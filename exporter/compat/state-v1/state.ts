@@ -1,6 +1,6 @@
-import { getStatusIfAvailable, isDaemonResponding } from '../../corosync/daemon.ts';
 import { serializePeerReportsV1 } from '../../formats/peer-messages.ts';
 import type { ClusterState, HealthCheckSettings } from '../../health/state.ts';
+import { getStatusIfAvailable, isDaemonResponding } from '../../model/component.ts';
 import { isEventListedInStateV1 } from '../../model/legacy-event.ts';
 import { dedupeByLegacyLabels, serializeLegacyAlert } from '../phrases.ts';
 import { serializeCorosyncStateV1 } from './corosync.ts';

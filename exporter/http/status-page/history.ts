@@ -1,4 +1,3 @@
-import { getStatusIfAvailable } from '../../corosync/daemon.ts';
 import type { ClusterState } from '../../health/state.ts';
 import { MAX_NAMED_SERVICES, type ServiceDowntime } from '../../history/downtime.ts';
 import {
@@ -7,6 +6,7 @@ import {
   type Incident,
   type IncidentTimelineEntry,
 } from '../../history/incidents.ts';
+import { getStatusIfAvailable } from '../../model/component.ts';
 import { formatDuration } from '../../model/event.ts';
 import type { ResourceManagerState } from '../../model/service.ts';
 import { type Html, html } from './html.ts';

@@ -60,9 +60,7 @@ test('a file of many pieces yields every resource, whatever its names and layout
       const json = JSON.stringify(resources, undefined, indent);
       writeHelperOutput(`${'s'.repeat(preambleLength)}\n${json}`);
       const { drbd } = readClusterState();
-      expect(
-        typeof drbd === 'object' && drbd.resources.map((each) => each.name),
-      ).toEqual(names);
+      expect(drbd.status?.resources.map((each) => each.name)).toEqual(names);
     }),
     { seed: 1, numRuns: scaleRuns(10) },
   );
@@ -86,7 +84,7 @@ slowTest(
       await stopDrbdHelper();
       writeFileSync(helperOutputFile, text);
       vi.mocked(parseDrbdResource).mockClear();
-      expect(reader.report(buildCluster()).state?.drbd).toMatchObject({
+      expect(reader.report(buildCluster()).state?.drbd?.status).toMatchObject({
         resources: { length: 200 },
       });
       return vi.mocked(parseDrbdResource).mock.calls.length;
@@ -118,13 +116,13 @@ test('a file that is being written does not make DRBD look unresponsive', () => 
   const setAge = (seconds: number) =>
     utimesSync(helperOutputFile, 0, Date.now() / 1000 - seconds);
   writeHelperOutput(buildResources(1));
-  const complete = readDrbd();
+  const complete = readDrbd()?.status;
   writeFileSync(helperOutputFile, '2\n[{"na');
   // A time in the future keeps the file new, however slow this machine is.
   setAge(-20);
-  expect(readDrbd()).toBe(complete);
+  expect(readDrbd()?.status).toBe(complete);
   setAge(3);
-  expect(readDrbd()).toBe('silent');
+  expect(readDrbd()?.noStatusReason).toBe('silent');
 });
 
 test.each([

@@ -130,7 +130,7 @@ test('a primary without quorum does not suggest demoting its peers', () => {
 test('a node whose peers all have no vote, as at a remote site, is not needed for quorum', () => {
   const votes = { needed: 'majority', complete: 'off', without: [1, 2] };
   const resource = { ...buildDrbdResource({ node2: {}, node3: {} }), votes };
-  expect(buildDrbdCluster(resource).drbd).toMatchObject({
+  expect(buildDrbdCluster(resource).drbd.status).toMatchObject({
     resources: [{ quorum: { requiredNodes: [] } }],
   });
 });

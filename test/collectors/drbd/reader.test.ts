@@ -38,7 +38,7 @@ test('an unchanged file is read only once', () => {
   writeHelperOutput([buildDrbdResource({ node2: {} })]);
   setFileAge(1);
   vi.mocked(openSync).mockClear();
-  expect(scrape().drbd).toBe(scrape().drbd);
+  expect(scrape().drbd.status).toBe(scrape().drbd.status);
   expect(
     vi.mocked(openSync).mock.calls.filter(([path]) => path === helperOutputFile),
   ).toHaveLength(1);
@@ -63,7 +63,7 @@ test('a change that keeps the size of the file is noticed at once', () => {
   const scrape = createScraper();
   for (const name of ['aa', 'bb', 'cc', 'dd']) {
     writeHelperOutput([buildDrbdResource({}, { name })]);
-    expect(scrape().drbd).toMatchObject({ resources: [{ name }] });
+    expect(scrape().drbd.status).toMatchObject({ resources: [{ name }] });
   }
 });
 

@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { parsePacemakerStatus } from '../../../exporter/collectors/pacemaker/parse/crm-mon.ts';
 import { getCombinedResourceManagerState } from '../../../exporter/health/resource-managers.ts';
+import { createReading } from '../../../exporter/model/component.ts';
 import {
   expectState as readFrom,
   startProxmoxHelper,
@@ -34,7 +35,10 @@ test('a Pacemaker service lists its DRBD resources, and the page shows the age o
   const behind = { connection: 'Connecting', outOfSync: 8, since };
   const stateWith = (peer: PeerOptions) => {
     const resource = buildDrbdResource({ node1: peer }, { name: 'r0' });
-    return { ...buildDrbdCluster(resource, { localId: 2 }), pacemaker };
+    return {
+      ...buildDrbdCluster(resource, { localId: 2 }),
+      pacemaker: createReading(pacemaker),
+    };
   };
   const state = stateWith(behind);
   const found = getCombinedResourceManagerState(state).services.map(

@@ -14,8 +14,8 @@ const web: HaService = {
 };
 
 function predictStatus(resource: object, service = web, localId = 1): HaServiceStatus {
-  const { drbd } = buildDrbdCluster(resource, { localId });
-  if (typeof drbd === 'string') throw new Error(`DRBD is ${drbd}`);
+  const drbd = buildDrbdCluster(resource, { localId }).drbd.status;
+  if (!drbd) throw new Error('DRBD has no status');
   return warnIfFailoverLacksUpToDateReplica(service, drbd).status;
 }
 

@@ -9,8 +9,11 @@ import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
 import { createStatusFileReader } from '../../../exporter/collectors/pacemaker/helper-client.ts';
 import { PacemakerStatusReader } from '../../../exporter/collectors/pacemaker/reader.ts';
-import { isDaemonResponding } from '../../../exporter/corosync/daemon.ts';
 import { evaluateChecks } from '../../../exporter/health/evaluate.ts';
+import {
+  isDaemonResponding,
+  NOT_INSTALLED,
+} from '../../../exporter/model/component.ts';
 import { decideReboot } from '../../../exporter/reboot/blockers.ts';
 import { buildCluster } from '../../support/states.ts';
 import { tempDir } from '../../support/temp-dir.ts';
@@ -20,7 +23,7 @@ test('a status that is stale or truncated is rejected, even if the clock jumps',
   const pacemaker = new PacemakerStatusReader(createStatusFileReader(tempDir));
   const up = async () => {
     const { state } = await pacemaker.report(buildCluster());
-    return isDaemonResponding(state?.pacemaker ?? 'absent');
+    return isDaemonResponding(state?.pacemaker ?? NOT_INSTALLED);
   };
   const write = (text: string, age: number) => {
     for (const [name, content] of [

@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import { parsePacemakerStatus } from '../../../exporter/collectors/pacemaker/parse/crm-mon.ts';
 import type { PacemakerState } from '../../../exporter/collectors/pacemaker/state.ts';
 import { serializePacemakerForApiV1 } from '../../../exporter/compat/state-v1/pacemaker.ts';
+import { createReading } from '../../../exporter/model/component.ts';
 import { loadState } from './situation.ts';
 
 // Checks the fields that /api/v1/state has had since release 0.5.0, under their released keys.
@@ -44,7 +45,9 @@ const status = `<pacemaker-result>
 </pacemaker-result>`;
 
 function serialize(pacemaker: PacemakerState | undefined) {
-  const keys = serializePacemakerForApiV1({ pacemaker: pacemaker ?? 'absent' });
+  const keys = serializePacemakerForApiV1({
+    pacemaker: createReading(pacemaker ?? 'silent'),
+  });
   if (keys.pacemaker === undefined) throw new Error('The status has no nodes');
   return keys.pacemaker;
 }

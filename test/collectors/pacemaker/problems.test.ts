@@ -1,3 +1,4 @@
+import { type NoStatusReason } from '../../../exporter/model/component.ts';
 import { afterEach, describe, expect, test, vi } from 'vitest';
 import { pacemakerCollector } from '../../../exporter/collectors/pacemaker/collector.ts';
 import { parsePacemakerStatus } from '../../../exporter/collectors/pacemaker/parse/crm-mon.ts';
@@ -414,7 +415,7 @@ describe('SBD', () => {
 });
 
 describe('unknown checks', () => {
-  const listUnknown = (pacemaker: ClusterState['pacemaker']) =>
+  const listUnknown = (pacemaker: PacemakerState | NoStatusReason | 'absent') =>
     pacemakerCollector
       .findUnknownChecks?.(
         buildCluster({ pacemaker, groups: [], sbd: [], crmVerifyErrors: [] }),

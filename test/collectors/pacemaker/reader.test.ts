@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { PacemakerStatusReader } from '../../../exporter/collectors/pacemaker/reader.ts';
 import { createDemoCorosync } from '../../../exporter/demo/scenario.ts';
+import { createReading, NOT_INSTALLED } from '../../../exporter/model/component.ts';
 import { describeEvent } from '../../../exporter/model/event.ts';
 import { ClusterMonitor } from '../../../exporter/monitor/cluster-monitor.ts';
 import { buildCluster } from '../../support/states.ts';
@@ -18,7 +19,7 @@ test('a failover prediction is used only with the status that it was made for', 
     ).report(buildCluster());
   };
   expect((await read('1', '1')).blockedResources).toEqual(['vip', 'nginx']);
-  expect((await read('2', '1')).state?.pacemaker).toBeTypeOf('object');
+  expect((await read('2', '1')).state?.pacemaker?.status).toBeTypeOf('object');
   expect((await read('2', '1')).blockedResources).toBeUndefined();
 });
 
@@ -47,10 +48,12 @@ test('a brief duplicate is recorded in the history exactly once', async () => {
 test('a running Pacemaker without a helper is unmonitored, not absent', async () => {
   const pacemaker = new PacemakerStatusReader(() => undefined);
   const groups = [{ name: 'crmd', members: { 2: 1 } }];
-  expect((await pacemaker.report(buildCluster({ groups }))).state?.pacemaker).toBe(
-    'unwatched',
+  expect((await pacemaker.report(buildCluster({ groups }))).state?.pacemaker).toEqual(
+    createReading('unwatched'),
   );
-  expect((await pacemaker.report(buildCluster())).state?.pacemaker).toBe('absent');
+  expect((await pacemaker.report(buildCluster())).state?.pacemaker).toEqual(
+    NOT_INSTALLED,
+  );
 });
 
 test('Pacemaker does not count as up until it has joined the cluster', async () => {
@@ -61,7 +64,7 @@ test('Pacemaker does not count as up until it has joined the cluster', async () 
   const { state } = await new PacemakerStatusReader(
     createHelperOutput(() => text),
   ).report(buildCluster());
-  expect(state?.pacemaker).toBe('silent');
+  expect(state?.pacemaker?.noStatusReason).toBe('silent');
 });
 
 test.each([
@@ -93,7 +96,7 @@ test.each([
     controllerPid: 7,
   }));
   const reading = (await pacemaker.report(buildCluster({ groups }))).state?.pacemaker;
-  expect(typeof reading === 'string' ? reading : typeof reading).toBe(expected);
+  expect(reading?.noStatusReason ?? typeof reading?.status).toBe(expected);
 });
 
 test.each([
@@ -105,7 +108,8 @@ test.each([
     const reader = new PacemakerStatusReader(
       createHelperOutput(() => readRecordedXml('healthy-status') + comment),
     );
-    const read = async () => (await reader.report(buildCluster())).state?.pacemaker;
+    const read = async () =>
+      (await reader.report(buildCluster())).state?.pacemaker?.status;
     const first = await read();
     expect(first).toBeTypeOf('object');
     expect(await read()).toBe(first);

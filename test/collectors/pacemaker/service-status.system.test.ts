@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { serializePacemakerForApiV1 } from '../../../exporter/compat/state-v1/pacemaker.ts';
+import { createReading } from '../../../exporter/model/component.ts';
 import { expectedStatus, formatIdentity } from './assess.ts';
 import { type Attributes, clone, group, primitive, Scheduler } from './scheduler.ts';
 
@@ -493,7 +494,8 @@ test('/api/v1/state shows capacities, tickets and why a resource is unmanaged', 
     constraints: '<rsc_ticket id="needs" rsc="db" ticket="site"/>',
   });
   expect(
-    serializePacemakerForApiV1({ pacemaker: cluster.readState() }).pacemaker,
+    serializePacemakerForApiV1({ pacemaker: createReading(cluster.readState()) })
+      .pacemaker,
   ).toMatchObject({
     nodes: [{ capacity: { memory: 64 } }, { capacity: { memory: 64 } }],
     resources: [

@@ -1,3 +1,4 @@
+import { createReading, NOT_INSTALLED } from '../../../exporter/model/component.ts';
 import { writeFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { proxmoxCollector } from '../../../exporter/collectors/proxmox/collector.ts';
@@ -49,10 +50,10 @@ test('a stale copy of /etc/pve is reported, and its content is ignored', () => {
 
 test('an unresponsive or missing helper is reported', () => {
   const cluster = takeSnapshot([1, 2, 3], oneGuest);
-  expect(listProblemIds({ ...cluster, proxmox: 'silent' })).toEqual([
+  expect(listProblemIds({ ...cluster, proxmox: createReading('silent') })).toEqual([
     'ProxmoxHaDown/unresponsive node1',
   ]);
-  expect(listProblemIds({ ...cluster, proxmox: 'unwatched' })).toEqual([
+  expect(listProblemIds({ ...cluster, proxmox: createReading('unwatched') })).toEqual([
     'CorosyncExporterHelperMissing Proxmox VE node1',
   ]);
 });
@@ -60,9 +61,9 @@ test('an unresponsive or missing helper is reported', () => {
 test('a check without the data that it needs is unknown, not passing', () => {
   const cluster = takeSnapshot([1, 2, 3], oneGuest);
   expect(listUnknownIds(cluster)).toEqual([]);
-  expect(listUnknownIds({ ...cluster, proxmox: 'absent' })).toEqual([]);
-  for (const proxmox of ['silent', 'unwatched', 'outdated'] as const)
-    expect(listUnknownIds({ ...cluster, proxmox })).toContain('ProxmoxGuestDown');
+  expect(listUnknownIds({ ...cluster, proxmox: NOT_INSTALLED })).toEqual([]);
+  for (const reason of ['silent', 'unwatched', 'outdated'] as const)
+    expect(listUnknownIds({ ...cluster, proxmox: createReading(reason) })).toContain('ProxmoxGuestDown');
   expect(listUnknownIds({ ...cluster, votes: undefined })).toContain(
     'ProxmoxNoQuorumMargin',
   );

@@ -45,7 +45,7 @@ test('an oversized file names the limit, and is not blamed on Proxmox VE', () =>
   publishGuests('node1');
   truncateSync(file, 100 * 2 ** 20);
   expect(new ProxmoxHaStatusReader(file).report(buildCluster())).toMatchObject({
-    state: { proxmox: 'outdated' },
+    state: { proxmox: { noStatusReason: 'outdated' } },
     exceededLimit: { input: 'Proxmox VE status', blocksReboots: true },
   });
 });

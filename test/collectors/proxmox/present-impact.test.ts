@@ -137,7 +137,7 @@ function explainGuestsAfterReturn(
     failureAgeSeconds,
   });
   const problems = findGuestsNotRestartedAfterNodeFailure(
-    proxmox as ProxmoxState,
+    proxmox?.status as ProxmoxState,
     interruptedGuestIds,
   );
   return Array.from(problems, ({ cause }) => cause);

@@ -1,6 +1,8 @@
 import { rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
+import { getLinkLatencyLimit } from '../../../exporter/collectors/links/quality/limits.ts';
 import { ProxmoxHaStatusReader } from '../../../exporter/collectors/proxmox/reader.ts';
+import { buildCluster } from '../../support/states.ts';
 import { file, formatHelperOutput, status, THREE_GUESTS } from './pve.ts';
 
 const complete = formatHelperOutput(status(THREE_GUESTS));
@@ -22,4 +24,39 @@ test('an expired file means unresponsive, and a missing one means absent', () =>
   expect(reader.read()).toBe('silent');
   rmSync(file);
   expect(reader.read()).toBe('absent');
+});
+
+test.each([
+  ['without Proxmox VE', {}, 'tokenTimeout'],
+  ['with Proxmox VE', { 1: 1 }, 'proxmox'],
+])(
+  'a cluster %s keeps its latency limit when it loses quorum',
+  (_, members, source) => {
+    rmSync(file, { force: true });
+    const reader = new ProxmoxHaStatusReader(file);
+    const groups = [{ name: 'pve_dcdb_v1', members }];
+    const sources = [{ groups }, { syncing: true }, { groups, absent: [2, 3] }]
+      .map((options) => buildCluster(options))
+      .map(
+        (cluster) =>
+          getLinkLatencyLimit({ ...cluster, ...reader.report(cluster).state })?.source,
+      );
+    expect(sources).toEqual([source, source, source]);
+  },
+);
+
+test("without quorum and CPG groups, only the helper's file shows that Proxmox VE is installed", () => {
+  const cluster = buildCluster({ absent: [2, 3] });
+  const read = () => ({
+    ...cluster,
+    ...new ProxmoxHaStatusReader(file).report(cluster).state,
+  });
+  writeFileSync(file, complete);
+  expect(read().proxmox).toEqual({ isInstalled: true, noStatusReason: 'outdated' });
+  rmSync(file);
+  expect(read().proxmox).toEqual({
+    isInstalled: undefined,
+    noStatusReason: 'outdated',
+  });
+  expect(getLinkLatencyLimit(read())).toBeUndefined();
 });

@@ -1,9 +1,9 @@
-import type { StatusOrUnavailable } from '../../../corosync/daemon.ts';
 import type { CorosyncState } from '../../../corosync/state.ts';
+import { type ComponentReading, NOT_INSTALLED } from '../../../model/component.ts';
 
 /** A Corosync snapshot that also says whether the cluster runs Proxmox VE. */
 export interface CorosyncStateWithPlatform extends CorosyncState {
-  readonly proxmox?: StatusOrUnavailable<object>;
+  readonly proxmox?: ComponentReading;
 }
 
 /** The longest acceptable round trip between two nodes, and the reason for that limit. */
@@ -26,10 +26,11 @@ const ROUND_TRIPS_PER_TOKEN_TIMEOUT = 20;
 
 /** Returns the latency limit of the cluster's platform. Undefined if it is unknown. */
 export function getLinkLatencyLimit({
-  proxmox = 'absent',
+  proxmox = NOT_INSTALLED,
   configuration,
 }: CorosyncStateWithPlatform): LinkLatencyLimit | undefined {
-  if (proxmox !== 'absent')
+  if (proxmox.isInstalled === undefined) return undefined;
+  if (proxmox.isInstalled)
     return { seconds: PROXMOX_MAX_ROUND_TRIP_SECONDS, source: 'proxmox' };
   const tokenSeconds = configuration?.tokenTimeoutSeconds;
   return tokenSeconds

@@ -1,8 +1,14 @@
-import { CorosyncExporterHelperMissing } from '../collectors/helper-checks.ts';
-import { explainMissingStatusHelper } from '../collectors/helper-problems.ts';
+import { getLocalNodeName } from '../corosync/config.ts';
+import { type CpgGroupsState, findNodesInGroup } from '../corosync/cpg-groups.ts';
+import {
+  type ComponentReading,
+  createReading,
+  NOT_INSTALLED,
+  UNKNOWN_COMPONENT,
+} from '../model/component.ts';
 import { createProblem, type Problem } from '../model/problem.ts';
-import { getLocalNodeName } from './config.ts';
-import { type CpgGroupsState, findNodesInGroup } from './cpg-groups.ts';
+import { CorosyncExporterHelperMissing } from './helper-checks.ts';
+import { explainMissingStatusHelper } from './helper-problems.ts';
 
 /**
  * The names that identify cluster software running on top of Corosync, such as Pacemaker: its
@@ -23,57 +29,26 @@ export interface MonitoredDaemonDescriptor {
 }
 
 /**
- * The status of a daemon, or the reason why it is not available:
- *
- * - `absent`: the daemon does not run in this cluster.
- * - `unwatched`: the daemon runs, but no helper publishes its status, or its collector is
- *   disabled.
- * - `silent`: the daemon should respond on this node, but does not.
- * - `outdated`: Corosync does not respond fully, or a membership change is in progress.
- *   The daemon may not have noticed that yet, so its status is stale.
- */
-export type StatusOrUnavailable<State> =
-  | 'absent'
-  | 'unwatched'
-  | 'silent'
-  | 'outdated'
-  | State;
-
-/**
- * Returns a daemon's status object, or undefined if the value is only a reason why the status
- * is unavailable, such as `absent`.
- */
-export const getStatusIfAvailable = <State extends object>(
-  reading: StatusOrUnavailable<State>,
-): State | undefined => (typeof reading === 'string' ? undefined : reading);
-
-/** Whether a daemon responds on the local node. Undefined if that is unknown. */
-export function isDaemonResponding(
-  reading: StatusOrUnavailable<object>,
-): boolean | undefined {
-  if (reading === 'silent') return false;
-  return getStatusIfAvailable(reading) && true;
-}
-
-/**
  * Says why there is no status for a daemon whose helper service has published nothing:
- * `unwatched` if the daemon's CPG group shows that it runs in the cluster, and `absent`
+ * `unwatched` if the daemon's CPG group shows that it runs in the cluster, and not installed
  * otherwise.
  */
 export const classifyDaemonWithoutStatus = (
   { group }: MonitoredDaemonDescriptor,
   state: CpgGroupsState,
-): 'unwatched' | 'absent' =>
-  findNodesInGroup(state, group).length > 0 ? 'unwatched' : 'absent';
+): ComponentReading<never> =>
+  findNodesInGroup(state, group).length > 0
+    ? createReading('unwatched')
+    : NOT_INSTALLED;
 
-/** Tells from the CPG groups whether a daemon runs. Returns `outdated` if they are unknown. */
+/** Tells from the CPG groups whether a daemon runs. That is unknown if they are. */
 export const detectDaemon = (
   daemon: MonitoredDaemonDescriptor,
   state: CpgGroupsState,
-): 'unwatched' | 'absent' | 'outdated' =>
+): ComponentReading<never> =>
   state.groups && state.configuration
     ? classifyDaemonWithoutStatus(daemon, state)
-    : 'outdated';
+    : UNKNOWN_COMPONENT;
 
 /**
  * Creates the problem for a daemon that runs, but whose status the exporter cannot read.
