@@ -1,9 +1,9 @@
+import type { CheckInputReaders } from '../corosync/check-inputs.ts';
 import type { CorosyncState } from '../corosync/state.ts';
 import type { CheckDefinition } from '../model/check.ts';
 import type { ComponentReading } from '../model/component.ts';
 import type { ExceededInputLimit } from '../model/limit.ts';
 import type { MetricDefinition } from '../model/metric.ts';
-import type { Problem } from '../model/problem.ts';
 import type {
   FailoverBlocker,
   ResourceManagerEvent,
@@ -19,7 +19,10 @@ export interface Collector<State extends CorosyncState = CorosyncState> {
   /** The value of the labels `collector` and `component`, and the key in the snapshot. */
   readonly name: string;
   readonly metrics: readonly MetricDefinition<State>[];
+  /** The health checks. Problems of equal severity are listed in this order. */
   readonly checks: readonly CheckDefinition[];
+  /** Computes the inputs of the checks that are not simply fields of the snapshot. */
+  readonly checkInputs?: CheckInputReaders<State, Record<string, unknown>>;
   /**
    * Creates the object that reads this component's state on the local node. The Corosync
    * collector has none, because Corosync is read before all other components.
@@ -30,13 +33,6 @@ export interface Collector<State extends CorosyncState = CorosyncState> {
    * disabled.
    */
   detectComponent?(corosync: CorosyncState): ComponentReading<never>;
-  /**
-   * Runs this collector's health checks and returns the failures. `manager` has the combined
-   * services and nodes of Pacemaker and Proxmox VE HA.
-   */
-  findProblems(state: State, manager: ResourceManagerState): Iterable<Problem>;
-  /** Lists the checks that cannot be evaluated now. Their alerts keep their state. */
-  findUnknownChecks?(state: State): readonly CheckDefinition[];
   /** Describes the services and nodes, if the component is a resource manager. */
   describeServices?(state: State): ResourceManagerState | undefined;
   /**

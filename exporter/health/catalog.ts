@@ -11,7 +11,13 @@ export interface ComponentHealthChecks {
 
 /** The health checks of each collector, followed by those of the exporter itself. */
 export const checksByComponent: readonly ComponentHealthChecks[] = [
-  ...collectors,
+  ...collectors.map(({ name, checks }) => ({
+    name,
+    // Several collectors find problems with their helpers, which the exporter's checks list.
+    checks: checks
+      .filter(({ id }) => !(id in helperChecks))
+      .sort((a, b) => (a.id < b.id ? -1 : Number(a.id > b.id))),
+  })),
   {
     name: 'exporter',
     checks: listCheckDefinitionsInModule({ ...helperChecks, ...exporterChecks }),

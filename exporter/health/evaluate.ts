@@ -1,6 +1,5 @@
 import { collectors, listEnabledCollectors } from '../collectors/index.ts';
 import { getProblemKey, type Problem } from '../model/problem.ts';
-import type { ResourceManagerState } from '../model/service.ts';
 import { findAlertLimitProblems } from './alert-limit.ts';
 import {
   createIsInhibitedPredicate,
@@ -9,6 +8,7 @@ import {
 import { applyAlertDelayOverrides } from './overrides.ts';
 import { findExporterProblems } from './problems.ts';
 import { getCombinedResourceManagerState } from './resource-managers.ts';
+import { runChecks, type UnknownCheck } from './run-checks.ts';
 import { sortBySeverity } from './severity.ts';
 import type { ClusterState } from './state.ts';
 
@@ -21,6 +21,8 @@ export interface HealthCheckResults {
    * be evaluated now or is inhibited by another one.
    */
   isUnknown(problem: Problem): boolean;
+  /** The checks that cannot be evaluated completely now, by their IDs. */
+  readonly unknownChecks: ReadonlyMap<string, UnknownCheck>;
   /** The errors of the snapshot's collectors, and those thrown during this evaluation. */
   readonly collectorErrors: Readonly<Record<string, string>>;
 }
@@ -35,17 +37,20 @@ export function evaluateChecks(state: ClusterState): HealthCheckResults {
     collectorErrors[collector] ??= String(error);
   };
   const manager = getCombinedResourceManagerState(state, recordError);
-  const results = runCollectorChecks(state, manager, recordError);
+  const enabled = listEnabledCollectors(state.settings.disabledCollectors);
+  const results = runChecks(enabled, state, manager);
+  const unknownChecks = new Map(results.unknownChecks);
+  // The data of a collector that has thrown an error can be incomplete.
+  for (const { name, checks } of collectors)
+    if (name in collectorErrors)
+      for (const check of checks)
+        if (!unknownChecks.has(check.id))
+          unknownChecks.set(check.id, { check, missingInputs: [] });
+  for (const [name, error] of results.errors) recordError(name, error);
   const failing = [
     ...results.failing,
     ...findExporterProblems({ ...state, collectorErrors }, manager),
   ];
-  const unknownIds = new Set([
-    ...results.unknownIds,
-    ...collectors
-      .filter(({ name }) => name in collectorErrors)
-      .flatMap(({ checks }) => checks.map(({ id }) => id)),
-  ]);
 
   const isInhibited = createIsInhibitedPredicate(failing);
   const override = (problem: Problem) =>
@@ -55,7 +60,8 @@ export function evaluateChecks(state: ClusterState): HealthCheckResults {
   const problems = delayed.concat(findAlertLimitProblems(state, delayed).map(override));
   return {
     problems: sortBySeverity(listLikelyCausesFirst(problems)),
-    isUnknown: (problem) => unknownIds.has(problem.check.id) || isInhibited(problem),
+    isUnknown: (problem) => unknownChecks.has(problem.check.id) || isInhibited(problem),
+    unknownChecks,
     collectorErrors,
   };
 }
@@ -75,26 +81,6 @@ export function listProblems(state: ClusterState): readonly Problem[] {
     return severity === problem.severity ? problem : { ...problem, severity };
   });
   return sortBySeverity(listLikelyCausesFirst(problems));
-}
-
-function runCollectorChecks(
-  state: ClusterState,
-  manager: ResourceManagerState,
-  onError: (collector: string, error: unknown) => void,
-): { failing: readonly Problem[]; unknownIds: readonly string[] } {
-  const failing: Problem[] = [];
-  const unknownIds: string[] = [];
-  for (const collector of listEnabledCollectors(state.settings.disabledCollectors)) {
-    try {
-      for (const problem of collector.findProblems(state, manager))
-        failing.push(problem);
-      for (const { id } of collector.findUnknownChecks?.(state) ?? [])
-        unknownIds.push(id);
-    } catch (error) {
-      onError(collector.name, error);
-    }
-  }
-  return { failing, unknownIds };
 }
 
 const listLikelyCausesFirst = (problems: readonly Problem[]): readonly Problem[] => [

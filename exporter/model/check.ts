@@ -1,3 +1,5 @@
+import type { CheckFinder } from './check-finder.ts';
+
 /**
  * How serious a problem is. `unknown` means that the exporter cannot see something that
  * matters, and `info` that no action is needed now.
@@ -88,6 +90,8 @@ export interface CheckDefinition<Label extends string = string> {
    * and the phrase in the label `problem`. A new check omits this.
    */
   readonly legacy?: readonly [about: string, phrase: string];
+  /** What the check needs, and how it is found. `defineCheck` sets it. */
+  readonly finder?: CheckFinder;
 }
 
 /** Declares a check, and keeps its label names in its type. */
@@ -102,6 +106,15 @@ export const defineCheck = <const Label extends string = never>(
 export type PerVariantCheckOverrides = Pick<CheckDefinition, 'summary'> &
   Partial<Omit<CheckDefinition, 'id' | 'variant' | 'severity' | 'perInstance'>>;
 
+/** The definitions of a check's variants, by their names. */
+export type VariantDefinitions<Label extends string, Variants> = {
+  readonly [Name in keyof Variants]: CheckDefinition<
+    Variants[Name] extends { labels: readonly (infer Own extends string)[] }
+      ? Own
+      : Label
+  >;
+};
+
 /**
  * Declares a check for several forms of one fault. They share one alert, because an
  * operator handles them alike, but each has its own text.
@@ -112,13 +125,7 @@ export function defineCheckVariants<
 >(
   common: Omit<CheckDefinition<Label>, 'summary'>,
   variants: Variants,
-): {
-  readonly [Name in keyof Variants]: CheckDefinition<
-    Variants[Name] extends { labels: readonly (infer Own extends string)[] }
-      ? Own
-      : Label
-  >;
-} {
+): VariantDefinitions<Label, Variants> {
   const entries = Object.entries(variants).map(([variant, own]) => [
     variant,
     { ...common, ...own, variant },
@@ -127,15 +134,17 @@ export function defineCheckVariants<
 }
 
 /**
- * Lists the health check definitions that a `checks.ts` module exports. A check that
- * distinguishes several forms of a fault has one entry for each form.
+ * Lists the health check definitions that a `checks.ts` module exports, in the order of their
+ * declarations. A check that distinguishes several forms of a fault has one entry for each form.
  */
 export function listCheckDefinitionsInModule(
   module: Readonly<
     Record<string, CheckDefinition | Readonly<Record<string, CheckDefinition>>>
   >,
 ): readonly CheckDefinition[] {
-  return Object.values(module).flatMap((entry) =>
-    typeof entry.id === 'string' ? [entry as CheckDefinition] : Object.values(entry),
-  );
+  return Object.values(module)
+    .flatMap((entry) =>
+      typeof entry.id === 'string' ? [entry as CheckDefinition] : Object.values(entry),
+    )
+    .sort((a, b) => (a.finder?.position ?? 0) - (b.finder?.position ?? 0));
 }

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { runChecks } from '../../exporter/health/run-checks.ts';
 import { corosyncCollector } from '../../exporter/corosync/collector.ts';
 import type { RunningCorosyncConfig } from '../../exporter/corosync/config.ts';
 import type { ClusterState } from '../../exporter/health/state.ts';
@@ -14,11 +15,11 @@ function explain(
   state: ClusterState,
   manager: Partial<ResourceManagerState> = {},
 ): { cause: string; command: string } {
-  const problems = corosyncCollector.findProblems(state, {
+  const problems = runChecks([corosyncCollector], state, {
     services: [],
     nodes: [],
     ...manager,
-  });
+  }).failing;
   const { cause = '', command = '' } =
     [...problems].find(({ check }) => check.id === 'CorosyncNodeWithoutQuorum') ?? {};
   return { cause, command };

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { runChecks } from '../../exporter/health/run-checks.ts';
 import { corosyncCollector } from '../../exporter/corosync/collector.ts';
 import type { RunningCorosyncConfig } from '../../exporter/corosync/config.ts';
 import {
@@ -212,7 +213,7 @@ test('a watchdog does not prevent a split brain after the expected votes were lo
   };
   const listIds = (services: typeof manager.services) =>
     Array.from(
-      corosyncCollector.findProblems(state, { ...manager, services }),
+      runChecks([corosyncCollector], state, { ...manager, services }).failing,
       ({ check }) => check.id,
     );
   expect(listIds(manager.services)).toContain('CorosyncSplitBrainRisk');

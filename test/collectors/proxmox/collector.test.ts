@@ -1,6 +1,7 @@
 import { createReading, NOT_INSTALLED } from '../../../exporter/model/component.ts';
 import { writeFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
+import { runChecks } from '../../../exporter/health/run-checks.ts';
 import { proxmoxCollector } from '../../../exporter/collectors/proxmox/collector.ts';
 import { ProxmoxHaStatusReader } from '../../../exporter/collectors/proxmox/reader.ts';
 import type { CorosyncStateWithProxmox } from '../../../exporter/collectors/proxmox/state.ts';
@@ -31,7 +32,7 @@ const listServices = (cluster: CorosyncStateWithProxmox) =>
   proxmoxCollector.describeServices?.(cluster)?.services;
 const listProblemIds = (cluster: CorosyncStateWithProxmox): readonly string[] =>
   Array.from(
-    proxmoxCollector.findProblems(cluster, { services: [], nodes: [] }),
+    runChecks([proxmoxCollector], cluster, { services: [], nodes: [] }).failing,
     identifyProblem,
   );
 const listUnknownIds = (cluster: CorosyncStateWithProxmox) =>
@@ -98,7 +99,7 @@ test("the exporter on a guest's own node decides whether its replication works",
   // node2 may run with metrics-only, so its missing report only blocks its reboot.
   const withoutReport = takeSnapshot([1, 2, 3], files, { 2: { quorate: true } });
   expect([
-    ...proxmoxCollector.findProblems(withoutReport, { services: [], nodes: [] }),
+    ...runChecks([proxmoxCollector], withoutReport, { services: [], nodes: [] }).failing,
   ]).toContainEqual(
     expect.objectContaining({
       labels: { guest: 'vm:100' },
@@ -136,7 +137,7 @@ test('an unchanged scrape reuses the services, problems and samples of 1,000 gue
     const perGuest = proxmoxCollector.metrics.filter(({ labelNames }) => labelNames);
     return [
       listServices(cluster),
-      ...proxmoxCollector.findProblems(cluster, { services: [], nodes: [] }),
+      ...runChecks([proxmoxCollector], cluster, { services: [], nodes: [] }).failing,
       ...perGuest.map((metric) => metric.read(cluster)),
     ];
   };
@@ -161,10 +162,10 @@ test.each([
   (_, files, usualNode) => {
     const findAlertingNode = (views: object) => {
       const cluster = { ...takeSnapshot([1, 2, 3], files, views), localId: 2 };
-      const problems = proxmoxCollector.findProblems(cluster, {
+      const problems = runChecks([proxmoxCollector], cluster, {
         services: [],
         nodes: [],
-      });
+      }).failing;
       return [...problems].find(({ check }) => check.id === 'ProxmoxHaDown')
         ?.alertingNode;
     };

@@ -1,0 +1,31 @@
+import type { ResourceManagerState } from '../model/service.ts';
+import { getLocalNodeName } from './config.ts';
+import type { CorosyncState } from './state.ts';
+
+/** The inputs that the checks of every collector can declare, besides the snapshot's fields. */
+interface CommonDerivedInputs {
+  /** The combined services and nodes of all resource managers. */
+  readonly manager: ResourceManagerState;
+  readonly localNodeName: string;
+}
+
+/** The inputs that a check can declare: each field of the snapshot, and the common ones. */
+export type CheckInputs<State extends CorosyncState = CorosyncState> = State &
+  CommonDerivedInputs;
+
+/**
+ * The functions that derive inputs of checks from a snapshot. Each runs at most once per
+ * evaluation, when the first check asks for its input.
+ */
+export type CheckInputReaders<State, Inputs> = {
+  readonly [Name in keyof Inputs]: {
+    // As a method, it lets one list hold collectors with different types of state.
+    read(state: State, manager: ResourceManagerState): Inputs[Name];
+  }['read'];
+};
+
+/** Derives the inputs that the checks of every collector can declare. */
+export const commonCheckInputs: CheckInputReaders<CorosyncState, CommonDerivedInputs> = {
+  manager: (_, manager) => manager,
+  localNodeName: getLocalNodeName,
+};
