@@ -1,5 +1,5 @@
-import { getLocalNodeName } from '../corosync/config.ts';
 import { type CpgGroupsState, findNodesInGroup } from '../corosync/cpg-groups.ts';
+import type { CheckDefinition } from '../model/check.ts';
 import {
   type ComponentReading,
   createReading,
@@ -7,7 +7,6 @@ import {
   UNKNOWN_COMPONENT,
 } from '../model/component.ts';
 import { createProblem, type Problem } from '../model/problem.ts';
-import { CorosyncExporterHelperMissing } from './helper-checks.ts';
 import { explainMissingStatusHelper } from './helper-problems.ts';
 
 /**
@@ -51,19 +50,24 @@ export const detectDaemon = (
     : UNKNOWN_COMPONENT;
 
 /**
- * Creates the problem for a daemon that runs, but whose status the exporter cannot read.
- * If the daemon runs on other nodes only, the problem is informational, because the
- * exporters on those nodes monitor it.
+ * Reports a daemon that runs, but whose status the exporter cannot read. If the daemon runs
+ * on other nodes only, the problem is informational, because the exporters on those nodes
+ * monitor it.
  */
-export function createMissingStatusHelperProblem(
+export function* findMissingStatusHelper(
   daemon: MonitoredDaemonDescriptor,
-  state: CpgGroupsState,
-): Problem {
-  const nodes = findNodesInGroup(state, daemon.group);
-  const runsLocally = nodes.some(({ id }) => id === state.localId);
-  return createProblem(
-    CorosyncExporterHelperMissing,
-    { software: daemon.name, node: getLocalNodeName(state) },
+  inputs: Pick<CpgGroupsState, 'groups' | 'configuration' | 'localId'> & {
+    readonly hasHelper: boolean;
+    readonly localNodeName: string;
+  },
+  check: CheckDefinition<'software' | 'node'>,
+): Iterable<Problem> {
+  if (inputs.hasHelper) return;
+  const nodes = findNodesInGroup(inputs, daemon.group);
+  const runsLocally = nodes.some(({ id }) => id === inputs.localId);
+  yield createProblem(
+    check,
+    { software: daemon.name, node: inputs.localNodeName },
     {
       ...explainMissingStatusHelper(daemon.helper),
       forSeconds: runsLocally ? undefined : Infinity,

@@ -1,11 +1,11 @@
 import { accessSync, constants } from 'node:fs';
+import type { CheckDefinition } from '../model/check.ts';
 import {
   createProblem,
   type Problem,
   type ProblemCauseCommandAndOptions,
 } from '../model/problem.ts';
 import { sh } from '../util/shell.ts';
-import { CorosyncExporterHelperOutdated } from './helper-checks.ts';
 
 /** The directory in which the privileged helpers publish their output. */
 const HELPER_DIRECTORY = '/run/corosync-exporter';
@@ -48,9 +48,10 @@ export const createOutdatedStatusHelperProblem = (
   program: string,
   unit: string,
   nodeName: string,
+  check: CheckDefinition<'helper' | 'node'>,
 ): Problem =>
   createProblem(
-    CorosyncExporterHelperOutdated,
+    check,
     { helper: program, node: nodeName },
     {
       cause: `its output lacks data that this release needs. Install the same version as the exporter, then restart ${unit}`,

@@ -35,7 +35,7 @@ export const PACEMAKER_GROUPS: ReadonlySet<string> = new Set([
 
 /** Lists the nodes that have a process in the CPG group with this name. */
 export function findNodesInGroup(
-  { groups = [], configuration }: CpgGroupsState,
+  { groups = [], configuration }: Pick<CpgGroupsState, 'groups' | 'configuration'>,
   groupName: string,
 ): readonly Node[] {
   const processCounts = groups.find(({ name }) => name === groupName)?.members ?? {};

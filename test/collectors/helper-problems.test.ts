@@ -1,7 +1,8 @@
 import { accessSync } from 'node:fs';
 import { expect, test, vi } from 'vitest';
-import { createMissingStatusHelperProblem } from '../../exporter/collectors/daemon.ts';
+import { pacemakerCollector } from '../../exporter/collectors/pacemaker/collector.ts';
 import { buildCluster } from '../support/states.ts';
+import { runCollectorChecks } from './run-collector-checks.ts';
 
 // The tests run as root, which may read any directory.
 vi.mock('node:fs', async (importOriginal) => {
@@ -9,22 +10,16 @@ vi.mock('node:fs', async (importOriginal) => {
   return { ...fs, accessSync: vi.fn(fs.accessSync) };
 });
 
-const daemon = {
-  name: 'Pacemaker',
-  group: 'crmd',
-  service: 'pacemaker',
-  helper: 'corosync-exporter-pacemaker',
-};
-
 /** Reports the missing helper while access to its directory fails with this error code. */
 function report(code: string, members: Record<number, number> = { 1: 1, 2: 1 }) {
+  const cluster = buildCluster({
+    groups: [{ name: 'crmd', members }],
+    pacemaker: 'unwatched',
+  });
   vi.mocked(accessSync).mockImplementationOnce(() => {
     throw Object.assign(new Error(code), { code });
   });
-  return createMissingStatusHelperProblem(
-    daemon,
-    buildCluster({ groups: [{ name: 'crmd', members }] }),
-  );
+  return runCollectorChecks(pacemakerCollector, cluster).failing[0];
 }
 
 test('a helper that has published nothing is to be enabled', () => {

@@ -1,14 +1,15 @@
-import { NOT_INSTALLED, UNKNOWN_COMPONENT } from '../../exporter/model/component.ts';
 import { once } from 'node:events';
 import type { Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import type { ComponentStatusReader } from '../../exporter/collectors/collector.ts';
+import { pacemakerCheckInputs } from '../../exporter/collectors/pacemaker/check-inputs.ts';
 import { pacemakerCollector } from '../../exporter/collectors/pacemaker/collector.ts';
 import { readWebConfig } from '../../exporter/config/web-config.ts';
 import { createDemoCorosync } from '../../exporter/demo/scenario.ts';
 import { AlertTracker } from '../../exporter/health/alert-tracker.ts';
 import { createExpressApp } from '../../exporter/http/app.ts';
+import { NOT_INSTALLED, UNKNOWN_COMPONENT } from '../../exporter/model/component.ts';
 import {
   ClusterMonitor,
   type MonitorOptions,
@@ -93,8 +94,8 @@ const faults: Record<
   'reader throws': (reader) => vi.spyOn(reader, 'report').mockImplementation(throwBug),
   'reader rejects': (reader) =>
     vi.spyOn(reader, 'report').mockImplementation(async () => throwBug()),
-  'findProblems throws': () =>
-    vi.spyOn(pacemakerCollector, 'findProblems').mockImplementation(throwBug),
+  'check throws': () =>
+    vi.spyOn(pacemakerCheckInputs, 'status').mockImplementation(throwBug),
   'describeServices throws': () =>
     vi.spyOn(pacemakerCollector, 'describeServices').mockImplementation(throwBug),
   'metric throws': () => {

@@ -1,21 +1,32 @@
-import { defineCheck, defineCheckVariants } from '../../model/check.ts';
+import { createCheckDefiners } from '../../model/check-finder.ts';
+import { createProblem } from '../../model/problem.ts';
 import { HOUR_SECONDS, MINUTE_SECONDS } from '../../util/time.ts';
+import {
+  CorosyncExporterHelperMissing,
+  CorosyncExporterHelperOutdated,
+} from '../helper-checks.ts';
+import {
+  createOutdatedStatusHelperProblem,
+  explainMissingStatusHelper,
+} from '../helper-problems.ts';
+import type { DrbdCheckInputs } from './check-inputs.ts';
+import { findNextKernelProblems, reportModuleFault } from './module-problems.ts';
+import {
+  findMismatchedReplicas,
+  findOldReplicas,
+  findSplitBrains,
+} from './replica-problems.ts';
+import {
+  findBlockedPrimaries,
+  findBlockedSecondaries,
+  findQuorumRisks,
+  findSingleReplicas,
+  findVolumesWithoutData,
+} from './resource-problems.ts';
 
-/**
- * Health check that fails when the DRBD module is loaded on the local node, but DRBD's status
- * cannot be read.
- */
-export const DrbdDown = defineCheck({
-  id: 'DrbdDown',
-  severity: 'warning',
-  forSeconds: 5 * MINUTE_SECONDS,
-  labels: ['node'],
-  summary: 'DRBD on {node} is not responding',
-  impact: 'It is unknown whether the replicas on {node} are up to date.',
-  perInstance: true,
-  blocksRebootOf: 'all',
-  legacy: ['DRBD on {node}', 'does not answer'],
-});
+const HELPER_UNIT = 'corosync-exporter-drbd';
+
+const { defineCheck, defineCheckVariants } = createCheckDefiners<DrbdCheckInputs>();
 
 /**
  * Health check that fails when no replica of a DRBD volume is known to have all of its data,
@@ -30,6 +41,11 @@ export const DrbdNoCompleteCopy = defineCheckVariants(
     labels: ['resource', 'volume'],
     impact: 'The volume cannot be used until the node with the current data returns.',
     blocksRebootOf: 'all',
+    needs: ['status'],
+    find: ({ status }, check) => [
+      ...findVolumesWithoutData(status, check.noData),
+      ...findSplitBrains(status, check.splitBrain),
+    ],
   },
   {
     splitBrain: {
@@ -56,6 +72,8 @@ export const DrbdBlocked = defineCheck({
   impact: 'The service that uses it hangs or gets I/O errors.',
   blocksRebootOf: 'all',
   legacy: ['{resource}', 'cannot be used'],
+  needs: ['status'],
+  find: ({ status }, check) => findBlockedPrimaries(status, check),
 });
 
 /** Fails when the local secondary could not become primary. */
@@ -67,6 +85,8 @@ export const DrbdCannotPromote = defineCheck({
   summary: '{resource} cannot be promoted on {node}',
   impact: 'The service that uses it cannot fail over to {node}.',
   legacy: ['{resource} on {node}', 'cannot be promoted'],
+  needs: ['status'],
+  find: ({ status }, check) => findBlockedSecondaries(status, check),
 });
 
 /**
@@ -82,6 +102,21 @@ export const DrbdQuorumAtRisk = defineCheck({
   summary: '{resource} has no DRBD quorum to spare',
   impact: 'If another of its nodes fails, DRBD blocks all writes.',
   legacy: ['{resource}', 'cannot lose another node'],
+  needs: ['status'],
+  find: ({ status }, check) => findQuorumRisks(status, check),
+});
+
+/** Fails when a volume that is in use has only one replica. */
+export const DrbdSingleReplica = defineCheck({
+  id: 'DrbdSingleReplica',
+  severity: 'info',
+  labels: ['resource', 'node'],
+  summary: '{resource} has only one replica',
+  impact:
+    'Its data is unavailable without {node}, so a reboot of that node is refused.',
+  legacy: ['{resource}', 'has only one copy'],
+  needs: ['status'],
+  find: ({ status }, check) => findSingleReplicas(status, check),
 });
 
 /** Fails when a replica is not up to date, and no resync is making progress. */
@@ -93,6 +128,9 @@ export const DrbdCopyOld = defineCheckVariants(
     labels: ['resource', 'volume', 'node'],
     impact:
       'After a failover to {node}, the service would not start, or would use old data.',
+    needs: ['status', 'offlineNodes'],
+    find: ({ status, offlineNodes }, check) =>
+      findOldReplicas(status, offlineNodes, check),
   },
   {
     outdated: {
@@ -125,28 +163,72 @@ export const DrbdReplicaMismatch = defineCheck({
   summary: '{resource} on {node} has out-of-sync blocks',
   impact: 'After a failover, the service would read different data.',
   legacy: ['{resource} on {node}', 'differs'],
+  needs: ['status', 'offlineNodes'],
+  find: ({ status, offlineNodes }, check) =>
+    findMismatchedReplicas(status, offlineNodes, check),
 });
 
-/** Fails when a volume that is in use has only one replica. */
-export const DrbdSingleReplica = defineCheck({
-  id: 'DrbdSingleReplica',
-  severity: 'info',
-  labels: ['resource', 'node'],
-  summary: '{resource} has only one replica',
-  impact:
-    'Its data is unavailable without {node}, so a reboot of that node is refused.',
-  legacy: ['{resource}', 'has only one copy'],
-});
-
-/** Fails when the kernel that a node would boot next lacks the DRBD module that is running now. */
-export const DrbdKernelModuleMissing = defineCheck({
-  id: 'DrbdKernelModuleMissing',
+/**
+ * Health check that fails when the DRBD module is loaded on the local node, but DRBD's status
+ * cannot be read.
+ */
+export const DrbdDown = defineCheck({
+  id: 'DrbdDown',
   severity: 'warning',
   forSeconds: 5 * MINUTE_SECONDS,
   labels: ['node'],
-  summary: 'The next kernel of {node} lacks DRBD',
-  impact: 'After a reboot, the replicas on {node} would be unavailable.',
-  legacy: ['{node}', 'would start without DRBD'],
+  summary: 'DRBD on {node} is not responding',
+  impact: 'It is unknown whether the replicas on {node} are up to date.',
+  perInstance: true,
+  blocksRebootOf: 'all',
+  legacy: ['DRBD on {node}', 'does not answer'],
+  needs: ['isResponding', 'localNode'],
+  find: function* ({ isResponding, localNode }, check) {
+    if (isResponding) return;
+    yield createProblem(
+      check,
+      { node: localNode },
+      {
+        cause: `the DRBD module is loaded, but ${HELPER_UNIT} has published no current status`,
+        command: `timeout 5 drbdsetup status   # if that responds, check ${HELPER_UNIT}`,
+      },
+    );
+  },
+});
+
+/** Fails when the DRBD module is loaded, but its helper publishes nothing. */
+export const DrbdHelperMissing = defineCheck({
+  ...CorosyncExporterHelperMissing,
+  needs: ['hasHelper', 'localNode'],
+  find: function* ({ hasHelper, localNode }, check) {
+    if (hasHelper) return;
+    yield createProblem(
+      check,
+      { software: 'DRBD', node: localNode },
+      {
+        ...explainMissingStatusHelper(HELPER_UNIT),
+        blocksRebootOf: 'all',
+        legacyAbout: `DRBD on ${localNode}`,
+      },
+    );
+  },
+});
+
+/** Fails when drbd-status is from an older release than the exporter. */
+export const DrbdHelperOutdated = defineCheck({
+  ...CorosyncExporterHelperOutdated,
+  needs: ['status', 'localNode'],
+  find: ({ status, localNode }, check) =>
+    status.isHelperOutdated
+      ? [
+          createOutdatedStatusHelperProblem(
+            'drbd-status',
+            HELPER_UNIT,
+            localNode,
+            check,
+          ),
+        ]
+      : [],
 });
 
 /** Fails when DRBD is configured on the local node, but its kernel has no suitable module. */
@@ -158,4 +240,22 @@ export const DrbdCannotStart = defineCheck({
   summary: 'DRBD cannot start on {node}',
   impact:
     'The replicas on {node} receive no writes, and services that use them cannot fail over to {node}.',
+  needs: ['localNode'],
+  uses: ['drbdModuleFault'],
+  find: ({ drbdModuleFault, localNode }, check) =>
+    drbdModuleFault ? [reportModuleFault(drbdModuleFault, localNode, check)] : [],
+});
+
+/** Fails when the kernel that a node would boot next lacks the DRBD module that is running now. */
+export const DrbdKernelModuleMissing = defineCheck({
+  id: 'DrbdKernelModuleMissing',
+  severity: 'warning',
+  forSeconds: 5 * MINUTE_SECONDS,
+  labels: ['node'],
+  summary: 'The next kernel of {node} lacks DRBD',
+  impact: 'After a reboot, the replicas on {node} would be unavailable.',
+  legacy: ['{node}', 'would start without DRBD'],
+  needs: ['currentReports', 'configuration', 'localNode'],
+  find: ({ currentReports: peerReports, configuration, localNode }, check) =>
+    findNextKernelProblems({ peerReports, configuration }, localNode, check),
 });

@@ -7,10 +7,10 @@ import {
 } from '../../model/component.ts';
 import { memoizeByObjectIdentity } from '../../util/memoize.ts';
 import type { Collector } from '../collector.ts';
+import { drbdCheckInputs } from './check-inputs.ts';
 import * as checks from './checks.ts';
 import { KernelModuleProbe, withKernelModuleFault } from './kernel-module.ts';
 import { drbdMetrics } from './metrics.ts';
-import { findDrbdProblems, listDrbdChecksLackingData } from './problems.ts';
 import { DRBD_PROC_FILE, DrbdStatusReader } from './reader.ts';
 import type { CorosyncStateWithDrbd, DrbdState } from './state.ts';
 
@@ -19,6 +19,7 @@ export const drbdCollector: Collector<CorosyncStateWithDrbd> = {
   name: 'drbd',
   metrics: drbdMetrics,
   checks: listCheckDefinitionsInModule(checks),
+  checkInputs: drbdCheckInputs,
   createReader: ({ onChange }) =>
     withKernelModuleFault(
       new DrbdStatusReader(undefined, undefined, onChange),
@@ -26,8 +27,6 @@ export const drbdCollector: Collector<CorosyncStateWithDrbd> = {
     ),
   detectComponent: () =>
     existsSync(DRBD_PROC_FILE) ? createReading('unwatched') : NOT_INSTALLED,
-  findProblems: findDrbdProblems,
-  findUnknownChecks: listDrbdChecksLackingData,
   listSubjects(state) {
     const drbd = getStatusIfAvailable(state.drbd);
     return drbd ? listLabelValues(drbd) : [];

@@ -2,33 +2,39 @@ import type { CheckDefinition } from '../../model/check.ts';
 import { createProblem, type Problem } from '../../model/problem.ts';
 import { sh } from '../../util/shell.ts';
 import { formatList } from '../../util/text.ts';
-import * as checks from './checks.ts';
+import { memoizeFinder } from '../component-checks.ts';
 import {
   formatCommandToRunOnNode,
   formatDrbdadmStatusCommand,
   formatOutOfSyncRepairCommand,
   formatReconnectCommand,
 } from './commands.ts';
-import { formatUtcTime, isReplicaDisconnected } from './replicas.ts';
-import type { DrbdResource, ResyncProgress, VolumeReplica } from './state.ts';
+import { formatUtcTime, groupByVolume, isReplicaDisconnected } from './replicas.ts';
+import type {
+  DrbdResource,
+  DrbdState,
+  ResyncProgress,
+  VolumeReplica,
+} from './state.ts';
 
-/**
- * One DRBD volume with its resource and replicas, and the local and offline node names that
- * the health checks of those replicas need.
- */
-export interface ReplicatedVolume {
+/** One DRBD volume with its resource and replicas, and the name of the local node. */
+interface ReplicatedVolume {
   readonly resource: DrbdResource;
   readonly volume: number;
   /** The replicas of this volume only. */
   readonly replicas: readonly VolumeReplica[];
   readonly localNode: string;
-  /** The nodes that are known not to be Corosync members now. */
-  readonly offlineNodes: ReadonlySet<string>;
 }
+
+type ReplicaCheck = CheckDefinition<'resource' | 'volume' | 'node'>;
+type OldReplicaVariants = Record<
+  'outdated' | 'uncertain' | 'diskless' | 'disconnected',
+  ReplicaCheck
+>;
 
 /** What is wrong with one replica, and what to do about it. */
 interface ReplicaFault {
-  readonly check: CheckDefinition<'resource' | 'volume' | 'node'>;
+  readonly check: ReplicaCheck;
   readonly cause: string;
   readonly command: string;
   /**
@@ -45,22 +51,68 @@ const DISKLESS_STATES: ReadonlySet<string> = new Set([
   'Detaching',
 ]);
 
-/**
- * Runs the health checks on the replicas of one DRBD volume, and yields the problems found,
- * including a possible split brain.
- */
-export function* findReplicaProblems(context: ReplicatedVolume): Iterable<Problem> {
-  const diverged: VolumeReplica[] = [];
-  for (const replica of context.replicas) {
-    if (replica.isUpToDate) continue;
-    if (mayHaveDiverged(replica, context.resource)) {
-      diverged.push(replica);
-      continue;
-    }
-    const fault = diagnoseReplica(replica, context);
-    if (fault) yield reportReplicaFault(replica, fault, context);
+/** Lists the volumes of the resources that have a replica which may not be up to date. */
+function* listDegradedVolumes({
+  resources,
+  localNode,
+}: DrbdState): Iterable<ReplicatedVolume> {
+  for (const resource of resources) {
+    if (resource.replicas.every(({ isUpToDate }) => isUpToDate)) continue;
+    for (const [volume, replicas] of groupByVolume(resource.replicas))
+      yield { resource, volume, replicas, localNode };
   }
-  if (diverged.length > 0) yield reportSplitBrain(diverged, context);
+}
+
+/** Reports the volumes with a possible split brain. */
+export const findSplitBrains = memoizeFinder(function* (
+  drbd: DrbdState,
+  check: CheckDefinition<'resource' | 'volume'>,
+): Iterable<Problem> {
+  for (const context of listDegradedVolumes(drbd)) {
+    const diverged = context.replicas.filter((each) =>
+      mayHaveDiverged(each, context.resource),
+    );
+    if (diverged.length > 0) yield reportSplitBrain(diverged, context, check);
+  }
+});
+
+/** Reports the replicas that are not up to date, or may not be. */
+export const findOldReplicas = memoizeFinder(
+  (drbd: DrbdState, offlineNodes: readonly string[], variants: OldReplicaVariants) =>
+    findReplicaFaults(drbd, offlineNodes, (replica, context) =>
+      replica.mismatchKiB ? undefined : diagnoseReplica(replica, context, variants),
+    ),
+);
+
+/** Reports the replicas in which an online verification has found differing blocks. */
+export const findMismatchedReplicas = memoizeFinder(
+  (drbd: DrbdState, offlineNodes: readonly string[], check: ReplicaCheck) =>
+    findReplicaFaults(drbd, offlineNodes, (replica, { resource, localNode }) =>
+      replica.mismatchKiB
+        ? {
+            check,
+            cause: `DRBD counts blocks that differ from ${localNode} (out-of-sync), although both disks are UpToDate`,
+            command: formatOutOfSyncRepairCommand(resource, replica),
+          }
+        : undefined,
+    ),
+);
+
+function* findReplicaFaults(
+  drbd: DrbdState,
+  offlineNodes: readonly string[],
+  diagnose: (
+    replica: VolumeReplica,
+    context: ReplicatedVolume,
+  ) => ReplicaFault | undefined,
+): Iterable<Problem> {
+  for (const context of listDegradedVolumes(drbd)) {
+    for (const replica of context.replicas) {
+      if (replica.isUpToDate || mayHaveDiverged(replica, context.resource)) continue;
+      const fault = diagnose(replica, context);
+      if (fault) yield reportReplicaFault(replica, fault, context, offlineNodes);
+    }
+  }
 }
 
 /**
@@ -77,11 +129,12 @@ const mayHaveDiverged = (replica: VolumeReplica, { quorum }: DrbdResource): bool
 function reportSplitBrain(
   peers: readonly VolumeReplica[],
   context: ReplicatedVolume,
+  check: CheckDefinition<'resource' | 'volume'>,
 ): Problem {
   const { resource, volume, localNode } = context;
   const nodes = formatList(peers.map(({ node }) => node));
   return createProblem(
-    checks.DrbdNoCompleteCopy.splitBrain,
+    check,
     { resource: resource.name, volume },
     {
       cause: `the connection from ${localNode} to ${nodes} is StandAlone, and their data has differed${formatSince(peers[0])}`,
@@ -95,10 +148,11 @@ function reportReplicaFault(
   replica: VolumeReplica,
   { check, cause, command, isInformational }: ReplicaFault,
   context: ReplicatedVolume,
+  offlineNodes: readonly string[],
 ): Problem {
   const { node } = replica;
   // An offline node has its own alert.
-  const neverFires = isInformational || context.offlineNodes.has(node);
+  const neverFires = isInformational || offlineNodes.includes(node);
   return createProblem(
     check,
     { resource: context.resource.name, volume: context.volume, node },
@@ -140,33 +194,29 @@ function findIndispensableNodes(
 function diagnoseReplica(
   replica: VolumeReplica,
   context: ReplicatedVolume,
+  variants: OldReplicaVariants,
 ): ReplicaFault | undefined {
   const { resource, replicas, localNode } = context;
-  if (replica.mismatchKiB) {
-    return {
-      check: checks.DrbdReplicaMismatch,
-      cause: `DRBD counts blocks that differ from ${localNode} (out-of-sync), although both disks are UpToDate`,
-      command: formatOutOfSyncRepairCommand(resource, replica),
-    };
-  }
-  if (replica.resync) return diagnoseResync(replica, replica.resync, context);
-  if (isReplicaDisconnected(replica)) return diagnoseDisconnect(replica, context);
+  if (replica.resync) return diagnoseResync(replica, replica.resync, context, variants);
+  if (isReplicaDisconnected(replica))
+    return diagnoseDisconnect(replica, context, variants);
   if (replica.isUpToDate === undefined) {
     return {
-      check: checks.DrbdCopyOld.uncertain,
+      check: variants.uncertain,
       cause: `${describeDisconnect(replicas.find(isReplicaDisconnected), localNode)}, and that node may have written`,
       command: formatDrbdadmStatusCommand(resource),
     };
   }
-  return diagnoseDiskState(replica, context);
+  return diagnoseDiskState(replica, context, variants);
 }
 
 function diagnoseResync(
   replica: VolumeReplica,
   { pausedOn, isStalled }: ResyncProgress,
   { resource, localNode }: ReplicatedVolume,
+  variants: OldReplicaVariants,
 ): ReplicaFault {
-  const check = checks.DrbdCopyOld.outdated;
+  const check = variants.outdated;
   if (pausedOn) {
     return {
       check,
@@ -197,6 +247,7 @@ function diagnoseResync(
 function diagnoseDisconnect(
   replica: VolumeReplica,
   { resource, localNode }: ReplicatedVolume,
+  variants: OldReplicaVariants,
 ): ReplicaFault | undefined {
   const isRejected =
     replica.connection === 'standAlone' && resource.quorum !== undefined;
@@ -207,7 +258,7 @@ function diagnoseDisconnect(
   // It has written nothing since. If the local node is blocked, it may be that primary.
   const shouldDemotePeer = isRejected && resource.ioBlocker === undefined;
   return {
-    check: isKnownStale ? checks.DrbdCopyOld.outdated : checks.DrbdCopyOld.disconnected,
+    check: isKnownStale ? variants.outdated : variants.disconnected,
     cause: describeDisconnect(replica, localNode),
     command: shouldDemotePeer
       ? formatCommandToRunOnNode(
@@ -223,12 +274,13 @@ function diagnoseDisconnect(
 function diagnoseDiskState(
   replica: VolumeReplica,
   { resource, localNode }: ReplicatedVolume,
+  variants: OldReplicaVariants,
 ): ReplicaFault {
   const { node, diskState, connection } = replica;
   const cause = `its disk state has been ${diskState}${formatSince(replica)}`;
   if (DISKLESS_STATES.has(diskState)) {
     return {
-      check: checks.DrbdCopyOld.diskless,
+      check: variants.diskless,
       cause,
       command: formatCommandToRunOnNode(
         node,
@@ -239,7 +291,7 @@ function diagnoseDiskState(
     };
   }
   return {
-    check: checks.DrbdCopyOld.outdated,
+    check: variants.outdated,
     cause,
     command: formatDrbdadmStatusCommand(resource),
     // Only the peer itself knows whether a third node is resyncing it.

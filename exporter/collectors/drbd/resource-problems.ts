@@ -1,45 +1,45 @@
+import type { CheckDefinition } from '../../model/check.ts';
 import { createProblem, type Problem } from '../../model/problem.ts';
 import { sh } from '../../util/shell.ts';
 import { formatList } from '../../util/text.ts';
-import * as checks from './checks.ts';
+import { memoizeFinder } from '../component-checks.ts';
 import { formatDrbdadmStatusCommand } from './commands.ts';
-import { isReplicaDisconnected } from './replicas.ts';
-import type { BlockedIoReason, DrbdResource, VolumeReplica } from './state.ts';
+import { groupByVolume, isReplicaDisconnected } from './replicas.ts';
+import type {
+  BlockedIoReason,
+  DrbdResource,
+  DrbdState,
+  VolumeReplica,
+} from './state.ts';
 
-/** The replicas of one resource, by volume number. */
-export type ReplicasByVolumeNumber = ReadonlyMap<number, readonly VolumeReplica[]>;
+/** Reports the volumes of which no replica can be up to date. */
+export const findVolumesWithoutData = memoizeFinder(
+  ({ resources }: DrbdState, check: CheckDefinition<'resource' | 'volume'>) =>
+    resources.flatMap((resource) =>
+      listVolumesWithoutData(resource).map(([volume, replicas]) =>
+        reportNoData(resource, volume, replicas, check),
+      ),
+    ),
+);
 
-/**
- * Runs the health checks of one DRBD resource: no up-to-date data, blocked I/O, quorum at
- * risk, and volumes with a single replica. `findReplicaProblems()` covers the faults of
- * individual replicas.
- */
-export function* findResourceProblems(
-  resource: DrbdResource,
-  volumes: ReplicasByVolumeNumber,
-  localNode: string,
-): Iterable<Problem> {
-  const { ioBlocker, isPrimary } = resource;
-  let hasData = true;
-  for (const [volume, replicas] of volumes) {
-    if (replicas.some(({ isUpToDate }) => isUpToDate !== false)) continue;
-    hasData = false;
-    yield reportNoData(resource, volume, replicas);
-  }
-  if (ioBlocker === undefined) yield* findQuorumRisk(resource, localNode);
-  else if (isPrimary) yield reportBlockedPrimary(resource, ioBlocker, localNode);
-  else if (hasData) yield reportBlockedSecondary(resource, ioBlocker, localNode);
-  if (isPrimary) yield* findSingleReplicas(resource, volumes);
-}
+const listVolumesWithoutData = ({
+  replicas,
+}: DrbdResource): [number, readonly VolumeReplica[]][] =>
+  replicas.some(isKnownStale)
+    ? [...groupByVolume(replicas)].filter(([, own]) => own.every(isKnownStale))
+    : [];
+
+const isKnownStale = ({ isUpToDate }: VolumeReplica): boolean => isUpToDate === false;
 
 function reportNoData(
   resource: DrbdResource,
   volume: number,
   replicas: readonly VolumeReplica[],
+  check: CheckDefinition<'resource' | 'volume'>,
 ): Problem {
   const states = replicas.map(({ node, diskState }) => `${diskState} on ${node}`);
   return createProblem(
-    checks.DrbdNoCompleteCopy.noData,
+    check,
     { resource: resource.name, volume },
     {
       cause: `the disk state is ${formatList(states)}`,
@@ -75,70 +75,89 @@ const describeIoBlocker = (blocker: BlockedIoReason, node: string): string =>
     suspended: `I/O is suspended on ${node}, by a fencing policy or by drbdadm suspend-io`,
   })[blocker];
 
-const reportBlockedPrimary = (
-  resource: DrbdResource,
-  blocker: BlockedIoReason,
-  localNode: string,
-): Problem =>
-  createProblem(
-    checks.DrbdBlocked,
-    { resource: resource.name },
-    {
-      cause: describeIoBlocker(blocker, localNode),
-      command: formatDrbdadmStatusCommand(resource),
-    },
-  );
-
-const reportBlockedSecondary = (
-  resource: DrbdResource,
-  blocker: BlockedIoReason,
-  localNode: string,
-): Problem =>
-  createProblem(
-    checks.DrbdCannotPromote,
-    { resource: resource.name, node: localNode },
-    {
-      cause: describeIoBlocker(blocker, localNode),
-      command: formatDrbdadmStatusCommand(resource),
-      blocksRebootOf: resource.replicas
-        .map(({ node }) => node)
-        .filter((node) => node !== localNode),
-    },
-  );
-
-function* findQuorumRisk(resource: DrbdResource, localNode: string): Iterable<Problem> {
-  if (!resource.quorum?.requiredNodes.length) return;
-  const { requiredNodes, disconnectedVoters } = resource.quorum;
-  yield createProblem(
-    checks.DrbdQuorumAtRisk,
-    { resource: resource.name },
-    {
-      cause:
-        disconnectedVoters.length > 0
-          ? `${localNode} has no DRBD connection to ${formatList(disconnectedVoters)}`
-          : `its quorum settings require ${formatList(requiredNodes)}`,
-      command: formatDrbdadmStatusCommand(resource),
-      blocksRebootOf: requiredNodes,
-    },
-  );
-}
-
-function* findSingleReplicas(
-  resource: DrbdResource,
-  volumes: ReplicasByVolumeNumber,
+/** Reports the resources on which the local node is primary, but cannot do I/O. */
+export const findBlockedPrimaries = memoizeFinder(function* (
+  { resources, localNode }: DrbdState,
+  check: CheckDefinition<'resource'>,
 ): Iterable<Problem> {
-  const nodes = new Set<string>();
-  for (const replicas of volumes.values())
-    if (replicas.length === 1 && replicas[0]) nodes.add(replicas[0].node);
-  for (const node of nodes) {
+  for (const resource of resources) {
+    if (resource.ioBlocker === undefined || !resource.isPrimary) continue;
     yield createProblem(
-      checks.DrbdSingleReplica,
-      { resource: resource.name, node },
+      check,
+      { resource: resource.name },
       {
-        cause: `its data is on ${node} only`,
+        cause: describeIoBlocker(resource.ioBlocker, localNode),
         command: formatDrbdadmStatusCommand(resource),
-        blocksRebootOf: [node],
       },
     );
   }
-}
+});
+
+/** Reports the resources that have data, but on which the local secondary could not do I/O. */
+export const findBlockedSecondaries = memoizeFinder(function* (
+  { resources, localNode }: DrbdState,
+  check: CheckDefinition<'resource' | 'node'>,
+): Iterable<Problem> {
+  for (const resource of resources) {
+    if (resource.ioBlocker === undefined || resource.isPrimary) continue;
+    if (listVolumesWithoutData(resource).length > 0) continue;
+    yield createProblem(
+      check,
+      { resource: resource.name, node: localNode },
+      {
+        cause: describeIoBlocker(resource.ioBlocker, localNode),
+        command: formatDrbdadmStatusCommand(resource),
+        blocksRebootOf: resource.replicas
+          .map(({ node }) => node)
+          .filter((node) => node !== localNode),
+      },
+    );
+  }
+});
+
+/** Reports the working resources that would lose DRBD's quorum with one more node. */
+export const findQuorumRisks = memoizeFinder(function* (
+  { resources, localNode }: DrbdState,
+  check: CheckDefinition<'resource'>,
+): Iterable<Problem> {
+  for (const resource of resources) {
+    if (resource.ioBlocker || !resource.quorum?.requiredNodes.length) continue;
+    const { requiredNodes, disconnectedVoters } = resource.quorum;
+    yield createProblem(
+      check,
+      { resource: resource.name },
+      {
+        cause:
+          disconnectedVoters.length > 0
+            ? `${localNode} has no DRBD connection to ${formatList(disconnectedVoters)}`
+            : `its quorum settings require ${formatList(requiredNodes)}`,
+        command: formatDrbdadmStatusCommand(resource),
+        blocksRebootOf: requiredNodes,
+      },
+    );
+  }
+});
+
+/** Reports the resources that are primary here, and have a volume with a single replica. */
+export const findSingleReplicas = memoizeFinder(function* (
+  { resources }: DrbdState,
+  check: CheckDefinition<'resource' | 'node'>,
+): Iterable<Problem> {
+  for (const resource of resources) {
+    if (!resource.isPrimary) continue;
+    const nodes = new Set<string>();
+    for (const replicas of groupByVolume(resource.replicas).values())
+      if (replicas.length === 1 && replicas[0]) nodes.add(replicas[0].node);
+    for (const node of nodes) {
+      yield createProblem(
+        check,
+        { resource: resource.name, node },
+        {
+          cause: `its data is on ${node} only`,
+          command: formatDrbdadmStatusCommand(resource),
+          blocksRebootOf: [node],
+        },
+      );
+    }
+  }
+});

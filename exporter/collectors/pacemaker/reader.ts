@@ -4,10 +4,8 @@ import { createReading, UNKNOWN_COMPONENT } from '../../model/component.ts';
 import type { ExceededInputLimit } from '../../model/limit.ts';
 import { memoizeLast } from '../../util/memoize.ts';
 import type { ComponentStatusReader, ComponentStatusReadResult } from '../collector.ts';
-import {
-  classifyDaemonWithoutStatus,
-  type MonitoredDaemonDescriptor,
-} from '../daemon.ts';
+import { classifyDaemonWithoutStatus } from '../daemon.ts';
+import { PACEMAKER_DAEMON_IDENTIFIERS } from './daemon.ts';
 import { findFailoverBlockers, listResourceIdsServedOnlyByNode } from './failover.ts';
 import type { NodeFailoverPrediction } from './failover-status.ts';
 import {
@@ -25,14 +23,6 @@ import {
 } from './parse/simulation.ts';
 import { addEventsMissingFromCrmMon } from './retained-events.ts';
 import type { CorosyncStateWithPacemaker, PacemakerState } from './state.ts';
-
-/** Pacemaker's name, the CPG group of its controller, and its systemd units. */
-export const PACEMAKER_DAEMON_IDENTIFIERS: MonitoredDaemonDescriptor = {
-  name: 'Pacemaker',
-  group: 'crmd',
-  service: 'pacemaker',
-  helper: 'corosync-exporter-pacemaker',
-};
 
 /**
  * The age at which a status is stale. The helper checks Pacemaker's daemons every ten

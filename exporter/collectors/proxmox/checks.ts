@@ -1,6 +1,101 @@
 import { NO_STABLE_QUORUM_INHIBITORS } from '../../corosync/inhibitors.ts';
-import { defineCheck, defineCheckVariants } from '../../model/check.ts';
+import { createCheckDefiners } from '../../model/check-finder.ts';
+import { createProblem } from '../../model/problem.ts';
 import { HOUR_SECONDS, MINUTE_SECONDS } from '../../util/time.ts';
+import { findMissingStatusHelper } from '../daemon.ts';
+import { CorosyncExporterHelperMissing } from '../helper-checks.ts';
+import type { ProxmoxCheckInputs } from './check-inputs.ts';
+import { PMXCFS_DAEMON_IDENTIFIERS } from './daemon.ts';
+import {
+  findGuestsNotRestartedAfterNodeFailure,
+  findUnmanagedGuestsOnFailedNodes,
+} from './failed-node-guests.ts';
+import {
+  checkLrms,
+  checkManager,
+  checkQdeviceServer,
+  checkQuorumMargin,
+  findLockedGuests,
+  findLostStorages,
+  findNodesOutOfService,
+  findQueuedGuests,
+  findUnmanagedGuests,
+  reportUnreadableStatus,
+} from './problems.ts';
+import { isHaArmed, isHaInUse } from './queries.ts';
+import { checkFailureDetectionTime, checkLacpRate } from './watchdog-conflicts.ts';
+
+const { defineCheck, defineCheckVariants } = createCheckDefiners<ProxmoxCheckInputs>();
+
+/** Fails when a node cannot reach a storage that holds disks of its running guests. */
+export const ProxmoxStorageLost = defineCheck({
+  id: 'ProxmoxStorageLost',
+  severity: 'critical',
+  // The helper has already waited two minutes for a new report of the storage.
+  forSeconds: 30,
+  isRecordedInHistory: true,
+  labels: ['storage', 'node'],
+  summary: '{node} has lost the storage {storage}',
+  impact:
+    'Its guests on {storage} probably hang or get I/O errors. They still count as running, so HA does not recover them.',
+  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+  isLikelyCause: true,
+  needs: ['status'],
+  find: ({ status }, check) => findLostStorages(status, check),
+});
+
+/** Fails when the quorum server is a guest of the cluster, and its node's failure would lose quorum. */
+export const ProxmoxQdeviceInCluster = defineCheck({
+  id: 'ProxmoxQdeviceInCluster',
+  severity: 'warning',
+  forSeconds: 5 * MINUTE_SECONDS,
+  labels: ['node'],
+  summary: 'The quorum server runs on {node}',
+  impact: 'If {node} fails, the cluster loses two votes and its quorum.',
+  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+  legacy: ['{node}', 'must not fail'],
+  needs: ['status', 'context'],
+  needsToResolve: ['quorumMargins'],
+  find: ({ status, context }, check) => checkQdeviceServer(status, context, check),
+});
+
+/** Fails when Proxmox VE runs, but its helper publishes nothing. */
+export const ProxmoxHelperMissing = defineCheck({
+  ...CorosyncExporterHelperMissing,
+  needs: ['hasHelper', 'localNodeName'],
+  uses: ['groups', 'configuration', 'localId'],
+  find: (inputs, check) =>
+    findMissingStatusHelper(PMXCFS_DAEMON_IDENTIFIERS, inputs, check),
+});
+
+/** Fails when pmxcfs on the local node no longer synchronizes with the other nodes. */
+export const ProxmoxClusterFilesystemStale = defineCheck({
+  id: 'ProxmoxClusterFilesystemStale',
+  severity: 'warning',
+  forSeconds: 5 * MINUTE_SECONDS,
+  isRecordedInHistory: true,
+  labels: ['node'],
+  summary: '/etc/pve on {node} is out of date',
+  impact:
+    'The node cannot change or start guests, and may reset itself if it runs HA guests.',
+  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+  blocksRebootOf: 'all',
+  legacy: ['{node}', 'has an old copy of /etc/pve'],
+  needs: ['hasHelper', 'isFilesystemStale', 'localNodeName'],
+  find: function* ({ isFilesystemStale, localNodeName }, check) {
+    if (!isFilesystemStale) return;
+    yield createProblem(
+      check,
+      { node: localNodeName },
+      {
+        cause:
+          "pve-cluster has left its Corosync process group, as it does when the node's disk is full",
+        command:
+          'df -h /var/lib/pve-cluster   # free some space, then: systemctl restart pve-cluster. Guests keep running',
+      },
+    );
+  },
+});
 
 /** Fails when the HA manager or a node's local resource manager (LRM) is not working. */
 export const ProxmoxHaDown = defineCheckVariants(
@@ -12,6 +107,17 @@ export const ProxmoxHaDown = defineCheckVariants(
     impact: 'Guests are not recovered after a failure.',
     inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
     perInstance: true,
+    needs: ['isResponding', 'localNodeName'],
+    needsToResolve: ['status', 'context'],
+    uses: ['isFilesystemStale', 'isPveUnmounted'],
+    find: function* (inputs, check) {
+      const { status, context, localNodeName, isPveUnmounted } = inputs;
+      if (!inputs.isResponding && !inputs.isFilesystemStale)
+        yield reportUnreadableStatus(localNodeName, isPveUnmounted, check.unresponsive);
+      if (!status || !context || !isHaInUse(status)) return;
+      yield* checkManager(status, context, check.manager);
+      yield* checkLrms(status, context, check.lrm);
+    },
   },
   {
     unresponsive: {
@@ -36,6 +142,114 @@ export const ProxmoxHaDown = defineCheckVariants(
   },
 );
 
+/** Fails when HA is in use, and the failure of any node would lose quorum. */
+export const ProxmoxNoQuorumMargin = defineCheck({
+  id: 'ProxmoxNoQuorumMargin',
+  severity: 'warning',
+  forSeconds: 5 * MINUTE_SECONDS,
+  labels: [],
+  summary: 'HA cannot survive another node failure',
+  impact: 'Quorum would be lost, and every node with HA guests would reset itself.',
+  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+  legacy: ['HA', 'is not ready for a failure'],
+  needs: ['status', 'context', 'quorumMargins'],
+  find: ({ status, context }, check) =>
+    isHaInUse(status) ? checkQuorumMargin(status, context, check) : [],
+});
+
+/** Fails when a running HA guest is locked, for example by a backup. */
+export const ProxmoxGuestLocked = defineCheck({
+  id: 'ProxmoxGuestLocked',
+  severity: 'info',
+  labels: ['guest', 'node'],
+  summary: '{guest} is locked',
+  impact:
+    'Proxmox VE does not migrate, stop or start it, so a reboot of {node} is refused.',
+  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+  legacy: ['{guest}', 'is locked'],
+  needs: ['status'],
+  find: ({ status }, check) => findLockedGuests(status.guests, check),
+});
+
+/** Fails when the HA manager has not yet picked up a guest that was added to HA. */
+export const ProxmoxGuestQueued = defineCheckVariants(
+  {
+    id: 'ProxmoxGuestQueued',
+    severity: 'warning',
+    forSeconds: 5 * MINUTE_SECONDS,
+    labels: ['guest'],
+    impact: 'The guest is not yet protected by HA.',
+    inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+    legacy: ['{guest}', 'waits for the HA manager'],
+    needs: ['status'],
+    find: ({ status }, check) => findQueuedGuests(status, check),
+  },
+  {
+    stalled: {
+      summary: '{guest} is waiting for the HA manager',
+    },
+    // An active HA manager picks up the guest within seconds, so this never fires by default.
+    added: {
+      pendingSeverity: 'info',
+      forSeconds: Infinity,
+      summary: '{guest} was just added to HA',
+    },
+  },
+);
+
+/** Fails when a node runs guests that the HA manager does not manage. */
+export const ProxmoxGuestsOutsideHa = defineCheck({
+  id: 'ProxmoxGuestsOutsideHa',
+  severity: 'info',
+  labels: ['node'],
+  summary: '{node} runs guests outside HA',
+  impact: 'These guests stay down if {node} fails.',
+  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+  legacy: ['{node}', 'is in HA'],
+  needs: ['status'],
+  find: ({ status }, check) =>
+    isHaInUse(status) ? findUnmanagedGuests(status, check) : [],
+});
+
+/** Fails when a node is in HA maintenance mode. */
+export const ProxmoxMaintenance = defineCheck({
+  id: 'ProxmoxMaintenance',
+  severity: 'warning',
+  pendingSeverity: 'info',
+  forSeconds: 4 * HOUR_SECONDS,
+  isPlannedWork: true,
+  labels: ['node'],
+  summary: '{node} is in maintenance',
+  impact: 'The node runs no HA guests, and cannot take over any.',
+  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+  perInstance: true,
+  blocksRebootOf: 'others',
+  legacy: ['{node}', 'is in maintenance'],
+  needs: ['status', 'context'],
+  find: ({ status, context }, check) =>
+    findNodesOutOfService(status, context, 'maintenance', check),
+});
+
+/**
+ * Health check that fails while a node's local resource manager (LRM) is shutting down or
+ * restarting. Its alert fires only if that does not finish within the alert delay.
+ */
+export const ProxmoxNodeShuttingDown = defineCheck({
+  id: 'ProxmoxNodeShuttingDown',
+  severity: 'warning',
+  pendingSeverity: 'info',
+  forSeconds: 4 * HOUR_SECONDS,
+  labels: ['node'],
+  summary: '{node} is still shutting down',
+  impact: 'The node cannot take over guests.',
+  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+  blocksRebootOf: 'others',
+  legacy: ['{node}', 'is shutting down'],
+  needs: ['status', 'context'],
+  find: ({ status, context }, check) =>
+    findNodesOutOfService(status, context, 'shutdown', check),
+});
+
 /** Fails when an HA guest that should be running is stopped, paused or in the error state. */
 export const ProxmoxGuestDown = defineCheckVariants(
   {
@@ -45,6 +259,8 @@ export const ProxmoxGuestDown = defineCheckVariants(
     labels: ['guest'],
     impact: 'Clients cannot use {guest}.',
     inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+    needs: ['guestProblems'],
+    find: ({ guestProblems }) => guestProblems,
   },
   {
     stopped: {
@@ -74,19 +290,38 @@ export const ProxmoxGuestDown = defineCheckVariants(
   },
 );
 
-/** Fails when a node cannot reach a storage that holds disks of its running guests. */
-export const ProxmoxStorageLost = defineCheck({
-  id: 'ProxmoxStorageLost',
-  severity: 'critical',
-  // The helper has already waited two minutes for a new report of the storage.
-  forSeconds: 30,
-  isRecordedInHistory: true,
-  labels: ['storage', 'node'],
-  summary: '{node} has lost the storage {storage}',
+/** Fails when a running HA guest would not start elsewhere if its node failed. */
+export const ProxmoxFailoverNotReady = defineCheck({
+  id: 'ProxmoxFailoverNotReady',
+  severity: 'warning',
+  forSeconds: 15 * MINUTE_SECONDS,
+  forSecondsDuringPlannedWork: 72 * HOUR_SECONDS,
+  labels: ['guest', 'node'],
+  summary: '{guest} cannot fail over',
+  impact: 'The guest would stay down if {node} failed.',
+  inhibitedBy: [
+    ...NO_STABLE_QUORUM_INHIBITORS,
+    { id: 'ProxmoxFailoverUnknown', equal: 'guest' },
+  ],
+  legacy: ['{guest}', 'cannot fail over'],
+  needs: ['guestProblems'],
+  find: ({ guestProblems }) => guestProblems,
+});
+
+/** Fails when the exporter cannot determine whether an HA guest could fail over. */
+export const ProxmoxFailoverUnknown = defineCheck({
+  id: 'ProxmoxFailoverUnknown',
+  severity: 'unknown',
+  pendingSeverity: 'info',
+  forSeconds: HOUR_SECONDS,
+  labels: ['guest'],
+  summary: 'Failover of {guest} is uncertain',
   impact:
-    'Its guests on {storage} probably hang or get I/O errors. They still count as running, so HA does not recover them.',
+    'The guest might stay down if its node failed, and a reboot of that node is refused.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
-  isLikelyCause: true,
+  legacy: ['{guest}', 'might not fail over'],
+  needs: ['guestProblems'],
+  find: ({ guestProblems }) => guestProblems,
 });
 
 /** Fails while guests outside HA are down because their node has left the cluster unexpectedly. */
@@ -100,6 +335,16 @@ export const ProxmoxGuestsOutsideHaDown = defineCheckVariants(
     impact:
       'No other node starts them. They are still running only if {node} has merely lost its connection to the cluster.',
     inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+    needs: ['status', 'events'],
+    uses: ['interruptedGuestIds'],
+    find: ({ status, events, interruptedGuestIds }, check) => [
+      ...findUnmanagedGuestsOnFailedNodes(status, { events }, check.offline),
+      ...findGuestsNotRestartedAfterNodeFailure(
+        status,
+        interruptedGuestIds,
+        check.notRestarted,
+      ),
+    ],
   },
   {
     offline: {
@@ -122,6 +367,9 @@ export const ProxmoxTokenTimeoutTooLong = defineCheck({
   impact:
     'If one node fails, the 60 s watchdog can reset the healthy nodes before Corosync has formed a new membership.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+  needs: ['status', 'confirmedConfig'],
+  find: ({ status, confirmedConfig }, check) =>
+    isHaArmed(status) ? checkFailureDetectionTime(confirmedConfig, check) : [],
 });
 
 /** Fails when HA is armed, and all Corosync links of the local node use one slow LACP bond. */
@@ -134,153 +382,7 @@ export const ProxmoxSlowLacpBond = defineCheck({
   impact:
     'If a port of {device} fails without losing its carrier, LACP needs 90 s to notice. The HA watchdog resets nodes after 60 s.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
-});
-
-/** Fails when a running HA guest would not start elsewhere if its node failed. */
-export const ProxmoxFailoverNotReady = defineCheck({
-  id: 'ProxmoxFailoverNotReady',
-  severity: 'warning',
-  forSeconds: 15 * MINUTE_SECONDS,
-  forSecondsDuringPlannedWork: 72 * HOUR_SECONDS,
-  labels: ['guest', 'node'],
-  summary: '{guest} cannot fail over',
-  impact: 'The guest would stay down if {node} failed.',
-  inhibitedBy: [
-    ...NO_STABLE_QUORUM_INHIBITORS,
-    { id: 'ProxmoxFailoverUnknown', equal: 'guest' },
-  ],
-  legacy: ['{guest}', 'cannot fail over'],
-});
-
-/** Fails when the exporter cannot determine whether an HA guest could fail over. */
-export const ProxmoxFailoverUnknown = defineCheck({
-  id: 'ProxmoxFailoverUnknown',
-  severity: 'unknown',
-  pendingSeverity: 'info',
-  forSeconds: HOUR_SECONDS,
-  labels: ['guest'],
-  summary: 'Failover of {guest} is uncertain',
-  impact:
-    'The guest might stay down if its node failed, and a reboot of that node is refused.',
-  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
-  legacy: ['{guest}', 'might not fail over'],
-});
-
-/** Fails when a node is in HA maintenance mode. */
-export const ProxmoxMaintenance = defineCheck({
-  id: 'ProxmoxMaintenance',
-  severity: 'warning',
-  pendingSeverity: 'info',
-  forSeconds: 4 * HOUR_SECONDS,
-  isPlannedWork: true,
-  labels: ['node'],
-  summary: '{node} is in maintenance',
-  impact: 'The node runs no HA guests, and cannot take over any.',
-  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
-  perInstance: true,
-  blocksRebootOf: 'others',
-  legacy: ['{node}', 'is in maintenance'],
-});
-
-/**
- * Health check that fails while a node's local resource manager (LRM) is shutting down or
- * restarting. Its alert fires only if that does not finish within the alert delay.
- */
-export const ProxmoxNodeShuttingDown = defineCheck({
-  id: 'ProxmoxNodeShuttingDown',
-  severity: 'warning',
-  pendingSeverity: 'info',
-  forSeconds: 4 * HOUR_SECONDS,
-  labels: ['node'],
-  summary: '{node} is still shutting down',
-  impact: 'The node cannot take over guests.',
-  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
-  blocksRebootOf: 'others',
-  legacy: ['{node}', 'is shutting down'],
-});
-
-/** Fails when HA is in use, and the failure of any node would lose quorum. */
-export const ProxmoxNoQuorumMargin = defineCheck({
-  id: 'ProxmoxNoQuorumMargin',
-  severity: 'warning',
-  forSeconds: 5 * MINUTE_SECONDS,
-  labels: [],
-  summary: 'HA cannot survive another node failure',
-  impact: 'Quorum would be lost, and every node with HA guests would reset itself.',
-  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
-  legacy: ['HA', 'is not ready for a failure'],
-});
-
-/** Fails when the quorum server is a guest of the cluster, and its node's failure would lose quorum. */
-export const ProxmoxQdeviceInCluster = defineCheck({
-  id: 'ProxmoxQdeviceInCluster',
-  severity: 'warning',
-  forSeconds: 5 * MINUTE_SECONDS,
-  labels: ['node'],
-  summary: 'The quorum server runs on {node}',
-  impact: 'If {node} fails, the cluster loses two votes and its quorum.',
-  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
-  legacy: ['{node}', 'must not fail'],
-});
-
-/** Fails when pmxcfs on the local node no longer synchronizes with the other nodes. */
-export const ProxmoxClusterFilesystemStale = defineCheck({
-  id: 'ProxmoxClusterFilesystemStale',
-  severity: 'warning',
-  forSeconds: 5 * MINUTE_SECONDS,
-  isRecordedInHistory: true,
-  labels: ['node'],
-  summary: '/etc/pve on {node} is out of date',
-  impact:
-    'The node cannot change or start guests, and may reset itself if it runs HA guests.',
-  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
-  blocksRebootOf: 'all',
-  legacy: ['{node}', 'has an old copy of /etc/pve'],
-});
-
-/** Fails when the HA manager has not yet picked up a guest that was added to HA. */
-export const ProxmoxGuestQueued = defineCheckVariants(
-  {
-    id: 'ProxmoxGuestQueued',
-    severity: 'warning',
-    forSeconds: 5 * MINUTE_SECONDS,
-    labels: ['guest'],
-    impact: 'The guest is not yet protected by HA.',
-    inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
-    legacy: ['{guest}', 'waits for the HA manager'],
-  },
-  {
-    stalled: {
-      summary: '{guest} is waiting for the HA manager',
-    },
-    // An active HA manager picks up the guest within seconds, so this never fires by default.
-    added: {
-      pendingSeverity: 'info',
-      forSeconds: Infinity,
-      summary: '{guest} was just added to HA',
-    },
-  },
-);
-
-/** Fails when a running HA guest is locked, for example by a backup. */
-export const ProxmoxGuestLocked = defineCheck({
-  id: 'ProxmoxGuestLocked',
-  severity: 'info',
-  labels: ['guest', 'node'],
-  summary: '{guest} is locked',
-  impact:
-    'Proxmox VE does not migrate, stop or start it, so a reboot of {node} is refused.',
-  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
-  legacy: ['{guest}', 'is locked'],
-});
-
-/** Fails when a node runs guests that the HA manager does not manage. */
-export const ProxmoxGuestsOutsideHa = defineCheck({
-  id: 'ProxmoxGuestsOutsideHa',
-  severity: 'info',
-  labels: ['node'],
-  summary: '{node} runs guests outside HA',
-  impact: 'These guests stay down if {node} fails.',
-  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
-  legacy: ['{node}', 'is in HA'],
+  needs: ['status', 'linkInterfaces', 'localNodeName'],
+  find: ({ status, linkInterfaces, localNodeName }, check) =>
+    isHaArmed(status) ? checkLacpRate(linkInterfaces, localNodeName, check) : [],
 });

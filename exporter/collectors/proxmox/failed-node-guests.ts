@@ -1,9 +1,9 @@
 import { hasLeftUnexpectedly } from '../../corosync/problems/departures.ts';
 import type { CorosyncState } from '../../corosync/state.ts';
+import type { CheckDefinition } from '../../model/check.ts';
 import { createProblem, type Problem } from '../../model/problem.ts';
 import { sh, wrapCommandInSsh } from '../../util/shell.ts';
 import { formatList, pluralize } from '../../util/text.ts';
-import * as checks from './checks.ts';
 import type { ProxmoxState } from './state.ts';
 
 /**
@@ -13,6 +13,7 @@ import type { ProxmoxState } from './state.ts';
 export function* findUnmanagedGuestsOnFailedNodes(
   { nodes, unmanagedGuests = [] }: ProxmoxState,
   { events }: Pick<CorosyncState, 'events'>,
+  check: CheckDefinition<'node'>,
 ): Iterable<Problem> {
   for (const { id, name, online } of nodes) {
     if (online || !hasLeftUnexpectedly(id, events)) continue;
@@ -24,7 +25,7 @@ export function* findUnmanagedGuestsOnFailedNodes(
     const bound = guests.every(({ condition }) => condition) ? '' : 'up to ';
     const ids = formatList(guests.map((guest) => guest.id));
     yield createProblem(
-      checks.ProxmoxGuestsOutsideHaDown.offline,
+      check,
       { node: name },
       {
         cause: `${name} was running ${bound}${guests.length} ${pluralize('guest', guests.length)} outside HA when it left (${ids})`,
@@ -37,9 +38,10 @@ export function* findUnmanagedGuestsOnFailedNodes(
 /** Reports the guests outside HA that are still stopped, although their failed node is back. */
 export function* findGuestsNotRestartedAfterNodeFailure(
   { nodes, unmanagedGuests = [] }: ProxmoxState,
-  interruptedGuestIds: readonly string[] = [],
+  interruptedGuestIds: readonly string[] | undefined,
+  check: CheckDefinition<'node'>,
 ): Iterable<Problem> {
-  if (interruptedGuestIds.length === 0) return;
+  if (!interruptedGuestIds?.length) return;
   const interrupted = new Set(interruptedGuestIds);
   const stopped = unmanagedGuests.filter(
     ({ id, condition }) => interrupted.has(id) && condition === 'stopped',
@@ -48,7 +50,7 @@ export function* findGuestsNotRestartedAfterNodeFailure(
     const ids = stopped.filter(({ node }) => node === name).map(({ id }) => id);
     if (!online || ids.length === 0) continue;
     yield createProblem(
-      checks.ProxmoxGuestsOutsideHaDown.notRestarted,
+      check,
       { node: name },
       {
         cause: `${name} is back after a failure, but has not restarted ${ids.length} ${pluralize('guest', ids.length)} (${formatList(ids)})`,

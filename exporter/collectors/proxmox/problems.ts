@@ -1,8 +1,13 @@
-import { createProblem, type Problem } from '../../model/problem.ts';
+import type { CheckDefinition } from '../../model/check.ts';
+import {
+  createProblem,
+  type Problem,
+  type ProblemCauseCommandAndOptions,
+} from '../../model/problem.ts';
 import { memoizeByIdentityAndDeepEquality } from '../../util/memoize.ts';
 import { formatList, pluralize } from '../../util/text.ts';
 import { MINUTE_SECONDS } from '../../util/time.ts';
-import * as checks from './checks.ts';
+import { memoizeFinder } from '../component-checks.ts';
 import {
   ARM_HA_COMMAND,
   formatCrmStatusCommand,
@@ -12,13 +17,12 @@ import {
   formatUnlockGuestCommand,
   HA_STATUS_COMMAND,
 } from './commands.ts';
+import { PMXCFS_DAEMON_IDENTIFIERS } from './daemon.ts';
 import { type GuestFailoverPredictions, predictGuestFailovers } from './failover.ts';
 import type { QuorumAndPeerReportsByNode } from './failover-context.ts';
-import { determineGuestStatus, type GuestStatus } from './guest-status.ts';
 import {
   countGuestsByNodeName,
   isGuestRequestedToRun,
-  isHaInUse,
   isMaintenanceOrShutdownState,
 } from './queries.ts';
 import type {
@@ -34,42 +38,35 @@ import type {
  */
 const BLOCKED_EVACUATION_SECONDS = 15 * MINUTE_SECONDS;
 
-/** Runs the checks of the HA manager, its nodes and its guests on a current snapshot. */
-export function* findHaProblems(
-  state: ProxmoxState,
-  context: QuorumAndPeerReportsByNode,
-): Iterable<Problem> {
-  const prediction = predictGuestFailovers(state, context);
-  yield* findLostStorages(state);
-  yield* checkQdeviceServer(state, context);
-  if (isHaInUse(state)) {
-    yield* checkManager(state, context);
-    yield* checkQuorumMargin(state, context);
-    yield* checkLrms(state, context);
-    yield* findLockedGuests(state.guests);
-    yield* findQueuedGuests(state);
-    yield* findUnmanagedGuests(state);
-  }
-  for (const node of state.nodes)
-    if (isMaintenanceOrShutdownState(node.state))
-      yield reportOutOfService(
-        node,
-        prediction,
-        selectAlertingNode(state, context, node.name),
-      );
-  yield* findGuestProblems(prediction);
+/** Reports that the status of the local node cannot be read. */
+export function reportUnreadableStatus(
+  node: string,
+  isPveUnmounted: boolean | undefined,
+  check: CheckDefinition<'node'>,
+): Problem {
+  const { service, helper } = PMXCFS_DAEMON_IDENTIFIERS;
+  const details = isPveUnmounted
+    ? {
+        cause: `/etc/pve is not mounted, so ${service} is not running`,
+        command: `systemctl status ${service}`,
+      }
+    : {
+        cause: `${service} or ${helper} is stopped, starting or frozen`,
+        command: `systemctl status ${service} ${helper}`,
+      };
+  return createProblem(check, { node }, details);
 }
 
 /** Reports each storage that an online node cannot reach, although its guests run from it. */
-function* findLostStorages({
-  lostStorages = [],
-  nodes,
-}: ProxmoxState): Iterable<Problem> {
+export function* findLostStorages(
+  { lostStorages = [], nodes }: ProxmoxState,
+  check: CheckDefinition<'storage' | 'node'>,
+): Iterable<Problem> {
   for (const { storage, node, guestIds } of lostStorages) {
     if (!nodes.some(({ name, online }) => online && name === node)) continue;
     const count = guestIds.length;
     yield createProblem(
-      checks.ProxmoxStorageLost,
+      check,
       { storage, node },
       {
         cause: `pvestatd on ${node} no longer reports it as active, and it holds disks of ${count} running ${pluralize('guest', count)} (${formatList(guestIds)})`,
@@ -86,15 +83,16 @@ function* findLostStorages({
  * node would lose quorum. Such a failure removes the qdevice's vote as well as the node's
  * own.
  */
-function* checkQdeviceServer(
+export function* checkQdeviceServer(
   { qdeviceServer }: ProxmoxState,
   { keepsQuorumWithout }: QuorumAndPeerReportsByNode,
+  check: CheckDefinition<'node'>,
 ): Iterable<Problem> {
   if (qdeviceServer === undefined) return;
   const { guest, node } = qdeviceServer;
   if (keepsQuorumWithout.get(node) !== false) return;
   yield createProblem(
-    checks.ProxmoxQdeviceInCluster,
+    check,
     { node },
     {
       cause: `the guest ${guest} has the address of the quorum server`,
@@ -123,16 +121,18 @@ function selectAlertingNode(
   return readers.sort((a, b) => a.id - b.id)[0]?.name ?? affectedNode;
 }
 
-function* checkManager(
+/** Reports an HA manager that is disarmed, or has stopped updating its status. */
+export function* checkManager(
   state: ProxmoxState,
   context: QuorumAndPeerReportsByNode,
+  check: CheckDefinition<never>,
 ): Iterable<Problem> {
   if (state.isManagerActive && !state.disarmed) return;
   const details = {
     ...diagnoseInactiveManager(state),
     alertingNode: selectAlertingNode(state, context),
   };
-  yield createProblem(checks.ProxmoxHaDown.manager, {}, details);
+  yield createProblem(check, {}, details);
 }
 
 function diagnoseInactiveManager({
@@ -152,9 +152,11 @@ function diagnoseInactiveManager({
   };
 }
 
-function* checkQuorumMargin(
+/** Reports a cluster that would lose quorum if any one of its nodes failed. */
+export function* checkQuorumMargin(
   { nodes }: ProxmoxState,
   { keepsQuorumWithout }: QuorumAndPeerReportsByNode,
+  check: CheckDefinition<never>,
 ): Iterable<Problem> {
   const names = nodes.filter(({ online }) => online).map(({ name }) => name);
   const isEveryNodeNeeded = names.every(
@@ -162,7 +164,7 @@ function* checkQuorumMargin(
   );
   if (names.length < 2 || !isEveryNodeNeeded) return;
   yield createProblem(
-    checks.ProxmoxNoQuorumMargin,
+    check,
     {},
     {
       cause: `quorum needs the votes of all online nodes (${formatList(names)})`,
@@ -176,14 +178,15 @@ function* checkQuorumMargin(
  * status. Proxmox VE does not notice a dead LRM on an idle node until a guest should start
  * there.
  */
-function* checkLrms(
+export function* checkLrms(
   state: ProxmoxState,
   context: QuorumAndPeerReportsByNode,
+  check: CheckDefinition<'node'>,
 ): Iterable<Problem> {
   for (const { name, online, isLrmActive } of state.nodes) {
     if (!online || isLrmActive) continue;
     yield createProblem(
-      checks.ProxmoxHaDown.lrm,
+      check,
       { node: name },
       {
         cause: 'the LRM has not updated its status for more than 30 s',
@@ -194,30 +197,32 @@ function* checkLrms(
   }
 }
 
-const findLockedGuests = memoizeByIdentityAndDeepEquality<
-  readonly HaGuest[],
-  void,
-  readonly Problem[]
->((guests) =>
-  guests
-    .filter(({ lock, running }) => lock && running)
-    .map(({ id, node, lock }) =>
-      createProblem(
-        checks.ProxmoxGuestLocked,
-        { guest: id, node },
-        {
-          cause: `a task holds a lock, or has left it behind (lock: ${lock})`,
-          command: formatUnlockGuestCommand(id, node),
-          blocksRebootOf: [node],
-          owners: [node],
-        },
+/** Reports the running guests that are locked. */
+export const findLockedGuests = memoizeFinder(
+  (guests: readonly HaGuest[], check: CheckDefinition<'guest' | 'node'>) =>
+    guests
+      .filter(({ lock, running }) => lock && running)
+      .map(({ id, node, lock }) =>
+        createProblem(
+          check,
+          { guest: id, node },
+          {
+            cause: `a task holds a lock, or has left it behind (lock: ${lock})`,
+            command: formatUnlockGuestCommand(id, node),
+            blocksRebootOf: [node],
+            owners: [node],
+          },
+        ),
       ),
-    ),
 );
 
-function findQueuedGuests(state: ProxmoxState): readonly Problem[] {
+/** Reports the guests that the HA manager has not picked up yet. */
+export function findQueuedGuests(
+  state: ProxmoxState,
+  variants: Record<'added' | 'stalled', CheckDefinition<'guest'>>,
+): readonly Problem[] {
   const { queuedGuests = [], isManagerActive } = state;
-  const check = checks.ProxmoxGuestQueued[isManagerActive ? 'added' : 'stalled'];
+  const check = variants[isManagerActive ? 'added' : 'stalled'];
   const details = {
     cause:
       'the guest is in ha/resources.cfg, but not yet in the status of the HA manager',
@@ -232,7 +237,11 @@ const countManagedGuests = memoizeByIdentityAndDeepEquality<
   Readonly<Record<string, number>>
 >((guests) => countGuestsByNodeName(guests.filter(isGuestRequestedToRun)));
 
-function* findUnmanagedGuests(state: ProxmoxState): Iterable<Problem> {
+/** Reports the online nodes that run guests outside HA. */
+export function* findUnmanagedGuests(
+  state: ProxmoxState,
+  check: CheckDefinition<'node'>,
+): Iterable<Problem> {
   for (const { name, online } of state.nodes) {
     const unmanaged = state.unmanagedGuestCounts?.[name];
     if (!online || !unmanaged) continue;
@@ -240,7 +249,7 @@ function* findUnmanagedGuests(state: ProxmoxState): Iterable<Problem> {
     const total = managed + unmanaged;
     const share = managed === 0 ? 'no guest' : `${managed} of ${total} guests`;
     yield createProblem(
-      checks.ProxmoxGuestsOutsideHa,
+      check,
       { node: name },
       {
         cause: `HA manages ${managed} of ${total} ${pluralize('guest', total)}`,
@@ -252,76 +261,49 @@ function* findUnmanagedGuests(state: ProxmoxState): Iterable<Problem> {
 }
 
 /**
- * Returns the problem for a node that is in maintenance, shutting down or restarting, and so
- * may reboot next. It names any running guests that cannot move off the node.
+ * Reports the nodes that are in maintenance, or those that are shutting down or restarting.
+ * They may reboot next.
  */
-function reportOutOfService(
+export function* findNodesOutOfService(
+  state: ProxmoxState,
+  context: QuorumAndPeerReportsByNode,
+  kind: 'maintenance' | 'shutdown',
+  check: CheckDefinition<'node'>,
+): Iterable<Problem> {
+  for (const node of state.nodes) {
+    if (!isMaintenanceOrShutdownState(node.state)) continue;
+    if ((node.state === 'maintenance') !== (kind === 'maintenance')) continue;
+    yield createProblem(
+      check,
+      { node: node.name },
+      {
+        ...explainOutOfService(node, predictGuestFailovers(state, context)),
+        ...(check.perInstance && {
+          alertingNode: selectAlertingNode(state, context, node.name),
+        }),
+      },
+    );
+  }
+}
+
+/** Says why a node is out of service, and names any running guests that cannot move off it. */
+function explainOutOfService(
   { name, state }: ProxmoxNode,
   { input, blockers }: GuestFailoverPredictions,
-  alertingNode: string,
-): Problem {
+): ProblemCauseCommandAndOptions {
   // An LRM that is stopped or restarted leaves its guests running, in the freeze state.
   const stuck = input.guests
     .filter((guest) => state !== 'restart' && guest.state !== 'freeze')
     .filter(({ id, node, running }) => running && node === name && blockers.get(id))
     .map(({ id }) => id);
-  const details =
-    stuck[0] === undefined
-      ? {
-          cause: `the HA mode of the node is ${state}`,
-          command:
-            state === 'restart' ? formatLrmStatusCommand(name) : HA_STATUS_COMMAND,
-        }
-      : {
-          cause: `the node is waiting for ${formatList(stuck)}, which cannot move`,
-          command: formatStopGuestCommand(stuck[0]),
-          forSeconds: BLOCKED_EVACUATION_SECONDS,
-        };
-  const labels = { node: name };
-  return state === 'maintenance'
-    ? createProblem(checks.ProxmoxMaintenance, labels, {
-        ...details,
-        alertingNode,
-      })
-    : createProblem(checks.ProxmoxNodeShuttingDown, labels, details);
-}
-
-const findGuestProblems = memoizeByIdentityAndDeepEquality<
-  GuestFailoverPredictions,
-  void,
-  readonly Problem[]
->((prediction) =>
-  prediction.input.guests.flatMap(
-    (guest) => reportGuest(guest, determineGuestStatus(guest, prediction)) ?? [],
-  ),
-);
-
-function reportGuest(guest: HaGuest, status: GuestStatus): Problem | undefined {
-  if (!('cause' in status)) return undefined;
-  const { kind, cause, command } = status;
-  const labels = { guest: guest.id, node: guest.node };
-  const nodes = isGuestRequestedToRun(guest) ? [guest.node] : [];
-  const details = { cause, command, blocksRebootOf: nodes, owners: nodes };
-  switch (kind) {
-    // A lost storage is reported once for all guests of a node.
-    case 'storageLost':
-    case 'pinned':
-      return undefined;
-    case 'notReady':
-      return createProblem(checks.ProxmoxFailoverNotReady, labels, details);
-    case 'unknown':
-      // An exporter with `metrics-only` sends no report, and CorosyncExporterDown covers one
-      // that has failed.
-      return createProblem(checks.ProxmoxFailoverUnknown, labels, {
-        ...details,
-        forSeconds: status.lacksPeerReport ? Infinity : undefined,
-      });
-    case 'stopped':
-    case 'error':
-      return createProblem(checks.ProxmoxGuestDown[kind], labels, details);
-    case 'starting':
-    case 'relocating':
-      // These block the reboot of every node, so every exporter reports them.
-      return createProblem(checks.ProxmoxGuestDown[kind], labels, { cause, command });
-  }
+  return stuck[0] === undefined
+    ? {
+        cause: `the HA mode of the node is ${state}`,
+        command: state === 'restart' ? formatLrmStatusCommand(name) : HA_STATUS_COMMAND,
+      }
+    : {
+        cause: `the node is waiting for ${formatList(stuck)}, which cannot move`,
+        command: formatStopGuestCommand(stuck[0]),
+        forSeconds: BLOCKED_EVACUATION_SECONDS,
+      };
 }

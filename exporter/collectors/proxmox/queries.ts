@@ -7,6 +7,10 @@ import type { HaGuest, ProxmoxNode, ProxmoxState } from './state.ts';
 export const isHaInUse = ({ guests, queuedGuests = [] }: ProxmoxState): boolean =>
   guests.length > 0 || queuedGuests.length > 0;
 
+/** Whether HA is in use and not disarmed, so that its watchdog can reset nodes. */
+export const isHaArmed = (state: ProxmoxState): boolean =>
+  isHaInUse(state) && !state.disarmed;
+
 /** Whether the HA configuration asks for the guest to be started. */
 export const isGuestRequestedToRun = (guest: HaGuest): boolean =>
   guest.requestedState === 'started';

@@ -1,10 +1,11 @@
 import { openSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { expect, test, vi } from 'vitest';
+import { drbdCollector } from '../../../exporter/collectors/drbd/collector.ts';
 import { drbdMetrics } from '../../../exporter/collectors/drbd/metrics.ts';
-import { findDrbdProblems } from '../../../exporter/collectors/drbd/problems.ts';
 import { DrbdStatusReader } from '../../../exporter/collectors/drbd/reader.ts';
 import type { ClusterState } from '../../../exporter/health/state.ts';
 import { buildCluster } from '../../support/states.ts';
+import { runCollectorChecks } from '../run-collector-checks.ts';
 import {
   buildDrbdResource,
   helperOutputFile,
@@ -53,9 +54,9 @@ test('new timestamps and counters reuse the problems and the samples', () => {
     1010,
   );
   const after = scrape();
-  const [problem] = findDrbdProblems(before);
+  const [problem] = runCollectorChecks(drbdCollector, before).failing;
   expect(problem).toBeDefined();
-  expect([...findDrbdProblems(after)][0]).toBe(problem);
+  expect(runCollectorChecks(drbdCollector, after).failing[0]).toBe(problem);
   for (const { read } of drbdMetrics) expect(read(after)).toBe(read(before));
 });
 
@@ -72,7 +73,7 @@ test("an unchanged file follows Corosync's node names and membership", () => {
   writeHelperOutput([buildDrbdResource({ node2: behind })]);
   setFileAge(1);
   const findProblem = (cluster: ClusterState) =>
-    [...findDrbdProblems(scrape(cluster))][0];
+    runCollectorChecks(drbdCollector, scrape(cluster)).failing[0];
   expect(findProblem(buildCluster())?.severity).toBe('warning');
   expect(findProblem(buildCluster({ absent: [2] }))?.severity).toBe('info');
   const renamed = buildCluster({ name: (id) => `node${id}.example.org` });

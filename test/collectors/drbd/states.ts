@@ -2,7 +2,6 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach } from 'vitest';
 import { buildNagiosCheckResult } from '../../../exporter/cli/check/check.ts';
-import { drbdCollector } from '../../../exporter/collectors/drbd/collector.ts';
 import { DrbdStatusReader } from '../../../exporter/collectors/drbd/reader.ts';
 import { listProblems } from '../../../exporter/health/evaluate.ts';
 import type { ClusterState } from '../../../exporter/health/state.ts';
@@ -56,7 +55,7 @@ export const runCheckNow = (state: ClusterState) =>
 
 /** Lists the failing DRBD checks, including informational ones, the most severe first. */
 export const listDrbdProblems = (state: ClusterState): readonly Problem[] =>
-  listProblems(state).filter((problem) => drbdCollector.checks.includes(problem.check));
+  listProblems(state).filter(({ check }) => check.id.startsWith('Drbd'));
 
 /** Identifies a problem by its check, variant and node, as in "DrbdCopyOld.outdated node2". */
 export function identifyProblem({ check: { id, variant }, labels }: Problem): string {

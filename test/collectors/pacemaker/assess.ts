@@ -1,14 +1,18 @@
-import { evaluateServicesAndProblems } from '../../../exporter/collectors/pacemaker/assessment.ts';
+import { assessServices } from '../../../exporter/collectors/pacemaker/assessment.ts';
 import {
   explainObstacleWithNextStep,
   type ResourceObstacle,
 } from '../../../exporter/collectors/pacemaker/causes.ts';
+import { pacemakerCollector } from '../../../exporter/collectors/pacemaker/collector.ts';
 import type { NodeFailoverPrediction } from '../../../exporter/collectors/pacemaker/failover-status.ts';
 import type { ServiceStatusKind } from '../../../exporter/collectors/pacemaker/service-status.ts';
 import { LEVEL_AND_TEXT_BY_STATUS_KIND } from '../../../exporter/collectors/pacemaker/services.ts';
 import type { PacemakerState } from '../../../exporter/collectors/pacemaker/state.ts';
+import { createReading } from '../../../exporter/model/component.ts';
+import type { NodeReportSharedWithPeers } from '../../../exporter/model/peers.ts';
 import type { Problem } from '../../../exporter/model/problem.ts';
 import type { HaService, HaServiceStatus } from '../../../exporter/model/service.ts';
+import { runCollectorChecks } from '../run-collector-checks.ts';
 
 /** The services and problems that the exporter derives from one Pacemaker status. */
 export interface Assessment {
@@ -26,16 +30,16 @@ export function assess(
     blockedResources: [],
   }),
 ): Assessment {
-  const predictions = new Map<number, NodeFailoverPrediction>();
+  const peerReports: Record<number, NodeReportSharedWithPeers> = {};
   for (const { id, name } of state.nodes) {
     const prediction = id === undefined ? undefined : predict(name);
-    if (id !== undefined && prediction) predictions.set(id, prediction);
+    if (id !== undefined && prediction) peerReports[id] = prediction;
   }
-  const { manager, problems } = evaluateServicesAndProblems(state, {
-    predictions,
-    removedNodes: [],
-  });
-  return { services: manager.services, problems };
+  const cluster = { pacemaker: createReading(state), peerReports };
+  return {
+    services: assessServices(state, cluster).manager.services,
+    problems: runCollectorChecks(pacemakerCollector, cluster).failing,
+  };
 }
 
 /** Finds the status of the service with this name. */

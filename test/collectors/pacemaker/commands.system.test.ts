@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { PacemakerFenceRace } from '../../../exporter/collectors/pacemaker/checks.ts';
 import { findFenceRace } from '../../../exporter/collectors/pacemaker/problems/fencing.ts';
 import { buildCluster } from '../../support/states.ts';
 import { extractFix } from './assess.ts';
@@ -216,7 +217,9 @@ test('the suggested fencing delay restarts only the fence device', () => {
   const cluster = new Scheduler({ resources, options });
   const both = buildCluster({ nodes: 2 });
   const delay = () =>
-    [...findFenceRace(cluster.readState(), both)].map(({ command }) => command);
+    [...findFenceRace(cluster.readState(), both, PacemakerFenceRace)].map(
+      ({ command }) => command,
+    );
   const [command = ''] = delay();
   cluster.runCommand(command);
   expect(cluster.listNextActions().filter((action) => !/ ipmi1 /.test(action))).toEqual(

@@ -1,4 +1,3 @@
-import { type NoStatusReason } from '../../../exporter/model/component.ts';
 import { afterEach, describe, expect, test, vi } from 'vitest';
 import { pacemakerCollector } from '../../../exporter/collectors/pacemaker/collector.ts';
 import { parsePacemakerStatus } from '../../../exporter/collectors/pacemaker/parse/crm-mon.ts';
@@ -11,6 +10,7 @@ import { AlertTracker } from '../../../exporter/health/alert-tracker.ts';
 import { evaluateChecks, listProblems } from '../../../exporter/health/evaluate.ts';
 import { selectProblemsReportedByThisNode } from '../../../exporter/health/ownership.ts';
 import type { ClusterState } from '../../../exporter/health/state.ts';
+import type { NoStatusReason } from '../../../exporter/model/component.ts';
 import type { Problem } from '../../../exporter/model/problem.ts';
 import { HOUR_SECONDS } from '../../../exporter/util/time.ts';
 import { VotequorumFlag } from '../../../src/index.ts';
@@ -20,6 +20,7 @@ import {
   buildPacemakerNode,
   buildResource,
 } from '../../support/states.ts';
+import { runCollectorChecks } from '../run-collector-checks.ts';
 import { assess, extractFix, formatIdentity } from './assess.ts';
 import { readRecordedXml } from './situation.ts';
 
@@ -405,7 +406,9 @@ describe('SBD', () => {
   test('a node cannot fence once half of its devices are lost', () => {
     const list = (...states: boolean[]) => {
       const sbd = states.map((up, index) => ({ device: `/dev/disk${index}`, up }));
-      return listPacemakerProblems(buildCluster({ sbd })).map(formatIdentity);
+      return listPacemakerProblems(
+        buildCluster({ sbd, pacemaker: buildPacemaker([]) }),
+      ).map(formatIdentity);
     };
     expect(list(false, true, true)).toEqual([
       'PacemakerSbdDeviceDown /dev/disk0 node1',
@@ -416,11 +419,16 @@ describe('SBD', () => {
 
 describe('unknown checks', () => {
   const listUnknown = (pacemaker: PacemakerState | NoStatusReason | 'absent') =>
-    pacemakerCollector
-      .findUnknownChecks?.(
-        buildCluster({ pacemaker, groups: [], sbd: [], crmVerifyErrors: [] }),
-      )
-      .map(({ id }) => id);
+    runCollectorChecks(
+      pacemakerCollector,
+      buildCluster({
+        pacemaker,
+        groups: [],
+        sbd: [],
+        sbdTimeouts: { isDiskless: false },
+        crmVerifyErrors: [],
+      }),
+    ).unknownIds;
 
   test('no check is unknown with a current status, or without Pacemaker', () => {
     expect(listUnknown(buildPacemaker([]))).toEqual([]);

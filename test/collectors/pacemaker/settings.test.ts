@@ -2,17 +2,19 @@ import { execFileSync } from 'node:child_process';
 import { resolve } from 'node:path';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { pacemakerCollector } from '../../../exporter/collectors/pacemaker/collector.ts';
 import { parsePacemakerStatus } from '../../../exporter/collectors/pacemaker/parse/crm-mon.ts';
 import {
   parseCrmVerifyErrors,
   parseSbdFileTimeouts,
 } from '../../../exporter/collectors/pacemaker/parse/settings.ts';
 import { parsePacemakerDurationSeconds } from '../../../exporter/collectors/pacemaker/parse/values.ts';
-import { findContradictorySettings } from '../../../exporter/collectors/pacemaker/problems/settings.ts';
 import type { PacemakerState } from '../../../exporter/collectors/pacemaker/state.ts';
 import type { RunningCorosyncConfig } from '../../../exporter/corosync/config.ts';
+import { createReading } from '../../../exporter/model/component.ts';
 import { buildCluster } from '../../support/states.ts';
 import { tempDir } from '../../support/temp-dir.ts';
+import { runCollectorChecks } from '../run-collector-checks.ts';
 
 type Pairs = Readonly<Record<string, string>>;
 
@@ -55,7 +57,12 @@ function listProblems({
   };
   const sbdTimeouts = parseSbdFileTimeouts(sbd === null ? undefined : `<sbd ${sbd}/>`);
   return Array.from(
-    findContradictorySettings(state, { ...cluster, configuration, sbdTimeouts }),
+    runCollectorChecks(pacemakerCollector, {
+      ...cluster,
+      pacemaker: createReading(state),
+      configuration,
+      sbdTimeouts,
+    }).failing.filter(({ check }) => check.id.includes('Timeout')),
     ({ check, severity }) => `${severity} ${check.id}/${check.variant}`,
   );
 }

@@ -1,11 +1,12 @@
-import { createReading, NOT_INSTALLED } from '../../../exporter/model/component.ts';
 import { writeFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { runChecks } from '../../../exporter/health/run-checks.ts';
 import { proxmoxCollector } from '../../../exporter/collectors/proxmox/collector.ts';
 import { ProxmoxHaStatusReader } from '../../../exporter/collectors/proxmox/reader.ts';
 import type { CorosyncStateWithProxmox } from '../../../exporter/collectors/proxmox/state.ts';
+import { runChecks } from '../../../exporter/health/run-checks.ts';
+import { createReading, NOT_INSTALLED } from '../../../exporter/model/component.ts';
 import { buildCluster } from '../../support/states.ts';
+import { runCollectorChecks } from '../run-collector-checks.ts';
 import {
   type Files,
   file,
@@ -36,7 +37,7 @@ const listProblemIds = (cluster: CorosyncStateWithProxmox): readonly string[] =>
     identifyProblem,
   );
 const listUnknownIds = (cluster: CorosyncStateWithProxmox) =>
-  proxmoxCollector.findUnknownChecks?.(cluster).map(({ id }) => id);
+  runCollectorChecks(proxmoxCollector, cluster).unknownIds;
 
 const oneGuest = status({ 'vm:100': started('node2') });
 
@@ -64,7 +65,9 @@ test('a check without the data that it needs is unknown, not passing', () => {
   expect(listUnknownIds(cluster)).toEqual([]);
   expect(listUnknownIds({ ...cluster, proxmox: NOT_INSTALLED })).toEqual([]);
   for (const reason of ['silent', 'unwatched', 'outdated'] as const)
-    expect(listUnknownIds({ ...cluster, proxmox: createReading(reason) })).toContain('ProxmoxGuestDown');
+    expect(listUnknownIds({ ...cluster, proxmox: createReading(reason) })).toContain(
+      'ProxmoxGuestDown',
+    );
   expect(listUnknownIds({ ...cluster, votes: undefined })).toContain(
     'ProxmoxNoQuorumMargin',
   );
@@ -99,7 +102,8 @@ test("the exporter on a guest's own node decides whether its replication works",
   // node2 may run with metrics-only, so its missing report only blocks its reboot.
   const withoutReport = takeSnapshot([1, 2, 3], files, { 2: { quorate: true } });
   expect([
-    ...runChecks([proxmoxCollector], withoutReport, { services: [], nodes: [] }).failing,
+    ...runChecks([proxmoxCollector], withoutReport, { services: [], nodes: [] })
+      .failing,
   ]).toContainEqual(
     expect.objectContaining({
       labels: { guest: 'vm:100' },

@@ -1,18 +1,10 @@
 import { copyFileSync, writeFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { findHaProblems } from '../../../exporter/collectors/proxmox/problems.ts';
 import { ProxmoxHaStatusReader } from '../../../exporter/collectors/proxmox/reader.ts';
-import { summarizeHaGuestsAndNodes } from '../../../exporter/collectors/proxmox/services.ts';
 import type { ProxmoxState } from '../../../exporter/collectors/proxmox/state.ts';
 import { scaleRuns } from '../../support/quick-run.ts';
-import { buildContext, file, formatHelperOutput, started, status } from './pve.ts';
-
-function evaluate(state: ProxmoxState) {
-  const context = buildContext(state, true);
-  const { services } = summarizeHaGuestsAndNodes(state, context);
-  return { services, problems: [...findHaProblems(state, context)] };
-}
+import { assessState, file, formatHelperOutput, started, status } from './pve.ts';
 
 test('malformed files are either parsed or reported as unresponsive, and never throw', () => {
   const names = [
@@ -39,7 +31,7 @@ test('malformed files are either parsed or reported as unresponsive, and never t
         formatHelperOutput({ ...valid, ...Object.fromEntries(parts) }),
       );
       const state = new ProxmoxHaStatusReader(file).read([1, 2]);
-      if (typeof state === 'object') evaluate(state);
+      if (typeof state === 'object') assessState(state, true);
       else expect(state).toBe('silent');
     },
   );
@@ -49,8 +41,9 @@ test('malformed files are either parsed or reported as unresponsive, and never t
 // An exporter in a container can be newer than the helper on its host.
 test('the output of the helper of release 0.4.0 is understood', () => {
   copyFileSync('test/collectors/proxmox/proxmox-0.4.0', file);
-  const { services, problems } = evaluate(
+  const { services, problems } = assessState(
     new ProxmoxHaStatusReader(file).read([1, 2, 3]) as ProxmoxState,
+    true,
   );
   expect(
     services.map(({ names, status }) => [names[0], status.text, status.reason]),

@@ -1,5 +1,6 @@
 import { writeFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
+import { ProxmoxGuestsOutsideHaDown } from '../../../exporter/collectors/proxmox/checks.ts';
 import {
   findGuestsNotRestartedAfterNodeFailure,
   findUnmanagedGuestsOnFailedNodes,
@@ -93,7 +94,11 @@ function explainGuestsOfNode3(
   });
   const last = states.at(-1) as ProxmoxState;
   return Array.from(
-    findUnmanagedGuestsOnFailedNodes(last, { events }),
+    findUnmanagedGuestsOnFailedNodes(
+      last,
+      { events },
+      ProxmoxGuestsOutsideHaDown.offline,
+    ),
     ({ cause }) => cause,
   );
 }
@@ -139,6 +144,7 @@ function explainGuestsAfterReturn(
   const problems = findGuestsNotRestartedAfterNodeFailure(
     proxmox?.status as ProxmoxState,
     interruptedGuestIds,
+    ProxmoxGuestsOutsideHaDown.notRestarted,
   );
   return Array.from(problems, ({ cause }) => cause);
 }

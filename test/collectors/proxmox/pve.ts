@@ -1,13 +1,17 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { proxmoxCollector } from '../../../exporter/collectors/proxmox/collector.ts';
+import { predictGuestFailovers } from '../../../exporter/collectors/proxmox/failover.ts';
 import type { QuorumAndPeerReportsByNode } from '../../../exporter/collectors/proxmox/failover-context.ts';
-import { findHaProblems } from '../../../exporter/collectors/proxmox/problems.ts';
+import { findGuestProblems } from '../../../exporter/collectors/proxmox/guest-problems.ts';
 import { ProxmoxHaStatusReader } from '../../../exporter/collectors/proxmox/reader.ts';
 import { summarizeHaGuestsAndNodes } from '../../../exporter/collectors/proxmox/services.ts';
 import type { ProxmoxState } from '../../../exporter/collectors/proxmox/state.ts';
+import { createReading } from '../../../exporter/model/component.ts';
 import type { Problem } from '../../../exporter/model/problem.ts';
 import type { HaService } from '../../../exporter/model/service.ts';
 import { tempDir } from '../../support/temp-dir.ts';
+import { runCollectorChecks } from '../run-collector-checks.ts';
 
 /** File contents by their path in /etc/pve, or by the name of a table of the helper. */
 export type Files = Readonly<Record<string, string>>;
@@ -128,10 +132,26 @@ export function assess(
   files: Files,
   { members, keepsQuorum }: Membership = {},
 ): { problems: readonly Problem[]; services: readonly HaService[] } {
-  const state = readState(files, members);
+  return assessState(readState(files, members), keepsQuorum);
+}
+
+/** Returns the problems and services that the collector derives from a parsed state. */
+export function assessState(
+  state: ProxmoxState,
+  keepsQuorum?: boolean,
+): { problems: readonly Problem[]; services: readonly HaService[] } {
   const context = buildContext(state, keepsQuorum);
+  const checkInputs = {
+    ...proxmoxCollector.checkInputs,
+    context: () => context,
+    quorumMargins: () => true,
+    guestProblems: () => findGuestProblems(predictGuestFailovers(state, context)),
+  };
   return {
-    problems: [...findHaProblems(state, context)],
+    problems: runCollectorChecks(
+      { ...proxmoxCollector, checkInputs },
+      { proxmox: createReading(state) },
+    ).failing,
     services: summarizeHaGuestsAndNodes(state, context).services,
   };
 }

@@ -1,7 +1,9 @@
 import { expect, test } from 'vitest';
-import { findSettingsSlowerThanHaWatchdog } from '../../../exporter/collectors/proxmox/watchdog-conflicts.ts';
+import { proxmoxCollector } from '../../../exporter/collectors/proxmox/collector.ts';
 import type { RunningCorosyncConfig } from '../../../exporter/corosync/config.ts';
+import { createReading } from '../../../exporter/model/component.ts';
 import { buildCluster } from '../../support/states.ts';
+import { runCollectorChecks } from '../run-collector-checks.ts';
 import { identifyProblem, readState, status, THREE_GUESTS } from './pve.ts';
 
 function listProblems(
@@ -20,12 +22,13 @@ function listProblems(
     ports: [],
     slowLacpBond,
   }));
-  const problems = findSettingsSlowerThanHaWatchdog(readState(files), {
+  const { failing } = runCollectorChecks(proxmoxCollector, {
     ...cluster,
+    proxmox: createReading(readState(files)),
     configuration,
     linkInterfaces,
   });
-  return Array.from(problems, identifyProblem);
+  return failing.map(identifyProblem).filter((each) => /Timeout|Lacp/.test(each));
 }
 
 test("Corosync's default timeouts exceed the limit of Proxmox VE from 29 nodes", () => {

@@ -1,22 +1,23 @@
 import { VotequorumFlag } from '../../../../src/index.ts';
 import type { CorosyncState } from '../../../corosync/state.ts';
 import { hasVotequorumFlag } from '../../../corosync/votequorum.ts';
+import type { CheckDefinition } from '../../../model/check.ts';
 import { createProblem, type Problem } from '../../../model/problem.ts';
 import { sh } from '../../../util/shell.ts';
+import { memoizeFinder } from '../../component-checks.ts';
+import type { ServiceAssessment } from '../assessment.ts';
 import { explainObstacleWithNextStep } from '../causes.ts';
-import * as checks from '../checks.ts';
 import { listFenceDevices } from '../fencing.ts';
 import { findWhyResourceIsDown, isResourceConfirmedDown } from '../resource-status.ts';
-import type { ServiceWithStatus } from '../services.ts';
 import type { PacemakerState } from '../state.ts';
 
 /**
  * Reports the fence devices that have failed or are disabled. A device is skipped if it is
  * already reported as the reason why a service cannot fail over.
  */
-export function* findUnavailableFenceDevices(
-  state: PacemakerState,
-  services: readonly ServiceWithStatus[],
+export const findUnavailableFenceDevices = memoizeFinder(function* (
+  { state, services }: ServiceAssessment,
+  check: CheckDefinition<'resource'>,
 ): Iterable<Problem> {
   if (!state.fencingEnabled || state.maintenance) return;
   const alreadyReported = new Set(services.map(({ status }) => status.device));
@@ -30,18 +31,15 @@ export function* findUnavailableFenceDevices(
     )
       continue;
     const { text, command } = explainObstacleWithNextStep(cause);
-    yield createProblem(
-      checks.PacemakerFenceDeviceUnavailable,
-      { resource: device.id },
-      { cause: text, command },
-    );
+    yield createProblem(check, { resource: device.id }, { cause: text, command });
   }
-}
+});
 
 /** Reports a two-node cluster whose nodes would fence each other after a network failure. */
 export function* findFenceRace(
   state: PacemakerState,
-  { configuration, votes }: CorosyncState,
+  { configuration, votes }: Pick<CorosyncState, 'configuration' | 'votes'>,
+  check: CheckDefinition<never>,
 ): Iterable<Problem> {
   const [device] = listFenceDevices(state);
   if (!state.fencingEnabled || state.hasFencingDelay || !device) return;
@@ -52,7 +50,7 @@ export function* findFenceRace(
     votes && hasVotequorumFlag(votes, VotequorumFlag.VOTEQUORUM_INFO_AUTO_TIE_BREAKER);
   if (hasTieBreaker && state.noQuorumPolicy !== 'ignore') return;
   yield createProblem(
-    checks.PacemakerFenceRace,
+    check,
     {},
     {
       cause:

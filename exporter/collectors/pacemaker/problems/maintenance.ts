@@ -1,42 +1,41 @@
+import type { CheckDefinition } from '../../../model/check.ts';
 import { createProblem, type Problem } from '../../../model/problem.ts';
 import { sh } from '../../../util/shell.ts';
+import { memoizeFinder } from '../../component-checks.ts';
 import { explainObstacleWithNextStep } from '../causes.ts';
-import * as checks from '../checks.ts';
 import { findNodeByName } from '../lookup.ts';
 import { createUnmanagedResourceObstacle, isUnmanaged } from '../resource-status.ts';
 import type { PacemakerNode, PacemakerResource, PacemakerState } from '../state.ts';
 
+interface UnattendedVariants
+  extends Record<'standby' | 'maintenance', CheckDefinition<'node'>> {
+  readonly cluster: CheckDefinition<never>;
+  readonly unmanaged: CheckDefinition<'resource'>;
+}
+
 /**
  * Reports what the operator has turned off, usually for a short time: nodes in standby or
- * maintenance, maintenance mode, unmanaged resources and disabled fencing.
+ * maintenance, maintenance mode and unmanaged resources.
  */
-export function* findMaintenanceProblems(state: PacemakerState): Iterable<Problem> {
+export const findMaintenanceProblems = memoizeFinder(function* (
+  state: PacemakerState,
+  check: UnattendedVariants,
+): Iterable<Problem> {
   for (const node of state.nodes)
-    if (node.standby || node.maintenance) yield reportInactiveNode(node);
+    if (node.standby || node.maintenance) yield reportInactiveNode(node, check);
 
   if (state.maintenance) {
     const { command } = explainObstacleWithNextStep({ kind: 'maintenanceMode' });
     const cause = 'the cluster option maintenance-mode is true';
-    yield createProblem(checks.PacemakerUnattended.cluster, {}, { cause, command });
+    yield createProblem(check.cluster, {}, { cause, command });
   } else {
     for (const resource of state.resources)
       if (isUnmanaged(resource) && !isOnNodeInMaintenance(resource, state))
-        yield reportUnmanagedResource(resource);
+        yield reportUnmanagedResource(resource, check);
   }
+});
 
-  if (!state.fencingEnabled) {
-    yield createProblem(
-      checks.PacemakerFencingDisabled,
-      {},
-      {
-        cause: 'the cluster option stonith-enabled or fencing-enabled is false',
-        command: 'stonith_admin --list-registered',
-      },
-    );
-  }
-}
-
-function reportInactiveNode(node: PacemakerNode): Problem {
+function reportInactiveNode(node: PacemakerNode, check: UnattendedVariants): Problem {
   const { name, standby, standbyOnFail, maintenance, pending } = node;
   const variant = standby ? 'standby' : 'maintenance';
   const endStandby = sh`crm_standby --node ${name} --delete`;
@@ -44,7 +43,7 @@ function reportInactiveNode(node: PacemakerNode): Problem {
     ? 'crm_mon --one-shot --failcounts'
     : `crm_mon --one-shot   # when the work is done, run "${endStandby}", which can move resources to ${name}`;
   return createProblem(
-    checks.PacemakerUnattended[variant],
+    check[variant],
     { node: name },
     {
       cause: standbyOnFail
@@ -71,11 +70,14 @@ const isOnNodeInMaintenance = (
     (name) => findNodeByName(state, name)?.maintenance,
   );
 
-function reportUnmanagedResource(resource: PacemakerResource): Problem {
+function reportUnmanagedResource(
+  resource: PacemakerResource,
+  check: UnattendedVariants,
+): Problem {
   const cause = createUnmanagedResourceObstacle(resource);
   const setting = cause.isResourceMaintenance ? 'maintenance=true' : 'is-managed=false';
   return createProblem(
-    checks.PacemakerUnattended.unmanaged,
+    check.unmanaged,
     { resource: resource.id },
     {
       cause: `${setting} applies to ${cause.name}`,

@@ -1,12 +1,13 @@
+import type { CheckDefinition } from '../../../model/check.ts';
 import { createProblem, type Problem } from '../../../model/problem.ts';
 import { sh, wrapCommandInSsh } from '../../../util/shell.ts';
 import { formatList } from '../../../util/text.ts';
+import { memoizeFinder } from '../../component-checks.ts';
 import {
   createObstacleForNodeRemovedFromCorosync,
   explainObstacleWithNextStep,
   type ResourceObstacle,
 } from '../causes.ts';
-import * as checks from '../checks.ts';
 import { listResourcesOnNode } from '../failover.ts';
 import { listFenceDevices } from '../fencing.ts';
 import { findLastFailure, findNodeByName } from '../lookup.ts';
@@ -24,36 +25,42 @@ function advise(cause: ResourceObstacle): Advice {
   return { cause: text, command };
 }
 
-/**
- * Reports the conditions that keep Pacemaker from recovering resources: no Designated
- * Controller, unclean nodes, and nodes that Pacemaker still lists after their removal from
- * corosync.conf.
- */
-export function* findDcAndUncleanNodeProblems(
+/** Reports the nodes that Pacemaker still lists after their removal from corosync.conf. */
+export const findRemovedNodes = (
   state: PacemakerState,
   removedNodes: readonly string[],
-): Iterable<Problem> {
-  for (const node of removedNodes)
-    yield createProblem(
-      checks.PacemakerStaleNode,
-      { node },
-      adviseOnRemovedNode(node, state),
-    );
+  check: CheckDefinition<'node'>,
+): Problem[] =>
+  removedNodes.map((node) =>
+    createProblem(check, { node }, adviseOnRemovedNode(node, state)),
+  );
 
+/** Reports that there is no Designated Controller, unless an unclean node is reported. */
+export function* findMissingDc(
+  { nodes }: PacemakerState,
+  check: CheckDefinition<never>,
+): Iterable<Problem> {
+  if (nodes.some(({ unclean, dc }) => unclean || dc)) return;
+  yield createProblem(
+    check,
+    {},
+    { cause: 'no node has won the DC election', command: 'crm_mon --one-shot' },
+  );
+}
+
+/** Reports the unclean nodes, which keep Pacemaker from recovering resources. */
+export function* findUncleanNodes(
+  state: PacemakerState,
+  removedNodes: readonly string[],
+  check: Record<'unfenced' | 'unconfirmed', CheckDefinition<'node'>>,
+): Iterable<Problem> {
   const unclean = state.nodes.filter((node) => node.unclean);
-  if (unclean.length === 0 && !state.nodes.some(({ dc }) => dc)) {
-    yield createProblem(
-      checks.PacemakerNoDc,
-      {},
-      { cause: 'no node has won the DC election', command: 'crm_mon --one-shot' },
-    );
-  }
   const variant = state.fencingEnabled ? 'unfenced' : 'unconfirmed';
   for (const { name: node } of unclean) {
     const advice = removedNodes.includes(node)
       ? adviseOnRemovedNode(node, state)
       : adviseOnUncleanNode(node, state);
-    yield createProblem(checks.PacemakerNodeUnclean[variant], { node }, advice);
+    yield createProblem(check[variant], { node }, advice);
   }
 }
 
@@ -95,7 +102,7 @@ function adviseOnUncleanNode(node: string, state: PacemakerState): Advice {
  */
 export function isNodeJoiningPacemaker(
   { pending, id }: PacemakerNode,
-  { groups }: CorosyncStateWithPacemaker,
+  { groups }: Pick<CorosyncStateWithPacemaker, 'groups'>,
 ): boolean {
   if (!pending || id === undefined) return false;
   return Boolean(groups?.find(({ name }) => name === 'crmd')?.members[id]);
@@ -104,13 +111,14 @@ export function isNodeJoiningPacemaker(
 /** Reports the nodes on which Pacemaker runs, but has not finished joining the cluster. */
 export const findJoiningNodeProblems = (
   { nodes }: PacemakerState,
-  cluster: CorosyncStateWithPacemaker,
+  cluster: Pick<CorosyncStateWithPacemaker, 'groups'>,
+  check: CheckDefinition<'node'>,
 ): Problem[] =>
   nodes
     .filter((node) => !node.unclean && isNodeJoiningPacemaker(node, cluster))
     .map(({ name: node }) =>
       createProblem(
-        checks.PacemakerNodeUnclean.joining,
+        check,
         { node },
         {
           cause: `Pacemaker runs on ${node}, but crm_mon shows the node as pending`,
@@ -120,16 +128,14 @@ export const findJoiningNodeProblems = (
     );
 
 /** Reports the nodes on which Pacemaker is shutting down, and what each one waits for. */
-export const findNodeShutdownProblems = (state: PacemakerState): Problem[] =>
-  state.nodes
-    .filter(({ shutdown, online }) => shutdown && online)
-    .map(({ name: node }) =>
-      createProblem(
-        checks.PacemakerNodeShuttingDown,
-        { node },
-        adviseOnShutdown(node, state),
+export const findNodeShutdownProblems = memoizeFinder(
+  (state: PacemakerState, check: CheckDefinition<'node'>): Problem[] =>
+    state.nodes
+      .filter(({ shutdown, online }) => shutdown && online)
+      .map(({ name: node }) =>
+        createProblem(check, { node }, adviseOnShutdown(node, state)),
       ),
-    );
+);
 
 /**
  * Returns what Pacemaker's shutdown on a node is waiting for, and a suggested command.

@@ -1,28 +1,24 @@
+import type { CheckDefinition } from '../../../model/check.ts';
 import { createProblem, type Problem } from '../../../model/problem.ts';
 import { sh, wrapCommandInSsh } from '../../../util/shell.ts';
 import { formatList } from '../../../util/text.ts';
 import { HOUR_SECONDS } from '../../../util/time.ts';
+import { memoizeFinder } from '../../component-checks.ts';
+import type { ServiceAssessment } from '../assessment.ts';
 import { explainObstacleWithNextStep } from '../causes.ts';
-import * as checks from '../checks.ts';
 import { findLastFailure, findResourceById, listResourceEvents } from '../lookup.ts';
 import { sortNewestFirst } from '../parse/operations.ts';
 import { SCORE_INFINITY } from '../parse/values.ts';
 import { isFenceDevice, isRemoteNodeConnection } from '../resource-status.ts';
-import { LEVEL_AND_TEXT_BY_STATUS_KIND, type ServiceWithStatus } from '../services.ts';
-import type {
-  PacemakerResource,
-  PacemakerState,
-  SimulatedResourceRisk,
-} from '../state.ts';
-import { createRebootWouldStopProblem, getCompleteRebootSimulation } from './reboot.ts';
+import type { PacemakerResource, PacemakerState } from '../state.ts';
 
 /**
  * Reports the services that are active or promoted on too many nodes. That happens after a
  * takeover without fencing, and with `multiple-active=block` Pacemaker does not correct it.
  */
-export function* findMultipleActiveProblems(
-  state: PacemakerState,
-  services: readonly ServiceWithStatus[],
+export const findMultipleActiveProblems = memoizeFinder(function* (
+  { state, services }: ServiceAssessment,
+  check: Record<'active' | 'promoted', CheckDefinition<'resource'>>,
 ): Iterable<Problem> {
   for (const { name, resources, status } of services) {
     if (status.kind !== 'duplicate') continue;
@@ -44,7 +40,7 @@ export function* findMultipleActiveProblems(
       sh`crm_resource --resource ${name} --refresh --node ${oldNode}`,
     ];
     yield createProblem(
-      checks.PacemakerResourceDuplicate[variant],
+      check[variant],
       { resource: name },
       {
         cause: `it is ${variant} on ${formatList(nodes)} at the same time`,
@@ -52,7 +48,7 @@ export function* findMultipleActiveProblems(
       },
     );
   }
-}
+});
 
 const findLastStartNode = (
   resources: readonly PacemakerResource[],
@@ -63,110 +59,18 @@ const findLastStartNode = (
   )?.node;
 
 /**
- * Reports the risks that pacemaker-status found by simulating the cluster: resources that a
- * node's reboot would stop or start twice, and clones that are degraded or not interleaved.
- */
-export function findRebootRiskAndCloneProblems(
-  state: PacemakerState,
-  services: readonly ServiceWithStatus[],
-): Problem[] {
-  // The problem of such a service usually has the same cause as its degraded clone.
-  const withOwnProblem = new Set(
-    services.flatMap(({ resources, status }) => {
-      const { level } = LEVEL_AND_TEXT_BY_STATUS_KIND[status.kind];
-      return level === 'bad' || level === 'warning'
-        ? resources.map(({ id }) => id)
-        : [];
-    }),
-  );
-  const isRedundant = ({ kind, resource }: SimulatedResourceRisk): boolean =>
-    (kind === 'failed' || kind === 'unfit') && withOwnProblem.has(resource);
-  return (state.findings ?? [])
-    .filter((finding) => !isRedundant(finding))
-    .flatMap((finding) => reportFinding(finding, state) ?? []);
-}
-
-function reportFinding(
-  finding: SimulatedResourceRisk,
-  state: PacemakerState,
-): Problem | undefined {
-  const { kind, resource, node, otherNode } = finding;
-  const onNode = { blocksRebootOf: [node], owners: [node] };
-  switch (kind) {
-    case 'twin':
-      return createProblem(
-        checks.PacemakerRebootWouldDuplicateResource,
-        { resource, node },
-        {
-          cause: `${resource} is unmanaged on ${node}, so Pacemaker would start it on ${otherNode} without stopping it first`,
-          command: explainObstacleWithNextStep({ kind: 'maintenance', nodes: [node] })
-            .command,
-          ...onNode,
-        },
-      );
-    case 'stops': {
-      // This finding comes from a single transition, and a later one can start the resource.
-      const risks = getCompleteRebootSimulation(state)?.risks;
-      const isRefuted = risks?.every((risk) => risk.resource !== resource);
-      return isRefuted ? undefined : createRebootWouldStopProblem(resource, node);
-    }
-    case 'restart': {
-      const clone = findResourceById(state, resource)?.clone;
-      return createProblem(
-        checks.PacemakerCloneNotInterleaved,
-        { resource },
-        {
-          cause: 'it is ordered after another clone, and interleave is not true',
-          command: sh`crm_resource --resource ${clone} --meta --set-parameter interleave --parameter-value true   # stops and moves nothing`,
-        },
-      );
-    }
-    case 'failed':
-    case 'unfit':
-      return reportDegradedClone(kind, finding, state);
-    case 'unrecognized':
-      return undefined;
-  }
-}
-
-function reportDegradedClone(
-  kind: 'failed' | 'unfit',
-  { resource, node }: SimulatedResourceRisk,
-  state: PacemakerState,
-): Problem | undefined {
-  const { clone, bundle, active = [] } = findResourceById(state, resource) ?? {};
-  // The helper also reports a plain resource that it sees in the middle of its recovery.
-  if (clone === undefined && bundle === undefined) return undefined;
-  // The status can be newer than the simulation.
-  const instance = active.find((each) => each.node === node);
-  const stillApplies = kind === 'failed' ? !instance : instance && !instance.promoted;
-  if (!stillApplies) return undefined;
-  const detail = findLastFailure(state, resource, [node])?.reason ?? '';
-  const { text, command } = explainObstacleWithNextStep({
-    kind,
-    name: resource,
-    nodes: [node],
-    detail,
-  });
-  return createProblem(
-    checks.PacemakerCloneDegraded[kind === 'failed' ? 'stopped' : 'unpromoted'],
-    { resource, node },
-    { cause: text, command },
-  );
-}
-
-/**
  * Reports the resources that have no recurring monitor operation. If such a resource crashes,
  * Pacemaker does not notice, and crm_mon still shows it as started.
  */
-export function* findResourcesWithoutMonitor(state: PacemakerState): Iterable<Problem> {
-  // The first monitor runs a moment after the start.
-  if (state.isSimulationPending) return;
+export const findResourcesWithoutMonitor = memoizeFinder(function* (
+  state: PacemakerState,
+  check: CheckDefinition<'resource'>,
+): Iterable<Problem> {
   for (const resource of state.resources) {
     if (!resource.lacksMonitor || isFenceDevice(resource)) continue;
     const roles = resource.promotable ? ' for each role' : '';
     yield createProblem(
-      checks.PacemakerMonitorMissing,
+      check,
       { resource: resource.id },
       {
         cause: 'its operation history has no monitor with an interval',
@@ -174,7 +78,7 @@ export function* findResourcesWithoutMonitor(state: PacemakerState): Iterable<Pr
       },
     );
   }
-}
+});
 
 /**
  * Reports the resources that have failed repeatedly on a node, most recently within the
@@ -183,6 +87,7 @@ export function* findResourcesWithoutMonitor(state: PacemakerState): Iterable<Pr
 export function* findRepeatedFailures(
   state: PacemakerState,
   nowMs: number,
+  check: CheckDefinition<'resource' | 'node'>,
 ): Iterable<Problem> {
   for (const { resource: id, node, count } of state.failures) {
     // A single failed start or stop sets the fail count to INFINITY.
@@ -198,7 +103,7 @@ export function* findRepeatedFailures(
       isRemoteConnection: resource !== undefined && isRemoteNodeConnection(resource),
     });
     yield createProblem(
-      checks.PacemakerResourceFailing,
+      check,
       { resource: id, node },
       { cause: `most recently, ${text}`, command },
     );

@@ -1,15 +1,20 @@
-import { getLocalNodeName } from '../../../corosync/config.ts';
+import type { CorosyncState } from '../../../corosync/state.ts';
+import type { CheckDefinition } from '../../../model/check.ts';
 import { getNodeMetricLabels, wrapCommandInSshIfRemote } from '../../../model/node.ts';
 import { createProblem, type Problem } from '../../../model/problem.ts';
-import * as checks from '../checks.ts';
-import type { CorosyncStateWithPacemaker } from '../state.ts';
+import type { SbdDevice } from '../state.ts';
 
 /** The CPG group that sbd joins on each node. */
 const SBD_GROUP = 'sbd:cluster';
 
-/** Reports the nodes that run Pacemaker without sbd, although other nodes run sbd. */
+/**
+ * Reports the nodes that run Pacemaker without sbd, although other nodes run sbd: either those
+ * on which sbd has stopped, or those on which it has never been seen.
+ */
 export function* findNodesWithoutSbd(
-  cluster: CorosyncStateWithPacemaker,
+  cluster: Pick<CorosyncState, 'groups' | 'members' | 'configuration' | 'localId'>,
+  kind: 'stopped' | 'neverSeen',
+  check: CheckDefinition<'node' | 'node_id' | 'group'>,
 ): Iterable<Problem> {
   const { groups = [], members = [], configuration, localId } = cluster;
   const countProcesses = (group: string) =>
@@ -22,8 +27,9 @@ export function* findNodesWithoutSbd(
     if (!members.includes(id) || !controllers[id] || sbdProcesses[id]) continue;
     // Some clusters use sbd on certain nodes only, so it is less serious if it never ran.
     const hasStopped = sbdProcesses[id] === 0;
+    if (hasStopped !== (kind === 'stopped')) continue;
     yield createProblem(
-      hasStopped ? checks.PacemakerSbdDown : checks.PacemakerSbdMissing,
+      check,
       { ...getNodeMetricLabels(node), group: SBD_GROUP },
       {
         cause: `${name} ${hasStopped ? 'has left' : 'is not in'} the CPG group ${SBD_GROUP}, but still runs Pacemaker`,
@@ -33,19 +39,21 @@ export function* findNodesWithoutSbd(
   }
 }
 
+/** Whether a fencing message could reach more than half of the devices, as it must. */
+export const canSbdFence = (devices: readonly SbdDevice[]): boolean =>
+  2 * devices.filter(({ up }) => up).length > devices.length;
+
 /** Reports the SBD devices that are lost or hang on the local node. */
-export function findLostSbdDevices(cluster: CorosyncStateWithPacemaker): Problem[] {
-  const { sbd: devices = [] } = cluster;
+export function findLostSbdDevices(
+  devices: readonly SbdDevice[],
+  node: string,
+  check: CheckDefinition<'device' | 'node'>,
+): Problem[] {
   const lost = devices.filter(({ up }) => !up);
-  // A fencing message must reach more than half of the devices.
-  const check =
-    2 * lost.length >= devices.length
-      ? checks.PacemakerSbdCannotFence
-      : checks.PacemakerSbdDeviceDown;
   return lost.map(({ device }) =>
     createProblem(
       check,
-      { device, node: getLocalNodeName(cluster) },
+      { device, node },
       {
         cause: `the sbd watcher has exited or hangs for ${lost.length} of ${devices.length} devices`,
         command: 'journalctl -u sbd -n 20',

@@ -1,10 +1,7 @@
-import {
-  getFailureDetectionSeconds,
-  getLocalNodeName,
-} from '../../../corosync/config.ts';
+import { getFailureDetectionSeconds } from '../../../corosync/config.ts';
+import type { CheckDefinition } from '../../../model/check.ts';
 import { createProblem, type Problem } from '../../../model/problem.ts';
 import { sh } from '../../../util/shell.ts';
-import * as checks from '../checks.ts';
 import { listFenceDevices } from '../fencing.ts';
 import type { CorosyncStateWithPacemaker, PacemakerState } from '../state.ts';
 
@@ -16,30 +13,18 @@ const FENCER_TIMEOUT_FACTOR = 1.2;
 const BEFORE_2_1_8 = /^(1\.|2\.0\.|2\.1\.[0-7]$)/;
 const SHOW_SBD_SETTINGS_COMMAND = 'grep -s ^SBD_ /etc/sysconfig/sbd /etc/default/sbd';
 
-/** Reports the errors of crm_verify, and the fencing timeouts that contradict other settings. */
-export function* findContradictorySettings(
-  state: PacemakerState,
-  cluster: CorosyncStateWithPacemaker,
+/** Reports the errors that crm_verify has found in the CIB. */
+export function* findCrmVerifyErrors(
+  crmVerifyErrors: readonly string[],
+  check: CheckDefinition<never>,
 ): Iterable<Problem> {
-  // crm_verify runs after the simulation, so its errors may be those of an earlier CIB.
-  if (!state.isSimulationPending) yield* checkCrmVerifyErrors(cluster);
-  // An older helper omits `stonith-timeout`, which would then seem to have its default.
-  if (cluster.sbdTimeouts === undefined) return;
-  if (state.fencingEnabled) yield* checkFencingTimeouts(state);
-  const conflict = findSbdTimeoutConflict(state, cluster);
-  if (conflict) yield conflict;
-}
-
-function* checkCrmVerifyErrors({
-  crmVerifyErrors = [],
-}: CorosyncStateWithPacemaker): Iterable<Problem> {
   if (crmVerifyErrors.length === 0) return;
   const quoted = crmVerifyErrors
     .slice(0, MAX_QUOTED_ERRORS)
     .map((error) => `"${error}"`);
   const more = crmVerifyErrors.length > quoted.length ? ', and more' : '';
   yield createProblem(
-    checks.PacemakerConfigInvalid,
+    check,
     {},
     {
       cause: `crm_verify reports ${quoted.join(', ')}${more}`,
@@ -48,8 +33,15 @@ function* checkCrmVerifyErrors({
   );
 }
 
-function* checkFencingTimeouts(state: PacemakerState): Iterable<Problem> {
-  if (state.fencingTimeouts === undefined) return;
+/** Reports the fencing operations that Pacemaker ends before they can succeed. */
+export function* findShortFencingTimeouts(
+  state: PacemakerState,
+  check: {
+    readonly delay: CheckDefinition<'resource'>;
+    readonly watchdog: CheckDefinition<never>;
+  },
+): Iterable<Problem> {
+  if (!state.fencingEnabled || state.fencingTimeouts === undefined) return;
   const {
     actionSeconds = Infinity,
     watchdogSeconds = 0,
@@ -59,7 +51,7 @@ function* checkFencingTimeouts(state: PacemakerState): Iterable<Problem> {
   for (const { id, delaySeconds, timeoutSeconds } of delayedDevices) {
     if (delaySeconds < timeoutSeconds) continue;
     yield createProblem(
-      checks.PacemakerFencingTimeoutTooShort.delay,
+      check.delay,
       { resource: id },
       {
         cause: `the agent waits for ${delaySeconds} s (delay), but Pacemaker ends it after ${timeoutSeconds} s (pcmk_reboot_timeout or stonith-timeout)`,
@@ -75,7 +67,7 @@ function* checkFencingTimeouts(state: PacemakerState): Iterable<Problem> {
     listFenceDevices(state).length === 0
   )
     yield createProblem(
-      checks.PacemakerFencingTimeoutTooShort.watchdog,
+      check.watchdog,
       {},
       {
         cause: `stonith-watchdog-timeout is ${watchdogSeconds} s, but stonith-timeout is only ${actionSeconds} s, and Pacemaker ${controllerVersion} does not extend it`,
@@ -85,24 +77,24 @@ function* checkFencingTimeouts(state: PacemakerState): Iterable<Problem> {
 }
 
 /** Returns the most serious conflict between sbd's timeouts on the local node and other settings. */
-function findSbdTimeoutConflict(
+export function findSbdTimeoutConflict(
   { fencingTimeouts }: PacemakerState,
-  cluster: CorosyncStateWithPacemaker,
-): Problem | undefined {
+  cluster: Pick<CorosyncStateWithPacemaker, 'sbdTimeouts' | 'configuration'>,
+  node: string,
+  check: Record<'watchdog' | 'qdevice' | 'startDelay', CheckDefinition<'node'>>,
+): Problem[] {
   const {
     isDiskless,
     watchdogSeconds = Number.NaN,
     startDelaySeconds = Infinity,
   } = cluster.sbdTimeouts ?? {};
-  const report = (
-    variant: keyof typeof checks.PacemakerSbdTimeoutConflict,
-    cause: string,
-  ): Problem =>
+  const report = (variant: keyof typeof check, cause: string): Problem[] => [
     createProblem(
-      checks.PacemakerSbdTimeoutConflict[variant],
-      { node: getLocalNodeName(cluster) },
+      check[variant],
+      { node },
       { cause, command: SHOW_SBD_SETTINGS_COMMAND },
-    );
+    ),
+  ];
   const assumedSeconds = fencingTimeouts?.watchdogSeconds ?? Infinity;
   if (assumedSeconds <= watchdogSeconds)
     return report(
@@ -116,7 +108,7 @@ function findSbdTimeoutConflict(
       `SBD_WATCHDOG_TIMEOUT is ${watchdogSeconds} s, but the quorum device's sync_timeout, which must be shorter, is ${syncSeconds} s`,
     );
   const detectionSeconds = getFailureDetectionSeconds(cluster) ?? 0;
-  if (startDelaySeconds >= detectionSeconds) return undefined;
+  if (startDelaySeconds >= detectionSeconds) return [];
   return report(
     'startDelay',
     `SBD_DELAY_START is ${startDelaySeconds} s, but the token and consensus timeouts add up to ${detectionSeconds} s`,

@@ -1,0 +1,101 @@
+import { createProblem, type Problem } from '../../../model/problem.ts';
+import { sh } from '../../../util/shell.ts';
+import { explainObstacleWithNextStep } from '../causes.ts';
+import * as checks from '../checks.ts';
+import { findLastFailure, findResourceById } from '../lookup.ts';
+import { LEVEL_AND_TEXT_BY_STATUS_KIND, type ServiceWithStatus } from '../services.ts';
+import type { PacemakerState, SimulatedResourceRisk } from '../state.ts';
+import { createRebootWouldStopProblem, getCompleteRebootSimulation } from './reboot.ts';
+
+/**
+ * Reports the risks that pacemaker-status found by simulating the cluster: resources that a
+ * node's reboot would stop or start twice, and clones that are degraded or not interleaved.
+ */
+export function findRebootRiskAndCloneProblems(
+  state: PacemakerState,
+  services: readonly ServiceWithStatus[],
+): Problem[] {
+  // The problem of such a service usually has the same cause as its degraded clone.
+  const withOwnProblem = new Set(
+    services.flatMap(({ resources, status }) => {
+      const { level } = LEVEL_AND_TEXT_BY_STATUS_KIND[status.kind];
+      return level === 'bad' || level === 'warning'
+        ? resources.map(({ id }) => id)
+        : [];
+    }),
+  );
+  const isRedundant = ({ kind, resource }: SimulatedResourceRisk): boolean =>
+    (kind === 'failed' || kind === 'unfit') && withOwnProblem.has(resource);
+  return (state.findings ?? [])
+    .filter((finding) => !isRedundant(finding))
+    .flatMap((finding) => reportFinding(finding, state) ?? []);
+}
+
+function reportFinding(
+  finding: SimulatedResourceRisk,
+  state: PacemakerState,
+): Problem | undefined {
+  const { kind, resource, node, otherNode } = finding;
+  const onNode = { blocksRebootOf: [node], owners: [node] };
+  switch (kind) {
+    case 'twin':
+      return createProblem(
+        checks.PacemakerRebootWouldDuplicateResource,
+        { resource, node },
+        {
+          cause: `${resource} is unmanaged on ${node}, so Pacemaker would start it on ${otherNode} without stopping it first`,
+          command: explainObstacleWithNextStep({ kind: 'maintenance', nodes: [node] })
+            .command,
+          ...onNode,
+        },
+      );
+    case 'stops': {
+      // This finding comes from a single transition, and a later one can start the resource.
+      const risks = getCompleteRebootSimulation(state)?.risks;
+      const isRefuted = risks?.every((risk) => risk.resource !== resource);
+      return isRefuted ? undefined : createRebootWouldStopProblem(resource, node);
+    }
+    case 'restart': {
+      const clone = findResourceById(state, resource)?.clone;
+      return createProblem(
+        checks.PacemakerCloneNotInterleaved,
+        { resource },
+        {
+          cause: 'it is ordered after another clone, and interleave is not true',
+          command: sh`crm_resource --resource ${clone} --meta --set-parameter interleave --parameter-value true   # stops and moves nothing`,
+        },
+      );
+    }
+    case 'failed':
+    case 'unfit':
+      return reportDegradedClone(kind, finding, state);
+    case 'unrecognized':
+      return undefined;
+  }
+}
+
+function reportDegradedClone(
+  kind: 'failed' | 'unfit',
+  { resource, node }: SimulatedResourceRisk,
+  state: PacemakerState,
+): Problem | undefined {
+  const { clone, bundle, active = [] } = findResourceById(state, resource) ?? {};
+  // The helper also reports a plain resource that it sees in the middle of its recovery.
+  if (clone === undefined && bundle === undefined) return undefined;
+  // The status can be newer than the simulation.
+  const instance = active.find((each) => each.node === node);
+  const stillApplies = kind === 'failed' ? !instance : instance && !instance.promoted;
+  if (!stillApplies) return undefined;
+  const detail = findLastFailure(state, resource, [node])?.reason ?? '';
+  const { text, command } = explainObstacleWithNextStep({
+    kind,
+    name: resource,
+    nodes: [node],
+    detail,
+  });
+  return createProblem(
+    checks.PacemakerCloneDegraded[kind === 'failed' ? 'stopped' : 'unpromoted'],
+    { resource, node },
+    { cause: text, command },
+  );
+}
