@@ -214,7 +214,12 @@ function predictFailover(
 const summarizeForHistory = (
   state: PacemakerState,
 ): Pick<ComponentStatusReadResult<never>, 'events' | 'servicesByNode'> => ({
-  events: state.events,
+  // The history stores every field of an event, and `task` is no part of its format.
+  events: state.events.map((event) => {
+    if (event.kind !== 'failed') return event;
+    const { task, ...stored } = event;
+    return stored;
+  }),
   servicesByNode: state.nodes
     .filter(({ online }) => online)
     .map(({ id, name }) => ({

@@ -5,8 +5,8 @@ import {
   listPrimitivesByOwnOrParentId,
   listResourceAndParentIds,
   listResourcesOrderedAfter,
+  type ResourceFailureEvent,
 } from './lookup.ts';
-import { isMonitorFailure } from './parse/operations.ts';
 import type { PacemakerResource, PacemakerState, ResourceInstance } from './state.ts';
 
 /** Whether a resource is a fence device. */
@@ -77,11 +77,17 @@ export function findWhyResourceIsDown(
   state: PacemakerState,
 ): ResourceObstacle {
   const { id, starting, cause } = resource;
-  const failure = findCurrentFailure(resource, state);
+  const event = findCurrentFailure(resource, state);
+  const failure: ResourceObstacle | undefined = event && {
+    kind: 'failed',
+    name: id,
+    nodes: [event.node],
+    detail: event.reason,
+    isRemoteConnection: isRemoteNodeConnection(resource),
+  };
   if (starting.length > 0 || cause?.kind === 'soon') {
     // A restart after a failed monitor is the first attempt, not a retry.
-    if (failure && !isMonitorFailure(failure.detail ?? ''))
-      return { ...failure, kind: 'retrying' };
+    if (failure && event?.task !== 'monitor') return { ...failure, kind: 'retrying' };
     return starting.length > 0
       ? { kind: 'starting', name: id, nodes: starting }
       : { kind: 'simulationPending' };
@@ -105,23 +111,15 @@ export function findWhyResourceIsDown(
  * node with a failed instance, or else the last failure if no start has followed it.
  */
 function findCurrentFailure(
-  resource: PacemakerResource,
+  { id, active }: PacemakerResource,
   state: PacemakerState,
-): ResourceObstacle | undefined {
-  const { id, active } = resource;
+): ResourceFailureEvent | undefined {
   const failedNodes = active.filter(({ failed }) => failed).map(({ node }) => node);
   const event =
     failedNodes.length > 0
       ? findLastFailure(state, id, failedNodes)
       : findLastStartOrFailure(state, id);
-  if (event?.kind !== 'failed') return undefined;
-  return {
-    kind: 'failed',
-    name: id,
-    nodes: [event.node],
-    detail: event.reason,
-    isRemoteConnection: isRemoteNodeConnection(resource),
-  };
+  return event?.kind === 'failed' ? event : undefined;
 }
 
 /**

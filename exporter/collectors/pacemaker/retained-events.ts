@@ -1,8 +1,7 @@
-import type { ResourceManagerEvent } from '../../model/service.ts';
 import { findLastFailure, findResourceById, listResourceEvents } from './lookup.ts';
 import { sortNewestFirst } from './parse/operations.ts';
 import { isWantedButNotServing } from './resource-status.ts';
-import type { PacemakerState } from './state.ts';
+import type { PacemakerEvent, PacemakerState } from './state.ts';
 
 /**
  * Returns the Pacemaker status with the events added that crm_mon does not list. These are
@@ -28,11 +27,11 @@ export const addEventsMissingFromCrmMon = (
 function listDuplicateEvents(
   { resources }: PacemakerState,
   previous: PacemakerState | undefined,
-): ResourceManagerEvent[] {
+): PacemakerEvent[] {
   const time = Date.now();
   return resources.flatMap(({ id: resource, duplicates = [] }) => {
     const [node = '', ...otherNodes] = [...new Set(duplicates)].sort();
-    return otherNodes.map((other): ResourceManagerEvent => {
+    return otherNodes.map((other): PacemakerEvent => {
       const earlier = (previous ? listResourceEvents(previous, resource) : []).find(
         (event) => event.kind === 'duplicate' && event.other === other,
       );
@@ -49,7 +48,7 @@ function listDuplicateEvents(
 const listExpiredFailures = (
   state: PacemakerState,
   previous: PacemakerState | undefined,
-): ResourceManagerEvent[] =>
+): PacemakerEvent[] =>
   (previous?.events ?? []).filter((event) => {
     if (event.kind !== 'failed') return false;
     const resource = findResourceById(state, event.resource);

@@ -1,4 +1,4 @@
-import type { ResourceManagerEvent } from '../../../model/service.ts';
+import type { PacemakerEvent } from '../state.ts';
 import {
   findChild,
   listChildren,
@@ -36,9 +36,8 @@ export interface ResourceOperationHistory {
 }
 
 /** Returns a copy of the events, sorted from the newest to the oldest. */
-export const sortNewestFirst = (
-  events: readonly ResourceManagerEvent[],
-): ResourceManagerEvent[] => [...events].sort((a, b) => b.time - a.time);
+export const sortNewestFirst = (events: readonly PacemakerEvent[]): PacemakerEvent[] =>
+  [...events].sort((a, b) => b.time - a.time);
 
 /** Reads the section `node_history` of crm_mon's root element. */
 export const readResourceHistories = (
@@ -66,7 +65,7 @@ export function readResourceAndFencingEvents(
   root: XmlElement | undefined,
   names: ResourceAndNodeNameResolver,
   histories: readonly ResourceOperationHistory[] = readResourceHistories(root, names),
-): ResourceManagerEvent[] {
+): PacemakerEvent[] {
   const readSection = (name: string) => listChildren(findChild(root, name));
   const events = [
     ...histories.flatMap((history) =>
@@ -88,7 +87,7 @@ const EVENT_KIND_BY_TASK = new Map([
 function readOperation(
   operation: OperationHistoryAttributes,
   { resource, node }: ResourceOperationHistory,
-): ResourceManagerEvent[] {
+): PacemakerEvent[] {
   const kind = EVENT_KIND_BY_TASK.get(operation.task as 'start');
   if (kind === undefined || operation.rc !== '0') return [];
   // An outage lasts from the beginning of the stop to the end of the start.
@@ -103,7 +102,7 @@ function readOperation(
 function readFailure(
   { attributes }: XmlElement,
   names: ResourceAndNodeNameResolver,
-): ResourceManagerEvent[] {
+): PacemakerEvent[] {
   // The key has the form RESOURCE_TASK_INTERVAL.
   const key = `${attributes.op_key}`;
   const resource = names.resolveResource(
@@ -112,7 +111,8 @@ function readFailure(
   const node = names.resolveNode(attributes.node);
   if (resource === undefined || node === undefined) return [];
   const time = parseTime(attributes['last-rc-change']);
-  return [{ time, kind: 'failed', resource, node, reason: formatReason(attributes) }];
+  const reason = formatReason(attributes);
+  return [{ time, kind: 'failed', resource, node, reason, task: `${attributes.task}` }];
 }
 
 /**
@@ -134,11 +134,7 @@ function formatReason({
   return reason.slice(0, MAX_REASON_LENGTH);
 }
 
-/** Whether the reason of a failure event, `TASK: RESULT`, is that of a monitor operation. */
-export const isMonitorFailure = (reason: string): boolean =>
-  reason.startsWith('monitor:');
-
-function readFencing({ attributes }: XmlElement): ResourceManagerEvent[] {
+function readFencing({ attributes }: XmlElement): PacemakerEvent[] {
   const { status, action, target, delegate, origin, completed } = attributes;
   // The action "on" is unfencing.
   if (status === 'pending' || action === 'on') return [];
