@@ -2,6 +2,8 @@ import type { CorosyncState } from '../../corosync/state.ts';
 import type { ComponentReading } from '../../model/component.ts';
 import type { ResourceManagerEvent } from '../../model/service.ts';
 import type { ResourceObstacle } from './causes.ts';
+import type { Cib } from './parse/cib.ts';
+import type { HostNodeByBundleContainer } from './parse/resources.ts';
 
 /** A Corosync snapshot, extended with the status of Pacemaker and SBD on the local node. */
 export interface CorosyncStateWithPacemaker extends CorosyncState {
@@ -15,6 +17,16 @@ export interface CorosyncStateWithPacemaker extends CorosyncState {
   readonly crmVerifyErrors?: readonly string[] | undefined;
   /** The settings of sbd on this node. Undefined with a pacemaker-status before 0.7.0. */
   readonly sbdTimeouts?: SbdFileTimeouts | undefined;
+}
+
+/**
+ * What a status was parsed from, for the details that only /api/v1/state shows. The reader
+ * keeps the text and the CIB anyway, so the references cost no memory.
+ */
+export interface PacemakerStatusSource {
+  readonly statusXml: string;
+  readonly cib: Cib;
+  readonly hosts: HostNodeByBundleContainer;
 }
 
 /** An event in Pacemaker's history. */
@@ -110,6 +122,7 @@ export interface PacemakerState {
    * the latest event of each kind.
    */
   readonly events: readonly PacemakerEvent[];
+  readonly source?: PacemakerStatusSource;
   /** The node attributes that the setting `pacemaker.attributes` selects. */
   readonly attributes: readonly NodeAttribute[];
   /**
@@ -146,19 +159,9 @@ export interface PacemakerNode {
   readonly unhealthy: boolean;
   /** The node is the Designated Controller. */
   readonly dc: boolean;
-  /** The fence device that failed to unfence the node, so that nothing can start there. */
-  readonly failedUnfencingDevice?: string | undefined;
-  /**
-   * The capacity that the node provides, from its utilization attributes. Undefined if the
-   * cluster's `placement-strategy` ignores utilization.
-   */
-  readonly capacity?: UtilizationByAttributeName | undefined;
   /** The alternative ways to fence the node. All devices in one inner list must succeed. */
   readonly fencedBy: readonly (readonly string[])[];
 }
-
-/** Utilization attributes of a node or resource, by names such as `memory` or `cpu`. */
-export type UtilizationByAttributeName = Readonly<Record<string, number>>;
 
 /** A primitive resource with all its instances, or the containers of a bundle. */
 export interface PacemakerResource {
@@ -177,8 +180,6 @@ export interface PacemakerResource {
   readonly promotable: boolean;
   /** How many instances may be promoted at the same time. */
   readonly promotedMax?: number;
-  /** The nodes on which the resource runs, but its agent does not allow a promotion. */
-  readonly unpromotableNodes?: readonly string[];
   /** The resource is stopped intentionally. */
   readonly disabled: boolean;
   /** Why the resource is intentionally stopped or unpromoted. */
@@ -199,16 +200,6 @@ export interface PacemakerResource {
   readonly drbdResource?: string | undefined;
   /** The resources and tickets without which this resource cannot run. */
   readonly dependencies: readonly ConstraintTarget[];
-  /**
-   * True if the resource's clone has `interleave=true`, so that each instance waits only for
-   * the instances of its dependencies on the same node.
-   */
-  readonly interleaved?: boolean;
-  /**
-   * The node capacity that the resource needs, from its utilization attributes. Undefined if
-   * the cluster's `placement-strategy` ignores utilization.
-   */
-  readonly utilization?: UtilizationByAttributeName | undefined;
   /** The resources with which this resource may not share a node. */
   readonly antiColocations?: readonly ConstraintTarget[];
   /** An active instance has no recurring monitor, so Pacemaker would not notice a crash. */
@@ -371,6 +362,4 @@ export interface LocationBan {
   readonly node: string;
   /** The resource may run on the node, but may not be promoted there. */
   readonly promotedOnly?: boolean;
-  /** The node attribute that the ban depends on, such as `pingd`, or `#date` for the time. */
-  readonly attribute?: string | undefined;
 }

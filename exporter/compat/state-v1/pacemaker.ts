@@ -9,6 +9,12 @@ import type {
 } from '../../collectors/pacemaker/state.ts';
 import { getStatusIfAvailable, isDaemonResponding } from '../../model/component.ts';
 import type { ResourceManagerEvent } from '../../model/service.ts';
+import {
+  createDetailReaders,
+  type DetailReaders,
+  type NodeDetails,
+  type ResourceDetails,
+} from './pacemaker-details.ts';
 
 // The types below are the frozen JSON of /api/v1/state. An undefined value omits its key.
 
@@ -146,12 +152,15 @@ export function serializePacemakerForApiV1({
   const state = getStatusIfAvailable(pacemaker);
   return {
     pacemakerUp: isDaemonResponding(pacemaker),
-    pacemaker: state && serializeState(state),
+    pacemaker: state && serializeState(state, createDetailReaders(state)),
     sbd: sbd?.map(({ device, up }) => ({ device, up })),
   };
 }
 
-const serializeState = (state: PacemakerState): StateV1 => ({
+const serializeState = (
+  state: PacemakerState,
+  details: DetailReaders | undefined,
+): StateV1 => ({
   settling: state.isSimulationPending,
   unasked: state.isHelperOutdated,
   fencing: state.fencingEnabled,
@@ -159,8 +168,10 @@ const serializeState = (state: PacemakerState): StateV1 => ({
   delaysFencing: state.hasFencingDelay,
   maintenance: state.maintenance,
   withoutQuorum: state.noQuorumPolicy,
-  nodes: state.nodes.map(serializeNode),
-  resources: state.resources.map(serializeResource),
+  nodes: state.nodes.map((node) => serializeNode(node, details?.readNode(node))),
+  resources: state.resources.map((each) =>
+    serializeResource(each, details?.readResource(each)),
+  ),
   findings: state.findings?.map(serializeFinding),
   failures: state.failures.map(({ resource, node, count, threshold, hardError }) => ({
     resource,
@@ -169,12 +180,12 @@ const serializeState = (state: PacemakerState): StateV1 => ({
     threshold,
     refusal: hardError,
   })),
-  bans: state.bans.map(({ id, resource, node, promotedOnly, attribute }) => ({
+  bans: state.bans.map(({ id, resource, node, promotedOnly }) => ({
     id,
     resource,
     node,
     promotion: promotedOnly,
-    attribute,
+    attribute: details?.findBanAttribute(id),
   })),
   events: state.events.map(serializeEvent),
   attributes: state.attributes.map(({ node, name, value }) => ({ node, name, value })),
@@ -184,7 +195,7 @@ const serializeState = (state: PacemakerState): StateV1 => ({
   })),
 });
 
-const serializeNode = (node: PacemakerNode): NodeV1 => ({
+const serializeNode = (node: PacemakerNode, details: NodeDetails = {}): NodeV1 => ({
   name: node.name,
   id: node.id,
   online: node.online,
@@ -196,12 +207,15 @@ const serializeNode = (node: PacemakerNode): NodeV1 => ({
   unclean: node.unclean,
   unhealthy: node.unhealthy,
   dc: node.dc,
-  fencedOffBy: node.failedUnfencingDevice,
-  capacity: node.capacity,
+  fencedOffBy: details.failedUnfencingDevice,
+  capacity: details.capacity,
   fencedBy: node.fencedBy,
 });
 
-const serializeResource = (resource: PacemakerResource): ResourceV1 => ({
+const serializeResource = (
+  resource: PacemakerResource,
+  details: ResourceDetails = {},
+): ResourceV1 => ({
   id: resource.id,
   agent: resource.agent,
   group: resource.group,
@@ -209,7 +223,7 @@ const serializeResource = (resource: PacemakerResource): ResourceV1 => ({
   bundle: resource.bundle,
   promotable: resource.promotable,
   primaries: resource.promotedMax,
-  unfit: resource.unpromotableNodes,
+  unfit: details.unpromotableNodes,
   disabled: resource.disabled,
   disabledBy: resource.disabledBy && serializeCause(resource.disabledBy),
   managed: resource.managed,
@@ -220,8 +234,8 @@ const serializeResource = (resource: PacemakerResource): ResourceV1 => ({
   targets: resource.targets,
   data: resource.drbdResource,
   needs: resource.dependencies.map(serializeRelation),
-  interleaved: resource.interleaved,
-  load: resource.utilization,
+  interleaved: details.interleaved,
+  load: details.utilization,
   rivals: resource.antiColocations?.map(serializeRelation),
   unwatched: resource.lacksMonitor,
   active: resource.active.map(

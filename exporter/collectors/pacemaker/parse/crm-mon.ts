@@ -15,7 +15,6 @@ import {
   listFenceDeviceSetsForNode,
   readFenceTargets,
 } from './fence-devices.ts';
-import { addApiV1OnlyFields } from './legacy-details.ts';
 import {
   dropFailedDuplicateInstances,
   indexOperationsByResourceAndNode,
@@ -85,10 +84,10 @@ export function parsePacemakerStatus(
   let state = readState(root, nodeElements, hosts, cib);
   state = addFencing(state, cib);
   state = addUnmanagedCauses(state, cib);
-  state = addApiV1OnlyFields(state, cib, root, hosts);
   state = attachObstaclesToResources(state, parseSimulatedObstacles(reasonsXml));
   return {
     ...state,
+    source: { statusXml, cib, hosts },
     fencingTimeouts: readCibFencingTimeouts(cib, state.resources, root),
     findings: parseSimulatedResourceRisks(reasonsXml),
     reboot: parseRebootSimulation(reasonsXml),
