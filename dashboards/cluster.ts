@@ -1,4 +1,4 @@
-import * as checks from '../exporter/corosync/checks.ts';
+import * as checks from '../exporter/collectors/links/checks.ts';
 import { createDashboard } from './dashboard.ts';
 import {
   colorFrom,

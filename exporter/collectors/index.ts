@@ -1,9 +1,9 @@
-import { corosyncCollector } from '../corosync/collector.ts';
 import type {
   Collector,
   ComponentStatusReader,
   ComponentStatusReaderOptions,
 } from './collector.ts';
+import { corosyncCollector } from './corosync.ts';
 import { createDisabledReader } from './disabled-reader.ts';
 import { drbdCollector } from './drbd/collector.ts';
 import { pacemakerCollector } from './pacemaker/collector.ts';

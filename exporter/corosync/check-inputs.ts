@@ -1,3 +1,4 @@
+import type { DeclaredInputs } from '../model/check-finder.ts';
 import type { ResourceManagerState } from '../model/service.ts';
 import { getLocalNodeName } from './config.ts';
 import type { CorosyncState } from './state.ts';
@@ -13,6 +14,12 @@ interface CommonDerivedInputs {
 export type CheckInputs<State extends CorosyncState = CorosyncState> = State &
   CommonDerivedInputs;
 
+/** The argument of a finder that is not written inside the declaration of its check. */
+export type FinderInputs<
+  Needed extends keyof CheckInputs,
+  Used extends keyof CheckInputs = never,
+> = DeclaredInputs<CheckInputs, Needed, Used>;
+
 /**
  * The functions that derive inputs of checks from a snapshot. Each runs at most once per
  * evaluation, when the first check asks for its input.
@@ -25,7 +32,8 @@ export type CheckInputReaders<State, Inputs> = {
 };
 
 /** Derives the inputs that the checks of every collector can declare. */
-export const commonCheckInputs: CheckInputReaders<CorosyncState, CommonDerivedInputs> = {
-  manager: (_, manager) => manager,
-  localNodeName: getLocalNodeName,
-};
+export const commonCheckInputs: CheckInputReaders<CorosyncState, CommonDerivedInputs> =
+  {
+    manager: (_, manager) => manager,
+    localNodeName: getLocalNodeName,
+  };

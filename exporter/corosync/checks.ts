@@ -1,10 +1,28 @@
-import { defineCheck, defineCheckVariants } from '../model/check.ts';
+import { createCheckDefiners } from '../model/check-finder.ts';
+import { COROSYNC_UNREACHABLE_DESCRIPTIONS } from '../model/event.ts';
+import { getNodeMetricLabels, wrapCommandInSshIfRemote } from '../model/node.ts';
+import { createProblem } from '../model/problem.ts';
+import { sh } from '../util/shell.ts';
 import { MINUTE_SECONDS } from '../util/time.ts';
+import type { CheckInputs } from './check-inputs.ts';
 import {
   COROSYNC_UNAVAILABLE_INHIBITORS,
-  LINK_QUALITY_INHIBITORS,
   NO_STABLE_QUORUM_INHIBITORS,
 } from './inhibitors.ts';
+import { findNodesOutsidePartition } from './membership.ts';
+import { explainWhyNodeIsOffline } from './problems/departures.ts';
+import { findRecentNodeFailures, findUnresponsiveMembers } from './problems/nodes.ts';
+import { findQuorumLoss } from './problems/quorum-loss.ts';
+import {
+  explainMissingQdeviceVote,
+  findLowExpectedVotes,
+  findNodesNeededForQuorum,
+  findNodesWithUnknownMargin,
+  findSplitBrainRisks,
+} from './problems/votes.ts';
+import { lacksQdeviceVote } from './votequorum.ts';
+
+const { defineCheck, defineCheckVariants } = createCheckDefiners<CheckInputs>();
 
 /** Fails when the exporter cannot reach Corosync on the local node. */
 export const CorosyncDown = defineCheckVariants(
@@ -18,6 +36,21 @@ export const CorosyncDown = defineCheckVariants(
     perInstance: true,
     isLikelyCause: true,
     blocksRebootOf: 'all',
+    needs: ['up', 'localNodeName'],
+    uses: ['outage'],
+    *find(
+      { up, outage = 'stopped', localNodeName: node },
+      { inaccessible, unresponsive },
+    ) {
+      if (up) return;
+      const {
+        explanation: cause,
+        command,
+        corosyncMayBeHealthy,
+      } = COROSYNC_UNREACHABLE_DESCRIPTIONS[outage];
+      const check = corosyncMayBeHealthy ? inaccessible : unresponsive;
+      yield createProblem(check, { node }, { cause, command });
+    },
   },
   {
     unresponsive: {
@@ -32,19 +65,6 @@ export const CorosyncDown = defineCheckVariants(
     },
   },
 );
-
-/** Fails when Corosync responds, but refuses some of the exporter's connections. */
-export const CorosyncConnectionFailed = defineCheck({
-  id: 'CorosyncConnectionFailed',
-  severity: 'warning',
-  forSeconds: 5 * MINUTE_SECONDS,
-  labels: ['node'],
-  summary: 'Corosync on {node} refuses some connections',
-  impact: 'Some metrics are missing, and the checks that need them do not run.',
-  inhibitedBy: COROSYNC_UNAVAILABLE_INHIBITORS,
-  perInstance: true,
-  legacy: ['Corosync', 'does not answer everything'],
-});
 
 /** Fails when Corosync is forming a new membership. It fires only if that does not finish. */
 export const CorosyncSyncStuck = defineCheck({
@@ -62,20 +82,42 @@ export const CorosyncSyncStuck = defineCheck({
   isLikelyCause: true,
   blocksRebootOf: 'all',
   legacy: ['Corosync', 'is changing its members'],
+  needs: ['up', 'syncing', 'localNodeName'],
+  uses: ['votes', 'quorum'],
+  *find({ up, syncing, votes, quorum, localNodeName: node }, check) {
+    // Quorum is undefined while votequorum's answer contradicts the last quorum event.
+    const isChanging = syncing || (votes !== undefined && quorum === undefined);
+    if (!up || !isChanging) return;
+    yield createProblem(
+      check,
+      { node },
+      {
+        cause:
+          'a node has joined or left, and the members have not finished synchronizing. If this lasts longer than a minute, check the quorum device and the network',
+        command: 'journalctl -u corosync -n 20',
+      },
+    );
+  },
 });
 
-/** Fails when Corosync still runs on the local node, although corosync.conf no longer lists it. */
-export const CorosyncNodeNotConfigured = defineCheck({
-  id: 'CorosyncNodeNotConfigured',
-  severity: 'critical',
-  forSeconds: 2 * MINUTE_SECONDS,
+/** Fails when Corosync responds, but refuses some of the exporter's connections. */
+export const CorosyncConnectionFailed = defineCheck({
+  id: 'CorosyncConnectionFailed',
+  severity: 'warning',
+  forSeconds: 5 * MINUTE_SECONDS,
   labels: ['node'],
-  summary: '{node} is not in corosync.conf',
-  impact: 'The other nodes no longer accept it as a member.',
+  summary: 'Corosync on {node} refuses some connections',
+  impact: 'Some metrics are missing, and the checks that need them do not run.',
   inhibitedBy: COROSYNC_UNAVAILABLE_INHIBITORS,
-  isLikelyCause: true,
-  blocksRebootOf: 'all',
-  legacy: ['{node}', 'is not in corosync.conf'],
+  perInstance: true,
+  legacy: ['Corosync', 'does not answer everything'],
+  needs: ['up', 'localNodeName'],
+  uses: ['outage'],
+  *find({ up, outage, localNodeName: node }, check) {
+    if (!up || outage === undefined) return;
+    const { explanation: cause, command } = COROSYNC_UNREACHABLE_DESCRIPTIONS[outage];
+    yield createProblem(check, { node }, { cause, command });
+  },
 });
 
 /** Fails when the local node's partition has no quorum. */
@@ -92,6 +134,17 @@ export const CorosyncNodeWithoutQuorum = defineCheck({
   isLikelyCause: true,
   blocksRebootOf: 'all',
   legacy: ['{node}', 'has no quorum'],
+  needs: ['quorum', 'events', 'manager'],
+  uses: [
+    'configuration',
+    'localId',
+    'members',
+    'votes',
+    'links',
+    'groups',
+    'pendingChanges',
+  ],
+  find: findQuorumLoss,
 });
 
 /** Fails when all links to a member are down, but Corosync has not yet removed it. */
@@ -113,6 +166,8 @@ export const CorosyncNodeUnresponsive = defineCheck({
   isLikelyCause: true,
   blocksRebootOf: 'all',
   legacy: ['{node}', 'does not answer'],
+  needs: ['configuration', 'members', 'links'],
+  find: findUnresponsiveMembers,
 });
 
 /** Fails when an unreachable node could still be running services, and will not be fenced. */
@@ -129,6 +184,9 @@ export const CorosyncSplitBrainRisk = defineCheck({
   isLikelyCause: true,
   blocksRebootOf: 'others',
   legacy: ['{node}', 'might run the same services'],
+  needs: ['configuration', 'members', 'events', 'manager'],
+  needsToResolve: ['votes'],
+  find: findSplitBrainRisks,
 });
 
 /** Fails when Corosync's state directory on a node is full or read-only. */
@@ -146,6 +204,51 @@ export const CorosyncCannotWrite = defineCheck({
   isLikelyCause: true,
   blocksRebootOf: 'others',
   legacy: ['{node}', 'cannot write to disk'],
+  needs: ['configuration', 'peerReports'],
+  // The state directory is checked together with the files.
+  needsToResolve: ['pendingChanges'],
+  uses: ['localId'],
+  *find({ configuration: { nodes, stateDir }, peerReports, localId }, check) {
+    for (const node of nodes) {
+      if (peerReports[node.id]?.isStateDirWritable !== false) continue;
+      const command = sh`findmnt -T ${stateDir} -o TARGET,OPTIONS,USE%`;
+      yield createProblem(
+        check,
+        { node: node.name },
+        {
+          cause: `the file system of ${stateDir} is full, read-only or has failed`,
+          command: wrapCommandInSshIfRemote(node, localId, command),
+          alertingNode: node.name,
+        },
+      );
+    }
+  },
+});
+
+/** Fails when Corosync does not report its members, as before 3.1.0 without a quorum provider. */
+export const CorosyncMembershipUnknown = defineCheck({
+  id: 'CorosyncMembershipUnknown',
+  severity: 'info',
+  labels: [],
+  summary: 'Corosync does not report its members',
+  impact: 'Offline nodes are not detected, and reboots are refused.',
+  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+  isLikelyCause: true,
+  blocksRebootOf: 'all',
+  legacy: ['Corosync', 'does not say which nodes are here'],
+  needs: [],
+  uses: ['members'],
+  *find({ members }, check) {
+    if (members !== undefined) return;
+    yield createProblem(
+      check,
+      {},
+      {
+        cause: 'Corosync before 3.1.0 reports its members only with a quorum provider',
+        command: 'corosync-quorumtool -s',
+      },
+    );
+  },
 });
 
 /** Fails when a node in corosync.conf is not a member of the quorate partition. */
@@ -161,45 +264,78 @@ export const CorosyncNodeMissing = defineCheck({
   isLikelyCause: true,
   blocksRebootOf: 'others',
   legacy: ['{node}', 'is missing'],
+  needs: ['configuration', 'members', 'events'],
+  find: (state, check) =>
+    findNodesOutsidePartition(state).map((node) =>
+      createProblem(check, getNodeMetricLabels(node), {
+        cause: explainWhyNodeIsOffline(node.id, state.events),
+        command: sh`ping -c 3 ${node.name}`,
+      }),
+    ),
 });
 
-/** Fails when Corosync does not report its members, as before 3.1.0 without a quorum provider. */
-export const CorosyncMembershipUnknown = defineCheck({
-  id: 'CorosyncMembershipUnknown',
-  severity: 'info',
-  labels: [],
-  summary: 'Corosync does not report its members',
-  impact: 'Offline nodes are not detected, and reboots are refused.',
-  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
-  isLikelyCause: true,
-  blocksRebootOf: 'all',
-  legacy: ['Corosync', 'does not say which nodes are here'],
-});
-
-/** Fails when a node has left the cluster without a clean shutdown within the last hour. */
-export const CorosyncNodeVanished = defineCheck({
-  id: 'CorosyncNodeVanished',
+/** Fails when a quorum device is configured, but does not vote for the local node. */
+export const CorosyncQdeviceNotVoting = defineCheck({
+  id: 'CorosyncQdeviceNotVoting',
   severity: 'warning',
-  forSeconds: 10,
-  labels: ['node', 'node_id'],
-  summary: '{node} left the cluster unexpectedly',
-  impact: 'Its services were interrupted, and the fault can recur.',
+  forSeconds: 5 * MINUTE_SECONDS,
+  labels: ['node'],
+  summary: 'The quorum device does not vote for {node}',
+  impact: 'The cluster tolerates fewer node failures than it was designed for.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
-  reportsPastEvent: true,
-  legacy: ['{node}', 'vanished'],
+  perInstance: true,
+  legacy: ['{node}', 'has no vote from the quorum device'],
+  needs: ['configuration', 'votes', 'localNodeName'],
+  *find(state, check) {
+    if (!lacksQdeviceVote(state)) return;
+    const details = explainMissingQdeviceVote(state.votes);
+    yield createProblem(check, { node: state.localNodeName }, details);
+  },
 });
 
-/** Fails when two machines have joined with the identity of one node within the last hour. */
-export const CorosyncDuplicateNode = defineCheck({
-  id: 'CorosyncDuplicateNode',
-  severity: 'critical',
-  forSeconds: 2 * MINUTE_SECONDS,
-  labels: ['node', 'node_id'],
-  summary: 'Two machines claim to be {node}',
-  impact: 'Both can run the same services and write to the same data.',
+/** Fails when half of the votes or fewer are enough for quorum, now or after a restart. */
+export const CorosyncExpectedVotesTooLow = defineCheck({
+  id: 'CorosyncExpectedVotesTooLow',
+  severity: 'warning',
+  forSeconds: 5 * MINUTE_SECONDS,
+  labels: [],
+  summary: 'The expected votes are too low',
+  impact:
+    'Two partitions could have quorum at the same time, and run the same services.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
-  blocksRebootOf: 'others',
-  legacy: ['{node}', 'is there twice'],
+  legacy: ['Corosync', 'expects too few votes'],
+  needs: ['configuration', 'votes'],
+  find: findLowExpectedVotes,
+});
+
+/** Fails when the other members would lose quorum without a node. */
+export const CorosyncOneVoteFromQuorumLoss = defineCheck({
+  id: 'CorosyncOneVoteFromQuorumLoss',
+  severity: 'warning',
+  pendingSeverity: 'info',
+  forSeconds: 5 * MINUTE_SECONDS,
+  labels: ['node', 'node_id'],
+  summary: 'Losing {node} would lose quorum',
+  impact: 'If {node} fails or reboots, services stop in the whole cluster.',
+  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+  legacy: ['{node}', 'must not fail'],
+  needs: ['configuration', 'members', 'votes', 'manager'],
+  uses: ['quorum', 'totalVotesAtPeer', 'groups'],
+  find: findNodesNeededForQuorum,
+});
+
+/** Fails when it cannot be determined whether the other members would keep quorum without a node. */
+export const CorosyncQuorumMarginUnknown = defineCheck({
+  id: 'CorosyncQuorumMarginUnknown',
+  severity: 'info',
+  labels: ['node', 'node_id'],
+  summary: 'Quorum without {node} is uncertain',
+  impact: 'A reboot of {node} is refused.',
+  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+  legacy: ['{node}', 'might be needed'],
+  needs: ['configuration', 'members'],
+  uses: ['votes', 'quorum', 'totalVotesAtPeer'],
+  find: findNodesWithUnknownMargin,
 });
 
 /**
@@ -215,324 +351,57 @@ export const CorosyncRebootLockHeld = defineCheck({
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   blocksRebootOf: 'others',
   legacy: ['{node}', 'is about to reboot'],
+  needs: [],
+  uses: ['rebootLockHolder', 'rebootLockExpiresAt', 'localId'],
+  *find({ rebootLockHolder: holder, rebootLockExpiresAt: expiresAt, localId }, check) {
+    if (holder === undefined) return;
+    const expiry =
+      expiresAt === undefined
+        ? ''
+        : `. The lock expires at ${new Date(expiresAt).toISOString().slice(11, 19)} UTC`;
+    yield createProblem(check, getNodeMetricLabels(holder), {
+      cause: `may-reboot has approved its reboot, and no reboot has been detected yet${expiry}`,
+      command: wrapCommandInSshIfRemote(holder, localId, 'uptime'),
+    });
+  },
 });
 
-/** Fails when the other members would lose quorum without a node. */
-export const CorosyncOneVoteFromQuorumLoss = defineCheck({
-  id: 'CorosyncOneVoteFromQuorumLoss',
-  severity: 'warning',
-  pendingSeverity: 'info',
-  forSeconds: 5 * MINUTE_SECONDS,
-  labels: ['node', 'node_id'],
-  summary: 'Losing {node} would lose quorum',
-  impact: 'If {node} fails or reboots, services stop in the whole cluster.',
-  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
-  legacy: ['{node}', 'must not fail'],
-});
-
-/** Fails when it cannot be determined whether the other members would keep quorum without a node. */
-export const CorosyncQuorumMarginUnknown = defineCheck({
-  id: 'CorosyncQuorumMarginUnknown',
-  severity: 'info',
-  labels: ['node', 'node_id'],
-  summary: 'Quorum without {node} is uncertain',
-  impact: 'A reboot of {node} is refused.',
-  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
-  legacy: ['{node}', 'might be needed'],
-});
-
-/** Fails when a quorum device is configured, but does not vote for the local node. */
-export const CorosyncQdeviceNotVoting = defineCheck({
-  id: 'CorosyncQdeviceNotVoting',
-  severity: 'warning',
-  forSeconds: 5 * MINUTE_SECONDS,
-  labels: ['node'],
-  summary: 'The quorum device does not vote for {node}',
-  impact: 'The cluster tolerates fewer node failures than it was designed for.',
-  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
-  perInstance: true,
-  legacy: ['{node}', 'has no vote from the quorum device'],
-});
-
-/** Fails when half of the votes or fewer are enough for quorum, now or after a restart. */
-export const CorosyncExpectedVotesTooLow = defineCheck({
-  id: 'CorosyncExpectedVotesTooLow',
-  severity: 'warning',
-  forSeconds: 5 * MINUTE_SECONDS,
-  labels: [],
-  summary: 'The expected votes are too low',
-  impact:
-    'Two partitions could have quorum at the same time, and run the same services.',
-  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
-  legacy: ['Corosync', 'expects too few votes'],
-});
-
-/** Fails when a knet link is down between members that still reach each other over another link. */
-export const CorosyncLinkDown = defineCheckVariants(
-  {
-    id: 'CorosyncLinkDown',
-    severity: 'warning',
-    forSeconds: 5 * MINUTE_SECONDS,
-    labels: ['link', 'node', 'node_id'],
-    impact: 'The cluster works, but has lost network redundancy.',
-    inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
-    perInstance: true,
-  },
-  {
-    pair: {
-      labels: ['link', 'node', 'node_id', 'peer'],
-      summary: 'Link {link} between {peer} and {node} is down',
-      legacy: ['Link {link} between {peer} and {node}', 'is down'],
-    },
-    node: {
-      summary: 'Link {link} of {node} is down',
-      legacy: ['Link {link} of {node}', 'is down'],
-    },
-    network: {
-      summary: 'Link {link} is down between several nodes',
-      legacy: ['Link {link}', 'is down'],
-    },
-  },
-);
-
-/** Fails when the local node has several links, but all use the same network interfaces. */
-export const CorosyncLinksShareInterface = defineCheckVariants(
-  {
-    id: 'CorosyncLinksShareInterface',
-    severity: 'warning',
-    forSeconds: 15 * MINUTE_SECONDS,
-    labels: ['node'],
-    impact:
-      'The links are not redundant: one failed network card, cable or switch port disconnects {node}.',
-    inhibitedBy: COROSYNC_UNAVAILABLE_INHIBITORS,
-  },
-  {
-    single: {
-      summary: 'All links of {node} use one interface',
-    },
-    // A bond survives the failure of one port, so this never fires by default.
-    bond: {
-      pendingSeverity: 'info',
-      forSeconds: Infinity,
-      summary: 'All links of {node} use one bond',
-      impact: 'Congestion or a fault of the bond affects all links of {node} at once.',
-    },
-  },
-);
-
-/** Fails when Corosync 2 has marked a redundant ring as faulty. */
-export const CorosyncRingFaulty = defineCheck({
-  id: 'CorosyncRingFaulty',
-  severity: 'warning',
-  forSeconds: 5 * MINUTE_SECONDS,
-  isRecordedInHistory: true,
-  labels: ['ring'],
-  summary: 'Ring {ring} is faulty',
-  impact: 'The cluster works, but has lost network redundancy.',
-  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
-  perInstance: true,
-  legacy: ['Ring {ring}', 'is faulty'],
-});
-
-/**
- * Fails when a link keeps flapping or losing packets, or when Corosync loses tokens or
- * messages although no node has joined or left.
- */
-export const CorosyncNetworkTrouble = defineCheckVariants(
-  {
-    id: 'CorosyncNetworkTrouble',
-    severity: 'warning',
-    // No delay, because the check fails only after the third loss.
-    forSeconds: 0,
-    isRecordedInHistory: true,
-    labels: ['link', 'node', 'node_id'],
-    impact: 'If the loss increases, nodes drop out of the cluster and are fenced.',
-    inhibitedBy: LINK_QUALITY_INHIBITORS,
-    perInstance: true,
-  },
-  {
-    unlocated: {
-      forSeconds: MINUTE_SECONDS,
-      labels: ['node'],
-      summary: 'Corosync on {node} is losing packets',
-      // A node that pauses or drops out takes the links of the healthy nodes down, too.
-      inhibitedBy: [
-        ...NO_STABLE_QUORUM_INHIBITORS,
-        'CorosyncStarved',
-        'CorosyncNodeDroppingOut',
-      ],
-      legacy: ['Corosync', 'loses packets'],
-    },
-    pair: {
-      labels: ['link', 'node', 'node_id', 'peer'],
-      summary: 'Link {link} between {peer} and {node} is unstable',
-      legacy: ['Link {link} between {peer} and {node}', 'loses packets'],
-    },
-    node: {
-      summary: 'Link {link} of {node} is unstable',
-      legacy: ['Link {link} of {node}', 'loses packets'],
-    },
-    network: {
-      labels: ['link'],
-      summary: 'Link {link} is unstable between several nodes',
-      legacy: ['Link {link}', 'loses packets'],
-    },
-  },
-);
-
-/** Fails when the round trip on a link stays above the limit of the cluster's platform. */
-export const CorosyncLinkSlow = defineCheckVariants(
-  {
-    id: 'CorosyncLinkSlow',
-    severity: 'warning',
-    // No delay, because the check fails only after three slow readings in a row.
-    forSeconds: 0,
-    isRecordedInHistory: true,
-    labels: ['link', 'node', 'node_id'],
-    impact:
-      'Cluster messages are delayed. If the delay grows, nodes drop out of the cluster and are fenced.',
-    inhibitedBy: LINK_QUALITY_INHIBITORS,
-  },
-  {
-    pair: {
-      labels: ['link', 'node', 'node_id', 'peer'],
-      summary: 'Link {link} between {peer} and {node} is slow',
-    },
-    node: { summary: 'Link {link} of {node} is slow' },
-    network: { labels: ['link'], summary: 'Link {link} is slow between several nodes' },
-  },
-);
-
-/** Fails when knet has found a smaller MTU between some nodes than between others on one link. */
-export const CorosyncLinkMtuMismatch = defineCheckVariants(
-  {
-    id: 'CorosyncLinkMtuMismatch',
-    severity: 'warning',
-    // After a change of the MTU on all nodes, each notices it at its own time.
-    forSeconds: 2 * MINUTE_SECONDS,
-    labels: ['link', 'node', 'node_id'],
-    impact:
-      'Large packets are lost whenever knet has to find the MTU again, which can stall the cluster.',
-    inhibitedBy: [
-      ...LINK_QUALITY_INHIBITORS,
-      // knet takes a lost probe for one that was too large.
-      { id: 'CorosyncNetworkTrouble', equal: 'link' },
-    ],
-  },
-  {
-    pair: {
-      labels: ['link', 'node', 'node_id', 'peer'],
-      summary: 'Link {link} from {peer} to {node} has a low MTU',
-    },
-    node: { summary: 'Link {link} of {node} has a smaller MTU' },
-    network: {
-      labels: ['link'],
-      summary: 'The MTU of link {link} differs between nodes',
-    },
-  },
-);
-
-/** Fails when the network has repeatedly cut off a node whose Corosync kept running. */
-export const CorosyncNodeDroppingOut = defineCheck({
-  id: 'CorosyncNodeDroppingOut',
-  severity: 'warning',
-  forSeconds: 0,
-  labels: ['node', 'node_id'],
-  summary: 'The network keeps cutting off {node}',
-  impact:
-    '{node} can drop out or be fenced at any time, so the cluster cannot rely on its vote.',
-  inhibitedBy: LINK_QUALITY_INHIBITORS,
-  isLikelyCause: true,
-  blocksRebootOf: 'others',
-});
-
-/** Fails when Corosync on a node was not scheduled for almost the token timeout in the last three minutes. */
-export const CorosyncStarved = defineCheck({
-  id: 'CorosyncStarved',
-  severity: 'warning',
-  forSeconds: 0,
-  labels: ['node'],
-  summary: 'Corosync on {node} was starved of CPU time',
-  impact: 'A longer pause takes the node out of the cluster.',
-  inhibitedBy: COROSYNC_UNAVAILABLE_INHIBITORS,
-  perInstance: true,
-  legacy: ['{node}', 'had no CPU time for Corosync'],
-});
-
-/** Fails when a daemon has left its process group on one member, and still runs on others. */
-export const CorosyncCpgGroupIncomplete = defineCheck({
-  id: 'CorosyncCpgGroupIncomplete',
-  severity: 'warning',
-  forSeconds: 5 * MINUTE_SECONDS,
-  labels: ['node', 'node_id', 'group'],
-  summary: 'A cluster daemon is missing on {node}',
-  impact: 'The node cannot run or take over the services that depend on {group}.',
-  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
-  blocksRebootOf: 'others',
-  legacy: ['{node}', 'lacks a daemon'],
-});
-
-/** Fails when the kernel uses a DLM lockspace that dlm_controld no longer manages. */
-export const CorosyncDlmLockspaceUncontrolled = defineCheck({
-  id: 'CorosyncDlmLockspaceUncontrolled',
+/** Fails when two machines have joined with the identity of one node within the last hour. */
+export const CorosyncDuplicateNode = defineCheck({
+  id: 'CorosyncDuplicateNode',
   severity: 'critical',
-  forSeconds: MINUTE_SECONDS,
-  isRecordedInHistory: true,
-  labels: ['node', 'lockspace'],
-  summary: '{node} has left DLM lockspace {lockspace}',
-  impact:
-    'GFS2, OCFS2 or shared LVM can hang on every node in the lockspace until {node} is fenced or rebooted.',
-  inhibitedBy: COROSYNC_UNAVAILABLE_INHIBITORS,
-  isLikelyCause: true,
+  forSeconds: 2 * MINUTE_SECONDS,
+  labels: ['node', 'node_id'],
+  summary: 'Two machines claim to be {node}',
+  impact: 'Both can run the same services and write to the same data.',
+  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   blocksRebootOf: 'others',
+  legacy: ['{node}', 'is there twice'],
+  needs: ['configuration', 'duplicateNodeIds'],
+  *find({ configuration, duplicateNodeIds }, check) {
+    for (const node of configuration.nodes) {
+      if (!duplicateNodeIds.includes(node.id)) continue;
+      yield createProblem(check, getNodeMetricLabels(node), {
+        cause:
+          'a second machine, such as a copy from a backup, has joined with its name and address. Power off one of the two',
+        command: sh`ip neighbour show ${node.links[0]?.address}   # shows the MAC address that responds`,
+      });
+    }
+  },
 });
 
-/** Fails when a node runs with a different configuration than most others. */
-export const CorosyncConfigDiffers = defineCheck({
-  id: 'CorosyncConfigDiffers',
+/** Fails when a node has left the cluster without a clean shutdown within the last hour. */
+export const CorosyncNodeVanished = defineCheck({
+  id: 'CorosyncNodeVanished',
   severity: 'warning',
-  forSeconds: 5 * MINUTE_SECONDS,
-  labels: ['node'],
-  summary: 'The Corosync configuration of {node} differs',
-  impact: 'The node may fail to rejoin the cluster after a restart.',
+  forSeconds: 10,
+  labels: ['node', 'node_id'],
+  summary: '{node} left the cluster unexpectedly',
+  impact: 'Its services were interrupted, and the fault can recur.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
-  legacy: ['{node}', 'has another corosync.conf'],
-});
-
-/** Fails when corosync.conf on a node differs from the running configuration. */
-export const CorosyncConfigNotLoaded = defineCheck({
-  id: 'CorosyncConfigNotLoaded',
-  severity: 'warning',
-  forSeconds: 5 * MINUTE_SECONDS,
-  labels: ['node'],
-  summary: 'corosync.conf on {node} has unapplied changes',
-  impact:
-    'After a restart, the node would use the new settings alone, and could be isolated.',
-  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
-  legacy: ['{node}', 'has not read corosync.conf'],
-});
-
-/** Fails when Corosync has rejected the last reload of corosync.conf. */
-export const CorosyncConfigReloadFailed = defineCheck({
-  id: 'CorosyncConfigReloadFailed',
-  severity: 'warning',
-  forSeconds: 5 * MINUTE_SECONDS,
-  labels: ['node'],
-  summary: 'Reloading corosync.conf failed on {node}',
-  impact: 'Corosync keeps its old configuration, and may not start with the new one.',
-  inhibitedBy: COROSYNC_UNAVAILABLE_INHIBITORS,
-  perInstance: true,
-  legacy: ['Corosync', 'has failed to reload corosync.conf'],
-});
-
-/** Fails when the certificates of the quorum device have changed since corosync-qdevice started. */
-export const CorosyncQdeviceCertificatesNotLoaded = defineCheck({
-  id: 'CorosyncQdeviceCertificatesNotLoaded',
-  severity: 'warning',
-  forSeconds: 5 * MINUTE_SECONDS,
-  labels: ['node'],
-  summary: 'corosync-qdevice on {node} uses old certificates',
-  impact: 'The quorum server will refuse its next connection.',
-  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
-  legacy: ['{node}', 'has not read new certificates'],
+  reportsPastEvent: true,
+  legacy: ['{node}', 'vanished'],
+  needs: ['membershipStats', 'events', 'peerReports'],
+  uses: ['members', 'localId', 'peerHistoryWaitSeconds'],
+  find: findRecentNodeFailures,
 });

@@ -131,19 +131,21 @@ export function getFailureDetectionSeconds({
   return Math.round(1000 * (token + consensus)) / 1000;
 }
 
+type LocalNodeState = Pick<CorosyncConfigState, 'configuration' | 'localId'>;
+
 /** Returns the local node, if the configuration is known. */
 export const findLocalNode = ({
   configuration,
   localId,
-}: CorosyncConfigState): ConfiguredNode | undefined =>
+}: LocalNodeState): ConfiguredNode | undefined =>
   configuration?.nodes.find(({ id }) => id === localId);
 
 /** Returns the name of the local node, or "this node" if the name is unknown. */
-export const getLocalNodeName = (state: CorosyncConfigState): string =>
+export const getLocalNodeName = (state: LocalNodeState): string =>
   findLocalNode(state)?.name ?? 'this node';
 
 /** Lists the nodes in corosync.conf, without members that were removed from the file. */
 export const listConfiguredNodes = ({
   configuration,
-}: CorosyncConfigState): readonly ConfiguredNode[] =>
+}: Pick<CorosyncConfigState, 'configuration'>): readonly ConfiguredNode[] =>
   configuration?.nodes.filter(({ unlisted }) => !unlisted) ?? [];

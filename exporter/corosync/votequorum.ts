@@ -12,13 +12,19 @@ const {
   VOTEQUORUM_INFO_ALLOW_DOWNSCALE: ALLOW_DOWNSCALE,
 } = VotequorumFlag;
 
+/** The part of a snapshot from which the votes without a node are counted. */
+export type VoteCountState = Pick<
+  CorosyncState,
+  'configuration' | 'members' | 'votes' | 'totalVotesAtPeer'
+>;
+
 /** Whether votequorum reports a bit of `VotequorumFlag` as set. */
 export const hasVotequorumFlag = ({ flags }: VotequorumInfo, flag: number): boolean =>
   (flags & flag) !== 0;
 
 /** Whether the other nodes would keep quorum if a node failed now. Undefined if unknown. */
 export function keepsQuorumWithoutNode(
-  state: CorosyncState,
+  state: VoteCountState,
   nodeId: number,
 ): boolean | undefined {
   const { votes, members, configuration } = state;
@@ -41,7 +47,7 @@ export function keepsQuorumWithoutNode(
 
 /** Counts the votes that would remain if a member failed. Undefined if that is unknown. */
 export function countVotesWithoutNode(
-  state: CorosyncState,
+  state: VoteCountState,
   nodeId: number,
 ): number | undefined {
   const total = countVotesSeenBySurvivors(state, nodeId);
@@ -75,7 +81,7 @@ export function countSpareVotes(state: CorosyncState): number | undefined {
  * third node and kept `two_node`.
  */
 export function allowsTwoQuoratePartitions(
-  state: CorosyncState,
+  state: Pick<CorosyncState, 'configuration' | 'votes'>,
   neededVotes?: number,
 ): boolean {
   const { votes } = state;
@@ -91,13 +97,18 @@ export const lowersExpectedVotesAutomatically = (votes: VotequorumInfo): boolean
   hasVotequorumFlag(votes, ALLOW_DOWNSCALE);
 
 /** Counts the votes of all nodes in corosync.conf, whether they are members or not. */
-export const countConfiguredVotes = (state: CorosyncState): number =>
+export const countConfiguredVotes = (
+  state: Pick<CorosyncState, 'configuration'>,
+): number =>
   state.configuration?.hasNodeList
     ? listConfiguredNodes(state).reduce((sum, node) => sum + node.votes, 0)
     : (state.configuration?.expectedVotes ?? 0);
 
 /** Whether a quorum device is configured, and is known not to vote for the local node. */
-export const lacksQdeviceVote = ({ configuration, votes }: CorosyncState): boolean =>
+export const lacksQdeviceVote = ({
+  configuration,
+  votes,
+}: Pick<CorosyncState, 'configuration' | 'votes'>): boolean =>
   configuration?.qdevice === true &&
   votes !== undefined &&
   !hasVotequorumFlag(votes, QDEVICE_CAST_VOTE);
@@ -107,7 +118,7 @@ export const lacksQdeviceVote = ({ configuration, votes }: CorosyncState): boole
  * node. It should run outside the cluster.
  */
 export function isQnetdHostedOnNode(
-  { configuration }: CorosyncState,
+  { configuration }: VoteCountState,
   nodeId: number,
 ): boolean {
   const host = configuration?.qnetdHost;
@@ -124,14 +135,17 @@ const countDeviceVotes = (votes: VotequorumInfo): number =>
  * Returns the number of quorum votes that a node has, or NaN if the node is not in the
  * configuration.
  */
-function getNodeVotes({ votes, configuration }: CorosyncState, nodeId: number): number {
+function getNodeVotes(
+  { votes, configuration }: VoteCountState,
+  nodeId: number,
+): number {
   if (nodeId === votes?.nodeid) return votes.nodeVotes;
   return configuration?.nodes.find(({ id }) => id === nodeId)?.votes ?? Number.NaN;
 }
 
 /** Counts the partition's current votes as the nodes other than `failingId` see them. */
 function countVotesSeenBySurvivors(
-  state: CorosyncState,
+  state: VoteCountState,
   failingId: number,
 ): number | undefined {
   const { votes, totalVotesAtPeer } = state;
@@ -146,11 +160,11 @@ function countVotesSeenBySurvivors(
  * Caches the sum of the members' configured votes for each snapshot, because the sum is
  * needed once for each node that might fail.
  */
-const memberVotesBySnapshot = new WeakMap<CorosyncState, number>();
+const memberVotesBySnapshot = new WeakMap<VoteCountState, number>();
 
 /** Counts the configured votes of the members, and those that the quorum device casts. */
 function countConfiguredMemberVotes(
-  state: CorosyncState,
+  state: VoteCountState,
   votes: VotequorumInfo,
 ): number {
   const total =

@@ -30,10 +30,10 @@ const TITLES: Readonly<Record<string, string>> = {
   exporter: 'The exporter',
 };
 
-/** Where a component keeps its reference.md, if not in `collectors`. */
-const DIRECTORIES: Readonly<Record<string, string>> = {
-  corosync: 'corosync',
-  exporter: 'health',
+/** Where a component keeps its reference.md files, if not in `collectors/<name>`. */
+const DIRECTORIES: Readonly<Record<string, readonly string[]>> = {
+  corosync: ['corosync', 'collectors/links', 'collectors/cpg', 'collectors/config'],
+  exporter: ['health'],
 };
 
 /** Returns a Markdown link to an alert's entry in the given page. */
@@ -65,8 +65,10 @@ function renderPrometheusAlerts(): string {
 }
 
 function renderComponent(component: ComponentHealthChecks): string {
-  const directory = DIRECTORIES[component.name] ?? `collectors/${component.name}`;
-  const texts = readEntries(`exporter/${directory}/reference.md`);
+  const directories = DIRECTORIES[component.name] ?? [`collectors/${component.name}`];
+  const texts = new Map(
+    directories.flatMap((each) => [...readEntries(`exporter/${each}/reference.md`)]),
+  );
   const entries = groupVariants(component).map((variants) => {
     const [{ id }] = variants;
     return renderEntry(id, listFacts(variants), renderTexts(variants), texts.get(id));

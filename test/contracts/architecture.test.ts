@@ -47,11 +47,6 @@ const translators = ['formats', 'compat'];
 
 /** The files that still import from a higher layer. Do not add any. */
 const exceptions = [
-  // The checks.
-  'exporter/corosync/collector.ts',
-  'exporter/corosync/problems/nodes.ts',
-  'exporter/corosync/problems/quorum-loss.ts',
-  'exporter/corosync/problems/votes.ts',
   // The reads.
   'exporter/corosync/snapshot-reader.ts',
   // The reboots.

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { runChecks } from '../../exporter/health/run-checks.ts';
-import { corosyncCollector } from '../../exporter/corosync/collector.ts';
+import { corosyncCollector } from '../../exporter/collectors/corosync.ts';
 import type { RunningCorosyncConfig } from '../../exporter/corosync/config.ts';
+import { runChecks } from '../../exporter/health/run-checks.ts';
 import type { ClusterState } from '../../exporter/health/state.ts';
 import type { ClusterEvent } from '../../exporter/model/event.ts';
 import { CLEAN_SHUTDOWN_MARKER } from '../../exporter/model/legacy-event.ts';

@@ -28,7 +28,7 @@ const votes = async () => {
 };
 
 test('the read-only commands in the documentation succeed and change nothing', async () => {
-  const text = ['docs/runbooks.md', 'exporter/corosync/reference.md'].map((file) =>
+  const text = ['docs/runbooks.md', 'docs/alerts.md'].map((file) =>
     readFileSync(file, 'utf8'),
   );
   const found = text

@@ -1,14 +1,15 @@
 import { expect, test } from 'vitest';
-import { runChecks } from '../../exporter/health/run-checks.ts';
-import { corosyncCollector } from '../../exporter/corosync/collector.ts';
+import { corosyncCollector } from '../../exporter/collectors/corosync.ts';
 import type { RunningCorosyncConfig } from '../../exporter/corosync/config.ts';
 import {
   allowsTwoQuoratePartitions,
   keepsQuorumWithoutNode,
 } from '../../exporter/corosync/votequorum.ts';
 import { getCombinedResourceManagerState } from '../../exporter/health/resource-managers.ts';
+import { runChecks } from '../../exporter/health/run-checks.ts';
 import { CLEAN_SHUTDOWN_MARKER } from '../../exporter/model/legacy-event.ts';
 import { VotequorumFlag as Flag } from '../../src/index.ts';
+import { runCollectorChecks } from '../collectors/run-collector-checks.ts';
 import { buildCluster, buildPacemaker, buildResource } from '../support/states.ts';
 import { findProblems, listCheckIds } from './find-problems.ts';
 
@@ -249,7 +250,7 @@ test('the vote of the quorum device is unknown, not missing, if votequorum does 
   expect(listCheckIds(state)).toContain('CorosyncQdeviceNotVoting');
   const withoutVotes = { ...state, votes: undefined };
   expect(listCheckIds(withoutVotes)).not.toContain('CorosyncQdeviceNotVoting');
-  expect(
-    corosyncCollector.findUnknownChecks?.(withoutVotes).map(({ id }) => id),
-  ).toContain('CorosyncQdeviceNotVoting');
+  expect(runCollectorChecks(corosyncCollector, withoutVotes).unknownIds).toContain(
+    'CorosyncQdeviceNotVoting',
+  );
 });

@@ -1,14 +1,14 @@
-import * as checks from '../../corosync/checks.ts';
-import { findLocalNode, getLocalNodeName } from '../../corosync/config.ts';
+import type { FinderInputs } from '../../corosync/check-inputs.ts';
 import {
   findMemberNodes,
   findNodesOutsidePartition,
+  type MembershipState,
 } from '../../corosync/membership.ts';
 import {
   COROSYNC_CONF_PATH,
   formatConfigDiffCommand,
 } from '../../corosync/problems/commands.ts';
-import type { CorosyncState } from '../../corosync/state.ts';
+import type { CheckDefinition } from '../../model/check.ts';
 import { type Node, wrapCommandInSshIfRemote } from '../../model/node.ts';
 import {
   CONFIG_SYNTAX_ERROR_MARKER,
@@ -19,42 +19,21 @@ import {
 import { createProblem, type Problem } from '../../model/problem.ts';
 import { formatList } from '../../util/text.ts';
 
-const SHOW_LOG = 'journalctl -u corosync -n 20';
+type ChangeInputs = FinderInputs<
+  'configuration' | 'peerReports',
+  'members' | 'localId'
+>;
 
-/** Checks that the local node, on which Corosync runs, is still in corosync.conf. */
-export function* findLocalNodeMissingFromNodelist(
-  state: CorosyncState,
-): Iterable<Problem> {
-  const localNode = findLocalNode(state);
-  if (!localNode?.unlisted) return;
-  yield createProblem(
-    checks.CorosyncNodeNotConfigured,
-    { node: localNode.name },
-    {
-      cause:
-        'the node was removed from the nodelist, but Corosync still runs there. Stop Corosync, or add the node again',
-      command: `less ${COROSYNC_CONF_PATH}`,
-    },
-  );
-}
-
-/** Checks that the last reload of corosync.conf succeeded on the local node. */
-export function* findFailedReload(state: CorosyncState): Iterable<Problem> {
-  if (!state.configuration?.reloadFailed) return;
-  yield createProblem(
-    checks.CorosyncConfigReloadFailed,
-    { node: getLocalNodeName(state) },
-    {
-      cause: 'Corosync could not read or apply the file',
-      command: SHOW_LOG,
-    },
-  );
-}
+/** The command that shows why Corosync has rejected a reload. */
+export const SHOW_LOG = 'journalctl -u corosync -n 20';
 
 /** Finds the nodes whose running configuration differs from the most common one. */
-export function* findNodesWithDifferingConfig(state: CorosyncState): Iterable<Problem> {
+export function* findNodesWithDifferingConfig(
+  state: FinderInputs<'configuration' | 'peerReports', 'localId'>,
+  check: CheckDefinition<'node'>,
+): Iterable<Problem> {
   const getHash = ({ id }: Node) => state.peerReports[id]?.configHash;
-  const nodes = state.configuration?.nodes.filter(getHash) ?? [];
+  const nodes = state.configuration.nodes.filter(getHash);
   if (new Set(nodes.map(getHash)).size < 2) return;
   const countEqual = (node: Node) =>
     nodes.filter((other) => getHash(other) === getHash(node)).length;
@@ -63,7 +42,7 @@ export function* findNodesWithDifferingConfig(state: CorosyncState): Iterable<Pr
     if (reference === undefined || getHash(node) === getHash(reference)) continue;
     const diff = formatConfigDiffCommand(node.id === state.localId ? reference : node);
     yield createProblem(
-      checks.CorosyncConfigDiffers,
+      check,
       { node: node.name },
       {
         cause: `it runs with other settings than ${reference.name}`,
@@ -73,45 +52,63 @@ export function* findNodesWithDifferingConfig(state: CorosyncState): Iterable<Pr
   }
 }
 
-/** Finds the nodes on which corosync.conf or the qdevice certificates were not loaded. */
-export function* findUnappliedConfigAndCertChanges(
-  state: CorosyncState,
+/** Finds the nodes on which corosync.conf was not loaded. */
+export function* findUnappliedConfigChanges(
+  state: ChangeInputs,
+  check: CheckDefinition<'node'>,
 ): Iterable<Problem> {
   // CorosyncConfigReloadFailed alerts for a rejected file, and another reload would fail too.
-  const afterRejection = state.configuration?.reloadFailed
+  const afterRejection = state.configuration.reloadFailed
     ? { forSeconds: Infinity, command: SHOW_LOG }
     : {};
-  for (const node of state.configuration?.nodes ?? []) {
+  for (const node of state.configuration.nodes) {
     const pendingChanges = state.peerReports[node.id]?.pendingChanges ?? [];
     const labels = { node: node.name };
     const scope = { blocksRebootOf: [node.name], owners: [node.name] };
     const keys = selectUnappliedConfigKeys(pendingChanges);
     if (pendingChanges.includes(CONFIG_SYNTAX_ERROR_MARKER)) {
-      yield createProblem(checks.CorosyncConfigNotLoaded, labels, {
+      yield createProblem(check, labels, {
         ...scope,
         cause: 'the file has a syntax error, so Corosync would not start',
         command: wrapCommandInSshIfRemote(node, state.localId, 'corosync -t'),
         ...afterRejection,
       });
     } else if (keys.length > 0) {
-      yield createProblem(checks.CorosyncConfigNotLoaded, labels, {
+      yield createProblem(check, labels, {
         ...scope,
         cause: `the file differs from the running configuration in ${formatList(keys)}`,
         command: chooseReloadStep(state, node, keys),
         ...afterRejection,
       });
     }
-    if (pendingChanges.includes(QDEVICE_CERTS_CHANGED_MARKER)) {
-      yield createProblem(checks.CorosyncQdeviceCertificatesNotLoaded, labels, {
-        ...scope,
+  }
+}
+
+/** Finds the nodes on which the qdevice certificates were not loaded. */
+export function* findUnappliedCertChanges(
+  state: FinderInputs<
+    'configuration' | 'peerReports',
+    'members' | 'localId' | 'pendingChanges'
+  >,
+  check: CheckDefinition<'node'>,
+): Iterable<Problem> {
+  for (const node of state.configuration.nodes) {
+    const pendingChanges = state.peerReports[node.id]?.pendingChanges ?? [];
+    if (!pendingChanges.includes(QDEVICE_CERTS_CHANGED_MARKER)) continue;
+    yield createProblem(
+      check,
+      { node: node.name },
+      {
         cause: 'its certificates have changed, and it reads them only when it starts',
         command: wrapCommandInSshIfRemote(
           node,
           state.localId,
           chooseQdeviceStep(state),
         ),
-      });
-    }
+        blocksRebootOf: [node.name],
+        owners: [node.name],
+      },
+    );
   }
 }
 
@@ -120,7 +117,7 @@ export function* findUnappliedConfigAndCertChanges(
  * A reload affects all nodes, so it is suggested only if all have the same changes.
  */
 function chooseReloadStep(
-  state: CorosyncState,
+  state: ChangeInputs,
   node: Node,
   keys: readonly string[],
 ): string {
@@ -150,7 +147,7 @@ function chooseReloadStep(
  * certificates. It advises against a restart while a node is offline, because quorum can then
  * depend on the vote that a restart interrupts.
  */
-const chooseQdeviceStep = (state: CorosyncState): string =>
+const chooseQdeviceStep = (state: MembershipState): string =>
   findNodesOutsidePartition(state).length > 0
     ? 'corosync-qdevice-tool -s   # restart corosync-qdevice only when all nodes are online'
     : "systemctl restart corosync-qdevice   # interrupts the device's vote, so restart one node at a time";

@@ -120,7 +120,10 @@ export function listNodePairLinks({
   members,
   peerReports,
   localId,
-}: CorosyncState): NodePairLinkStatus[] {
+}: Pick<
+  CorosyncState,
+  'configuration' | 'members' | 'peerReports' | 'localId'
+>): NodePairLinkStatus[] {
   const nodes = members ? (configuration?.nodes ?? []) : [];
   const pairs = nodes.flatMap((from, index) =>
     nodes.slice(index + 1).map((to): NodePairLinkStatus => {

@@ -1,18 +1,28 @@
+import type { CheckDefinition } from '../../model/check.ts';
 import { isNodeReachable } from '../../model/link.ts';
 import type { Node } from '../../model/node.ts';
 import { createProblem, type Problem } from '../../model/problem.ts';
-import type { ResourceManagerState } from '../../model/service.ts';
 import { sh, wrapCommandInSsh } from '../../util/shell.ts';
 import { formatList, formatListWithIsOrAre, pluralize } from '../../util/text.ts';
-import * as checks from '../checks.ts';
+import type { FinderInputs } from '../check-inputs.ts';
 import { type ConfiguredNode, getLocalNodeName } from '../config.ts';
 import { PACEMAKER_CONTROLLER_GROUP } from '../cpg-groups.ts';
 import { findMemberNodes, findNodesOutsidePartition } from '../membership.ts';
-import type { CorosyncState } from '../state.ts';
 import { lacksQdeviceVote } from '../votequorum.ts';
 import { formatConfigDiffCommand } from './commands.ts';
 import { wasShutDownCleanly } from './departures.ts';
 import { explainMissingQdeviceVote } from './votes.ts';
+
+type Inputs = FinderInputs<
+  'quorum' | 'events' | 'manager',
+  | 'configuration'
+  | 'localId'
+  | 'members'
+  | 'votes'
+  | 'links'
+  | 'groups'
+  | 'pendingChanges'
+>;
 
 /**
  * The likely reason why the local partition has no quorum, based on the most specific facts
@@ -56,10 +66,10 @@ const CONNECTION_KEYS: ReadonlySet<string> = new Set([
  * services.
  */
 export function* findQuorumLoss(
-  state: CorosyncState,
-  manager: ResourceManagerState,
+  state: Inputs,
+  check: CheckDefinition<'node'>,
 ): Iterable<Problem> {
-  if (state.quorum?.quorate !== false) return;
+  if (state.quorum.quorate) return;
   const all = findNodesOutsidePartition(state);
   const shutDown = all.filter(({ id }) => wasShutDownCleanly(id, state.events));
   const unexplained = all.filter((node) => !shutDown.includes(node));
@@ -71,17 +81,17 @@ export function* findQuorumLoss(
     state.configuration?.waitingForAll &&
       `wait_for_all withholds quorum until ${getLocalNodeName(state)} has seen all nodes, or joins a quorate partition`,
     evidence,
-    ...describeEffects(state, manager),
+    ...describeEffects(state),
   ];
   yield createProblem(
-    checks.CorosyncNodeWithoutQuorum,
+    check,
     { node: getLocalNodeName(state) },
     { cause: sentences.filter(Boolean).join('. '), command },
   );
 }
 
 /** Describes the votes of the local partition. It names the node, for readers of a notification. */
-function describeVotes(state: CorosyncState): string {
+function describeVotes(state: Inputs): string {
   const { votes } = state;
   if (votes === undefined) return 'votequorum does not report the votes';
   const { totalVotes, nodeExpectedVotes, quorum } = votes;
@@ -90,7 +100,7 @@ function describeVotes(state: CorosyncState): string {
 }
 
 function describeMissingVoters(
-  state: CorosyncState,
+  state: Inputs,
   { all, shutDown }: MissingNodes,
 ): string | undefined {
   const voters = [
@@ -108,7 +118,7 @@ function describeMissingVoters(
  * Returns the likely reason why the local partition has no quorum, and a command to run next.
  * It tries the explanations in order, the one with the most specific evidence first.
  */
-function diagnose(state: CorosyncState, missing: MissingNodes): Diagnosis {
+function diagnose(state: Inputs, missing: MissingNodes): Diagnosis {
   return (
     diagnoseConfigChange(state, missing) ??
     diagnoseConnectedNonMember(state, missing) ??
@@ -124,7 +134,7 @@ function diagnose(state: CorosyncState, missing: MissingNodes): Diagnosis {
  * command compares the files.
  */
 function diagnoseConfigChange(
-  state: CorosyncState,
+  state: Inputs,
   { all }: MissingNodes,
 ): Diagnosis | undefined {
   const other = all.find(({ id }) => !isNodeReachable(state, id));
@@ -154,7 +164,7 @@ function diagnoseConfigChange(
  * key.
  */
 function diagnoseConnectedNonMember(
-  state: CorosyncState,
+  state: Inputs,
   { unexplained }: MissingNodes,
 ): Diagnosis | undefined {
   const connected = unexplained.filter(({ id }) => isNodeReachable(state, id));
@@ -170,7 +180,7 @@ function diagnoseConnectedNonMember(
  * regain quorum. Returns undefined otherwise.
  */
 function diagnoseShutdown(
-  state: CorosyncState,
+  state: Inputs,
   { shutDown, unexplained }: MissingNodes,
 ): Diagnosis | undefined {
   const [first] = shutDown;
@@ -188,10 +198,7 @@ function diagnoseShutdown(
  * Explains a loss of quorum by the quorum device, if only its vote is missing or that vote
  * may restore quorum. Returns undefined otherwise.
  */
-function diagnoseQdevice(
-  state: CorosyncState,
-  { all }: MissingNodes,
-): Diagnosis | undefined {
+function diagnoseQdevice(state: Inputs, { all }: MissingNodes): Diagnosis | undefined {
   const { votes } = state;
   if (votes === undefined || !lacksQdeviceVote(state)) return undefined;
   // A device that is not registered reports no votes. It has at least one.
@@ -202,7 +209,7 @@ function diagnoseQdevice(
 }
 
 function diagnoseUnreachableNodes(
-  state: CorosyncState,
+  state: Inputs,
   { unexplained }: MissingNodes,
 ): Diagnosis | undefined {
   const [first] = unexplained;
@@ -229,7 +236,7 @@ function diagnoseUnreachableNodes(
 }
 
 function wouldRegainQuorum(
-  { votes, configuration }: CorosyncState,
+  { votes, configuration }: Inputs,
   addedVotes: number,
 ): boolean {
   if (votes === undefined || configuration?.waitingForAll) return false;
@@ -237,18 +244,13 @@ function wouldRegainQuorum(
 }
 
 /** Returns sentences on what the loss of quorum does to the services of the local node. */
-function describeEffects(
-  state: CorosyncState,
-  manager: ResourceManagerState,
-): readonly string[] {
-  const effects = [describePacemakerPolicy(state, manager), manager.watchdog];
+function describeEffects(state: Inputs): readonly string[] {
+  const effects = [describePacemakerPolicy(state), state.manager.watchdog];
   return effects.filter((effect) => effect !== undefined);
 }
 
-function describePacemakerPolicy(
-  state: CorosyncState,
-  { ignoresQuorum, freezesWithoutQuorum }: ResourceManagerState,
-): string | undefined {
+function describePacemakerPolicy(state: Inputs): string | undefined {
+  const { ignoresQuorum, freezesWithoutQuorum } = state.manager;
   if (ignoresQuorum)
     return 'Pacemaker keeps running services (no-quorum-policy=ignore)';
   if (freezesWithoutQuorum)
@@ -260,7 +262,7 @@ function describePacemakerPolicy(
   return 'Pacemaker applies its no-quorum-policy, which by default stops all services in the partition';
 }
 
-const hasPacemaker = ({ groups = [] }: CorosyncState): boolean =>
+const hasPacemaker = ({ groups = [] }: Inputs): boolean =>
   groups.some(({ name }) => name === PACEMAKER_CONTROLLER_GROUP);
 
 const formatNames = (nodes: readonly Node[]): string =>

@@ -1,4 +1,5 @@
 import { VotequorumFlag, type VotequorumInfo } from '../../../src/index.ts';
+import type { CheckDefinition } from '../../model/check.ts';
 import { getNodeMetricLabels } from '../../model/node.ts';
 import { PEER_REPORT_CPG_GROUP } from '../../model/peers.ts';
 import {
@@ -8,8 +9,7 @@ import {
 } from '../../model/problem.ts';
 import type { ResourceManagerState } from '../../model/service.ts';
 import { sh } from '../../util/shell.ts';
-import * as checks from '../checks.ts';
-import { getLocalNodeName } from '../config.ts';
+import type { FinderInputs } from '../check-inputs.ts';
 import { PACEMAKER_GROUPS } from '../cpg-groups.ts';
 import { findMemberNodes, findNodesOutsidePartition } from '../membership.ts';
 import type { CorosyncState } from '../state.ts';
@@ -20,8 +20,8 @@ import {
   hasVotequorumFlag,
   isQnetdHostedOnNode,
   keepsQuorumWithoutNode,
-  lacksQdeviceVote,
   lowersExpectedVotesAutomatically,
+  type VoteCountState,
 } from '../votequorum.ts';
 import { wasShutDownCleanly } from './departures.ts';
 
@@ -30,16 +30,6 @@ const SHOW_VOTES = 'corosync-quorumtool -s';
 /** Returns a phrase such as "2 votes are needed". */
 const formatNeededVotes = (count: number): string =>
   `${count} ${count === 1 ? 'vote is' : 'votes are'} needed`;
-
-/** Checks that a configured quorum device votes for the local node. */
-export function* findQdeviceProblems(state: CorosyncState): Iterable<Problem> {
-  if (state.votes === undefined || !lacksQdeviceVote(state)) return;
-  yield createProblem(
-    checks.CorosyncQdeviceNotVoting,
-    { node: getLocalNodeName(state) },
-    explainMissingQdeviceVote(state.votes),
-  );
-}
 
 /** Returns the cause and the next step for a quorum device that does not vote. */
 export function explainMissingQdeviceVote(
@@ -60,21 +50,20 @@ export function explainMissingQdeviceVote(
 }
 
 /** Checks that quorum needs a majority of all votes, both now and after a restart. */
-export function* findLowExpectedVotes(state: CorosyncState): Iterable<Problem> {
+export function* findLowExpectedVotes(
+  state: FinderInputs<'configuration' | 'votes'>,
+  check: CheckDefinition<never>,
+): Iterable<Problem> {
   const report = (cause: string): Problem =>
-    createProblem(
-      checks.CorosyncExpectedVotesTooLow,
-      {},
-      { cause, command: SHOW_VOTES },
-    );
+    createProblem(check, {}, { cause, command: SHOW_VOTES });
   const describeShare = (needed: number | undefined) =>
     `quorum needs only ${needed} of ${countConfiguredVotes(state)} votes`;
   if (allowsTwoQuoratePartitions(state)) {
-    yield report(describeShare(state.votes?.quorum));
+    yield report(describeShare(state.votes.quorum));
     return;
   }
   // The expected votes rise when nodes join, but a restart begins with the file's value.
-  const expected = state.configuration?.expectedVotes;
+  const expected = state.configuration.expectedVotes;
   if (!expected) return;
   const needed = Math.floor(expected / 2) + 1;
   if (allowsTwoQuoratePartitions(state, needed))
@@ -83,50 +72,53 @@ export function* findLowExpectedVotes(state: CorosyncState): Iterable<Problem> {
     );
 }
 
-/** Finds the members without which the others would, or might, lose quorum. */
+/** Finds the members without which the others would lose quorum. */
 export function* findNodesNeededForQuorum(
-  state: CorosyncState,
-  manager: ResourceManagerState,
+  state: FinderInputs<
+    'configuration' | 'members' | 'votes' | 'manager',
+    'quorum' | 'totalVotesAtPeer' | 'groups'
+  >,
+  check: CheckDefinition<'node' | 'node_id'>,
+): Iterable<Problem> {
+  const { votes, quorum, manager } = state;
+  if (quorum?.quorate === false) return;
+  for (const node of findMemberNodes(state)) {
+    if (keepsQuorumWithoutNode(state, node.id) !== false) continue;
+    const remaining = countVotesWithoutNode(state, node.id);
+    const qnetd = isQnetdHostedOnNode(state, node.id)
+      ? '. The server of the quorum device runs on that node'
+      : '';
+    const canHaveSpareVote = votes.nodeExpectedVotes > votes.quorum;
+    yield createProblem(check, getNodeMetricLabels(node), {
+      cause: `${formatNeededVotes(votes.quorum)}, and ${remaining} would remain${qnetd}`,
+      command: SHOW_VOTES,
+      forSeconds: canHaveSpareVote ? undefined : Infinity,
+      blocksRebootOf: canRunWithoutQuorum(state, manager) ? [] : [node.name],
+      owners: [node.name],
+    });
+  }
+}
+
+/** Finds the members without which the others might lose quorum. */
+export function* findNodesWithUnknownMargin(
+  state: FinderInputs<
+    'configuration' | 'members',
+    'votes' | 'quorum' | 'totalVotesAtPeer'
+  >,
+  check: CheckDefinition<'node' | 'node_id'>,
 ): Iterable<Problem> {
   const { votes, quorum } = state;
   // Without a quorum provider, there are neither votes nor quorum.
   if (votes === undefined && quorum === undefined) return;
   if (quorum?.quorate === false) return;
   for (const node of findMemberNodes(state)) {
-    const keepsQuorum = keepsQuorumWithoutNode(state, node.id);
-    if (keepsQuorum) continue;
-    const details = {
+    if (keepsQuorumWithoutNode(state, node.id) !== undefined) continue;
+    yield createProblem(check, getNodeMetricLabels(node), {
+      cause: explainUnknownMargin(state, node.id),
       command: SHOW_VOTES,
       blocksRebootOf: [node.name],
       owners: [node.name],
-    };
-    if (keepsQuorum === undefined || votes === undefined) {
-      const cause = explainUnknownMargin(state, node.id);
-      yield createProblem(
-        checks.CorosyncQuorumMarginUnknown,
-        getNodeMetricLabels(node),
-        {
-          ...details,
-          cause,
-        },
-      );
-      continue;
-    }
-    const remaining = countVotesWithoutNode(state, node.id);
-    const qnetd = isQnetdHostedOnNode(state, node.id)
-      ? '. The server of the quorum device runs on that node'
-      : '';
-    const canHaveSpareVote = votes.nodeExpectedVotes > votes.quorum;
-    yield createProblem(
-      checks.CorosyncOneVoteFromQuorumLoss,
-      getNodeMetricLabels(node),
-      {
-        ...details,
-        cause: `${formatNeededVotes(votes.quorum)}, and ${remaining} would remain${qnetd}`,
-        forSeconds: canHaveSpareVote ? undefined : Infinity,
-        blocksRebootOf: canRunWithoutQuorum(state, manager) ? [] : [node.name],
-      },
-    );
+    });
   }
 }
 
@@ -135,7 +127,7 @@ export function* findNodesNeededForQuorum(
  * it, and be Corosync's only client: DLM, pmxcfs and sbd need quorum, and so might any other.
  */
 function canRunWithoutQuorum(
-  { configuration, groups }: CorosyncState,
+  { configuration, groups }: Pick<CorosyncState, 'configuration' | 'groups'>,
   { ignoresQuorum, watchdog }: ResourceManagerState,
 ): boolean {
   if (!ignoresQuorum || watchdog || configuration?.nodes.length !== 2) return false;
@@ -147,7 +139,7 @@ function canRunWithoutQuorum(
   );
 }
 
-function explainUnknownMargin(state: CorosyncState, nodeId: number): string {
+function explainUnknownMargin(state: VoteCountState, nodeId: number): string {
   if (state.votes === undefined) return 'votequorum does not report the votes';
   return countVotesWithoutNode(state, nodeId) === undefined
     ? 'the current votes differ from those in corosync.conf'
@@ -159,9 +151,10 @@ function explainUnknownMargin(state: CorosyncState, nodeId: number): string {
  * they do not need it for quorum and will not be fenced.
  */
 export function* findSplitBrainRisks(
-  state: CorosyncState,
-  { fencingDisabled, ignoresQuorum, watchdog, services }: ResourceManagerState,
+  state: FinderInputs<'configuration' | 'members' | 'events' | 'manager', 'votes'>,
+  check: CheckDefinition<'node' | 'node_id'>,
 ): Iterable<Problem> {
+  const { fencingDisabled, ignoresQuorum, watchdog, services } = state.manager;
   // A watchdog fences a node only if that node has lost quorum.
   const reliesOnWatchdog = Boolean(watchdog) && services.length > 0;
   if (!fencingDisabled && !reliesOnWatchdog) return;
@@ -182,7 +175,7 @@ export function* findSplitBrainRisks(
     ? 'fencing is disabled'
     : 'its watchdog does not reset it while it has quorum';
   for (const node of unreachable) {
-    yield createProblem(checks.CorosyncSplitBrainRisk, getNodeMetricLabels(node), {
+    yield createProblem(check, getNodeMetricLabels(node), {
       cause: `it is unreachable, ${independence}, and ${fencing}`,
       command: sh`ping -c 3 ${node.name}   # if it is running, stop the services on one side before you repair the network`,
     });

@@ -1,11 +1,12 @@
 import { beforeEach, expect, test } from 'vitest';
+import { corosyncCollector } from '../../../exporter/collectors/corosync.ts';
 import { UNKNOWN_FILE } from '../../../exporter/corosync/client.ts';
-import { corosyncCollector } from '../../../exporter/corosync/collector.ts';
 import { listProblems } from '../../../exporter/health/evaluate.ts';
 import type { NodeReportSharedWithPeers } from '../../../exporter/model/peers.ts';
 import { findProblems } from '../../corosync/find-problems.ts';
 import { corosync, pass, read } from '../../support/simulation.ts';
 import { buildCluster } from '../../support/states.ts';
+import { runCollectorChecks } from '../run-collector-checks.ts';
 
 /** The corosync.conf that matches the running configuration of the simulation. */
 const conf = `totem {
@@ -152,7 +153,7 @@ test('a syntax error blocks the reboot, and no reload is suggested', async () =>
 
 test('the check is unknown if the file cannot be read', async () => {
   const listUnknown = async () =>
-    corosyncCollector.findUnknownChecks?.(await read()).map(({ id }) => id);
+    runCollectorChecks(corosyncCollector, await read()).unknownIds;
   corosync.file = conf;
   await pass(62);
   expect(await listUnknown()).not.toContain('CorosyncConfigNotLoaded');

@@ -1,9 +1,10 @@
-import * as checks from '../../../corosync/checks.ts';
+import type { FinderInputs } from '../../../corosync/check-inputs.ts';
 import {
   findLowestNodeWithExporter,
   findMemberNodes,
 } from '../../../corosync/membership.ts';
 import type { CorosyncState } from '../../../corosync/state.ts';
+import type { CheckDefinition } from '../../../model/check.ts';
 import { getDepartureKind, isNodeFailure } from '../../../model/event.ts';
 import {
   getNodeMetricLabels,
@@ -16,17 +17,15 @@ import {
   type ProblemCauseCommandAndOptions,
 } from '../../../model/problem.ts';
 import { sh } from '../../../util/shell.ts';
+import type { LinkCheckInputs } from '../check-inputs.ts';
 import { formatRoundTripAsMilliseconds } from '../quality/describe.ts';
 import type { LinkFaultLocation } from '../quality/fault-location.ts';
 import {
   getLargestMtuBytes,
   type LinkQualityFault,
-  listLinkQualityFaults,
+  type LinkQualityFaultKind,
 } from '../quality/faults.ts';
-import {
-  type CorosyncStateWithPlatform,
-  getLinkLatencyLimit,
-} from '../quality/limits.ts';
+import type { LinkLatencyLimit } from '../quality/limits.ts';
 import { isFaultStillRecurring } from '../quality/recurrence.ts';
 
 /** One drop-out can be a replugged cable. `CorosyncNodeVanished` reports that. */
@@ -38,20 +37,29 @@ const MIN_DROP_OUTS = 2;
  */
 const SINGLE_PAIR_DELAY_SECONDS = 20;
 
-const CHECKS_BY_FAULT_KIND = {
-  unstable: checks.CorosyncNetworkTrouble,
-  slow: checks.CorosyncLinkSlow,
-  smallMtu: checks.CorosyncLinkMtuMismatch,
-} as const;
+/** The variants of a check of link quality, by the location of the fault. */
+interface Variants {
+  readonly pair: CheckDefinition<'link' | 'node' | 'node_id' | 'peer'>;
+  readonly node: CheckDefinition<'link' | 'node' | 'node_id'>;
+  readonly network: CheckDefinition<'link'>;
+}
+
+type Inputs = Pick<
+  LinkCheckInputs,
+  'linkFaults' | 'configuration' | 'members' | 'localId'
+>;
+type InputsWithReports = Inputs & Pick<CorosyncState, 'peerReports'>;
 
 /** Finds the links that are unstable, slow or have a smaller MTU, and names the culprit. */
 export function* findDegradedLinks(
-  state: CorosyncStateWithPlatform,
+  state: Inputs,
+  variants: Variants,
+  kind: LinkQualityFaultKind,
+  explain: (fault: LinkQualityFault) => ProblemCauseCommandAndOptions,
 ): Iterable<Problem> {
-  for (const fault of listLinkQualityFaults(state)) {
+  for (const fault of state.linkFaults.filter((each) => each.kind === kind)) {
     const { link, location } = fault;
-    const variants = CHECKS_BY_FAULT_KIND[fault.kind];
-    const details = explainFault(state, fault);
+    const details = explain(fault);
     if (location.scope === 'network') {
       yield createProblem(variants.network, { link }, details);
       continue;
@@ -74,22 +82,9 @@ export function* findDegradedLinks(
   }
 }
 
-function explainFault(
-  state: CorosyncStateWithPlatform,
-  fault: LinkQualityFault,
-): ProblemCauseCommandAndOptions {
-  switch (fault.kind) {
-    case 'unstable':
-      return explainUnstableLink(state, fault);
-    case 'slow':
-      return explainSlowLink(state, fault);
-    case 'smallMtu':
-      return explainSmallMtu(state, fault);
-  }
-}
-
-function explainUnstableLink(
-  state: CorosyncStateWithPlatform,
+/** Returns the cause and the next step for a link that flaps or loses packets. */
+export function explainUnstableLink(
+  state: InputsWithReports,
   fault: LinkQualityFault,
 ): ProblemCauseCommandAndOptions {
   const { location } = fault;
@@ -116,12 +111,10 @@ function explainUnstableLink(
 
 /** Whether each affected pair of nodes has another link that is up and stable. */
 function hasWorkingSpareLink(
-  state: CorosyncStateWithPlatform,
+  state: InputsWithReports,
   { pairs }: LinkQualityFault,
 ): boolean {
-  const unstable = listLinkQualityFaults(state).filter(
-    ({ kind }) => kind === 'unstable',
-  );
+  const unstable = state.linkFaults.filter(({ kind }) => kind === 'unstable');
   const listDownLinks = (node: Node, peer: Node): readonly number[] =>
     state.peerReports[node.id]?.downLinks?.[peer.id] ?? [];
   return pairs.every(({ from, to }) => {
@@ -140,11 +133,12 @@ function hasWorkingSpareLink(
   });
 }
 
-function explainSlowLink(
-  state: CorosyncStateWithPlatform,
+/** Returns the cause and the next step for a link whose round trip exceeds the limit. */
+export function explainSlowLink(
+  state: Inputs & { readonly latencyLimit: LinkLatencyLimit },
   { link, pairs }: LinkQualityFault,
 ): ProblemCauseCommandAndOptions {
-  const { seconds = 0, source } = getLinkLatencyLimit(state) ?? {};
+  const { seconds, source } = state.latencyLimit;
   const reason =
     source === 'proxmox'
       ? 'the limit of Proxmox VE'
@@ -164,8 +158,9 @@ function explainSlowLink(
   };
 }
 
-function explainSmallMtu(
-  state: CorosyncStateWithPlatform,
+/** Returns the cause and the next step for a link whose MTU is smaller between some nodes. */
+export function explainSmallMtu(
+  state: InputsWithReports,
   { link, location, pairs }: LinkQualityFault,
 ): ProblemCauseCommandAndOptions {
   const smallest = Math.min(
@@ -185,7 +180,7 @@ function listCulprits(location: LinkFaultLocation): readonly Node[] {
 }
 
 const runOnCulprit = (
-  { localId }: CorosyncState,
+  { localId }: Inputs,
   location: LinkFaultLocation,
   command: string,
 ): string =>
@@ -197,7 +192,13 @@ const runOnCulprit = (
  * Finds the members that the network keeps cutting off. The history must show that the node
  * left and rejoined without a reboot, and its own exporter that Corosync kept running.
  */
-export function* findNodesDroppingOut(state: CorosyncState): Iterable<Problem> {
+export function* findNodesDroppingOut(
+  state: FinderInputs<
+    'configuration' | 'members' | 'peerReports' | 'events' | 'time',
+    'links' | 'localId'
+  >,
+  check: CheckDefinition<'node' | 'node_id'>,
+): Iterable<Problem> {
   for (const node of findMemberNodes(state)) {
     const isolations = state.peerReports[node.id]?.linkQuality?.networkIsolations ?? 0;
     if (isolations < MIN_DROP_OUTS) continue;
@@ -208,7 +209,7 @@ export function* findNodesDroppingOut(state: CorosyncState): Iterable<Problem> {
       )
       .map(({ time, until = time }) => (state.time - until) / 1000);
     if (!isFaultStillRecurring(agesSeconds, MIN_DROP_OUTS)) continue;
-    yield createProblem(checks.CorosyncNodeDroppingOut, getNodeMetricLabels(node), {
+    yield createProblem(check, getNodeMetricLabels(node), {
       cause:
         'its links went down at least twice within an hour while its Corosync kept running, as on a saturated or faulty network',
       command: `${wrapCommandInSshIfRemote(node, state.localId, 'ip -statistics -statistics link')}   # look for heavy traffic, drops and carrier changes`,

@@ -1,6 +1,6 @@
-import * as checks from '../../../corosync/checks.ts';
+import type { FinderInputs } from '../../../corosync/check-inputs.ts';
 import { findLowestNodeWithExporter } from '../../../corosync/membership.ts';
-import type { CorosyncState } from '../../../corosync/state.ts';
+import type { CheckDefinition } from '../../../model/check.ts';
 import {
   getNodeMetricLabels,
   type Node,
@@ -10,6 +10,17 @@ import { createProblem, type Problem } from '../../../model/problem.ts';
 import { formatList } from '../../../util/text.ts';
 import { listNodePairLinks, type NodePairLinkStatus } from '../links.ts';
 import { locateLinkFault } from '../quality/fault-location.ts';
+
+type Inputs = FinderInputs<
+  'configuration' | 'members' | 'peerReports',
+  'links' | 'localId'
+>;
+
+interface Variants {
+  readonly pair: CheckDefinition<'link' | 'node' | 'node_id' | 'peer'>;
+  readonly node: CheckDefinition<'link' | 'node' | 'node_id'>;
+  readonly network: CheckDefinition<'link' | 'node' | 'node_id'>;
+}
 
 const SHOW_LINKS = 'corosync-cfgtool -n';
 
@@ -29,7 +40,7 @@ interface Observation {
  * Finds links that are down between members. Each link number has at most one problem,
  * which names a pair of nodes, a single node, or the link's whole network.
  */
-export function* findDownLinks(state: CorosyncState): Iterable<Problem> {
+export function* findDownLinks(state: Inputs, check: Variants): Iterable<Problem> {
   const isAnyLinkDown = Object.values(state.peerReports).some(
     ({ downLinks = {} }) => Object.keys(downLinks).length > 0,
   );
@@ -41,7 +52,7 @@ export function* findDownLinks(state: CorosyncState): Iterable<Problem> {
   const numbers = new Set(degraded.flatMap(({ downLinks = [] }) => downLinks));
   for (const link of [...numbers].sort()) {
     const pairs = degraded.filter(({ downLinks }) => downLinks?.includes(link));
-    yield* reportDownLink(state, link, pairs);
+    yield* reportDownLink(state, check, link, pairs);
   }
 }
 
@@ -50,19 +61,20 @@ export function* findDownLinks(state: CorosyncState): Iterable<Problem> {
  * `CorosyncNodeUnresponsive` reports that case instead of the link check.
  */
 const isDisconnected = (
-  state: CorosyncState,
+  state: Inputs,
   { from, to, linkCount }: NodePairLinkStatus,
 ): boolean =>
   listReportedLinks(state, { observer: from, target: to }).length >= linkCount ||
   listReportedLinks(state, { observer: to, target: from }).length >= linkCount;
 
 const listReportedLinks = (
-  { peerReports }: CorosyncState,
+  { peerReports }: Inputs,
   { observer, target }: Observation,
 ): readonly number[] => peerReports[observer.id]?.downLinks?.[target.id] ?? [];
 
 function* reportDownLink(
-  state: CorosyncState,
+  state: Inputs,
+  check: Variants,
   link: number,
   pairs: readonly NodePairLinkStatus[],
 ): Iterable<Problem> {
@@ -78,7 +90,7 @@ function* reportDownLink(
       ({ isInLocalPartition, downLinks }) => !isInLocalPartition || downLinks,
     );
     yield createProblem(
-      checks.CorosyncLinkDown.pair,
+      check.pair,
       { link, ...getNodeMetricLabels(target), peer: observer.name },
       {
         cause: areAllPairsKnown
@@ -97,7 +109,7 @@ function* reportDownLink(
   }
   if (location.scope === 'network') {
     yield createProblem(
-      checks.CorosyncLinkDown.network,
+      check.network,
       { link, ...getNodeMetricLabels(SEVERAL_NODES) },
       {
         cause:
@@ -114,7 +126,7 @@ function* reportDownLink(
     (each) => (each.from === suspect ? each.to : each.from).name,
   );
   yield createProblem(
-    checks.CorosyncLinkDown.node,
+    check.node,
     { link, ...getNodeMetricLabels(suspect) },
     {
       cause: `${formatList(others)} cannot reach it on this link`,
@@ -130,7 +142,7 @@ function* reportDownLink(
  * the order of their corosync.conf.
  */
 const listObservations = (
-  state: CorosyncState,
+  state: Inputs,
   link: number,
   pairs: readonly NodePairLinkStatus[],
 ): readonly Observation[] =>
@@ -141,20 +153,3 @@ const listObservations = (
     ])
     .filter((observation) => listReportedLinks(state, observation).includes(link))
     .sort((a, b) => a.observer.id - b.observer.id || a.target.id - b.target.id);
-
-/** Finds the redundant rings that Corosync 2 has marked as faulty. */
-export function* findFaultyRings({
-  faultyRings = [],
-}: CorosyncState): Iterable<Problem> {
-  for (const [ring, isFaulty] of faultyRings.entries()) {
-    if (!isFaulty) continue;
-    yield createProblem(
-      checks.CorosyncRingFaulty,
-      { ring },
-      {
-        cause: 'Corosync has lost messages on this ring, and no longer uses it',
-        command: 'corosync-cfgtool -s',
-      },
-    );
-  }
-}

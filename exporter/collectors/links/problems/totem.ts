@@ -1,12 +1,12 @@
-import * as checks from '../../../corosync/checks.ts';
-import { getLocalNodeName } from '../../../corosync/config.ts';
+import type { FinderInputs } from '../../../corosync/check-inputs.ts';
 import type { CorosyncState } from '../../../corosync/state.ts';
+import type { CheckDefinition } from '../../../model/check.ts';
 import type { ClusterEvent } from '../../../model/event.ts';
 import { wrapCommandInSshIfRemote } from '../../../model/node.ts';
 import { createProblem, type Problem } from '../../../model/problem.ts';
 import { TOTEM_ERROR_LOOKBACK_MS } from '../../../model/totem.ts';
 import { formatList } from '../../../util/text.ts';
-import { listLinkQualityFaults } from '../quality/faults.ts';
+import type { LinkCheckInputs } from '../check-inputs.ts';
 
 /**
  * The most retransmits in three minutes that are not reported as packet loss. A healthy
@@ -29,14 +29,20 @@ const MEMBERSHIP_EVENT_KINDS: ReadonlySet<ClusterEvent['kind']> = new Set([
   'up',
 ]);
 
-const listRecentEvents = ({ events, time }: CorosyncState): readonly ClusterEvent[] =>
+const listRecentEvents = ({
+  events,
+  time,
+}: Pick<CorosyncState, 'events' | 'time'>): readonly ClusterEvent[] =>
   events.filter((event) => time - event.time < TOTEM_ERROR_LOOKBACK_MS);
 
 /** Finds the nodes on which Corosync has recently gone without CPU time for too long. */
-export function* findSchedulingDelays(state: CorosyncState): Iterable<Problem> {
+export function* findSchedulingDelays(
+  state: FinderInputs<'configuration' | 'events' | 'time', 'localId'>,
+  check: CheckDefinition<'node'>,
+): Iterable<Problem> {
   const { localId, configuration } = state;
   const delays = listRecentEvents(state).filter((event) => event.kind === 'pause');
-  if (delays.length === 0 || configuration === undefined) return;
+  if (delays.length === 0) return;
   const { nodes, tokenTimeoutSeconds } = configuration;
   const timeout = tokenTimeoutSeconds
     ? `. The token timeout is ${tokenTimeoutSeconds} s`
@@ -47,7 +53,7 @@ export function* findSchedulingDelays(state: CorosyncState): Iterable<Problem> {
       .map(({ seconds }) => seconds);
     if (lengths.length === 0) continue;
     yield createProblem(
-      checks.CorosyncStarved,
+      check,
       { node: node.name },
       {
         cause: `it was not scheduled for ${Math.max(...lengths).toFixed(1)} s${timeout}`,
@@ -58,11 +64,27 @@ export function* findSchedulingDelays(state: CorosyncState): Iterable<Problem> {
   }
 }
 
+type PacketLossInputs = Pick<
+  LinkCheckInputs,
+  | 'linkFaults'
+  | 'events'
+  | 'time'
+  | 'localNodeName'
+  | 'totem'
+  | 'recentTotemErrors'
+  | 'members'
+  | 'localId'
+  | 'links'
+>;
+
 /**
  * Checks for recent packet loss on the local node that no unstable link explains. The check
  * has a delay, because Corosync loses the token some time before it reports that a node has left.
  */
-export function* findPacketLoss(state: CorosyncState): Iterable<Problem> {
+export function* findPacketLoss(
+  state: PacketLossInputs,
+  check: CheckDefinition<'node'>,
+): Iterable<Problem> {
   if (isUnstableLinkKnown(state)) return;
   const events = listRecentEvents(state);
   const hasMembershipChanged = events.some(({ kind }) =>
@@ -76,8 +98,8 @@ export function* findPacketLoss(state: CorosyncState): Iterable<Problem> {
   ];
   if (symptoms.length === 0) return;
   yield createProblem(
-    checks.CorosyncNetworkTrouble.unlocated,
-    { node: getLocalNodeName(state) },
+    check,
+    { node: state.localNodeName },
     {
       cause: `in the last three minutes, ${formatList(symptoms)}`,
       command: 'ip -statistics link   # look for errors and drops',
@@ -86,8 +108,8 @@ export function* findPacketLoss(state: CorosyncState): Iterable<Problem> {
 }
 
 /** Whether a link is unstable, or was so until the node at its other end dropped out. */
-const isUnstableLinkKnown = (state: CorosyncState): boolean =>
-  listLinkQualityFaults(state).some(({ kind }) => kind === 'unstable') ||
+const isUnstableLinkKnown = (state: PacketLossInputs): boolean =>
+  state.linkFaults.some(({ kind }) => kind === 'unstable') ||
   (state.links ?? []).some(
     ({ node, quality }) =>
       quality?.isLossRecurring && !state.members?.includes(node.id),
@@ -96,7 +118,7 @@ const isUnstableLinkKnown = (state: CorosyncState): boolean =>
 function* listTotemSymptoms({
   recentTotemErrors,
   totem,
-}: CorosyncState): Iterable<string> {
+}: PacketLossInputs): Iterable<string> {
   const { tokenLosses = 0, retransmits = 0 } = recentTotemErrors ?? {};
   if (tokenLosses > 0) yield 'the token was lost';
   if (retransmits > MAX_RETRANSMITS)

@@ -80,7 +80,7 @@ export const listLinkQualityFaults: (
 
 /** Returns the largest MTU that any node reports on a link number, or 0 if none does. */
 export const getLargestMtuBytes = (
-  { peerReports }: CorosyncStateWithPlatform,
+  { peerReports }: Pick<CorosyncStateWithPlatform, 'peerReports'>,
   link: number,
 ): number =>
   Math.max(

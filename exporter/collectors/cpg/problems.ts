@@ -1,18 +1,21 @@
-import * as checks from '../../../corosync/checks.ts';
-import { type CpgGroup, PACEMAKER_GROUPS } from '../../../corosync/cpg-groups.ts';
-import { findMemberNodes } from '../../../corosync/membership.ts';
-import type { CorosyncState } from '../../../corosync/state.ts';
-import { getNodeMetricLabels, wrapCommandInSshIfRemote } from '../../../model/node.ts';
-import { PEER_REPORT_CPG_GROUP } from '../../../model/peers.ts';
-import { createProblem, type Problem } from '../../../model/problem.ts';
-import { formatList, pluralize } from '../../../util/text.ts';
+import type { FinderInputs } from '../../corosync/check-inputs.ts';
+import { type CpgGroup, PACEMAKER_GROUPS } from '../../corosync/cpg-groups.ts';
+import { findMemberNodes } from '../../corosync/membership.ts';
+import type { CheckDefinition } from '../../model/check.ts';
+import { getNodeMetricLabels, wrapCommandInSshIfRemote } from '../../model/node.ts';
+import { PEER_REPORT_CPG_GROUP } from '../../model/peers.ts';
+import { createProblem, type Problem } from '../../model/problem.ts';
+import { formatList, pluralize } from '../../util/text.ts';
 
 /**
  * Finds daemons that have left their CPG group on one member, but still run on others.
  * That node may be about to leave, so other nodes may not reboot meanwhile.
  */
-export function* findCpgGroupsMissingAMember(state: CorosyncState): Iterable<Problem> {
-  const { groups = [], members = [], localId } = state;
+export function* findCpgGroupsMissingAMember(
+  state: FinderInputs<'configuration' | 'members' | 'groups', 'localId'>,
+  check: CheckDefinition<'node' | 'node_id' | 'group'>,
+): Iterable<Problem> {
+  const { groups, members, localId } = state;
   const active = groups.filter(
     (group) => isExpectedOnAllNodes(group) && members.some((id) => group.members[id]),
   );
@@ -25,7 +28,7 @@ export function* findCpgGroupsMissingAMember(state: CorosyncState): Iterable<Pro
       // The groups of one product share their cause, so that they appear as one message.
       const related = names.filter((name) => chooseStatusCommand(name) === command);
       yield createProblem(
-        checks.CorosyncCpgGroupIncomplete,
+        check,
         { ...getNodeMetricLabels(node), group },
         {
           cause: `the node has left the CPG ${pluralize('group', related.length)} ${formatList(related)}, in which other nodes remain`,

@@ -1,0 +1,116 @@
+import { findLocalNode } from '../../corosync/config.ts';
+import {
+  COROSYNC_UNAVAILABLE_INHIBITORS,
+  NO_STABLE_QUORUM_INHIBITORS,
+} from '../../corosync/inhibitors.ts';
+import { COROSYNC_CONF_PATH } from '../../corosync/problems/commands.ts';
+import { createCheckDefiners } from '../../model/check-finder.ts';
+import { createProblem } from '../../model/problem.ts';
+import { MINUTE_SECONDS } from '../../util/time.ts';
+import type { ConfigCheckInputs } from './check-inputs.ts';
+import {
+  findNodesWithDifferingConfig,
+  findUnappliedCertChanges,
+  findUnappliedConfigChanges,
+  SHOW_LOG,
+} from './problems.ts';
+
+const { defineCheck } = createCheckDefiners<ConfigCheckInputs>();
+
+/** Fails when Corosync still runs on the local node, although corosync.conf no longer lists it. */
+export const CorosyncNodeNotConfigured = defineCheck({
+  id: 'CorosyncNodeNotConfigured',
+  severity: 'critical',
+  forSeconds: 2 * MINUTE_SECONDS,
+  labels: ['node'],
+  summary: '{node} is not in corosync.conf',
+  impact: 'The other nodes no longer accept it as a member.',
+  inhibitedBy: COROSYNC_UNAVAILABLE_INHIBITORS,
+  isLikelyCause: true,
+  blocksRebootOf: 'all',
+  legacy: ['{node}', 'is not in corosync.conf'],
+  needs: ['configuration', 'localId'],
+  needsToResolve: ['currentConfiguration'],
+  *find(state, check) {
+    const localNode = findLocalNode(state);
+    if (!localNode?.unlisted) return;
+    yield createProblem(
+      check,
+      { node: localNode.name },
+      {
+        cause:
+          'the node was removed from the nodelist, but Corosync still runs there. Stop Corosync, or add the node again',
+        command: `less ${COROSYNC_CONF_PATH}`,
+      },
+    );
+  },
+});
+
+/** Fails when Corosync has rejected the last reload of corosync.conf. */
+export const CorosyncConfigReloadFailed = defineCheck({
+  id: 'CorosyncConfigReloadFailed',
+  severity: 'warning',
+  forSeconds: 5 * MINUTE_SECONDS,
+  labels: ['node'],
+  summary: 'Reloading corosync.conf failed on {node}',
+  impact: 'Corosync keeps its old configuration, and may not start with the new one.',
+  inhibitedBy: COROSYNC_UNAVAILABLE_INHIBITORS,
+  perInstance: true,
+  legacy: ['Corosync', 'has failed to reload corosync.conf'],
+  needs: ['configuration', 'localNodeName'],
+  needsToResolve: ['currentConfiguration'],
+  *find({ configuration, localNodeName: node }, check) {
+    if (!configuration.reloadFailed) return;
+    const cause = 'Corosync could not read or apply the file';
+    yield createProblem(check, { node }, { cause, command: SHOW_LOG });
+  },
+});
+
+/** Fails when a node runs with a different configuration than most others. */
+export const CorosyncConfigDiffers = defineCheck({
+  id: 'CorosyncConfigDiffers',
+  severity: 'warning',
+  forSeconds: 5 * MINUTE_SECONDS,
+  labels: ['node'],
+  summary: 'The Corosync configuration of {node} differs',
+  impact: 'The node may fail to rejoin the cluster after a restart.',
+  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+  legacy: ['{node}', 'has another corosync.conf'],
+  needs: ['configuration', 'peerReports'],
+  needsToResolve: ['currentConfiguration', 'reportsOfAllMembers'],
+  uses: ['localId'],
+  find: findNodesWithDifferingConfig,
+});
+
+/** Fails when corosync.conf on a node differs from the running configuration. */
+export const CorosyncConfigNotLoaded = defineCheck({
+  id: 'CorosyncConfigNotLoaded',
+  severity: 'warning',
+  forSeconds: 5 * MINUTE_SECONDS,
+  labels: ['node'],
+  summary: 'corosync.conf on {node} has unapplied changes',
+  impact:
+    'After a restart, the node would use the new settings alone, and could be isolated.',
+  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+  legacy: ['{node}', 'has not read corosync.conf'],
+  needs: ['configuration', 'peerReports'],
+  needsToResolve: ['configFile'],
+  uses: ['members', 'localId'],
+  find: findUnappliedConfigChanges,
+});
+
+/** Fails when the certificates of the quorum device have changed since corosync-qdevice started. */
+export const CorosyncQdeviceCertificatesNotLoaded = defineCheck({
+  id: 'CorosyncQdeviceCertificatesNotLoaded',
+  severity: 'warning',
+  forSeconds: 5 * MINUTE_SECONDS,
+  labels: ['node'],
+  summary: 'corosync-qdevice on {node} uses old certificates',
+  impact: 'The quorum server will refuse its next connection.',
+  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+  legacy: ['{node}', 'has not read new certificates'],
+  needs: ['configuration', 'peerReports'],
+  needsToResolve: ['pendingChanges'],
+  uses: ['members', 'localId'],
+  find: findUnappliedCertChanges,
+});
