@@ -39,6 +39,7 @@ export class AlertTimerStore {
   readonly #loadedAt = getSeconds();
   readonly #restored: Map<string, SavedFailingCheckDuration>;
   #nextSaveAt = SAVE_INTERVAL_SECONDS;
+  #isFileEmpty = false;
 
   constructor(stateDirectory: string) {
     this.#file = join(stateDirectory, 'problems');
@@ -62,10 +63,17 @@ export class AlertTimerStore {
   /** Writes the timers in the background, at most every 30 seconds. */
   save(listActive: () => readonly ProblemWithDuration[]): void {
     if (getSeconds() < this.#nextSaveAt) return;
+    const active = listActive();
+    // Running timers change with every write, and need a recent file to be restored. The age
+    // of an empty file does not matter.
+    if (active.length === 0 && this.#isFileEmpty) return;
     // A disk can hang, so only one write runs at a time.
     this.#nextSaveAt = Infinity;
-    void writeFile(`${this.#file}.new`, serializeAlertTimerFile(listActive()))
+    void writeFile(`${this.#file}.new`, serializeAlertTimerFile(active))
       .then(() => rename(`${this.#file}.new`, this.#file))
+      .then(() => {
+        this.#isFileEmpty = active.length === 0;
+      })
       // The event history is on the same disk, and already logs that it is unwritable.
       .catch(() => {})
       .finally(() => {

@@ -6,7 +6,9 @@ import {
   utimesSync,
   writeFileSync,
 } from 'node:fs';
+import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { setTimeout } from 'node:timers/promises';
 import { anything, assert, property } from 'fast-check';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { parseAlertTimerFile } from '../../exporter/formats/timer-file.ts';
@@ -16,6 +18,11 @@ import { defineCheck } from '../../exporter/model/check.ts';
 import { createProblem, type Problem } from '../../exporter/model/problem.ts';
 import { log } from '../../exporter/util/log.ts';
 import { tempDir } from '../support/temp-dir.ts';
+
+vi.mock('node:fs/promises', async (importOriginal) => {
+  const fs = await importOriginal<typeof import('node:fs/promises')>();
+  return { ...fs, writeFile: vi.fn(fs.writeFile) };
+});
 
 beforeEach(() => void vi.useFakeTimers({ toFake: ['performance'] }));
 afterEach(() => void vi.useRealTimers());
@@ -160,6 +167,25 @@ describe('after a restart of the exporter', () => {
     };
     await expect.poll(readSavedSeconds).toBeGreaterThan(120);
     expect(run(restart(directory), down, 10)).toEqual(['firing']);
+  });
+
+  test('the file is emptied once, and not written again until a problem begins', async () => {
+    const directory = await saveTimers(down, 600);
+    const file = join(directory, 'problems');
+    const tracker = restart(directory);
+    const countSavedTimers = (result: Problem | 'passing') => {
+      run(tracker, result, 40);
+      return parseAlertTimerFile(readFileSync(file, 'utf8')).length;
+    };
+    const options = { interval: 5 };
+    await expect.poll(() => countSavedTimers('passing'), options).toBe(0);
+    vi.mocked(writeFile).mockClear();
+    for (let i = 0; i < 5; i += 1) {
+      await setTimeout(2);
+      run(tracker, 'passing', 40);
+    }
+    expect(writeFile).not.toHaveBeenCalled();
+    await expect.poll(() => countSavedTimers(down), options).toBe(1);
   });
 
   test('a problem that is gone raises no alert', async () => {

@@ -2,7 +2,7 @@ import { endianness } from 'node:os';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { readLocalInterfacesOfLinks } from '../../../exporter/collectors/links/link-interfaces.ts';
-import { findLinksSharingAnInterface } from '../../../exporter/collectors/links/problems/link-interfaces.ts';
+import { findProblems } from '../../corosync/find-problems.ts';
 import { buildCluster } from '../../support/states.ts';
 
 type Files = Readonly<Record<string, string>>;
@@ -55,8 +55,9 @@ function readLinks(files: Files, addresses = ['10.0.0.1', '192.168.200.1']) {
 
 const findSharing = (files: Files, addresses?: string[]): string[] =>
   Array.from(
-    findLinksSharingAnInterface(
+    findProblems(
       buildCluster({ linkInterfaces: readLinks(files, addresses) }),
+      'CorosyncLinksShareInterface',
     ),
     ({ severity, cause }) => `${severity}: ${cause}`,
   );

@@ -44,8 +44,12 @@ test('the names of Pacemaker 2.0 and 3.0 give the same result', () => {
       .replaceAll('orphaned=', 'removed=')
       .replaceAll('stonith-enabled', 'fencing-enabled')
       .replace('"complete"', '"Done"');
-    expect(parsePacemakerStatus(old, '')).toEqual(parsePacemakerStatus(xml, ''));
-    expect(parsePacemakerStatus(recent, '')).toEqual(parsePacemakerStatus(xml, ''));
+    const parse = (text: string) => ({
+      ...parsePacemakerStatus(text, ''),
+      source: undefined,
+    });
+    expect(parse(old)).toEqual(parse(xml));
+    expect(parse(recent)).toEqual(parse(xml));
   }
 });
 

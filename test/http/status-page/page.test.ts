@@ -333,11 +333,12 @@ describe('Pacemaker and fencing', () => {
 
   test('a lost SBD device is a warning, and losing half of them is critical', () => {
     const sbd = ['a', 'b', 'c'].map((device) => ({ device, up: device !== 'a' }));
-    expect(readPage(buildCluster({ sbd }))).toMatchObject({
+    const pacemaker = buildPacemaker([]);
+    expect(readPage(buildCluster({ sbd, pacemaker }))).toMatchObject({
       checkIds: ['PacemakerSbdDeviceDown'],
       level: 'warning',
     });
-    expect(readPage(buildCluster({ sbd: sbd.slice(0, 2) }))).toMatchObject({
+    expect(readPage(buildCluster({ sbd: sbd.slice(0, 2), pacemaker }))).toMatchObject({
       checkIds: ['PacemakerSbdCannotFence'],
       level: 'bad',
     });
