@@ -1,11 +1,8 @@
-import { listProblems } from '../health/evaluate.ts';
-import {
-  getCombinedResourceManagerState,
-  listAllNamesOfNode,
-} from '../health/resource-managers.ts';
+import { listAllNamesOfNode } from '../health/resource-managers.ts';
 import type { ClusterState } from '../health/state.ts';
 import { needsOperatorAction, type Problem } from '../model/problem.ts';
 import { removeSshToLocalNode } from '../status/local-commands.ts';
+import { listDisplayedProblems } from '../status/problems.ts';
 
 /**
  * Lists the current problems for `check`, `doctor` and `status`. If this process has not
@@ -13,10 +10,9 @@ import { removeSshToLocalNode } from '../status/local-commands.ts';
  * so their absence is not listed as a problem.
  */
 export function listCurrentProblems(state: ClusterState): readonly Problem[] {
-  const manager = getCombinedResourceManagerState(state);
-  const problems = removeSshToLocalNode(listProblems(state), state, manager);
+  const problems = removeSshToLocalNode(listDisplayedProblems(state), state);
   if (state.peerGroupStats !== undefined) return problems;
-  const localNames = listAllNamesOfNode(state, manager);
+  const localNames = listAllNamesOfNode(state);
   return problems.filter(
     (problem) =>
       problem.check.id !== 'PacemakerFailoverUnknown' ||

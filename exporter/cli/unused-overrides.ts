@@ -1,5 +1,4 @@
 import { CorosyncExporterUnusedOverride } from '../health/checks.ts';
-import { evaluateChecks } from '../health/evaluate.ts';
 import type { ClusterMonitor } from '../monitor/cluster-monitor.ts';
 import { log } from '../util/log.ts';
 
@@ -16,7 +15,7 @@ export function logUnmatchedCheckOverrides(
 ): void {
   const loggedKeys = new Set<string | undefined>();
   const logNewKeys = async (): Promise<void> => {
-    const { problems } = evaluateChecks(await monitor.read());
+    const { problems } = await monitor.read();
     for (const { check, labels, cause } of problems) {
       if (check !== CorosyncExporterUnusedOverride || loggedKeys.has(labels.setting))
         continue;

@@ -6,8 +6,17 @@ import type {
 import { corosyncCollector } from './corosync.ts';
 import { createDisabledReader } from './disabled-reader.ts';
 import { drbdCollector } from './drbd/collector.ts';
+import type { CorosyncStateWithDrbd } from './drbd/state.ts';
 import { pacemakerCollector } from './pacemaker/collector.ts';
+import type { CorosyncStateWithPacemaker } from './pacemaker/state.ts';
 import { proxmoxCollector } from './proxmox/collector.ts';
+import type { CorosyncStateWithProxmox } from './proxmox/state.ts';
+
+/** Corosync's state, together with the part of a snapshot that each collector adds. */
+export interface CollectedState
+  extends CorosyncStateWithPacemaker,
+    CorosyncStateWithProxmox,
+    CorosyncStateWithDrbd {}
 
 /** All collectors. Problems of equal severity are listed in this order. */
 export const collectors: readonly Collector[] = [

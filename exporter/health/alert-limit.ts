@@ -2,7 +2,7 @@ import type { Problem } from '../model/problem.ts';
 import { groupBy } from '../util/group-by.ts';
 import { formatList } from '../util/text.ts';
 import { createExceededLimitProblem } from './problems.ts';
-import type { ClusterState } from './state.ts';
+import type { ClusterSnapshot } from './state.ts';
 
 /** The most problems that all get an alert. More would fill the heap, and delay scrapes. */
 const MAX_ALERTS = 6_000;
@@ -26,7 +26,7 @@ export function dropProblemsBeyondAlertLimit(
 
 /** Returns a problem that names the checks for which some problems get no alert, if any. */
 export function findAlertLimitProblems(
-  state: ClusterState,
+  state: ClusterSnapshot,
   problems: readonly Problem[],
 ): readonly Problem[] {
   const checkIds = listOversizedChecks(problems).map(([{ check }]) => check.id);

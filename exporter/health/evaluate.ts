@@ -1,5 +1,6 @@
 import { collectors, listEnabledCollectors } from '../collectors/index.ts';
-import { getProblemKey, type Problem } from '../model/problem.ts';
+import type { Problem } from '../model/problem.ts';
+import type { ResourceManagerState } from '../model/service.ts';
 import { findAlertLimitProblems } from './alert-limit.ts';
 import {
   createIsInhibitedPredicate,
@@ -10,10 +11,12 @@ import { findExporterProblems } from './problems.ts';
 import { getCombinedResourceManagerState } from './resource-managers.ts';
 import { runChecks, type UnknownCheck } from './run-checks.ts';
 import { sortBySeverity } from './severity.ts';
-import type { ClusterState } from './state.ts';
+import type { ClusterSnapshot } from './state.ts';
 
 /** The outcome of running all health checks on one snapshot. */
 export interface HealthCheckResults {
+  /** The combined services and nodes, on which the checks ran. */
+  readonly manager: ResourceManagerState;
   /** The failing checks that are not inhibited, the most severe first. */
   readonly problems: readonly Problem[];
   /**
@@ -31,7 +34,7 @@ export interface HealthCheckResults {
  * Runs the health checks of all collectors. It drops the problems that another failing check
  * inhibits, and applies the alert delays and mutes from exporter.yml.
  */
-export function evaluateChecks(state: ClusterState): HealthCheckResults {
+export function evaluateChecks(state: ClusterSnapshot): HealthCheckResults {
   const collectorErrors = { ...state.collectorErrors };
   const recordError = (collector: string, error: unknown): void => {
     collectorErrors[collector] ??= String(error);
@@ -59,6 +62,7 @@ export function evaluateChecks(state: ClusterState): HealthCheckResults {
   const delayed = extendAlertDelaysDuringPlannedWork(reported, override).map(override);
   const problems = delayed.concat(findAlertLimitProblems(state, delayed).map(override));
   return {
+    manager,
     problems: sortBySeverity(listLikelyCausesFirst(problems)),
     isUnknown: (problem) => unknownChecks.has(problem.check.id) || isInhibited(problem),
     unknownChecks,
@@ -66,24 +70,9 @@ export function evaluateChecks(state: ClusterState): HealthCheckResults {
   };
 }
 
-/**
- * Lists everything that is wrong now, the most severe first, including informational
- * problems. A problem whose alert is firing has the severity of that alert.
- */
-export function listProblems(state: ClusterState): readonly Problem[] {
-  const firing = new Map(
-    state.alerts
-      .filter((alert) => alert.state === 'firing')
-      .map((alert) => [getProblemKey(alert), alert.severity]),
-  );
-  const problems = evaluateChecks(state).problems.map((problem) => {
-    const severity = firing.get(getProblemKey(problem)) ?? problem.severity;
-    return severity === problem.severity ? problem : { ...problem, severity };
-  });
-  return sortBySeverity(listLikelyCausesFirst(problems));
-}
-
-const listLikelyCausesFirst = (problems: readonly Problem[]): readonly Problem[] => [
+export const listLikelyCausesFirst = (
+  problems: readonly Problem[],
+): readonly Problem[] => [
   ...problems.filter(({ check }) => check.isLikelyCause),
   ...problems.filter(({ check }) => !check.isLikelyCause),
 ];

@@ -1,5 +1,4 @@
 import type { Problem } from '../model/problem.ts';
-import { getCombinedResourceManagerState } from './resource-managers.ts';
 import type { ClusterState } from './state.ts';
 
 /**
@@ -51,10 +50,7 @@ export function selectProblemsAlertedByThisNode<T extends Problem>(
 
 /** Maps each name of a node that runs an exporter, this one included, to its node ID. */
 function mapNamesToExporters(state: ClusterState): ReadonlyMap<string, number> {
-  const nodes = [
-    ...(state.configuration?.nodes ?? []),
-    ...getCombinedResourceManagerState(state).nodes,
-  ];
+  const nodes = [...(state.configuration?.nodes ?? []), ...state.manager.nodes];
   const exporterIds = new Map<string, number>();
   for (const { id, name } of nodes)
     if (id !== undefined && (id === state.localId || id in state.peerReports))

@@ -8,7 +8,7 @@ import type { ResourceManagerState } from '../model/service.ts';
 import { allChecks } from './catalog.ts';
 import * as checks from './checks.ts';
 import type { AlertDelayOverride, CheckResultSelector } from './overrides.ts';
-import type { ClusterState } from './state.ts';
+import type { ClusterSnapshot } from './state.ts';
 
 /**
  * The names of settings, software and helper programs that appear as label values in the
@@ -30,7 +30,7 @@ const FIXED_SUBJECTS: readonly string[] = [
 
 /** Runs the checks that concern the exporter itself: collectors, limits and settings. */
 export function* findExporterProblems(
-  state: ClusterState,
+  state: ClusterSnapshot,
   manager: ResourceManagerState,
 ): Iterable<Problem> {
   for (const [collector, cause] of Object.entries(state.collectorErrors))
@@ -43,7 +43,7 @@ export function* findExporterProblems(
 
 /** Creates the problem for a collector that has thrown an error. */
 export const createCollectorFailureProblem = (
-  state: ClusterState,
+  state: ClusterSnapshot,
   collector: string,
   cause: string,
 ): Problem =>
@@ -59,7 +59,7 @@ export const createCollectorFailureProblem = (
 
 /** Creates the problem for an input that exceeds a size limit of the exporter. */
 export const createExceededLimitProblem = (
-  state: ClusterState,
+  state: ClusterSnapshot,
   { input, cause, command, blocksReboots, isInformational }: ExceededInputLimit,
 ): Problem =>
   createProblem(
@@ -78,7 +78,7 @@ export const createExceededLimitProblem = (
  * expression matches nothing. A typical mistake is `true`, or a pattern in the syntax of
  * another program.
  */
-function* findEmptySelections(state: ClusterState): Iterable<Problem> {
+function* findEmptySelections(state: ClusterSnapshot): Iterable<Problem> {
   const report = (setting: string, command: string): Problem =>
     createProblem(
       checks.CorosyncExporterEmptySelection,
@@ -94,7 +94,7 @@ function* findEmptySelections(state: ClusterState): Iterable<Problem> {
 }
 
 function* findUnusedOverrides(
-  state: ClusterState,
+  state: ClusterSnapshot,
   manager: ResourceManagerState,
 ): Iterable<Problem> {
   const specific = state.settings.overrides.filter(({ selector }) => selector.subject);
@@ -125,7 +125,7 @@ function* findUnusedOverrides(
  */
 function fitsCheck(
   { checkId, subject }: CheckResultSelector,
-  { configuration }: ClusterState,
+  { configuration }: ClusterSnapshot,
   { nodes, services }: ResourceManagerState,
 ): boolean {
   const variants = allChecks.filter(({ id }) => id === checkId);
@@ -144,7 +144,7 @@ function fitsCheck(
  * known. Otherwise, a name in exporter.yml that matches nothing is not necessarily
  * misspelled.
  */
-function areAllNamesKnown(state: ClusterState): boolean {
+function areAllNamesKnown(state: ClusterSnapshot): boolean {
   const readings = [state.pacemaker, state.proxmox, state.drbd];
   return (
     state.configuration !== undefined &&
@@ -154,7 +154,7 @@ function areAllNamesKnown(state: ClusterState): boolean {
 }
 
 function listKnownNames(
-  state: ClusterState,
+  state: ClusterSnapshot,
   manager: ResourceManagerState,
 ): Set<string> {
   const nodes = [...(state.configuration?.nodes ?? []), ...manager.nodes];

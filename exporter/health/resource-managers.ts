@@ -2,14 +2,14 @@ import { warnIfFailoverLacksUpToDateReplica } from '../collectors/drbd/service-d
 import { collectors } from '../collectors/index.ts';
 import { getStatusIfAvailable } from '../model/component.ts';
 import type { HaService, ResourceManagerState } from '../model/service.ts';
-import type { ClusterState } from './state.ts';
+import type { ClusterSnapshot, ClusterState } from './state.ts';
 
 /**
  * Combines the resource managers of all collectors, since a Proxmox VE host can also run
  * Pacemaker. A collector that throws is left out, and passed to `onError`.
  */
 export function getCombinedResourceManagerState(
-  state: ClusterState,
+  state: ClusterSnapshot,
   onError: (collector: string, error: unknown) => void = () => {},
 ): ResourceManagerState {
   const attempt = <T>(collector: string, task: () => T): T | undefined => {
@@ -47,8 +47,7 @@ export function getCombinedResourceManagerState(
  * Without `name`, the local node is used. The result is empty if no node has that name.
  */
 export function listAllNamesOfNode(
-  { configuration, localId }: ClusterState,
-  manager: ResourceManagerState,
+  { configuration, localId, manager }: ClusterState,
   name?: string,
 ): readonly string[] {
   const nodes = [...(configuration?.nodes ?? []), ...manager.nodes];

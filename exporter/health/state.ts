@@ -1,17 +1,21 @@
-import type { CorosyncStateWithDrbd } from '../collectors/drbd/state.ts';
-import type { CorosyncStateWithPacemaker } from '../collectors/pacemaker/state.ts';
-import type { CorosyncStateWithProxmox } from '../collectors/proxmox/state.ts';
+import type { CollectedState } from '../collectors/index.ts';
 import type { ExceededInputLimit } from '../model/limit.ts';
-import type { Alert } from '../model/problem.ts';
+import type { Alert, Problem } from '../model/problem.ts';
+import type { ResourceManagerState } from '../model/service.ts';
 import type { AlertDelayOverride } from './overrides.ts';
 
 /** A snapshot of the whole cluster as this node sees it, with the state of its alerts. */
-export interface ClusterState
-  extends CorosyncStateWithPacemaker,
-    CorosyncStateWithProxmox,
-    CorosyncStateWithDrbd {
+export interface ClusterState extends ClusterSnapshot {
+  /** The combined services and nodes of all resource managers. */
+  readonly manager: ResourceManagerState;
+  /** The failing checks that are not inhibited, the most severe first. */
+  readonly problems: readonly Problem[];
   /** The pending and firing alerts, the most severe first. */
   readonly alerts: readonly Alert[];
+}
+
+/** What one read of the cluster has found, before the health checks are evaluated. */
+export interface ClusterSnapshot extends CollectedState {
   readonly settings: HealthCheckSettings;
   /** The error of each collector that has thrown one, by the collector's name. */
   readonly collectorErrors: Readonly<Record<string, string>>;

@@ -14,7 +14,12 @@ import type { CorosyncState } from '../corosync/state.ts';
 import { AlertTracker } from '../health/alert-tracker.ts';
 import { evaluateChecks } from '../health/evaluate.ts';
 import { createCollectorFailureProblem } from '../health/problems.ts';
-import type { ClusterState, HealthCheckSettings } from '../health/state.ts';
+import { getCombinedResourceManagerState } from '../health/resource-managers.ts';
+import type {
+  ClusterSnapshot,
+  ClusterState,
+  HealthCheckSettings,
+} from '../health/state.ts';
 import { CleanShutdownDetector } from '../history/clean-shutdown.ts';
 import { EventHistory } from '../history/history.ts';
 import type { HistoryStore } from '../history/store.ts';
@@ -216,7 +221,7 @@ export class ClusterMonitor {
     guard.run('services', () => this.#recordServices(results));
     if (corosync.up && !corosync.syncing) this.#exchangeReports(corosync, results);
 
-    const components: Partial<ClusterState> = {};
+    const components: Partial<ClusterSnapshot> = {};
     const collectorSeconds: Record<string, number> = { corosync: corosyncSeconds };
     const exceptions = new Map<string, unknown>();
     // The readers and the exchange can have added events and reports.
@@ -241,7 +246,6 @@ export class ClusterMonitor {
       events,
       peerReports: corosync.up ? this.#peers.reports : {},
       settings: this.#settings,
-      alerts: [],
       exceededLimits: [
         ...results.flatMap(({ report }) => report.exceededLimit ?? []),
         ...(corosync.up ? this.#peers.listExceededLimits() : []),
@@ -361,18 +365,24 @@ export class ClusterMonitor {
     });
   }
 
-  /** Adds the alerts to a snapshot. If the evaluation throws, that is the only alert. */
-  #evaluate(state: ClusterState): ClusterState {
+  /**
+   * Adds the services, problems and alerts to a snapshot. If the evaluation throws, that is the
+   * only problem.
+   */
+  #evaluate(state: ClusterSnapshot): ClusterState {
     try {
       const evaluation = evaluateChecks(state);
       const alerts = this.#alertTracker.update(evaluation);
-      return { ...state, collectorErrors: evaluation.collectorErrors, alerts };
+      const { manager, problems, collectorErrors } = evaluation;
+      return { ...state, collectorErrors, manager, problems, alerts };
     } catch (error) {
       this.#errorLog.logFailure('health', error);
       const problem = createCollectorFailureProblem(state, 'health', String(error));
       return {
         ...state,
         collectorErrors: { ...state.collectorErrors, health: String(error) },
+        manager: getCombinedResourceManagerState(state),
+        problems: [problem],
         alerts: [{ ...problem, state: 'firing', activeSeconds: 0, isHeld: false }],
       };
     }

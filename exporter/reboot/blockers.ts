@@ -1,11 +1,7 @@
 import { getLocalNodeName } from '../corosync/config.ts';
 import { findNodesOutsidePartition } from '../corosync/membership.ts';
-import { evaluateChecks } from '../health/evaluate.ts';
 import { groupProblemsIntoMessages } from '../health/messages.ts';
-import {
-  getCombinedResourceManagerState,
-  listAllNamesOfNode,
-} from '../health/resource-managers.ts';
+import { listAllNamesOfNode } from '../health/resource-managers.ts';
 import type { ClusterState } from '../health/state.ts';
 import { getStatusIfAvailable } from '../model/component.ts';
 import type { Problem } from '../model/problem.ts';
@@ -26,8 +22,8 @@ export type RebootDecision = Pick<
  * local node.
  */
 export function decideReboot(state: ClusterState, node?: string): RebootDecision {
-  const manager = getCombinedResourceManagerState(state);
-  const aliases = listAllNamesOfNode(state, manager, node);
+  const { manager } = state;
+  const aliases = listAllNamesOfNode(state, node);
   const unlisted = refuseUnlistedNode(aliases, state, manager, node);
   if (unlisted !== undefined)
     return {
@@ -63,18 +59,14 @@ export function findRebootBlockers(
   const isOffline = findNodesOutsidePartition(state).some(({ name }) =>
     aliases.includes(name),
   );
-  return evaluateChecks(state)
-    .problems.filter((problem) => blocksReboot(aliases, problem))
+  return state.problems
+    .filter((problem) => blocksReboot(aliases, problem))
     .filter(({ blocksRebootOf }) => !isOffline || typeof blocksRebootOf === 'string');
 }
 
 /** Returns Corosync's ID of the node with this name, or of the local node. */
 export function findNodeId(state: ClusterState, name?: string): number | undefined {
-  const aliases = listAllNamesOfNode(
-    state,
-    getCombinedResourceManagerState(state),
-    name,
-  );
+  const aliases = listAllNamesOfNode(state, name);
   return state.configuration?.nodes.find((node) => aliases.includes(node.name))?.id;
 }
 

@@ -1,9 +1,6 @@
 import { findMemberNodes } from '../corosync/membership.ts';
 import { supportsRebootLock } from '../formats/peer-messages.ts';
-import {
-  getCombinedResourceManagerState,
-  listAllNamesOfNode,
-} from '../health/resource-managers.ts';
+import { listAllNamesOfNode } from '../health/resource-managers.ts';
 import type { ClusterState } from '../health/state.ts';
 import { getStatusIfAvailable } from '../model/component.ts';
 import type { RebootRequest } from '../model/reboot.ts';
@@ -19,11 +16,7 @@ export function countGuestsOutsideHaOnNode(
 ): number | undefined {
   const proxmox = getStatusIfAvailable(state.proxmox);
   if (proxmox?.unmanagedGuestCounts === undefined) return undefined;
-  const aliases = listAllNamesOfNode(
-    state,
-    getCombinedResourceManagerState(state),
-    nodeName,
-  );
+  const aliases = listAllNamesOfNode(state, nodeName);
   const node = proxmox.nodes.find(({ name }) => aliases.includes(name));
   if (node === undefined) return undefined;
   return node.online ? (proxmox.unmanagedGuestCounts[node.name] ?? 0) : 0;

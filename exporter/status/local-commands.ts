@@ -1,6 +1,5 @@
 import { listAllNamesOfNode } from '../health/resource-managers.ts';
 import type { ClusterState } from '../health/state.ts';
-import type { ResourceManagerState } from '../model/service.ts';
 import { unwrapCommandFromSsh } from '../util/shell.ts';
 
 /**
@@ -10,12 +9,8 @@ import { unwrapCommandFromSsh } from '../util/shell.ts';
  */
 export function removeSshToLocalNode<
   Item extends { readonly command?: string | undefined },
->(
-  items: readonly Item[],
-  state: ClusterState,
-  manager: ResourceManagerState,
-): readonly Item[] {
-  const localNames = listAllNamesOfNode(state, manager);
+>(items: readonly Item[], state: ClusterState): readonly Item[] {
+  const localNames = listAllNamesOfNode(state);
   return items.map((item) => {
     const command = item.command && unwrapCommandFromSsh(item.command, localNames);
     return command === item.command ? item : { ...item, command };

@@ -45,7 +45,7 @@ export function listServiceOverviews(
   const overviews = sortServicesWorstFirst(
     lacksQuorum ? services.map(limitToPartition) : services,
   ).map(toOverview);
-  return removeSshToLocalNode(overviews, state, manager);
+  return removeSshToLocalNode(overviews, state);
 }
 
 /** Whether a service can fail over, or is stopped or pinned on purpose. */

@@ -1,6 +1,5 @@
 import { findNodesOutsidePartition } from '../corosync/membership.ts';
 import { countSpareVotes } from '../corosync/votequorum.ts';
-import { listProblems } from '../health/evaluate.ts';
 import {
   type GroupedProblemsMessage,
   groupProblemsIntoMessages,
@@ -11,6 +10,7 @@ import type { Problem } from '../model/problem.ts';
 import type { ResourceManagerState } from '../model/service.ts';
 import { pluralize } from '../util/text.ts';
 import { removeSshToLocalNode } from './local-commands.ts';
+import { listDisplayedProblems } from './problems.ts';
 
 /** The headline and the problems at the top of the status page and of the `status` command. */
 export interface HealthSummary {
@@ -38,9 +38,9 @@ const LEVELS: Readonly<Record<Severity, HealthSummary['level']>> = {
 export function summarizeHealth(
   state: ClusterState,
   manager: ResourceManagerState,
-  allProblems: readonly Problem[] = listProblems(state),
+  allProblems: readonly Problem[] = listDisplayedProblems(state),
 ): HealthSummary {
-  const problems = removeSshToLocalNode(allProblems, state, manager);
+  const problems = removeSshToLocalNode(allProblems, state);
   const messages = groupProblemsIntoMessages(
     problems.filter(({ check }) => !check.reportsPastEvent),
   );

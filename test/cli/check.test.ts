@@ -2,9 +2,9 @@ import { describe, expect, test } from 'vitest';
 import { buildNagiosCheckResult } from '../../exporter/cli/check/check.ts';
 import { formatNagiosOutput } from '../../exporter/cli/check/plugin-output.ts';
 import { listCurrentProblems } from '../../exporter/cli/current-problems.ts';
-import { listProblems } from '../../exporter/health/evaluate.ts';
 import type { ClusterState } from '../../exporter/health/state.ts';
 import type { Alert } from '../../exporter/model/problem.ts';
+import { evaluate, listProblems } from '../support/evaluate.ts';
 import {
   buildCluster,
   buildPacemaker,
@@ -13,7 +13,7 @@ import {
 } from '../support/states.ts';
 
 const checkNow = (state: ClusterState, node?: string) =>
-  buildNagiosCheckResult(state, node, true);
+  buildNagiosCheckResult(evaluate(state), node, true);
 const getFirstLine = ({ output }: { output: string }) => output.split(' | ')[0];
 /** Lists the check IDs that determine the status of `check --now`. */
 const listIds = (state: ClusterState, node?: string) =>

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { diagnoseCluster } from '../../exporter/cli/doctor/findings.ts';
-import { listProblems } from '../../exporter/health/evaluate.ts';
 import type { ClusterState } from '../../exporter/health/state.ts';
 import { formatProblemImpact, type Problem } from '../../exporter/model/problem.ts';
+import { evaluate, listProblems } from '../support/evaluate.ts';
 import { buildCluster } from '../support/states.ts';
 
 const listFailures = (state: ClusterState) =>
@@ -34,16 +34,17 @@ test('an offline node is only a note', () => {
 
 test('an isolated node fails if it lacks the address of a link', () => {
   const state = buildCluster({ absent: [2, 3] });
-  const withAddress = (address: string): ClusterState => ({
-    ...state,
-    configuration: state.configuration && {
-      ...state.configuration,
-      nodes: state.configuration.nodes.map((node) => ({
-        ...node,
-        links: [{ number: 0, address }],
-      })),
-    },
-  });
+  const withAddress = (address: string): ClusterState =>
+    evaluate({
+      ...state,
+      configuration: state.configuration && {
+        ...state.configuration,
+        nodes: state.configuration.nodes.map((node) => ({
+          ...node,
+          links: [{ number: 0, address }],
+        })),
+      },
+    });
   expect(listFailures(withAddress('127.0.0.1'))).toEqual([]);
   expect(listFailures(withAddress('203.0.113.77'))).toMatchObject([
     { text: expect.stringContaining('203.0.113.77') },

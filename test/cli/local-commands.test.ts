@@ -2,7 +2,6 @@ import { assert, property, string } from 'fast-check';
 import { expect, test } from 'vitest';
 import { buildNagiosCheckResult } from '../../exporter/cli/check/check.ts';
 import { diagnoseCluster } from '../../exporter/cli/doctor/findings.ts';
-import { listProblems } from '../../exporter/health/evaluate.ts';
 import { serializeStatusV1 } from '../../exporter/http/api/status-v1.ts';
 import { renderPage } from '../../exporter/http/status-page/page.ts';
 import {
@@ -10,6 +9,7 @@ import {
   unwrapCommandFromSsh,
   wrapCommandInSsh,
 } from '../../exporter/util/shell.ts';
+import { listProblems } from '../support/evaluate.ts';
 import {
   buildCluster,
   buildPacemaker,

@@ -13,6 +13,7 @@ import { serializeStatusV1 } from '../../exporter/http/api/status-v1.ts';
 import { renderPage } from '../../exporter/http/status-page/page.ts';
 import type { ClusterEvent } from '../../exporter/model/event.ts';
 import { buildClusterWithUnstableLink } from '../http/status-page/unstable-link.ts';
+import { evaluate } from '../support/evaluate.ts';
 import { slowTest } from '../support/quick-run.ts';
 import { buildCluster, buildPacemaker, buildResource } from '../support/states.ts';
 
@@ -20,7 +21,7 @@ const PIPE = { usesColor: false, columns: Infinity, listsAll: false };
 const NOW = Date.UTC(2026, 11, 18, 3, 12, 40);
 
 const formatStatus = (state: ClusterState, options: Partial<StatusTextOptions> = {}) =>
-  formatStatusText(serializeStatusV1(state), { ...PIPE, ...options });
+  formatStatusText(serializeStatusV1(evaluate(state)), { ...PIPE, ...options });
 
 const buildWebCluster = (options: Parameters<typeof buildCluster>[0] = {}) =>
   buildCluster({

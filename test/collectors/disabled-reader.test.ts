@@ -2,9 +2,9 @@ import { expect, test } from 'vitest';
 import { createDisabledReader } from '../../exporter/collectors/disabled-reader.ts';
 import { pacemakerCollector } from '../../exporter/collectors/pacemaker/collector.ts';
 import { proxmoxCollector } from '../../exporter/collectors/proxmox/collector.ts';
-import { listProblems } from '../../exporter/health/evaluate.ts';
 import type { ClusterState } from '../../exporter/health/state.ts';
 import { decideReboot } from '../../exporter/reboot/blockers.ts';
+import { evaluate, listProblems } from '../support/evaluate.ts';
 import { buildCluster } from '../support/states.ts';
 
 test.each([
@@ -17,7 +17,7 @@ test.each([
       const settings = { overrides: [], disabledCollectors: [collector.name] };
       const cluster = buildCluster({ groups, settings });
       const { state } = await createDisabledReader(collector).report(cluster);
-      return { ...cluster, ...state };
+      return evaluate({ ...cluster, ...state });
     };
     const running = await read([{ name: group, members: { 1: 1, 2: 1, 3: 1 } }]);
     expect(listProblems(running)).toEqual([]);

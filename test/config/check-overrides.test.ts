@@ -17,12 +17,13 @@ import { readConfig } from '../../exporter/config/config.ts';
 import { ConfigError } from '../../exporter/config/config-error.ts';
 import { AlertTracker } from '../../exporter/health/alert-tracker.ts';
 import { allChecks, PROMETHEUS_ONLY_ALERTS } from '../../exporter/health/catalog.ts';
-import { evaluateChecks, listProblems } from '../../exporter/health/evaluate.ts';
+import { evaluateChecks } from '../../exporter/health/evaluate.ts';
 import { applyAlertDelayOverrides } from '../../exporter/health/overrides.ts';
 import type { ClusterState } from '../../exporter/health/state.ts';
 import { renderPage } from '../../exporter/http/status-page/page.ts';
 import { createProblem } from '../../exporter/model/problem.ts';
 import { log } from '../../exporter/util/log.ts';
+import { evaluate, listProblems } from '../support/evaluate.ts';
 import { scaleRuns } from '../support/quick-run.ts';
 import {
   buildCluster,
@@ -42,10 +43,11 @@ async function readOverrides(text: string) {
   return (await readConfig({}, file)).overrides;
 }
 
-const configure = async (state: ClusterState, text: string): Promise<ClusterState> => ({
-  ...state,
-  settings: { overrides: await readOverrides(text) },
-});
+const configure = async (state: ClusterState, text: string): Promise<ClusterState> =>
+  evaluate({
+    ...state,
+    settings: { overrides: await readOverrides(text) },
+  });
 
 const buildStopped = (...ids: string[]) =>
   buildCluster({ pacemaker: buildPacemaker(ids.map((id) => buildResource(id, []))) });

@@ -1,6 +1,6 @@
-import { listProblems } from '../../exporter/health/evaluate.ts';
 import type { ClusterState } from '../../exporter/health/state.ts';
 import type { Problem } from '../../exporter/model/problem.ts';
+import { listProblems } from '../support/evaluate.ts';
 
 /** Lists the reported problems of one check. */
 export const findProblems = (

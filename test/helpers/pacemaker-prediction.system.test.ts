@@ -7,6 +7,7 @@ import { PacemakerStatusReader } from '../../exporter/collectors/pacemaker/reade
 import { evaluateChecks } from '../../exporter/health/evaluate.ts';
 import { decideReboot } from '../../exporter/reboot/blockers.ts';
 import { currentBuild } from '../lab/releases.ts';
+import { evaluate } from '../support/evaluate.ts';
 import { buildLargeCib, type LargeCibOptions } from '../support/large-cib.ts';
 import { buildCluster } from '../support/states.ts';
 import { tempDir } from '../support/temp-dir.ts';
@@ -59,7 +60,7 @@ async function predict(cib: string, constants: Record<string, number> = {}) {
     readyValues: Array.isArray(readiness)
       ? readiness.flatMap(([, value]) => value ?? [])
       : [],
-    reboot: decideReboot(cluster, 'node1'),
+    reboot: decideReboot(evaluate(cluster), 'node1'),
     rebootElement: /<reboot .*/.exec(read('reasons'))?.[0],
   };
 }

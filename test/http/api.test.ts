@@ -5,7 +5,6 @@ import { buildCheckJsonV1 } from '../../exporter/cli/check/check.ts';
 import { readWebConfig } from '../../exporter/config/web-config.ts';
 import { createDemoCorosync } from '../../exporter/demo/scenario.ts';
 import { createDemoPacemakerReader } from '../../exporter/demo/simulated-pacemaker.ts';
-import { listProblems } from '../../exporter/health/evaluate.ts';
 import type { ClusterState } from '../../exporter/health/state.ts';
 import { serializeHistoryV1 } from '../../exporter/http/api/history-v1.ts';
 import { serializeStatusV1 } from '../../exporter/http/api/status-v1.ts';
@@ -19,6 +18,7 @@ import {
   listJsonValues,
   readDocumentedTypes,
 } from '../support/documented-json.ts';
+import { evaluate, listProblems } from '../support/evaluate.ts';
 import {
   buildCluster,
   buildPacemaker,
@@ -94,7 +94,7 @@ describe('docs/api.md describes exactly the keys and types', () => {
       mtuBytes: 1397,
     };
     const links = state.links?.map((link) => ({ ...link, quality }));
-    const status = serializeStatusV1({ ...state, links });
+    const status = serializeStatusV1(evaluate({ ...state, links }));
     expect(findSchemaViolations('Status', status)).toEqual([]);
     // This cluster has no past event, single link, watchdog or stopped exporter.
     expect(

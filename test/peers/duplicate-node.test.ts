@@ -1,8 +1,8 @@
 import { mkdirSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { listProblems } from '../../exporter/health/evaluate.ts';
 import { readUptimeSeconds } from '../../exporter/peers/duplicate-node.ts';
+import { listProblems } from '../support/evaluate.ts';
 import { corosync, pass, read } from '../support/simulation.ts';
 import { tempDir } from '../support/temp-dir.ts';
 

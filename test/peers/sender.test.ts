@@ -5,10 +5,10 @@ import {
   setSimulatedLinkState,
   simulateLinkPings,
 } from '../../exporter/demo/scenario.ts';
-import { listProblems } from '../../exporter/health/evaluate.ts';
 import type { FailoverBlocker } from '../../exporter/model/service.ts';
 import { ClusterMonitor } from '../../exporter/monitor/cluster-monitor.ts';
 import { DatagramReassembler } from '../../exporter/peers/datagrams.ts';
+import { listProblems } from '../support/evaluate.ts';
 import { createScraper } from '../support/expose-text.ts';
 import { slowTest } from '../support/quick-run.ts';
 import { pass, read, corosync as receiver, scrape } from '../support/simulation.ts';

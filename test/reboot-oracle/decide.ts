@@ -1,5 +1,6 @@
 // The exporter's side of the comparison. Each input line has the helper's files of all
 // nodes, and each output line has the answers for all nodes. Only Corosync is simulated.
+
 import { createInterface } from 'node:readline';
 import { pacemakerMetrics } from '../../exporter/collectors/pacemaker/metrics.ts';
 import { PacemakerStatusReader } from '../../exporter/collectors/pacemaker/reader.ts';
@@ -9,6 +10,7 @@ import type { ClusterState } from '../../exporter/health/state.ts';
 import { ClusterMonitor } from '../../exporter/monitor/cluster-monitor.ts';
 import { decideReboot, findRebootBlockers } from '../../exporter/reboot/blockers.ts';
 import type { VotequorumInfo } from '../../src/index.ts';
+import { evaluate } from '../support/evaluate.ts';
 import { buildHealthyVotes, type OracleQuestion } from './question.ts';
 
 const demo = await new ClusterMonitor({
@@ -58,11 +60,13 @@ async function buildSnapshots(question: OracleQuestion): Promise<ClusterState[]>
       { quorate: true, downLinks: {}, blockedResources, failoverBlockers },
     ]),
   );
-  return reports.map(({ state }, index) => ({
-    ...buildCorosync(question, index + 1),
-    ...state,
-    peerReports,
-  }));
+  return reports.map(({ state }, index) =>
+    evaluate({
+      ...buildCorosync(question, index + 1),
+      ...state,
+      peerReports,
+    }),
+  );
 }
 
 function readFailoverReadiness(state: ClusterState): Record<string, unknown> {

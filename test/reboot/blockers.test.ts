@@ -10,6 +10,7 @@ import {
   listTopicsNotCheckedBeforeReboot,
 } from '../../exporter/reboot/scope.ts';
 import { VotequorumFlag } from '../../src/index.ts';
+import { evaluate } from '../support/evaluate.ts';
 import {
   buildCluster,
   buildPacemaker,
@@ -35,7 +36,8 @@ const refusal = (pattern: RegExp) => ({
 });
 
 /** Returns the checks that block a node's reboot, and verifies that the decision agrees. */
-function listBlockers(state: ClusterState, node: string): string[] {
+function listBlockers(snapshot: ClusterState, node: string): string[] {
+  const state = evaluate(snapshot);
   const ids = [
     ...new Set(findRebootBlockers([node], state).map(({ check }) => check.id)),
   ];

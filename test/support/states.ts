@@ -23,6 +23,7 @@ import {
 import type { FailoverBlocker } from '../../exporter/model/service.ts';
 import { ClusterMonitor } from '../../exporter/monitor/cluster-monitor.ts';
 import { VotequorumFlag } from '../../src/index.ts';
+import { evaluate } from './evaluate.ts';
 
 /** A component's reading, or as a shorthand its status or the reason for none. */
 type ReadingOption<Status extends object> =
@@ -116,7 +117,7 @@ export function buildCluster(options: ClusterOptions = {}): ClusterState {
     ]);
   };
   const down = listDownLinks(1);
-  return {
+  return evaluate({
     ...demo,
     time: Date.UTC(2026, 11, 18, 3, 12, 40),
     groups: undefined,
@@ -174,7 +175,7 @@ export function buildCluster(options: ClusterOptions = {}): ClusterState {
     pacemaker,
     proxmox: buildReading(rest.proxmox),
     drbd: buildReading(rest.drbd),
-  };
+  });
 }
 
 function buildBlockers(

@@ -4,10 +4,7 @@ import {
   groupProblemsIntoMessages,
 } from '../../health/messages.ts';
 import { selectProblemsReportedByThisNode } from '../../health/ownership.ts';
-import {
-  getCombinedResourceManagerState,
-  listAllNamesOfNode,
-} from '../../health/resource-managers.ts';
+import { listAllNamesOfNode } from '../../health/resource-managers.ts';
 import type { ClusterState } from '../../health/state.ts';
 import { serializeFailingChecksV1 } from '../../http/api/failing-checks-v1.ts';
 import type { Severity } from '../../model/check.ts';
@@ -138,11 +135,7 @@ function collectFindings(
   node: string | undefined,
   now: boolean,
 ): CheckFindings | { readonly error: string } {
-  const aliases = listAllNamesOfNode(
-    state,
-    getCombinedResourceManagerState(state),
-    node,
-  );
+  const aliases = listAllNamesOfNode(state, node);
   // While Corosync is down, the node names may be unknown.
   if (state.up && node !== undefined && aliases.length === 0) {
     const known = state.configuration?.nodes.map(({ name }) => name);
@@ -194,7 +187,6 @@ function selectProblems(
   const firing = removeSshToLocalNode(
     state.alerts.filter((alert) => alert.state === 'firing'),
     state,
-    getCombinedResourceManagerState(state),
   );
   const failing = listCurrentProblems(state).filter(
     ({ forSeconds }) => forSeconds !== Infinity,

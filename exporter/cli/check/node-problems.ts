@@ -1,5 +1,4 @@
 import { listNodePairLinks } from '../../collectors/links/links.ts';
-import { getCombinedResourceManagerState } from '../../health/resource-managers.ts';
 import type { ClusterState } from '../../health/state.ts';
 import type { Problem } from '../../model/problem.ts';
 import { blocksReboot } from '../../reboot/blockers.ts';
@@ -42,8 +41,8 @@ function listServiceNames(
   state: ClusterState,
   aliases: readonly string[],
 ): readonly string[] {
-  return getCombinedResourceManagerState(state)
-    .services.filter(({ nodes }) => nodes.some((node) => aliases.includes(node)))
+  return state.manager.services
+    .filter(({ nodes }) => nodes.some((node) => aliases.includes(node)))
     .flatMap(({ names, parts, drbdResources = [] }) => [
       ...names,
       ...parts.map(({ id }) => id),

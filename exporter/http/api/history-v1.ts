@@ -1,4 +1,3 @@
-import { getCombinedResourceManagerState } from '../../health/resource-managers.ts';
 import type { ClusterState } from '../../health/state.ts';
 import { groupEventsIntoIncidents, type Incident } from '../../history/incidents.ts';
 import {
@@ -58,7 +57,7 @@ export function serializeHistoryV1(
     ...serializeReportOriginV1(state),
     recordedSince: formatRfc3339Time(state.historyStartedAt),
     since: maxAgeMs === undefined ? undefined : formatRfc3339Time(sinceMs),
-    incidents: groupEventsIntoIncidents(state, getCombinedResourceManagerState(state))
+    incidents: groupEventsIntoIncidents(state, state.manager)
       .filter((incident) => lastsUntil(incident, sinceMs))
       .reverse()
       .map(serializeIncident),

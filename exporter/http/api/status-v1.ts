@@ -1,6 +1,5 @@
 import { findSingleLinkHint } from '../../collectors/links/quality/single-link-hint.ts';
 import { countSpareVotes } from '../../corosync/votequorum.ts';
-import { getCombinedResourceManagerState } from '../../health/resource-managers.ts';
 import type { ClusterState } from '../../health/state.ts';
 import type { Problem } from '../../model/problem.ts';
 import {
@@ -134,7 +133,7 @@ export function serializeStatusV1(
   state: ClusterState,
   problems?: readonly Problem[],
 ): StatusJsonV1 {
-  const manager = getCombinedResourceManagerState(state);
+  const { manager } = state;
   const { level, title, text, worst, otherProblems, pastProblems } = summarizeHealth(
     state,
     manager,

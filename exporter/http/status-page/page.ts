@@ -4,7 +4,6 @@ import { listLinkQualityFaults } from '../../collectors/links/quality/faults.ts'
 import { findSingleLinkHint } from '../../collectors/links/quality/single-link-hint.ts';
 import { DEFAULT_METRICS_PATH } from '../../config/settings.ts';
 import { getLocalNodeName } from '../../corosync/config.ts';
-import { getCombinedResourceManagerState } from '../../health/resource-managers.ts';
 import type { ClusterState } from '../../health/state.ts';
 import type { ResourceManagerState } from '../../model/service.ts';
 import {
@@ -43,7 +42,7 @@ export function renderPage(
   metricsPath = DEFAULT_METRICS_PATH,
   historyExpansion: HistoryExpansion = {},
 ): string {
-  const manager = getCombinedResourceManagerState(state);
+  const { manager } = state;
   const summary = summarizeHealth(state, manager);
   const clusterName = state.configuration?.clusterName || 'Corosync';
   // The links are relative, so that they work behind a reverse proxy.

@@ -1,9 +1,9 @@
 import { beforeEach, expect, test } from 'vitest';
 import { corosyncCollector } from '../../../exporter/collectors/corosync.ts';
 import { UNKNOWN_FILE } from '../../../exporter/corosync/client.ts';
-import { listProblems } from '../../../exporter/health/evaluate.ts';
 import type { NodeReportSharedWithPeers } from '../../../exporter/model/peers.ts';
 import { findProblems } from '../../corosync/find-problems.ts';
+import { listProblems } from '../../support/evaluate.ts';
 import { corosync, pass, read } from '../../support/simulation.ts';
 import { buildCluster } from '../../support/states.ts';
 import { runCollectorChecks } from '../run-collector-checks.ts';

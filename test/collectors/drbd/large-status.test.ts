@@ -4,7 +4,6 @@ import { expect, test, vi } from 'vitest';
 import { parseDrbdResource } from '../../../exporter/collectors/drbd/parse.ts';
 import { DrbdStatusReader } from '../../../exporter/collectors/drbd/reader.ts';
 import { createDemoCorosync } from '../../../exporter/demo/scenario.ts';
-import { listProblems } from '../../../exporter/health/evaluate.ts';
 import { ClusterMonitor } from '../../../exporter/monitor/cluster-monitor.ts';
 import { decideReboot } from '../../../exporter/reboot/blockers.ts';
 import {
@@ -13,6 +12,7 @@ import {
   stopDrbdHelper,
   waitForNextState,
 } from '../../helpers/drbd-status.ts';
+import { listProblems } from '../../support/evaluate.ts';
 import { scaleRuns, slowTest } from '../../support/quick-run.ts';
 import { buildCluster } from '../../support/states.ts';
 import {

@@ -7,6 +7,7 @@ import {
   expectState as readFrom,
   startProxmoxHelper,
 } from '../../helpers/proxmox-status.ts';
+import { evaluate } from '../../support/evaluate.ts';
 import { started, status } from '../proxmox/pve.ts';
 import {
   buildDrbdCluster,
@@ -35,10 +36,10 @@ test('a Pacemaker service lists its DRBD resources, and the page shows the age o
   const behind = { connection: 'Connecting', outOfSync: 8, since };
   const stateWith = (peer: PeerOptions) => {
     const resource = buildDrbdResource({ node1: peer }, { name: 'r0' });
-    return {
+    return evaluate({
       ...buildDrbdCluster(resource, { localId: 2 }),
       pacemaker: createReading(pacemaker),
-    };
+    });
   };
   const state = stateWith(behind);
   const found = getCombinedResourceManagerState(state).services.map(

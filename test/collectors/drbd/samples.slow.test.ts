@@ -11,6 +11,7 @@ import {
   startDrbdHelper,
   waitForNextState,
 } from '../../helpers/drbd-status.ts';
+import { evaluate } from '../../support/evaluate.ts';
 import { tempDir } from '../../support/temp-dir.ts';
 import {
   formatRebootableNodes,
@@ -53,12 +54,13 @@ beforeAll(() =>
 );
 
 /** Replaces the times, which depend on when the test runs. */
-const withFixedTimes = (state: ClusterState): ClusterState => ({
-  ...state,
-  drbd: JSON.parse(JSON.stringify(state.drbd), (key, value) =>
-    key === 'staleSinceMs' ? 1000 * STALE_SINCE : value,
-  ),
-});
+const withFixedTimes = (state: ClusterState): ClusterState =>
+  evaluate({
+    ...state,
+    drbd: JSON.parse(JSON.stringify(state.drbd), (key, value) =>
+      key === 'staleSinceMs' ? 1000 * STALE_SINCE : value,
+    ),
+  });
 
 test.each([
   ['8.4', { nodes: 2, needed: 1, flags }],

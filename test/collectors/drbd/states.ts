@@ -3,11 +3,11 @@ import { join } from 'node:path';
 import { beforeEach } from 'vitest';
 import { buildNagiosCheckResult } from '../../../exporter/cli/check/check.ts';
 import { DrbdStatusReader } from '../../../exporter/collectors/drbd/reader.ts';
-import { listProblems } from '../../../exporter/health/evaluate.ts';
 import type { ClusterState } from '../../../exporter/health/state.ts';
 import { renderPage } from '../../../exporter/http/status-page/page.ts';
 import { needsOperatorAction, type Problem } from '../../../exporter/model/problem.ts';
 import { decideReboot } from '../../../exporter/reboot/blockers.ts';
+import { evaluate, listProblems } from '../../support/evaluate.ts';
 import { buildCluster } from '../../support/states.ts';
 import { tempDir } from '../../support/temp-dir.ts';
 
@@ -25,10 +25,10 @@ type ClusterOptions = Parameters<typeof buildCluster>[0];
 /** Builds a cluster snapshot, with DRBD as the current output file describes it. */
 export function readClusterState(options: ClusterOptions = {}): ClusterState {
   const cluster = buildCluster(options);
-  return {
+  return evaluate({
     ...cluster,
     ...new DrbdStatusReader(helperOutputFile, procDrbdFile).report(cluster).state,
-  };
+  });
 }
 
 /** Writes the output file of drbd-status, from a list of resources or from raw text. */
@@ -71,7 +71,7 @@ export const listFailingChecks = (state: ClusterState): readonly string[] =>
 export const formatRebootableNodes = (state: ClusterState): string =>
   (state.configuration?.nodes ?? [])
     .map(({ name }) => name)
-    .filter((name) => decideReboot(state, name).yes)
+    .filter((name) => decideReboot(evaluate(state), name).yes)
     .join(' ');
 
 /** Renders the status page, and strips its HTML tags. */

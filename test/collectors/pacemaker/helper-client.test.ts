@@ -15,6 +15,7 @@ import {
   NOT_INSTALLED,
 } from '../../../exporter/model/component.ts';
 import { decideReboot } from '../../../exporter/reboot/blockers.ts';
+import { evaluate } from '../../support/evaluate.ts';
 import { buildCluster } from '../../support/states.ts';
 import { tempDir } from '../../support/temp-dir.ts';
 import { readRecordedXml } from './situation.ts';
@@ -64,7 +65,7 @@ test.each(['status.xml', 'configuration.xml'])(
     expect(problems.map(({ check }) => check.id)).toEqual([
       'CorosyncExporterLimitExceeded',
     ]);
-    expect(decideReboot(cluster)).toMatchObject({
+    expect(decideReboot(evaluate(cluster))).toMatchObject({
       yes: false,
       reason: expect.stringContaining('4 MiB'),
     });

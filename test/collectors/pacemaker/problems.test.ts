@@ -7,13 +7,14 @@ import type {
   PacemakerState,
 } from '../../../exporter/collectors/pacemaker/state.ts';
 import { AlertTracker } from '../../../exporter/health/alert-tracker.ts';
-import { evaluateChecks, listProblems } from '../../../exporter/health/evaluate.ts';
+import { evaluateChecks } from '../../../exporter/health/evaluate.ts';
 import { selectProblemsReportedByThisNode } from '../../../exporter/health/ownership.ts';
 import type { ClusterState } from '../../../exporter/health/state.ts';
 import type { NoStatusReason } from '../../../exporter/model/component.ts';
 import type { Problem } from '../../../exporter/model/problem.ts';
 import { HOUR_SECONDS } from '../../../exporter/util/time.ts';
 import { VotequorumFlag } from '../../../src/index.ts';
+import { listProblems } from '../../support/evaluate.ts';
 import {
   buildCluster,
   buildPacemaker,

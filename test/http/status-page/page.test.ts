@@ -1,7 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import type { RunningCorosyncConfig } from '../../../exporter/corosync/config.ts';
-import { listProblems } from '../../../exporter/health/evaluate.ts';
 import type { ClusterState } from '../../../exporter/health/state.ts';
 import { renderPage } from '../../../exporter/http/status-page/page.ts';
 import {
@@ -9,6 +8,7 @@ import {
   formatProblemSummary,
 } from '../../../exporter/model/problem.ts';
 import { readState, started, status } from '../../collectors/proxmox/pve.ts';
+import { evaluate, listProblems } from '../../support/evaluate.ts';
 import {
   buildCluster,
   buildPacemaker,
@@ -37,10 +37,11 @@ const many = Array.from({ length: 60 }, (_, i) => buildResource(`app-${i}`, ['no
 const reconfigure = (
   state: ClusterState,
   changes: Partial<RunningCorosyncConfig>,
-): ClusterState => ({
-  ...state,
-  configuration: state.configuration && { ...state.configuration, ...changes },
-});
+): ClusterState =>
+  evaluate({
+    ...state,
+    configuration: state.configuration && { ...state.configuration, ...changes },
+  });
 
 describe('problems', () => {
   test('each one has its summary, check ID, impact, cause and next step', () => {

@@ -1,5 +1,6 @@
 import type { ClusterState } from '../../../exporter/health/state.ts';
 import { renderPage } from '../../../exporter/http/status-page/page.ts';
+import { evaluate } from '../../support/evaluate.ts';
 
 /** The visible text of each part of the status page. */
 export interface PageText {
@@ -25,7 +26,7 @@ const toText = (markup = ''): string =>
 
 /** Renders the status page for a snapshot, and extracts its text. */
 export function readPage(state: ClusterState): PageText {
-  const page = renderPage(state);
+  const page = renderPage(evaluate(state));
   const findElement = (id: string) =>
     new RegExp(`<(div|section|ul) id="${id}".*?</\\1>`, 's').exec(page)?.[0];
   const [expanded, collapsed] = findElement('services')?.split(/<details[^>]*>/) ?? [];

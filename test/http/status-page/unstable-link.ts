@@ -1,4 +1,5 @@
 import type { ClusterState } from '../../../exporter/health/state.ts';
+import { evaluate } from '../../support/evaluate.ts';
 import { buildCluster } from '../../support/states.ts';
 
 /** Builds a cluster snapshot in which link 1 of node2 has lost pings four times. */
@@ -24,5 +25,5 @@ export function buildClusterWithUnstableLink(
     id,
     { ...report, linkQuality: buildLinkQuality(Number(id)) },
   ]);
-  return { ...state, peerReports: Object.fromEntries(reports) };
+  return evaluate({ ...state, peerReports: Object.fromEntries(reports) });
 }

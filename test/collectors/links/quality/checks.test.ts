@@ -8,7 +8,6 @@ import {
   decodePeerReport,
   encodePeerReport,
 } from '../../../../exporter/formats/peer-messages.ts';
-import { listProblems } from '../../../../exporter/health/evaluate.ts';
 import { selectProblemsAlertedByThisNode } from '../../../../exporter/health/ownership.ts';
 import type { ClusterState } from '../../../../exporter/health/state.ts';
 import type { ClusterEvent } from '../../../../exporter/model/event.ts';
@@ -16,6 +15,7 @@ import type { MeasuredLinkQuality } from '../../../../exporter/model/link-qualit
 import { formatProblemSummary } from '../../../../exporter/model/problem.ts';
 import { findRebootBlockers } from '../../../../exporter/reboot/blockers.ts';
 import { findProblems } from '../../../corosync/find-problems.ts';
+import { evaluate, listProblems } from '../../../support/evaluate.ts';
 import { scaleRuns } from '../../../support/quick-run.ts';
 import { buildCluster } from '../../../support/states.ts';
 
@@ -77,7 +77,7 @@ const listSummaries = (state: ClusterState): string[] =>
 
 const listBlockedNodes = (state: ClusterState): string[] =>
   ['node1', 'node2', 'node3'].filter(
-    (name) => findRebootBlockers([name], state).length > 0,
+    (name) => findRebootBlockers([name], evaluate(state)).length > 0,
   );
 
 test.each<[string, number, Measure]>([
