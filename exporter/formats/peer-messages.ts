@@ -9,7 +9,7 @@ import {
   type WirePeerHistory,
 } from '../model/history-sync.ts';
 import { isEventListedInStateV1 } from '../model/legacy-event.ts';
-import type { NodeReportSharedWithPeers } from '../model/peers.ts';
+import type { NodeReportSharedWithPeers, PeerCapabilities } from '../model/peers.ts';
 import type { FailoverBlocker } from '../model/service.ts';
 import {
   isBoolean,
@@ -198,16 +198,28 @@ function fromWireReport(message: unknown): NodeReportSharedWithPeers | undefined
     configHash: message.hash,
     isStateDirWritable: message.canWrite,
     pendingChanges: message.unread,
-    answersDryRun: message.dryRun,
-    isPaced: message.paced,
     clockSteps: message.steps,
     linkQuality: message.links && decodeLinkQualityReport(message.links),
     news: message.news?.filter(isClusterEvent),
     stays: message.stays?.filter(isWireMembershipRecord),
     clock: message.clock,
     boot: message.boot,
+    ...decodeCapabilities(message),
   };
 }
+
+/** A report has no version. Each capability is inferred from a key of the same release. */
+const decodeCapabilities = ({
+  stays,
+  dryRun,
+  paced,
+}: WireReport): Required<PeerCapabilities> => ({
+  keepsMembershipRecords: stays && true,
+  answersLockRequests: stays && true,
+  answersDryRun: dryRun,
+  checksCeph: dryRun,
+  isPaced: paced,
+});
 
 /** Adds the sender's wall clock to an encoded report or history message, as its last key. */
 export const appendSendTimeToReport = (text: string, nowMs: number): string =>
@@ -227,10 +239,6 @@ export function splitSendTimeFromReport(text: string): {
     ? { content: `${text.slice(0, match.index)}}`, sentAtMs: Number(match[1]) }
     : { content: text, sentAtMs: undefined };
 }
-
-/** Whether the sender of a report answers lock requests, as it does since version 0.6.0. */
-export const supportsRebootLock = (report: NodeReportSharedWithPeers): boolean =>
-  report.stays !== undefined;
 
 /**
  * Maps the peer reports to `views` in /api/v1/state. Membership records are left out,
@@ -301,7 +309,8 @@ const toWireReport = (report: NodeReportSharedWithPeers): WireReport => ({
   notReady: report.blockedResources,
   losses: report.failoverBlockers?.map(toWireBlocker),
   news: report.news,
-  stays: report.stays,
+  // Peers recognize an exporter that has the reboot lock by its list of membership records.
+  stays: report.stays ?? (report.answersLockRequests ? [] : undefined),
   boot: report.boot,
   age: report.uptimeAtJoinSeconds,
   hash: report.configHash,

@@ -9,8 +9,31 @@ export const PEER_REPORT_CPG_GROUP = 'corosync-exporter';
 /** The CPG group in which the exporters request and grant the reboot lock. */
 export const REBOOT_LOCK_CPG_GROUP = 'corosync-exporter-questions';
 
+/** What an exporter can do that earlier releases could not. Its report implies these. */
+export interface PeerCapabilities extends Pick<ReceivedPeerHistory, 'isPaced'> {
+  /** The exporter derives departures from membership records, as it does since version 0.6.0. */
+  readonly keepsMembershipRecords?: boolean | undefined;
+  /** The exporter replies to requests for the reboot lock, as it does since version 0.6.0. */
+  readonly answersLockRequests?: boolean | undefined;
+  /** The exporter replies to a dry run of `may-reboot`, as it does since version 0.7.0. */
+  readonly answersDryRun?: boolean | undefined;
+  /** The exporter checks for Ceph daemons before its node reboots, as it does since version 0.7.0. */
+  readonly checksCeph?: boolean | undefined;
+}
+
+/** The capabilities of this release. */
+export const LOCAL_CAPABILITIES: Required<PeerCapabilities> = {
+  keepsMembershipRecords: true,
+  answersLockRequests: true,
+  answersDryRun: true,
+  checksCeph: true,
+  isPaced: true,
+};
+
 /** What an exporter sends to the exporters on the other nodes about its own node. */
-export interface NodeReportSharedWithPeers extends ReceivedPeerHistory {
+export interface NodeReportSharedWithPeers
+  extends ReceivedPeerHistory,
+    PeerCapabilities {
   readonly quorate: boolean;
   /**
    * The numbers of the links that are down, by the ID of the node at the other end.
@@ -41,8 +64,6 @@ export interface NodeReportSharedWithPeers extends ReceivedPeerHistory {
    * kernel of the next boot lacks the module.
    */
   readonly pendingChanges?: readonly string[] | undefined;
-  /** The exporter replies to a dry run of `may-reboot`, as it does since version 0.7.0. */
-  readonly answersDryRun?: boolean | undefined;
 }
 
 /** What a CPG message of an exporter can carry. */

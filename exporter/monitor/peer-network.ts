@@ -1,15 +1,15 @@
 import type { CpgEvent } from '../../src/index.ts';
 import type { CorosyncSession } from '../corosync/session.ts';
 import type { CorosyncState } from '../corosync/state.ts';
-import { supportsRebootLock } from '../formats/peer-messages.ts';
 import { bootId, ClockStepCounter } from '../history/clock.ts';
 import type { WirePeerHistory } from '../model/history-sync.ts';
 import type { ExceededInputLimit } from '../model/limit.ts';
 import type { Node } from '../model/node.ts';
-import type {
-  DuplicateNodeIdState,
-  NodeReportSharedWithPeers,
-  PeerExportersState,
+import {
+  type DuplicateNodeIdState,
+  LOCAL_CAPABILITIES,
+  type NodeReportSharedWithPeers,
+  type PeerExportersState,
 } from '../model/peers.ts';
 import { CalmDetector, type PacketLossEvidence } from '../peers/calm-detector.ts';
 import { MAX_COMPRESSED_KIB, MAX_UNCOMPRESSED_KIB } from '../peers/datagrams.ts';
@@ -117,7 +117,7 @@ export class PeerExporterMessaging {
 
   /** Whether an exporter before version 0.6.0, which has no membership records, is in the group. */
   get hasPeerWithoutRecords(): boolean {
-    return ![...this.#peerReports.values()].every(supportsRebootLock);
+    return [...this.#peerReports.values()].some((each) => !each.keepsMembershipRecords);
   }
 
   get #peerReports(): ReadonlyMap<number, NodeReportSharedWithPeers> {
@@ -194,13 +194,10 @@ export class PeerExporterMessaging {
   ): void {
     const report: NodeReportSharedWithPeers = {
       ...localReport,
-      // Peers recognize an exporter that has the reboot lock by its list of membership records.
-      stays: [],
+      ...LOCAL_CAPABILITIES,
       boot: bootId,
       clockSteps: this.#clockSteps.steps,
       uptimeAtJoinSeconds: this.#uptimeAtJoinSeconds,
-      answersDryRun: true,
-      isPaced: true,
     };
     this.#localId = corosync.localId;
     this.#localReport = { ...report, news: history.news?.slice(-MAX_EVENTS_IN_REPORT) };

@@ -161,8 +161,7 @@ export class RebootApprover {
 
 /**
  * Classifies the node to reboot for the Ceph check: `local`, `offline`, `peer`, or
- * `legacy-peer` if its exporter is not known to check for Ceph daemons. Support for dry runs
- * indicates that it does, because both came with version 0.7.0.
+ * `legacy-peer` if its exporter is not known to check for Ceph daemons.
  */
 function classifyTarget(
   { localId, members, peerReports }: ClusterState,
@@ -170,7 +169,7 @@ function classifyTarget(
 ): CephRebootRequest['target'] {
   if (nodeId === localId) return 'local';
   if (!members?.includes(nodeId)) return 'offline';
-  return peerReports[nodeId]?.answersDryRun ? 'peer' : 'legacy-peer';
+  return peerReports[nodeId]?.checksCeph ? 'peer' : 'legacy-peer';
 }
 
 /**

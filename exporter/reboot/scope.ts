@@ -1,5 +1,4 @@
 import { findMemberNodes } from '../corosync/membership.ts';
-import { supportsRebootLock } from '../formats/peer-messages.ts';
 import { listAllNamesOfNode } from '../health/resource-managers.ts';
 import type { ClusterState } from '../health/state.ts';
 import { getStatusIfAvailable } from '../model/component.ts';
@@ -44,7 +43,7 @@ export function listTopicsNotCheckedBeforeReboot(
   if (state.isConfigFileUnknown) risks.push('unapplied changes in corosync.conf');
   const outdated = findMemberNodes(state).filter(({ id }) => {
     const report = state.peerReports[id];
-    return report && !(dryRun ? report.answersDryRun : supportsRebootLock(report));
+    return report && !(dryRun ? report.answersDryRun : report.answersLockRequests);
   });
   if (outdated.length > 0)
     risks.push(

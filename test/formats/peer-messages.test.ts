@@ -14,9 +14,11 @@ import {
   type RebootLockMessage,
   serializePeerReportsV1,
   splitSendTimeFromReport,
-  supportsRebootLock,
 } from '../../exporter/formats/peer-messages.ts';
-import type { NodeReportSharedWithPeers } from '../../exporter/model/peers.ts';
+import {
+  LOCAL_CAPABILITIES,
+  type NodeReportSharedWithPeers,
+} from '../../exporter/model/peers.ts';
 import type { FailoverBlocker } from '../../exporter/model/service.ts';
 
 const SEEDED = { seed: 1, numRuns: 500 };
@@ -86,7 +88,12 @@ const objectWithKeys = (keys: readonly string[]) =>
 test('every peer report survives encoding and decoding', () => {
   fc.assert(
     fc.property(peerReport, (report) => {
-      expect(decodePeerReport(encodePeerReport(report) ?? '')).toEqual(report);
+      const hasRecords = report.stays && true;
+      expect(decodePeerReport(encodePeerReport(report) ?? '')).toEqual({
+        ...report,
+        keepsMembershipRecords: hasRecords,
+        answersLockRequests: hasRecords,
+      });
     }),
     SEEDED,
   );
@@ -189,11 +196,27 @@ test('an oversized report drops its blockers, then its resources, then its pendi
   expect(encodeWithLarge('drift')).toBe('quorate stays');
 });
 
-test('only a report with membership records comes from a version with the reboot lock', () => {
-  const reports = ['{"quorate":true}', '{"quorate":true,"stays":[]}'].flatMap(
-    (message) => decodePeerReport(message) ?? [],
-  );
-  expect(reports.map(supportsRebootLock)).toEqual([false, true]);
+test.each([
+  ['0.5.0', '{"quorate":true}', ''],
+  [
+    '0.6.0',
+    '{"quorate":true,"stays":[]}',
+    'keepsMembershipRecords answersLockRequests',
+  ],
+  [
+    '0.7.0',
+    '{"quorate":true,"stays":[],"dryRun":true}',
+    'keepsMembershipRecords answersLockRequests answersDryRun checksCeph',
+  ],
+  [
+    'this release',
+    encodePeerReport({ quorate: true, ...LOCAL_CAPABILITIES }),
+    Object.keys(LOCAL_CAPABILITIES).join(' '),
+  ],
+])('a report of %s shows the capabilities of its sender', (_, message, expected) => {
+  const report = Object(decodePeerReport(message));
+  const capabilities = Object.keys(LOCAL_CAPABILITIES).filter((name) => report[name]);
+  expect(capabilities.join(' ')).toBe(expected);
 });
 
 test('/api/v1/state shows each report as it was sent, without the membership records', () => {

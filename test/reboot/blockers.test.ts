@@ -1,7 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { HaGuest, ProxmoxState } from '../../exporter/collectors/proxmox/state.ts';
 import { createDemoCorosync } from '../../exporter/demo/scenario.ts';
-import { serializePeerHistory } from '../../exporter/formats/history-message.ts';
 import type { ClusterState } from '../../exporter/health/state.ts';
 import { ClusterMonitor } from '../../exporter/monitor/cluster-monitor.ts';
 import { decideReboot, findRebootBlockers } from '../../exporter/reboot/blockers.ts';
@@ -108,10 +107,7 @@ describe('two nodes with no-quorum-policy=ignore', () => {
 });
 
 test('an exporter that is too old to be asked is listed as not checked', () => {
-  const withLock = {
-    quorate: true,
-    ...serializePeerHistory({ events: [], records: [], bootId: 'a' }),
-  };
+  const withLock = { quorate: true, answersLockRequests: true };
   const current = { ...withLock, answersDryRun: true };
   const state = buildCluster({
     peerReports: { 1: current, 2: withLock, 3: { quorate: true } },

@@ -11,7 +11,6 @@ import {
   tuple,
 } from 'fast-check';
 import { afterAll, beforeAll, beforeEach, expect, test, vi } from 'vitest';
-import { serializePeerHistory } from '../../exporter/formats/history-message.ts';
 import type { ActiveAndReleasedLockClaims } from '../../exporter/formats/lock-messages.ts';
 import { REBOOT_LOCK_CPG_GROUP } from '../../exporter/model/peers.ts';
 import { RebootLock } from '../../exporter/reboot/lock/reboot-lock.ts';
@@ -66,7 +65,8 @@ class Exporter {
           ? {
               quorate: true,
               answersDryRun: !getExporter(id).isLegacy,
-              ...serializePeerHistory({ events: [], records: [], bootId: bootIds[id] }),
+              answersLockRequests: true,
+              boot: bootIds[id],
             }
           : undefined,
       findRebootBlocker: async () => {

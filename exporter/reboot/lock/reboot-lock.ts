@@ -7,7 +7,6 @@ import {
   encodeLockGroupMessage,
   type LockGroupMessage,
 } from '../../formats/lock-messages.ts';
-import { supportsRebootLock } from '../../formats/peer-messages.ts';
 import type { CephOkToStopResult } from '../../model/ceph.ts';
 import type { Node } from '../../model/node.ts';
 import type { NodeReportSharedWithPeers } from '../../model/peers.ts';
@@ -287,7 +286,7 @@ export class RebootLock {
     if (report === undefined) return true;
     return kind === 'dryRun'
       ? report.answersDryRun === true
-      : supportsRebootLock(report);
+      : report.answersLockRequests === true;
   }
 
   /**
@@ -297,7 +296,7 @@ export class RebootLock {
    */
   #refuseUnaskedNode(nodeId: number): RebootRefusal | undefined {
     const report = this.#options.getPeerReport(nodeId);
-    if (!report || report.answersDryRun || !supportsRebootLock(report))
+    if (!report || report.answersDryRun || !report.answersLockRequests)
       return undefined;
     const { name } = this.#options.resolveNode(nodeId);
     return {
