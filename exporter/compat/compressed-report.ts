@@ -1,7 +1,7 @@
 // Reads the message in which version 0.7.0 sends a peer report above 16 KiB.
 // docs/formats/peer-messages.md describes it.
 
-import { decompress, MAX_COMPRESSED_KIB } from '../peers/datagrams.ts';
+import { decompress, MAX_COMPRESSED_KIB } from '../formats/datagrams.ts';
 import { parseJsonObject } from '../util/validate.ts';
 
 const MESSAGE_PREFIX = '{"deflated":';

@@ -1,7 +1,6 @@
 // Reads what is specific to format 1 of the history file, written by versions 0.4 and 0.5.
 
 import { parseMembershipRecord } from '../formats/membership-record.ts';
-import { bootId } from '../history/clock.ts';
 import type { MembershipRecord } from '../history/membership-record.ts';
 
 /**
@@ -12,6 +11,7 @@ import type { MembershipRecord } from '../history/membership-record.ts';
  */
 export function convertV1HeartbeatToMembershipRecord(
   lines: readonly Readonly<Record<string, unknown>>[],
+  bootId: string,
 ): MembershipRecord | undefined {
   const findLast = (key: string) => lines.filter((line) => line[key]).at(-1) ?? {};
   const bootLine = findLast('boot');

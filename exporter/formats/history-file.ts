@@ -42,12 +42,15 @@ export interface ParsedHistoryFile extends HistoryFileContents {
   readonly damagedLineCount: number;
 }
 
-/** Parses a history file of format 1 or 2. Unknown and malformed lines are skipped. */
-export function parseHistoryFile(text: string): ParsedHistoryFile {
+/**
+ * Parses a history file of format 1 or 2. Unknown and malformed lines are skipped. `bootId` is
+ * that of the current boot.
+ */
+export function parseHistoryFile(text: string, bootId: string): ParsedHistoryFile {
   const texts = text.split('\n').filter((line) => line !== '');
   const lines = texts.map((line) => parseJsonObject(line));
   const events: ClusterEvent[] = [];
-  const records = [convertV1HeartbeatToMembershipRecord(lines)];
+  const records = [convertV1HeartbeatToMembershipRecord(lines, bootId)];
   let damagedLineCount = 0;
   for (const [index, line] of lines.entries()) {
     const { kind, since, [RECORD_KEY]: serializedRecord } = line;

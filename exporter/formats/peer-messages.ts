@@ -8,7 +8,6 @@ import {
   type ReceivedPeerHistory,
   type WirePeerHistory,
 } from '../model/history-sync.ts';
-import { isEventListedInStateV1 } from '../model/legacy-event.ts';
 import type { NodeReportSharedWithPeers, PeerCapabilities } from '../model/peers.ts';
 import type { FailoverBlocker } from '../model/service.ts';
 import {
@@ -29,11 +28,6 @@ import {
 /** The size limit of a peer report, in bytes. Exporters ignore larger messages. */
 export const MAX_PEER_REPORT_BYTES = 16_384;
 
-/**
- * The bytes of a peer report's size limit that are reserved for the timestamp that
- * `appendSendTimeToReport()` adds.
- */
-const SEND_TIME_BYTES = 32;
 const DETAILS_ID_LENGTH = 16;
 const DETAILS_ID_SUFFIX = /,"complete":"(\w+)"}$/;
 const PREDICTION_PREFIX = '{"prediction":';
@@ -70,12 +64,6 @@ interface WireFailoverBlocker {
   readonly isCauseUnknown?: boolean | undefined;
 }
 
-/** One entry of `views` in /api/v1/state: the keys of a peer report that it has always had. */
-export type PeerReportV1 = Omit<
-  WireReport,
-  'stays' | 'dryRun' | 'links' | 'paced' | 'steps'
->;
-
 /** The part of a peer report that says which of the node's resources could not fail over. */
 export type ReportedPrediction = Pick<
   NodeReportSharedWithPeers,
@@ -108,28 +96,12 @@ type WireLockMessage =
   | { readonly question: string; readonly reason: string; readonly permanent?: true }
   | { readonly question: string; readonly over: true };
 
-/**
- * Encodes a peer report as JSON. To stay within `maxBytes`, it drops the link quality first,
- * then the failover blockers, then the resource list, and then all but the node's identity.
- * `detailsId` refers to a prediction that is sent apart. `history` is added whatever its size.
- */
-export function encodePeerReport(
+/** Encodes a peer report as JSON. `detailsId` refers to a prediction that is sent apart. */
+export const encodePeerReport = (
   report: NodeReportSharedWithPeers,
   detailsId?: string,
-  maxBytes = Number.POSITIVE_INFINITY,
-  history: WirePeerHistory = {},
-): string {
-  const full = { ...toWireReport(report), clock: undefined };
-  const withoutLinks = { ...full, links: undefined };
-  const withoutBlockers = { ...withoutLinks, losses: undefined };
-  const withoutResources = { ...withoutBlockers, notReady: undefined };
-  const minimal = { ...withoutResources, down: undefined, unread: undefined };
-  const fits = (candidate: WireReport): boolean =>
-    maxBytes === Number.POSITIVE_INFINITY ||
-    Buffer.byteLength(JSON.stringify(candidate)) < maxBytes - SEND_TIME_BYTES;
-  const fitting = [full, withoutLinks, withoutBlockers, withoutResources].find(fits);
-  return JSON.stringify({ ...(fitting ?? minimal), ...history, complete: detailsId });
-}
+): string =>
+  JSON.stringify({ ...toWireReport(report), clock: undefined, complete: detailsId });
 
 /** Returns the ID by which a peer report refers to the JSON of a message that completes it. */
 export const computeDetailsId = (json: string): string =>
@@ -240,23 +212,6 @@ export function splitSendTimeFromReport(text: string): {
     : { content: text, sentAtMs: undefined };
 }
 
-/**
- * Maps the peer reports to `views` in /api/v1/state. Membership records are left out,
- * because `changes` has the events that are derived from them.
- */
-export function serializePeerReportsV1(
-  reports: Readonly<Record<number, NodeReportSharedWithPeers>>,
-): Record<string, PeerReportV1> {
-  return Object.fromEntries(
-    Object.entries(reports).map(([nodeId, report]) => {
-      const { stays, dryRun, links, paced, steps, ...view } = toWireReport(report);
-      const news = view.news?.filter(isEventListedInStateV1);
-      const hasOnlyNewKinds = news?.length === 0 && view.news?.length !== 0;
-      return [nodeId, { ...view, news: hasOnlyNewKinds ? undefined : news }];
-    }),
-  );
-}
-
 /** Encodes a message of the reboot lock as JSON. */
 export const encodeRebootLockMessage = (message: RebootLockMessage): string =>
   JSON.stringify(toWireLockMessage(message));
@@ -303,7 +258,8 @@ function toWireLockMessage(message: RebootLockMessage): WireLockMessage {
   }
 }
 
-const toWireReport = (report: NodeReportSharedWithPeers): WireReport => ({
+/** Converts a peer report to the keys with which it is sent. */
+export const toWireReport = (report: NodeReportSharedWithPeers): WireReport => ({
   quorate: report.quorate,
   down: report.downLinks,
   notReady: report.blockedResources,

@@ -1,8 +1,5 @@
-import {
-  type AlertPeriodEvent,
-  type ClusterEvent,
-  getEventId,
-} from '../model/event.ts';
+import { getEventId } from '../formats/event-id.ts';
+import type { AlertPeriodEvent, ClusterEvent } from '../model/event.ts';
 import { type Alert, formatProblemSummary } from '../model/problem.ts';
 import { bootId } from './clock.ts';
 import type { HistoryStore } from './store.ts';

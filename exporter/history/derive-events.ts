@@ -1,5 +1,8 @@
-import type { ClusterEvent, NodeDepartureEvent } from '../model/event.ts';
-import { CLEAN_SHUTDOWN_MARKER } from '../model/legacy-event.ts';
+import {
+  CLEAN_SHUTDOWN_MARKER,
+  type ClusterEvent,
+  type NodeDepartureEvent,
+} from '../model/event.ts';
 import type { Node } from '../model/node.ts';
 import type { ClockOffsetMsByBootId } from './clock-offset.ts';
 import { REJOIN_AFTER_SPLIT_GRACE_MS } from './cluster-split.ts';

@@ -1,8 +1,8 @@
 import { isLegacyPeerReportingOwnFailure } from '../compat/departures.ts';
+import { getEventId } from '../formats/event-id.ts';
 import type { ParsedPeerHistory } from '../formats/history-message.ts';
 import {
   type ClusterEvent,
-  getEventId,
   isNodeDeparture,
   isNodeFailure,
   MIN_AGE_OF_PAST_EVENT_MS,

@@ -1,9 +1,9 @@
 import { getEventsForLegacyPeers } from '../compat/departures.ts';
+import { getEventId } from '../formats/event-id.ts';
 import { parsePeerHistory, serializePeerHistory } from '../formats/history-message.ts';
 import {
   type ClusterEvent,
   getDepartureKind,
-  getEventId,
   isNodeDeparture,
   isNodeFailure,
   type NodeFailureEvent,

@@ -1,6 +1,7 @@
 import { copyFile, readFile, rename, stat } from 'node:fs/promises';
 import { type HistoryFileContents, parseHistoryFile } from '../formats/history-file.ts';
 import { log } from '../util/log.ts';
+import { bootId } from './clock.ts';
 import { getMembershipRecordKey } from './membership-record.ts';
 
 // The retention limits keep a history file well below these. A larger one would exhaust the
@@ -21,7 +22,7 @@ export async function loadHistoryFile(
     return await readOrSetAside(path);
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
-    if (code === 'ENOENT') return parseHistoryFile('');
+    if (code === 'ENOENT') return parseHistoryFile('', bootId);
     log.warn('Cannot read the event history; new events will be lost on restart', {
       file: path,
       error: message,
@@ -38,14 +39,14 @@ async function readOrSetAside(path: string): Promise<HistoryFileContents> {
       limit,
       moved_to: damagedPath,
     });
-    return parseHistoryFile('');
+    return parseHistoryFile('', bootId);
   };
   if ((await stat(path)).size > MAX_FILE_BYTES)
     return startAnew(`${MAX_FILE_BYTES} bytes`);
   const text = await readFile(path, 'utf8');
   if (text.split('\n', MAX_LINES + 1).length > MAX_LINES)
     return startAnew(`${MAX_LINES} lines`);
-  const contents = parseHistoryFile(text);
+  const contents = parseHistoryFile(text, bootId);
   if (new Set(contents.records.map(getMembershipRecordKey)).size > MAX_RECORDS)
     return startAnew(`${MAX_RECORDS} membership records`);
   if (contents.damagedLineCount > 0) {

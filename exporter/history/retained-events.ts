@@ -1,4 +1,5 @@
-import { type ClusterEvent, getEventId, getEventImportance } from '../model/event.ts';
+import { getEventId } from '../formats/event-id.ts';
+import { type ClusterEvent, getEventImportance } from '../model/event.ts';
 import { mergeLinkEvents } from './merge-links.ts';
 
 /** The most starts, stops and failures of all resources together. */

@@ -1,3 +1,4 @@
+import { getEventId } from '../formats/event-id.ts';
 import {
   formatEventLine,
   formatHistoryFile,
@@ -6,7 +7,7 @@ import {
   type HistoryFileContents,
   parseHistoryFile,
 } from '../formats/history-file.ts';
-import { type ClusterEvent, getEventId } from '../model/event.ts';
+import type { ClusterEvent } from '../model/event.ts';
 import { bootId, ClockStepDetector } from './clock.ts';
 import { DurableAppendOnlyFile } from './journal.ts';
 import { loadHistoryFile } from './load-file.ts';
@@ -54,7 +55,7 @@ export class HistoryStore {
       since = Date.now(),
       events,
       records,
-    } = typeof file === 'string' ? parseHistoryFile(file) : file;
+    } = typeof file === 'string' ? parseHistoryFile(file, bootId) : file;
     this.since = since;
     for (const event of events) this.putEvent(event);
     for (const record of records) this.putRecord(record);

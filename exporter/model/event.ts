@@ -10,11 +10,6 @@ import {
   isTimestampMs,
   type Validator,
 } from '../util/validate.ts';
-import {
-  type CleanShutdownEventField,
-  getLegacyEventIdPrefix,
-  hasCleanShutdownMarker,
-} from './legacy-event.ts';
 import type { Node } from './node.ts';
 import type { ResourceManagerEvent } from './service.ts';
 
@@ -120,6 +115,21 @@ export type AlertPeriodEvent = Extract<ClusterEvent, { kind: 'alert' }>;
 export type ShutdownAnnouncer = 'corosync' | 'exporter';
 
 /**
+ * The optional field of a `membership` event that marks it as a clean shutdown. Its key is
+ * fixed by the stored and transmitted format of earlier releases.
+ */
+interface CleanShutdownEventField {
+  readonly goodbye?: ShutdownAnnouncer;
+}
+
+/** Spread this into a `membership` event if Corosync was stopped cleanly. */
+export const CLEAN_SHUTDOWN_MARKER: CleanShutdownEventField = { goodbye: 'corosync' };
+
+/** Whether a `membership` event says that Corosync was stopped cleanly. */
+export const hasCleanShutdownMarker = (event: CleanShutdownEventField): boolean =>
+  event.goodbye === 'corosync';
+
+/**
  * A node that left the cluster, with the ID of the boot that ended. `boot` is false if the
  * node did not reboot, and undefined if its boot ID is unknown.
  */
@@ -170,17 +180,6 @@ export function getDepartureKind(departure: NodeDepartureEvent): NodeDepartureKi
     return hasCleanShutdownMarker(departure) ? 'shutDown' : 'left';
   if (departure.node.boot === false) return 'isolated';
   return departure.died ? 'crashed' : 'leftUnexpectedly';
-}
-
-/**
- * Returns the ID by which events are deduplicated. It is the same on every exporter that
- * reports the event, and does not change when a clock is corrected.
- */
-export function getEventId(event: ClusterEvent): string {
-  const { id, from, time } = event;
-  return (
-    id ?? `${getLegacyEventIdPrefix(event)} ${from?.time ?? time} ${from?.id ?? ''}`
-  );
 }
 
 /**

@@ -1,6 +1,8 @@
 import type { CpgEvent } from '../../src/index.ts';
+import { MAX_UNPACED_REPORT_KIB } from '../compat/unpaced-report.ts';
 import type { CorosyncSession } from '../corosync/session.ts';
 import type { CorosyncState } from '../corosync/state.ts';
+import { MAX_COMPRESSED_KIB, MAX_UNCOMPRESSED_KIB } from '../formats/datagrams.ts';
 import { bootId, ClockStepCounter } from '../history/clock.ts';
 import type { WirePeerHistory } from '../model/history-sync.ts';
 import type { ExceededInputLimit } from '../model/limit.ts';
@@ -12,12 +14,10 @@ import {
   type PeerExportersState,
 } from '../model/peers.ts';
 import { CalmDetector, type PacketLossEvidence } from '../peers/calm-detector.ts';
-import { MAX_COMPRESSED_KIB, MAX_UNCOMPRESSED_KIB } from '../peers/datagrams.ts';
 import { DuplicateNodeDetector, readUptimeSeconds } from '../peers/duplicate-node.ts';
 import { HistoryDeliveries } from '../peers/history-deliveries.ts';
 import { PeerHistoryWait } from '../peers/history-wait.ts';
 import { LockChannel } from '../peers/lock-channel.ts';
-import { MAX_UNPACED_REPORT_KIB } from '../peers/outgoing-messages.ts';
 import {
   type HistoryMessage,
   MAX_EVENTS_IN_REPORT,

@@ -1,7 +1,7 @@
+import { getEventId } from '../formats/event-id.ts';
 import {
   type ClusterEvent,
   getDepartureKind,
-  getEventId,
   isNodeDeparture,
 } from '../model/event.ts';
 import type { WireMembershipRecord, WirePeerHistory } from '../model/history-sync.ts';

@@ -1,7 +1,7 @@
 import type { CpgEvent } from '../../src/index.ts';
 import type { CpgConnection } from '../corosync/client.ts';
+import { DatagramReassembler, splitIntoDatagrams } from '../formats/datagrams.ts';
 import { decodeLockGroupMessage } from '../formats/lock-messages.ts';
-import { DatagramReassembler, splitIntoDatagrams } from './datagrams.ts';
 import { SendBudget } from './send-budget.ts';
 import type { PeerTrafficCounter } from './traffic-counter.ts';
 

@@ -1,6 +1,11 @@
 // Builds the messages that an exporter sends about its own node. sender.ts decides when.
 
 import {
+  encodeUnpacedReport,
+  MAX_UNPACED_HISTORY_BYTES,
+} from '../compat/unpaced-report.ts';
+import { MAX_DATAGRAM_BYTES, splitIntoDatagrams } from '../formats/datagrams.ts';
+import {
   appendSendTimeToReport,
   computeDetailsId,
   encodeHistoryMessage,
@@ -8,15 +13,10 @@ import {
 } from '../formats/peer-messages.ts';
 import type { LinkQualityPeerReport } from '../model/link-quality.ts';
 import type { NodeReportSharedWithPeers } from '../model/peers.ts';
-import { MAX_DATAGRAM_BYTES, splitIntoDatagrams } from './datagrams.ts';
 import { type HistoryItem, toWireHistory } from './history-deliveries.ts';
 
 /** A larger failover prediction is sent apart from the report. With it, that takes two datagrams. */
 const MAX_INLINE_PREDICTION_BYTES = 1_000;
-/** The size limit of a report for older exporters, without its history. They accept 16 KiB. */
-export const MAX_UNPACED_REPORT_KIB = 12;
-/** The history that fits beside such a report. */
-const MAX_UNPACED_HISTORY_BYTES = 3_900;
 /** More items than this never fit into one datagram. */
 const MAX_ITEMS_PER_DATAGRAM = 40;
 
@@ -82,12 +82,7 @@ export function buildUnpacedReport(
 ): string {
   const maxBytes = isCalm ? MAX_UNPACED_HISTORY_BYTES : MAX_DATAGRAM_BYTES;
   const batch = takeItems(items, (each) => measureBytes(each) <= maxBytes);
-  const text = encodePeerReport(
-    report,
-    predictionId,
-    MAX_UNPACED_REPORT_KIB * 1024,
-    toWireHistory(batch),
-  );
+  const text = encodeUnpacedReport(report, predictionId, toWireHistory(batch));
   return appendSendTimeToReport(text, Date.now());
 }
 

@@ -1,5 +1,7 @@
 import type { CpgEvent } from '../../src/index.ts';
 import { decodeCompressedReportMessage } from '../compat/compressed-report.ts';
+import { DatagramReassembler, MAX_COMPRESSED_KIB } from '../formats/datagrams.ts';
+import { getEventId } from '../formats/event-id.ts';
 import {
   computeDetailsId,
   decodeHistoryMessage,
@@ -9,13 +11,11 @@ import {
   MAX_PEER_REPORT_BYTES,
   splitSendTimeFromReport,
 } from '../formats/peer-messages.ts';
-import { getEventId } from '../model/event.ts';
 import type { ReceivedPeerHistory } from '../model/history-sync.ts';
 import type {
   ExporterCpgGroupStats,
   NodeReportSharedWithPeers,
 } from '../model/peers.ts';
-import { DatagramReassembler, MAX_COMPRESSED_KIB } from './datagrams.ts';
 import type { HistoryDeliveries } from './history-deliveries.ts';
 
 /** A report expires if its sender, which repeats it every five minutes, has hung this long. */

@@ -1,11 +1,11 @@
 import type { CpgEvent } from '../../src/index.ts';
 import type { CpgConnection } from '../corosync/client.ts';
+import { MAX_DATAGRAM_BYTES } from '../formats/datagrams.ts';
 import { encodePeerReport, encodePredictionMessage } from '../formats/peer-messages.ts';
 import type { WirePeerHistory } from '../model/history-sync.ts';
 import type { NodeReportSharedWithPeers, PeerMessageKind } from '../model/peers.ts';
 import { memoizeLast } from '../util/memoize.ts';
 import type { CalmDetector } from './calm-detector.ts';
-import { MAX_DATAGRAM_BYTES } from './datagrams.ts';
 import type { HistoryDeliveries, HistoryItem } from './history-deliveries.ts';
 import {
   buildHistoryDatagrams,

@@ -3,8 +3,10 @@ import { corosyncCollector } from '../../exporter/collectors/corosync.ts';
 import type { RunningCorosyncConfig } from '../../exporter/corosync/config.ts';
 import { runChecks } from '../../exporter/health/run-checks.ts';
 import type { ClusterState } from '../../exporter/health/state.ts';
-import type { ClusterEvent } from '../../exporter/model/event.ts';
-import { CLEAN_SHUTDOWN_MARKER } from '../../exporter/model/legacy-event.ts';
+import {
+  CLEAN_SHUTDOWN_MARKER,
+  type ClusterEvent,
+} from '../../exporter/model/event.ts';
 import type { ResourceManagerState } from '../../exporter/model/service.ts';
 import { VotequorumFlag } from '../../src/index.ts';
 import { buildCluster } from '../support/states.ts';

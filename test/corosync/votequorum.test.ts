@@ -7,7 +7,7 @@ import {
 } from '../../exporter/corosync/votequorum.ts';
 import { getCombinedResourceManagerState } from '../../exporter/health/resource-managers.ts';
 import { runChecks } from '../../exporter/health/run-checks.ts';
-import { CLEAN_SHUTDOWN_MARKER } from '../../exporter/model/legacy-event.ts';
+import { CLEAN_SHUTDOWN_MARKER } from '../../exporter/model/event.ts';
 import { VotequorumFlag as Flag } from '../../src/index.ts';
 import { runCollectorChecks } from '../collectors/run-collector-checks.ts';
 import { buildCluster, buildPacemaker, buildResource } from '../support/states.ts';

@@ -1,5 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { serializePeerReportsV1 } from '../../exporter/compat/state-v1/state.ts';
+import { encodeUnpacedReport } from '../../exporter/compat/unpaced-report.ts';
 import {
   appendSendTimeToReport,
   decodeHistoryMessage,
@@ -12,7 +14,6 @@ import {
   encodeRebootLockMessage,
   MAX_PEER_REPORT_BYTES,
   type RebootLockMessage,
-  serializePeerReportsV1,
   splitSendTimeFromReport,
 } from '../../exporter/formats/peer-messages.ts';
 import {
@@ -187,7 +188,7 @@ test('an oversized report drops its blockers, then its resources, then its pendi
       pendingChanges: [pick('drift')],
       stays: [],
     };
-    const message = encodePeerReport(report, undefined, MAX_PEER_REPORT_BYTES);
+    const message = encodeUnpacedReport(report, undefined, {});
     return Object.keys(JSON.parse(message)).join(' ');
   };
   expect(encodeWithLarge('none')).toBe('quorate notReady losses stays unread');

@@ -1,11 +1,11 @@
 import { afterEach, expect, test, vi } from 'vitest';
+import { getEventId } from '../../exporter/formats/event-id.ts';
 import {
+  CLEAN_SHUTDOWN_MARKER,
   type ClusterEvent,
-  getEventId,
   isClusterEvent,
   logEvent,
 } from '../../exporter/model/event.ts';
-import { CLEAN_SHUTDOWN_MARKER } from '../../exporter/model/legacy-event.ts';
 import { log } from '../../exporter/util/log.ts';
 import { RELEASED_EVENT_IDS } from './released-event-ids.ts';
 

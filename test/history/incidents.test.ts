@@ -1,7 +1,9 @@
 import { expect, test } from 'vitest';
 import { groupEventsIntoIncidents } from '../../exporter/history/incidents.ts';
-import type { ClusterEvent } from '../../exporter/model/event.ts';
-import { CLEAN_SHUTDOWN_MARKER } from '../../exporter/model/legacy-event.ts';
+import {
+  CLEAN_SHUTDOWN_MARKER,
+  type ClusterEvent,
+} from '../../exporter/model/event.ts';
 import type { HaService } from '../../exporter/model/service.ts';
 
 const buildService = (id: string, isUnavailable = false): HaService => ({

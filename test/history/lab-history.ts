@@ -17,8 +17,8 @@ export const readHistoryFile = (lab: Lab, nodeid: number): string =>
 /** Returns the last membership record that a node has stored in its current boot. */
 function readCurrentRecord(lab: Lab, nodeid: number): MembershipRecord | undefined {
   const boot = readFileSync(join(dirname(lab.node(nodeid).stateDir), 'boot'), 'utf8');
-  return parseHistoryFile(readHistoryFile(lab, nodeid)).records.findLast(({ bootId }) =>
-    boot.startsWith(bootId),
+  return parseHistoryFile(readHistoryFile(lab, nodeid), '').records.findLast(
+    ({ bootId }) => boot.startsWith(bootId),
   );
 }
 

@@ -6,7 +6,7 @@ import { decodeCompressedReportMessage } from '../../exporter/compat/compressed-
 import {
   DatagramReassembler,
   splitIntoDatagrams,
-} from '../../exporter/peers/datagrams.ts';
+} from '../../exporter/formats/datagrams.ts';
 import { scaleRuns } from '../support/quick-run.ts';
 
 const SEEDED = { seed: 1, numRuns: scaleRuns(100) };

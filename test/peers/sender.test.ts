@@ -5,9 +5,9 @@ import {
   setSimulatedLinkState,
   simulateLinkPings,
 } from '../../exporter/demo/scenario.ts';
+import { DatagramReassembler } from '../../exporter/formats/datagrams.ts';
 import type { FailoverBlocker } from '../../exporter/model/service.ts';
 import { ClusterMonitor } from '../../exporter/monitor/cluster-monitor.ts';
-import { DatagramReassembler } from '../../exporter/peers/datagrams.ts';
 import { listProblems } from '../support/evaluate.ts';
 import { createScraper } from '../support/expose-text.ts';
 import { slowTest } from '../support/quick-run.ts';

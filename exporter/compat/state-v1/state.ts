@@ -1,7 +1,8 @@
-import { serializePeerReportsV1 } from '../../formats/peer-messages.ts';
+import { toWireReport } from '../../formats/peer-messages.ts';
 import type { ClusterState, HealthCheckSettings } from '../../health/state.ts';
 import { getStatusIfAvailable, isDaemonResponding } from '../../model/component.ts';
-import { isEventListedInStateV1 } from '../../model/legacy-event.ts';
+import type { ClusterEvent } from '../../model/event.ts';
+import type { NodeReportSharedWithPeers } from '../../model/peers.ts';
 import { dedupeByLegacyLabels, serializeLegacyAlert } from '../phrases.ts';
 import { serializeCorosyncStateV1 } from './corosync.ts';
 import { serializeDrbdForApiV1 } from './drbd.ts';
@@ -27,6 +28,27 @@ export function serializeStateV1(state: ClusterState): object {
     alerts: dedupeByLegacyLabels(firing).map(serializeLegacyAlert),
     settings: serializeLegacySettings(state.settings),
   };
+}
+
+/** Whether /api/v1/state may list an event. It has only the kinds that version 0.6.0 had. */
+const isEventListedInStateV1 = ({ kind }: ClusterEvent): boolean =>
+  kind !== 'alert' && kind !== 'evicted';
+
+/**
+ * Maps the peer reports to `views` in /api/v1/state. Membership records are left out,
+ * because `changes` has the events that are derived from them.
+ */
+export function serializePeerReportsV1(
+  reports: Readonly<Record<number, NodeReportSharedWithPeers>>,
+): object {
+  return Object.fromEntries(
+    Object.entries(reports).map(([nodeId, report]) => {
+      const { stays, dryRun, links, paced, steps, ...view } = toWireReport(report);
+      const news = view.news?.filter(isEventListedInStateV1);
+      const hasOnlyNewKinds = news?.length === 0 && view.news?.length !== 0;
+      return [nodeId, { ...view, news: hasOnlyNewKinds ? undefined : news }];
+    }),
+  );
 }
 
 /**

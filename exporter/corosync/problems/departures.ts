@@ -1,5 +1,4 @@
-import type { ClusterEvent } from '../../model/event.ts';
-import { hasCleanShutdownMarker } from '../../model/legacy-event.ts';
+import { type ClusterEvent, hasCleanShutdownMarker } from '../../model/event.ts';
 
 /** Finds the last join or departure of a node. `events` is ordered newest first. */
 const findLastMembershipEvent = (

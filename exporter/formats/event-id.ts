@@ -1,29 +1,21 @@
-// The parts of an event that earlier releases have fixed. Do not reword anything here.
+// The IDs of events, which earlier releases have fixed. Do not reword anything here.
 
-import type {
-  ClusterEvent,
-  CorosyncUnreachableReason,
-  ShutdownAnnouncer,
-} from './event.ts';
+import {
+  type ClusterEvent,
+  type CorosyncUnreachableReason,
+  hasCleanShutdownMarker,
+} from '../model/event.ts';
 
 /**
- * The optional field of a `membership` event that marks it as a clean shutdown. Its key is
- * fixed by the stored and transmitted format of earlier releases.
+ * Returns the ID by which events are deduplicated. It is the same on every exporter that
+ * reports the event, and does not change when a clock is corrected.
  */
-export interface CleanShutdownEventField {
-  readonly goodbye?: ShutdownAnnouncer;
+export function getEventId(event: ClusterEvent): string {
+  const { id, from, time } = event;
+  return (
+    id ?? `${getLegacyEventIdPrefix(event)} ${from?.time ?? time} ${from?.id ?? ''}`
+  );
 }
-
-/** Spread this into a `membership` event if Corosync was stopped cleanly. */
-export const CLEAN_SHUTDOWN_MARKER: CleanShutdownEventField = { goodbye: 'corosync' };
-
-/** Whether a `membership` event says that Corosync was stopped cleanly. */
-export const hasCleanShutdownMarker = (event: CleanShutdownEventField): boolean =>
-  event.goodbye === 'corosync';
-
-/** Whether /api/v1/state may list an event. It has only the kinds that version 0.6.0 had. */
-export const isEventListedInStateV1 = ({ kind }: ClusterEvent): boolean =>
-  kind !== 'alert' && kind !== 'evicted';
 
 const OUTAGE_ID_TEXTS: Readonly<Record<CorosyncUnreachableReason, string>> = {
   stopped: 'Cannot connect to Corosync',
@@ -38,7 +30,7 @@ const OUTAGE_ID_TEXTS: Readonly<Record<CorosyncUnreachableReason, string>> = {
  * stored and sent to peers, so a different text would duplicate events during an upgrade.
  * These texts are never displayed.
  */
-export function getLegacyEventIdPrefix(event: ClusterEvent): string {
+function getLegacyEventIdPrefix(event: ClusterEvent): string {
   const { from } = event;
   switch (event.kind) {
     case 'up':
