@@ -1,7 +1,4 @@
-import {
-  listNodePairLinks,
-  type NodePairLinkStatus,
-} from '../collectors/links/links.ts';
+import type { NodePairLinkStatus } from '../collectors/links/links.ts';
 import {
   describeLinkQualityFault,
   formatRoundTripAsMilliseconds,
@@ -10,11 +7,10 @@ import {
   type LinkFaultLocation,
   locateLinkFault,
 } from '../collectors/links/quality/fault-location.ts';
-import {
-  type DegradedNodePairLink,
-  type LinkQualityFault,
-  type LinkQualityFaultKind,
-  listLinkQualityFaults,
+import type {
+  DegradedNodePairLink,
+  LinkQualityFault,
+  LinkQualityFaultKind,
 } from '../collectors/links/quality/faults.ts';
 import { listConfiguredNodes } from '../corosync/config.ts';
 import type { ClusterState } from '../health/state.ts';
@@ -37,18 +33,22 @@ export interface LinkOverview {
 }
 
 /** Lists the configured links with their state and quality. Empty with a single node. */
-export function listLinkOverviews(state: ClusterState): readonly LinkOverview[] {
+export function listLinkOverviews(
+  state: ClusterState,
+  allPairs: readonly NodePairLinkStatus[],
+  allFaults: readonly LinkQualityFault[],
+): readonly LinkOverview[] {
   const nodes = listConfiguredNodes(state);
   if (nodes.length < 2) return [];
   const numbers = new Set(
     nodes.flatMap(({ links }) => links.map(({ number }) => number)),
   );
-  const pairs = listNodePairLinks(state).filter(({ downLinks }) => downLinks);
+  const pairs = allPairs.filter(({ downLinks }) => downLinks);
   return [...numbers].sort().map((number) => {
     const local = (state.links ?? []).filter(
       (link) => link.number === number && link.connected,
     );
-    const faults = listLinkQualityFaults(state).filter(({ link }) => link === number);
+    const faults = allFaults.filter(({ link }) => link === number);
     return {
       number,
       ...(state.links?.length && pairs.length > 0

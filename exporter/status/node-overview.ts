@@ -1,6 +1,5 @@
 import { isIP } from 'node:net';
 import type { ClusterState } from '../health/state.ts';
-import type { ResourceManagerState } from '../model/service.ts';
 import { groupBy } from '../util/group-by.ts';
 
 /**
@@ -42,10 +41,8 @@ const STATE_TEXTS: Readonly<Record<NodeMembershipState, string>> = {
 };
 
 /** Lists the nodes in corosync.conf, with their state and their services. */
-export function listNodeOverviews(
-  state: ClusterState,
-  { services, nodes: managedNodes }: ResourceManagerState,
-): NodeOverview[] {
+export function listNodeOverviews(state: ClusterState): NodeOverview[] {
+  const { services, nodes: managedNodes } = state.manager;
   const nodes = state.configuration?.nodes ?? [];
   const domain = findCommonDomain(nodes.map(({ name }) => name));
   const placements = groupBy(

@@ -3,7 +3,6 @@ import {
   type FailoverReadiness,
   type HaService,
   type HaServiceStatus,
-  type ResourceManagerState,
   sortServicesWorstFirst,
 } from '../model/service.ts';
 import { groupBy } from '../util/group-by.ts';
@@ -36,11 +35,8 @@ export interface ServiceOverview {
 }
 
 /** Lists the services with their state and their failover readiness, the worst first. */
-export function listServiceOverviews(
-  state: ClusterState,
-  manager: ResourceManagerState,
-): readonly ServiceOverview[] {
-  const { services, ignoresQuorum } = manager;
+export function listServiceOverviews(state: ClusterState): readonly ServiceOverview[] {
+  const { services, ignoresQuorum } = state.manager;
   const lacksQuorum = state.quorum?.quorate === false && !ignoresQuorum;
   const overviews = sortServicesWorstFirst(
     lacksQuorum ? services.map(limitToPartition) : services,

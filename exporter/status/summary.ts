@@ -9,8 +9,6 @@ import type { Severity } from '../model/check.ts';
 import type { Problem } from '../model/problem.ts';
 import type { ResourceManagerState } from '../model/service.ts';
 import { pluralize } from '../util/text.ts';
-import { removeSshToLocalNode } from './local-commands.ts';
-import { listDisplayedProblems } from './problems.ts';
 
 /** The headline and the problems at the top of the status page and of the `status` command. */
 export interface HealthSummary {
@@ -37,10 +35,8 @@ const LEVELS: Readonly<Record<Severity, HealthSummary['level']>> = {
 /** Summarizes the current problems and the quorum in a headline and a few sentences. */
 export function summarizeHealth(
   state: ClusterState,
-  manager: ResourceManagerState,
-  allProblems: readonly Problem[] = listDisplayedProblems(state),
+  problems: readonly Problem[],
 ): HealthSummary {
-  const problems = removeSshToLocalNode(allProblems, state);
   const messages = groupProblemsIntoMessages(
     problems.filter(({ check }) => !check.reportsPastEvent),
   );
@@ -55,7 +51,9 @@ export function summarizeHealth(
         'All nodes are online.',
       describeQuorum(state),
       // An informational problem can qualify this, such as guests that are not in HA.
-      messages.length === 0 && canAllFailOver(manager) && 'All services can fail over.',
+      messages.length === 0 &&
+        canAllFailOver(state.manager) &&
+        'All services can fail over.',
     ];
     return {
       level: 'good',

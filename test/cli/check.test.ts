@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { buildNagiosCheckResult } from '../../exporter/cli/check/check.ts';
 import { formatNagiosOutput } from '../../exporter/cli/check/plugin-output.ts';
-import { listCurrentProblems } from '../../exporter/cli/current-problems.ts';
 import type { ClusterState } from '../../exporter/health/state.ts';
 import type { Alert } from '../../exporter/model/problem.ts';
+import { listCurrentProblems } from '../../exporter/status/problems.ts';
 import { evaluate, listProblems } from '../support/evaluate.ts';
 import {
   buildCluster,
@@ -136,8 +136,8 @@ describe('alert states', () => {
     expect(getFirstLine(checkNow(alone))).toBe('OK - no firing alerts');
     const joined = { ...alone, peerGroupStats: {} } as ClusterState;
     expect(getFirstLine(checkNow(joined))).toBe('OK - no firing alerts');
-    expect(listCurrentProblems(alone)).toEqual([]);
-    expect(listCurrentProblems(joined)).toMatchObject([
+    expect(listCurrentProblems(evaluate(alone))).toEqual([]);
+    expect(listCurrentProblems(evaluate(joined))).toMatchObject([
       { check: { id: 'PacemakerFailoverUnknown' } },
     ]);
   });

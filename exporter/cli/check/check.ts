@@ -15,10 +15,10 @@ import {
 } from '../../model/problem.ts';
 import { formatUnknownNodeError } from '../../reboot/blockers.ts';
 import { removeSshToLocalNode } from '../../status/local-commands.ts';
+import { listCurrentProblems } from '../../status/problems.ts';
 import { formatList } from '../../util/text.ts';
 import { HOUR_SECONDS, MINUTE_SECONDS } from '../../util/time.ts';
 import type { ControlSocketFailure } from '../control-socket.ts';
-import { listCurrentProblems } from '../current-problems.ts';
 import { type CheckJsonV1, createCheckErrorJsonV1 } from './json-v1.ts';
 import { createNodeProblemFilter } from './node-problems.ts';
 import {

@@ -8,7 +8,7 @@ import {
   COROSYNC_UNREACHABLE_DESCRIPTIONS,
   type CorosyncUnreachableReason,
 } from '../../model/event.ts';
-import { listCurrentProblems } from '../current-problems.ts';
+import { listCurrentProblems } from '../../status/problems.ts';
 
 /** The name of the exporter's systemd unit, user and group. */
 export const EXPORTER_SERVICE_NAME = 'corosync-exporter';

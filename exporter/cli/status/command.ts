@@ -49,7 +49,7 @@ export async function runStatusCommand(
       `Cannot read the status: ${answer.failure.cause}. Corosync also refuses access to this user. Next step: ${answer.failure.command}`,
     );
   const { serializeStatusV1 } = await import('../../http/api/status-v1.ts');
-  const { listCurrentProblems } = await import('../current-problems.ts');
+  const { listCurrentProblems } = await import('../../status/problems.ts');
   print({
     ...serializeStatusV1(state, listCurrentProblems(state)),
     exporterUnreachable: answer && {

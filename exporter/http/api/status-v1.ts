@@ -1,18 +1,13 @@
-import { findSingleLinkHint } from '../../collectors/links/quality/single-link-hint.ts';
 import { countSpareVotes } from '../../corosync/votequorum.ts';
 import type { ClusterState } from '../../health/state.ts';
 import type { Problem } from '../../model/problem.ts';
 import {
   formatLinkMeasurements,
   type LinkOverview,
-  listLinkOverviews,
 } from '../../status/link-overview.ts';
-import { listNodeOverviews, type NodeOverview } from '../../status/node-overview.ts';
-import {
-  listServiceOverviews,
-  type ServiceOverview,
-} from '../../status/service-overview.ts';
-import { summarizeHealth } from '../../status/summary.ts';
+import type { NodeOverview } from '../../status/node-overview.ts';
+import type { ServiceOverview } from '../../status/service-overview.ts';
+import { buildClusterView } from '../../status/view.ts';
 import {
   type FailingCheckJsonV1,
   serializeFailingChecksV1,
@@ -133,27 +128,23 @@ export function serializeStatusV1(
   state: ClusterState,
   problems?: readonly Problem[],
 ): StatusJsonV1 {
-  const { manager } = state;
-  const { level, title, text, worst, otherProblems, pastProblems } = summarizeHealth(
-    state,
-    manager,
-    problems,
-  );
+  const view = buildClusterView(state, problems);
+  const { level, title, text, worst, otherProblems, pastProblems } = view.summary;
   return {
     ...serializeReportOriginV1(state),
     health: { level: PUBLIC_LEVELS[level], summary: title, detail: text || undefined },
     quorum: serializeQuorum(state),
-    nodes: listNodeOverviews(state, manager).map(serializeNode),
-    links: listLinkOverviews(state).map(serializeLink),
-    linkHint: findSingleLinkHint(state),
-    services: listServiceOverviews(state, manager).map(serializeService),
+    nodes: view.nodes.map(serializeNode),
+    links: view.links.map(serializeLink),
+    linkHint: view.linkHint,
+    services: view.services.map(serializeService),
     checks: serializeFailingChecksV1(
       worst ? [worst, ...otherProblems] : otherProblems,
       state.alerts,
     ),
     pastChecks: serializeFailingChecksV1(pastProblems, state.alerts),
     rebootLock: serializeRebootLock(state),
-    watchdog: manager.watchdog,
+    watchdog: view.watchdog,
   };
 }
 

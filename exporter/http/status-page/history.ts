@@ -8,7 +8,6 @@ import {
 } from '../../history/incidents.ts';
 import { getStatusIfAvailable } from '../../model/component.ts';
 import { formatDuration } from '../../model/event.ts';
-import type { ResourceManagerState } from '../../model/service.ts';
 import { type Html, html } from './html.ts';
 
 const MAX_INCIDENTS = 10;
@@ -36,11 +35,10 @@ export const parseHistoryExpansion = ({
 /** Renders the most recent incidents. Only the requested one, or else the worst one, is open. */
 export function renderHistory(
   state: ClusterState,
-  manager: ResourceManagerState,
   { showsAllIncidents, completeIncidentAt = NaN }: HistoryExpansion,
 ): Html {
   const { time, historyStartedAt, pacemaker } = state;
-  const all = groupEventsIntoIncidents(state, manager);
+  const all = groupEventsIntoIncidents(state, state.manager);
   const complete = findIncidentAt(all, completeIncidentAt);
   const shown = all.filter(
     (incident, i) => showsAllIncidents || i < MAX_INCIDENTS || incident === complete,

@@ -1,19 +1,12 @@
 import { createHash } from 'node:crypto';
-import { listNodePairLinks } from '../../collectors/links/links.ts';
-import { listLinkQualityFaults } from '../../collectors/links/quality/faults.ts';
-import { findSingleLinkHint } from '../../collectors/links/quality/single-link-hint.ts';
 import { DEFAULT_METRICS_PATH } from '../../config/settings.ts';
 import { getLocalNodeName } from '../../corosync/config.ts';
 import type { ClusterState } from '../../health/state.ts';
-import type { ResourceManagerState } from '../../model/service.ts';
 import {
   formatLinkMeasurements,
   type LinkOverview,
-  listLinkOverviews,
 } from '../../status/link-overview.ts';
-import { listNodeOverviews } from '../../status/node-overview.ts';
-import { listServiceOverviews } from '../../status/service-overview.ts';
-import { summarizeHealth } from '../../status/summary.ts';
+import { buildClusterView, type ClusterView } from '../../status/view.ts';
 import { REFRESH_SCRIPT, STYLE_SHEET } from './assets.ts';
 import { formatTimeOfDay, type HistoryExpansion, renderHistory } from './history.ts';
 import { Html, html } from './html.ts';
@@ -42,8 +35,8 @@ export function renderPage(
   metricsPath = DEFAULT_METRICS_PATH,
   historyExpansion: HistoryExpansion = {},
 ): string {
-  const { manager } = state;
-  const summary = summarizeHealth(state, manager);
+  const view = buildClusterView(state);
+  const { summary, nodes, services } = view;
   const clusterName = state.configuration?.clusterName || 'Corosync';
   // The links are relative, so that they work behind a reverse proxy.
   return html`<!doctype html>
@@ -59,10 +52,10 @@ export function renderPage(
 <main>
 ${renderHeader(clusterName, state)}
 ${renderHealthSummary(summary)}
-${renderCluster(state, manager, summary.title)}
-${renderDetails(state, manager)}
-<div>${manager.services.length > 0 && renderServices(listServiceOverviews(state, manager))}</div>
-${renderHistory(state, manager, historyExpansion)}
+<div id="cluster">${nodes.length > 0 && renderTopology(view)}</div>
+${renderDetails(state, view)}
+<div>${services.length > 0 && renderServices(services)}</div>
+${renderHistory(state, historyExpansion)}
 <footer><a href="${metricsPath.slice(1)}">Metrics</a> <a href="api/v1/status">Status as JSON</a> <a href="api/v1/history">History as JSON</a></footer>
 </main>
 <script>${new Html(REFRESH_SCRIPT)}</script>
@@ -78,26 +71,17 @@ function renderHeader(clusterName: string, state: ClusterState): Html {
   }</header>`;
 }
 
-function renderCluster(
-  state: ClusterState,
-  manager: ResourceManagerState,
-  title: string,
+function renderDetails(
+  { votes }: ClusterState,
+  { links, linkHint, watchdog }: ClusterView,
 ): Html {
-  const nodes = listNodeOverviews(state, manager);
-  const altText = `${nodes.length} nodes. ${title}`;
-  return html`<div id="cluster">${nodes.length > 0 && renderTopology(nodes, listNodePairLinks(state), listLinkQualityFaults(state), altText)}</div>`;
-}
-
-function renderDetails(state: ClusterState, { watchdog }: ResourceManagerState): Html {
-  const { votes } = state;
-  const hint = findSingleLinkHint(state);
   return html`<section id="details"><dl><dt>Votes</dt><dd>${
     votes
       ? `${votes.totalVotes} of ${votes.nodeExpectedVotes}, ${votes.quorum} needed for quorum`
       : 'unknown'
   }</dd>
-${listLinkOverviews(state).map(renderLink)}
-${hint && html`<dt>Hint</dt><dd>${hint}</dd>`}
+${links.map(renderLink)}
+${linkHint && html`<dt>Hint</dt><dd>${linkHint}</dd>`}
 ${watchdog && html`<dt>Watchdog</dt><dd>${watchdog}</dd>`}</dl></section>`;
 }
 

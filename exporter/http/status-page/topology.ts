@@ -5,6 +5,7 @@ import type {
   LinkQualityFaultKind,
 } from '../../collectors/links/quality/faults.ts';
 import type { NodeOverview } from '../../status/node-overview.ts';
+import type { ClusterView } from '../../status/view.ts';
 import { pluralize } from '../../util/text.ts';
 import { type Html, html } from './html.ts';
 import { renderTopologyLegend } from './legend.ts';
@@ -46,12 +47,12 @@ interface Line {
 }
 
 /** Renders the nodes and the links between each pair as SVG, or as a list in a large cluster. */
-export function renderTopology(
-  nodes: readonly NodeOverview[],
-  pairs: readonly NodePairLinkStatus[],
-  faults: readonly LinkQualityFault[],
-  altText: string,
-): Html {
+export function renderTopology({
+  summary,
+  nodes,
+  nodePairs,
+  linkFaults,
+}: ClusterView): Html {
   const nodeSymbols = nodes.map(chooseNodeSymbol);
   if (
     nodes.length > MAX_DRAWN_NODES ||
@@ -64,11 +65,11 @@ export function renderTopology(
   const maxY = Math.max(...[...positions.values()].map(([, y]) => y));
   const labelHeight = nodes.some(describeNode) ? 56 : 30;
   // Faulty links are drawn last, so that healthy ones do not cover them.
-  const lines = pairs
-    .map((pair) => describeLine(pair, faults))
+  const lines = nodePairs
+    .map((pair) => describeLine(pair, linkFaults))
     .sort((a, b) => Number(a.symbol !== 'up') - Number(b.symbol !== 'up'));
   const labeled = lines.filter(({ label }) => label);
-  return html`<svg viewBox="0 0 ${WIDTH} ${maxY + NODE_CIRCLE_RADIUS + labelHeight}" role="img" aria-label="${altText}">
+  return html`<svg viewBox="0 0 ${WIDTH} ${maxY + NODE_CIRCLE_RADIUS + labelHeight}" role="img" aria-label="${nodes.length} nodes. ${summary.title}">
 ${lines.map(({ pair, symbol, tooltip }) => html`<g><title>${tooltip}</title>${drawLinkSymbol(symbol, locate(pair.from), locate(pair.to))}</g>`)}
 ${labeled.length <= MAX_LABELED_LINES && labeled.map(({ pair, label }) => drawLineLabel(label, locate(pair.from), locate(pair.to)))}
 ${nodes.map((node) => drawNode(node, locate(node)))}</svg>

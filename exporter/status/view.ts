@@ -1,0 +1,54 @@
+import {
+  listNodePairLinks,
+  type NodePairLinkStatus,
+} from '../collectors/links/links.ts';
+import {
+  type LinkQualityFault,
+  listLinkQualityFaults,
+} from '../collectors/links/quality/faults.ts';
+import { findSingleLinkHint } from '../collectors/links/quality/single-link-hint.ts';
+import type { ClusterState } from '../health/state.ts';
+import type { Problem } from '../model/problem.ts';
+import { type LinkOverview, listLinkOverviews } from './link-overview.ts';
+import { removeSshToLocalNode } from './local-commands.ts';
+import { listNodeOverviews, type NodeOverview } from './node-overview.ts';
+import { listDisplayedProblems } from './problems.ts';
+import { listServiceOverviews, type ServiceOverview } from './service-overview.ts';
+import { type HealthSummary, summarizeHealth } from './summary.ts';
+
+/** What the status page, the `status` command and /api/v1/status say about the cluster. */
+export interface ClusterView {
+  readonly summary: HealthSummary;
+  readonly nodes: readonly NodeOverview[];
+  readonly links: readonly LinkOverview[];
+  readonly nodePairs: readonly NodePairLinkStatus[];
+  readonly linkFaults: readonly LinkQualityFault[];
+  /** Advice on the network design, if Corosync has only one link. */
+  readonly linkHint: string | undefined;
+  /** The services, the worst first. */
+  readonly services: readonly ServiceOverview[];
+  /** What the local watchdog does without quorum. */
+  readonly watchdog: string | undefined;
+}
+
+/** Builds the view of a cluster state. `problems` replaces the state's own list of problems. */
+export function buildClusterView(
+  state: ClusterState,
+  problems: readonly Problem[] = removeSshToLocalNode(
+    listDisplayedProblems(state),
+    state,
+  ),
+): ClusterView {
+  const nodePairs = listNodePairLinks(state);
+  const linkFaults = listLinkQualityFaults(state);
+  return {
+    summary: summarizeHealth(state, problems),
+    nodes: listNodeOverviews(state),
+    links: listLinkOverviews(state, nodePairs, linkFaults),
+    nodePairs,
+    linkFaults,
+    linkHint: findSingleLinkHint(state),
+    services: listServiceOverviews(state),
+    watchdog: state.manager.watchdog,
+  };
+}
