@@ -1,4 +1,5 @@
 import type { CheckInputReaders } from '../corosync/check-inputs.ts';
+import type { CorosyncDetailReaderFactory } from '../corosync/detail-reader.ts';
 import type { CorosyncState } from '../corosync/state.ts';
 import type { CheckDefinition } from '../model/check.ts';
 import type { ComponentReading } from '../model/component.ts';
@@ -28,6 +29,8 @@ export interface Collector<State extends CorosyncState = CorosyncState> {
    * collector has none, because Corosync is read before all other components.
    */
   createReader?(options: ComponentStatusReaderOptions): ComponentStatusReader<State>;
+  /** The reads that this collector adds to each snapshot of the local Corosync. */
+  readonly corosyncReaders?: readonly CorosyncDetailReaderFactory[];
   /**
    * Finds out whether the component runs, without its helper, for when the collector is
    * disabled.

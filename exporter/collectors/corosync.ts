@@ -11,11 +11,14 @@ import type { Collector } from './collector.ts';
 import { configCheckInputs } from './config/check-inputs.ts';
 import * as configChecks from './config/checks.ts';
 import { configMetrics } from './config/metrics.ts';
+import { createConfigDriftReader } from './config/reader.ts';
 import * as cpgChecks from './cpg/checks.ts';
 import { cpgMetrics } from './cpg/metrics.ts';
+import { createCpgReader } from './cpg/reader.ts';
 import { linkCheckInputs } from './links/check-inputs.ts';
 import * as linkChecks from './links/checks.ts';
 import { networkMetrics } from './links/metrics.ts';
+import { createLinkReader } from './links/reader.ts';
 
 /** Provides the metrics and health checks of Corosync, its links, CPG groups and configuration. */
 export const corosyncCollector: Collector = {
@@ -30,6 +33,7 @@ export const corosyncCollector: Collector = {
     ...configMetrics,
     ...rebootLockMetrics,
   ],
+  corosyncReaders: [createLinkReader, createCpgReader, createConfigDriftReader],
   discoverMetrics: defineMetricsForStatsMapKeys,
   checks: [coreChecks, linkChecks, cpgChecks, configChecks]
     .flatMap((module) => listCheckDefinitionsInModule(module))

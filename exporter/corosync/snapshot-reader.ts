@@ -1,17 +1,4 @@
-import {
-  type CmapValue,
-  CsError,
-  VotequorumFlag,
-  type VotequorumInfo,
-} from '../../src/index.ts';
-import { readPendingChanges } from '../collectors/config/pending-changes-reader.ts';
-import { findDlmLockspacesNotJoinedByNode } from '../collectors/cpg/dlm-lockspaces.ts';
-import { CpgGroupReader } from '../collectors/cpg/group-reader.ts';
-import { readLocalInterfacesOfLinks } from '../collectors/links/link-interfaces.ts';
-import { KnetLinkReader } from '../collectors/links/links.ts';
-import { NetworkIsolationCounter } from '../collectors/links/quality/isolation-counter.ts';
-import { LinkQualitySampler } from '../collectors/links/quality/sampler.ts';
-import { readCorosync2Totem, TotemStatsReader } from '../collectors/links/totem.ts';
+import { CsError, VotequorumFlag, type VotequorumInfo } from '../../src/index.ts';
 import type { ClusterEvent, CorosyncUnreachableReason } from '../model/event.ts';
 import type { Node } from '../model/node.ts';
 import type { DuplicateNodeIdState, PeerExportersState } from '../model/peers.ts';
@@ -23,22 +10,25 @@ import {
   withTimeoutExcludingOwnDelay,
 } from '../util/deadline.ts';
 import type { NamedStepExceptionGuard } from '../util/exception-guard.ts';
-import { memoizeLast } from '../util/memoize.ts';
 import type { CorosyncFileAccess, VotequorumConnection } from './client.ts';
-import type { RunningCmapSettings } from './config.ts';
 import { CorosyncConfigReader } from './config-reader.ts';
+import type {
+  CorosyncDetailContext,
+  CorosyncDetailReader,
+  CorosyncDetailReaderFactory,
+  CorosyncDetails,
+} from './detail-reader.ts';
 import { CorosyncLivenessTracker } from './liveness.ts';
 import { MembershipTracker } from './membership.ts';
 import type { CorosyncSession, CorosyncSessionListener } from './session.ts';
 import type { CorosyncState } from './state.ts';
-import { CmapStatsReader, readStatsMatchingPattern } from './stats.ts';
+import { readStatsMatchingPattern } from './stats.ts';
 import { hasVotequorumFlag } from './votequorum.ts';
 
 const PROBE_TIMEOUT_MS = 1_000;
 const DETAIL_TIMEOUT_MS = 2_000;
 /** The time that the details get even if the deadline of the read has already passed. */
 const MIN_DETAIL_WAIT_MS = 200;
-const DRIFT_CHECK_INTERVAL_MS = 60_000;
 /** Counts the shutdown announcements (`corosync-cfgtool -H`) that Corosync has received. */
 const SHUTDOWN_COUNT_KEY = 'runtime.services.cfg.2.rx';
 
@@ -93,6 +83,8 @@ export interface CorosyncSnapshotReaderOptions {
   readonly session: CorosyncSession;
   readonly files: CorosyncFileAccess;
   readonly listener: CorosyncChangeListener;
+  /** The reads that the collectors add to each snapshot. */
+  readonly detailReaders: readonly CorosyncDetailReaderFactory[];
   /** Catches exceptions in the handling of quorum events. */
   readonly guard: NamedStepExceptionGuard;
   /** Selects additional keys of the stats map. */
@@ -112,9 +104,8 @@ interface ProbeResponse {
   readonly totalVotesAtPeer?: number;
 }
 
-type Details = Partial<LocalCorosyncSnapshot>;
 type DetailResult =
-  | { readonly details: Details | undefined }
+  | { readonly details: CorosyncDetails | undefined }
   | { readonly error: unknown };
 
 /**
@@ -126,14 +117,8 @@ export class CorosyncSnapshotReader {
   readonly #session: CorosyncSession;
   readonly #liveness: CorosyncLivenessTracker;
   readonly #membership: MembershipTracker;
-  readonly #links: KnetLinkReader;
-  readonly #linkQuality = new LinkQualitySampler();
-  readonly #isolations = new NetworkIsolationCounter();
-  readonly #totem: TotemStatsReader;
   readonly #config = new CorosyncConfigReader();
-  readonly #groups = new CpgGroupReader();
-  /** The last values that Corosync has announced for tracked keys of the stats map. */
-  readonly #trackedStats = new Map<string, CmapValue | undefined>();
+  readonly #detailReaders: readonly CorosyncDetailReader[];
   #localId: number | undefined;
   /** Whether the quorum device voted for this node at the last probe. */
   #isDeviceVoting: boolean | undefined;
@@ -152,37 +137,7 @@ export class CorosyncSnapshotReader {
    * The tasks that read the optional parts of a snapshot, such as links, CPG groups and
    * files. Each has its own deadline, so a slow one does not lose the others' results.
    */
-  readonly #detailTasks = [
-    createDetailTask(() => this.#readLinksAndTotem()),
-    createDetailTask(() => this.#readGroups()),
-    createDetailTask(() => this.#joinLockGroup()),
-    createDetailTask(() => this.#readDlmLockspaces()),
-    createDetailTask(() => this.#readFiles()),
-    createDetailTask(() => this.#readSelectedStats()),
-  ];
-  /**
-   * Lists the changes on disk that would take effect at a restart, such as edits to
-   * corosync.conf. The result is cached until the running configuration or votequorum's flags
-   * change, or the caller passes a new `_interval` to make it expire.
-   */
-  readonly #readPendingChanges = memoizeLast(
-    (running: RunningCmapSettings, flags: number | undefined, _interval: number) =>
-      readPendingChanges(this.#options.files, running, {
-        flags,
-        localId: this.#localId,
-      }),
-  );
-  /** Looks up the links' interfaces, and caches them in the same way. */
-  readonly #readLinkInterfaces = memoizeLast(
-    (
-      { value }: RunningCmapSettings,
-      localId: number | undefined,
-      _interval: number,
-    ) => {
-      const { network } = this.#options.files;
-      return network ? readLocalInterfacesOfLinks(network, value.nodes, localId) : [];
-    },
-  );
+  readonly #detailTasks: readonly TaskWithDeadline<DetailResult>[];
 
   constructor(options: CorosyncSnapshotReaderOptions) {
     const { session, listener } = options;
@@ -195,11 +150,24 @@ export class CorosyncSnapshotReader {
       { enter: (rings) => listener.onRings(rings) },
       (event) => listener.onQuorumChange(event),
     );
-    this.#links = new KnetLinkReader((event) => listener.onEvent(event));
-    this.#totem = new TotemStatsReader((pause) =>
-      listener.onEvent({ kind: 'pause', ...pause }),
-    );
     session.subscribe(this.#createSessionListener());
+    const context: CorosyncDetailContext = {
+      session,
+      files: options.files,
+      config: this.#config,
+      membership: this.#membership,
+      getLocalId: () => this.#localId,
+      getVotequorumFlags: () =>
+        this.#membership.hasProvider ? this.#flags : undefined,
+      onEvent: (event) => listener.onEvent(event),
+    };
+    this.#detailReaders = options.detailReaders.map((create) => create(context));
+    this.#detailTasks = [
+      ...this.#detailReaders.flatMap(({ reads }) => reads),
+      () => this.#joinLockGroup(),
+      () => this.#checkStateDir(),
+      () => this.#readSelectedStats(),
+    ].map(createDetailTask);
   }
 
   /** When the last read started, on the monotonic clock. */
@@ -209,10 +177,9 @@ export class CorosyncSnapshotReader {
 
   /** Whether Corosync has announced a change of configuration or links since it was read. */
   get hasUnreadChanges(): boolean {
-    const { cmap, stats } = this.#session;
     return (
-      (cmap.connected && !this.#config.isCurrent) ||
-      (stats.connected && this.#links.isStale)
+      (this.#session.cmap.connected && !this.#config.isCurrent) ||
+      this.#detailReaders.some((reader) => reader.hasUnreadChanges?.())
     );
   }
 
@@ -251,7 +218,7 @@ export class CorosyncSnapshotReader {
     const response = this.#liveness.outage ? undefined : probed;
     const syncing = response !== undefined && (wasSyncing || this.#isSyncing);
     if (syncing) this.#session.abortStalledRequests();
-    const details: Details = {};
+    const details: CorosyncDetails = {};
     const errors: unknown[] = [];
     for (const result of results) {
       if ('error' in result) errors.push(result.error);
@@ -274,8 +241,6 @@ export class CorosyncSnapshotReader {
     return {
       onQuorumConnected: (hasProvider) => {
         this.#membership.handleReconnect(this.#localId, hasProvider);
-        this.#linkQuality.reset();
-        this.#isolations.reset();
       },
       onQuorumEvent: (event) => {
         this.#options.guard.run(event.kind, () => this.#membership.handle(event));
@@ -284,18 +249,8 @@ export class CorosyncSnapshotReader {
       },
       // Corosync might be running again before the next probe.
       onQuorumDisconnected: () => this.#liveness.recordProbe('stopped'),
-      onCpgConnected: () => this.#groups.invalidateGroupList(),
-      onPeerGroupEvent: ({ kind }) => {
-        // The exporters' own group is listed only after this event.
-        if (kind === 'confchg') this.#groups.invalidateGroupList();
-      },
       onCmapConnected: () => this.#config.reset(),
       onConfigChange: () => this.#config.invalidate(),
-      onStatsConnected: () => this.#trackedStats.clear(),
-      onStatsChange: ({ key, value }) => {
-        this.#trackedStats.set(key, value);
-        if (key.startsWith('stats.knet.')) this.#links.isStale = true;
-      },
     };
   }
 
@@ -387,25 +342,6 @@ export class CorosyncSnapshotReader {
     }));
   }
 
-  async #readLinksAndTotem(): Promise<Details | undefined> {
-    const { stats, cmap } = this.#session;
-    const others = this.#config.value?.nodes.filter(({ id }) => id !== this.#localId);
-    const details = await stats.use(async (connection) => {
-      const map = new CmapStatsReader(connection, this.#trackedStats);
-      const statuses = await this.#links.read(map, others ?? []);
-      const links = await this.#linkQuality.measure(map, statuses, this.#membership);
-      const totem = await this.#totem.read(map);
-      const networkIsolationCount = this.#isolations.update(
-        links,
-        this.#membership,
-        this.#totem.schedulingDelayCount,
-      );
-      return { links, networkIsolationCount, ...totem };
-    });
-    // Corosync 2 has no stats map.
-    return stats.connected ? details : cmap.use(readCorosync2Totem);
-  }
-
   /**
    * Joins the CPG group of the reboot lock, if `cpg.join` is on. Joining is a request to
    * Corosync, so it has to wait until no membership change is in progress.
@@ -414,39 +350,15 @@ export class CorosyncSnapshotReader {
     if (this.#session.joinsGroups) await this.#session.lockGroup.connect();
   }
 
-  async #readGroups(): Promise<Details> {
-    const { cpg } = this.#session;
-    return { groups: await cpg.use((each) => this.#groups.read(each, this.#localId)) };
-  }
-
-  async #readDlmLockspaces(): Promise<Details | undefined> {
-    const lockspaces = this.#options.files.listDlmLockspaces();
-    const localId = this.#localId;
-    if (lockspaces.length === 0) return { uncontrolledDlmLockspaces: [] };
-    if (localId === undefined) return undefined;
+  async #checkStateDir(): Promise<CorosyncDetails | undefined> {
+    const { value, running } = this.#config;
+    if (!value || !running) return undefined;
     return {
-      uncontrolledDlmLockspaces: await this.#session.cpg.use((cpg) =>
-        findDlmLockspacesNotJoinedByNode(cpg, lockspaces, localId),
-      ),
+      isStateDirWritable: await this.#options.files.isStateDirWritable(value.stateDir),
     };
   }
 
-  async #readFiles(): Promise<Details | undefined> {
-    const { value: configuration, running } = this.#config;
-    if (!configuration || !running) return undefined;
-    const isStateDirWritable = await this.#options.files.isStateDirWritable(
-      configuration.stateDir,
-    );
-    const interval = Math.floor(performance.now() / DRIFT_CHECK_INTERVAL_MS);
-    const flags = this.#membership.hasProvider ? this.#flags : undefined;
-    return {
-      isStateDirWritable,
-      linkInterfaces: this.#readLinkInterfaces(running, this.#localId, interval),
-      ...(await this.#readPendingChanges(running, flags, interval)),
-    };
-  }
-
-  async #readSelectedStats(): Promise<Details | undefined> {
+  async #readSelectedStats(): Promise<CorosyncDetails | undefined> {
     const { statsPattern } = this.#options;
     if (!statsPattern) return undefined;
     return {
@@ -459,7 +371,7 @@ export class CorosyncSnapshotReader {
   #buildSnapshot(
     response: ProbeResponse | undefined,
     syncing: boolean,
-    details: Details,
+    details: CorosyncDetails,
   ): LocalCorosyncSnapshot {
     const up = response !== undefined;
     const isStable = up && !syncing;
@@ -467,6 +379,9 @@ export class CorosyncSnapshotReader {
     const refusal = this.#session.connectErrorCodes
       .map((code) => OUTAGE_BY_ERROR_CODE.get(code))
       .find((outage) => outage !== undefined);
+    const counters: CorosyncDetails = {};
+    for (const reader of this.#detailReaders)
+      Object.assign(counters, reader.getCounters?.());
     return {
       time: Date.now(),
       simulated: this.#options.simulated,
@@ -486,8 +401,9 @@ export class CorosyncSnapshotReader {
         isStable && this.#isMembershipKnown,
       ),
       membershipStats: this.#countJoinsAndLeaves(),
+      schedulingDelayCount: 0,
       ...(isStable && details),
-      schedulingDelayCount: this.#totem.schedulingDelayCount,
+      ...counters,
     };
   }
 
@@ -510,7 +426,7 @@ export class CorosyncSnapshotReader {
  * an exception as a result instead of throwing it.
  */
 function createDetailTask(
-  read: () => Promise<Details | undefined>,
+  read: () => Promise<CorosyncDetails | undefined>,
 ): TaskWithDeadline<DetailResult> {
   return withDeadline<DetailResult>(DETAIL_TIMEOUT_MS, () =>
     read().then(

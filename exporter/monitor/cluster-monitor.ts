@@ -118,6 +118,7 @@ export class ClusterMonitor {
     this.#corosync = new CorosyncSnapshotReader({
       session,
       files: options.corosync,
+      detailReaders: collectors.flatMap(({ corosyncReaders = [] }) => corosyncReaders),
       guard: this.#corosyncGuard,
       statsPattern: options.statsPattern,
       simulated: options.simulated ?? false,

@@ -47,8 +47,6 @@ const translators = ['formats', 'compat'];
 
 /** The files that still import from a higher layer. Do not add any. */
 const exceptions = [
-  // The reads.
-  'exporter/corosync/snapshot-reader.ts',
   // The reboots.
   'exporter/reboot/approver.ts',
 ];

@@ -1,0 +1,88 @@
+import type { CmapValue } from '../../../src/index.ts';
+import type { RunningCmapSettings } from '../../corosync/config.ts';
+import type {
+  CorosyncDetailContext,
+  CorosyncDetailReader,
+  CorosyncDetails,
+} from '../../corosync/detail-reader.ts';
+import { CmapStatsReader } from '../../corosync/stats.ts';
+import { memoizeLast } from '../../util/memoize.ts';
+import { readLocalInterfacesOfLinks } from './link-interfaces.ts';
+import { KnetLinkReader } from './links.ts';
+import { NetworkIsolationCounter } from './quality/isolation-counter.ts';
+import { LinkQualitySampler } from './quality/sampler.ts';
+import { readCorosync2Totem, TotemStatsReader } from './totem.ts';
+
+const INTERFACE_CHECK_INTERVAL_MS = 60_000;
+
+/** Creates the reader of the knet links, their interfaces, and the totem statistics. */
+export function createLinkReader({
+  session,
+  files,
+  config,
+  membership,
+  getLocalId,
+  onEvent,
+}: CorosyncDetailContext): CorosyncDetailReader {
+  const linkReader = new KnetLinkReader(onEvent);
+  const linkQuality = new LinkQualitySampler();
+  const isolations = new NetworkIsolationCounter();
+  const totemReader = new TotemStatsReader((pause) =>
+    onEvent({ kind: 'pause', ...pause }),
+  );
+  /** The last values that Corosync has announced for tracked keys of the stats map. */
+  const trackedStats = new Map<string, CmapValue | undefined>();
+  session.subscribe({
+    onQuorumConnected: () => {
+      linkQuality.reset();
+      isolations.reset();
+    },
+    onStatsConnected: () => trackedStats.clear(),
+    onStatsChange: ({ key, value }) => {
+      trackedStats.set(key, value);
+      if (key.startsWith('stats.knet.')) linkReader.isStale = true;
+    },
+  });
+
+  async function readLinksAndTotem(): Promise<CorosyncDetails | undefined> {
+    const { stats, cmap } = session;
+    const others = config.value?.nodes.filter(({ id }) => id !== getLocalId());
+    const details = await stats.use(async (connection) => {
+      const map = new CmapStatsReader(connection, trackedStats);
+      const statuses = await linkReader.read(map, others ?? []);
+      const links = await linkQuality.measure(map, statuses, membership);
+      const totem = await totemReader.read(map);
+      const networkIsolationCount = isolations.update(
+        links,
+        membership,
+        totemReader.schedulingDelayCount,
+      );
+      return { links, networkIsolationCount, ...totem };
+    });
+    // Corosync 2 has no stats map.
+    return stats.connected ? details : cmap.use(readCorosync2Totem);
+  }
+
+  /** The result is cached until the running configuration changes, or `_interval` does. */
+  const lookUpInterfaces = memoizeLast(
+    ({ value }: RunningCmapSettings, localId: number | undefined, _interval: number) =>
+      files.network
+        ? readLocalInterfacesOfLinks(files.network, value.nodes, localId)
+        : [],
+  );
+
+  async function readInterfaces(): Promise<CorosyncDetails | undefined> {
+    const interval = Math.floor(performance.now() / INTERFACE_CHECK_INTERVAL_MS);
+    return (
+      config.running && {
+        linkInterfaces: lookUpInterfaces(config.running, getLocalId(), interval),
+      }
+    );
+  }
+
+  return {
+    reads: [readLinksAndTotem, readInterfaces],
+    hasUnreadChanges: () => session.stats.connected && linkReader.isStale,
+    getCounters: () => ({ schedulingDelayCount: totemReader.schedulingDelayCount }),
+  };
+}
