@@ -100,8 +100,8 @@ export class ReconnectingIpcConnection<
   #queue: Promise<unknown> = Promise.resolve();
   #connects = 0;
   #dispatches = 0;
-  readonly #dispatchErrors: Record<string, number> = {};
-  readonly #callErrors: Record<string, Record<string, number>> = {};
+  #dispatchErrors: ConnectionStats['dispatchErrors'] = {};
+  #callErrors: ConnectionStats['callErrors'] = {};
 
   constructor(name: ConnectionName, options: IpcConnectionCallbacks<Conn, Event>) {
     this.name = name;
@@ -171,7 +171,8 @@ export class ReconnectingIpcConnection<
   #dispatch(connection: Conn, { isDead }: { isDead: boolean }): void {
     const { code, events } = connection.dispatch(DispatchMode.CS_DISPATCH_ALL);
     this.#dispatches += 1;
-    if (code !== CsError.CS_OK) increment(this.#dispatchErrors, csErrorName(code));
+    if (code !== CsError.CS_OK)
+      this.#dispatchErrors = addError(this.#dispatchErrors, code);
     if (isDead || FATAL_CODES.has(code)) this.#drop(connection);
     for (const event of events) this.#options.handle?.(event);
   }
@@ -237,12 +238,18 @@ export class ReconnectingIpcConnection<
   }
 
   #countCallError({ call, code }: CorosyncError): void {
-    const counts = this.#callErrors[call] ?? {};
-    increment(counts, csErrorName(code));
-    this.#callErrors[call] = counts;
+    this.#callErrors = {
+      ...this.#callErrors,
+      [call]: addError(this.#callErrors[call] ?? {}, code),
+    };
   }
 }
 
-function increment(counts: Record<string, number>, key: string): void {
-  counts[key] = (counts[key] ?? 0) + 1;
+/** Returns new counters, because earlier snapshots hold the old ones. */
+function addError(
+  counts: Readonly<Record<string, number>>,
+  code: number,
+): Readonly<Record<string, number>> {
+  const name = csErrorName(code);
+  return { ...counts, [name]: (counts[name] ?? 0) + 1 };
 }

@@ -415,7 +415,8 @@ export class CorosyncSnapshotReader {
     const { countsByNode: moves } = this.#membership;
     const configuredIds = this.#config.value?.nodes.map(({ id }) => id) ?? [];
     return [...new Set([...moves.keys(), ...configuredIds])].map((id) => ({
-      node: this.resolveNode(id),
+      // Not the resolved node itself, whose name follows later reloads.
+      node: { id, name: this.resolveNode(id).name },
       ...(moves.get(id) ?? { joins: 0, leaves: 0 }),
     }));
   }
