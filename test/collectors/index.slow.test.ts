@@ -1,3 +1,4 @@
+import { spawnSync } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { expect, test } from 'vitest';
@@ -5,11 +6,11 @@ import type { Collector } from '../../exporter/collectors/collector.ts';
 import { collectors } from '../../exporter/collectors/index.ts';
 import { tempDir } from '../support/temp-dir.ts';
 
-/** Loads the example of CONTRIBUTING.md, with its sysfs directory replaced. */
-async function importExample(sysfs: string): Promise<Collector> {
+/** Saves the example of CONTRIBUTING.md, with its sysfs directory replaced. */
+function saveExample(sysfs: string): string {
   const [, code = ''] =
     /```ts\n(.*?)```/s.exec(readFileSync('CONTRIBUTING.md', 'utf8')) ?? [];
-  const file = join(tempDir, 'collector.ts');
+  const file = join(tempDir, 'collector.mts');
   const source = code
     .replace(
       /from '(\.[^']+)'/g,
@@ -17,8 +18,25 @@ async function importExample(sysfs: string): Promise<Collector> {
     )
     .replace('/sys/kernel/dlm', sysfs);
   writeFileSync(file, source);
-  return (await import(file)).dlmCollector;
+  return file;
 }
+
+test('the collector in CONTRIBUTING.md has no type errors', () => {
+  const project = join(tempDir, 'tsconfig.json');
+  const settings = {
+    extends: resolve('tsconfig.json'),
+    compilerOptions: {
+      typeRoots: [resolve('node_modules/@types')],
+      rewriteRelativeImportExtensions: false,
+    },
+    include: [saveExample('/sys/kernel/dlm')],
+  };
+  writeFileSync(project, JSON.stringify(settings));
+  const { status, stdout } = spawnSync('node_modules/.bin/tsc', ['-p', project], {
+    encoding: 'utf8',
+  });
+  expect({ status, stdout }).toEqual({ status: 0, stdout: '' });
+}, 120_000);
 
 test('the collector in CONTRIBUTING.md needs only its registration to be served and documented', async () => {
   const sysfs = join(tempDir, 'dlm');
@@ -26,7 +44,7 @@ test('the collector in CONTRIBUTING.md needs only its registration to be served 
     mkdirSync(join(sysfs, name), { recursive: true });
     writeFileSync(join(sysfs, name, 'recover_status'), status);
   }
-  const dlm = await importExample(sysfs);
+  const dlm = (await import(saveExample(sysfs))).dlmCollector;
   (collectors as Collector[]).push(dlm);
   // These modules read the list of collectors when they are loaded.
   const { generatedFiles } = await import('../../scripts/generate/files.ts');

@@ -67,6 +67,8 @@ test.each([
     corosync.condition = 'syncing';
     corosync.delayMs = 0;
     await pass(3);
+    // The first read aborts the request, and the next one counts the error.
+    await read(caught);
     const { connectionStats, syncing } = await read(caught);
     expect([syncing, connectionStats[map].callErrors]).toEqual([
       true,
