@@ -7,6 +7,7 @@ import type { ExceededInputLimit } from '../model/limit.ts';
 import type { MetricDefinition } from '../model/metric.ts';
 import type {
   FailoverBlocker,
+  HaService,
   ResourceManagerEvent,
   ResourceManagerState,
 } from '../model/service.ts';
@@ -38,12 +39,14 @@ export interface Collector<State extends CorosyncState = CorosyncState> {
   detectComponent?(corosync: CorosyncState): ComponentReading<never>;
   /** Describes the services and nodes, if the component is a resource manager. */
   describeServices?(state: State): ResourceManagerState | undefined;
+  /** Corrects the failover status of the resource managers' services that use this component. */
+  correctServices?(services: readonly HaService[], state: State): readonly HaService[];
   /**
    * Lists the label values that this collector's health checks can have besides node and
    * service names, such as link numbers. They are used to report a misspelled name in
-   * exporter.yml.
+   * exporter.yml. Undefined while they are unknown.
    */
-  listSubjects?(state: State): readonly string[];
+  listSubjects?(state: State): readonly string[] | undefined;
   /** Declares metrics whose names are only known at run time. */
   discoverMetrics?(state: State): readonly MetricDefinition<State>[];
 }

@@ -45,6 +45,17 @@ export function createComponentCheckInputs<State, Status extends object>(
 }
 
 /**
+ * Lists the fixed label values of a component's checks, and those in its status. Undefined if it
+ * may be installed, but has no status.
+ */
+export const listSubjectsOfComponent = <Status extends object>(
+  { isInstalled, status }: ComponentReading<Status>,
+  fixed: readonly string[],
+  list: (status: Status) => readonly string[],
+): readonly string[] | undefined =>
+  isInstalled === false ? fixed : status && [...fixed, ...list(status)];
+
+/**
  * Wraps a finder that visits every resource or guest, of which there can be thousands. It runs
  * again only if its first argument is another object, or if the others have other values.
  */

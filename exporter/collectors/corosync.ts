@@ -43,15 +43,21 @@ export const corosyncCollector: Collector = {
 };
 
 /**
- * Lists the link numbers, ring numbers and CPG group names to which an entry under `checks`
+ * Lists the node names, link numbers, ring numbers and CPG group names to which an entry under `checks`
  * in exporter.yml can refer.
  */
 function listSubjects({
   configuration,
   groups = [],
-}: CorosyncState): readonly string[] {
-  const numbers = (configuration?.nodes ?? []).flatMap(({ links }) =>
-    links.map(({ number }) => number),
+}: CorosyncState): readonly string[] | undefined {
+  return (
+    configuration && [
+      'collector.stats',
+      ...configuration.nodes.flatMap(({ name, links }) => [
+        name,
+        ...links.map(({ number }) => `${number}`),
+      ]),
+      ...groups.map(({ name }) => name),
+    ]
   );
-  return [...new Set(numbers)].map(String).concat(groups.map(({ name }) => name));
 }

@@ -1,6 +1,8 @@
+import { getLocalNodeName } from '../corosync/config.ts';
 import type { Problem } from '../model/problem.ts';
 import { groupBy } from '../util/group-by.ts';
 import { formatList } from '../util/text.ts';
+import { CorosyncExporterLimitExceeded } from './checks.ts';
 import { createExceededLimitProblem } from './problems.ts';
 import type { ClusterSnapshot } from './state.ts';
 
@@ -32,7 +34,7 @@ export function findAlertLimitProblems(
   const checkIds = listOversizedChecks(problems).map(([{ check }]) => check.id);
   if (checkIds.length === 0) return [];
   return [
-    createExceededLimitProblem(state, {
+    createExceededLimitProblem(CorosyncExporterLimitExceeded, getLocalNodeName(state), {
       input: 'number of alerts',
       cause: `there are more than ${MAX_ALERTS} problems, so only ${REDUCED_ALERTS_PER_CHECK} each of ${formatList(checkIds)} have an alert`,
       command: 'corosync-exporter check --now',

@@ -1,5 +1,5 @@
-import * as helperChecks from '../collectors/helper-checks.ts';
 import { collectors } from '../collectors/index.ts';
+import * as sharedChecks from '../collectors/shared-checks.ts';
 import { type CheckDefinition, listCheckDefinitionsInModule } from '../model/check.ts';
 import * as exporterChecks from './checks.ts';
 
@@ -9,18 +9,20 @@ export interface ComponentHealthChecks {
   readonly checks: readonly CheckDefinition[];
 }
 
+const compareIds = (a: CheckDefinition, b: CheckDefinition): number =>
+  a.id < b.id ? -1 : Number(a.id > b.id);
+
 /** The health checks of each collector, followed by those of the exporter itself. */
 export const checksByComponent: readonly ComponentHealthChecks[] = [
   ...collectors.map(({ name, checks }) => ({
     name,
-    // Several collectors find problems with their helpers, which the exporter's checks list.
-    checks: checks
-      .filter(({ id }) => !(id in helperChecks))
-      .sort((a, b) => (a.id < b.id ? -1 : Number(a.id > b.id))),
+    checks: checks.filter(({ id }) => !(id in sharedChecks)).sort(compareIds),
   })),
   {
     name: 'exporter',
-    checks: listCheckDefinitionsInModule({ ...helperChecks, ...exporterChecks }),
+    checks: listCheckDefinitionsInModule({ ...sharedChecks, ...exporterChecks }).sort(
+      compareIds,
+    ),
   },
 ];
 

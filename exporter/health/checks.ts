@@ -1,5 +1,13 @@
-import { defineCheck } from '../model/check.ts';
-import { HOUR_SECONDS, MINUTE_SECONDS } from '../util/time.ts';
+import { createCheckDefiners } from '../model/check-finder.ts';
+import { createProblem } from '../model/problem.ts';
+import { MINUTE_SECONDS } from '../util/time.ts';
+import type { ExporterCheckInputs } from './check-inputs.ts';
+import {
+  createCollectorFailureProblem,
+  createExceededLimitProblem,
+} from './problems.ts';
+
+const { defineCheck } = createCheckDefiners<ExporterCheckInputs>();
 
 /** Fails when a collector throws an error, which is a bug in the exporter. */
 export const CorosyncExporterCollectorFailed = defineCheck({
@@ -13,6 +21,11 @@ export const CorosyncExporterCollectorFailed = defineCheck({
   perInstance: true,
   blocksRebootOf: 'all',
   legacy: ['The exporter', 'cannot judge'],
+  needs: ['collectorErrors', 'localNodeName'],
+  find: ({ collectorErrors, localNodeName }, check) =>
+    Object.entries(collectorErrors).map(([collector, cause]) =>
+      createCollectorFailureProblem(check, { collector, node: localNodeName }, cause),
+    ),
 });
 
 /** Fails when the exporter cannot process an input completely, because it is too large. */
@@ -24,19 +37,12 @@ export const CorosyncExporterLimitExceeded = defineCheck({
   summary: 'The {input} on {node} exceeds a limit',
   impact: 'The results of the exporter are incomplete, so a fault can go unnoticed.',
   perInstance: true,
-});
-
-/** Fails when the pattern in `collector.stats` or `pacemaker.attributes` matches no name. */
-export const CorosyncExporterEmptySelection = defineCheck({
-  id: 'CorosyncExporterEmptySelection',
-  severity: 'warning',
-  pendingSeverity: 'info',
-  forSeconds: HOUR_SECONDS,
-  labels: ['setting'],
-  summary: 'The setting {setting} selects nothing',
-  impact: 'The metrics that it should add are missing.',
-  inhibitedBy: ['CorosyncDown', 'CorosyncSyncStuck'],
-  legacy: ['{setting}', 'selects nothing'],
+  needs: ['localNodeName'],
+  uses: ['exceededLimits'],
+  find: ({ exceededLimits = [], localNodeName }, check) =>
+    exceededLimits.map((limit) =>
+      createExceededLimitProblem(check, localNodeName, limit),
+    ),
 });
 
 /**
@@ -50,4 +56,17 @@ export const CorosyncExporterUnusedOverride = defineCheck({
   summary: 'The override "{setting}" matches nothing',
   impact: 'The check keeps its default delay.',
   inhibitedBy: ['CorosyncDown', 'CorosyncSyncStuck', 'CorosyncNodeWithoutQuorum'],
+  needs: ['unusedOverrideKeys'],
+  find: ({ unusedOverrideKeys }, check) =>
+    unusedOverrideKeys.map((setting) =>
+      createProblem(
+        check,
+        { setting },
+        {
+          cause:
+            'the check has no node, resource, guest or device of that name. Names are case-sensitive, and a resource group is checked as a whole',
+          command: 'less /etc/corosync-exporter/exporter.yml',
+        },
+      ),
+    ),
 });

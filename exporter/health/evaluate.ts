@@ -1,15 +1,17 @@
 import { collectors, listEnabledCollectors } from '../collectors/index.ts';
+import { listCheckDefinitionsInModule } from '../model/check.ts';
 import type { Problem } from '../model/problem.ts';
 import type { ResourceManagerState } from '../model/service.ts';
 import { findAlertLimitProblems } from './alert-limit.ts';
+import { exporterCheckInputs } from './check-inputs.ts';
+import * as exporterChecks from './checks.ts';
 import {
   createIsInhibitedPredicate,
   extendAlertDelaysDuringPlannedWork,
 } from './inhibition.ts';
 import { applyAlertDelayOverrides } from './overrides.ts';
-import { findExporterProblems } from './problems.ts';
 import { getCombinedResourceManagerState } from './resource-managers.ts';
-import { runChecks, type UnknownCheck } from './run-checks.ts';
+import { type CheckSource, runChecks, type UnknownCheck } from './run-checks.ts';
 import { sortBySeverity } from './severity.ts';
 import type { ClusterSnapshot } from './state.ts';
 
@@ -29,6 +31,13 @@ export interface HealthCheckResults {
   /** The errors of the snapshot's collectors, and those thrown during this evaluation. */
   readonly collectorErrors: Readonly<Record<string, string>>;
 }
+
+/** The exporter's own checks. They run last, because they report the errors of the others. */
+export const exporterCheckSource: CheckSource<ClusterSnapshot> = {
+  name: 'health',
+  checks: listCheckDefinitionsInModule(exporterChecks),
+  checkInputs: exporterCheckInputs,
+};
 
 /**
  * Runs the health checks of all collectors. It drops the problems that another failing check
@@ -50,10 +59,14 @@ export function evaluateChecks(state: ClusterSnapshot): HealthCheckResults {
         if (!unknownChecks.has(check.id))
           unknownChecks.set(check.id, { check, missingInputs: [] });
   for (const [name, error] of results.errors) recordError(name, error);
-  const failing = [
-    ...results.failing,
-    ...findExporterProblems({ ...state, collectorErrors }, manager),
-  ];
+  const runOwnChecks = () =>
+    runChecks([exporterCheckSource], { ...state, collectorErrors }, manager);
+  let own = runOwnChecks();
+  for (const [name, error] of own.errors) recordError(name, error);
+  // One of the exporter's own checks reports these errors too.
+  if (own.errors.size > 0) own = runOwnChecks();
+  for (const [id, check] of own.unknownChecks) unknownChecks.set(id, check);
+  const failing = [...results.failing, ...own.failing];
 
   const isInhibited = createIsInhibitedPredicate(failing);
   const override = (problem: Problem) =>

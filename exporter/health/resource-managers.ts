@@ -1,6 +1,4 @@
-import { warnIfFailoverLacksUpToDateReplica } from '../collectors/drbd/service-data.ts';
 import { collectors } from '../collectors/index.ts';
-import { getStatusIfAvailable } from '../model/component.ts';
 import type { HaService, ResourceManagerState } from '../model/service.ts';
 import type { ClusterSnapshot, ClusterState } from './state.ts';
 
@@ -25,15 +23,15 @@ export function getCombinedResourceManagerState(
       attempt(collector.name, () => collector.describeServices?.(state)) ?? [],
   );
   // concat() copies a large list much faster than flatMap().
-  const services = ([] as HaService[]).concat(...managers.map((each) => each.services));
-  const drbd = getStatusIfAvailable(state.drbd);
-  const withReplicas =
-    drbd &&
-    attempt('drbd', () =>
-      services.map((each) => warnIfFailoverLacksUpToDateReplica(each, drbd)),
-    );
+  let services: readonly HaService[] = ([] as HaService[]).concat(
+    ...managers.map((each) => each.services),
+  );
+  for (const collector of collectors)
+    services =
+      attempt(collector.name, () => collector.correctServices?.(services, state)) ??
+      services;
   return {
-    services: withReplicas ?? services,
+    services,
     nodes: managers.flatMap(({ nodes }) => nodes),
     ignoresQuorum: managers.some((manager) => manager.ignoresQuorum),
     freezesWithoutQuorum: managers.some((manager) => manager.freezesWithoutQuorum),

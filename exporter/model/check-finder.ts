@@ -1,8 +1,7 @@
-import {
-  type CheckDefinition,
-  defineCheckVariants,
-  type PerVariantCheckOverrides,
-  type VariantDefinitions,
+import type {
+  CheckDefinition,
+  PerVariantCheckOverrides,
+  VariantDefinitions,
 } from './check.ts';
 import type { Problem } from './problem.ts';
 
@@ -114,7 +113,11 @@ export const createCheckDefiners = <Inputs>(): CheckDefiners<Inputs> => ({
       { needs, needsToResolve, uses },
       (inputs) => find(inputs, checks),
     );
-    const checks = defineCheckVariants({ ...common, finder }, variants);
+    const entries = Object.entries(variants).map(([variant, own]) => [
+      variant,
+      { ...common, ...own, variant, finder },
+    ]);
+    const checks = Object.fromEntries(entries);
     return checks;
   },
 });

@@ -94,11 +94,6 @@ export interface CheckDefinition<Label extends string = string> {
   readonly finder?: CheckFinder;
 }
 
-/** Declares a check, and keeps its label names in its type. */
-export const defineCheck = <const Label extends string = never>(
-  definition: CheckDefinition<Label>,
-): CheckDefinition<Label> => definition;
-
 /**
  * The fields of a health check that can differ between the forms of its fault, such as a link
  * that is down for one node pair or for a whole network.
@@ -116,24 +111,6 @@ export type VariantDefinitions<Label extends string, Variants> = {
 };
 
 /**
- * Declares a check for several forms of one fault. They share one alert, because an
- * operator handles them alike, but each has its own text.
- */
-export function defineCheckVariants<
-  const Label extends string,
-  const Variants extends Readonly<Record<string, PerVariantCheckOverrides>>,
->(
-  common: Omit<CheckDefinition<Label>, 'summary'>,
-  variants: Variants,
-): VariantDefinitions<Label, Variants> {
-  const entries = Object.entries(variants).map(([variant, own]) => [
-    variant,
-    { ...common, ...own, variant },
-  ]);
-  return Object.fromEntries(entries);
-}
-
-/**
  * Lists the health check definitions that a `checks.ts` module exports, in the order of their
  * declarations. A check that distinguishes several forms of a fault has one entry for each form.
  */
@@ -141,7 +118,7 @@ export function listCheckDefinitionsInModule(
   module: Readonly<
     Record<string, CheckDefinition | Readonly<Record<string, CheckDefinition>>>
   >,
-): readonly CheckDefinition[] {
+): CheckDefinition[] {
   return Object.values(module)
     .flatMap((entry) =>
       typeof entry.id === 'string' ? [entry as CheckDefinition] : Object.values(entry),

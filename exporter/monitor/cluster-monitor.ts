@@ -3,7 +3,7 @@ import { collectors } from '../collectors/index.ts';
 import { listDownLinksByNodeId } from '../collectors/links/links.ts';
 import { buildLinkQualityPeerReport } from '../collectors/links/quality/peer-report.ts';
 import type { CorosyncClient } from '../corosync/client.ts';
-import { getFailureDetectionSeconds } from '../corosync/config.ts';
+import { getFailureDetectionSeconds, getLocalNodeName } from '../corosync/config.ts';
 import { runPollLoop } from '../corosync/poll-loop.ts';
 import { CorosyncSession } from '../corosync/session.ts';
 import {
@@ -12,6 +12,7 @@ import {
 } from '../corosync/snapshot-reader.ts';
 import type { CorosyncState } from '../corosync/state.ts';
 import { AlertTracker } from '../health/alert-tracker.ts';
+import { CorosyncExporterCollectorFailed } from '../health/checks.ts';
 import { evaluateChecks } from '../health/evaluate.ts';
 import { createCollectorFailureProblem } from '../health/problems.ts';
 import { getCombinedResourceManagerState } from '../health/resource-managers.ts';
@@ -378,7 +379,11 @@ export class ClusterMonitor {
       return { ...state, collectorErrors, manager, problems, alerts };
     } catch (error) {
       this.#errorLog.logFailure('health', error);
-      const problem = createCollectorFailureProblem(state, 'health', String(error));
+      const problem = createCollectorFailureProblem(
+        CorosyncExporterCollectorFailed,
+        { collector: 'health', node: getLocalNodeName(state) },
+        String(error),
+      );
       return {
         ...state,
         collectorErrors: { ...state.collectorErrors, health: String(error) },

@@ -14,7 +14,7 @@ import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { parseAlertTimerFile } from '../../exporter/formats/timer-file.ts';
 import { AlertTimerStore } from '../../exporter/health/alert-store.ts';
 import { AlertTracker } from '../../exporter/health/alert-tracker.ts';
-import { defineCheck } from '../../exporter/model/check.ts';
+import type { CheckDefinition } from '../../exporter/model/check.ts';
 import { createProblem, type Problem } from '../../exporter/model/problem.ts';
 import { log } from '../../exporter/util/log.ts';
 import { tempDir } from '../support/temp-dir.ts';
@@ -27,7 +27,7 @@ vi.mock('node:fs/promises', async (importOriginal) => {
 beforeEach(() => void vi.useFakeTimers({ toFake: ['performance'] }));
 afterEach(() => void vi.useRealTimers());
 
-const check = defineCheck({
+const check: CheckDefinition = {
   id: 'WebDown',
   severity: 'critical',
   pendingSeverity: 'warning',
@@ -36,7 +36,7 @@ const check = defineCheck({
   summary: '{resource} is down',
   impact: 'Clients cannot use it.',
   legacy: ['{resource}', 'is down'],
-});
+};
 const down = createProblem(check, { resource: 'web' }, { command: 'true' });
 
 /** Evaluates every 10 seconds, and returns the state of the alert after each evaluation. */

@@ -3,7 +3,7 @@ import { formatHistoryFile } from '../../exporter/formats/history-file.ts';
 import { EventHistory } from '../../exporter/history/history.ts';
 import { groupEventsIntoIncidents } from '../../exporter/history/incidents.ts';
 import { HistoryStore } from '../../exporter/history/store.ts';
-import { defineCheck } from '../../exporter/model/check.ts';
+import type { CheckDefinition } from '../../exporter/model/check.ts';
 import { type Alert, createProblem } from '../../exporter/model/problem.ts';
 import { exchange } from './builders.ts';
 
@@ -15,7 +15,7 @@ beforeEach(() =>
 );
 afterEach(() => vi.useRealTimers());
 
-const check = defineCheck({
+const check: CheckDefinition = {
   id: 'GuestPaused',
   severity: 'warning',
   forSeconds: 120,
@@ -23,7 +23,7 @@ const check = defineCheck({
   summary: '{guest} is paused',
   impact: '',
   isRecordedInHistory: true,
-});
+};
 const buildAlert = (guest: string, state: Alert['state'] = 'firing'): Alert => ({
   ...createProblem(check, { guest }, { cause: 'I/O error', command: '' }),
   state,

@@ -7,6 +7,7 @@ import { COROSYNC_CONF_PATH } from '../../corosync/problems/commands.ts';
 import { createCheckDefiners } from '../../model/check-finder.ts';
 import { createProblem } from '../../model/problem.ts';
 import { MINUTE_SECONDS } from '../../util/time.ts';
+import { CorosyncExporterEmptySelection } from '../shared-checks.ts';
 import type { ConfigCheckInputs } from './check-inputs.ts';
 import {
   findNodesWithDifferingConfig,
@@ -113,4 +114,22 @@ export const CorosyncQdeviceCertificatesNotLoaded = defineCheck({
   needsToResolve: ['pendingChanges'],
   uses: ['members', 'localId'],
   find: findUnappliedCertChanges,
+});
+
+/** Fails when `collector.stats` selects no key of the stats map. */
+export const CorosyncStatsSelectionEmpty = defineCheck({
+  ...CorosyncExporterEmptySelection,
+  needs: [],
+  uses: ['stats'],
+  *find({ stats }, check) {
+    if (stats === undefined || Object.keys(stats).length > 0) return;
+    yield createProblem(
+      check,
+      { setting: 'collector.stats' },
+      {
+        cause: 'the regular expression matches no name',
+        command: 'corosync-cmapctl -m stats',
+      },
+    );
+  },
 });

@@ -1,17 +1,15 @@
 import { existsSync } from 'node:fs';
 import { listCheckDefinitionsInModule } from '../../model/check.ts';
-import {
-  createReading,
-  getStatusIfAvailable,
-  NOT_INSTALLED,
-} from '../../model/component.ts';
+import { createReading, NOT_INSTALLED } from '../../model/component.ts';
 import { memoizeByObjectIdentity } from '../../util/memoize.ts';
 import type { Collector } from '../collector.ts';
+import { listSubjectsOfComponent } from '../component-checks.ts';
 import { drbdCheckInputs } from './check-inputs.ts';
 import * as checks from './checks.ts';
 import { KernelModuleProbe, withKernelModuleFault } from './kernel-module.ts';
 import { drbdMetrics } from './metrics.ts';
 import { DRBD_PROC_FILE, DrbdStatusReader } from './reader.ts';
+import { warnIfFailoverLacksUpToDateReplica } from './service-data.ts';
 import type { CorosyncStateWithDrbd, DrbdState } from './state.ts';
 
 /** Monitors the DRBD resources of the local node: their replicas, connections and quorum. */
@@ -27,10 +25,16 @@ export const drbdCollector: Collector<CorosyncStateWithDrbd> = {
     ),
   detectComponent: () =>
     existsSync(DRBD_PROC_FILE) ? createReading('unwatched') : NOT_INSTALLED,
-  listSubjects(state) {
-    const drbd = getStatusIfAvailable(state.drbd);
-    return drbd ? listLabelValues(drbd) : [];
-  },
+  correctServices: (services, { drbd: { status } }) =>
+    status
+      ? services.map((each) => warnIfFailoverLacksUpToDateReplica(each, status))
+      : services,
+  listSubjects: ({ drbd }) =>
+    listSubjectsOfComponent(
+      drbd,
+      ['DRBD', 'drbd-status', 'DRBD status'],
+      listLabelValues,
+    ),
 };
 
 /**

@@ -1,5 +1,5 @@
 import type { CheckInputReaders, CheckInputs } from '../../corosync/check-inputs.ts';
-import type { CheckInput } from '../../model/check-finder.ts';
+import { type CheckInput, NOT_APPLICABLE } from '../../model/check-finder.ts';
 import type { Problem } from '../../model/problem.ts';
 import {
   type ComponentCheckInputs,
@@ -27,6 +27,8 @@ interface DerivedInputs extends ComponentCheckInputs<PacemakerState> {
   readonly currentHelper: CheckInput<true>;
   /** The helper publishes the failover prediction a moment after its other results. */
   readonly localPrediction: CheckInput<readonly string[]>;
+  /** The setting `pacemaker.attributes` is set. */
+  readonly attributeSelection: CheckInput<true>;
   readonly removedNodes: CheckInput<readonly string[]>;
   readonly assessment: CheckInput<ServiceAssessment>;
   /** The status of a service decides which one of several checks it fails. */
@@ -81,6 +83,7 @@ export const pacemakerCheckInputs: CheckInputReaders<
     deriveFromStatus(pacemaker, (state) => !state.isHelperOutdated || undefined),
   localPrediction: ({ peerReports, localId = 0 }) =>
     peerReports[localId]?.blockedResources,
+  attributeSelection: ({ settings }) => settings?.selectsAttributes || NOT_APPLICABLE,
   removedNodes: (cluster) =>
     deriveFromStatus(cluster.pacemaker, (state) => listRemovedNodes(state, cluster)),
   assessment: deriveFromAssessment((assessment) => assessment),

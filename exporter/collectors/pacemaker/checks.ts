@@ -6,11 +6,12 @@ import { createCheckDefiners } from '../../model/check-finder.ts';
 import { createProblem } from '../../model/problem.ts';
 import { HOUR_SECONDS, MINUTE_SECONDS } from '../../util/time.ts';
 import { findMissingStatusHelper } from '../daemon.ts';
+import { createOutdatedStatusHelperProblem } from '../helper-problems.ts';
 import {
+  CorosyncExporterEmptySelection,
   CorosyncExporterHelperMissing,
   CorosyncExporterHelperOutdated,
-} from '../helper-checks.ts';
-import { createOutdatedStatusHelperProblem } from '../helper-problems.ts';
+} from '../shared-checks.ts';
 import type { PacemakerCheckInputs } from './check-inputs.ts';
 import { PACEMAKER_DAEMON_IDENTIFIERS } from './daemon.ts';
 import { findFenceRace, findUnavailableFenceDevices } from './problems/fencing.ts';
@@ -703,3 +704,20 @@ export const PacemakerRebootUnsafe = defineCheckVariants(
     },
   },
 );
+
+/** Fails when `pacemaker.attributes` selects no node attribute and no cluster option. */
+export const PacemakerAttributeSelectionEmpty = defineCheck({
+  ...CorosyncExporterEmptySelection,
+  needs: ['attributeSelection', 'status'],
+  *find({ status }, check) {
+    if (status.attributes.length > 0 || status.clusterAttributes?.length) return;
+    yield createProblem(
+      check,
+      { setting: 'pacemaker.attributes' },
+      {
+        cause: 'the regular expression matches no name',
+        command: 'crm_mon --one-shot --show-node-attributes',
+      },
+    );
+  },
+});

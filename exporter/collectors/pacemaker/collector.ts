@@ -1,6 +1,6 @@
 import { listCheckDefinitionsInModule } from '../../model/check.ts';
-import { getStatusIfAvailable } from '../../model/component.ts';
 import type { Collector } from '../collector.ts';
+import { listSubjectsOfComponent } from '../component-checks.ts';
 import { detectDaemon } from '../daemon.ts';
 import { assessServices } from './assessment.ts';
 import { pacemakerCheckInputs } from './check-inputs.ts';
@@ -41,13 +41,19 @@ export const pacemakerCollector: Collector<CorosyncStateWithPacemaker> = {
  * SBD devices, Pacemaker itself and its helper program. Unlike `describeServices()`, it
  * includes fence devices and nodes removed from corosync.conf.
  */
-function listSubjects({ pacemaker, sbd = [] }: CorosyncStateWithPacemaker): string[] {
-  const { resources = [], nodes = [] } = getStatusIfAvailable(pacemaker) ?? {};
-  return [
+function listSubjects({
+  pacemaker,
+  sbd = [],
+}: CorosyncStateWithPacemaker): readonly string[] | undefined {
+  const fixed = [
     PACEMAKER_DAEMON_IDENTIFIERS.name,
     'pacemaker-status',
+    'Pacemaker status',
+    'pacemaker.attributes',
+  ];
+  return listSubjectsOfComponent(pacemaker, fixed, ({ resources, nodes }) => [
     ...resources.flatMap(listResourceAndParentIds),
     ...nodes.map(({ name }) => name),
     ...sbd.map(({ device }) => device),
-  ];
+  ]);
 }

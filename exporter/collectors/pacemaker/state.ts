@@ -17,6 +17,10 @@ export interface CorosyncStateWithPacemaker extends CorosyncState {
   readonly crmVerifyErrors?: readonly string[] | undefined;
   /** The settings of sbd on this node. Undefined with a pacemaker-status before 0.7.0. */
   readonly sbdTimeouts?: SbdFileTimeouts | undefined;
+  readonly settings?: {
+    /** Whether the setting `pacemaker.attributes` is set. */
+    readonly selectsAttributes?: boolean;
+  };
 }
 
 /**

@@ -2,6 +2,7 @@ import { listCheckDefinitionsInModule } from '../../model/check.ts';
 import { getStatusIfAvailable } from '../../model/component.ts';
 import type { ResourceManagerState } from '../../model/service.ts';
 import type { Collector } from '../collector.ts';
+import { listSubjectsOfComponent } from '../component-checks.ts';
 import { detectDaemon } from '../daemon.ts';
 import { proxmoxCheckInputs } from './check-inputs.ts';
 import * as checks from './checks.ts';
@@ -26,9 +27,14 @@ export const proxmoxCollector: Collector<CorosyncStateWithProxmox> = {
 };
 
 /** Lists the label values that are no services: queued guests and storages. */
-function listSubjects({ proxmox }: CorosyncStateWithProxmox): readonly string[] {
-  const { queuedGuests = [], storageIds = [] } = getStatusIfAvailable(proxmox) ?? {};
-  return [...queuedGuests, ...storageIds];
+function listSubjects({
+  proxmox,
+}: CorosyncStateWithProxmox): readonly string[] | undefined {
+  return listSubjectsOfComponent(
+    proxmox,
+    [PMXCFS_DAEMON_IDENTIFIERS.name, 'Proxmox VE status'],
+    ({ queuedGuests = [], storageIds = [] }) => [...queuedGuests, ...storageIds],
+  );
 }
 
 function describeServices(cluster: CorosyncStateWithProxmox): ResourceManagerState {

@@ -1,0 +1,83 @@
+import { collectors } from '../collectors/index.ts';
+import { legacySelectorNamesKnownObjects } from '../compat/phrases.ts';
+import type { CheckInputReaders, CheckInputs } from '../corosync/check-inputs.ts';
+import type { CheckInput } from '../model/check-finder.ts';
+import type { ResourceManagerState } from '../model/service.ts';
+import { allChecks } from './catalog.ts';
+import type { AlertDelayOverride, CheckResultSelector } from './overrides.ts';
+import type { ClusterSnapshot } from './state.ts';
+
+interface DerivedInputs {
+  /** The keys under `checks` in exporter.yml that name something that does not exist. */
+  readonly unusedOverrideKeys: CheckInput<readonly string[]>;
+}
+
+/** The inputs that a check of the exporter itself can declare. */
+export type ExporterCheckInputs = CheckInputs<ClusterSnapshot> & DerivedInputs;
+
+/** Derives the inputs of the exporter's own checks from a snapshot. */
+export const exporterCheckInputs: CheckInputReaders<ClusterSnapshot, DerivedInputs> = {
+  unusedOverrideKeys: listUnusedOverrideKeys,
+};
+
+/** The label values of the exporter's own checks that belong to no collector. */
+const FIXED_SUBJECTS: readonly string[] = ['peer report', 'number of alerts'];
+
+function listUnusedOverrideKeys(
+  state: ClusterSnapshot,
+  manager: ResourceManagerState,
+): readonly string[] | undefined {
+  const specific = state.settings.overrides.filter(({ selector }) => selector.subject);
+  if (specific.length === 0) return [];
+  const names = listKnownNames(state, manager);
+  if (names === undefined) return undefined;
+  const isUsed = ({ selector }: AlertDelayOverride): boolean =>
+    'checkId' in selector
+      ? names.has(selector.subject ?? '') && fitsCheck(selector, state, manager)
+      : legacySelectorNamesKnownObjects(selector, names);
+  // One legacy key can list several subjects.
+  return [...new Set(specific.filter((each) => !isUsed(each)).map(({ key }) => key))];
+}
+
+/**
+ * Whether a health check applies to the kind of object, such as a node or a resource, that an
+ * entry under `checks` in exporter.yml names for it.
+ */
+function fitsCheck(
+  { checkId, subject }: CheckResultSelector,
+  { configuration }: ClusterSnapshot,
+  { nodes, services }: ResourceManagerState,
+): boolean {
+  const variants = allChecks.filter(({ id }) => id === checkId);
+  const isService = services.some(({ names }) =>
+    names.some((name) => name === subject),
+  );
+  const isNode = [...(configuration?.nodes ?? []), ...nodes].some(
+    ({ name }) => name === subject,
+  );
+  if (isNode && variants.some(({ labels }) => labels.includes('node'))) return true;
+  return isService || !(isNode || variants.some((check) => check.concernsService));
+}
+
+/**
+ * Lists everything that an override can name. Undefined unless every installed component could
+ * be read, because a name that matches nothing is then not necessarily misspelled.
+ */
+function listKnownNames(
+  state: ClusterSnapshot,
+  manager: ResourceManagerState,
+): Set<string> | undefined {
+  if (Object.keys(state.collectorErrors).length > 0) return undefined;
+  const subjects = collectors.map((each) => (each.listSubjects ?? (() => []))(state));
+  if (subjects.includes(undefined)) return undefined;
+  return new Set([
+    ...manager.nodes.map(({ name }) => name),
+    ...manager.services.flatMap(({ names, parts }) => [
+      ...names,
+      ...parts.map(({ id }) => id),
+    ]),
+    ...collectors.map(({ name }) => name),
+    ...subjects.flatMap((each) => each ?? []),
+    ...FIXED_SUBJECTS,
+  ]);
+}
