@@ -1,7 +1,7 @@
 import { test } from 'vitest';
 
 /** `npm test` sets this variable. `npm run test:all` does not, and so runs everything. */
-const IS_QUICK_RUN = process.env.QUICK_TESTS === '1';
+export const IS_QUICK_RUN = process.env.QUICK_TESTS === '1';
 
 /** Returns how many random cases a property test runs: in a quick run, the first tenth. */
 export const scaleRuns = (runs: number): number =>

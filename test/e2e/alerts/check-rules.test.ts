@@ -15,12 +15,12 @@ import { createScraper } from '../../support/expose-text.ts';
 import { alertingFiles, ruleFiles } from '../../support/rule-files.ts';
 import { buildCluster } from '../../support/states.ts';
 import {
-  expectFiring,
   parseExposition,
   readRules,
   type Series,
   type SeriesValue,
   simulateScrapes,
+  slowTest,
   test,
   testRules,
 } from './promtool.ts';
@@ -57,6 +57,8 @@ async function expose(problems: readonly Problem[], instance: string): Promise<S
 
 const keep = (series: Series, pattern: RegExp): Series =>
   Object.fromEntries(Object.entries(series).filter(([name]) => pattern.test(name)));
+const moveToCluster = (name: string, cluster: string): string =>
+  name.replace('cluster="lab"', `cluster="${cluster}"`);
 const HEALTH = /^corosync_(health|exporter_alert|quorum_quorate)/;
 
 const NODE1 = 'node_id="1",node="node1"';
@@ -103,7 +105,7 @@ test('each check raises one alert, with its summary, impact, cause, next step an
         ...(lacksQuorum && NODE1_ISOLATED),
       };
       for (const [name, value] of Object.entries(exposed))
-        input[name.replace('cluster="lab"', `cluster="${cluster}"`)] = value;
+        input[moveToCluster(name, cluster)] = value;
       expected.set(check.id, [...(expected.get(check.id) ?? []), alert]);
     }
   }
@@ -161,128 +163,84 @@ const RELEASED_LABELS: Readonly<Record<string, string>> = {
   ProxmoxMaintenance: 'cluster job instance',
 };
 
-test('all 41 alerts of 0.5.0 fire with their released name, severity and labels', async () => {
-  const released = alertingFiles['0.5.0'].rules
-    .flatMap(readRules)
-    .filter(({ alert }) => alert);
-  expect(released.map(({ alert }) => alert).sort()).toEqual(
-    Object.keys(RELEASED_LABELS).sort(),
-  );
-  expect(released).toHaveLength(41);
+slowTest(
+  'all 41 alerts of 0.5.0 fire with their released name, severity and labels',
+  async () => {
+    const released = alertingFiles['0.5.0'].rules
+      .flatMap(readRules)
+      .filter(({ alert }) => alert);
+    expect(released.map(({ alert }) => alert).sort()).toEqual(
+      Object.keys(RELEASED_LABELS).sort(),
+    );
+    expect(released).toHaveLength(41);
 
-  const target = (cluster: string) =>
-    `job="corosync",cluster="${cluster}",instance="node1"`;
-  const node2 = 'node_id="2",node="node2"';
-  const everything: Series = {
-    ...keep(await expose(allChecks.map(createSample), 'node1'), HEALTH),
-    ...NODE1_ISOLATED,
-    [`up{${target('dead')}}`]: 0,
-    [`up{${target('inquorate')}}`]: 1,
-    [`corosync_quorum_quorate{${target('inquorate')}}`]: 0,
-    [`up{${target('split')}}`]: 1,
-    [`corosync_up{${target('split')}}`]: 1,
-    [`corosync_quorum_lost_seconds{${target('inquorate')}}`]: 60,
-    [`corosync_quorum_quorate{${target('split')}}`]: 1,
-    [`corosync_membership_member{${target('split')},${node2}}`]: 0,
-    [`corosync_node_info{${target('split')},${node2},local="true"}`]: 1,
-  };
-  const tests = [everything, {}].map((series) => ({
-    ...simulateScrapes(series, 60, 600),
-    promql_expr_test: released
-      .filter(
-        ({ alert }) => (alert === 'CorosyncNoTargets') !== (series === everything),
-      )
-      .flatMap(({ alert = '', labels }) => {
-        const firing = `alertname="${alert}", alertstate="firing"`;
-        const names = `${RELEASED_LABELS[alert]}`.split(' ');
-        const required = names
-          .filter((name) => !name.endsWith('?'))
-          .map((name) => `${name}!=""`);
-        const complete = `ALERTS{${firing}, severity="${labels?.severity}", ${required.join(', ')}}`;
-        return [
-          `count(${complete}) == bool count(ALERTS{${firing}})`,
-          ...names
-            .filter((name) => name.endsWith('?'))
-            .map((name) => `group(ALERTS{${firing}, ${name.slice(0, -1)}!=""})`),
-        ].map((expr) => ({
-          expr,
-          eval_time: '9m',
-          exp_samples: [{ labels: '{}', value: 1 }],
-        }));
-      }),
-  }));
-  testRules(ruleFiles, 60, tests);
-});
+    const target = (cluster: string) =>
+      `job="corosync",cluster="${cluster}",instance="node1"`;
+    const node2 = 'node_id="2",node="node2"';
+    const everything: Series = {
+      ...keep(await expose(allChecks.map(createSample), 'node1'), HEALTH),
+      ...NODE1_ISOLATED,
+      [`up{${target('dead')}}`]: 0,
+      [`up{${target('inquorate')}}`]: 1,
+      [`corosync_quorum_quorate{${target('inquorate')}}`]: 0,
+      [`up{${target('split')}}`]: 1,
+      [`corosync_up{${target('split')}}`]: 1,
+      [`corosync_quorum_lost_seconds{${target('inquorate')}}`]: 60,
+      [`corosync_quorum_quorate{${target('split')}}`]: 1,
+      [`corosync_membership_member{${target('split')},${node2}}`]: 0,
+      [`corosync_node_info{${target('split')},${node2},local="true"}`]: 1,
+    };
+    const tests = [everything, {}].map((series) => ({
+      ...simulateScrapes(series, 60, 600),
+      promql_expr_test: released
+        .filter(
+          ({ alert }) => (alert === 'CorosyncNoTargets') !== (series === everything),
+        )
+        .flatMap(({ alert = '', labels }) => {
+          const firing = `alertname="${alert}", alertstate="firing"`;
+          const names = `${RELEASED_LABELS[alert]}`.split(' ');
+          const required = names
+            .filter((name) => !name.endsWith('?'))
+            .map((name) => `${name}!=""`);
+          const complete = `ALERTS{${firing}, severity="${labels?.severity}", ${required.join(', ')}}`;
+          return [
+            `count(${complete}) == bool count(ALERTS{${firing}})`,
+            ...names
+              .filter((name) => name.endsWith('?'))
+              .map((name) => `group(ALERTS{${firing}, ${name.slice(0, -1)}!=""})`),
+          ].map((expr) => ({
+            expr,
+            eval_time: '9m',
+            exp_samples: [{ labels: '{}', value: 1 }],
+          }));
+        }),
+    }));
+    testRules(ruleFiles, 60, tests);
+  },
+);
 
 const resourceDown = allChecks.find(
   ({ id }) => id === 'PacemakerResourceDown',
 ) as CheckDefinition;
 
-test('CorosyncProblem reports an exporter of 0.6.0, unless a newer node reports the same', async () => {
+/** The series of a cluster, and how many alerts of each name must be firing after 12 minutes. */
+type Case = readonly [series: Series, counts: Readonly<Record<string, number>>];
+
+/** Lists the cases in which exporters of several releases, or several exporters, see one fault. */
+async function listCases(): Promise<Readonly<Record<string, Case>>> {
   const problems = [createSample(resourceDown)];
-  const old = keep(
-    await expose(problems, 'node2'),
-    /^(up|corosync_up|corosync_exporter_alert)/,
-  );
-  expectFiring(ruleFiles, old, { CorosyncProblem: 1 });
   const current = await expose(problems, 'node1');
-  expectFiring(ruleFiles, { ...old, ...current }, { PacemakerResourceDown: 1 });
-  // The new exporter resolves at once, and the old one 90 seconds later.
-  const resolved = Object.entries(keep(current, HEALTH)).map(([name]) => [
-    name,
-    (second: number) => (second < 12 * 60 - 90 ? 1 : 'stale'),
-  ]);
-  expectFiring(ruleFiles, { ...old, ...Object.fromEntries(resolved) }, {});
-});
-
-test('CorosyncProblem reports a check that is newer than the rules', async () => {
-  const { legacy: _, ...check } = { ...resourceDown, id: 'DlmLockspaceStopped' };
-  expectFiring(ruleFiles, await expose([createSample(check)], 'node1'), {
-    CorosyncProblem: 1,
-  });
-});
-
-test.each([
-  ['a current exporter', /^(up|corosync_up|corosync_exporter_collector_success)/, {}],
-  ['an exporter of 0.6.0', /^(up|corosync_up)/, { CorosyncProblem: 1 }],
-])(
-  'in the first minute of a problem, CorosyncProblem waits for a named alert only from a current exporter: %s',
-  async (_, names, alerts) => {
-    const series = await expose([createSample(resourceDown)], 'node1');
-    const [legacyAlert = ''] = Object.keys(keep(series, /^corosync_exporter_alert/));
-    expectFiring(ruleFiles, { ...keep(series, names), [legacyAlert]: 0 }, alerts);
-  },
-);
-
-test('the critical problems of an exporter of 0.5.0 are reported once', async () => {
-  const problems = [createSample(resourceDown)];
-  const old = {
-    ...keep(await expose(problems, 'node2'), /^(up|corosync_exporter_problem)/),
+  const peer = await expose(problems, 'node2');
+  const peerOf060 = keep(peer, /^(up|corosync_up|corosync_exporter_alert)/);
+  const peerOf050 = {
+    ...keep(peer, /^(up|corosync_up|corosync_exporter_problem)/),
     'corosync_exporter_build_info{cluster="lab",instance="node2",version="0.5.0"}': 1,
-    'corosync_up{job="corosync",cluster="lab",instance="node2"}': 1,
   };
-  expectFiring(ruleFiles, old, { CorosyncProblem: 1, CorosyncExporterOld: 1 });
-  expectFiring(
-    ruleFiles,
-    { ...old, ...(await expose(problems, 'node1')) },
-    {
-      PacemakerResourceDown: 1,
-      CorosyncExporterOld: 1,
-    },
-  );
-});
-
-test('an alert that ends while Prometheus restarts resolves, and CorosyncProblem does not join it', async () => {
-  const series = await expose([createSample(resourceDown)], 'node1');
-  // There is no staleness marker, and the last sample is 3 min 15 s old.
-  const ended = Object.keys(keep(series, /^corosync_(health|exporter_alert)/)).map(
-    (name) => [name, (second: number) => (second < 540 ? 60 : undefined)],
-  );
-  expectFiring(ruleFiles, { ...series, ...Object.fromEntries(ended) }, {});
-});
-
-test('a fault that several exporters claim raises one alert', async () => {
-  const problems = allChecks
+  const override = (names: RegExp, value: SeriesValue): Series =>
+    Object.fromEntries(Object.keys(keep(current, names)).map((name) => [name, value]));
+  const firstMinute = override(/^corosync_exporter_alert/, 0);
+  const { legacy: _, ...newCheck } = { ...resourceDown, id: 'DlmLockspaceStopped' };
+  const shared = allChecks
     .filter(
       ({ id, variant }) =>
         id === 'ProxmoxMaintenance' ||
@@ -291,11 +249,78 @@ test('a fault that several exporters claim raises one alert', async () => {
     )
     .filter(({ perInstance }) => perInstance)
     .map(createSample);
-  expectFiring(
-    ruleFiles,
-    { ...(await expose(problems, 'node1')), ...(await expose(problems, 'node2')) },
-    { CorosyncLinkDown: 1, ProxmoxHaDown: 1, ProxmoxMaintenance: 1 },
+  return {
+    'only an exporter of 0.6.0 reports a problem': [peerOf060, { CorosyncProblem: 1 }],
+    'an exporter of 0.6.0 and a current one report it': [
+      { ...peerOf060, ...current },
+      { PacemakerResourceDown: 1 },
+    ],
+    'an exporter of 0.6.0 resolves it 90 seconds after a current one': [
+      { ...peerOf060, ...override(HEALTH, (second) => (second < 630 ? 1 : 'stale')) },
+      {},
+    ],
+    'only an exporter of 0.5.0 reports a critical problem': [
+      peerOf050,
+      { CorosyncProblem: 1, CorosyncExporterOld: 1 },
+    ],
+    'an exporter of 0.5.0 and a current one report it': [
+      { ...peerOf050, ...current },
+      { PacemakerResourceDown: 1, CorosyncExporterOld: 1 },
+    ],
+    'a check is newer than the rules': [
+      await expose([createSample(newCheck)], 'node1'),
+      { CorosyncProblem: 1 },
+    ],
+    'in the first minute, a current exporter can leave the named alert to a peer': [
+      {
+        ...keep(current, /^(up|corosync_up|corosync_exporter_collector_success)/),
+        ...firstMinute,
+      },
+      {},
+    ],
+    'in the first minute, an exporter of 0.6.0 is reported at once': [
+      { ...keep(current, /^(up|corosync_up)/), ...firstMinute },
+      { CorosyncProblem: 1 },
+    ],
+    // There is no staleness marker, and the last sample is 3 min 15 s old.
+    'an alert ends while Prometheus restarts': [
+      {
+        ...current,
+        ...override(/^corosync_(health|exporter_alert)/, (second) =>
+          second < 540 ? 60 : undefined,
+        ),
+      },
+      {},
+    ],
+    'several exporters claim a fault': [
+      { ...(await expose(shared, 'node1')), ...(await expose(shared, 'node2')) },
+      { CorosyncLinkDown: 1, ProxmoxHaDown: 1, ProxmoxMaintenance: 1 },
+    ],
+  };
+}
+
+test('a fault raises one alert while it lasts, and CorosyncProblem only in place of a named one', async () => {
+  // Each case has a cluster of its own, because promtool needs half a second to load the rules.
+  const cases = Object.entries(await listCases());
+  const input = cases.flatMap(([cluster, [series]]) =>
+    Object.entries(series).map(([name, value]) => [
+      moveToCluster(name, cluster),
+      value,
+    ]),
   );
+  const exp_samples = cases.flatMap(([cluster, [, counts]]) =>
+    Object.entries(counts).map(([name, value]) => ({
+      labels: `{alertname="${name}",cluster="${cluster}"}`,
+      value,
+    })),
+  );
+  const expr = 'count by (cluster, alertname) (ALERTS{alertstate="firing"})';
+  testRules(ruleFiles, 60, [
+    {
+      ...simulateScrapes(Object.fromEntries(input), 60, 720),
+      promql_expr_test: [{ expr, eval_time: '12m', exp_samples }],
+    },
+  ]);
 });
 
 test('the PrometheusRule for Kubernetes has the same rules', () => {

@@ -141,12 +141,11 @@ function buildSeries({ name: cluster, nodes, restarts }: Case): Series {
   return Object.fromEntries(series);
 }
 
-/** Writes a rule file without the rules of the health checks, which only cost time here. */
-function writeClusterRules(): string {
-  const names: readonly unknown[] = [...PROMETHEUS_ONLY_ALERTS, ISOLATED];
-  const rules = ruleFiles
-    .flatMap(readRules)
-    .filter(({ alert }) => names.includes(alert));
+const RULES = ruleFiles.flatMap(readRules);
+
+/** Writes a rule file with only these alerts, since the others would just cost time. */
+function writeRules(names: readonly unknown[]): string {
+  const rules = RULES.filter(({ alert }) => names.includes(alert));
   const file = join(tempDir, 'cluster-rules.yml');
   writeFileSync(file, stringify({ groups: [{ name: 'cluster', rules }] }));
   return file;
@@ -185,7 +184,7 @@ function testCases(cases: readonly Case[]): void {
     ),
   });
   const promql_expr_test = [expectTimes('min', 0), expectTimes('max', 1)];
-  testRules([writeClusterRules()], 15, [
+  testRules([writeRules([...PROMETHEUS_ONLY_ALERTS, ISOLATED])], 15, [
     { interval: '3750ms', input_series, promql_expr_test },
   ]);
 }
@@ -206,7 +205,7 @@ test('CorosyncSilent fires without a break until a day after the last scrape', (
     eval_time: '50h',
     exp_samples: [{ labels: '{}', value }],
   });
-  testRules([writeClusterRules()], 1_800, [
+  testRules([writeRules(['CorosyncSilent'])], 1_800, [
     {
       input_series: ['up', 'corosync_up'].map((name) => ({
         series: `${name}{job="corosync",cluster="lab",instance="node1"}`,
