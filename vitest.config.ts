@@ -4,7 +4,6 @@ const withoutRoot = {
   // On a busy machine, the first test of a file also waits for its imports.
   testTimeout: 120_000,
   hookTimeout: 120_000,
-  maxWorkers: 3,
   expect: { poll: { timeout: 60_000 } },
   // An unusual offset reveals code that shows local time instead of UTC.
   env: { TZ: 'Asia/Kathmandu' },
@@ -12,6 +11,8 @@ const withoutRoot = {
 
 export default defineConfig({
   test: {
+    // In a project, this setting would override --maxWorkers.
+    maxWorkers: 3,
     projects: [
       {
         // Runs anywhere, in about half a minute.
@@ -40,7 +41,6 @@ export default defineConfig({
           testTimeout: 600_000,
           hookTimeout: 600_000,
           expect: { poll: { timeout: 400_000 } },
-          maxWorkers: 3,
           sequence: { groupOrder: 1 },
         },
       },
