@@ -16,7 +16,7 @@ interface Timer {
 
 /**
  * A fast model of the series that the quorum rules read, for one run of one exporter. It does not
- * restore timers after a restart. exporter-model.test.ts compares it with the real code.
+ * restore timers after a restart. exporter-model.slow.test.ts compares it with the real code.
  */
 export class ExporterModel {
   readonly #timeline: Pick<Timeline, 'size' | 'override' | 'oldExporters'>;

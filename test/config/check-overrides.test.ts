@@ -24,7 +24,7 @@ import { renderPage } from '../../exporter/http/status-page/page.ts';
 import { createProblem } from '../../exporter/model/problem.ts';
 import { log } from '../../exporter/util/log.ts';
 import { evaluate, listProblems } from '../support/evaluate.ts';
-import { scaleRuns } from '../support/quick-run.ts';
+import { scaleRuns, slowTest } from '../support/quick-run.ts';
 import {
   buildCluster,
   buildPacemaker,
@@ -200,7 +200,7 @@ describe('the section problems of release 0.6.0', () => {
     expect([...new Set(delays)]).toEqual(['CorosyncLinkDown 5400']);
   });
 
-  test.each(RELEASED_PHRASES)(
+  slowTest.each(RELEASED_PHRASES)(
     '%j works alone, after a name and after a list',
     async (phrase) => {
       const checks = allChecks.filter(({ legacy }) => legacy?.[1] === phrase);

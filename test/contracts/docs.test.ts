@@ -123,6 +123,12 @@ test('docs/configuration.md lists every setting', () => {
 });
 
 test('the links between documents resolve', () => {
+  const anchors = new Map<string, readonly string[]>();
+  const hasAnchor = (file: string, anchor: string): boolean => {
+    const known = anchors.get(file) ?? listAnchors(file);
+    anchors.set(file, known);
+    return known.includes(anchor);
+  };
   const broken = documents.flatMap((document) =>
     Array.from(
       read(document).matchAll(/\]\((?!https?:)([^)]+)\)/g),
@@ -131,10 +137,7 @@ test('the links between documents resolve', () => {
       .filter((target) => {
         const [path = '', anchor] = target.split('#');
         const file = path === '' ? document : join(dirname(document), path);
-        return (
-          !existsSync(file) ||
-          (anchor !== undefined && !listAnchors(file).includes(anchor))
-        );
+        return !existsSync(file) || (anchor !== undefined && !hasAnchor(file, anchor));
       })
       .map((target) => `${document}: ${target}`),
   );

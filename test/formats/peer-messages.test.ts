@@ -21,8 +21,9 @@ import {
   type NodeReportSharedWithPeers,
 } from '../../exporter/model/peers.ts';
 import type { FailoverBlocker } from '../../exporter/model/service.ts';
+import { scaleRuns } from '../support/quick-run.ts';
 
-const SEEDED = { seed: 1, numRuns: 500 };
+const SEEDED = { seed: 1, numRuns: scaleRuns(500) };
 
 const optional = <T>(value: fc.Arbitrary<T>) => fc.option(value, { nil: undefined });
 /** Includes pieces of the wire format, which must not confuse the decoder. */
@@ -163,8 +164,8 @@ test('a report with values of any type is rejected, or decodes to a valid report
     }),
     SEEDED,
   );
-  expect(accepted).toBeGreaterThan(50);
-  expect(accepted).toBeLessThan(450);
+  expect(accepted).toBeGreaterThan(0.1 * SEEDED.numRuns);
+  expect(accepted).toBeLessThan(0.9 * SEEDED.numRuns);
 });
 
 test('arbitrary text is neither a report nor a lock message', () => {

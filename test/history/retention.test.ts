@@ -4,6 +4,7 @@ import { EventHistory } from '../../exporter/history/history.ts';
 import { groupEventsIntoIncidents } from '../../exporter/history/incidents.ts';
 import { HistoryStore } from '../../exporter/history/store.ts';
 import type { HaService } from '../../exporter/model/service.ts';
+import { slowTest } from '../support/quick-run.ts';
 import { buildEntry, exchange } from './builders.ts';
 
 const HOUR_MS = 3_600_000;
@@ -48,7 +49,7 @@ const startGuests = (history: EventHistory, guests: readonly string[], time: num
     guests.map((resource) => ({ time, kind: 'started', resource, node: '2' })),
   );
 
-test.each([333, 3_000])(
+slowTest.each([333, 3_000])(
   'a failover of %i guests is counted correctly, and evicts no earlier incident',
   (count) => {
     const guests = listGuests(count);

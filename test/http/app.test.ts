@@ -347,7 +347,7 @@ test('a response does not wait for the request body, and closes the connection',
   }
 });
 
-test.each([
+slowTest.each([
   ['HTTP', ''],
   ['HTTPS', tls],
 ])('500 idle connections leave room for a scrape: %s', async (_, text) => {

@@ -108,21 +108,24 @@ slowTest.each([
   },
 );
 
-test('a repetition that is nearly due follows the message of a peer at once', async () => {
-  setSimulatedLinkState(corosync, 3, 1, false);
-  await pass(2);
-  sent = [];
-  const deliverAndCount = async () => {
-    corosync.deliver(2, peerReport);
-    await pass(0.1);
-    return sent.length;
-  };
-  await pass(260);
-  expect(await deliverAndCount()).toBe(0);
-  await pass(15);
-  expect(await deliverAndCount()).toBe(1);
-  expect(await deliverAndCount()).toBe(1);
-});
+slowTest(
+  'a repetition that is nearly due follows the message of a peer at once',
+  async () => {
+    setSimulatedLinkState(corosync, 3, 1, false);
+    await pass(2);
+    sent = [];
+    const deliverAndCount = async () => {
+      corosync.deliver(2, peerReport);
+      await pass(0.1);
+      return sent.length;
+    };
+    await pass(260);
+    expect(await deliverAndCount()).toBe(0);
+    await pass(15);
+    expect(await deliverAndCount()).toBe(1);
+    expect(await deliverAndCount()).toBe(1);
+  },
+);
 
 test('a changed report is sent at once, and once', async () => {
   setSimulatedLinkState(corosync, 3, 1, false);
@@ -144,24 +147,29 @@ test('an exporter that joins gets the report at the next read, and the history a
   ]);
 });
 
-test('under packet loss, history waits and trickles, and all of it is sent once afterwards', async () => {
-  lostPings = 2;
-  await run(30);
-  await run(120, 2, pause);
-  expect(listSentPauses()).toEqual([]);
-  await run(60);
-  expect(sent.length).toBeLessThanOrEqual(5);
-  expect(listSentPauses().length).toBeGreaterThan(0);
-  expect(listSentPauses().length).toBeLessThan(60);
-  lostPings = 0;
-  await run(120);
-  expect(listSentPauses()).toHaveLength(60);
-  expect((await read()).events.filter(({ kind }) => kind === 'pause')).toHaveLength(60);
-  const value = await scrape(createScraper(monitor));
-  expect(
-    value('corosync_exporter_send_deferrals_total{kind="history"}'),
-  ).toBeGreaterThan(50);
-});
+slowTest(
+  'under packet loss, history waits and trickles, and all of it is sent once afterwards',
+  async () => {
+    lostPings = 2;
+    await run(30);
+    await run(120, 2, pause);
+    expect(listSentPauses()).toEqual([]);
+    await run(60);
+    expect(sent.length).toBeLessThanOrEqual(5);
+    expect(listSentPauses().length).toBeGreaterThan(0);
+    expect(listSentPauses().length).toBeLessThan(60);
+    lostPings = 0;
+    await run(120);
+    expect(listSentPauses()).toHaveLength(60);
+    expect((await read()).events.filter(({ kind }) => kind === 'pause')).toHaveLength(
+      60,
+    );
+    const value = await scrape(createScraper(monitor));
+    expect(
+      value('corosync_exporter_send_deferrals_total{kind="history"}'),
+    ).toBeGreaterThan(50);
+  },
+);
 
 test('after a membership change, history waits until pings have shown that the links are good', async () => {
   corosync.join([1, 3, 4, 5]);
@@ -196,7 +204,7 @@ test('what a peer was sent shortly before its node left is sent again', async ()
   expect(listSentPauses()).toHaveLength(2);
 });
 
-test.each([
+slowTest.each([
   ['calm', 0, 8 + 60],
   ['troubled', 2, 8 + 2],
 ])(
@@ -257,7 +265,7 @@ test.each([
   },
 );
 
-test.each([2, 15])(
+slowTest.each([2, 15])(
   'with a scrape every %i s, an older exporter gets plain reports before they expire, and each event once',
   async (step) => {
     peerReport = OLDER_PEER;
