@@ -5,6 +5,7 @@ import type { CheckDefinition } from '../model/check.ts';
 import type { ComponentReading } from '../model/component.ts';
 import type { ExceededInputLimit } from '../model/limit.ts';
 import type { MetricDefinition } from '../model/metric.ts';
+import type { RebootBlocker, RebootWithoutQuorum } from '../model/reboot.ts';
 import type {
   FailoverBlocker,
   HaService,
@@ -49,6 +50,20 @@ export interface Collector<State extends CorosyncState = CorosyncState> {
   listSubjects?(state: State): readonly string[] | undefined;
   /** Declares metrics whose names are only known at run time. */
   discoverMetrics?(state: State): readonly MetricDefinition<State>[];
+  /** What the component adds to the answer of `may-reboot`, besides its health checks. */
+  readonly reboot?: RebootContribution<State>;
+}
+
+/** A component's part in the decision on a reboot. */
+export interface RebootContribution<State> {
+  /** The product name that refusals show. */
+  readonly productName: string;
+  readonly blockers: readonly RebootBlocker<State>[];
+  /** Returns the component's own steps for a reboot that loses quorum, if it is in use. */
+  listStepsWithoutQuorum?(
+    state: State,
+    reboot: RebootWithoutQuorum,
+  ): readonly string[] | undefined;
 }
 
 /** The settings and callbacks with which a collector opens its component. */

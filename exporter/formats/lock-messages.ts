@@ -9,13 +9,13 @@ import {
 } from './peer-messages.ts';
 
 /**
- * A reservation of the reboot lock for one node, in the form in which exporters send it to
+ * A claim on the reboot lock for one node, in the form in which exporters send it to
  * each other.
  */
 export interface WireRebootLockClaim {
   readonly requestId: string;
   readonly nodeId: number;
-  /** The time until this reservation of the reboot lock expires, in milliseconds. */
+  /** The time until this claim on the reboot lock expires, in milliseconds. */
   readonly remainingMs: number;
   /** The boot ID that the node to reboot had when the reboot lock was requested. */
   readonly bootId: string | undefined;
@@ -27,7 +27,7 @@ export interface WireRebootLockClaim {
 }
 
 /**
- * What one exporter knows about the reboot lock: the active reservations, and the IDs of the
+ * What one exporter knows about the reboot lock: the active claims, and the IDs of the
  * latest requests that were released.
  */
 export interface ActiveAndReleasedLockClaims {

@@ -1,11 +1,81 @@
 import type { CephOkToStopResult } from './ceph.ts';
+import type { ResourceManagerState } from './service.ts';
 
-/** A reason not to approve a reboot, or not to release the reboot lock. */
+/** Judges one aspect of a node's reboot. Only `safe` from every blocker approves it. */
+export interface RebootBlocker<State, Question = RebootQuestion> {
+  /** What the blocker judges, as a noun phrase such as "the health checks". */
+  readonly subject: string;
+  judge(state: State, question: Question): RebootVerdict;
+}
+
+/** What a blocker is asked, besides the snapshot. */
+export interface RebootQuestion {
+  readonly node: NodeToReboot;
+  /** The combined services and nodes of all resource managers. */
+  readonly manager: ResourceManagerState;
+}
+
+/** The node that a `RebootRequest` names. */
+export interface NodeToReboot {
+  /** Corosync's node ID. Undefined if the node is not in the nodelist. */
+  readonly id: number | undefined;
+  /** The name for messages. */
+  readonly name: string;
+  /** Its names in Corosync and in each resource manager. */
+  readonly aliases: readonly string[];
+}
+
+/** A blocker's result. A refusal can announce something too. */
+export type RebootVerdict = ({ readonly kind: 'safe' } | RebootRefusal) &
+  RebootAnnouncement;
+
+/** The verdict of a blocker that neither objects nor has anything to announce. */
+export const SAFE: RebootVerdict = { kind: 'safe' };
+
+/** A reason not to approve a reboot. */
 export interface RebootRefusal {
+  /**
+   * `harmful`: the reboot is known to do harm, or the lock forbids it. `unknown`: the evidence
+   * that it is safe is missing.
+   */
+  readonly kind: 'harmful' | 'unknown';
+  /** The stable name of the reason, such as `UnknownNode`, or the ID of a failing check. */
+  readonly code: string;
   /** One or more sentences for the operator. */
   readonly reason: string;
-  /** Waiting is known not to help: the operator has to change something first. */
-  readonly permanent?: boolean | undefined;
+  /** Waiting will not help: the operator has to change something first. */
+  readonly permanent: boolean;
+  /** The steps to reboot the node anyway. */
+  readonly procedure?: readonly string[] | undefined;
+}
+
+/** What the operator learns about a reboot, besides whether it is approved. */
+export interface RebootAnnouncement {
+  /** The services that the reboot interrupts. */
+  readonly services?: readonly InterruptedService[] | undefined;
+  /** How many running Proxmox VE guests outside HA stop with the node. */
+  readonly unmanagedGuests?: number | undefined;
+  /**
+   * The risks that the reboot check did not cover, such as "whether the node will boot
+   * again". Exporters before 0.7.0 omit this field.
+   */
+  readonly notChecked?: readonly string[] | undefined;
+}
+
+/** What a reboot does to one service. */
+export interface InterruptedService {
+  readonly name: string;
+  /** `down`: it does not run until the node returns. */
+  readonly effect: 'down';
+  /** The command that the operator must run before the reboot. */
+  readonly stopCommand?: string | undefined;
+}
+
+/** The facts for the steps to reboot a node without which the cluster loses quorum. */
+export interface RebootWithoutQuorum {
+  readonly node: string;
+  /** Returns the step that lowers the expected votes with this command, and its risk. */
+  describeLoweringVotes(command: string): string;
 }
 
 /** A question whether a node may reboot. */
@@ -25,7 +95,7 @@ export interface RebootRequest {
 }
 
 /** The answer to a `RebootRequest`. It is also the body of /api/v1/may-reboot. */
-export interface RebootAnswer {
+export interface RebootAnswer extends Omit<RebootAnnouncement, 'services'> {
   readonly yes: boolean;
   /**
    * The explanation for the operator. In an approval, each line after the first is a command
@@ -36,13 +106,6 @@ export interface RebootAnswer {
   readonly permanent?: boolean | undefined;
   /** In some permanent refusals: the steps to reboot the node anyway. */
   readonly procedure?: readonly string[] | undefined;
-  /** How many running Proxmox VE guests outside HA stop with the node. */
-  readonly unmanagedGuests?: number | undefined;
-  /**
-   * The risks that the reboot check did not cover, such as "whether the node will boot
-   * again". Exporters before 0.7.0 omit this field.
-   */
-  readonly notChecked?: readonly string[] | undefined;
   /** This is the answer to a dry run, so it comes without the lock. */
   readonly dryRun?: boolean | undefined;
   /** When the lock that was acquired expires, in the format of RFC 3339. */

@@ -41,17 +41,3 @@ export async function runStatusReaderCatchingErrors(
     };
   }
 }
-
-/**
- * Brings a collector's data up to date before a reboot is approved. Resolves to a reason
- * to refuse the reboot if that fails or throws, and to an empty string otherwise.
- */
-export async function refreshCollectorOrRefuseReboot(
-  reader: ComponentStatusReader,
-): Promise<string> {
-  try {
-    return (await reader.refresh?.()) ?? '';
-  } catch (error) {
-    return `The ${reader.name} collector could not refresh its data (${error}).`;
-  }
-}

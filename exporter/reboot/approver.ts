@@ -1,6 +1,6 @@
 import type { ComponentStatusReader } from '../collectors/collector.ts';
 import type { ClusterState } from '../health/state.ts';
-import type { CephDaemon, CephOkToStopResult } from '../model/ceph.ts';
+import type { CephOkToStopResult } from '../model/ceph.ts';
 import type { Node } from '../model/node.ts';
 import type {
   LockReleaseResult,
@@ -8,42 +8,17 @@ import type {
   RebootRefusal,
   RebootRequest,
 } from '../model/reboot.ts';
-import { refreshCollectorOrRefuseReboot } from '../monitor/collector-runner.ts';
-import {
-  decideReboot,
-  findNodeId,
-  formatUnknownNodeError,
-  type RebootDecision,
-} from './blockers.ts';
-import { type CephRebootRequest, findCephRebootRefusal } from './ceph/blocker.ts';
+import { buildRebootAnswer } from './answer.ts';
+import { judgeReboot } from './blockers.ts';
 import type { RebootLock } from './lock/reboot-lock.ts';
-import {
-  countGuestsOutsideHaOnNode,
-  listTopicsNotCheckedBeforeReboot,
-} from './scope.ts';
-
-const WITHOUT_GROUPS: RebootRefusal = {
-  reason:
-    'Cannot acquire the reboot lock: cpg.join is false, so all nodes could reboot at the same time. Remove cpg.join from the settings of this exporter.',
-  permanent: true,
-};
-
-const WITH_METRICS_ONLY: RebootRefusal = {
-  reason:
-    'Cannot acquire the reboot lock: metrics-only is set, so all nodes could reboot at the same time. Remove metrics-only from the settings of this exporter.',
-  permanent: true,
-};
+import { createRebootQuestion, type RebootCircumstances } from './question.ts';
+import { formatUnknownNodeError } from './unknown-node.ts';
 
 /** What a `RebootApprover` needs from the monitor. */
-export interface RebootApproverOptions {
+export interface RebootApproverOptions
+  extends Pick<RebootCircumstances, 'joinsGroups' | 'listCephDaemons'> {
   readonly lock: RebootLock;
   readonly readers: readonly ComponentStatusReader[];
-  /**
-   * Whether the exporter joins the exporters' CPG groups: the setting `cpg.join`. The reboot
-   * lock is unavailable without them.
-   */
-  readonly joinsGroups: boolean;
-  readonly listCephDaemons: () => readonly CephDaemon[];
   readonly read: () => Promise<ClusterState>;
   readonly resolveNode: (id: number) => Node;
 }
@@ -57,20 +32,32 @@ export class RebootApprover {
   }
 
   /** Decides whether a node may reboot. Except in a dry run, an approval acquires the lock. */
-  async decide(request: RebootRequest): Promise<RebootAnswer> {
-    const state = await this.#options.read();
-    const decision = await this.#decideWithPeers(state, request);
-    const hasAcquired = decision.yes && !request.dryRun;
-    const expiresAt = hasAcquired ? this.#options.lock.expiresAt : undefined;
-    return {
-      ...decision,
-      permanent: decision.yes ? undefined : decision.permanent === true,
-      dryRun: request.dryRun || undefined,
-      lockExpiresAt:
-        expiresAt === undefined ? undefined : new Date(expiresAt).toISOString(),
-      unmanagedGuests: countGuestsOutsideHaOnNode(state, request.node),
-      notChecked: listTopicsNotCheckedBeforeReboot(state, request),
-    };
+  async decide({ node: name, dryRun, ceph }: RebootRequest): Promise<RebootAnswer> {
+    const { lock, read, joinsGroups, listCephDaemons } = this.#options;
+    const state = await read();
+    const question = createRebootQuestion(state, name);
+    const { node } = question;
+    const own = judgeReboot(state, {
+      ...question,
+      dryRun,
+      ceph,
+      joinsGroups,
+      listCephDaemons,
+    });
+    const refusal =
+      own.refusals.length > 0 || node.id === undefined
+        ? own.refusals[0]
+        : await lock[dryRun ? 'dryRun' : 'acquire'](node.id, state.members ?? [], ceph);
+    const expiresAt = refusal || dryRun ? undefined : lock.expiresAt;
+    return buildRebootAnswer(
+      node.name,
+      { ...own, refusals: refusal ? [refusal] : [] },
+      {
+        dryRun: dryRun || undefined,
+        lockExpiresAt:
+          expiresAt === undefined ? undefined : new Date(expiresAt).toISOString(),
+      },
+    );
   }
 
   /** Releases the lock, whichever node holds it, or only if the named node does. */
@@ -87,7 +74,7 @@ export class RebootApprover {
           'Cannot release the reboot lock, because this exporter is not connected to the others. Run the command on another node.',
       };
     if (nodeName === undefined) return lock.release(undefined, force);
-    const nodeId = findNodeId(state, nodeName);
+    const nodeId = createRebootQuestion(state, nodeName).node.id;
     if (nodeId !== undefined) return lock.release(nodeId, force);
     const names = state.configuration?.nodes.map(({ name }) => name);
     return { yes: false, reason: formatUnknownNodeError(names, nodeName) };
@@ -101,94 +88,31 @@ export class RebootApprover {
     nodeId: number,
     ceph?: CephOkToStopResult,
   ): Promise<RebootRefusal | undefined> {
-    const { readers, read, resolveNode } = this.#options;
-    const refreshFailures = await Promise.all(
+    const { readers, read, resolveNode, joinsGroups, listCephDaemons } = this.#options;
+    const refreshResults = await Promise.all(
       readers.map(refreshCollectorOrRefuseReboot),
     );
     const state = await read();
-    const decision = decideRebootIfKnown(state, resolveNode(nodeId).name);
-    if (!decision.yes)
-      return { reason: decision.reason, permanent: decision.permanent };
-    const reason = refreshFailures.filter((each) => each !== '').join(' ');
-    return reason === '' ? this.#refuseForCeph(state, nodeId, ceph) : { reason };
-  }
-
-  async #decideWithPeers(
-    state: ClusterState,
-    request: RebootRequest,
-  ): Promise<RebootDecision> {
-    const { lock, joinsGroups } = this.#options;
-    const decision = decideRebootIfKnown(state, request.node);
-    const nodeId = decision.yes ? findNodeId(state, request.node) : undefined;
-    if (nodeId === undefined) return decision;
-    if (state.settings.isMetricsOnly) return { yes: false, ...WITH_METRICS_ONLY };
-    if (!joinsGroups) return { yes: false, ...WITHOUT_GROUPS };
-    const members = state.members ?? [];
-    const { dryRun, ceph } = request;
-    const refusal =
-      this.#refuseForCeph(state, nodeId, ceph) ??
-      (dryRun
-        ? await lock.dryRun(nodeId, members, ceph)
-        : await lock.acquire(nodeId, members, ceph));
-    return refusal === undefined ? decision : { yes: false, ...refusal };
-  }
-
-  #refuseForCeph(
-    state: ClusterState,
-    nodeId: number,
-    decision: CephOkToStopResult | undefined,
-  ): RebootRefusal | undefined {
-    let localDaemons: readonly CephDaemon[];
-    try {
-      localDaemons = this.#options.listCephDaemons();
-    } catch (error) {
-      return {
-        reason: `An exporter cannot tell whether its node runs Ceph (${error}).`,
-      };
-    }
-    const nodeName = this.#options.resolveNode(nodeId).name;
-    const target = classifyTarget(state, nodeId);
-    const blocker = findCephRebootRefusal({ nodeName, target, localDaemons, decision });
-    if (blocker === undefined) return undefined;
-    // Without a report, the version of that exporter is unknown.
-    if (target === 'legacy-peer' && state.peerReports[nodeId] === undefined)
-      return {
-        reason: `Do not reboot ${nodeName}. This cluster runs Ceph, and corosync-exporter is not responding on ${nodeName}.`,
-      };
-    return { reason: blocker.reason, permanent: blocker.isPermanent };
+    return judgeReboot(state, {
+      ...createRebootQuestion(state, resolveNode(nodeId).name),
+      ceph,
+      joinsGroups,
+      listCephDaemons,
+      refreshFailures: refreshResults.filter((each) => each !== ''),
+    }).refusals[0];
   }
 }
 
 /**
- * Classifies the node to reboot for the Ceph check: `local`, `offline`, `peer`, or
- * `legacy-peer` if its exporter is not known to check for Ceph daemons.
+ * Brings a collector's data up to date before a reboot is approved. Resolves to a reason
+ * to refuse the reboot if that fails or throws, and to an empty string otherwise.
  */
-function classifyTarget(
-  { localId, members, peerReports }: ClusterState,
-  nodeId: number,
-): CephRebootRequest['target'] {
-  if (nodeId === localId) return 'local';
-  if (!members?.includes(nodeId)) return 'offline';
-  return peerReports[nodeId]?.checksCeph ? 'peer' : 'legacy-peer';
-}
-
-/**
- * Decides from a snapshot whether a node may reboot. It refuses if the health checks failed
- * to run or Corosync did not list its CPG groups in time, and otherwise calls
- * `decideReboot()`.
- */
-function decideRebootIfKnown(state: ClusterState, nodeName?: string): RebootDecision {
-  const { health: evaluationError } = state.collectorErrors;
-  if (evaluationError !== undefined)
-    return {
-      yes: false,
-      reason: `The health checks failed to run (${evaluationError}).`,
-    };
-  // Without the list of CPG groups, a resource manager would seem to be absent.
-  if (state.up && !state.syncing && state.groups === undefined)
-    return {
-      yes: false,
-      reason: 'Corosync did not list its process groups in time. Try again.',
-    };
-  return decideReboot(state, nodeName);
+async function refreshCollectorOrRefuseReboot(
+  reader: ComponentStatusReader,
+): Promise<string> {
+  try {
+    return (await reader.refresh?.()) ?? '';
+  } catch (error) {
+    return `The ${reader.name} collector could not refresh its data (${error}).`;
+  }
 }

@@ -3,8 +3,8 @@ import { createDisabledReader } from '../../exporter/collectors/disabled-reader.
 import { pacemakerCollector } from '../../exporter/collectors/pacemaker/collector.ts';
 import { proxmoxCollector } from '../../exporter/collectors/proxmox/collector.ts';
 import type { ClusterState } from '../../exporter/health/state.ts';
-import { decideReboot } from '../../exporter/reboot/blockers.ts';
 import { evaluate, listProblems } from '../support/evaluate.ts';
+import { decideReboot } from '../support/reboot.ts';
 import { buildCluster } from '../support/states.ts';
 
 test.each([

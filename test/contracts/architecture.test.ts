@@ -45,12 +45,6 @@ const layers = [
 /** These translate between the types of any layer and stored or transmitted data. */
 const translators = ['formats', 'compat'];
 
-/** The files that still import from a higher layer. Do not add any. */
-const exceptions = [
-  // The reboots.
-  'exporter/reboot/approver.ts',
-];
-
 const getDirectory = (path: string) => /^exporter\/([^/]+)\//.exec(path)?.[1];
 const getCollector = (path: string) =>
   /^exporter\/collectors\/([^/]+)\//.exec(path)?.[1];
@@ -59,7 +53,6 @@ const getLayer = (directory = '') =>
 
 function mayImport(file: string, target: string): boolean {
   if (file.startsWith('src/')) return target.startsWith('src/');
-  if (exceptions.includes(file)) return true;
   if (file === 'exporter/main.ts' || target.startsWith('src/')) return true;
   const [from, to] = [getCollector(file), getCollector(target)];
   if (from && to) return from === to;
@@ -79,6 +72,22 @@ test('imports point to lower layers, and collectors do not import each other', (
       .all.filter((target) => target.endsWith('.ts') && !mayImport(file, target))
       .map((target) => `${file} imports ${target}`),
   );
+  expect(violations).toEqual([]);
+});
+
+test('reboot/ names no type or snapshot key of Pacemaker, Proxmox VE or DRBD', () => {
+  const violations = files
+    .filter((file) => getDirectory(file) === 'reboot')
+    .flatMap((file) => {
+      const code = readFileSync(file, 'utf8').replace(
+        /\/\*.*?\*\/|\/\/[^\n]*|'[^'\n]*'|`[^`]*`/gs,
+        '',
+      );
+      return [
+        ...listImports(file).all.filter((target) => getCollector(target)),
+        ...(code.match(/\w*(pacemaker|proxmox|drbd)\w*/gi) ?? []),
+      ].map((name) => `${file} names ${name}`);
+    });
   expect(violations).toEqual([]);
 });
 

@@ -15,7 +15,7 @@ import {
 } from '../../exporter/health/ownership.ts';
 import type { ClusterState } from '../../exporter/health/state.ts';
 import { createProblem, type Problem } from '../../exporter/model/problem.ts';
-import { decideReboot } from '../../exporter/reboot/blockers.ts';
+import { decideReboot } from '../support/reboot.ts';
 import { buildCluster, buildPacemaker, buildResource } from '../support/states.ts';
 
 const listIds = (state: ClusterState) =>

@@ -5,10 +5,10 @@ import { pacemakerMetrics } from '../../exporter/collectors/pacemaker/metrics.ts
 import { parseSimulatedObstacles } from '../../exporter/collectors/pacemaker/parse/simulation.ts';
 import { PacemakerStatusReader } from '../../exporter/collectors/pacemaker/reader.ts';
 import { evaluateChecks } from '../../exporter/health/evaluate.ts';
-import { decideReboot } from '../../exporter/reboot/blockers.ts';
 import { currentBuild } from '../lab/releases.ts';
 import { evaluate } from '../support/evaluate.ts';
 import { buildLargeCib, type LargeCibOptions } from '../support/large-cib.ts';
+import { decideReboot } from '../support/reboot.ts';
 import { buildCluster } from '../support/states.ts';
 import { tempDir } from '../support/temp-dir.ts';
 import { PacemakerHelperOnCibFile } from './pacemaker-status.ts';

@@ -8,9 +8,10 @@ import type { RunningCorosyncConfig } from '../../exporter/corosync/config.ts';
 import { createDemoCorosync } from '../../exporter/demo/scenario.ts';
 import type { ClusterState } from '../../exporter/health/state.ts';
 import { ClusterMonitor } from '../../exporter/monitor/cluster-monitor.ts';
-import { decideReboot, findRebootBlockers } from '../../exporter/reboot/blockers.ts';
+import { findBlockingProblems } from '../../exporter/reboot/failing-checks.ts';
 import type { VotequorumInfo } from '../../src/index.ts';
 import { evaluate } from '../support/evaluate.ts';
+import { decideReboot } from '../support/reboot.ts';
 import { buildHealthyVotes, type OracleQuestion } from './question.ts';
 
 const demo = await new ClusterMonitor({
@@ -90,7 +91,7 @@ for await (const line of createInterface({ input: process.stdin })) {
     const refusal = states
       .map((state) => decideReboot(state, node))
       .find(({ yes }) => !yes);
-    const checks = findRebootBlockers([node], own).map(({ check }) =>
+    const checks = findBlockingProblems([node], own).map(({ check }) =>
       [check.id, check.variant].filter(Boolean).join('/'),
     );
     return {

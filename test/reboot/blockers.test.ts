@@ -3,13 +3,10 @@ import type { HaGuest, ProxmoxState } from '../../exporter/collectors/proxmox/st
 import { createDemoCorosync } from '../../exporter/demo/scenario.ts';
 import type { ClusterState } from '../../exporter/health/state.ts';
 import { ClusterMonitor } from '../../exporter/monitor/cluster-monitor.ts';
-import { decideReboot, findRebootBlockers } from '../../exporter/reboot/blockers.ts';
-import {
-  countGuestsOutsideHaOnNode,
-  listTopicsNotCheckedBeforeReboot,
-} from '../../exporter/reboot/scope.ts';
+import { findBlockingProblems } from '../../exporter/reboot/failing-checks.ts';
 import { VotequorumFlag } from '../../src/index.ts';
 import { evaluate } from '../support/evaluate.ts';
+import { decideReboot } from '../support/reboot.ts';
 import {
   buildCluster,
   buildPacemaker,
@@ -34,11 +31,14 @@ const refusal = (pattern: RegExp) => ({
   reason: expect.stringMatching(pattern),
 });
 
+const listNotChecked = (state: ClusterState, dryRun = false) =>
+  decideReboot(state, undefined, { dryRun }).notChecked ?? [];
+
 /** Returns the checks that block a node's reboot, and verifies that the decision agrees. */
 function listBlockers(snapshot: ClusterState, node: string): string[] {
   const state = evaluate(snapshot);
   const ids = [
-    ...new Set(findRebootBlockers([node], state).map(({ check }) => check.id)),
+    ...new Set(findBlockingProblems([node], state).map(({ check }) => check.id)),
   ];
   expect(decideReboot(state, node).yes).toBe(ids.length === 0);
   return ids;
@@ -46,8 +46,8 @@ function listBlockers(snapshot: ClusterState, node: string): string[] {
 
 test('a node may reboot if the others keep quorum and can run its services', () => {
   const state = buildCluster({ pacemaker: buildPacemaker(web) });
-  expect(decideReboot(state)).toEqual(approval('node1'));
-  expect(decideReboot(state, 'node2')).toEqual(approval('node2'));
+  expect(decideReboot(state)).toMatchObject(approval('node1'));
+  expect(decideReboot(state, 'node2')).toMatchObject(approval('node2'));
 });
 
 test('a reboot that would lose quorum is refused, with the votes', () => {
@@ -70,7 +70,7 @@ test('a refusal for quorum is permanent only if no vote can return', () => {
       expect.stringMatching(/shut down cleanly.*corosync-quorumtool -e 1\. Risk: /),
     ]),
   });
-  expect(decideReboot(buildCluster({ absent: [3] }))).toEqual(
+  expect(decideReboot(buildCluster({ absent: [3] }))).toMatchObject(
     refusal(/would lose quorum/),
   );
 });
@@ -112,10 +112,8 @@ test('an exporter that is too old to be asked is listed as not checked', () => {
   const state = buildCluster({
     peerReports: { 1: current, 2: withLock, 3: { quorate: true } },
   });
-  expect(listTopicsNotCheckedBeforeReboot(state, {}).at(-1)).toContain('from node3,');
-  expect(listTopicsNotCheckedBeforeReboot(state, { dryRun: true }).at(-1)).toContain(
-    'from node2 and node3,',
-  );
+  expect(listNotChecked(state).at(-1)).toContain('from node3,');
+  expect(listNotChecked(state, true).at(-1)).toContain('from node2 and node3,');
 });
 
 test('without quorum, no node may reboot', () => {
@@ -199,7 +197,7 @@ test('a pinned service is named in the approval, but a forgotten ban is a refusa
       }),
       notReady: { 1: ['vip', 'nginx'] },
     });
-  expect(decideReboot(withBans('vip-not-on'))).toEqual({
+  expect(decideReboot(withBans('vip-not-on'))).toMatchObject({
     yes: true,
     reason: 'node1 may reboot. web will be down until it returns.',
   });
@@ -267,9 +265,9 @@ describe('anything unknown is a refusal', () => {
   test('a Pacemaker change that has not been simulated yet', () => {
     const withPacemaker = (options: object) =>
       buildCluster({ pacemaker: buildPacemaker(web, options) });
-    expect(decideReboot(withPacemaker({ isSimulationPending: true }), 'node2')).toEqual(
-      refusal(/simulation is still running/),
-    );
+    expect(
+      decideReboot(withPacemaker({ isSimulationPending: true }), 'node2'),
+    ).toMatchObject(refusal(/simulation is still running/));
     expect(
       listBlockers(
         withPacemaker({ isSimulationPending: true, isHelperOutdated: true }),
@@ -317,11 +315,11 @@ describe('node names', () => {
     const pacemaker = buildPacemaker([buildResource('vip', ['db1'])], { nodes });
     const state = buildCluster({ pacemaker, notReady: { 1: ['vip'] } });
     for (const name of ['db1', 'node1'])
-      expect(decideReboot(state, name)).toEqual(refusal(/vip cannot fail over/));
+      expect(decideReboot(state, name)).toMatchObject(refusal(/vip cannot fail over/));
   });
 
   test.each(['node9', ''])('the unknown name "%s" is the only reason given', (name) => {
-    expect(decideReboot(buildCluster({ absent: [3] }), name)).toEqual({
+    expect(decideReboot(buildCluster({ absent: [3] }), name)).toMatchObject({
       yes: false,
       reason: `Unknown node "${name}". The cluster nodes are node1, node2 and node3.`,
       permanent: true,
@@ -408,15 +406,15 @@ describe('on Proxmox VE', () => {
 
   test('the guests outside HA are counted, or listed as not checked', () => {
     const state = buildProxmox({ unmanagedGuestCounts: { node1: 4 } });
-    const counts = [undefined, 'node2', 'node9'].map((node) =>
-      countGuestsOutsideHaOnNode(state, node),
+    const counts = [undefined, 'node2', 'node9'].map(
+      (node) => decideReboot(state, node).unmanagedGuests,
     );
     expect(counts).toEqual([4, 0, undefined]);
     const phrase = 'the number of guests outside HA';
-    expect(listTopicsNotCheckedBeforeReboot(state, {})).not.toContain(phrase);
-    expect(listTopicsNotCheckedBeforeReboot(buildProxmox({}), {})).toContain(phrase);
+    expect(listNotChecked(state)).not.toContain(phrase);
+    expect(listNotChecked(buildProxmox({}))).toContain(phrase);
     const withoutQuorum = buildCluster({ absent: [2, 3] });
-    expect(listTopicsNotCheckedBeforeReboot(withoutQuorum, {})).not.toContain(phrase);
+    expect(listNotChecked(withoutQuorum)).not.toContain(phrase);
   });
 
   test('two nodes without a quorum device get the procedure, which stops HA before the reboot', () => {
@@ -439,7 +437,7 @@ describe('on Proxmox VE', () => {
 
 test('an unreadable corosync.conf is listed as not checked', () => {
   const listRisks = (isConfigFileUnknown: boolean) =>
-    listTopicsNotCheckedBeforeReboot(buildCluster({ isConfigFileUnknown }), {}).join();
+    listNotChecked(buildCluster({ isConfigFileUnknown })).join();
   expect(listRisks(true)).toContain('corosync.conf');
   expect(listRisks(false)).not.toContain('corosync.conf');
 });

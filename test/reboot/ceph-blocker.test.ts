@@ -1,22 +1,47 @@
 import { expect, test } from 'vitest';
-import { isCephOkToStopResult } from '../../exporter/model/ceph.ts';
 import {
-  type CephRebootRequest,
-  findCephRebootRefusal,
-} from '../../exporter/reboot/ceph/blocker.ts';
+  type CephDaemon,
+  type CephOkToStopResult,
+  isCephOkToStopResult,
+} from '../../exporter/model/ceph.ts';
+import { cephBlocker } from '../../exporter/reboot/ceph/blocker.ts';
+import { buildRebootQuestion } from '../support/reboot.ts';
+import { buildCluster } from '../support/states.ts';
 
 const approval = { daemons: ['mon.a', 'osd.0'] };
+const NODE_NAMES = {
+  local: 'node1',
+  peer: 'node2',
+  'legacy-peer': 'node3',
+  offline: 'node4',
+};
 
-const findBlocker = (request: Partial<CephRebootRequest>) =>
-  findCephRebootRefusal({
-    nodeName: 'node1',
-    target: 'local',
-    localDaemons: [
-      { type: 'mon', id: 'a' },
-      { type: 'osd', id: '0' },
-    ],
-    ...request,
+interface CephCase {
+  readonly target?: keyof typeof NODE_NAMES;
+  readonly localDaemons?: readonly CephDaemon[];
+  readonly decision?: CephOkToStopResult;
+}
+
+function findBlocker({
+  target = 'local',
+  localDaemons = [
+    { type: 'mon', id: 'a' },
+    { type: 'osd', id: '0' },
+  ],
+  decision,
+}: CephCase) {
+  const state = buildCluster({
+    nodes: 4,
+    absent: [4],
+    peerReports: { 2: { quorate: true, checksCeph: true }, 3: { quorate: true } },
   });
+  const question = buildRebootQuestion(state, NODE_NAMES[target], {
+    ceph: decision,
+    listCephDaemons: () => localDaemons,
+  });
+  const verdict = cephBlocker.judge(state, question);
+  return verdict.kind === 'safe' ? undefined : verdict;
+}
 
 test.each(['local', 'peer', 'legacy-peer', 'offline'] as const)(
   'an exporter without Ceph daemons does not refuse a %s node',
@@ -30,27 +55,27 @@ test("a node with Ceph daemons may reboot with Ceph's approval", () => {
 });
 
 test('a request without a decision, as over HTTP, is refused with the way to get one', () => {
-  expect(findBlocker({})).toEqual({
+  expect(findBlocker({})).toMatchObject({
     reason:
       'Do not reboot node1. It runs Ceph (mon.a and osd.0), and the exporter has no key to ask Ceph. Run as root on node1: corosync-exporter may-reboot',
-    isPermanent: true,
+    permanent: true,
   });
 });
 
 test.each(['osd.1 is down.', ''])(
   'the refusal "%s" is passed on as temporary',
   (refusal) => {
-    expect(findBlocker({ decision: { ...approval, refusal } })).toEqual({
+    expect(findBlocker({ decision: { ...approval, refusal } })).toMatchObject({
       reason: `Do not reboot node1. ${refusal}`,
-      isPermanent: false,
+      permanent: false,
     });
   },
 );
 
 test('an approval must cover every daemon that runs now', () => {
-  expect(findBlocker({ decision: { daemons: ['mon.a'] } })).toEqual({
+  expect(findBlocker({ decision: { daemons: ['mon.a'] } })).toMatchObject({
     reason: expect.stringContaining('osd.0'),
-    isPermanent: false,
+    permanent: false,
   });
 });
 
@@ -64,8 +89,8 @@ test.each([
   ['offline', false],
 ] as const)(
   'a %s node cannot answer for itself, and is refused',
-  (target, isPermanent) => {
-    expect(findBlocker({ target, decision: approval })).toMatchObject({ isPermanent });
+  (target, permanent) => {
+    expect(findBlocker({ target, decision: approval })).toMatchObject({ permanent });
   },
 );
 

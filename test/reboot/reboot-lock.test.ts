@@ -71,7 +71,9 @@ class Exporter {
           : undefined,
       findRebootBlocker: async () => {
         const reason = blockers[nodeid];
-        return reason === undefined ? undefined : { reason };
+        return reason === undefined
+          ? undefined
+          : { kind: 'harmful', code: 'Test', reason, permanent: false };
       },
     });
   }

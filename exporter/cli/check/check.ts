@@ -13,7 +13,7 @@ import {
   needsOperatorAction,
   type Problem,
 } from '../../model/problem.ts';
-import { formatUnknownNodeError } from '../../reboot/blockers.ts';
+import { formatUnknownNodeError } from '../../reboot/unknown-node.ts';
 import { removeSshToLocalNode } from '../../status/local-commands.ts';
 import { listCurrentProblems } from '../../status/problems.ts';
 import { formatList } from '../../util/text.ts';

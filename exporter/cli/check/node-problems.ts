@@ -1,7 +1,7 @@
 import { listNodePairLinks } from '../../collectors/links/links.ts';
 import type { ClusterState } from '../../health/state.ts';
 import type { Problem } from '../../model/problem.ts';
-import { blocksReboot } from '../../reboot/blockers.ts';
+import { blocksReboot } from '../../reboot/failing-checks.ts';
 
 /**
  * Returns a test for whether a problem concerns the node that has these names. That covers

@@ -35,6 +35,7 @@ export const drbdCollector: Collector<CorosyncStateWithDrbd> = {
       ['DRBD', 'drbd-status', 'DRBD status'],
       listLabelValues,
     ),
+  reboot: { productName: 'DRBD', blockers: [] },
 };
 
 /**

@@ -14,6 +14,7 @@ import {
 import { listResourceAndParentIds } from './lookup.ts';
 import { pacemakerMetrics } from './metrics.ts';
 import { PacemakerStatusReader } from './reader.ts';
+import { pacemakerReboot } from './reboot-blocker.ts';
 import type { CorosyncStateWithPacemaker } from './state.ts';
 
 /** Monitors Pacemaker and SBD through the files of the helper pacemaker-status. */
@@ -34,6 +35,7 @@ export const pacemakerCollector: Collector<CorosyncStateWithPacemaker> = {
     cluster.pacemaker.status &&
     assessServices(cluster.pacemaker.status, cluster).manager,
   listSubjects,
+  reboot: pacemakerReboot,
 };
 
 /**

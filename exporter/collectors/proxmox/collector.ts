@@ -10,6 +10,7 @@ import { PMXCFS_DAEMON_IDENTIFIERS } from './daemon.ts';
 import { collectQuorumAndPeerReports } from './failover-context.ts';
 import { proxmoxMetrics } from './metrics.ts';
 import { ProxmoxHaStatusReader } from './reader.ts';
+import { proxmoxReboot } from './reboot-blocker.ts';
 import { summarizeHaGuestsAndNodes } from './services.ts';
 import type { CorosyncStateWithProxmox } from './state.ts';
 import { explainWhetherWatchdogResetsNode } from './watchdog.ts';
@@ -24,6 +25,7 @@ export const proxmoxCollector: Collector<CorosyncStateWithProxmox> = {
   detectComponent: (corosync) => detectDaemon(PMXCFS_DAEMON_IDENTIFIERS, corosync),
   describeServices,
   listSubjects,
+  reboot: proxmoxReboot,
 };
 
 /** Lists the label values that are no services: queued guests and storages. */

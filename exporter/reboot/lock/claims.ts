@@ -23,14 +23,14 @@ export interface NodeMembershipAndBootId {
 }
 
 /**
- * A reservation of the reboot lock for one node. It starts when Corosync delivers the lock
+ * A claim on the reboot lock for one node. It starts when Corosync delivers the lock
  * request, and ends when it is released or expires, or the node is back from its reboot.
  */
 export interface RebootLockClaim extends Omit<WireRebootLockClaim, 'remainingMs'> {
-  /** When this reservation of the reboot lock expires, on the monotonic clock. */
+  /** When this claim on the reboot lock expires, on the monotonic clock. */
   readonly deadline: number;
   /**
-   * When this reservation of the reboot lock expires, in milliseconds since the Unix epoch.
+   * When this claim on the reboot lock expires, in milliseconds since the Unix epoch.
    * It is only displayed.
    */
   readonly expiresAt: number;
@@ -43,24 +43,24 @@ interface ClaimEnd {
 }
 
 /**
- * One exporter's record of the reservations (claims) of the reboot lock, both active and
+ * One exporter's record of the claims on the reboot lock, both active and
  * ended. Each belongs to one request to reboot a node.
  */
 export class RebootLockClaims {
   readonly #getNodeStatus: (nodeId: number) => NodeMembershipAndBootId;
   readonly #onChange: () => void;
   /**
-   * The active reservations of the reboot lock, by request ID, so that a denied request
-   * releases only its own reservation.
+   * The active claims on the reboot lock, by request ID, so that a denied request
+   * releases only its own claim.
    */
   readonly #claims = new Map<string, RebootLockClaim>();
   /**
-   * How each past reservation of the reboot lock ended, by request ID, the oldest first. It
-   * prevents a late message from a peer from restoring an ended reservation.
+   * How each past claim on the reboot lock ended, by request ID, the oldest first. It
+   * prevents a late message from a peer from restoring an ended claim.
    */
   readonly #ended = new Map<string, ClaimEnd>();
 
-  /** Creates an empty record. `onChange` is called when a reservation starts, changes or ends. */
+  /** Creates an empty record. `onChange` is called when a claim starts, changes or ends. */
   constructor(
     getNodeStatus: (nodeId: number) => NodeMembershipAndBootId,
     onChange: () => void,
@@ -81,7 +81,7 @@ export class RebootLockClaims {
       .map(([id]) => id);
   }
 
-  /** Lists the active reservations of the reboot lock, the earliest expiry first. */
+  /** Lists the active claims on the reboot lock, the earliest expiry first. */
   list(): readonly RebootLockClaim[] {
     for (const claim of this.#claims.values())
       if (this.#hasLapsed(claim)) this.#end(claim.requestId, 'lapsed');
@@ -89,7 +89,7 @@ export class RebootLockClaims {
   }
 
   /**
-   * Lists the active reservations of the reboot lock for sending to other exporters. Each has
+   * Lists the active claims on the reboot lock for sending to other exporters. Each has
    * its remaining time instead of a deadline on the local clock.
    */
   share(): readonly WireRebootLockClaim[] {
@@ -100,7 +100,7 @@ export class RebootLockClaims {
   }
 
   /**
-   * Reserves the reboot lock for a node, when Corosync has just delivered the request for it.
+   * Claims the reboot lock for a node, when Corosync has just delivered the request for it.
    */
   add(requestId: string, nodeId: number): void {
     const { isOffline, bootId } = this.#getNodeStatus(nodeId);
@@ -109,7 +109,7 @@ export class RebootLockClaims {
   }
 
   /**
-   * Stores a reservation of the reboot lock, such as one received from another exporter,
+   * Stores a claim on the reboot lock, such as one received from another exporter,
    * unless it is known to have ended.
    */
   adopt({ remainingMs, ...claim }: WireRebootLockClaim): void {
@@ -128,8 +128,8 @@ export class RebootLockClaims {
   }
 
   /**
-   * Ends a request's reservation of the reboot lock. If this exporter does not know the
-   * reservation yet, it will ignore it when a peer sends it.
+   * Ends a request's claim on the reboot lock. If this exporter does not know the
+   * claim yet, it will ignore it when a peer sends it.
    */
   release(requestId: string): void {
     this.#end(requestId, 'released');

@@ -189,7 +189,7 @@ export class RebootLock {
   }
 
   /**
-   * Sends the active reservations of the lock and the IDs of released requests to the other
+   * Sends the active claims on the lock and the IDs of released requests to the other
    * exporters, so that a newly joined one learns them. Sends nothing if there are none.
    */
   async handOver(): Promise<void> {
@@ -217,8 +217,11 @@ export class RebootLock {
         void this.#reply(message);
         break;
       case 'reply': {
-        const { requestId, refusal: reason, permanent } = message;
-        const refusal = reason === undefined ? undefined : { reason, permanent };
+        const { requestId, refusal: reason, permanent = false } = message;
+        const refusal: RebootRefusal | undefined =
+          reason === undefined
+            ? undefined
+            : { kind: 'harmful', code: 'ExporterRefused', reason, permanent };
         this.#openRequests.get(requestId)?.replies.set(event.nodeid, refusal);
         break;
       }
@@ -259,6 +262,9 @@ export class RebootLock {
     if (!(await this.#send(request))) {
       this.#openRequests.delete(request.requestId);
       return {
+        kind: 'harmful',
+        code: 'LockRequestNotSent',
+        permanent: false,
         reason:
           'Cannot ask the other exporters: Corosync accepts no messages now, or this exporter has sent too many reboot requests. Try again in a minute.',
       };
@@ -273,6 +279,9 @@ export class RebootLock {
     if (refusal !== undefined || missingId === undefined) return refusal;
     const { name } = this.#options.resolveNode(missingId);
     return {
+      kind: 'harmful',
+      code: 'ExporterSilent',
+      permanent: false,
       reason: `Cannot acquire the reboot lock: corosync-exporter is not responding on ${name}, or runs there with metrics-only or cpg.join=false, so the effect on that node is unknown. Run on ${name}: corosync-exporter doctor`,
     };
   }
@@ -300,6 +309,8 @@ export class RebootLock {
       return undefined;
     const { name } = this.#options.resolveNode(nodeId);
     return {
+      kind: 'harmful',
+      code: 'ExporterTooOld',
       reason: `Cannot check the reboot: the exporter on ${name} is too old for a dry run. Upgrade it, or ask without a dry run, which takes the lock.`,
       permanent: true,
     };
@@ -314,20 +325,28 @@ export class RebootLock {
       return this.#refuseForOtherHolder(nodeId);
     const { name } = this.#options.resolveNode(nodeId);
     return {
+      kind: 'harmful',
+      code: 'ClaimEnded',
+      permanent: false,
       reason: `Cannot acquire the reboot lock: ${name} rebooted during the request, or the lock was released.`,
     };
   }
 
   /**
-   * Returns a refusal if the lock is reserved for a node other than `nodeId`. After exporters
-   * have exchanged their lock state, it can be reserved for several nodes, and each of them
+   * Returns a refusal if the lock is claimed for a node other than `nodeId`. After exporters
+   * have exchanged their lock state, it can be claimed for several nodes, and each of them
    * then blocks the others.
    */
   #refuseForOtherHolder(nodeId: number): RebootRefusal | undefined {
     const other = this.#claims.list().find((claim) => claim.nodeId !== nodeId);
     if (other === undefined) return undefined;
     const { name } = this.#options.resolveNode(other.nodeId);
-    return { reason: `${name} holds the reboot lock and is about to reboot.` };
+    return {
+      kind: 'harmful',
+      code: 'LockHeld',
+      permanent: false,
+      reason: `${name} holds the reboot lock and is about to reboot.`,
+    };
   }
 
   async #reply(request: LockRequest): Promise<void> {
@@ -342,6 +361,9 @@ export class RebootLock {
         Promise.race([this.#saved, sleep(SAVE_TIMEOUT_MS, undefined, { ref: false })]);
       const ceph = this.#openRequests.get(requestId)?.ceph;
       refusal = await this.#options.findRebootBlocker(nodeId, ceph).catch((error) => ({
+        kind: 'harmful',
+        code: 'BlockerFailed',
+        permanent: false,
         reason: `An exporter failed to check for reboot blockers (${error}).`,
       }));
       // Once this exporter has approved, it must not forget the claim, even after SIGKILL.

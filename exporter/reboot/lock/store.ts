@@ -67,7 +67,7 @@ export class RebootLockFileStore implements RebootLockStore {
     const hasRebooted = bootId !== this.#bootId;
     const elapsedMs = Math.max(0, readUptimeMs() - (hasRebooted ? 0 : uptimeMs));
     const claims = state.claims
-      // This node's own reservation has ended with its reboot.
+      // This node's own claim has ended with its reboot.
       .filter((claim) => !hasRebooted || claim.bootId !== bootId)
       .map((claim) => ({ ...claim, remainingMs: claim.remainingMs - elapsedMs }))
       .filter(({ remainingMs }) => remainingMs > 0);

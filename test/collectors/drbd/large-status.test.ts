@@ -5,7 +5,6 @@ import { parseDrbdResource } from '../../../exporter/collectors/drbd/parse.ts';
 import { DrbdStatusReader } from '../../../exporter/collectors/drbd/reader.ts';
 import { createDemoCorosync } from '../../../exporter/demo/scenario.ts';
 import { ClusterMonitor } from '../../../exporter/monitor/cluster-monitor.ts';
-import { decideReboot } from '../../../exporter/reboot/blockers.ts';
 import {
   setDrbdsetupOutput,
   startDrbdHelper,
@@ -14,6 +13,7 @@ import {
 } from '../../helpers/drbd-status.ts';
 import { listProblems } from '../../support/evaluate.ts';
 import { scaleRuns, slowTest } from '../../support/quick-run.ts';
+import { decideReboot } from '../../support/reboot.ts';
 import { buildCluster } from '../../support/states.ts';
 import {
   buildDrbdResource,

@@ -6,8 +6,8 @@ import { DrbdStatusReader } from '../../../exporter/collectors/drbd/reader.ts';
 import type { ClusterState } from '../../../exporter/health/state.ts';
 import { renderPage } from '../../../exporter/http/status-page/page.ts';
 import { needsOperatorAction, type Problem } from '../../../exporter/model/problem.ts';
-import { decideReboot } from '../../../exporter/reboot/blockers.ts';
 import { evaluate, listProblems } from '../../support/evaluate.ts';
+import { decideReboot } from '../../support/reboot.ts';
 import { buildCluster } from '../../support/states.ts';
 import { tempDir } from '../../support/temp-dir.ts';
 

@@ -14,8 +14,8 @@ import {
   isDaemonResponding,
   NOT_INSTALLED,
 } from '../../../exporter/model/component.ts';
-import { decideReboot } from '../../../exporter/reboot/blockers.ts';
 import { evaluate } from '../../support/evaluate.ts';
+import { decideReboot } from '../../support/reboot.ts';
 import { buildCluster } from '../../support/states.ts';
 import { tempDir } from '../../support/temp-dir.ts';
 import { readRecordedXml } from './situation.ts';

@@ -13,7 +13,7 @@ import type { ClusterState } from '../../../../exporter/health/state.ts';
 import type { ClusterEvent } from '../../../../exporter/model/event.ts';
 import type { MeasuredLinkQuality } from '../../../../exporter/model/link-quality.ts';
 import { formatProblemSummary } from '../../../../exporter/model/problem.ts';
-import { findRebootBlockers } from '../../../../exporter/reboot/blockers.ts';
+import { findBlockingProblems } from '../../../../exporter/reboot/failing-checks.ts';
 import { findProblems } from '../../../corosync/find-problems.ts';
 import { evaluate, listProblems } from '../../../support/evaluate.ts';
 import { scaleRuns } from '../../../support/quick-run.ts';
@@ -77,7 +77,7 @@ const listSummaries = (state: ClusterState): string[] =>
 
 const listBlockedNodes = (state: ClusterState): string[] =>
   ['node1', 'node2', 'node3'].filter(
-    (name) => findRebootBlockers([name], evaluate(state)).length > 0,
+    (name) => findBlockingProblems([name], evaluate(state)).length > 0,
   );
 
 test.each<[string, number, Measure]>([

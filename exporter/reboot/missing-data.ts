@@ -1,0 +1,70 @@
+import { collectors } from '../collectors/index.ts';
+import { getLocalNodeName } from '../corosync/config.ts';
+import type { ComponentReading } from '../model/component.ts';
+import { SAFE } from '../model/reboot.ts';
+import type { ExporterRebootBlocker } from './question.ts';
+
+/** Refuses if the health checks failed to run, or Corosync did not list its CPG groups in time. */
+export const incompleteReadBlocker: ExporterRebootBlocker = {
+  subject: 'the last read of the cluster',
+  judge({ collectorErrors: { health: evaluationError }, up, syncing, groups }) {
+    if (evaluationError !== undefined)
+      return {
+        kind: 'unknown',
+        code: 'HealthChecksFailed',
+        reason: `The health checks failed to run (${evaluationError}).`,
+        permanent: false,
+      };
+    // Without the list of CPG groups, a resource manager would seem to be absent.
+    if (!up || syncing || groups !== undefined) return SAFE;
+    return {
+      kind: 'unknown',
+      code: 'CpgGroupsUnknown',
+      reason: 'Corosync did not list its process groups in time. Try again.',
+      permanent: false,
+    };
+  },
+};
+
+/** Refuses every reboot while the component of a disabled collector is not known to be absent. */
+export const disabledCollectorBlocker: ExporterRebootBlocker = {
+  subject: 'the disabled collectors',
+  judge(state) {
+    const components = collectors.flatMap(({ name: collector, reboot }) =>
+      reboot && state.settings.disabledCollectors?.includes(collector)
+        ? {
+            collector,
+            name: reboot.productName,
+            reading: Reflect.get(state, collector) as ComponentReading,
+          }
+        : [],
+    );
+    const running = components.find(({ reading }) => reading.isInstalled);
+    const unknown =
+      running ?? components.find(({ reading }) => reading.isInstalled !== false);
+    if (unknown === undefined) return SAFE;
+    const evidence = running
+      ? `${unknown.name} is running`
+      : `Corosync does not show now whether ${unknown.name} is running`;
+    return {
+      kind: 'unknown',
+      code: 'CollectorDisabled',
+      reason: `The effects of a reboot are unknown: ${evidence}, and collector.${unknown.collector} is false on ${getLocalNodeName(state)}.`,
+      permanent: running !== undefined,
+    };
+  },
+};
+
+/** Refuses if a collector could not bring its data up to date for this request. */
+export const failedRefreshBlocker: ExporterRebootBlocker = {
+  subject: 'the refresh of the collectors',
+  judge: (_, { refreshFailures = [] }) =>
+    refreshFailures.length === 0
+      ? SAFE
+      : {
+          kind: 'unknown',
+          code: 'RefreshFailed',
+          reason: refreshFailures.join(' '),
+          permanent: false,
+        },
+};

@@ -1,0 +1,33 @@
+import type { ClusterState } from '../../exporter/health/state.ts';
+import type { RebootAnswer } from '../../exporter/model/reboot.ts';
+import { buildRebootAnswer } from '../../exporter/reboot/answer.ts';
+import { judgeReboot } from '../../exporter/reboot/blockers.ts';
+import {
+  createRebootQuestion,
+  type ExporterRebootQuestion,
+  type RebootCircumstances,
+} from '../../exporter/reboot/question.ts';
+
+/** Builds the question about a node, for an exporter that has the lock and no Ceph. */
+export const buildRebootQuestion = (
+  state: ClusterState,
+  node?: string,
+  circumstances: Partial<RebootCircumstances> = {},
+): ExporterRebootQuestion => ({
+  ...createRebootQuestion(state, node),
+  joinsGroups: true,
+  listCephDaemons: () => [],
+  ...circumstances,
+});
+
+/** Returns one exporter's answer from a snapshot. Its CPG groups may be omitted. */
+export function decideReboot(
+  state: ClusterState,
+  node?: string,
+  circumstances: Partial<RebootCircumstances> = {},
+): RebootAnswer {
+  const question = buildRebootQuestion(state, node, circumstances);
+  const judgement = judgeReboot(state, question);
+  const refusals = judgement.refusals.filter(({ code }) => code !== 'CpgGroupsUnknown');
+  return buildRebootAnswer(question.node.name, { ...judgement, refusals });
+}
