@@ -59,6 +59,10 @@ export interface RebootContribution<State> {
   /** The product name that refusals show. */
   readonly productName: string;
   readonly blockers: readonly RebootBlocker<State>[];
+  /** The inputs of checks whose absence the blockers judge, instead of the unknown checks. */
+  readonly judgedInputs?: readonly string[];
+  /** Only the exporter on the node to reboot has the proof, so an older one leaves it unknown. */
+  readonly isProvenByTarget?: boolean;
   /** Returns the component's own steps for a reboot that loses quorum, if it is in use. */
   listStepsWithoutQuorum?(
     state: State,
@@ -87,9 +91,10 @@ export interface ComponentStatusReader<State extends CorosyncState = CorosyncSta
   ): ComponentStatusReadResult<State> | Promise<ComponentStatusReadResult<State>>;
   /**
    * Brings the component's data up to date before a reboot is approved. Resolves to the
-   * reason if that fails, and to an empty string otherwise.
+   * reason if that fails, and to an empty string otherwise. `nodeId` is the node to reboot.
+   * It must return within 4 s, so it only starts longer work.
    */
-  refresh?(): Promise<string>;
+  refresh?(nodeId: number): Promise<string>;
 }
 
 /** The result of reading one component: its snapshot, events and failover prediction. */

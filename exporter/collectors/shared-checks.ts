@@ -15,6 +15,7 @@ export const CorosyncExporterHelperMissing: CheckDefinition<'software' | 'node'>
   summary: '{software} is not monitored on {node}',
   impact:
     'Its metrics are missing and its checks do not run, so a fault can go unnoticed.',
+  rebootRefusal: { kind: 'unknown', permanent: true },
   legacy: ['{software}', 'is not watched'],
 };
 
@@ -30,6 +31,7 @@ export const CorosyncExporterHelperOutdated: CheckDefinition<'helper' | 'node'> 
   summary: '{helper} on {node} is older than the exporter',
   impact: 'Some checks cannot run, and reboots are refused.',
   blocksRebootOf: 'all',
+  rebootRefusal: { kind: 'unknown', permanent: true },
   legacy: ['{helper}', 'is older than this exporter'],
 };
 

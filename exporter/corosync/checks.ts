@@ -36,6 +36,7 @@ export const CorosyncDown = defineCheckVariants(
     perInstance: true,
     isLikelyCause: true,
     blocksRebootOf: 'all',
+    rebootRefusal: { kind: 'harmful', permanent: false },
     needs: ['up', 'localNodeName'],
     uses: ['outage'],
     *find(
@@ -81,6 +82,7 @@ export const CorosyncSyncStuck = defineCheck({
   perInstance: true,
   isLikelyCause: true,
   blocksRebootOf: 'all',
+  rebootRefusal: { kind: 'harmful', permanent: false },
   legacy: ['Corosync', 'is changing its members'],
   needs: ['up', 'syncing', 'localNodeName'],
   uses: ['votes', 'quorum'],
@@ -133,6 +135,7 @@ export const CorosyncNodeWithoutQuorum = defineCheck({
   perInstance: true,
   isLikelyCause: true,
   blocksRebootOf: 'all',
+  rebootRefusal: { kind: 'harmful', permanent: false },
   legacy: ['{node}', 'has no quorum'],
   needs: ['quorum', 'events', 'manager'],
   uses: [
@@ -165,6 +168,7 @@ export const CorosyncNodeUnresponsive = defineCheck({
   ],
   isLikelyCause: true,
   blocksRebootOf: 'all',
+  rebootRefusal: { kind: 'harmful', permanent: false },
   legacy: ['{node}', 'does not answer'],
   needs: ['configuration', 'members', 'links'],
   find: findUnresponsiveMembers,
@@ -183,6 +187,7 @@ export const CorosyncSplitBrainRisk = defineCheck({
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   isLikelyCause: true,
   blocksRebootOf: 'others',
+  rebootRefusal: { kind: 'harmful', permanent: false },
   legacy: ['{node}', 'might run the same services'],
   needs: ['configuration', 'members', 'events', 'manager'],
   needsToResolve: ['votes'],
@@ -203,6 +208,11 @@ export const CorosyncCannotWrite = defineCheck({
   perInstance: true,
   isLikelyCause: true,
   blocksRebootOf: 'others',
+  rebootRefusal: {
+    kind: 'harmful',
+    permanent: true,
+    wayOut: 'Make the file system on {node} writable, or free some space.',
+  },
   legacy: ['{node}', 'cannot write to disk'],
   needs: ['configuration', 'peerReports'],
   // The state directory is checked together with the files.
@@ -235,6 +245,11 @@ export const CorosyncMembershipUnknown = defineCheck({
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   isLikelyCause: true,
   blocksRebootOf: 'all',
+  rebootRefusal: {
+    kind: 'harmful',
+    permanent: true,
+    wayOut: 'Configure a quorum provider, or upgrade Corosync to 3.1.0 or later.',
+  },
   legacy: ['Corosync', 'does not say which nodes are here'],
   needs: [],
   uses: ['members'],
@@ -263,6 +278,11 @@ export const CorosyncNodeMissing = defineCheck({
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   isLikelyCause: true,
   blocksRebootOf: 'others',
+  rebootRefusal: {
+    kind: 'harmful',
+    permanent: false,
+    wayOut: 'Wait until {node} is back, or remove it from the cluster.',
+  },
   legacy: ['{node}', 'is missing'],
   needs: ['configuration', 'members', 'events'],
   find: (state, check) =>
@@ -318,6 +338,11 @@ export const CorosyncOneVoteFromQuorumLoss = defineCheck({
   summary: 'Losing {node} would lose quorum',
   impact: 'If {node} fails or reboots, services stop in the whole cluster.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+  rebootRefusal: {
+    kind: 'harmful',
+    permanent: false,
+    wayOut: 'Wait until the missing votes are back.',
+  },
   legacy: ['{node}', 'must not fail'],
   needs: ['configuration', 'members', 'votes', 'manager'],
   uses: ['quorum', 'totalVotesAtPeer', 'groups'],
@@ -332,6 +357,11 @@ export const CorosyncQuorumMarginUnknown = defineCheck({
   summary: 'Quorum without {node} is uncertain',
   impact: 'A reboot of {node} is refused.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+  rebootRefusal: {
+    kind: 'unknown',
+    permanent: true,
+    wayOut: 'Confirm that the other nodes keep quorum without {node}.',
+  },
   legacy: ['{node}', 'might be needed'],
   needs: ['configuration', 'members'],
   uses: ['votes', 'quorum', 'totalVotesAtPeer'],
@@ -350,6 +380,12 @@ export const CorosyncRebootLockHeld = defineCheck({
   impact: 'Other nodes may not reboot until it returns, or for ten minutes.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   blocksRebootOf: 'others',
+  rebootRefusal: {
+    kind: 'harmful',
+    permanent: false,
+    wayOut:
+      'Wait until {node} has rebooted, or cancel its reboot with may-reboot --release.',
+  },
   legacy: ['{node}', 'is about to reboot'],
   needs: [],
   uses: ['rebootLockHolder', 'rebootLockExpiresAt', 'localId'],
@@ -376,6 +412,7 @@ export const CorosyncDuplicateNode = defineCheck({
   impact: 'Both can run the same services and write to the same data.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   blocksRebootOf: 'others',
+  rebootRefusal: { kind: 'harmful', permanent: true },
   legacy: ['{node}', 'is there twice'],
   needs: ['configuration', 'duplicateNodeIds'],
   *find({ configuration, duplicateNodeIds }, check) {

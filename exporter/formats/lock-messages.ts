@@ -1,12 +1,14 @@
 // The messages in the CPG group of the reboot lock. docs/formats/peer-messages.md describes
 // them, and peer-messages.ts encodes those that version 0.6.0 understands.
 
+import type { RebootVerdict } from '../model/reboot.ts';
 import { parseJsonObject } from '../util/validate.ts';
 import {
   decodeRebootLockMessage,
   encodeRebootLockMessage,
   type RebootLockMessage,
 } from './peer-messages.ts';
+import { decodeVerdict, toWireVerdict } from './reboot-verdict.ts';
 
 /**
  * A claim on the reboot lock for one node, in the form in which exporters send it to
@@ -43,6 +45,12 @@ export type LockGroupMessage =
   | RebootLockMessage
   /** Asks every exporter whether a node could reboot, and claims nothing. */
   | { readonly kind: 'dryRun'; readonly requestId: string; readonly nodeId: number }
+  /** Precedes a reply, with all that the reply has no keys for. Since version 0.8.0. */
+  | {
+      readonly kind: 'verdict';
+      readonly requestId: string;
+      readonly verdict: RebootVerdict;
+    }
   /** Tells an exporter that has joined which claims are in force, and which were released. */
   | ({ readonly kind: 'handover' } & ActiveAndReleasedLockClaims);
 
@@ -51,6 +59,11 @@ export function encodeLockGroupMessage(message: LockGroupMessage): string {
   switch (message.kind) {
     case 'dryRun':
       return JSON.stringify({ dryRun: message.requestId, nodeId: message.nodeId });
+    case 'verdict':
+      return JSON.stringify({
+        verdict: message.requestId,
+        ...toWireVerdict(message.verdict),
+      });
     case 'handover':
       return JSON.stringify({ claims: message.claims, released: message.releasedIds });
     default:
@@ -65,7 +78,12 @@ export function encodeLockGroupMessage(message: LockGroupMessage): string {
 export function decodeLockGroupMessage(text: string): LockGroupMessage | undefined {
   const legacy = decodeRebootLockMessage(text);
   if (legacy !== undefined) return legacy;
-  const { dryRun, nodeId, claims, released } = parseJsonObject(text);
+  const fields = parseJsonObject(text);
+  const { dryRun, nodeId, claims, released, verdict: requestId } = fields;
+  if (isString(requestId)) {
+    const verdict = decodeVerdict(fields);
+    return verdict && { kind: 'verdict', requestId, verdict };
+  }
   if (isString(dryRun) && isInteger(nodeId))
     return { kind: 'dryRun', requestId: dryRun, nodeId };
   if (!Array.isArray(claims) || !Array.isArray(released)) return undefined;

@@ -190,6 +190,7 @@ const decodeCapabilities = ({
   answersLockRequests: stays && true,
   answersDryRun: dryRun,
   checksCeph: dryRun,
+  provesReboots: paced,
   isPaced: paced,
 });
 

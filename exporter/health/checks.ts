@@ -20,6 +20,7 @@ export const CorosyncExporterCollectorFailed = defineCheck({
     'Its metrics are missing and its checks do not run, so a fault can go unnoticed.',
   perInstance: true,
   blocksRebootOf: 'all',
+  rebootRefusal: { kind: 'unknown', permanent: false },
   legacy: ['The exporter', 'cannot judge'],
   needs: ['collectorErrors', 'localNodeName'],
   find: ({ collectorErrors, localNodeName }, check) =>
@@ -37,6 +38,7 @@ export const CorosyncExporterLimitExceeded = defineCheck({
   summary: 'The {input} on {node} exceeds a limit',
   impact: 'The results of the exporter are incomplete, so a fault can go unnoticed.',
   perInstance: true,
+  rebootRefusal: { kind: 'unknown', permanent: true },
   needs: ['localNodeName'],
   uses: ['exceededLimits'],
   find: ({ exceededLimits = [], localNodeName }, check) =>

@@ -3,6 +3,7 @@ import type { ExceededInputLimit } from '../model/limit.ts';
 import type { Alert, Problem } from '../model/problem.ts';
 import type { ResourceManagerState } from '../model/service.ts';
 import type { AlertDelayOverride } from './overrides.ts';
+import type { UnknownCheck } from './run-checks.ts';
 
 /** A snapshot of the whole cluster as this node sees it, with the state of its alerts. */
 export interface ClusterState extends ClusterSnapshot {
@@ -10,6 +11,8 @@ export interface ClusterState extends ClusterSnapshot {
   readonly manager: ResourceManagerState;
   /** The failing checks that are not inhibited, the most severe first. */
   readonly problems: readonly Problem[];
+  /** The checks that cannot be evaluated completely now, by their IDs. */
+  readonly unknownChecks: ReadonlyMap<string, UnknownCheck>;
   /** The pending and firing alerts, the most severe first. */
   readonly alerts: readonly Alert[];
 }

@@ -1,4 +1,5 @@
 import type { CheckFinder } from './check-finder.ts';
+import type { CheckRebootRefusal } from './reboot.ts';
 
 /**
  * How serious a problem is. `unknown` means that the exporter cannot see something that
@@ -85,6 +86,11 @@ export interface CheckDefinition<Label extends string = string> {
    * the label `node`.
    */
   readonly blocksRebootOf?: 'all' | 'others';
+  /**
+   * How `may-reboot` refuses. Every check whose problems can block a reboot declares this. While
+   * such a check cannot be evaluated, a reboot is not proven to be safe.
+   */
+  readonly rebootRefusal?: CheckRebootRefusal;
   /**
    * How releases before 0.7.0 identified the problem: a template for the label `about`,
    * and the phrase in the label `problem`. A new check omits this.

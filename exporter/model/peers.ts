@@ -19,6 +19,8 @@ export interface PeerCapabilities extends Pick<ReceivedPeerHistory, 'isPaced'> {
   readonly answersDryRun?: boolean | undefined;
   /** The exporter checks for Ceph daemons before its node reboots, as it does since version 0.7.0. */
   readonly checksCeph?: boolean | undefined;
+  /** The exporter proves its node's reboot, and sends its verdicts, as it does since version 0.8.0. */
+  readonly provesReboots?: boolean | undefined;
 }
 
 /** The capabilities of this release. */
@@ -27,6 +29,7 @@ export const LOCAL_CAPABILITIES: Required<PeerCapabilities> = {
   answersLockRequests: true,
   answersDryRun: true,
   checksCeph: true,
+  provesReboots: true,
   isPaced: true,
 };
 

@@ -1,5 +1,6 @@
 import { fillTemplate } from '../util/text.ts';
 import type { CheckDefinition, Severity } from './check.ts';
+import type { RebootRefusal } from './reboot.ts';
 
 /**
  * One failing result of a health check. The page, the metrics, `check`, `doctor` and
@@ -25,6 +26,10 @@ export interface Problem {
    * `labels.node`.
    */
   readonly blocksRebootOf: 'all' | 'others' | readonly string[];
+  /** Replaces what the check declares about the refusal of a reboot. */
+  readonly rebootRefusal?:
+    | Partial<Pick<RebootRefusal, 'permanent' | 'nextStep'>>
+    | undefined;
   /**
    * For a problem that every exporter detects: the names of the nodes whose exporters report
    * it. The other exporters omit it, which saves time series in large clusters. If none of
@@ -50,7 +55,7 @@ export interface Problem {
 export interface ProblemCauseCommandAndOptions
   extends Pick<
     Problem,
-    'cause' | 'command' | 'owners' | 'alertingNode' | 'legacyAbout'
+    'cause' | 'command' | 'owners' | 'alertingNode' | 'legacyAbout' | 'rebootRefusal'
   > {
   readonly blocksRebootOf?: Problem['blocksRebootOf'] | undefined;
   /**

@@ -33,26 +33,54 @@ export type RebootVerdict = ({ readonly kind: 'safe' } | RebootRefusal) &
 export const SAFE: RebootVerdict = { kind: 'safe' };
 
 /** A reason not to approve a reboot. */
-export interface RebootRefusal {
-  /**
-   * `harmful`: the reboot is known to do harm, or the lock forbids it. `unknown`: the evidence
-   * that it is safe is missing.
-   */
-  readonly kind: 'harmful' | 'unknown';
+export type RebootRefusal = HarmfulReboot | UnprovenReboot;
+
+/** What every refusal tells the operator. */
+interface RefusalDetails {
   /** The stable name of the reason, such as `UnknownNode`, or the ID of a failing check. */
   readonly code: string;
   /** One or more sentences for the operator. */
   readonly reason: string;
   /** Waiting will not help: the operator has to change something first. */
   readonly permanent: boolean;
+  /** The way out: a shell command, perhaps with a comment, or a sentence. */
+  readonly nextStep: string;
   /** The steps to reboot the node anyway. */
   readonly procedure?: readonly string[] | undefined;
+}
+
+/** The reboot is known to do harm, or the lock forbids it. Nothing overrides this. */
+export interface HarmfulReboot extends RefusalDetails {
+  readonly kind: 'harmful';
+}
+
+/** The evidence that the reboot is safe is missing. `--accept-unknown` overrides this. */
+export interface UnprovenReboot extends RefusalDetails {
+  readonly kind: 'unknown';
+  /** What is not proven, as clauses such as "whether Ceph can do without node1". */
+  readonly unproven: readonly string[];
+  /**
+   * The work that will bring the evidence, as a clause. The command waits for it, also with
+   * `--accept-unknown`, because it can still find a harm.
+   */
+  readonly progress?: string | undefined;
+}
+
+/** How a reboot is refused because of a failing health check. */
+export interface CheckRebootRefusal extends Pick<RebootRefusal, 'kind' | 'permanent'> {
+  /**
+   * A sentence with the way out, if the problem's command only shows the cause. `{name}` stands
+   * for the value of a label.
+   */
+  readonly wayOut?: string;
 }
 
 /** What the operator learns about a reboot, besides whether it is approved. */
 export interface RebootAnnouncement {
   /** The services that the reboot interrupts. */
   readonly services?: readonly InterruptedService[] | undefined;
+  /** What the result depends on, as clauses such as "the attribute site keeps its value". */
+  readonly assumptions?: readonly string[] | undefined;
   /** How many running Proxmox VE guests outside HA stop with the node. */
   readonly unmanagedGuests?: number | undefined;
   /**
@@ -62,11 +90,15 @@ export interface RebootAnnouncement {
   readonly notChecked?: readonly string[] | undefined;
 }
 
+/** What a reboot can do to a service. `down`: it does not run until the node returns. */
+export const SERVICE_EFFECTS = ['down', 'restarts', 'moves'] as const;
+
 /** What a reboot does to one service. */
 export interface InterruptedService {
   readonly name: string;
-  /** `down`: it does not run until the node returns. */
-  readonly effect: 'down';
+  readonly effect: (typeof SERVICE_EFFECTS)[number];
+  /** The node to which it moves, or on which it restarts, if that is known. */
+  readonly node?: string | undefined;
   /** The command that the operator must run before the reboot. */
   readonly stopCommand?: string | undefined;
 }
@@ -92,11 +124,17 @@ export interface RebootRequest {
    * from the CLI, through the exporter's control socket.
    */
   readonly ceph?: CephOkToStopResult | undefined;
+  /** `--accept-unknown`. It too is accepted only from the CLI. */
+  readonly acceptsUnknown?: boolean | undefined;
 }
 
 /** The answer to a `RebootRequest`. It is also the body of /api/v1/may-reboot. */
-export interface RebootAnswer extends Omit<RebootAnnouncement, 'services'> {
+export interface RebootAnswer extends RebootAnnouncement {
   readonly yes: boolean;
+  /** An approval is `unknown` with `--accept-unknown`. Exporters before 0.8.0 omit this field. */
+  readonly verdict?: RebootVerdict['kind'] | undefined;
+  /** In a refusal: the stable name of the reason. */
+  readonly code?: string | undefined;
   /**
    * The explanation for the operator. In an approval, each line after the first is a command
    * that the operator must run before the reboot.
@@ -104,6 +142,12 @@ export interface RebootAnswer extends Omit<RebootAnnouncement, 'services'> {
   readonly reason: string;
   /** In a refusal: waiting is known not to help. */
   readonly permanent?: boolean | undefined;
+  /** In a refusal: the way out. */
+  readonly nextStep?: string | undefined;
+  /** With the verdict `unknown`: what is not proven. */
+  readonly unproven?: readonly string[] | undefined;
+  /** In a refusal: the work that will bring the missing evidence. Ask again in a few seconds. */
+  readonly progress?: string | undefined;
   /** In some permanent refusals: the steps to reboot the node anyway. */
   readonly procedure?: readonly string[] | undefined;
   /** This is the answer to a dry run, so it comes without the lock. */

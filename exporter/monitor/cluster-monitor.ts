@@ -145,7 +145,7 @@ export class ClusterMonitor {
     this.#peers = new PeerExporterMessaging({
       session,
       resolveNode,
-      findRebootBlocker: (id, ceph) => this.reboots.findBlocker(id, ceph),
+      judgeReboot: (id) => this.reboots.judge(id),
       lockStore: options.lockStore,
     });
     this.reboots = new RebootApprover({
@@ -375,8 +375,8 @@ export class ClusterMonitor {
     try {
       const evaluation = evaluateChecks(state);
       const alerts = this.#alertTracker.update(evaluation);
-      const { manager, problems, collectorErrors } = evaluation;
-      return { ...state, collectorErrors, manager, problems, alerts };
+      const { manager, problems, unknownChecks, collectorErrors } = evaluation;
+      return { ...state, collectorErrors, manager, problems, unknownChecks, alerts };
     } catch (error) {
       this.#errorLog.logFailure('health', error);
       const problem = createCollectorFailureProblem(
@@ -389,6 +389,7 @@ export class ClusterMonitor {
         collectorErrors: { ...state.collectorErrors, health: String(error) },
         manager: getCombinedResourceManagerState(state),
         problems: [problem],
+        unknownChecks: new Map(),
         alerts: [{ ...problem, state: 'firing', activeSeconds: 0, isHeld: false }],
       };
     }

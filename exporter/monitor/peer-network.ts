@@ -32,7 +32,7 @@ import { formatList } from '../util/text.ts';
 export interface PeerExporterMessagingOptions {
   readonly session: CorosyncSession;
   readonly resolveNode: (id: number) => Node;
-  readonly findRebootBlocker: RebootLockOptions['findRebootBlocker'];
+  readonly judgeReboot: RebootLockOptions['judge'];
   readonly lockStore: RebootLockOptions['store'];
 }
 
@@ -69,7 +69,7 @@ export class PeerExporterMessaging {
   constructor({
     session,
     resolveNode,
-    findRebootBlocker,
+    judgeReboot,
     lockStore,
   }: PeerExporterMessagingOptions) {
     this.#session = session;
@@ -82,7 +82,7 @@ export class PeerExporterMessaging {
       isOffline: (id) => this.#members?.includes(id) === false,
       getPeerReport: (id) => this.reports[id],
       resolveNode,
-      findRebootBlocker,
+      judge: judgeReboot,
     });
     session.subscribe({
       onCpgConnected: () => {

@@ -27,8 +27,10 @@ export class LockChannel {
    * `maySplit` says that every exporter in the group can join pieces.
    */
   async send(cpg: CpgConnection, text: string, maySplit: boolean): Promise<boolean> {
-    const datagrams = maySplit ? splitIntoDatagrams(text) : [text];
     const kind = decodeLockGroupMessage(text)?.kind;
+    // Older exporters ignore a verdict, so they need not join its pieces.
+    const datagrams =
+      maySplit || kind === 'verdict' ? splitIntoDatagrams(text) : [text];
     const reserved = kind === 'request' || kind === 'dryRun' ? RESERVED_MESSAGES : 0;
     if (this.#budget.available < datagrams.length + reserved) {
       this.#traffic.countDeferral('lock');

@@ -1,6 +1,10 @@
-import type { InterruptedService, RebootAnswer } from '../model/reboot.ts';
+import type {
+  InterruptedService,
+  RebootAnswer,
+  RebootVerdict,
+} from '../model/reboot.ts';
 import { formatList } from '../util/text.ts';
-import type { RebootJudgement } from './blockers.ts';
+import { findRefusal } from './verdicts.ts';
 
 /** The risks that no blocker checks. */
 const NEVER_CHECKED: readonly string[] = [
@@ -10,40 +14,58 @@ const NEVER_CHECKED: readonly string[] = [
   'storage outside the cluster, such as a SAN or an external Ceph',
 ];
 
-/** Builds the answer about a node from the verdicts of the blockers. */
+/** Builds the answer about a node from the combined verdict. */
 export function buildRebootAnswer(
   nodeName: string,
-  {
-    refusals: [refusal],
-    services = [],
-    unmanagedGuests,
-    notChecked = [],
-  }: RebootJudgement,
-  lock: Pick<RebootAnswer, 'dryRun' | 'lockExpiresAt'> = {},
+  verdict: RebootVerdict,
+  acceptsUnknown = false,
 ): RebootAnswer {
-  return {
-    yes: refusal === undefined,
-    reason: refusal?.reason ?? describeApproval(nodeName, services),
-    permanent: refusal?.permanent,
-    procedure: refusal?.procedure,
-    ...lock,
+  const { services = [], assumptions = [], unmanagedGuests, notChecked = [] } = verdict;
+  const unknown = verdict.kind === 'unknown' ? verdict : undefined;
+  const common = {
+    verdict: verdict.kind,
+    unproven: unknown?.unproven,
     unmanagedGuests,
     notChecked: [...NEVER_CHECKED, ...notChecked],
+  };
+  const refusal = findRefusal(verdict, acceptsUnknown);
+  if (refusal === undefined) {
+    const reason = describeApproval(nodeName, services, unknown === undefined);
+    return { yes: true, reason, services, assumptions, ...common };
+  }
+  const { reason, code, permanent, nextStep, procedure } = refusal;
+  const progress = unknown?.progress;
+  return {
+    yes: false,
+    reason,
+    code,
+    permanent,
+    nextStep,
+    procedure,
+    progress,
+    ...common,
   };
 }
 
 /**
- * Returns the message that approves a reboot, which names the services that are pinned to the
- * node and stop with it. The released playbooks run every line that starts with `ha-manager`,
+ * Returns the message that approves a reboot, which names the services that are down until the
+ * node returns. The released playbooks run every line that starts with `ha-manager`,
  * so only the stop commands may have their own line.
  */
 function describeApproval(
   nodeName: string,
   services: readonly InterruptedService[],
+  isProven: boolean,
 ): string {
-  const names = services.map(({ name }) => name);
+  const names = services
+    .filter(({ effect }) => effect === 'down')
+    .map(({ name }) => name);
   const outage =
     names.length > 0 ? ` ${formatList(names)} will be down until it returns.` : '';
   const commands = services.flatMap(({ stopCommand }) => stopCommand ?? []);
-  return [`${nodeName} may reboot.${outage}`, ...commands].join('\n');
+  const subject = nodeName.startsWith('ha-manager') ? `Node ${nodeName}` : nodeName;
+  const proviso = isProven ? '' : ' This is not proven to be safe.';
+  // The names can come from a peer.
+  const summary = `${subject} may reboot.${proviso}${outage}`.replace(/\s/g, ' ');
+  return [summary, ...commands].join('\n');
 }

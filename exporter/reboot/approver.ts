@@ -1,18 +1,18 @@
 import type { ComponentStatusReader } from '../collectors/collector.ts';
 import type { ClusterState } from '../health/state.ts';
-import type { CephOkToStopResult } from '../model/ceph.ts';
 import type { Node } from '../model/node.ts';
 import type {
   LockReleaseResult,
   RebootAnswer,
-  RebootRefusal,
   RebootRequest,
+  RebootVerdict,
 } from '../model/reboot.ts';
 import { buildRebootAnswer } from './answer.ts';
 import { judgeReboot } from './blockers.ts';
 import type { RebootLock } from './lock/reboot-lock.ts';
 import { createRebootQuestion, type RebootCircumstances } from './question.ts';
 import { formatUnknownNodeError } from './unknown-node.ts';
+import { combineVerdicts, findRefusal, omitAnnouncement } from './verdicts.ts';
 
 /** What a `RebootApprover` needs from the monitor. */
 export interface RebootApproverOptions
@@ -23,6 +23,8 @@ export interface RebootApproverOptions
   readonly resolveNode: (id: number) => Node;
 }
 
+type OwnOrPeerRequest = RebootRequest & Pick<RebootCircumstances, 'isForPeer'>;
+
 /** Answers `may-reboot`, from the local node's view and from those of the other exporters. */
 export class RebootApprover {
   readonly #options: RebootApproverOptions;
@@ -32,32 +34,32 @@ export class RebootApprover {
   }
 
   /** Decides whether a node may reboot. Except in a dry run, an approval acquires the lock. */
-  async decide({ node: name, dryRun, ceph }: RebootRequest): Promise<RebootAnswer> {
-    const { lock, read, joinsGroups, listCephDaemons } = this.#options;
+  async decide(request: RebootRequest): Promise<RebootAnswer> {
+    const { lock, read } = this.#options;
+    const { dryRun, acceptsUnknown } = request;
     const state = await read();
-    const question = createRebootQuestion(state, name);
-    const { node } = question;
-    const own = judgeReboot(state, {
-      ...question,
-      dryRun,
-      ceph,
-      joinsGroups,
-      listCephDaemons,
-    });
-    const refusal =
-      own.refusals.length > 0 || node.id === undefined
-        ? own.refusals[0]
-        : await lock[dryRun ? 'dryRun' : 'acquire'](node.id, state.members ?? [], ceph);
-    const expiresAt = refusal || dryRun ? undefined : lock.expiresAt;
-    return buildRebootAnswer(
+    const { node } = createRebootQuestion(state, request.node);
+    let verdict = this.#judgeSnapshot(state, request);
+    if (node.id !== undefined) {
+      // A refresh can bring the missing evidence, or start the work that brings it.
+      if (verdict.kind === 'unknown')
+        ({ verdict } = await this.#judgeAfresh(node.id, request));
+      if (findRefusal(verdict, acceptsUnknown) === undefined)
+        verdict = await this.#askExporters(node.id, state.members ?? [], request);
+    }
+    // Without a node ID, there is no lock to take.
+    const answer = buildRebootAnswer(
       node.name,
-      { ...own, refusals: refusal ? [refusal] : [] },
-      {
-        dryRun: dryRun || undefined,
-        lockExpiresAt:
-          expiresAt === undefined ? undefined : new Date(expiresAt).toISOString(),
-      },
+      verdict,
+      acceptsUnknown && node.id !== undefined,
     );
+    const expiresAt = answer.yes && !dryRun ? lock.expiresAt : undefined;
+    return {
+      ...answer,
+      dryRun: dryRun || undefined,
+      lockExpiresAt:
+        expiresAt === undefined ? undefined : new Date(expiresAt).toISOString(),
+    };
   }
 
   /** Releases the lock, whichever node holds it, or only if the named node does. */
@@ -81,25 +83,61 @@ export class RebootApprover {
   }
 
   /**
-   * Returns this exporter's reason to refuse the reboot of a node, which can be the local
-   * node. Undefined if it has none.
+   * Returns this exporter's verdict on a reboot that a peer has asked about. Only the exporter
+   * on the node to reboot announces its effects.
    */
-  async findBlocker(
+  async judge(nodeId: number): Promise<RebootVerdict> {
+    const { verdict, isLocal } = await this.#judgeAfresh(nodeId, { isForPeer: true });
+    return isLocal ? verdict : omitAnnouncement(verdict);
+  }
+
+  /** Asks all exporters through the lock, and combines their verdicts with that of the lock. */
+  async #askExporters(
     nodeId: number,
-    ceph?: CephOkToStopResult,
-  ): Promise<RebootRefusal | undefined> {
-    const { readers, read, resolveNode, joinsGroups, listCephDaemons } = this.#options;
-    const refreshResults = await Promise.all(
-      readers.map(refreshCollectorOrRefuseReboot),
+    members: readonly number[],
+    request: RebootRequest,
+  ): Promise<RebootVerdict> {
+    const { lock } = this.#options;
+    const verdicts: RebootVerdict[] = [];
+    const refusal = await lock[request.dryRun ? 'dryRun' : 'acquire'](nodeId, members, {
+      judge: async () => (await this.#judgeAfresh(nodeId, request)).verdict,
+      acceptsUnknown: request.acceptsUnknown,
+      onVerdict: (verdict) => verdicts.push(verdict),
+    });
+    return combineVerdicts(refusal ? [refusal, ...verdicts] : verdicts);
+  }
+
+  /** Refreshes the collectors, and judges a new snapshot. */
+  async #judgeAfresh(
+    nodeId: number,
+    request: OwnOrPeerRequest,
+  ): Promise<{ verdict: RebootVerdict; isLocal: boolean }> {
+    const { readers, read, resolveNode } = this.#options;
+    const results = await Promise.all(
+      readers.map((reader) => refreshCollectorOrRefuseReboot(reader, nodeId)),
     );
     const state = await read();
+    const verdict = this.#judgeSnapshot(
+      state,
+      { ...request, node: resolveNode(nodeId).name },
+      results.filter((each) => each !== ''),
+    );
+    return { verdict, isLocal: nodeId === state.localId };
+  }
+
+  #judgeSnapshot(
+    state: ClusterState,
+    request: OwnOrPeerRequest,
+    refreshFailures: readonly string[] = [],
+  ): RebootVerdict {
+    const { joinsGroups, listCephDaemons } = this.#options;
     return judgeReboot(state, {
-      ...createRebootQuestion(state, resolveNode(nodeId).name),
-      ceph,
+      ...request,
+      ...createRebootQuestion(state, request.node),
       joinsGroups,
       listCephDaemons,
-      refreshFailures: refreshResults.filter((each) => each !== ''),
-    }).refusals[0];
+      refreshFailures,
+    });
   }
 }
 
@@ -109,9 +147,10 @@ export class RebootApprover {
  */
 async function refreshCollectorOrRefuseReboot(
   reader: ComponentStatusReader,
+  nodeId: number,
 ): Promise<string> {
   try {
-    return (await reader.refresh?.()) ?? '';
+    return (await reader.refresh?.(nodeId)) ?? '';
   } catch (error) {
     return `The ${reader.name} collector could not refresh its data (${error}).`;
   }

@@ -1,20 +1,19 @@
 import { collectors } from '../collectors/index.ts';
 import type { ClusterState } from '../health/state.ts';
-import type {
-  RebootAnnouncement,
-  RebootRefusal,
-  RebootVerdict,
-} from '../model/reboot.ts';
+import type { RebootVerdict } from '../model/reboot.ts';
 import { cephBlocker } from './ceph/blocker.ts';
 import { failingChecksBlocker } from './failing-checks.ts';
 import {
   disabledCollectorBlocker,
   failedRefreshBlocker,
   incompleteReadBlocker,
+  SHOW_EXPORTER_LOG,
 } from './missing-data.ts';
-import { participationBlocker } from './participation.ts';
+import { participationBlocker, unprovenPeerBlocker } from './participation.ts';
 import type { ExporterRebootBlocker, ExporterRebootQuestion } from './question.ts';
+import { unknownChecksBlocker } from './unknown-checks.ts';
 import { unknownNodeBlocker } from './unknown-node.ts';
+import { combineVerdicts } from './verdicts.ts';
 
 /** Announces the services that are pinned to the node, and stop with it. */
 const pinnedServicesBlocker: ExporterRebootBlocker = {
@@ -39,7 +38,7 @@ const configFileBlocker: ExporterRebootBlocker = {
   }),
 };
 
-/** All blockers. If several refuse, the answer gives the reason of the first. */
+/** All blockers. Among equally important refusals, the answer gives the first. */
 export const rebootBlockers: readonly ExporterRebootBlocker[] = [
   incompleteReadBlocker,
   unknownNodeBlocker,
@@ -49,28 +48,20 @@ export const rebootBlockers: readonly ExporterRebootBlocker[] = [
   pinnedServicesBlocker,
   configFileBlocker,
   participationBlocker,
+  unprovenPeerBlocker,
   failedRefreshBlocker,
   cephBlocker,
+  unknownChecksBlocker,
 ];
-
-/** The verdicts of all blockers of one exporter. Without a refusal, it approves. */
-export interface RebootJudgement extends RebootAnnouncement {
-  readonly refusals: readonly RebootRefusal[];
-}
 
 /** Asks every blocker whether a node can reboot without an outage. */
 export function judgeReboot(
   state: ClusterState,
   question: ExporterRebootQuestion,
-): RebootJudgement {
-  const verdicts = rebootBlockers.map((each) => askBlocker(each, state, question));
-  return {
-    refusals: verdicts.filter((verdict) => verdict.kind !== 'safe'),
-    services: verdicts.flatMap(({ services = [] }) => services),
-    unmanagedGuests: verdicts.find((each) => each.unmanagedGuests !== undefined)
-      ?.unmanagedGuests,
-    notChecked: verdicts.flatMap(({ notChecked = [] }) => notChecked),
-  };
+): RebootVerdict {
+  return combineVerdicts(
+    rebootBlockers.map((each) => askBlocker(each, state, question)),
+  );
 }
 
 function askBlocker(
@@ -86,6 +77,8 @@ function askBlocker(
       code: 'BlockerFailed',
       reason: `An exporter failed to check ${blocker.subject} (${error}).`,
       permanent: false,
+      nextStep: SHOW_EXPORTER_LOG,
+      unproven: [blocker.subject],
     };
   }
 }

@@ -3,6 +3,7 @@ import { groupProblemsIntoMessages } from '../health/messages.ts';
 import type { ClusterState } from '../health/state.ts';
 import type { Problem } from '../model/problem.ts';
 import { SAFE } from '../model/reboot.ts';
+import { fillTemplate } from '../util/text.ts';
 import { findManualRebootProcedure } from './procedure.ts';
 import type { ExporterRebootBlocker } from './question.ts';
 
@@ -12,17 +13,35 @@ export const failingChecksBlocker: ExporterRebootBlocker = {
   judge(state, { node }) {
     const problems = findBlockingProblems(node.aliases, state);
     const messages = groupProblemsIntoMessages(problems);
-    if (messages[0] === undefined) return SAFE;
+    const harmful = problems.filter(
+      ({ check }) => check.rebootRefusal?.kind !== 'unknown',
+    );
+    const [first = problems[0]] = harmful;
+    if (first === undefined) return SAFE;
     const procedure = findManualRebootProcedure(state, problems);
-    return {
-      kind: 'harmful',
-      code: messages[0].checkId,
+    const details = {
+      code: first.check.id,
       reason: `Do not reboot ${node.name}. ${messages.map(({ text }) => text).join(' ')}`,
-      permanent: procedure !== undefined,
+      // A passing problem, such as an offline node, can be the cause of the others.
+      permanent: procedure !== undefined || problems.every(isPermanent),
+      nextStep: procedure ? 'Follow these steps.' : describeNextStep(first),
       procedure,
     };
+    if (harmful.length > 0) return { kind: 'harmful', ...details };
+    const unproven = messages.map(({ title }) => `the effect of "${title}"`);
+    return { kind: 'unknown', ...details, unproven };
   },
 };
+
+const isPermanent = ({ check, rebootRefusal }: Problem): boolean =>
+  rebootRefusal?.permanent ?? check.rebootRefusal?.permanent ?? false;
+
+function describeNextStep({ check, labels, command, rebootRefusal }: Problem): string {
+  if (rebootRefusal?.nextStep !== undefined) return rebootRefusal.nextStep;
+  const wayOut = check.rebootRefusal?.wayOut;
+  if (wayOut === undefined) return command;
+  return `${fillTemplate(wayOut, (name) => labels[name] ?? '')} For details, run: ${command}`;
+}
 
 /** Whether a problem forbids rebooting the node that has these names. */
 export function blocksReboot(

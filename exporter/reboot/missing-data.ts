@@ -1,8 +1,10 @@
 import { collectors } from '../collectors/index.ts';
 import { getLocalNodeName } from '../corosync/config.ts';
-import type { ComponentReading } from '../model/component.ts';
 import { SAFE } from '../model/reboot.ts';
-import type { ExporterRebootBlocker } from './question.ts';
+import { type ExporterRebootBlocker, getReading } from './question.ts';
+
+/** The command that shows an exception of the exporter. */
+export const SHOW_EXPORTER_LOG = 'journalctl -u corosync-exporter -n 20';
 
 /** Refuses if the health checks failed to run, or Corosync did not list its CPG groups in time. */
 export const incompleteReadBlocker: ExporterRebootBlocker = {
@@ -14,14 +16,18 @@ export const incompleteReadBlocker: ExporterRebootBlocker = {
         code: 'HealthChecksFailed',
         reason: `The health checks failed to run (${evaluationError}).`,
         permanent: false,
+        nextStep: SHOW_EXPORTER_LOG,
+        unproven: ['the results of all health checks'],
       };
     // Without the list of CPG groups, a resource manager would seem to be absent.
     if (!up || syncing || groups !== undefined) return SAFE;
     return {
       kind: 'unknown',
       code: 'CpgGroupsUnknown',
-      reason: 'Corosync did not list its process groups in time. Try again.',
+      reason: 'Corosync did not list its process groups in time.',
       permanent: false,
+      nextStep: 'Ask again in a few seconds.',
+      unproven: ['which cluster daemons are running'],
     };
   },
 };
@@ -35,13 +41,13 @@ export const disabledCollectorBlocker: ExporterRebootBlocker = {
         ? {
             collector,
             name: reboot.productName,
-            reading: Reflect.get(state, collector) as ComponentReading,
+            reading: getReading(state, collector),
           }
         : [],
     );
-    const running = components.find(({ reading }) => reading.isInstalled);
+    const running = components.find(({ reading }) => reading?.isInstalled);
     const unknown =
-      running ?? components.find(({ reading }) => reading.isInstalled !== false);
+      running ?? components.find(({ reading }) => reading?.isInstalled !== false);
     if (unknown === undefined) return SAFE;
     const evidence = running
       ? `${unknown.name} is running`
@@ -51,6 +57,8 @@ export const disabledCollectorBlocker: ExporterRebootBlocker = {
       code: 'CollectorDisabled',
       reason: `The effects of a reboot are unknown: ${evidence}, and collector.${unknown.collector} is false on ${getLocalNodeName(state)}.`,
       permanent: running !== undefined,
+      nextStep: `Remove collector.${unknown.collector} from the settings of the exporter on ${getLocalNodeName(state)}, and restart it.`,
+      unproven: [`the effect on ${unknown.name}`],
     };
   },
 };
@@ -66,5 +74,8 @@ export const failedRefreshBlocker: ExporterRebootBlocker = {
           code: 'RefreshFailed',
           reason: refreshFailures.join(' '),
           permanent: false,
+          nextStep:
+            'Ask again in a few seconds. If this repeats, run: corosync-exporter doctor',
+          unproven: ['whether the cluster has changed in the last seconds'],
         },
 };

@@ -1,6 +1,7 @@
 import { listAllNamesOfNode } from '../health/resource-managers.ts';
 import type { ClusterState } from '../health/state.ts';
 import type { CephDaemon } from '../model/ceph.ts';
+import type { ComponentReading } from '../model/component.ts';
 import type { RebootBlocker, RebootQuestion, RebootRequest } from '../model/reboot.ts';
 
 /** What an exporter knows about a request, besides the snapshot. */
@@ -11,6 +12,8 @@ export interface RebootCircumstances extends Omit<RebootRequest, 'node'> {
    */
   readonly joinsGroups: boolean;
   readonly listCephDaemons: () => readonly CephDaemon[];
+  /** The request comes from another exporter, through the lock. */
+  readonly isForPeer?: boolean;
   /** Why collectors could not bring their data up to date, in full sentences. */
   readonly refreshFailures?: readonly string[];
 }
@@ -36,3 +39,9 @@ export function createRebootQuestion(
   const shownName = state.up && id === undefined ? (name ?? '') : aliases[0];
   return { manager, node: { id, name: shownName ?? 'this node', aliases } };
 }
+
+/** Returns the reading of a collector's component. Undefined for Corosync, which has none. */
+export const getReading = (
+  state: ClusterState,
+  collectorName: string,
+): ComponentReading | undefined => Reflect.get(state, collectorName);

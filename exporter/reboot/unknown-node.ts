@@ -23,10 +23,16 @@ export const unknownNodeBlocker: ExporterRebootBlocker = {
       return {
         ...refusal,
         code: 'RemoteNode',
-        reason: `${node.name} is a Pacemaker remote node, and may-reboot covers Corosync nodes only. Put it in standby, and wait until its resources have moved.`,
+        reason: `${node.name} is a Pacemaker remote node, and may-reboot covers Corosync nodes only.`,
+        nextStep: `Put ${node.name} in standby, and wait until its resources have moved.`,
       };
     const listed = configuration?.nodes.map(({ name }) => name);
     const reason = formatUnknownNodeError(listed, node.name);
-    return { ...refusal, code: 'UnknownNode', reason };
+    return {
+      ...refusal,
+      code: 'UnknownNode',
+      reason,
+      nextStep: 'Use a name that corosync-exporter status shows.',
+    };
   },
 };

@@ -90,8 +90,8 @@ test('code that suggests a command with side effects also adds a comment to it',
   const uncommented = declarations
     // The next test covers this file, which assembles its commands in several steps.
     .filter(({ file }) => !file.endsWith('pacemaker/causes.ts'))
-    // This file lists numbered steps, which state their risks in prose.
-    .filter(({ file }) => !file.endsWith('reboot/procedure.ts'))
+    // These files list numbered steps, which state their risks in prose.
+    .filter(({ file }) => !/reboot[/-]procedure\.ts$/.test(file))
     // These DRBD functions add the comment, or return only a part of a command or comment.
     .filter(
       ({ source }) =>

@@ -75,18 +75,15 @@ test('imports point to lower layers, and collectors do not import each other', (
   expect(violations).toEqual([]);
 });
 
-test('reboot/ names no type or snapshot key of Pacemaker, Proxmox VE or DRBD', () => {
+test('health/ and reboot/ know no component, apart from texts and comments', () => {
   const violations = files
-    .filter((file) => getDirectory(file) === 'reboot')
-    .flatMap((file) => {
+    .filter((file) => /^exporter\/(health|reboot)\//.test(file))
+    .filter((file) => {
       const code = readFileSync(file, 'utf8').replace(
-        /\/\*.*?\*\/|\/\/[^\n]*|'[^'\n]*'|`[^`]*`/gs,
+        /\/\*.*?\*\/|\/\/[^\n]*|'[^'\n]*'|"[^"\n]*"|`[^`]*`/gs,
         '',
       );
-      return [
-        ...listImports(file).all.filter((target) => getCollector(target)),
-        ...(code.match(/\w*(pacemaker|proxmox|drbd)\w*/gi) ?? []),
-      ].map((name) => `${file} names ${name}`);
+      return /pacemaker|proxmox|drbd/i.test([code, ...listImports(file).all].join());
     });
   expect(violations).toEqual([]);
 });

@@ -95,6 +95,7 @@ test('every peer report survives encoding and decoding', () => {
         ...report,
         keepsMembershipRecords: hasRecords,
         answersLockRequests: hasRecords,
+        provesReboots: report.isPaced,
       });
     }),
     SEEDED,

@@ -49,7 +49,7 @@ test('a reboot is not decided on a read that began before the request', async ()
     readers: [{ name: 'pacemaker', report }],
   });
   corosync.delayMs = 10;
-  await whileTimePasses(Promise.all([monitor.read(), monitor.reboots.findBlocker(1)]));
+  await whileTimePasses(Promise.all([monitor.read(), monitor.reboots.judge(1)]));
   expect(report).toHaveBeenCalledTimes(2);
 });
 

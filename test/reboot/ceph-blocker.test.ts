@@ -57,7 +57,8 @@ test("a node with Ceph daemons may reboot with Ceph's approval", () => {
 test('a request without a decision, as over HTTP, is refused with the way to get one', () => {
   expect(findBlocker({})).toMatchObject({
     reason:
-      'Do not reboot node1. It runs Ceph (mon.a and osd.0), and the exporter has no key to ask Ceph. Run as root on node1: corosync-exporter may-reboot',
+      'Do not reboot node1. It runs Ceph (mon.a and osd.0), and the exporter has no key to ask Ceph.',
+    nextStep: 'Run as root on node1: corosync-exporter may-reboot',
     permanent: true,
   });
 });

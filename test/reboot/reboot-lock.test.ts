@@ -66,14 +66,21 @@ class Exporter {
               quorate: true,
               answersDryRun: !getExporter(id).isLegacy,
               answersLockRequests: true,
+              provesReboots: !isLegacy && !getExporter(id).isLegacy,
               boot: bootIds[id],
             }
           : undefined,
-      findRebootBlocker: async () => {
+      judge: async () => {
         const reason = blockers[nodeid];
         return reason === undefined
-          ? undefined
-          : { kind: 'harmful', code: 'Test', reason, permanent: false };
+          ? { kind: 'safe', services: [] }
+          : {
+              kind: 'harmful',
+              code: 'Test',
+              reason,
+              permanent: false,
+              nextStep: 'Wait.',
+            };
       },
     });
   }

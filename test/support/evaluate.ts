@@ -8,8 +8,8 @@ import { listDisplayedProblems } from '../../exporter/status/problems.ts';
  * are kept.
  */
 export function evaluate(snapshot: ClusterSnapshot): ClusterState {
-  const { manager, problems } = evaluateChecks(snapshot);
-  return { alerts: [], ...snapshot, manager, problems };
+  const { manager, problems, unknownChecks } = evaluateChecks(snapshot);
+  return { alerts: [], ...snapshot, manager, problems, unknownChecks };
 }
 
 /** Evaluates a snapshot, and lists its problems as the status page does. */

@@ -2,6 +2,7 @@ import type { ClusterState } from '../../exporter/health/state.ts';
 import type { RebootAnswer } from '../../exporter/model/reboot.ts';
 import { buildRebootAnswer } from '../../exporter/reboot/answer.ts';
 import { judgeReboot } from '../../exporter/reboot/blockers.ts';
+import { findBlockingProblems } from '../../exporter/reboot/failing-checks.ts';
 import {
   createRebootQuestion,
   type ExporterRebootQuestion,
@@ -27,7 +28,10 @@ export function decideReboot(
   circumstances: Partial<RebootCircumstances> = {},
 ): RebootAnswer {
   const question = buildRebootQuestion(state, node, circumstances);
-  const judgement = judgeReboot(state, question);
-  const refusals = judgement.refusals.filter(({ code }) => code !== 'CpgGroupsUnknown');
-  return buildRebootAnswer(question.node.name, { ...judgement, refusals });
+  const undeclared = findBlockingProblems(question.node.aliases, state).find(
+    ({ check }) => check.rebootRefusal === undefined,
+  );
+  if (undeclared) throw new Error(`${undeclared.check.id} lacks rebootRefusal`);
+  const verdict = judgeReboot({ ...state, groups: state.groups ?? [] }, question);
+  return buildRebootAnswer(question.node.name, verdict, question.acceptsUnknown);
 }

@@ -160,6 +160,7 @@ export function buildCluster(options: ClusterOptions = {}): ClusterState {
         id,
         {
           quorate,
+          provesReboots: true,
           downLinks: listDownLinks(id),
           blockedResources: notReady[id] ?? [],
           failoverBlockers: buildBlockers(

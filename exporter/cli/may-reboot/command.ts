@@ -1,8 +1,11 @@
-import type {
-  LockReleaseResult,
-  RebootAnswer,
-  RebootRequest,
+import {
+  type InterruptedService,
+  type LockReleaseResult,
+  type RebootAnswer,
+  type RebootRequest,
+  SERVICE_EFFECTS,
 } from '../../model/reboot.ts';
+import { groupBy } from '../../util/group-by.ts';
 import { pluralize } from '../../util/text.ts';
 import {
   type ControlSocketFailure,
@@ -71,23 +74,45 @@ export function formatRebootAnswer(answer: RebootAnswer): string {
 }
 
 function* listNotes(answer: RebootAnswer): Iterable<string> {
+  const { yes, permanent, nextStep, procedure = [], lockExpiresAt } = answer;
   const {
-    yes,
-    permanent,
-    procedure = [],
-    lockExpiresAt,
+    services = [],
+    assumptions = [],
+    unproven,
     unmanagedGuests,
     notChecked,
   } = answer;
-  if (permanent) yield 'Waiting will not help.';
+  if (permanent !== undefined)
+    yield permanent ? 'Waiting will not help.' : 'Waiting may help.';
+  if (nextStep !== undefined) yield `Next step: ${nextStep}`;
   yield* procedure.map((step, i) => `${i + 1}. ${step}`);
+  yield* listInterruptedServices(services);
+  if (unmanagedGuests !== undefined)
+    yield `${unmanagedGuests} ${pluralize('guest', unmanagedGuests)} outside HA will stop if the node reboots.`;
+  if (unproven !== undefined) yield `Not proven: ${unproven.join('; ')}.`;
+  if (assumptions.length > 0) yield `Assumed: ${assumptions.join('; ')}.`;
   if (lockExpiresAt !== undefined)
     yield `The reboot lock expires at ${lockExpiresAt.slice(11, 19)} UTC. To reboot later than that, ask again.`;
   if (yes && answer.dryRun)
     yield 'This was a dry run, which takes no lock. Ask without --dry-run before you reboot.';
-  if (unmanagedGuests !== undefined)
-    yield `${unmanagedGuests} ${pluralize('guest', unmanagedGuests)} outside HA will stop if the node reboots.`;
   if (notChecked !== undefined) yield `Not checked: ${notChecked.join('; ')}.`;
+}
+
+/** Lists all services, with one line for each effect and node, the worst effect first. */
+function* listInterruptedServices(
+  services: readonly InterruptedService[],
+): Iterable<string> {
+  for (const effect of SERVICE_EFFECTS) {
+    const affected = services.filter((each) => each.effect === effect);
+    for (const [node, some] of groupBy(affected, (each) => each.node ?? '')) {
+      const heading = {
+        down: node ? `Down on ${node}` : 'Down',
+        restarts: node ? `Restarts on ${node}` : 'Restarts',
+        moves: `Moves to ${node || 'another node'}`,
+      }[effect];
+      yield `${heading}: ${some.map(({ name }) => name).join(', ')}`;
+    }
+  }
 }
 
 function describeFailure(

@@ -29,6 +29,7 @@ export const CorosyncNodeNotConfigured = defineCheck({
   inhibitedBy: COROSYNC_UNAVAILABLE_INHIBITORS,
   isLikelyCause: true,
   blocksRebootOf: 'all',
+  rebootRefusal: { kind: 'harmful', permanent: true },
   legacy: ['{node}', 'is not in corosync.conf'],
   needs: ['configuration', 'localId'],
   needsToResolve: ['currentConfiguration'],
@@ -93,6 +94,7 @@ export const CorosyncConfigNotLoaded = defineCheck({
   impact:
     'After a restart, the node would use the new settings alone, and could be isolated.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+  rebootRefusal: { kind: 'harmful', permanent: true },
   legacy: ['{node}', 'has not read corosync.conf'],
   needs: ['configuration', 'peerReports'],
   needsToResolve: ['configFile'],
@@ -109,6 +111,7 @@ export const CorosyncQdeviceCertificatesNotLoaded = defineCheck({
   summary: 'corosync-qdevice on {node} uses old certificates',
   impact: 'The quorum server will refuse its next connection.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+  rebootRefusal: { kind: 'harmful', permanent: true },
   legacy: ['{node}', 'has not read new certificates'],
   needs: ['configuration', 'peerReports'],
   needsToResolve: ['pendingChanges'],

@@ -21,6 +21,7 @@ export const CorosyncCpgGroupIncomplete = defineCheck({
   impact: 'The node cannot run or take over the services that depend on {group}.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   blocksRebootOf: 'others',
+  rebootRefusal: { kind: 'harmful', permanent: false },
   legacy: ['{node}', 'lacks a daemon'],
   needs: ['configuration', 'members', 'groups'],
   uses: ['localId'],
@@ -40,6 +41,7 @@ export const CorosyncDlmLockspaceUncontrolled = defineCheck({
   inhibitedBy: COROSYNC_UNAVAILABLE_INHIBITORS,
   isLikelyCause: true,
   blocksRebootOf: 'others',
+  rebootRefusal: { kind: 'harmful', permanent: true, wayOut: 'Reboot {node} first.' },
   needs: ['uncontrolledDlmLockspaces', 'localNodeName'],
   find: ({ uncontrolledDlmLockspaces, localNodeName: node }, check) =>
     uncontrolledDlmLockspaces.map((lockspace) =>

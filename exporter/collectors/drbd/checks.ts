@@ -41,6 +41,7 @@ export const DrbdNoCompleteCopy = defineCheckVariants(
     labels: ['resource', 'volume'],
     impact: 'The volume cannot be used until the node with the current data returns.',
     blocksRebootOf: 'all',
+    rebootRefusal: { kind: 'harmful', permanent: false },
     needs: ['status'],
     find: ({ status }, check) => [
       ...findVolumesWithoutData(status, check.noData),
@@ -53,6 +54,7 @@ export const DrbdNoCompleteCopy = defineCheckVariants(
       impact:
         'Both nodes may have written independently. The changes of one of them will have to be discarded.',
       legacy: ['{resource}', 'might have a split brain'],
+      rebootRefusal: { kind: 'harmful', permanent: true },
     },
     noData: {
       summary: 'No replica of {resource} is up to date',
@@ -71,6 +73,7 @@ export const DrbdBlocked = defineCheck({
   summary: 'DRBD blocks I/O on {resource}',
   impact: 'The service that uses it hangs or gets I/O errors.',
   blocksRebootOf: 'all',
+  rebootRefusal: { kind: 'harmful', permanent: false },
   legacy: ['{resource}', 'cannot be used'],
   needs: ['status'],
   find: ({ status }, check) => findBlockedPrimaries(status, check),
@@ -84,6 +87,7 @@ export const DrbdCannotPromote = defineCheck({
   labels: ['resource', 'node'],
   summary: '{resource} cannot be promoted on {node}',
   impact: 'The service that uses it cannot fail over to {node}.',
+  rebootRefusal: { kind: 'harmful', permanent: false },
   legacy: ['{resource} on {node}', 'cannot be promoted'],
   needs: ['status'],
   find: ({ status }, check) => findBlockedSecondaries(status, check),
@@ -101,6 +105,7 @@ export const DrbdQuorumAtRisk = defineCheck({
   labels: ['resource'],
   summary: '{resource} has no DRBD quorum to spare',
   impact: 'If another of its nodes fails, DRBD blocks all writes.',
+  rebootRefusal: { kind: 'harmful', permanent: false },
   legacy: ['{resource}', 'cannot lose another node'],
   needs: ['status'],
   find: ({ status }, check) => findQuorumRisks(status, check),
@@ -114,6 +119,12 @@ export const DrbdSingleReplica = defineCheck({
   summary: '{resource} has only one replica',
   impact:
     'Its data is unavailable without {node}, so a reboot of that node is refused.',
+  rebootRefusal: {
+    kind: 'harmful',
+    permanent: true,
+    wayOut:
+      'Add a replica of {resource}, or stop the service that uses it for the reboot.',
+  },
   legacy: ['{resource}', 'has only one copy'],
   needs: ['status'],
   find: ({ status }, check) => findSingleReplicas(status, check),
@@ -128,6 +139,7 @@ export const DrbdCopyOld = defineCheckVariants(
     labels: ['resource', 'volume', 'node'],
     impact:
       'After a failover to {node}, the service would not start, or would use old data.',
+    rebootRefusal: { kind: 'harmful', permanent: false },
     needs: ['status', 'offlineNodes'],
     find: ({ status, offlineNodes }, check) =>
       findOldReplicas(status, offlineNodes, check),
@@ -163,6 +175,7 @@ export const DrbdReplicaMismatch = defineCheck({
   summary: '{resource} on {node} has out-of-sync blocks',
   impact: 'After a failover, the service would read different data.',
   legacy: ['{resource} on {node}', 'differs'],
+  rebootRefusal: { kind: 'harmful', permanent: true },
   needs: ['status', 'offlineNodes'],
   find: ({ status, offlineNodes }, check) =>
     findMismatchedReplicas(status, offlineNodes, check),
@@ -181,6 +194,7 @@ export const DrbdDown = defineCheck({
   impact: 'It is unknown whether the replicas on {node} are up to date.',
   perInstance: true,
   blocksRebootOf: 'all',
+  rebootRefusal: { kind: 'unknown', permanent: false },
   legacy: ['DRBD on {node}', 'does not answer'],
   needs: ['isResponding', 'localNode'],
   find: function* ({ isResponding, localNode }, check) {
@@ -254,6 +268,7 @@ export const DrbdKernelModuleMissing = defineCheck({
   labels: ['node'],
   summary: 'The next kernel of {node} lacks DRBD',
   impact: 'After a reboot, the replicas on {node} would be unavailable.',
+  rebootRefusal: { kind: 'harmful', permanent: true },
   legacy: ['{node}', 'would start without DRBD'],
   needs: ['currentReports', 'configuration', 'localNode'],
   find: ({ currentReports: peerReports, configuration, localNode }, check) =>

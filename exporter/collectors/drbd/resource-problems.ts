@@ -133,6 +133,13 @@ export const findQuorumRisks = memoizeFinder(function* (
             : `its quorum settings require ${formatList(requiredNodes)}`,
         command: formatDrbdadmStatusCommand(resource),
         blocksRebootOf: requiredNodes,
+        rebootRefusal:
+          disconnectedVoters.length > 0
+            ? undefined
+            : {
+                permanent: true,
+                nextStep: `Add a diskless tiebreaker to ${resource.name}, or stop the service that uses it for the reboot.`,
+              },
       },
     );
   }

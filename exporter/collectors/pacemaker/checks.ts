@@ -121,6 +121,7 @@ export const PacemakerDown = defineCheck({
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   perInstance: true,
   blocksRebootOf: 'all',
+  rebootRefusal: { kind: 'unknown', permanent: false },
   legacy: ['Pacemaker on {node}', 'does not answer'],
   needs: ['isResponding', 'localNodeName'],
   find: function* ({ isResponding, localNodeName }, check) {
@@ -174,6 +175,7 @@ export const PacemakerNodeUnclean = defineCheckVariants(
     impact: 'Pacemaker does not recover the resources that might still run on {node}.',
     inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
     blocksRebootOf: 'all',
+    rebootRefusal: { kind: 'harmful', permanent: false },
     needs: ['status', 'removedNodes'],
     needsToResolve: ['groups'],
     find: ({ status, removedNodes, groups }, check) => [
@@ -335,6 +337,7 @@ export const PacemakerNoDc = defineCheck({
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   // Equal to 'all' without a `node` label, but /api/v1/state has published this value.
   blocksRebootOf: 'others',
+  rebootRefusal: { kind: 'harmful', permanent: false },
   legacy: ['Pacemaker', 'recovers nothing'],
   needs: ['status'],
   find: ({ status }, check) => findMissingDc(status, check),
@@ -352,6 +355,7 @@ export const PacemakerResourceDuplicate = defineCheckVariants(
     inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
     // Equal to 'all' without a `node` label, but /api/v1/state has published this value.
     blocksRebootOf: 'others',
+    rebootRefusal: { kind: 'harmful', permanent: false },
     needs: ['assessment'],
     find: ({ assessment }, check) => findMultipleActiveProblems(assessment, check),
   },
@@ -390,6 +394,7 @@ export const PacemakerRebootWouldDuplicateResource = defineCheck({
   summary: 'Rebooting {node} would run {resource} twice',
   impact: 'Both instances could write to the same data, so the reboot is refused.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+  rebootRefusal: { kind: 'harmful', permanent: true },
   legacy: ['{resource}', 'would run twice'],
   needs: ['riskProblems'],
   needsToResolve: ['simulation'],
@@ -405,6 +410,12 @@ export const PacemakerRebootWouldStopResource = defineCheck({
   impact:
     'The resource would be down until the node returns, so the reboot is refused.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+  rebootRefusal: {
+    kind: 'harmful',
+    permanent: true,
+    wayOut:
+      'Let {resource} run on another node, pin it to its node with a constraint, or stop it for the reboot.',
+  },
   legacy: ['{resource}', 'would stop'],
   needs: ['riskProblems', 'rebootProblems'],
   needsToResolve: ['simulation'],
@@ -474,6 +485,7 @@ export const PacemakerUnattended = defineCheckVariants(
     labels: ['node'],
     impact: 'Pacemaker does not recover the affected resources after a failure.',
     inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+    rebootRefusal: { kind: 'harmful', permanent: false },
     needs: ['status'],
     find: ({ status }, check) => findMaintenanceProblems(status, check),
   },
@@ -546,6 +558,7 @@ export const PacemakerNodeShuttingDown = defineCheck({
   impact: 'The node cannot reboot until its resources have stopped.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   blocksRebootOf: 'others',
+  rebootRefusal: { kind: 'harmful', permanent: false },
   legacy: ['{node}', 'is shutting down'],
   needs: ['status'],
   find: ({ status }, check) => findNodeShutdownProblems(status, check),
@@ -564,6 +577,7 @@ export const PacemakerResourceDown = defineCheckVariants(
       ...NO_STABLE_QUORUM_INHIBITORS,
       { id: 'PacemakerResourceStarting', equal: 'resource' },
     ],
+    rebootRefusal: { kind: 'harmful', permanent: false },
     needs: ['serviceProblems'],
     // An old helper cannot tell a resource that is down from one that was disabled. The
     // simulation is not needed: a running resource passes, and a stopped one is reported as
@@ -613,6 +627,7 @@ export const PacemakerResourceStarting = defineCheckVariants(
     impact: 'Clients cannot use {resource} until it has started.',
     inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
     blocksRebootOf: 'all',
+    rebootRefusal: { kind: 'harmful', permanent: false },
     needs: ['serviceProblems'],
     find: ({ serviceProblems }) => serviceProblems,
   },
@@ -642,6 +657,7 @@ export const PacemakerFailoverNotReady = defineCheck({
     ...NO_STABLE_QUORUM_INHIBITORS,
     { id: 'PacemakerFailoverUnknown', equal: 'resource' },
   ],
+  rebootRefusal: { kind: 'harmful', permanent: true },
   legacy: ['{resource}', 'cannot fail over'],
   needs: ['serviceProblems'],
   needsToResolve: ['simulation', 'localPrediction'],
@@ -660,6 +676,7 @@ export const PacemakerFailoverUnknown = defineCheck({
   impact:
     'The resource might stay down if its node failed, and a reboot of that node is refused.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+  rebootRefusal: { kind: 'unknown', permanent: false },
   legacy: ['{resource}', 'might not fail over'],
   needs: ['serviceProblems'],
   find: ({ serviceProblems }) => serviceProblems,
@@ -678,6 +695,7 @@ export const PacemakerRebootUnsafe = defineCheckVariants(
     labels: ['resource', 'node'],
     impact: 'The reboot of {node} is refused.',
     inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+    rebootRefusal: { kind: 'harmful', permanent: true },
     needs: ['rebootProblems'],
     needsToResolve: ['simulation'],
     find: ({ rebootProblems }) => rebootProblems,
@@ -690,6 +708,7 @@ export const PacemakerRebootUnsafe = defineCheckVariants(
     remainsDown: { summary: '{resource} would not start again' },
     uncertain: {
       summary: 'Rebooting {node} might stop {resource}',
+      rebootRefusal: { kind: 'unknown', permanent: true },
     },
     degraded: {
       summary: '{resource} would lose a second instance',

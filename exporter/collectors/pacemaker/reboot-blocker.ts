@@ -7,6 +7,8 @@ import type { CorosyncStateWithPacemaker } from './state.ts';
 export const pacemakerReboot: RebootContribution<CorosyncStateWithPacemaker> = {
   productName: 'Pacemaker',
   blockers: [{ subject: "Pacemaker's simulation", judge: judgeSimulation }],
+  judgedInputs: ['simulation', 'localPrediction'],
+  isProvenByTarget: true,
 };
 
 /**
@@ -16,19 +18,24 @@ export const pacemakerReboot: RebootContribution<CorosyncStateWithPacemaker> = {
 function judgeSimulation({ pacemaker }: CorosyncStateWithPacemaker): RebootVerdict {
   const { isSimulationPending, exceededSimulationLimit: limit } =
     getStatusIfAvailable(pacemaker) ?? {};
+  const unproven = ['whether the services can run without the node'];
   if (limit)
     return {
       kind: 'unknown',
       code: 'PacemakerSimulationLimit',
       reason: `The effects of a reboot are unknown, because ${limit}.`,
-      permanent: false,
+      permanent: true,
+      nextStep: 'Put the node in standby, and wait until its resources have moved.',
+      unproven,
     };
   if (!isSimulationPending) return SAFE;
   return {
     kind: 'unknown',
     code: 'PacemakerSimulationRunning',
     reason:
-      'Do not reboot yet. The cluster state has changed, and the failover simulation is still running. Try again in 10 s.',
+      'Do not reboot yet. The cluster state has changed, and the failover simulation is still running.',
+    nextStep: 'Try again in 10 s.',
+    unproven,
     permanent: false,
   };
 }

@@ -40,6 +40,7 @@ export const ProxmoxStorageLost = defineCheck({
     'Its guests on {storage} probably hang or get I/O errors. They still count as running, so HA does not recover them.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   isLikelyCause: true,
+  rebootRefusal: { kind: 'harmful', permanent: false },
   needs: ['status'],
   find: ({ status }, check) => findLostStorages(status, check),
 });
@@ -53,6 +54,7 @@ export const ProxmoxQdeviceInCluster = defineCheck({
   summary: 'The quorum server runs on {node}',
   impact: 'If {node} fails, the cluster loses two votes and its quorum.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+  rebootRefusal: { kind: 'harmful', permanent: true },
   legacy: ['{node}', 'must not fail'],
   needs: ['status', 'context'],
   needsToResolve: ['quorumMargins'],
@@ -80,6 +82,7 @@ export const ProxmoxClusterFilesystemStale = defineCheck({
     'The node cannot change or start guests, and may reset itself if it runs HA guests.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   blocksRebootOf: 'all',
+  rebootRefusal: { kind: 'harmful', permanent: true },
   legacy: ['{node}', 'has an old copy of /etc/pve'],
   needs: ['hasHelper', 'isFilesystemStale', 'localNodeName'],
   find: function* ({ isFilesystemStale, localNodeName }, check) {
@@ -107,6 +110,7 @@ export const ProxmoxHaDown = defineCheckVariants(
     impact: 'Guests are not recovered after a failure.',
     inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
     perInstance: true,
+    rebootRefusal: { kind: 'harmful', permanent: false },
     needs: ['isResponding', 'localNodeName'],
     needsToResolve: ['status', 'context'],
     uses: ['isFilesystemStale', 'isPveUnmounted'],
@@ -126,6 +130,7 @@ export const ProxmoxHaDown = defineCheckVariants(
         'The state of the HA guests is unknown, and they may not be recovered after a failure.',
       blocksRebootOf: 'all',
       legacy: ['Proxmox VE on {node}', 'does not answer'],
+      rebootRefusal: { kind: 'unknown', permanent: false },
     },
     manager: {
       labels: [],
@@ -166,6 +171,7 @@ export const ProxmoxGuestLocked = defineCheck({
   impact:
     'Proxmox VE does not migrate, stop or start it, so a reboot of {node} is refused.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+  rebootRefusal: { kind: 'harmful', permanent: false },
   legacy: ['{guest}', 'is locked'],
   needs: ['status'],
   find: ({ status }, check) => findLockedGuests(status.guests, check),
@@ -224,6 +230,7 @@ export const ProxmoxMaintenance = defineCheck({
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   perInstance: true,
   blocksRebootOf: 'others',
+  rebootRefusal: { kind: 'harmful', permanent: false },
   legacy: ['{node}', 'is in maintenance'],
   needs: ['status', 'context'],
   find: ({ status, context }, check) =>
@@ -244,6 +251,7 @@ export const ProxmoxNodeShuttingDown = defineCheck({
   impact: 'The node cannot take over guests.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   blocksRebootOf: 'others',
+  rebootRefusal: { kind: 'harmful', permanent: false },
   legacy: ['{node}', 'is shutting down'],
   needs: ['status', 'context'],
   find: ({ status, context }, check) =>
@@ -259,6 +267,7 @@ export const ProxmoxGuestDown = defineCheckVariants(
     labels: ['guest'],
     impact: 'Clients cannot use {guest}.',
     inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+    rebootRefusal: { kind: 'harmful', permanent: false },
     needs: ['guestProblems'],
     find: ({ guestProblems }) => guestProblems,
   },
@@ -303,6 +312,7 @@ export const ProxmoxFailoverNotReady = defineCheck({
     ...NO_STABLE_QUORUM_INHIBITORS,
     { id: 'ProxmoxFailoverUnknown', equal: 'guest' },
   ],
+  rebootRefusal: { kind: 'harmful', permanent: false },
   legacy: ['{guest}', 'cannot fail over'],
   needs: ['guestProblems'],
   find: ({ guestProblems }) => guestProblems,
@@ -319,6 +329,7 @@ export const ProxmoxFailoverUnknown = defineCheck({
   impact:
     'The guest might stay down if its node failed, and a reboot of that node is refused.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+  rebootRefusal: { kind: 'unknown', permanent: false },
   legacy: ['{guest}', 'might not fail over'],
   needs: ['guestProblems'],
   find: ({ guestProblems }) => guestProblems,

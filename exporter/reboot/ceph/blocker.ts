@@ -19,6 +19,8 @@ export const cephBlocker: ExporterRebootBlocker = {
         kind: 'unknown',
         code: 'CephDaemonsUnknown',
         reason: `An exporter cannot tell whether its node runs Ceph (${error}).`,
+        nextStep: 'corosync-exporter doctor',
+        unproven: [describeUnproven(question.node.name)],
         permanent: false,
       };
     }
@@ -34,16 +36,22 @@ export const cephBlocker: ExporterRebootBlocker = {
   },
 };
 
+const describeUnproven = (name: string): string =>
+  `whether Ceph can do without ${name}`;
+
 function judgeLocalNode(
   localDaemons: readonly CephDaemon[],
   { node, ceph }: ExporterRebootQuestion,
 ): RebootVerdict {
   const names = localDaemons.map(formatCephDaemon);
+  const unproven = [describeUnproven(node.name)];
   if (ceph === undefined)
     return {
       kind: 'unknown',
       code: 'CephNotAsked',
-      reason: `It runs Ceph (${formatList(names)}), and the exporter has no key to ask Ceph. Run as root on ${node.name}: corosync-exporter may-reboot`,
+      reason: `It runs Ceph (${formatList(names)}), and the exporter has no key to ask Ceph.`,
+      nextStep: `Run as root on ${node.name}: corosync-exporter may-reboot`,
+      unproven,
       permanent: true,
     };
   if (ceph.refusal !== undefined)
@@ -51,6 +59,7 @@ function judgeLocalNode(
       kind: 'harmful',
       code: 'CephRefused',
       reason: ceph.refusal,
+      nextStep: 'ceph status',
       permanent: false,
     };
   const unchecked = names.filter((name) => !ceph.daemons.includes(name));
@@ -58,7 +67,9 @@ function judgeLocalNode(
   return {
     kind: 'unknown',
     code: 'CephDaemonStarted',
-    reason: `${formatList(unchecked)} started after Ceph was asked. Try again.`,
+    reason: `${formatList(unchecked)} started after Ceph was asked.`,
+    nextStep: 'Ask again.',
+    unproven,
     permanent: false,
   };
 }
@@ -69,11 +80,14 @@ function judgeOtherNode(
   nodeId: number,
   name: string,
 ): RebootVerdict {
+  const unproven = [describeUnproven(name)];
   if (!members?.includes(nodeId))
     return {
       kind: 'unknown',
       code: 'CephNodeOffline',
-      reason: `It has left Corosync, but this cluster runs Ceph, and Ceph daemons may still be running on ${name}. Next step: ceph osd tree`,
+      reason: `It has left Corosync, but this cluster runs Ceph, and Ceph daemons may still be running on ${name}.`,
+      nextStep: 'ceph osd tree',
+      unproven,
       permanent: false,
     };
   // Without a report, the version of that exporter is unknown.
@@ -82,13 +96,17 @@ function judgeOtherNode(
       kind: 'unknown',
       code: 'CephExporterSilent',
       reason: `This cluster runs Ceph, and corosync-exporter is not responding on ${name}.`,
+      nextStep: `Run on ${name}: corosync-exporter doctor`,
+      unproven,
       permanent: false,
     };
   if (peerReports[nodeId].checksCeph) return SAFE;
   return {
     kind: 'unknown',
     code: 'CephExporterTooOld',
-    reason: `This cluster runs Ceph, and the exporter on ${name} is too old to ask Ceph. Upgrade corosync-exporter on ${name}, which needs no reboot.`,
+    reason: `This cluster runs Ceph, and the exporter on ${name} is too old to ask Ceph.`,
+    nextStep: `Upgrade corosync-exporter on ${name}, which needs no reboot.`,
+    unproven,
     permanent: true,
   };
 }

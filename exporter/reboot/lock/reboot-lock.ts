@@ -7,10 +7,15 @@ import {
   encodeLockGroupMessage,
   type LockGroupMessage,
 } from '../../formats/lock-messages.ts';
-import type { CephOkToStopResult } from '../../model/ceph.ts';
 import type { Node } from '../../model/node.ts';
 import type { NodeReportSharedWithPeers } from '../../model/peers.ts';
-import type { LockReleaseResult, RebootRefusal } from '../../model/reboot.ts';
+import {
+  type LockReleaseResult,
+  type RebootRefusal,
+  type RebootVerdict,
+  SAFE,
+} from '../../model/reboot.ts';
+import { combineVerdicts, findRefusal } from '../verdicts.ts';
 import { RebootLockClaims } from './claims.ts';
 import type { RebootLockStore } from './store.ts';
 
@@ -27,20 +32,40 @@ const SEND_TIMEOUT_MS = 3_000;
 const CLAIMS_PER_HANDOVER = 5;
 const RELEASED_IDS_PER_HANDOVER = 19;
 
+const NOT_SENT: RebootRefusal = {
+  kind: 'harmful',
+  code: 'LockRequestNotSent',
+  permanent: false,
+  reason:
+    'Cannot ask the other exporters: Corosync accepts no messages now, or there were too many reboot requests.',
+  nextStep: 'Try again in a minute.',
+};
+
+/** One exporter's reply to a request. */
+type LockReply = Extract<LockGroupMessage, { kind: 'reply' }>;
+
 /** A message that asks every exporter about a node's reboot. */
 type LockRequest = Extract<LockGroupMessage, { kind: 'request' | 'dryRun' }>;
 
-/** The replies to one request: for each node ID, its refusal, or undefined for approval. */
-type Replies = Map<number, RebootRefusal | undefined>;
+/** What the exporter that asks adds to a request. None of it is sent to the peers. */
+export interface LockRequestOptions {
+  /** Replaces the lock's `judge` for this request, whose evidence only this exporter has. */
+  readonly judge?: () => Promise<RebootVerdict>;
+  /** Whether an `unknown` verdict counts as an approval. */
+  readonly acceptsUnknown?: boolean | undefined;
+  /** Receives the verdict of each exporter that has replied. */
+  readonly onVerdict?: (verdict: RebootVerdict) => void;
+}
 
 /** A request of this exporter that is waiting for replies. */
 interface OpenRequest {
-  readonly replies: Replies;
-  /**
-   * Ceph's answer to whether the local Ceph daemons can stop. It is valid for this reboot
-   * request only, and is never sent to the peers.
-   */
-  readonly ceph: CephOkToStopResult | undefined;
+  /** The node to reboot. */
+  readonly nodeId: number;
+  readonly judge: LockRequestOptions['judge'];
+  /** The verdicts that precede the replies, by node ID. */
+  readonly details: Map<number, RebootVerdict>;
+  /** The verdicts of the exporters that have replied, by node ID. */
+  readonly replies: Map<number, RebootVerdict>;
 }
 
 /** What the reboot lock needs from the rest of the exporter. */
@@ -59,15 +84,8 @@ export interface RebootLockOptions {
   isOffline(nodeId: number): boolean;
   /** Returns the current report of the exporter on a node. */
   getPeerReport(nodeId: number): NodeReportSharedWithPeers | undefined;
-  /**
-   * Resolves to the local node's reason to refuse a node's reboot, if it has one. `ceph` says
-   * whether the local Ceph daemons can stop. It is present only if this exporter made the
-   * request, and the CLI supplied that answer.
-   */
-  findRebootBlocker(
-    nodeId: number,
-    ceph?: CephOkToStopResult,
-  ): Promise<RebootRefusal | undefined>;
+  /** Resolves to the local exporter's verdict on the reboot of a node. */
+  judge(nodeId: number): Promise<RebootVerdict>;
 }
 
 /**
@@ -117,11 +135,11 @@ export class RebootLock {
   async acquire(
     nodeId: number,
     members: readonly number[],
-    ceph?: CephOkToStopResult,
+    options: LockRequestOptions = {},
   ): Promise<RebootRefusal | undefined> {
     const requestId = randomUUID();
     const denial =
-      (await this.#askAll({ kind: 'request', requestId, nodeId }, members, ceph)) ??
+      (await this.#askAll({ kind: 'request', requestId, nodeId }, members, options)) ??
       this.#verifyClaim(requestId, nodeId);
     if (denial !== undefined) await this.#send({ kind: 'release', requestId });
     return denial;
@@ -135,11 +153,11 @@ export class RebootLock {
   async dryRun(
     nodeId: number,
     members: readonly number[],
-    ceph?: CephOkToStopResult,
+    options: LockRequestOptions = {},
   ): Promise<RebootRefusal | undefined> {
     const request = { kind: 'dryRun', requestId: randomUUID(), nodeId } as const;
     return (
-      (await this.#askAll(request, members, ceph)) ?? this.#refuseUnaskedNode(nodeId)
+      (await this.#askAll(request, members, options)) ?? this.#refuseUnaskedNode(nodeId)
     );
   }
 
@@ -214,17 +232,16 @@ export class RebootLock {
     switch (message?.kind) {
       case 'request':
       case 'dryRun':
-        void this.#reply(message);
+        void this.#reply(message, event.nodeid);
         break;
-      case 'reply': {
-        const { requestId, refusal: reason, permanent = false } = message;
-        const refusal: RebootRefusal | undefined =
-          reason === undefined
-            ? undefined
-            : { kind: 'harmful', code: 'ExporterRefused', reason, permanent };
-        this.#openRequests.get(requestId)?.replies.set(event.nodeid, refusal);
+      case 'verdict':
+        this.#openRequests
+          .get(message.requestId)
+          ?.details.set(event.nodeid, message.verdict);
         break;
-      }
+      case 'reply':
+        this.#recordReply(event.nodeid, message);
+        break;
       case 'release':
         this.#claims.release(message.requestId);
         break;
@@ -245,44 +262,42 @@ export class RebootLock {
 
   /**
    * Sends a lock request or dry run to all exporters, and waits for their replies. Resolves
-   * to the first refusal, or to undefined if all approve. A missing reply counts as a
+   * to the most important refusal, or to undefined if all approve. A missing reply counts as a
    * refusal.
    */
   async #askAll(
     request: LockRequest,
     members: readonly number[],
-    ceph: CephOkToStopResult | undefined,
+    { judge, acceptsUnknown, onVerdict }: LockRequestOptions,
   ): Promise<RebootRefusal | undefined> {
-    const replies: Replies = new Map();
+    const replies = new Map<number, RebootVerdict>();
     const findMissing = () =>
       members.find((id) => !replies.has(id) && this.#expectsReply(id, request));
-    const findRefusal = () => [...replies.values()].find((each) => each !== undefined);
-    this.#openRequests.set(request.requestId, { replies, ceph });
+    const isHarmful = () =>
+      [...replies.values()].some(({ kind }) => kind === 'harmful');
+    const { requestId, nodeId } = request;
+    this.#openRequests.set(requestId, { nodeId, judge, details: new Map(), replies });
     const until = performance.now() + REPLY_TIMEOUT_MS;
     if (!(await this.#send(request))) {
       this.#openRequests.delete(request.requestId);
-      return {
-        kind: 'harmful',
-        code: 'LockRequestNotSent',
-        permanent: false,
-        reason:
-          'Cannot ask the other exporters: Corosync accepts no messages now, or this exporter has sent too many reboot requests. Try again in a minute.',
-      };
+      return NOT_SENT;
     }
     await this.#waitUntil(
-      () => findMissing() === undefined || findRefusal() !== undefined,
+      () => findMissing() === undefined || isHarmful(),
       until - performance.now(),
     );
     this.#openRequests.delete(request.requestId);
-    const refusal = findRefusal();
+    for (const verdict of replies.values()) onVerdict?.(verdict);
     const missingId = findMissing();
-    if (refusal !== undefined || missingId === undefined) return refusal;
+    if (isHarmful() || missingId === undefined)
+      return findRefusal(combineVerdicts([...replies.values()]), acceptsUnknown);
     const { name } = this.#options.resolveNode(missingId);
     return {
       kind: 'harmful',
       code: 'ExporterSilent',
       permanent: false,
-      reason: `Cannot acquire the reboot lock: corosync-exporter is not responding on ${name}, or runs there with metrics-only or cpg.join=false, so the effect on that node is unknown. Run on ${name}: corosync-exporter doctor`,
+      reason: `Cannot acquire the reboot lock: corosync-exporter is not responding on ${name}, or runs there with metrics-only or cpg.join=false, so the effect on that node is unknown.`,
+      nextStep: `Run on ${name}: corosync-exporter doctor`,
     };
   }
 
@@ -311,7 +326,8 @@ export class RebootLock {
     return {
       kind: 'harmful',
       code: 'ExporterTooOld',
-      reason: `Cannot check the reboot: the exporter on ${name} is too old for a dry run. Upgrade it, or ask without a dry run, which takes the lock.`,
+      reason: `Cannot check the reboot: the exporter on ${name} is too old for a dry run.`,
+      nextStep: 'Upgrade it, or ask without a dry run, which takes the lock.',
       permanent: true,
     };
   }
@@ -329,6 +345,7 @@ export class RebootLock {
       code: 'ClaimEnded',
       permanent: false,
       reason: `Cannot acquire the reboot lock: ${name} rebooted during the request, or the lock was released.`,
+      nextStep: 'Ask again.',
     };
   }
 
@@ -346,33 +363,84 @@ export class RebootLock {
       code: 'LockHeld',
       permanent: false,
       reason: `${name} holds the reboot lock and is about to reboot.`,
+      nextStep: `Wait until ${name} has rebooted, or cancel its reboot with may-reboot --release.`,
     };
   }
 
-  async #reply(request: LockRequest): Promise<void> {
-    const { requestId, nodeId } = request;
-    let refusal = this.#refuseForOtherHolder(nodeId);
+  #recordReply(
+    senderId: number,
+    { requestId, refusal, permanent = false }: LockReply,
+  ): void {
+    const request = this.#openRequests.get(requestId);
+    if (request === undefined) return;
+    const { getPeerReport, resolveNode } = this.#options;
+    const details = request.details.get(senderId);
     if (refusal === undefined) {
+      // An approval without the list of interrupted services would hide them.
+      const owesDetails =
+        senderId === request.nodeId && getPeerReport(senderId)?.provesReboots;
+      if (details || !owesDetails) request.replies.set(senderId, details ?? SAFE);
+    } else if (details && details.kind !== 'safe')
+      request.replies.set(senderId, details);
+    else
+      request.replies.set(senderId, {
+        kind: 'harmful',
+        code: 'ExporterRefused',
+        reason: refusal,
+        permanent,
+        nextStep: `Run on ${resolveNode(senderId).name}: corosync-exporter check --now`,
+      });
+  }
+
+  async #reply(request: LockRequest, requesterId: number): Promise<void> {
+    const { requestId, nodeId } = request;
+    const own = this.#openRequests.get(requestId);
+    let verdict: RebootVerdict | undefined = this.#refuseForOtherHolder(nodeId);
+    if (verdict === undefined) {
       // The holder may request the lock again. The claim comes before the first await,
       // because it must follow the order in which the requests were delivered.
       if (request.kind === 'request') this.#claims.add(requestId, nodeId);
       const saved =
         request.kind === 'request' &&
         Promise.race([this.#saved, sleep(SAVE_TIMEOUT_MS, undefined, { ref: false })]);
-      const ceph = this.#openRequests.get(requestId)?.ceph;
-      refusal = await this.#options.findRebootBlocker(nodeId, ceph).catch((error) => ({
-        kind: 'harmful',
-        code: 'BlockerFailed',
-        permanent: false,
-        reason: `An exporter failed to check for reboot blockers (${error}).`,
-      }));
+      verdict = await (own?.judge?.() ?? this.#options.judge(nodeId)).catch(
+        (error): RebootRefusal => ({
+          kind: 'harmful',
+          code: 'BlockerFailed',
+          permanent: false,
+          reason: `An exporter failed to check for reboot blockers (${error}).`,
+          nextStep: 'Run on each node: journalctl -u corosync-exporter -n 20',
+        }),
+      );
       // Once this exporter has approved, it must not forget the claim, even after SIGKILL.
-      if (refusal === undefined) await saved;
+      // The operator can turn `unknown` into an approval.
+      if (verdict.kind !== 'harmful') await saved;
     }
+    own?.details.set(requesterId, verdict);
+    await this.#sendVerdict(requestId, verdict, own ? undefined : requesterId);
+  }
+
+  /** Sends a reply. If `peerId` has asked, a message with the whole verdict precedes it. */
+  async #sendVerdict(
+    requestId: string,
+    verdict: RebootVerdict,
+    peerId: number | undefined,
+  ): Promise<void> {
+    const report =
+      peerId === undefined ? undefined : this.#options.getPeerReport(peerId);
+    const isOlderPeer = report !== undefined && !report.provesReboots;
+    let refusal = verdict.kind === 'safe' ? undefined : verdict;
+    const hasDetails = refusal !== undefined || verdict.services !== undefined;
+    if (peerId !== undefined && !isOlderPeer && hasDetails)
+      if (!(await this.#send({ kind: 'verdict', requestId, verdict })))
+        refusal ??= NOT_SENT;
     await this.#send({
       kind: 'reply',
       requestId,
-      refusal: refusal?.reason,
+      refusal:
+        refusal && isOlderPeer
+          ? `${refusal.reason} Next step: ${refusal.nextStep}`
+          : refusal?.reason,
       permanent: refusal?.permanent,
     });
   }

@@ -1,0 +1,58 @@
+import { listEnabledCollectors } from '../collectors/index.ts';
+import { getLocalNodeName } from '../corosync/config.ts';
+import type { ClusterState } from '../health/state.ts';
+import { SAFE } from '../model/reboot.ts';
+import { formatList } from '../util/text.ts';
+import { type ExporterRebootBlocker, getReading } from './question.ts';
+
+/** Refuses while a health check that could forbid the reboot cannot be evaluated. */
+export const unknownChecksBlocker: ExporterRebootBlocker = {
+  subject: 'the health checks that cannot be evaluated',
+  judge(state, { node }) {
+    const ids = listUnknownBlockingChecks(state);
+    if (ids.length === 0) return SAFE;
+    return {
+      kind: 'unknown',
+      code: 'ChecksUnknown',
+      reason: `The effects of rebooting ${node.name} are unknown, because ${getLocalNodeName(state)} lacks the data for ${formatList(ids)}.`,
+      permanent: false,
+      nextStep: `Ask again in a few seconds. If this repeats, run on ${getLocalNodeName(state)}: corosync-exporter doctor`,
+      unproven: [`the results of the health checks ${ids.join(', ')}`],
+    };
+  },
+};
+
+function listUnknownBlockingChecks(state: ClusterState): readonly string[] {
+  const ids = new Set<string>();
+  const dispensable = listDispensableInputs(state);
+  for (const { name, checks, reboot } of listEnabledCollectors(
+    state.settings.disabledCollectors,
+  )) {
+    // A node that does not run the component has no helper. For one that does,
+    // CorosyncExporterHelperMissing refuses.
+    if (getReading(state, name)?.noStatusReason === 'unwatched') continue;
+    const isExcused = (input: string): boolean =>
+      dispensable.includes(input) || reboot?.judgedInputs?.includes(input) === true;
+    for (const { id, rebootRefusal, finder } of checks) {
+      const unknown = state.unknownChecks.get(id);
+      // Several collectors can declare a check with the same ID.
+      if (!rebootRefusal || !unknown || unknown.check.finder !== finder) continue;
+      const { missingInputs } = unknown;
+      if (missingInputs.length === 0 || !missingInputs.every(isExcused)) ids.add(id);
+    }
+  }
+  return [...ids];
+}
+
+/** Lists the inputs of checks that this cluster never has, or that another blocker judges. */
+function listDispensableInputs(state: ClusterState): readonly string[] {
+  const { configuration, quorumTransitions, outage, pendingChanges } = state;
+  const lacksQuorumProvider = quorumTransitions === undefined && outage === undefined;
+  return [
+    'groups',
+    ...(configuration && configuration.transport !== 'knet' ? ['links'] : []),
+    ...(lacksQuorumProvider ? ['quorum', 'votes'] : []),
+    // The answer lists an unreadable corosync.conf as not checked.
+    ...(pendingChanges ? ['configFile'] : []),
+  ];
+}
