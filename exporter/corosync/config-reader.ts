@@ -44,6 +44,7 @@ export class CorosyncConfigReader {
   #revision = 1;
   #loadedRevision = 0;
   readonly #names = new Map<number, string>();
+  readonly #resolvedNodes = new Map<number, Node>();
 
   /**
    * The running configuration with its raw cmap settings. Undefined until it has been read on
@@ -109,12 +110,15 @@ export class CorosyncConfigReader {
    */
   readonly resolveNode = (id: number): Node => {
     const names = this.#names;
-    return {
+    // V8 allocates a getter in its old generation, which only a full collection frees.
+    const node = this.#resolvedNodes.get(id) ?? {
       id,
       get name() {
         return names.get(id) ?? String(id);
       },
     };
+    this.#resolvedNodes.set(id, node);
+    return node;
   };
 }
 

@@ -347,8 +347,8 @@ export class EventHistory {
   }
 
   /** Returns how often and how recently a node has failed. */
-  getFailureStats(nodeId: number): NodeFailureStats {
-    const last = this.#listFailures(this.timeline).find(
+  getFailureStats(nodeId: number, timeline = this.timeline): NodeFailureStats {
+    const last = this.#listFailures(timeline).find(
       (event): event is NodeFailureEvent =>
         this.#isCountableFailure(event) && event.node.id === nodeId,
     );

@@ -30,6 +30,7 @@ import type { ClusterEvent } from '../model/event.ts';
 import { RebootApprover } from '../reboot/approver.ts';
 import type { RebootLockStore } from '../reboot/lock/store.ts';
 import { NamedStepExceptionGuard } from '../util/exception-guard.ts';
+import { extend } from '../util/extend.ts';
 import { CollectorErrorLog } from './collector-error-log.ts';
 import {
   type CollectorRunOutcome,
@@ -223,7 +224,7 @@ export class ClusterMonitor {
     guard.run('services', () => this.#recordServices(results));
     if (corosync.up && !corosync.syncing) this.#exchangeReports(corosync, results);
 
-    const components: Partial<ClusterSnapshot> = {};
+    const components = { ...ABSENT_COMPONENTS };
     const collectorSeconds: Record<string, number> = { corosync: corosyncSeconds };
     const exceptions = new Map<string, unknown>();
     // The readers and the exchange can have added events and reports.
@@ -241,20 +242,20 @@ export class ClusterMonitor {
       collectorErrors[name] = String(error);
       this.#errorLog.logFailure(name, error);
     }
-    const state = this.#evaluate({
-      ...corosync,
-      ...ABSENT_COMPONENTS,
-      ...components,
-      events,
-      peerReports: corosync.up ? this.#peers.reports : {},
-      settings: this.#settings,
-      exceededLimits: [
-        ...results.flatMap(({ report }) => report.exceededLimit ?? []),
-        ...(corosync.up ? this.#peers.listExceededLimits() : []),
-      ],
-      collectorErrors,
-      collectorSeconds,
-    });
+    const state = this.#evaluate(
+      extend(corosync, {
+        events,
+        ...components,
+        peerReports: corosync.up ? this.#peers.reports : {},
+        settings: this.#settings,
+        exceededLimits: [
+          ...results.flatMap(({ report }) => report.exceededLimit ?? []),
+          ...(corosync.up ? this.#peers.listExceededLimits() : []),
+        ],
+        collectorErrors,
+        collectorSeconds,
+      }),
+    );
     guard.run('alerts', () => this.#history.recordAlerts(state.alerts));
     this.#errorLog.update(state.collectorErrors);
     return state;
@@ -301,25 +302,27 @@ export class ClusterMonitor {
       this.#peers.confirmMembership(
         getFailureDetectionSeconds(snapshot) ?? DEFAULT_FAILURE_DETECTION_SECONDS,
       );
-    return {
-      ...snapshot,
-      membershipStats: snapshot.membershipStats.map((counts) => ({
-        ...counts,
+    const events = this.#listEvents();
+    return extend(snapshot, {
+      membershipStats: snapshot.membershipStats.map(({ node, joins, leaves }) => ({
+        node,
+        joins,
+        leaves,
         ...this.#historyGuard.run('failures', () =>
-          this.#history.getFailureStats(counts.node.id),
+          this.#history.getFailureStats(node.id, events),
         ),
         // Outside the CPG group, a clean shutdown of another node can look like a failure.
         ...(!this.#session.joinsGroups && { failures: undefined }),
         ...(!this.#session.joinsGroups &&
-          counts.node.id !== snapshot.localId && {
+          node.id !== snapshot.localId && {
             lastFailureAt: undefined,
             failureAgeSeconds: undefined,
           }),
       })),
       ...this.#peers.getState(snapshot.up),
       historyStartedAt: this.#history.since,
-      events: this.#listEvents(),
-    };
+      events,
+    });
   }
 
   #listEvents(): readonly ClusterEvent[] {
@@ -376,7 +379,13 @@ export class ClusterMonitor {
       const evaluation = evaluateChecks(state);
       const alerts = this.#alertTracker.update(evaluation);
       const { manager, problems, unknownChecks, collectorErrors } = evaluation;
-      return { ...state, collectorErrors, manager, problems, unknownChecks, alerts };
+      return extend(state, {
+        collectorErrors,
+        manager,
+        problems,
+        unknownChecks,
+        alerts,
+      });
     } catch (error) {
       this.#errorLog.logFailure('health', error);
       const problem = createCollectorFailureProblem(

@@ -25,6 +25,8 @@ const UNPACED_REPORT_TTL_MS = 45_000;
 /** How many of a peer's events its report lists. */
 export const MAX_EVENTS_IN_REPORT = 40;
 
+type PeerReports = ReadonlyMap<number, NodeReportSharedWithPeers>;
+
 interface CachedReport {
   readonly report: NodeReportSharedWithPeers;
   /** The JSON from which the report was decoded, without the send time. */
@@ -59,6 +61,8 @@ export class PeerMessageReceiver {
   #historyMessages: HistoryMessage[] = [];
   readonly #confchgByReason: Record<number, number> = {};
   #messageCount = 0;
+  /** The last result of `getReports()`, until the next event in the group. */
+  #current: { readonly time: number; readonly reports: PeerReports } | undefined;
 
   constructor(deliveries: HistoryDeliveries) {
     this.#deliveries = deliveries;
@@ -69,18 +73,21 @@ export class PeerMessageReceiver {
   }
 
   /** Returns the peers' reports that had not expired at a time on the monotonic clock. */
-  getReports(time: number): ReadonlyMap<number, NodeReportSharedWithPeers> {
+  getReports(time: number): PeerReports {
+    if (this.#current?.time !== time)
+      this.#current = { time, reports: this.#assembleReports(time) };
+    return this.#current.reports;
+  }
+
+  #assembleReports(time: number): PeerReports {
     const reports = new Map<number, NodeReportSharedWithPeers>();
     for (const [nodeId, { report, content, receivedAt }] of this.#reports) {
       if (time - receivedAt >= (report.isPaced ? REPORT_TTL_MS : UNPACED_REPORT_TTL_MS))
         continue;
       const details = this.#details.get(nodeId);
       const isCurrent = details !== undefined && details.id === findDetailsId(content);
-      reports.set(nodeId, {
-        ...report,
-        ...(isCurrent && details.values),
-        ...(report.isPaced && { news: this.#events.get(nodeId) }),
-      });
+      const news = report.isPaced && { news: this.#events.get(nodeId) };
+      reports.set(nodeId, Object.assign({}, report, isCurrent && details.values, news));
     }
     return reports;
   }
@@ -92,12 +99,14 @@ export class PeerMessageReceiver {
 
   /** Forgets all reports. Call it after joining the group on a new connection. */
   reset(): void {
+    this.#current = undefined;
     for (const nodeId of this.#reports.keys()) this.#forget(nodeId);
     this.#reassembler.reset();
   }
 
   /** Handles an event in the CPG group of the peer reports. */
   handle(event: CpgEvent, localId: number | undefined): void {
+    this.#current = undefined;
     if (event.kind === 'deliver') {
       this.#messageCount += 1;
       if (event.message.byteLength > MAX_COMPRESSED_KIB * 1024) return;
@@ -153,7 +162,7 @@ export class PeerMessageReceiver {
     const isEmpty = !history?.news?.length && !history?.stays?.length;
     if (history === undefined || isEmpty) return;
     // Older exporters read history only as a part of a report.
-    const recipients = [...this.getReports(receivedAt)].filter(
+    const recipients = [...this.#assembleReports(receivedAt)].filter(
       ([, { isPaced }]) => isPaced || report !== undefined,
     );
     this.#deliveries.record(history, new Map(recipients));

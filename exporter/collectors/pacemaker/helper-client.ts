@@ -1,4 +1,4 @@
-import { type FSWatcher, readFileSync, statSync, watch } from 'node:fs';
+import { existsSync, type FSWatcher, readFileSync, statSync, watch } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { text as readStream } from 'node:stream/consumers';
@@ -65,8 +65,8 @@ export function createStatusFileReader(
   directory = HELPER_DIRECTORY,
   onChange?: () => void,
 ): PacemakerStatusFileReader {
-  const watchStatus =
-    onChange && createOneShotWatcher(join(directory, 'status.xml'), onChange);
+  const statusPath = join(directory, 'status.xml');
+  const watchStatus = onChange && createOneShotWatcher(statusPath, onChange);
   const open = (file: string) => createCachedReader(join(directory, file));
   const readers = {
     status: open('status.xml'),
@@ -78,7 +78,8 @@ export function createStatusFileReader(
   const parseChangedLiveness = memoizeLast(parseLiveness);
   let heartbeat = { mtimeMs: 0, monotonicMs: Number.NEGATIVE_INFINITY };
   return (name) => {
-    if (name === 'status') watchStatus?.();
+    // An exception for a missing file would cost more than the test.
+    if (name === 'status' && existsSync(statusPath)) watchStatus?.();
     const file = readers[name]();
     if (file === undefined) return undefined;
     // The other files count as being as old as the status.

@@ -167,7 +167,10 @@ export class ProxmoxHaStatusReader
 
   #readWithoutEvents(members: readonly number[]): ProxmoxState | ReadFailure {
     try {
-      const { mtimeMs, size } = statSync(this.#path);
+      // An exception for a missing file would cost more than everything else here.
+      const stat = statSync(this.#path, { throwIfNoEntry: false });
+      if (stat === undefined) return this.#forgetState();
+      const { mtimeMs, size } = stat;
       this.#watcher?.watchOnceIfLarge(size);
       const isExpired = Date.now() - mtimeMs > MAX_FILE_AGE_MS;
       if (!isExpired && size > MAX_FILE_MIB * 1024 * 1024) return 'tooLarge';
@@ -178,11 +181,14 @@ export class ProxmoxHaStatusReader
     } catch (error) {
       // If this user may not enter the directory, Corosync shows whether Proxmox VE runs.
       const { code } = error as NodeJS.ErrnoException;
-      if (code !== 'ENOENT' && code !== 'EACCES') return 'silent';
-      this.#lastState = undefined;
-      this.#parseGuests = createHaGuestListParser();
-      return 'absent';
+      return code === 'ENOENT' || code === 'EACCES' ? this.#forgetState() : 'silent';
     }
+  }
+
+  #forgetState(): 'absent' {
+    this.#lastState = undefined;
+    this.#parseGuests = createHaGuestListParser();
+    return 'absent';
   }
 
   #takeReading(cluster: CorosyncState): ComponentReading<ProxmoxState> | 'tooLarge' {
