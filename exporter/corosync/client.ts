@@ -36,7 +36,7 @@ export type CpgConnection = Pick<
 /** The calls of libcmap that the exporter uses. */
 export type CmapConnection = Pick<
   Cmap,
-  CommonConnectionMethodName | 'get' | 'keys' | 'track'
+  CommonConnectionMethodName | 'get' | 'getMany' | 'keys' | 'track'
 >;
 
 /** Shows whether Corosync holds back requests, without sending one. */

@@ -23,6 +23,21 @@ export class CmapStatsReader {
     return this.#connection.get(key);
   }
 
+  /** Asks Corosync for the current values of several keys, in order. */
+  async getMany(keys: readonly string[]): Promise<readonly (CmapValue | undefined)[]> {
+    return keys.length > 0 ? this.#connection.getMany(keys) : [];
+  }
+
+  /** Does `getTracked()` for several keys. */
+  async getManyTracked(
+    keys: readonly string[],
+  ): Promise<readonly (CmapValue | undefined)[]> {
+    const values: (CmapValue | undefined)[] = [];
+    for (const key of keys)
+      values.push(this.#trackedValues.get(key) ?? (await this.getTracked(key)));
+    return values;
+  }
+
   /**
    * Returns the value of a stats key from its last change notification. Only the first call
    * for a key sends requests to Corosync, to read the key and subscribe to it. Corosync
@@ -58,8 +73,10 @@ export async function readStatsMatchingPattern(
 ): Promise<Record<string, number>> {
   const values: Record<string, number> = {};
   for (const prefix of STABLE_PREFIXES) {
-    for (const key of await connection.keys(prefix)) {
-      const value = pattern.test(key) ? await connection.get(key) : undefined;
+    const keys = (await connection.keys(prefix)).filter((key) => pattern.test(key));
+    const results = keys.length > 0 ? await connection.getMany(keys) : [];
+    for (const [i, key] of keys.entries()) {
+      const value = results[i];
       if (typeof value === 'number' || typeof value === 'bigint')
         values[key] = Number(value);
     }

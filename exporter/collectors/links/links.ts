@@ -4,51 +4,71 @@ import type { CmapStatsReader } from '../../corosync/stats.ts';
 import type { ClusterEvent } from '../../model/event.ts';
 import type { KnetLinkStatus } from '../../model/link.ts';
 import type { Node } from '../../model/node.ts';
+import { memoizeLast } from '../../util/memoize.ts';
+import { buildKnetLinkKeys, type KnetLinkKeys } from './link-keys.ts';
 
 /** Reads the local node's links, and reports their changes. Only knet has links. */
 export class KnetLinkReader {
   /** Corosync has announced a change of a link that has not been read yet. */
   isStale = true;
-  #previousLinks: readonly KnetLinkStatus[] | undefined;
+  #previousLinks: readonly KnetLinkStatus[] = [];
+  readonly #listConfiguredLinks = memoizeLast(listConfiguredLinks);
   readonly #onChange: (event: ClusterEvent) => void;
 
   constructor(onChange: (event: ClusterEvent) => void) {
     this.#onChange = onChange;
   }
 
-  /** Reads the links to the given nodes. */
+  /** Reads the links to the other nodes. It omits those that Corosync does not have. */
   async read(
     stats: CmapStatsReader,
-    otherNodes: readonly ConfiguredNode[],
+    nodes: readonly ConfiguredNode[],
+    localId: number | undefined,
   ): Promise<readonly KnetLinkStatus[]> {
     this.isStale = false;
+    const configured = this.#listConfiguredLinks(nodes, localId);
+    const statuses = await stats.getManyTracked(
+      configured.map(({ keys }) => keys.connected),
+    );
+    const existing = configured.filter((_, i) => statuses[i] !== undefined);
+    const up = configured.filter((_, i) => statuses[i] === 1);
+    const latencies = await stats.getMany(up.map(({ keys }) => keys.latency_ave));
+    const downs = await stats.getManyTracked(
+      existing.map(({ keys }) => keys.down_count),
+    );
     const links: KnetLinkStatus[] = [];
-    for (const { id, name, links: addresses } of otherNodes) {
-      const node = { id, name };
-      for (const { number } of addresses) {
-        const link = await readLink(stats, node, number);
-        if (link) links.push(link);
-      }
-    }
+    existing.forEach((link, i) => {
+      const position = up.indexOf(link);
+      const connected = position >= 0;
+      const microseconds = connected ? latencies[position] : undefined;
+      // Corosync sends no notification when a link is removed.
+      if (connected && microseconds === undefined) return;
+      const latencySeconds = connected ? Number(microseconds) / 1e6 : undefined;
+      const { node, number } = link;
+      links.push({
+        node,
+        number,
+        connected,
+        latencySeconds,
+        downCount: Number(downs[i]),
+      });
+    });
     this.#reportChanges(links);
     this.#previousLinks = links;
     return links;
   }
 
   #reportChanges(links: readonly KnetLinkStatus[]): void {
-    const findPrevious = (link: KnetLinkStatus) =>
-      this.#previousLinks?.find(
-        ({ node, number }) => node.id === link.node.id && number === link.number,
-      );
-    // The counter also reveals a short outage of a link that is up again.
-    const wentDown = links.filter(
-      (link) => link.downCount > (findPrevious(link)?.downCount ?? link.downCount),
-    );
-    const cameUp = links.filter(
-      (link) =>
-        link.connected &&
-        (wentDown.includes(link) || findPrevious(link)?.connected === false),
-    );
+    const wentDown: KnetLinkStatus[] = [];
+    const cameUp: KnetLinkStatus[] = [];
+    links.forEach((link, i) => {
+      const before = findSameLink(this.#previousLinks, link, i);
+      // The counter also reveals a short outage of a link that is up again.
+      const hasGoneDown = link.downCount > (before?.downCount ?? link.downCount);
+      if (hasGoneDown) wentDown.push(link);
+      if (link.connected && (hasGoneDown || before?.connected === false))
+        cameUp.push(link);
+    });
     this.#reportPerNode(wentDown, false);
     this.#reportPerNode(cameUp, true);
   }
@@ -64,25 +84,31 @@ export class KnetLinkReader {
   }
 }
 
-/**
- * Reads the state of one knet link to a node from Corosync's stats map. Resolves to undefined
- * if Corosync has no such link.
- */
-async function readLink(
-  stats: CmapStatsReader,
-  node: Node,
-  number: number,
-): Promise<KnetLinkStatus | undefined> {
-  const prefix = `stats.knet.node${node.id}.link${number}`;
-  const status = await stats.getTracked(`${prefix}.connected`);
-  if (status === undefined) return undefined;
-  const connected = status === 1;
-  const microseconds = connected ? await stats.get(`${prefix}.latency_ave`) : undefined;
-  // Corosync sends no notification when a link is removed.
-  if (connected && microseconds === undefined) return undefined;
-  const latency = microseconds === undefined ? undefined : Number(microseconds) / 1e6;
-  const downs = Number(await stats.getTracked(`${prefix}.down_count`));
-  return { node, number, connected, latencySeconds: latency, downCount: downs };
+/** Finds a link in the list of an earlier read, where it normally has the same index. */
+export function findSameLink<Link extends Pick<KnetLinkStatus, 'node' | 'number'>>(
+  earlier: readonly Link[],
+  { node, number }: KnetLinkStatus,
+  index: number,
+): Link | undefined {
+  const isSame = (each?: Link) => each?.node.id === node.id && each.number === number;
+  return isSame(earlier[index]) ? earlier[index] : earlier.find(isSame);
+}
+
+/** Lists the links that corosync.conf has from the local node to the others. */
+function listConfiguredLinks(
+  nodes: readonly ConfiguredNode[],
+  localId: number | undefined,
+): readonly { node: Node; number: number; keys: KnetLinkKeys }[] {
+  return nodes.flatMap(({ id, name, links }) => {
+    const node = { id, name };
+    return id === localId
+      ? []
+      : links.map(({ number }) => ({
+          node,
+          number,
+          keys: buildKnetLinkKeys(id, number),
+        }));
+  });
 }
 
 /**

@@ -1,12 +1,17 @@
 import type { CorosyncState } from '../../corosync/state.ts';
 import type { KnetLinkStatus } from '../../model/link.ts';
 import type { MetricDefinition, Sample } from '../../model/metric.ts';
-import { getNodeMetricLabels } from '../../model/node.ts';
+import { getNodeMetricLabels, type Node } from '../../model/node.ts';
+import { memoizeByObjectIdentity } from '../../util/memoize.ts';
 
-const getLinkLabels = ({ node, number }: KnetLinkStatus): Sample[0] => ({
-  ...getNodeMetricLabels(node),
-  link: number,
-});
+/** The labels of a node's links, by link number. The registry skips identical labels. */
+const getLabelCache = memoizeByObjectIdentity((_: Node): Sample[0][] => []);
+
+function getLinkLabels({ node, number }: KnetLinkStatus): Sample[0] {
+  const labels = getLabelCache(node);
+  labels[number] ??= { ...getNodeMetricLabels(node), link: number };
+  return labels[number];
+}
 
 /** The metrics about knet links, the totem protocol and scheduling delays. */
 export const networkMetrics: readonly MetricDefinition<CorosyncState>[] = [

@@ -46,10 +46,13 @@ export function createLinkReader({
 
   async function readLinksAndTotem(): Promise<CorosyncDetails | undefined> {
     const { stats, cmap } = session;
-    const others = config.value?.nodes.filter(({ id }) => id !== getLocalId());
     const details = await stats.use(async (connection) => {
       const map = new CmapStatsReader(connection, trackedStats);
-      const statuses = await linkReader.read(map, others ?? []);
+      const statuses = await linkReader.read(
+        map,
+        config.value?.nodes ?? [],
+        getLocalId(),
+      );
       const links = await linkQuality.measure(map, statuses, membership);
       const totem = await totemReader.read(map);
       const networkIsolationCount = isolations.update(

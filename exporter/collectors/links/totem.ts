@@ -9,12 +9,13 @@ import {
 } from '../../model/totem.ts';
 
 const TOTEM_KEYS: readonly (keyof TotemStats)[] = [
+  'mtt_rx_token',
   'operational_token_lost',
   'mcast_retx',
   'consensus_timeouts',
-  'mtt_rx_token',
   'firewall_enabled_or_nic_failure',
 ];
+const TRACKED_TOTEM_KEYS = TOTEM_KEYS.slice(1).map((name) => `stats.srp.${name}`);
 
 /** A period in which Corosync got no CPU time, from `stats.schedmiss`. */
 export interface SchedulingDelay {
@@ -61,11 +62,11 @@ export class TotemStatsReader {
     }
     this.#lastDelay = delay;
     this.#isFirstRead = false;
-    const totem = await readTotemStats((name) => {
-      const key = `stats.srp.${name}`;
+    const totem = parseTotemStats([
       // This average changes all the time, so it is not tracked.
-      return name === 'mtt_rx_token' ? stats.get(key) : stats.getTracked(key);
-    });
+      await stats.get('stats.srp.mtt_rx_token'),
+      ...(await stats.getManyTracked(TRACKED_TOTEM_KEYS)),
+    ]);
     return {
       totem,
       recentTotemErrors: totem && this.#countRecentErrors(totem),
@@ -100,20 +101,19 @@ export async function readCorosync2Totem(cmap: CmapConnection): Promise<TotemSna
     faultyRings.push(faulty === 1);
   }
   return {
-    totem: await readTotemStats((name) => cmap.get(`${prefix}.srp.${name}`)),
+    totem: parseTotemStats(
+      await cmap.getMany(TOTEM_KEYS.map((name) => `${prefix}.srp.${name}`)),
+    ),
     faultyRings,
   };
 }
 
-/**
- * Reads the totem statistics, calling `get` for each key. Resolves to undefined if any of the
- * keys is missing.
- */
-async function readTotemStats(
-  get: (name: keyof TotemStats) => Promise<CmapValue | undefined>,
-): Promise<TotemStats | undefined> {
+/** Names the values of `TOTEM_KEYS`. Returns undefined if any of them is missing. */
+function parseTotemStats(
+  values: readonly (CmapValue | undefined)[],
+): TotemStats | undefined {
   const totem = {} as Record<keyof TotemStats, number>;
-  for (const name of TOTEM_KEYS) totem[name] = Number(await get(name));
+  for (const [i, name] of TOTEM_KEYS.entries()) totem[name] = Number(values[i]);
   return Object.values(totem).some(Number.isNaN) ? undefined : totem;
 }
 

@@ -159,6 +159,7 @@ export class FakeCorosync {
     const data = this.#maps[service];
     return this.#connect(service, {}, ({ subscriptions }) => ({
       get: (key: string) => data.get(key),
+      getMany: (keys: string[]) => keys.map((key) => data.get(key)),
       keys: (prefix = '') => [...data.keys()].filter((key) => key.startsWith(prefix)),
       track: (prefix: string) => void subscriptions.push(prefix),
     }));

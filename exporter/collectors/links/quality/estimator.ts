@@ -17,7 +17,7 @@ export interface KnetLinkCounterReading {
   readonly latencySamples: number;
   /** `mtu`: the largest payload that knet has found to fit. */
   readonly mtuBytes: number;
-  /** The mean time that the local Corosync took to answer the calls of this reading. */
+  /** The mean time that the local Corosync took to answer a call. See `isSlow()`. */
   readonly localCallSeconds: number;
   /** How often the peer has joined or left the local partition. */
   readonly peerMembershipChanges: number;
@@ -34,6 +34,7 @@ const CONFIRMING_READINGS = 3;
 const MIN_LOSS_EPISODES = 3;
 const LOSS_RATIO_LOOKBACK_SECONDS = 10 * MINUTE_SECONDS;
 const RECENT_LOSS_SECONDS = 45;
+const PRUNE_EVERY_READINGS = 8;
 /** Until its path MTU discovery has finished, knet assumes IPv4's minimum, less headers. */
 const UNDISCOVERED_MTU_BYTES = 576;
 /** knet truncates its average to whole microseconds after each pong. */
@@ -46,7 +47,7 @@ const LATENCY_TRUNCATION_SECONDS = 1e-6;
 export class LinkQualityEstimator {
   #previous: KnetLinkCounterReading | undefined;
   /** Oldest first. Beyond the period of the loss ratio, only those with losses are kept. */
-  #intervals: readonly PingInterval[] = [];
+  #intervals: PingInterval[] = [];
   #interruptedAtSeconds = Number.NEGATIVE_INFINITY;
   #latenciesSeconds: readonly number[] = [];
   #mtusBytes: readonly number[] = [];
@@ -76,6 +77,13 @@ export class LinkQualityEstimator {
     }
     if (reading.mtuBytes > UNDISCOVERED_MTU_BYTES)
       this.#mtusBytes = appendRecent(this.#mtusBytes, reading.mtuBytes);
+  }
+
+  /** Whether a reading shows a long round trip. Only then does `localCallSeconds` matter. */
+  isSlow(reading: KnetLinkCounterReading): boolean {
+    const latency =
+      this.#previous && estimateRecentLatencySeconds(this.#previous, reading);
+    return latency !== undefined && latency > PROXMOX_MAX_ROUND_TRIP_SECONDS;
   }
 
   /** Returns the estimates. Latency and MTU are omitted while the link is down. */
@@ -110,25 +118,31 @@ export class LinkQualityEstimator {
   ): void {
     const sent = reading.pingsSent - previous.pingsSent;
     const lost = sent - (reading.pongsReceived - previous.pongsReceived);
-    const kept = this.#intervals.filter(
-      (each) =>
-        reading.atSeconds - each.endedAtSeconds <
-        (each.lost > 0 ? NETWORK_FAULT_LOOKBACK_SECONDS : LOSS_RATIO_LOOKBACK_SECONDS),
-    );
-    this.#intervals = [
-      ...cancelNewestLosses(kept, Math.max(0, -lost)),
-      { endedAtSeconds: reading.atSeconds, sent, lost: Math.max(0, lost) },
-    ];
+    if (this.#intervals.length % PRUNE_EVERY_READINGS === 0)
+      this.#intervals = this.#intervals.filter(
+        (each) =>
+          reading.atSeconds - each.endedAtSeconds <
+          (each.lost > 0
+            ? NETWORK_FAULT_LOOKBACK_SECONDS
+            : LOSS_RATIO_LOOKBACK_SECONDS),
+      );
+    if (lost < 0) this.#intervals = cancelNewestLosses(this.#intervals, -lost);
+    this.#intervals.push({
+      endedAtSeconds: reading.atSeconds,
+      sent,
+      lost: Math.max(0, lost),
+    });
   }
 
   #countPingsSince(sinceSeconds: number): PingCounts {
-    let [sent, lost] = [0, 0];
-    for (const interval of this.#intervals) {
-      if (interval.endedAtSeconds <= sinceSeconds) continue;
-      sent += interval.sent;
-      lost += interval.lost;
+    const counts = { sent: 0, lost: 0 };
+    for (let i = this.#intervals.length - 1; i >= 0; i -= 1) {
+      const { endedAtSeconds, sent, lost } = this.#intervals[i] as PingInterval;
+      if (endedAtSeconds <= sinceSeconds) break;
+      counts.sent += sent;
+      counts.lost += lost;
     }
-    return { sent, lost };
+    return counts;
   }
 }
 
@@ -142,7 +156,7 @@ const appendRecent = (values: readonly number[], value: number): readonly number
 function cancelNewestLosses(
   intervals: readonly PingInterval[],
   latePongs: number,
-): readonly PingInterval[] {
+): PingInterval[] {
   let remaining = latePongs;
   return [...intervals]
     .reverse()

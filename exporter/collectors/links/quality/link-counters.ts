@@ -1,11 +1,14 @@
 import type { CmapStatsReader } from '../../../corosync/stats.ts';
+import type { KnetLinkKeys } from '../link-keys.ts';
 import type { KnetLinkCounterReading } from './estimator.ts';
+
+const TIMED_CALLS = 3;
 
 /** The values of one link that are read from Corosync's stats map to estimate its quality. */
 export interface KnetLinkCounters
   extends Omit<
     KnetLinkCounterReading,
-    'atSeconds' | 'averageLatencySeconds' | 'peerMembershipChanges'
+    'atSeconds' | 'averageLatencySeconds' | 'peerMembershipChanges' | 'localCallSeconds'
   > {
   /**
    * `tx_ping_retries`. knet counts each attempt to send a ping. While Corosync is stopped on one
@@ -15,43 +18,99 @@ export interface KnetLinkCounters
   readonly pingRetries: number;
 }
 
+/** A link whose counters are due, with those of its previous reading. */
+export interface LinkToRead {
+  readonly keys: KnetLinkKeys;
+  readonly lastCounters?: KnetLinkCounters | undefined;
+}
+
 /**
- * Reads the counters of the link whose keys start with `prefix`. Resolves to undefined if the
- * link has been removed, or if a pong arrived during the reading. The `previous` reading saves
- * two calls to Corosync if every ping since then has been answered.
+ * Reads the counters of several links. A result is undefined if the link has been removed, or
+ * if its counters kept changing during the reading. A link needs no calls of its own if every
+ * ping since its previous reading has been answered.
  */
 export async function readLinkCounters(
   stats: CmapStatsReader,
-  prefix: string,
-  previous: KnetLinkCounters | undefined,
-): Promise<KnetLinkCounters | undefined> {
-  const mtuBytes = Number(await stats.getTracked(`${prefix}.mtu`));
-  const startedAt = performance.now();
-  let calls = 0;
-  const read = async (key: string): Promise<number> => {
-    calls += 1;
-    return Number(await stats.get(`${prefix}.${key}`));
-  };
-  const pongsReceived = await read('rx_pong_packets');
-  const pingAttempts = await read('tx_ping_packets');
-  let pingRetries: number;
-  if (previous && wereAllAnsweredSince(previous, pingAttempts, pongsReceived)) {
-    pingRetries = previous.pingRetries;
-  } else {
-    pingRetries = await read('tx_ping_retries');
-    // On a busy host, many pings can be sent between two calls, and they would look lost. The
-    // counters belong together only if no pong has arrived in the meantime.
-    if ((await read('rx_pong_packets')) !== pongsReceived) return undefined;
+  links: readonly LinkToRead[],
+): Promise<readonly (KnetLinkCounters | undefined)[]> {
+  const mtus = await stats.getManyTracked(links.map(({ keys }) => keys.mtu));
+  const batch: string[] = [];
+  for (const { keys } of links)
+    batch.push(keys.rx_pong_packets, keys.tx_ping_packets, keys.latency_samples);
+  const values = (await stats.getMany(batch)).map(Number);
+  const results: (KnetLinkCounters | undefined)[] = [];
+  for (const { keys, lastCounters } of links) {
+    const i = results.length;
+    const mtuBytes = Number(mtus[i]);
+    const pongs = Number(values[3 * i]);
+    const pings = Number(values[3 * i + 1]);
+    results.push(
+      lastCounters && wereAllAnsweredSince(lastCounters, pings, pongs)
+        ? createCounters(
+            pongs,
+            pings,
+            lastCounters.pingRetries,
+            Number(values[3 * i + 2]),
+            mtuBytes,
+          )
+        : ((await readWithRetries(stats, keys, mtuBytes)) ??
+            (await readWithRetries(stats, keys, mtuBytes))),
+    );
   }
-  const counters = {
-    pongsReceived,
-    pingsSent: pingAttempts - pingRetries,
-    pingRetries,
+  return results;
+}
+
+/** Reads all counters of one link. Resolves to undefined if a pong arrived meanwhile. */
+async function readWithRetries(
+  stats: CmapStatsReader,
+  keys: KnetLinkKeys,
+  mtuBytes: number,
+): Promise<KnetLinkCounters | undefined> {
+  const values = await stats.getMany([
+    keys.rx_pong_packets,
+    keys.tx_ping_packets,
+    keys.tx_ping_retries,
+    keys.rx_pong_packets,
+    keys.latency_samples,
+  ]);
+  const [pongs, pings, retries, pongsAfter, samples] = values;
+  // On a busy host, many pings can be sent between two calls, and they would look lost. The
+  // counters belong together only if no pong has arrived in the meantime.
+  if (pongsAfter !== pongs) return undefined;
+  return createCounters(
+    Number(pongs),
+    Number(pings),
+    Number(retries),
+    Number(samples),
     mtuBytes,
-    latencySamples: await read('latency_samples'),
-    localCallSeconds: (performance.now() - startedAt) / 1000 / calls,
-  };
-  return Object.values(counters).some(Number.isNaN) ? undefined : counters;
+  );
+}
+
+/** Returns undefined if a value is NaN, because its key was missing. */
+function createCounters(
+  pongsReceived: number,
+  pingAttempts: number,
+  pingRetries: number,
+  latencySamples: number,
+  mtuBytes: number,
+): KnetLinkCounters | undefined {
+  const pingsSent = pingAttempts - pingRetries;
+  if (Number.isNaN(pongsReceived + pingsSent + latencySamples + mtuBytes))
+    return undefined;
+  return { pongsReceived, pingsSent, pingRetries, mtuBytes, latencySamples };
+}
+
+/**
+ * Measures the mean time that the local Corosync takes to answer a call. A batch would hide
+ * most of the time that a busy host needs to wake a process.
+ */
+export async function measureLocalCallSeconds(
+  stats: CmapStatsReader,
+  key: string,
+): Promise<number> {
+  const startedAt = performance.now();
+  for (let i = 0; i < TIMED_CALLS; i += 1) await stats.get(key);
+  return (performance.now() - startedAt) / 1000 / TIMED_CALLS;
 }
 
 /** Whether each attempt to send a ping since a reading got a pong, so that none was a retry. */

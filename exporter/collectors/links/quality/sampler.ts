@@ -1,8 +1,15 @@
 import type { MembershipTracker } from '../../../corosync/membership.ts';
 import type { CmapStatsReader } from '../../../corosync/stats.ts';
 import type { KnetLinkStatus } from '../../../model/link.ts';
+import { extend } from '../../../util/extend.ts';
+import { buildKnetLinkKeys, type KnetLinkKeys } from '../link-keys.ts';
+import { findSameLink } from '../links.ts';
 import { LinkQualityEstimator } from './estimator.ts';
-import { type KnetLinkCounters, readLinkCounters } from './link-counters.ts';
+import {
+  type KnetLinkCounters,
+  measureLocalCallSeconds,
+  readLinkCounters,
+} from './link-counters.ts';
 
 /**
  * The shortest time between two readings of a link's counters. It limits the cost, however
@@ -12,7 +19,9 @@ const MIN_READING_INTERVAL_SECONDS = 10;
 
 type Membership = Pick<MembershipTracker, 'members' | 'countsByNode'>;
 
-interface SampledLink {
+interface SampledLink extends Pick<KnetLinkStatus, 'node' | 'number'> {
+  status: KnetLinkStatus;
+  readonly keys: KnetLinkKeys;
   readonly estimator: LinkQualityEstimator;
   readAtSeconds: number;
   lastCounters?: KnetLinkCounters | undefined;
@@ -20,12 +29,11 @@ interface SampledLink {
 
 /** Polls knet's counters of the local links, and adds the measured quality to each link. */
 export class LinkQualitySampler {
-  /** By the prefix of the link's keys in the stats map. */
-  #links = new Map<string, SampledLink>();
+  #links: readonly SampledLink[] = [];
 
   /** Forgets all measurements. Call it when Corosync may have restarted. */
   reset(): void {
-    this.#links.clear();
+    this.#links = [];
   }
 
   /** Reads the counters that are due, and returns the links with their `quality`. */
@@ -35,39 +43,60 @@ export class LinkQualitySampler {
     membership: Membership,
   ): Promise<readonly KnetLinkStatus[]> {
     const nowSeconds = performance.now() / 1000;
-    const configured = new Map<string, SampledLink>();
-    const measured: KnetLinkStatus[] = [];
-    for (const link of links) {
-      const prefix = `stats.knet.node${link.node.id}.link${link.number}`;
-      const sampled = this.#links.get(prefix) ?? {
+    const isUp = ({ connected, node }: KnetLinkStatus): boolean =>
+      connected && membership.members?.includes(node.id) !== false;
+    const all = this.#updateLinks(links);
+    const due = all.filter(
+      ({ status, readAtSeconds }) =>
+        isUp(status) && nowSeconds - readAtSeconds >= MIN_READING_INTERVAL_SECONDS,
+    );
+    const results = await readLinkCounters(stats, due);
+    let localCallSeconds: number | undefined;
+    let i = 0;
+    for (const sampled of due) {
+      const { status, estimator, keys } = sampled;
+      const counters = results[i++];
+      sampled.lastCounters = counters;
+      sampled.readAtSeconds = nowSeconds;
+      if (!counters || status.latencySeconds === undefined) continue;
+      const changes = membership.countsByNode.get(status.node.id);
+      const reading = {
+        atSeconds: nowSeconds,
+        pingsSent: counters.pingsSent,
+        pongsReceived: counters.pongsReceived,
+        averageLatencySeconds: status.latencySeconds,
+        latencySamples: counters.latencySamples,
+        mtuBytes: counters.mtuBytes,
+        localCallSeconds: 0,
+        peerMembershipChanges: changes ? changes.joins + changes.leaves : 0,
+      };
+      if (estimator.isSlow(reading)) {
+        localCallSeconds ??= await measureLocalCallSeconds(stats, keys.latency_ave);
+        reading.localCallSeconds = localCallSeconds;
+      }
+      estimator.addReading(reading);
+    }
+    return all.map(({ status, estimator }) =>
+      extend(status, { quality: estimator.getQuality(nowSeconds, isUp(status)) }),
+    );
+  }
+
+  /** Starts to sample new links, and forgets those that have been removed. */
+  #updateLinks(statuses: readonly KnetLinkStatus[]): readonly SampledLink[] {
+    const known = this.#links;
+    this.#links = statuses.map((status, i) => {
+      const { node, number } = status;
+      const sampled = findSameLink(known, status, i) ?? {
+        node,
+        number,
+        status,
+        keys: buildKnetLinkKeys(node.id, number),
         estimator: new LinkQualityEstimator(),
         readAtSeconds: Number.NEGATIVE_INFINITY,
       };
-      configured.set(prefix, sampled);
-      const isUp =
-        link.connected && membership.members?.includes(link.node.id) !== false;
-      if (isUp && nowSeconds - sampled.readAtSeconds >= MIN_READING_INTERVAL_SECONDS) {
-        const counters =
-          (await readLinkCounters(stats, prefix, sampled.lastCounters)) ??
-          (await readLinkCounters(stats, prefix, sampled.lastCounters));
-        sampled.lastCounters = counters;
-        const { joins = 0, leaves = 0 } =
-          membership.countsByNode.get(link.node.id) ?? {};
-        sampled.readAtSeconds = nowSeconds;
-        if (counters && link.latencySeconds !== undefined)
-          sampled.estimator.addReading({
-            ...counters,
-            atSeconds: nowSeconds,
-            averageLatencySeconds: link.latencySeconds,
-            peerMembershipChanges: joins + leaves,
-          });
-      }
-      measured.push({
-        ...link,
-        quality: sampled.estimator.getQuality(nowSeconds, isUp),
-      });
-    }
-    this.#links = configured;
-    return measured;
+      sampled.status = status;
+      return sampled;
+    });
+    return this.#links;
   }
 }
