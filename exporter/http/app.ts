@@ -10,9 +10,9 @@ import type { WebConfig } from '../config/web-config.ts';
 import type { ClusterState } from '../health/state.ts';
 import {
   createMetricsScrapeFunction,
-  METRICS_CONTENT_TYPE,
   type MetricsResponseChunks,
 } from '../metrics/exposition.ts';
+import { METRICS_CONTENT_TYPE } from '../metrics/registry.ts';
 import type { ClusterMonitor } from '../monitor/cluster-monitor.ts';
 import { log } from '../util/log.ts';
 import { createHistoryJsonHandler, createStatusJsonHandler } from './api/routes.ts';

@@ -1,4 +1,5 @@
 import { afterAll, expect, test } from 'vitest';
+import { formatWithAndWithoutCache } from './golden/adapter.ts';
 import { TestCluster } from './golden/cluster.ts';
 import { findDifferences } from './golden/compare.ts';
 import { isIntendedChange } from './golden/intended-changes.ts';
@@ -27,7 +28,10 @@ async function runScenario(scenario: Scenario): Promise<Output> {
   const cluster = new TestCluster(scenario);
   try {
     await scenario.run(cluster, getRecorded);
-    return await cluster.captureOutput();
+    const output = await cluster.captureOutput();
+    for await (const [cached, uncached] of formatWithAndWithoutCache())
+      expect(cached).toBe(uncached);
+    return output;
   } finally {
     cluster.machine.dispose();
   }

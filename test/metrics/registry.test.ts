@@ -46,3 +46,23 @@ test('a label that was not declared is an error', async () => {
     /link/,
   );
 });
+
+test('new values of the same series give the text that a new registry gives', async () => {
+  const render = createRenderer('gauge', ['node']);
+  const nodes = ['a 1', 'b"} 2\n', 'a 1', 'c'];
+  for (const values of [
+    [1, 2, undefined, 3],
+    [0.5, 1e21, undefined, true],
+    [1e-7, 0, undefined, false],
+    [Number.NaN, -1, undefined, Infinity],
+    [1, 2, undefined, 3],
+    [undefined, 2, 1, 3],
+    [4, 2, 1, 3],
+    [5, 2, 6, 3],
+  ]) {
+    const samples = nodes.map((node, i): Sample => [{ node }, values[i]]);
+    expect(await render(...samples)).toEqual(
+      await createRenderer('gauge', ['node'])(...samples),
+    );
+  }
+});

@@ -1,5 +1,5 @@
-// The only file of the golden tests that depends on the layout of the source tree. It
-// needs the entry point and the native bindings, and nothing else inside the exporter.
+// The only file of the golden tests that depends on the layout of the source tree. For a
+// release, it needs only the entry point and the native bindings.
 import { resolve } from 'node:path';
 import { vi } from 'vitest';
 import type { FakeCorosync } from './fake-corosync.ts';
@@ -10,6 +10,48 @@ const root = resolve(process.env.GOLDEN_SOURCE ?? '.');
 // Loaded once, because native types cannot be declared twice in a process.
 const bindings = await import(`${root}/src/index.ts`);
 const libc = await import(`${root}/src/libc.ts`);
+
+/** The results of the latest exporter's reads, and its function that formats them. */
+let reads: { states: unknown[]; format: Formatter } | undefined;
+type Formatter = (monitor: object) => () => Promise<readonly unknown[]>;
+
+async function recordStates(): Promise<void> {
+  const { ClusterMonitor } = await import(
+    `${root}/exporter/monitor/cluster-monitor.ts`
+  );
+  const exposition = await import(`${root}/exporter/metrics/exposition.ts`);
+  const { read } = ClusterMonitor.prototype;
+  const states: unknown[] = [];
+  reads = { states, format: exposition.createMetricsScrapeFunction };
+  ClusterMonitor.prototype.read = function (options: unknown) {
+    const result = read.call(this, options);
+    result.then(
+      (state: unknown) => states.push(state),
+      () => {},
+    );
+    return result;
+  };
+}
+
+/**
+ * Formats the results of the latest exporter's reads as /metrics, one after another, and also
+ * with an empty registry. Long scenarios are sampled.
+ */
+export async function* formatWithAndWithoutCache(): AsyncGenerator<[string, string]> {
+  if (reads === undefined) return;
+  const { states, format } = reads;
+  let state: unknown;
+  const createScraper = () => {
+    const scrape = format({ read: async () => state, recordMetricErrors: () => {} });
+    return async () => (await scrape()).join('').replace(/^process_.*/gm, '');
+  };
+  const scrapeWithCache = createScraper();
+  const step = Math.ceil(states.length / 8);
+  for (let i = (states.length - 1) % step; i < states.length; i += step) {
+    state = states[i];
+    yield [await scrapeWithCache(), await createScraper()()];
+  }
+}
 
 /** Runs a fresh copy of the exporter in this process, and resolves when it listens. */
 export async function startExporter(
@@ -38,6 +80,7 @@ export async function startExporter(
       throw new Error(`The exporter exited with status ${status}`);
     },
   }));
+  if (!process.env.GOLDEN_SOURCE) await recordStates();
   vi.stubEnv('STATE_DIRECTORY', '/var/lib/corosync-exporter');
   const { argv } = process;
   process.argv = ['node', 'corosync-exporter', ...args];
