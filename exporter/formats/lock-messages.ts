@@ -19,13 +19,8 @@ export interface WireRebootLockClaim {
   readonly nodeId: number;
   /** The time until this claim on the reboot lock expires, in milliseconds. */
   readonly remainingMs: number;
-  /** The boot ID that the node to reboot had when the reboot lock was requested. */
+  /** The first boot ID that the node to reboot has reported since the request. */
   readonly bootId: string | undefined;
-  /**
-   * Whether the node was offline when the reboot lock was requested for it. If so, it loses
-   * the lock when it rejoins.
-   */
-  readonly wasOffline: boolean;
 }
 
 /**
@@ -98,7 +93,7 @@ const isString = (value: unknown): value is string => typeof value === 'string';
 const isInteger = (value: unknown): value is number => Number.isInteger(value);
 
 function decodeClaim(value: unknown): WireRebootLockClaim | undefined {
-  const { requestId, nodeId, remainingMs, bootId, wasOffline } = Object(value);
+  const { requestId, nodeId, remainingMs, bootId } = Object(value);
   if (!isString(requestId) || !isInteger(nodeId) || !isInteger(remainingMs))
     return undefined;
   return {
@@ -106,6 +101,5 @@ function decodeClaim(value: unknown): WireRebootLockClaim | undefined {
     nodeId,
     remainingMs,
     bootId: isString(bootId) ? bootId : undefined,
-    wasOffline: wasOffline === true,
   };
 }

@@ -70,7 +70,7 @@ describe.runIf(hasHistory)('beside releases 0.7.0 and 0.6.0', () => {
         .poll(
           async () =>
             (await readOnAllNodes('/')).map((page) =>
-              page.replace(/<[^>]*>/g, '').includes(`Link 1 of node${id} is down`),
+              page.toLowerCase().includes(`link 1 of node${id} is down`),
             ),
           WAIT,
         )

@@ -27,7 +27,6 @@ const buildClaim = (bootId: string): WireRebootLockClaim => ({
   nodeId: 2,
   remainingMs: 600_000,
   bootId,
-  wasOffline: false,
 });
 
 let directory: string;

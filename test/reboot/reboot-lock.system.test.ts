@@ -102,7 +102,7 @@ test('the lock survives SIGKILL of the last exporter that has not restarted, bef
   await expectHolder(undefined);
 });
 
-test('a holder that is shutting down blocks the others even without the lock, and a lock for an offline node ends when it returns', async () => {
+test('a holder that is shutting down blocks the others even without the lock, and a lock for an offline node outlasts its return', async () => {
   await expectAnswer(1, [], /^0 /);
   await stopExporter(1);
   await expect
@@ -117,8 +117,11 @@ test('a holder that is shutting down blocks the others even without the lock, an
 
   await expectAnswer(2, ['node1'], /^0 /);
   await expectHolder('node1', [2, 3]);
-  lab.node(1).reboot();
   await lab.node(1).start();
+  await startExporter(1);
+  await expectAnswer(2, [], /^1 .*node1 holds the reboot lock/);
+  await stopExporter(1);
+  lab.node(1).reboot();
   await startExporter(1);
   await expectHolder(undefined);
 });

@@ -357,16 +357,51 @@ test('a lock that expires during a slow shutdown does not let another node reboo
     expect(await ask(2)).toMatch(/corosync-exporter is not responding on node1/);
 });
 
-test('the lock of a node that was already offline ends when it returns', async () => {
+test('a node that was approved while offline keeps the lock when it returns, until it reboots', async () => {
   shutDownNode(1);
   expect(await acquire(1, 2)).toBe(GRANTED);
   restartExporter(3);
+  bootNode(1);
   expect(await acquire(2)).toBe(heldBy(1));
+  shutDownNode(1);
   bootNode(1);
   await advance(100);
   expect(listHolders()).toEqual([undefined, undefined, undefined]);
-  shutDownNode(1);
-  expect(getExporter(2).lock.holder).toBeUndefined();
+});
+
+test('the only member cannot prove that an offline node holds no lock of its own', async () => {
+  shutDownNode(2);
+  shutDownNode(3);
+  const { lock } = getExporter(1);
+  expect(await settle(lock.acquire(2, [1]))).toMatchObject({ kind: 'unknown' });
+  expect(await settle(lock.acquire(2, [1], { acceptsUnknown: true }))).toBeUndefined();
+});
+
+test('a release succeeds although the next node takes the lock at once', async () => {
+  expect(await acquire(1)).toBe(GRANTED);
+  const released = getExporter(2).lock.release(undefined, false);
+  const acquired = getExporter(3).lock.acquire(3, NODE_IDS);
+  expect(await settle(released)).toMatchObject({ yes: true });
+  expect(await settle(acquired)).toBeUndefined();
+});
+
+test('a release that does not arrive advises a retry for the same node only', async () => {
+  expect(await acquire(1)).toBe(GRANTED);
+  getExporter(2).isFrozen = true;
+  expect((await release(2)).reason).toMatch(/--release node1$/);
+});
+
+test('an exporter that restores a lapsed claim from its file is told that it has ended', async () => {
+  resetCluster(1);
+  expect(await acquire(1)).toBe(GRANTED);
+  const file = files[3] as (typeof files)[number];
+  getExporter(3).stop();
+  await advance(11 * MINUTE_MS);
+  // After a boot, the downtime is unknown.
+  files[3] = { ...file, savedAt: performance.now() };
+  restartExporter(3);
+  await advance(2_000);
+  expect(listHolders()).toEqual([undefined, undefined, undefined]);
 });
 
 test('a node that returns without a reboot keeps the lock that it was granted while online', async () => {

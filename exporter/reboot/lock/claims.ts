@@ -12,17 +12,6 @@ export const LOCK_TTL_MS = 600_000;
 const MAX_ENDED_CLAIMS = 100;
 
 /**
- * The facts about a node that show whether it has rebooted or rejoined, which ends its hold
- * on the reboot lock.
- */
-export interface NodeMembershipAndBootId {
-  /** The node is known not to be a member of the cluster. */
-  readonly isOffline: boolean;
-  /** The boot ID that the node's exporter reports. Undefined while it reports none. */
-  readonly bootId: string | undefined;
-}
-
-/**
  * A claim on the reboot lock for one node. It starts when Corosync delivers the lock
  * request, and ends when it is released or expires, or the node is back from its reboot.
  */
@@ -47,7 +36,7 @@ interface ClaimEnd {
  * ended. Each belongs to one request to reboot a node.
  */
 export class RebootLockClaims {
-  readonly #getNodeStatus: (nodeId: number) => NodeMembershipAndBootId;
+  readonly #getBootId: (nodeId: number) => string | undefined;
   readonly #onChange: () => void;
   /**
    * The active claims on the reboot lock, by request ID, so that a denied request
@@ -61,11 +50,8 @@ export class RebootLockClaims {
   readonly #ended = new Map<string, ClaimEnd>();
 
   /** Creates an empty record. `onChange` is called when a claim starts, changes or ends. */
-  constructor(
-    getNodeStatus: (nodeId: number) => NodeMembershipAndBootId,
-    onChange: () => void,
-  ) {
-    this.#getNodeStatus = getNodeStatus;
+  constructor(getBootId: (nodeId: number) => string | undefined, onChange: () => void) {
+    this.#getBootId = getBootId;
     this.#onChange = onChange;
   }
 
@@ -83,8 +69,7 @@ export class RebootLockClaims {
 
   /** Lists the active claims on the reboot lock, the earliest expiry first. */
   list(): readonly RebootLockClaim[] {
-    for (const claim of this.#claims.values())
-      if (this.#hasLapsed(claim)) this.#end(claim.requestId, 'lapsed');
+    for (const claim of this.#claims.values()) this.#update(claim);
     return [...this.#claims.values()].sort((a, b) => a.deadline - b.deadline);
   }
 
@@ -103,9 +88,12 @@ export class RebootLockClaims {
    * Claims the reboot lock for a node, when Corosync has just delivered the request for it.
    */
   add(requestId: string, nodeId: number): void {
-    const { isOffline, bootId } = this.#getNodeStatus(nodeId);
-    const remainingMs = LOCK_TTL_MS;
-    this.adopt({ requestId, nodeId, bootId, wasOffline: isOffline, remainingMs });
+    this.adopt({
+      requestId,
+      nodeId,
+      bootId: this.#getBootId(nodeId),
+      remainingMs: LOCK_TTL_MS,
+    });
   }
 
   /**
@@ -113,7 +101,7 @@ export class RebootLockClaims {
    * unless it is known to have ended.
    */
   adopt({ remainingMs, ...claim }: WireRebootLockClaim): void {
-    if (this.#ended.has(claim.requestId)) return;
+    if (this.hasEnded(claim.requestId)) return;
     const known = this.#claims.get(claim.requestId);
     const ttlMs = Math.min(remainingMs, LOCK_TTL_MS);
     this.#claims.set(claim.requestId, {
@@ -135,13 +123,23 @@ export class RebootLockClaims {
     this.#end(requestId, 'released');
   }
 
-  #hasLapsed({ nodeId, deadline, bootId, wasOffline }: RebootLockClaim): boolean {
-    if (performance.now() >= deadline) return true;
-    const node = this.#getNodeStatus(nodeId);
-    if (node.bootId === undefined) return false;
-    return wasOffline
-      ? !node.isOffline
-      : bootId !== undefined && bootId !== node.bootId;
+  /** Whether this exporter knows that a request's claim was released, or has lapsed. */
+  hasEnded(requestId: string): boolean {
+    return this.#ended.has(requestId);
+  }
+
+  /**
+   * Ends a claim that has expired, or whose node has rebooted. A node that merely returns to
+   * the cluster keeps its claim, because it may still be about to reboot.
+   */
+  #update(claim: RebootLockClaim): void {
+    const bootId = this.#getBootId(claim.nodeId) ?? claim.bootId;
+    if (performance.now() >= claim.deadline || bootId !== (claim.bootId ?? bootId))
+      this.#end(claim.requestId, 'lapsed');
+    else if (bootId !== claim.bootId) {
+      this.#claims.set(claim.requestId, { ...claim, bootId });
+      this.#onChange();
+    }
   }
 
   #end(requestId: string, how: ClaimEnd['how']): void {

@@ -15,6 +15,7 @@ import {
   type RebootVerdict,
   SAFE,
 } from '../../model/reboot.ts';
+import { sh } from '../../util/shell.ts';
 import { combineVerdicts, findRefusal } from '../verdicts.ts';
 import { RebootLockClaims } from './claims.ts';
 import type { RebootLockStore } from './store.ts';
@@ -29,6 +30,7 @@ const REPLY_POLL_INTERVAL_MS = 20;
 const SAVE_TIMEOUT_MS = 3_000;
 const SEND_RETRY_DELAY_MS = 100;
 const SEND_TIMEOUT_MS = 3_000;
+const HANDOVER_RETRY_DELAY_MS = 10_000;
 const CLAIMS_PER_HANDOVER = 5;
 const RELEASED_IDS_PER_HANDOVER = 19;
 
@@ -101,14 +103,12 @@ export class RebootLock {
   readonly #openRequests = new Map<string, OpenRequest>();
   /** Resolves when the last change has been saved. */
   #saved: Promise<void> | undefined;
+  #joinCount = 0;
 
   constructor(options: RebootLockOptions) {
     this.#options = options;
     this.#claims = new RebootLockClaims(
-      (nodeId) => ({
-        isOffline: options.isOffline(nodeId),
-        bootId: options.getPeerReport(nodeId)?.boot,
-      }),
+      (nodeId) => options.getPeerReport(nodeId)?.boot,
       () => {
         this.#saved = options.store?.save(() => this.#getState());
       },
@@ -170,9 +170,9 @@ export class RebootLock {
     force: boolean,
   ): Promise<LockReleaseResult> {
     const { resolveNode, isOffline, getPeerReport } = this.#options;
-    const listClaims = () =>
-      this.#claims.list().filter((claim) => claim.nodeId === (nodeId ?? claim.nodeId));
-    const claims = listClaims();
+    const claims = this.#claims
+      .list()
+      .filter((claim) => claim.nodeId === (nodeId ?? claim.nodeId));
     const [first] = claims;
     if (first === undefined) {
       const subject =
@@ -194,8 +194,9 @@ export class RebootLock {
     // These are the messages that withdraw a request, so version 0.6.0 follows them too.
     for (const { requestId } of claims)
       if (!(await this.#send({ kind: 'release', requestId }))) break;
+    // Another node can take the lock meanwhile.
     const isReleased = await this.#waitUntil(
-      () => listClaims().length === 0,
+      () => claims.every(({ requestId }) => this.#claims.hasEnded(requestId)),
       SEND_TIMEOUT_MS,
     );
     return isReleased
@@ -203,30 +204,33 @@ export class RebootLock {
           yes: true,
           reason: `${name} no longer holds the reboot lock. Run may-reboot again before you reboot it.`,
         }
-      : { yes: false, reason: `${name} still holds the reboot lock. Try again.` };
+      : {
+          yes: false,
+          reason: `${name} still holds the reboot lock. Try again: ${sh`corosync-exporter may-reboot --release ${name}`}`,
+        };
   }
 
   /**
    * Sends the active claims on the lock and the IDs of released requests to the other
    * exporters, so that a newly joined one learns them. Sends nothing if there are none.
+   * Resolves to false if Corosync did not accept all of it.
    */
-  async handOver(): Promise<void> {
+  async handOver(): Promise<boolean> {
     const { claims, releasedIds } = this.#getState();
     // Each message is complete and fits into a datagram, because the version of an exporter
     // that has just joined is unknown, and an older one cannot join pieces.
     for (let i = 0; i < claims.length; i += CLAIMS_PER_HANDOVER) {
       const some = claims.slice(i, i + CLAIMS_PER_HANDOVER);
-      await this.#send({ kind: 'handover', claims: some, releasedIds: [] });
+      if (!(await this.#send({ kind: 'handover', claims: some, releasedIds: [] })))
+        return false;
     }
-    for (let i = 0; i < releasedIds.length; i += RELEASED_IDS_PER_HANDOVER) {
-      const some = releasedIds.slice(i, i + RELEASED_IDS_PER_HANDOVER);
-      await this.#send({ kind: 'handover', claims: [], releasedIds: some });
-    }
+    return this.#announceEnds(releasedIds);
   }
 
   /** Handles an event in the lock's CPG group. */
   handle(event: CpgEvent): void {
-    if (event.kind === 'confchg' && event.joined.length > 0) void this.handOver();
+    if (event.kind === 'confchg' && event.joined.length > 0)
+      void this.#handOverAfterJoin();
     if (event.kind !== 'deliver') return;
     const message = decodeLockGroupMessage(Buffer.from(event.message).toString());
     switch (message?.kind) {
@@ -247,8 +251,32 @@ export class RebootLock {
         break;
       case 'handover':
         this.#merge(message);
+        // The sender has restored these from its file, and could not know that they have ended.
+        void this.#announceEnds(
+          message.claims
+            .map(({ requestId }) => requestId)
+            .filter((id) => this.#claims.hasEnded(id)),
+        );
         break;
     }
+  }
+
+  /** An exporter that misses the handover could neither show the lock nor release it. */
+  async #handOverAfterJoin(): Promise<void> {
+    this.#joinCount += 1;
+    const joinCount = this.#joinCount;
+    // A later join starts its own attempts.
+    while (joinCount === this.#joinCount && !(await this.handOver()))
+      await sleep(HANDOVER_RETRY_DELAY_MS, undefined, { ref: false });
+  }
+
+  async #announceEnds(requestIds: readonly string[]): Promise<boolean> {
+    for (let i = 0; i < requestIds.length; i += RELEASED_IDS_PER_HANDOVER) {
+      const some = requestIds.slice(i, i + RELEASED_IDS_PER_HANDOVER);
+      if (!(await this.#send({ kind: 'handover', claims: [], releasedIds: some })))
+        return false;
+    }
+    return true;
   }
 
   #getState(): ActiveAndReleasedLockClaims {
@@ -287,10 +315,11 @@ export class RebootLock {
       until - performance.now(),
     );
     this.#openRequests.delete(request.requestId);
-    for (const verdict of replies.values()) onVerdict?.(verdict);
+    const verdicts = [...replies.values(), this.#judgeWitnesses(nodeId, members)];
+    for (const verdict of verdicts) onVerdict?.(verdict);
     const missingId = findMissing();
     if (isHarmful() || missingId === undefined)
-      return findRefusal(combineVerdicts([...replies.values()]), acceptsUnknown);
+      return findRefusal(combineVerdicts(verdicts), acceptsUnknown);
     const { name } = this.#options.resolveNode(missingId);
     return {
       kind: 'harmful',
@@ -298,6 +327,23 @@ export class RebootLock {
       permanent: false,
       reason: `Cannot acquire the reboot lock: corosync-exporter is not responding on ${name}, or runs there with metrics-only or cpg.join=false, so the effect on that node is unknown.`,
       nextStep: `Run on ${name}: corosync-exporter doctor`,
+    };
+  }
+
+  /**
+   * The lock is exclusive because any two requests have an exporter in common. That does not
+   * hold if each of two separated nodes asks about the other.
+   */
+  #judgeWitnesses(nodeId: number, members: readonly number[]): RebootVerdict {
+    if (members.length > 1 || members.includes(nodeId)) return SAFE;
+    const { name } = this.#options.resolveNode(nodeId);
+    return {
+      kind: 'unknown',
+      code: 'LockWithoutWitness',
+      permanent: false,
+      reason: `${name} is offline, and no third node shares the reboot lock. If only the network has failed, ${name} can approve the reboot of this node at the same time.`,
+      unproven: [`whether ${name} has approved the reboot of this node`],
+      nextStep: `Wait until ${name} is back. If you are sure that it is down, add --accept-unknown.`,
     };
   }
 

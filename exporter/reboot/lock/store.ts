@@ -3,11 +3,12 @@ import { rename, writeFile } from 'node:fs/promises';
 import { uptime } from 'node:os';
 import { join } from 'node:path';
 import {
-  type ActiveAndReleasedLockClaims,
-  decodeLockGroupMessage,
-} from '../../formats/lock-messages.ts';
+  type BootIdAndUptime,
+  decodeLockFile,
+  encodeLockFile,
+} from '../../formats/lock-file.ts';
+import type { ActiveAndReleasedLockClaims } from '../../formats/lock-messages.ts';
 import { log } from '../../util/log.ts';
-import { parseJsonObject } from '../../util/validate.ts';
 
 /** Keeps what an exporter knows about the reboot lock across its restarts. */
 export interface RebootLockStore {
@@ -36,7 +37,7 @@ export class RebootLockFileStore implements RebootLockStore {
 
   load(): ActiveAndReleasedLockClaims | undefined {
     try {
-      return this.#parse(readFileSync(this.#file, 'utf8'));
+      return decodeLockFile(readFileSync(this.#file, 'utf8'), this.#readNow());
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'ENOENT')
         log.warn('Cannot read the reboot lock; only other exporters can restore it', {
@@ -57,40 +58,16 @@ export class RebootLockFileStore implements RebootLockStore {
     return this.#lastWrite;
   }
 
-  #parse(text: string): ActiveAndReleasedLockClaims {
-    const state = decodeLockGroupMessage(text);
-    const { bootId, uptimeMs } = parseJsonObject(text);
-    if (state?.kind !== 'handover' || typeof uptimeMs !== 'number')
-      throw new Error('invalid content');
-    // The wall clock can be wrong after a boot, so the downtime does not count. The lock
-    // then expires late, but never early.
-    const hasRebooted = bootId !== this.#bootId;
-    const elapsedMs = Math.max(0, readUptimeMs() - (hasRebooted ? 0 : uptimeMs));
-    const claims = state.claims
-      // This node's own claim has ended with its reboot.
-      .filter((claim) => !hasRebooted || claim.bootId !== bootId)
-      .map((claim) => ({ ...claim, remainingMs: claim.remainingMs - elapsedMs }))
-      .filter(({ remainingMs }) => remainingMs > 0);
-    return { claims, releasedIds: state.releasedIds };
+  #readNow(): BootIdAndUptime {
+    return { bootId: this.#bootId, uptimeMs: Math.round(uptime() * 1000) };
   }
 
-  async #write({
-    claims,
-    releasedIds: released,
-  }: ActiveAndReleasedLockClaims): Promise<void> {
-    const content = {
-      bootId: this.#bootId,
-      uptimeMs: readUptimeMs(),
-      claims,
-      released,
-    };
+  async #write(state: ActiveAndReleasedLockClaims): Promise<void> {
     try {
-      await writeFile(`${this.#file}.new`, JSON.stringify(content));
+      await writeFile(`${this.#file}.new`, encodeLockFile(state, this.#readNow()));
       await rename(`${this.#file}.new`, this.#file);
     } catch {
       // The event history is on the same disk, and already logs that it is unwritable.
     }
   }
 }
-
-const readUptimeMs = (): number => Math.round(uptime() * 1000);

@@ -1,0 +1,40 @@
+// The saved state of the reboot lock. docs/formats/reboot-lock-file.md describes it.
+
+import { parseJsonObject } from '../util/validate.ts';
+import {
+  type ActiveAndReleasedLockClaims,
+  decodeLockGroupMessage,
+} from './lock-messages.ts';
+
+/** A moment on the local node, measured without its wall clock. */
+export interface BootIdAndUptime {
+  readonly bootId: string;
+  readonly uptimeMs: number;
+}
+
+/** Encodes the state of the reboot lock for its file. */
+export const encodeLockFile = (
+  { claims, releasedIds }: ActiveAndReleasedLockClaims,
+  now: BootIdAndUptime,
+): string => JSON.stringify({ ...now, claims, released: releasedIds });
+
+/** Returns the saved state, without the time that has passed. Throws if the text is invalid. */
+export function decodeLockFile(
+  text: string,
+  now: BootIdAndUptime,
+): ActiveAndReleasedLockClaims {
+  const state = decodeLockGroupMessage(text);
+  const { bootId, uptimeMs } = parseJsonObject(text);
+  if (state?.kind !== 'handover' || typeof uptimeMs !== 'number')
+    throw new Error('invalid content');
+  // The wall clock can be wrong after a boot, so the downtime does not count. The lock
+  // then expires late, but never early.
+  const hasRebooted = bootId !== now.bootId;
+  const elapsedMs = Math.max(0, now.uptimeMs - (hasRebooted ? 0 : uptimeMs));
+  const claims = state.claims
+    // This node's own claim has ended with its reboot.
+    .filter((claim) => !hasRebooted || claim.bootId !== bootId)
+    .map((claim) => ({ ...claim, remainingMs: claim.remainingMs - elapsedMs }))
+    .filter(({ remainingMs }) => remainingMs > 0);
+  return { claims, releasedIds: state.releasedIds };
+}
