@@ -4,42 +4,8 @@ import type {
   DrbdResource,
   VolumeReplica,
 } from '../../collectors/drbd/state.ts';
-import type { NoStatusReason } from '../../model/component.ts';
 
-/** The value of `drbd` in /api/v1/state while DRBD responds. */
-export interface DrbdApiV1Json {
-  readonly resources: readonly ResourceV1[];
-  readonly isOld: boolean;
-}
-
-interface ResourceV1 {
-  readonly name: string;
-  readonly primary: boolean;
-  readonly blocked: string | undefined;
-  readonly copies: readonly ReplicaV1[];
-  readonly quorum:
-    | { readonly needed: readonly string[]; readonly lost: readonly string[] }
-    | undefined;
-}
-
-interface ReplicaV1 {
-  readonly volume: number;
-  readonly node: string;
-  readonly disk: string;
-  readonly host: string | undefined;
-  readonly since: number | undefined;
-  readonly connection: 'local' | 'connected' | 'lost' | 'refused';
-  readonly complete: boolean | undefined;
-  readonly differing: number | undefined;
-  readonly synced: number | undefined;
-  readonly paused: boolean | undefined;
-  readonly pausedOn: string | undefined;
-  readonly stuck: boolean | undefined;
-}
-
-const CONNECTIONS_V1: Readonly<
-  Record<VolumeReplica['connection'], ReplicaV1['connection']>
-> = {
+const CONNECTIONS_V1: Readonly<Record<VolumeReplica['connection'], string>> = {
   local: 'local',
   connected: 'connected',
   disconnected: 'lost',
@@ -47,9 +13,9 @@ const CONNECTIONS_V1: Readonly<
 };
 
 /** Returns the DRBD part of /api/v1/state, with the keys and values of release 0.6.0. */
-export function serializeDrbdForApiV1({ drbd: reading }: CorosyncStateWithDrbd): {
-  readonly drbd: DrbdApiV1Json | NoStatusReason | 'absent';
-} {
+export function serializeDrbdForApiV1({
+  drbd: reading,
+}: CorosyncStateWithDrbd): object {
   const drbd = reading.status;
   if (!drbd) return { drbd: reading.noStatusReason ?? 'absent' };
   const resources = drbd.resources.map((each) =>
@@ -61,7 +27,7 @@ export function serializeDrbdForApiV1({ drbd: reading }: CorosyncStateWithDrbd):
 const serializeResource = (
   { name, isPrimary, ioBlocker, replicas, quorum }: DrbdResource,
   localNode: string,
-): ResourceV1 => ({
+): object => ({
   name,
   primary: isPrimary,
   blocked: ioBlocker && serializeIoBlocker(ioBlocker, localNode),
@@ -77,7 +43,7 @@ const serializeIoBlocker = (blocker: BlockedIoReason, node: string): string =>
     suspended: `DRBD on ${node} has suspended it`,
   })[blocker];
 
-const serializeReplica = (replica: VolumeReplica): ReplicaV1 => ({
+const serializeReplica = (replica: VolumeReplica): object => ({
   volume: replica.volume,
   node: replica.node,
   disk: replica.diskState,

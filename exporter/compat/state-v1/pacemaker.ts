@@ -16,139 +16,13 @@ import {
   type ResourceDetails,
 } from './pacemaker-details.ts';
 
-// The types below are the frozen JSON of /api/v1/state. An undefined value omits its key.
-
-/** The keys that the Pacemaker collector contributes to /api/v1/state. */
-export interface PacemakerApiV1Json {
-  readonly pacemakerUp: boolean | undefined;
-  readonly pacemaker: StateV1 | undefined;
-  readonly sbd: readonly { device: string; up: boolean }[] | undefined;
-}
-
-type AmountsV1 = Readonly<Record<string, number>>;
-
-interface StateV1 {
-  settling: boolean | undefined;
-  unasked: boolean | undefined;
-  fencing: boolean;
-  watchdog: boolean;
-  delaysFencing: boolean | undefined;
-  maintenance: boolean;
-  withoutQuorum: string;
-  nodes: NodeV1[];
-  resources: ResourceV1[];
-  findings: FindingV1[] | undefined;
-  failures: {
-    resource: string;
-    node: string;
-    count: number;
-    threshold: number;
-    refusal: string | undefined;
-  }[];
-  bans: {
-    id: string;
-    resource: string;
-    node: string;
-    promotion: boolean | undefined;
-    attribute: string | undefined;
-  }[];
-  events: EventV1[];
-  attributes: { node: string; name: string; value: string }[];
-  clusterAttributes: { name: string; value: string }[] | undefined;
-}
-
-interface NodeV1 {
-  name: string;
-  id: number | undefined;
-  online: boolean;
-  standby: boolean;
-  standbyOnFail: boolean | undefined;
-  shutdown: boolean | undefined;
-  maintenance: boolean;
-  pending: boolean;
-  unclean: boolean;
-  unhealthy: boolean;
-  dc: boolean;
-  fencedOffBy: string | undefined;
-  capacity: AmountsV1 | undefined;
-  fencedBy: readonly (readonly string[])[];
-}
-
-interface ResourceV1 {
-  id: string;
-  agent: string;
-  group: string | undefined;
-  clone: string | undefined;
-  bundle: string | undefined;
-  promotable: boolean;
-  primaries: number | undefined;
-  unfit: readonly string[] | undefined;
-  disabled: boolean;
-  disabledBy: CauseV1 | undefined;
-  managed: boolean;
-  unmanagedBy: CauseV1 | undefined;
-  cause: CauseV1 | undefined;
-  blocked: boolean;
-  failed: boolean;
-  targets: readonly string[] | 'unknown' | undefined;
-  data: string | undefined;
-  needs: RelationV1[];
-  interleaved: boolean | undefined;
-  load: AmountsV1 | undefined;
-  rivals: RelationV1[] | undefined;
-  unwatched: boolean | undefined;
-  active: {
-    node: string;
-    promoted: boolean;
-    failed: boolean | undefined;
-    ignored: boolean | undefined;
-    stopping: boolean | undefined;
-  }[];
-  starting: readonly string[];
-  duplicates: readonly string[] | undefined;
-}
-
-interface CauseV1 {
-  kind: string;
-  name: string | undefined;
-  detail: string | undefined;
-  nodes: readonly string[] | undefined;
-  effects: string | undefined;
-  others: CauseV1[] | undefined;
-  waitsFor: string | undefined;
-}
-
-interface RelationV1 {
-  resource: string | undefined;
-  ticket: string | undefined;
-  promoted: boolean | undefined;
-  toPromote: boolean | undefined;
-  beside: boolean | undefined;
-  ordered: boolean | undefined;
-}
-
-interface FindingV1 {
-  kind: string;
-  resource: string;
-  node: string;
-  other: string;
-}
-
-interface EventV1 {
-  time: number;
-  kind: string;
-  resource: string | undefined;
-  node: string;
-  reason: string | undefined;
-  other: string | undefined;
-  by: string | undefined;
-}
+// The keys below are the frozen JSON of /api/v1/state. An undefined value omits its key.
 
 /** Maps the Pacemaker part of a snapshot to its released keys in /api/v1/state. */
 export function serializePacemakerForApiV1({
   pacemaker,
   sbd,
-}: Pick<CorosyncStateWithPacemaker, 'pacemaker' | 'sbd'>): PacemakerApiV1Json {
+}: Pick<CorosyncStateWithPacemaker, 'pacemaker' | 'sbd'>): object {
   const state = getStatusIfAvailable(pacemaker);
   return {
     pacemakerUp: isDaemonResponding(pacemaker),
@@ -160,7 +34,7 @@ export function serializePacemakerForApiV1({
 const serializeState = (
   state: PacemakerState,
   details: DetailReaders | undefined,
-): StateV1 => ({
+): object => ({
   settling: state.isSimulationPending,
   unasked: state.isHelperOutdated,
   fencing: state.fencingEnabled,
@@ -195,7 +69,7 @@ const serializeState = (
   })),
 });
 
-const serializeNode = (node: PacemakerNode, details: NodeDetails = {}): NodeV1 => ({
+const serializeNode = (node: PacemakerNode, details: NodeDetails = {}): object => ({
   name: node.name,
   id: node.id,
   online: node.online,
@@ -215,7 +89,7 @@ const serializeNode = (node: PacemakerNode, details: NodeDetails = {}): NodeV1 =
 const serializeResource = (
   resource: PacemakerResource,
   details: ResourceDetails = {},
-): ResourceV1 => ({
+): object => ({
   id: resource.id,
   agent: resource.agent,
   group: resource.group,
@@ -251,7 +125,7 @@ const serializeResource = (
   duplicates: resource.duplicates,
 });
 
-const serializeCause = (cause: ResourceObstacle): CauseV1 => ({
+const serializeCause = (cause: ResourceObstacle): object => ({
   kind: cause.helperKind ?? cause.kind,
   name: cause.name,
   detail: cause.detail,
@@ -261,7 +135,7 @@ const serializeCause = (cause: ResourceObstacle): CauseV1 => ({
   waitsFor: cause.waitsFor,
 });
 
-const serializeRelation = (relation: ConstraintTarget): RelationV1 => ({
+const serializeRelation = (relation: ConstraintTarget): object => ({
   resource: relation.resource,
   ticket: relation.ticket,
   promoted: relation.promoted,
@@ -274,14 +148,14 @@ const serializeRelation = (relation: ConstraintTarget): RelationV1 => ({
  * Converts a risk found by the simulation to its JSON form in /api/v1/state. A missing node
  * becomes the string "undefined", as in release 0.6.0.
  */
-const serializeFinding = (finding: SimulatedResourceRisk): FindingV1 => ({
+const serializeFinding = (finding: SimulatedResourceRisk): object => ({
   kind: finding.helperKind ?? finding.kind,
   resource: finding.resource,
   node: finding.node || 'undefined',
   other: finding.otherNode || 'undefined',
 });
 
-const serializeEvent = (event: ResourceManagerEvent): EventV1 => ({
+const serializeEvent = (event: ResourceManagerEvent): object => ({
   time: event.time,
   kind: event.kind,
   resource: 'resource' in event ? event.resource : undefined,
