@@ -28,6 +28,12 @@ export interface CephOkToStopResult {
    * them to stop.
    */
   readonly refusal?: string | undefined;
+  /** With a refusal: Ceph could not be asked, or its answer was not understood. */
+  readonly isUnknown?: boolean | undefined;
+  /** With a refusal: waiting will not help. */
+  readonly isPermanent?: boolean | undefined;
+  /** With a refusal: the way out. */
+  readonly nextStep?: string | undefined;
 }
 
 /** Returns the name by which Ceph knows a daemon, such as `osd.0`. */
@@ -35,6 +41,6 @@ export const formatCephDaemon = ({ type, id }: CephDaemon): string => `${type}.$
 
 /** Whether a value from the control socket is a `CephOkToStopResult`. */
 export function isCephOkToStopResult(value: unknown): value is CephOkToStopResult {
-  const { daemons, refusal } = Object(value);
-  return isStringList(daemons) && (refusal === undefined || isString(refusal));
+  const { daemons, refusal = '', nextStep = '' } = Object(value);
+  return isStringList(daemons) && isString(refusal) && isString(nextStep);
 }

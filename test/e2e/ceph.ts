@@ -18,7 +18,7 @@ const OSD_START_DELAY_SECONDS = 15;
 /** Every change of the OSD map makes placement groups peer, which normally takes a second or two. */
 const MAX_PEERING_SECONDS = 15;
 const DAEMONS_MODULE = new URL(
-  '../../dist/exporter/monitor/ceph-daemons.js',
+  '../../dist/exporter/reboot/ceph/daemons.js',
   import.meta.url,
 ).href;
 
@@ -138,9 +138,9 @@ async function verifyRefusals(cluster: Cluster): Promise<void> {
   for (const exporter of exporters.slice(0, 2))
     for (const route of ['may-reboot', 'reboot-check']) {
       const { body } = await exporter.scrape(`/api/v1/${route}?node=node1`);
-      const { yes, reason } = JSON.parse(body);
+      const { yes, nextStep } = JSON.parse(body);
       assert.equal(yes, false);
-      assert.match(reason, /Run as root on node1/);
+      assert.match(nextStep, /Run as root on node1/);
     }
   ceph.signal('osd.3', 'SIGSTOP');
   assertRefused(await runMayReboot(cluster, 1), /Ceph/);

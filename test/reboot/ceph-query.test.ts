@@ -41,6 +41,20 @@ const replyWithQuorum = (quorum: string[], monitors = ['a', 'b', 'c']): Replies 
   },
 });
 
+const replyWithGroups = (state = 'active+clean'): Replies => ({
+  'status --format=json': {
+    stdout: JSON.stringify({
+      pgmap: {
+        num_pgs: 8,
+        pgs_by_state: [
+          { state_name: 'active+clean', count: 6 },
+          { state_name: state, count: 2 },
+        ],
+      },
+    }),
+  },
+});
+
 const healthy: Replies = {
   'mgr stat': {},
   'mds metadata a': {},
@@ -50,6 +64,7 @@ const healthy: Replies = {
   'mon ok-to-stop a': {},
   ...replyWithOsds(),
   'tell osd.* version': {},
+  ...replyWithGroups(),
   'osd ok-to-stop 0 1': {},
 };
 
@@ -94,9 +109,7 @@ test.each(Object.keys(healthy))(
   async (command) => {
     const stderr = 'a line of the log\nError EBUSY: unsafe to stop.\n';
     const { refusal } = await ask({ [command]: { stderr, status: 16 } });
-    expect(refusal).toContain(
-      `(ceph ${command}: Error EBUSY: unsafe to stop). Next step: ceph status`,
-    );
+    expect(refusal).toContain(`(ceph ${command}: Error EBUSY: unsafe to stop).`);
   },
 );
 
@@ -109,6 +122,21 @@ test.each<[string, Replies, string]>([
     replyWithQuorum(['x'], ['x']),
     'mon.a is running',
   ],
+  [
+    'placement groups are degraded',
+    replyWithGroups('active+recovering+degraded'),
+    "2 of Ceph's 8",
+  ],
+  [
+    'placement groups are in an unknown state',
+    replyWithGroups('unknown'),
+    'not recovered',
+  ],
+  [
+    'the status has no placement groups',
+    { 'status --format=json': { stdout: '{}' } },
+    'format',
+  ],
   ['the OSD map is not JSON', { 'osd dump --format=json': { stdout: 'ok' } }, 'format'],
   ['the OSD map has no time', replyWithOsds(undefined, 'never'), 'format'],
   ['the quorum is not JSON', { 'quorum_status --format=json': {} }, 'format'],
@@ -118,6 +146,62 @@ test.each<[string, Replies, string]>([
     expect((await ask(replies)).refusal).toContain(reason);
   },
 );
+
+test.each(['active+clean+scrubbing+deep', 'active+remapped+backfilling'])(
+  'placement groups that are %s have all their replicas',
+  async (state) => {
+    expect((await ask(replyWithGroups(state))).refusal).toBeUndefined();
+  },
+);
+
+test("the scores inf and nan in Reef's OSD map are accepted", async () => {
+  const command = 'osd dump --format=json';
+  const stdout = `${healthy[command]?.stdout}`.replace(
+    '{',
+    '{"pools":[{"score":inf,"raw":-nan}],',
+  );
+  expect((await ask({ [command]: { stdout } })).refusal).toBeUndefined();
+});
+
+const busy = { stderr: 'Error EBUSY: no', status: 16 };
+const noKey = {
+  stderr: '[errno 2] RADOS object not found (error connecting to the cluster)',
+  status: 1,
+};
+
+test.each<[string, Replies, boolean, RegExp]>([
+  [
+    'there are too few monitors',
+    { ...replyWithQuorum(['a', 'b'], ['a', 'b']), 'mon ok-to-stop a': busy },
+    false,
+    /Add monitors/,
+  ],
+  [
+    'a clean pool has no replica to spare',
+    { 'osd ok-to-stop 0 1': busy },
+    false,
+    /min_size/,
+  ],
+  ['root has no key', { 'mgr stat': noKey }, true, /keyring/],
+])('waiting does not help if %s', async (_, replies, isUnknown, nextStep) => {
+  expect((await ask(replies)).decision).toMatchObject({
+    isUnknown,
+    isPermanent: true,
+    nextStep: expect.stringMatching(nextStep),
+  });
+});
+
+test('output that is not understood does not hide a refusal of ok-to-stop', async () => {
+  const { decision } = await ask({
+    'osd dump --format=json': {},
+    'osd ok-to-stop 0 1': busy,
+  });
+  expect(decision).toMatchObject({
+    isUnknown: false,
+    refusal: expect.stringContaining('EBUSY'),
+  });
+  expect(decision?.isPermanent).toBeUndefined();
+});
 
 test('an OSD that Ceph does not know is refused', async () => {
   const listDaemons = (): CephDaemon[] => [{ type: 'osd', id: '7' }];
@@ -144,10 +228,12 @@ test('a command that hangs is killed at the deadline', async () => {
   expect(refusal).toContain('no answer in time');
 });
 
-test('a missing ceph command is a refusal', async () => {
-  expect((await ask({}, { program: '/nonexistent/ceph' })).refusal).toContain(
-    'not found',
-  );
+test('a missing ceph command is a permanent refusal', async () => {
+  expect((await ask({}, { program: '/nonexistent/ceph' })).decision).toMatchObject({
+    refusal: expect.stringContaining('not found'),
+    isPermanent: true,
+    nextStep: expect.stringContaining('ceph-common'),
+  });
 });
 
 test('a failure to list the daemons is a refusal', async () => {

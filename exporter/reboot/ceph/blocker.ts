@@ -54,14 +54,16 @@ function judgeLocalNode(
       unproven,
       permanent: true,
     };
-  if (ceph.refusal !== undefined)
-    return {
-      kind: 'harmful',
-      code: 'CephRefused',
+  if (ceph.refusal !== undefined) {
+    const details = {
       reason: ceph.refusal,
-      nextStep: 'ceph status',
-      permanent: false,
+      permanent: ceph.isPermanent === true,
+      nextStep: ceph.nextStep ?? 'ceph status',
     };
+    return ceph.isUnknown === true
+      ? { kind: 'unknown', code: 'CephNoAnswer', ...details, unproven }
+      : { kind: 'harmful', code: 'CephRefused', ...details };
+  }
   const unchecked = names.filter((name) => !ceph.daemons.includes(name));
   if (unchecked.length === 0) return SAFE;
   return {

@@ -1,4 +1,7 @@
 import { execFile } from 'node:child_process';
+import { constants } from 'node:os';
+
+const { errno } = constants;
 
 /**
  * The timeout flags for every `ceph` command. Without `--connect-timeout`, `ceph` hangs if
@@ -18,6 +21,8 @@ export interface CephCommandOutput {
   readonly stdout: string;
   /** Why the command failed, as a clause without a final period. Undefined on success. */
   readonly failure: string | undefined;
+  /** `refused`: Ceph has said no. The others are the reasons for which it has not answered. */
+  readonly cause?: 'refused' | 'noProgram' | 'noAccess' | 'other';
 }
 
 /** Runs `ceph` with these arguments. It never rejects. */
@@ -46,15 +51,19 @@ export function createCephCommandRunner(
         options,
         (error, stdout, stderr) => {
           if (error === null) resolve({ stdout, failure: undefined });
-          else if (error.killed) resolve({ stdout, failure: 'no answer in time' });
+          else if (error.killed)
+            resolve({ stdout, failure: 'no answer in time', cause: 'other' });
           else if (error.code === 'ENOENT')
-            resolve({ stdout, failure: 'the ceph command was not found' });
-          else
             resolve({
               stdout,
-              failure:
-                extractMessage(stderr) || `exit status ${error.code ?? error.signal}`,
+              failure: 'the ceph command was not found',
+              cause: 'noProgram',
             });
+          else {
+            const failure =
+              extractMessage(stderr) || `exit status ${error.code ?? error.signal}`;
+            resolve({ stdout, failure, cause: classifyFailure(error.code, failure) });
+          }
         },
       );
     });
@@ -67,4 +76,16 @@ export function createCephCommandRunner(
 function extractMessage(stderr: string): string {
   const lastLine = stderr.trim().split('\n').at(-1) ?? '';
   return lastLine.slice(0, MAX_MESSAGE_LENGTH).replace(/\.$/, '');
+}
+
+function classifyFailure(
+  status: unknown,
+  message: string,
+): 'refused' | 'noAccess' | 'other' {
+  // `ceph` exits with the number of an error that the cluster has returned.
+  if (status === errno.EBUSY || status === errno.EAGAIN) return 'refused';
+  // Its own errors before it has connected, such as a missing keyring, all have status 1.
+  return status === errno.EACCES || /\[errno (1|2|13|95)\]|conf_read_file/.test(message)
+    ? 'noAccess'
+    : 'other';
 }

@@ -5,7 +5,7 @@ import {
   type CephOkToStopResult,
   formatCephDaemon,
 } from '../../model/ceph.ts';
-import { formatListWithIsOrAre } from '../../util/text.ts';
+import { formatList, formatListWithIsOrAre } from '../../util/text.ts';
 import {
   isListOf,
   isString,
@@ -14,6 +14,7 @@ import {
 } from '../../util/validate.ts';
 import { type CephCommandRunner, createCephCommandRunner } from './command.ts';
 import { listLocalCephDaemons } from './daemons.ts';
+import { CephRefusal, refuseForFailure, refuseForFormat } from './refusal.ts';
 
 const QUERY_TIMEOUT_MS = 30_000;
 /**
@@ -43,44 +44,72 @@ export async function askCephIfLocalDaemonsCanStop({
   timeoutMs = QUERY_TIMEOUT_MS,
 }: CephQueryOptions = {}): Promise<CephOkToStopResult | undefined> {
   let daemons: readonly CephDaemon[] = [];
-  let refusal: string | undefined;
+  const refusals: CephRefusal[] = [];
   try {
     daemons = listDaemons();
     if (daemons.length === 0) return undefined;
     const run = createCephCommandRunner(program, timeoutMs);
     for (const type of CEPH_DAEMON_TYPES) {
       const ids = daemons.filter((each) => each.type === type).map(({ id }) => id);
-      if (ids.length > 0) await verifiers[type](run, ids);
+      if (ids.length > 0) refusals.push(...(await verifyDaemons(run, type, ids)));
+      if (refusals.some(isHarm)) break;
     }
   } catch (error) {
-    refusal =
-      error instanceof CephRefusal ? error.message : `Cannot ask Ceph (${error}).`;
+    refusals.push(new CephRefusal(`Cannot ask Ceph (${error})`, { isUnknown: true }));
   }
-  return { daemons: daemons.map(formatCephDaemon), refusal };
+  const refusal = refusals.find(isHarm) ?? refusals[0];
+  return {
+    daemons: daemons.map(formatCephDaemon),
+    refusal: refusal?.message,
+    ...refusal?.details,
+  };
+}
+
+const isHarm = ({ details }: CephRefusal): boolean => !details.isUnknown;
+
+/**
+ * Lists the reasons for which the daemons of one type cannot stop together. An unknown result
+ * does not end the questions, because `--accept-unknown` must not hide a later refusal.
+ */
+async function verifyDaemons(
+  run: CephCommandRunner,
+  type: CephDaemonType,
+  ids: readonly string[],
+): Promise<readonly CephRefusal[]> {
+  const refusals: CephRefusal[] = [];
+  let remedy: string | undefined;
+  try {
+    remedy = await verifiers[type](run, ids);
+  } catch (error) {
+    if (!(error instanceof CephRefusal)) throw error;
+    refusals.push(error);
+  }
+  // Managers have no ok-to-stop, and clients do not need them.
+  if (type === 'mgr' || refusals.some(isHarm)) return refusals;
+  const args = [type, 'ok-to-stop', ...ids];
+  const output = await run(...args);
+  if (output.failure === undefined) return refusals;
+  return [...refusals, refuseForFailure(args, output, remedy)];
 }
 
 /**
- * The error thrown when this node's Ceph daemons cannot be confirmed as safe to stop. It ends
- * `askCephIfLocalDaemonsCanStop()`, and its message gives the operator the reason and the next command to run.
+ * Throws a `CephRefusal` unless the cluster is healthy enough for `ok-to-stop` to be right about
+ * these IDs. Resolves to the remedy if a refusal of `ok-to-stop` cannot pass by itself.
  */
-class CephRefusal extends Error {
-  constructor(reason: string, command = 'ceph status') {
-    super(`${reason}. Next step: ${command}`);
-  }
-}
-
-/** Throws a `CephRefusal` unless the daemons of one type with these IDs can stop together. */
-type Verifier = (run: CephCommandRunner, ids: readonly string[]) => Promise<void>;
+type Verifier = (
+  run: CephCommandRunner,
+  ids: readonly string[],
+) => Promise<string | undefined>;
 
 const verifiers: Readonly<Record<CephDaemonType, Verifier>> = {
-  // Managers have no ok-to-stop, and clients do not need them. Ceph only has to answer.
   async mgr(run) {
     await requireSuccess(run, 'mgr', 'stat');
+    return undefined;
   },
 
   async mds(run, ids) {
     for (const id of ids) await requireSuccess(run, 'mds', 'metadata', id);
-    await requireSuccess(run, 'mds', 'ok-to-stop', ...ids);
+    return undefined;
   },
 
   async mon(run, ids) {
@@ -90,7 +119,7 @@ const verifiers: Readonly<Record<CephDaemonType, Verifier>> = {
     if (missing.length > 0)
       throw new CephRefusal(`${formatSubject('mon', missing)} not in Ceph's quorum`);
     await requireResponses(run, 'mon', monitors);
-    await requireSuccess(run, 'mon', 'ok-to-stop', ...ids);
+    return `Add monitors on other nodes, so that a majority remains without this node. Ceph has ${monitors.length} now.`;
   },
 
   async osd(run, ids) {
@@ -105,10 +134,9 @@ const verifiers: Readonly<Record<CephDaemonType, Verifier>> = {
     // Ceph no longer expects data on an OSD that is out.
     const down = listIds((osd) => osd.up === 0 && osd.in === 1);
     if (down.length > 0)
-      throw new CephRefusal(
-        `Ceph's ${formatSubject('osd', down)} down`,
-        'ceph osd tree down',
-      );
+      throw new CephRefusal(`Ceph's ${formatSubject('osd', down)} down`, {
+        nextStep: 'ceph osd tree down',
+      });
     if (Math.abs(Date.now() - lastUpChangeAt) < OSD_SETTLE_TIME_MS)
       throw new CephRefusal(
         `A Ceph OSD started or stopped less than ${OSD_SETTLE_TIME_MS / 1000} s ago, so Ceph's statistics may be outdated`,
@@ -118,7 +146,10 @@ const verifiers: Readonly<Record<CephDaemonType, Verifier>> = {
       'osd',
       listIds((osd) => osd.up === 1),
     );
-    await requireSuccess(run, 'osd', 'ok-to-stop', ...ids);
+    const isClean = await requireRecovery(run);
+    return isClean
+      ? 'Give every pool more replicas than its min_size, on different hosts. For details, run: ceph osd pool ls detail'
+      : undefined;
   },
 };
 
@@ -130,9 +161,50 @@ async function requireSuccess(
   run: CephCommandRunner,
   ...args: string[]
 ): Promise<string> {
-  const { stdout, failure } = await run(...args);
-  if (failure === undefined) return stdout;
-  throw new CephRefusal(`Ceph has not agreed (ceph ${args.join(' ')}: ${failure})`);
+  const output = await run(...args);
+  if (output.failure === undefined) return output.stdout;
+  throw refuseForFailure(args, output);
+}
+
+/** Runs a `ceph` command, and parses its JSON. */
+async function readJson(
+  run: CephCommandRunner,
+  ...args: string[]
+): Promise<Readonly<Record<string, unknown>>> {
+  const text = await requireSuccess(run, ...args, '--format=json');
+  // Reef prints an infinite read balance score as `inf`, which is not JSON.
+  return parseJsonObject(
+    text.replace(/(?<=[:,[]\s*)-?(inf|nan)(?=\s*[,\]}])/g, 'null'),
+  );
+}
+
+/** The states of a placement group that has all its replicas, although it may be moving them. */
+const RECOVERED_STATE =
+  /^active(\+(clean|scrubbing|deep|repair|snaptrim|snaptrim_wait|remapped|backfilling|backfill_wait))+$/;
+
+/**
+ * Throws a `CephRefusal` unless all placement groups have recovered, because `ok-to-stop` of
+ * Ceph 20.2 can overlook some. Resolves to whether all of them are clean too.
+ */
+async function requireRecovery(run: CephCommandRunner): Promise<boolean> {
+  const { num_pgs: total, pgs_by_state: entries = [] } = Object(
+    (await readJson(run, 'status')).pgmap,
+  );
+  const isEntry = (entry: unknown): boolean =>
+    isString(Object(entry).state_name) && Number.isInteger(Object(entry).count);
+  if (!Number.isInteger(total) || !isListOf(isEntry)(entries))
+    throw refuseForFormat('status');
+  const states: readonly { state_name: string; count: number }[] = entries;
+  const isRecovered = (state: string): boolean => RECOVERED_STATE.test(state);
+  const recovered = states.filter((each) => isRecovered(each.state_name));
+  const missing = total - recovered.reduce((sum, { count }) => sum + count, 0);
+  if (missing <= 0) return states.every((each) => each.state_name.includes('clean'));
+  const names = states
+    .map((each) => each.state_name)
+    .filter((each) => !isRecovered(each));
+  throw new CephRefusal(
+    `${missing} of Ceph's ${total} placement groups have not recovered (${formatList(names) || 'no state'})`,
+  );
 }
 
 /**
@@ -149,7 +221,11 @@ function requireKnown(
   if (unknown.length > 0)
     throw new CephRefusal(
       `${formatSubject(type, unknown)} running here, but unknown to the Ceph cluster in ceph.conf`,
-      'ceph node ls',
+      {
+        isPermanent: true,
+        nextStep:
+          'Point ceph.conf to the cluster of these daemons, or stop them. For details, run: ceph node ls',
+      },
     );
 }
 
@@ -190,25 +266,21 @@ function isOsd(value: unknown): boolean {
 async function readOsds(
   run: CephCommandRunner,
 ): Promise<{ osds: readonly Osd[]; lastUpChangeAt: number }> {
-  const dump = parseJsonObject(
-    await requireSuccess(run, 'osd', 'dump', '--format=json'),
-  );
+  const dump = await readJson(run, 'osd', 'dump');
   const lastUpChangeAt = Date.parse(`${dump.last_up_change}`);
   if (!isListOf(isOsd)(dump.osds) || Number.isNaN(lastUpChangeAt))
-    throw new CephRefusal('The output of ceph osd dump has an unknown format');
+    throw refuseForFormat('osd dump');
   return { osds: dump.osds as Osd[], lastUpChangeAt };
 }
 
 async function readMonitors(
   run: CephCommandRunner,
 ): Promise<{ monitors: readonly string[]; quorum: readonly string[] }> {
-  const status = parseJsonObject(
-    await requireSuccess(run, 'quorum_status', '--format=json'),
-  );
+  const status = await readJson(run, 'quorum_status');
   const { mons } = Object(status.monmap);
   const hasName = (entry: unknown): boolean => isString(Object(entry).name);
   if (!isListOf(hasName)(mons) || !isStringList(status.quorum_names))
-    throw new CephRefusal('The output of ceph quorum_status has an unknown format');
+    throw refuseForFormat('quorum_status');
   return {
     monitors: (mons as { name: string }[]).map(({ name }) => name),
     quorum: status.quorum_names as string[],
