@@ -17,7 +17,11 @@ import type { ClusterMonitor } from '../monitor/cluster-monitor.ts';
 import { log } from '../util/log.ts';
 import { createHistoryJsonHandler, createStatusJsonHandler } from './api/routes.ts';
 import { requireBasicAuth } from './basic-auth.ts';
-import { createMayRebootHandler, createRebootCheckHandler } from './reboot-routes.ts';
+import {
+  createMayRebootHandler,
+  createRebootCheckHandler,
+  MAY_REBOOT_PATH,
+} from './reboot-routes.ts';
 import { createServiceDiscoveryHandler } from './service-discovery.ts';
 import { shareResponseBetweenRequests } from './shared-response.ts';
 import { type HistoryExpansion, parseHistoryExpansion } from './status-page/history.ts';
@@ -51,7 +55,7 @@ export function createExpressApp(
     .disable('x-powered-by')
     .disable('etag')
     .set('query parser', 'simple')
-    .use(setHeaders(headers), allowOnlyGet);
+    .use(setHeaders(headers), rejectOtherMethods);
   if (users.size > 0) app.use(requireBasicAuth(users));
 
   app.get(metricsPath, createMetricsHandler(createMetricsScrapeFunction(monitor)));
@@ -102,7 +106,8 @@ function addPageAndApiRoutes(
   });
   app.get('/api/v1/status', createStatusJsonHandler(share));
   app.get('/api/v1/history', createHistoryJsonHandler(share));
-  app.get('/api/v1/may-reboot', createMayRebootHandler(monitor.reboots, allowsLocking));
+  const mayReboot = createMayRebootHandler(monitor.reboots, allowsLocking);
+  app.route(MAY_REBOOT_PATH).get(mayReboot).post(mayReboot);
   app.get('/api/v1/reboot-check', createRebootCheckHandler(monitor.reboots));
 }
 
@@ -122,9 +127,12 @@ const setHeaders =
 const hasBody = ({ headers }: Request): boolean =>
   'content-length' in headers || 'transfer-encoding' in headers;
 
-const allowOnlyGet: RequestHandler = ({ method }, response, next) => {
+const rejectOtherMethods: RequestHandler = ({ method, path }, response, next) => {
   if (method === 'GET' || method === 'HEAD') return next();
-  response.set('Allow', 'GET, HEAD').status(405).send('Use GET\n');
+  if (path !== MAY_REBOOT_PATH)
+    return void response.set('Allow', 'GET, HEAD').status(405).send('Use GET\n');
+  if (method === 'POST') return next();
+  response.set('Allow', 'GET, POST').status(405).send('Use POST\n');
 };
 
 const createMetricsHandler =

@@ -2,6 +2,9 @@ import type { Request, RequestHandler, Response } from 'express';
 import type { RebootAnswer } from '../model/reboot.ts';
 import type { RebootApprover } from '../reboot/approver.ts';
 
+/** The route that takes the lock. It is the only one that also accepts POST. */
+export const MAY_REBOOT_PATH = '/api/v1/may-reboot';
+
 /** The headers with which browsers mark a request that no user has asked for yet. */
 const PREFETCH_HEADERS = ['Sec-Purpose', 'Purpose', 'X-Purpose', 'X-Moz'] as const;
 const USE_DRY_RUN = '/api/v1/reboot-check answers without taking the lock.';
@@ -20,12 +23,15 @@ export const createMayRebootHandler =
       sendAnswer(response, status, {
         yes: false,
         reason: `${reason} ${USE_DRY_RUN}`,
+        verdict: 'harmful',
+        code: 'RequestNotAllowed',
         permanent: true,
+        nextStep: 'corosync-exporter may-reboot',
         notChecked: ['the whole cluster'],
       });
     if (request.method === 'HEAD') {
-      response.set('Allow', 'GET');
-      return refuse(405, 'Use GET.');
+      response.set('Allow', 'GET, POST');
+      return refuse(405, 'Use POST.');
     }
     if (isPrefetch(request))
       return refuse(403, 'A prefetch may not take the reboot lock.');

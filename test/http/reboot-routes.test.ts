@@ -50,7 +50,16 @@ test('a GET takes the lock, and the answer, the page and the metric agree on its
   );
 });
 
+test('a POST takes the lock too, and no other route accepts one', async () => {
+  const { request, readHolder } = await serve();
+  const post = { method: 'POST', body: '{}' };
+  expect((await request(REBOOT_CHECK, post)).status).toBe(405);
+  expect((await request(MAY_REBOOT, post)).status).toBe(200);
+  expect(await readHolder()).toBe('node2');
+});
+
 test.each<[RequestInit, number]>([
+  [{ method: 'PUT' }, 405],
   [{ method: 'HEAD' }, 405],
   [{ headers: { 'Sec-Purpose': 'prefetch;prerender' } }, 403],
   [{ headers: { Purpose: 'prefetch' } }, 403],
