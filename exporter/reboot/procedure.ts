@@ -22,6 +22,12 @@ export function findManualRebootProcedure(
     return undefined;
   const { node = '', node_id: nodeId } = problem.labels;
   const remainingVotes = countVotesWithoutNode(state, Number(nodeId));
+  // No vote would remain that could have quorum, and 0 is not a valid number of expected votes.
+  if (!remainingVotes)
+    return [
+      `${node} has all votes of the cluster, so no other node can take over. Plan an outage of all services.`,
+      `Stop the services, and reboot ${node}. may-reboot keeps refusing and takes no lock. Do not change the expected votes: quorum returns with the node.`,
+    ];
   const describeLoweringVotes = (command: string): string =>
     `Only if the rest of the cluster needs quorum meanwhile, and you have confirmed on its console that ${node} has shut down cleanly, run on a remaining node: ${command} ${remainingVotes}. Risk: if ${node} is still running, or returns without reaching the others, both sides can run the same services and corrupt their data. Never do this on both sides.`;
   const [componentSteps] = collectors

@@ -388,6 +388,34 @@ describe('on Proxmox VE', () => {
     expect(listBlockers(state, 'node2')).toEqual([]);
   });
 
+  test('the approval lists the guests that move, and assumes maintenance mode', () => {
+    expect(decideReboot(buildProxmox({}))).toMatchObject({
+      services: [{ name: 'vm:101', effect: 'moves' }],
+      assumptions: [expect.stringContaining('maintenance')],
+    });
+    expect(decideReboot(buildProxmox({}), 'node2').services).toEqual([]);
+  });
+
+  test('guests that must stay apart are a permanent refusal, with the command that stops one', () => {
+    const guests = nodes.map(({ id, name }) => ({
+      ...guest,
+      id: `vm:10${id}`,
+      node: name,
+    }));
+    const rule = {
+      name: 'r1',
+      kind: 'negative',
+      guests: guests.map(({ id }) => id),
+      nodes: {},
+      strict: false,
+    } as const;
+    expect(decideReboot(buildProxmox({ guests, rules: [rule] }))).toMatchObject({
+      yes: false,
+      permanent: true,
+      nextStep: expect.stringContaining('ha-manager set vm:101 --state stopped'),
+    });
+  });
+
   test('the approval has one line with the stop command for each pinned guest', () => {
     const rule = {
       name: 'r1',

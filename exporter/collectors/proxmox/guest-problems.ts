@@ -1,6 +1,7 @@
 import { createProblem, type Problem } from '../../model/problem.ts';
 import { memoizeFinder } from '../component-checks.ts';
 import * as checks from './checks.ts';
+import { formatStopGuestCommand } from './commands.ts';
 import type { GuestFailoverPredictions } from './failover.ts';
 import { determineGuestStatus, type GuestStatus } from './guest-status.ts';
 import { isGuestRequestedToRun } from './queries.ts';
@@ -25,7 +26,15 @@ function reportGuest(guest: HaGuest, status: GuestStatus): Problem | undefined {
     case 'pinned':
       return undefined;
     case 'notReady':
-      return createProblem(checks.ProxmoxFailoverNotReady, labels, details);
+      return createProblem(checks.ProxmoxFailoverNotReady, labels, {
+        ...details,
+        rebootRefusal: status.isPermanent
+          ? {
+              permanent: true,
+              nextStep: `Remove the cause, or stop the guest for the reboot: ${formatStopGuestCommand(guest.id)}`,
+            }
+          : undefined,
+      });
     case 'unknown':
       // An exporter with `metrics-only` sends no report, and CorosyncExporterDown covers one
       // that has failed.

@@ -18,6 +18,7 @@ export type GuestStatus =
   | (CauseAndSuggestedCommand & {
       readonly kind: 'notReady' | 'pinned' | 'unknown';
       readonly lacksPeerReport?: boolean;
+      readonly isPermanent?: boolean;
     })
   /** It counts as running, but its node cannot reach the storage of one of its disks. */
   | (CauseAndSuggestedCommand & { readonly kind: 'storageLost' })

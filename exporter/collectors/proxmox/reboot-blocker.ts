@@ -19,12 +19,27 @@ export const proxmoxReboot: RebootContribution<CorosyncStateWithProxmox> = {
 
 function announceGuests(
   state: CorosyncStateWithProxmox,
-  { node }: RebootQuestion,
+  { node, manager }: RebootQuestion,
 ): RebootVerdict {
   const unmanagedGuests = countGuestsOutsideHaOnNode(state, node);
   const isUnknown = state.proxmox.isInstalled && unmanagedGuests === undefined;
   const notChecked = isUnknown ? ['the number of guests outside HA'] : [];
-  return { kind: 'safe', unmanagedGuests, notChecked };
+  const guestIds = new Set(state.proxmox.status?.guests.map(({ id }) => id));
+  // The HA manager's choice of a node depends on the load at that time.
+  const services = manager.services
+    .filter(
+      ({ nodes, pinnedNodes }) =>
+        !pinnedNodes && nodes.some((each) => node.aliases.includes(each)),
+    )
+    .flatMap(({ names }) => names.filter((name) => guestIds.has(name)))
+    .map((name) => ({ name, effect: 'moves' as const }));
+  const assumptions =
+    services.length > 0
+      ? [
+          `${node.name} enters HA maintenance mode before the reboot, or shutdown_policy is migrate. Otherwise its guests are down until it returns`,
+        ]
+      : [];
+  return { kind: 'safe', services, assumptions, unmanagedGuests, notChecked };
 }
 
 /**

@@ -173,6 +173,7 @@ function placeGuest(
     return {
       cause: `negative affinity with ${others} excludes every eligible node`,
       command: 'less /etc/pve/ha/rules.cfg',
+      isPermanent: true,
     };
   }
 
@@ -204,7 +205,7 @@ function selectPreferredNodes(
 function findStartFailure(
   guest: HaGuest,
   targets: readonly ProxmoxNode[],
-): CauseAndSuggestedCommand | undefined {
+): GuestRecoveryBlocker | undefined {
   const failures = targets.flatMap(
     ({
       name,
@@ -218,7 +219,14 @@ function findStartFailure(
   const failure =
     failures.find(({ allowsRelocation }) => !allowsRelocation) ??
     (exhaustsRelocations ? failures[0] : undefined);
-  return failure && { cause: failure.cause, command: failure.command };
+  if (failure === undefined) return undefined;
+  // An LRM can still be starting, and a replication can still be running.
+  const isPermanent = failure.allowedNodes !== undefined && !failure.usesReplication;
+  return {
+    cause: failure.cause,
+    command: failure.command,
+    ...(isPermanent && { isPermanent }),
+  };
 }
 
 /** Returns the cause and the next step for a guest that a node's dead LRM cannot start. */

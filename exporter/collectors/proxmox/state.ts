@@ -155,6 +155,8 @@ export interface GuestRecoveryBlocker extends CauseAndSuggestedCommand {
   readonly kind?: 'pinned' | 'unknown';
   /** For the kind `unknown`: the cause is that no exporter reports from the guest's node. */
   readonly lacksPeerReport?: boolean;
+  /** The cause is in the configuration, so it does not pass by itself. */
+  readonly isPermanent?: boolean;
 }
 
 /**
