@@ -101,4 +101,6 @@ export interface CorosyncFileAccess {
    * module would be missing after a reboot.
    */
   findChangedFiles(): Promise<readonly string[]>;
+  /** Reads when a file last changed, in milliseconds since the epoch. NaN if that is unknown. */
+  readChangeTime(path: string): Promise<number>;
 }

@@ -22,6 +22,20 @@ export interface CorosyncConfigState {
    * in `pendingChanges` may be incomplete.
    */
   readonly isConfigFileUnknown?: boolean | undefined;
+  /** Undefined if the cluster uses no key, or the files could not be checked in time. */
+  readonly keyFile?: KeyFileStatus | undefined;
+  /**
+   * A reload from before the exporter's start may have changed settings that corosync-qdevice
+   * has not read.
+   */
+  readonly areQdeviceSettingsUnknown?: boolean | undefined;
+}
+
+/** The file with the key that encrypts and signs Corosync's traffic. */
+export interface KeyFileStatus {
+  readonly path: string;
+  /** Whether it has changed since Corosync read it. Undefined if that is unknown. */
+  readonly hasChanged: boolean | undefined;
 }
 
 /** The settings of corosync.conf that are in effect. */

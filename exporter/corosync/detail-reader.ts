@@ -17,6 +17,8 @@ export interface CorosyncDetailReader {
   readonly reads: readonly (() => Promise<CorosyncDetails | undefined>)[];
   /** Whether Corosync has announced a change that should be read before the next scrape. */
   hasUnreadChanges?(): boolean;
+  /** Makes the next read look at the files again, instead of using results that can be old. */
+  discardCache?(): void;
   /** Returns the exporter's own counters, which stay valid while Corosync is not read. */
   getCounters?(): CorosyncDetails;
 }

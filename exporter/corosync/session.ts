@@ -42,7 +42,7 @@ export interface CorosyncSessionListener {
   onLockGroupEvent?(event: CpgEvent): void;
   onCmapConnected?(): void;
   /** A configuration key in cmap has changed. */
-  onConfigChange?(): void;
+  onConfigChange?(event: CmapEvent): void;
   onStatsConnected?(): void;
   /** A tracked key in the stats map has changed. */
   onStatsChange?(event: CmapEvent): void;
@@ -126,8 +126,8 @@ export class CorosyncSession {
         this.#notify('onCmapConnected', (listener) => listener.onCmapConnected?.());
         return subscribeToConfigChanges(cmap);
       },
-      handle: () =>
-        this.#notify('onConfigChange', (listener) => listener.onConfigChange?.()),
+      handle: (event) =>
+        this.#notify('onConfigChange', (listener) => listener.onConfigChange?.(event)),
     });
     this.stats = new ReconnectingIpcConnection('cmap_stats', {
       connect: () => client.cmap(CmapMap.CMAP_MAP_STATS),

@@ -183,6 +183,11 @@ export class CorosyncSnapshotReader {
     );
   }
 
+  /** Makes the next read look at the files again, as a decision on a reboot needs. */
+  discardCaches(): void {
+    for (const reader of this.#detailReaders) reader.discardCache?.();
+  }
+
   /** The quorum state in Corosync's last notification, which can be newer than a snapshot. */
   get isQuorate(): boolean {
     return this.#membership.quorate ?? false;

@@ -154,7 +154,10 @@ export class ClusterMonitor {
       readers: this.#readers,
       joinsGroups: options.joinsGroups,
       listCephDaemons: options.listCephDaemons ?? (() => []),
-      read: () => this.read({ mustStartNow: true }),
+      read: () => {
+        this.#corosync.discardCaches();
+        return this.read({ mustStartNow: true });
+      },
       resolveNode,
     });
     session.subscribe({

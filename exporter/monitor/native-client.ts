@@ -1,6 +1,9 @@
 import { Cmap, Cpg, FlowControl, Quorum, Votequorum } from '../../src/index.ts';
 import { pollReadable } from '../../src/libc.ts';
-import { findPendingQdeviceAndDrbdChanges } from '../collectors/config/changed-files.ts';
+import {
+  findPendingQdeviceAndDrbdChanges,
+  readChangeTime,
+} from '../collectors/config/changed-files.ts';
 import { createConfigFileReader } from '../collectors/config/config-file.ts';
 import { listKernelDlmLockspaces } from '../collectors/cpg/dlm-lockspaces.ts';
 import { realKernelNetworkFiles } from '../collectors/links/local-addresses.ts';
@@ -18,6 +21,7 @@ export const nativeCorosyncClient: CorosyncClient = {
   waitUntilReadable: pollReadable,
   isStateDirWritable,
   findChangedFiles: findPendingQdeviceAndDrbdChanges,
+  readChangeTime,
   readConfigFile: createConfigFileReader(),
   network: realKernelNetworkFiles,
   listUdpSockets,

@@ -4,6 +4,7 @@ import {
   QDEVICE_CERTS_CHANGED_MARKER,
 } from '../../model/pending-changes.ts';
 import { isDrbdMissingAfterReboot } from './drbd-module.ts';
+import { QDEVICE_RUN_DIRECTORY } from './qdevice-settings.ts';
 
 /**
  * Lists the changes outside corosync.conf that would take effect when this node restarts:
@@ -15,7 +16,7 @@ export async function findPendingQdeviceAndDrbdChanges(): Promise<readonly strin
   const certificatesChangedAt = await readModificationTime(
     '/etc/corosync/qdevice/net/nssdb',
   );
-  const qdeviceStartedAt = await readModificationTime('/run/corosync-qdevice');
+  const qdeviceStartedAt = await readModificationTime(QDEVICE_RUN_DIRECTORY);
   return [
     ...(certificatesChangedAt > qdeviceStartedAt ? [QDEVICE_CERTS_CHANGED_MARKER] : []),
     ...((await isDrbdMissingAfterReboot()) ? [DRBD_MODULE_MISSING_MARKER] : []),
@@ -29,5 +30,12 @@ export async function findPendingQdeviceAndDrbdChanges(): Promise<readonly strin
 const readModificationTime = (path: string): Promise<number> =>
   stat(path).then(
     ({ mtimeMs }) => mtimeMs,
+    () => Number.NaN,
+  );
+
+/** Reads when a file last changed. Unlike the modification time, `cp -p` cannot preserve that. */
+export const readChangeTime = (path: string): Promise<number> =>
+  stat(path).then(
+    ({ ctimeMs }) => ctimeMs,
     () => Number.NaN,
   );

@@ -4,7 +4,7 @@ import type { RunningCmapSettings } from '../../corosync/config.ts';
 import { type CmapSettings, NODELIST_ENTRY_KEYS } from '../../corosync/nodelist.ts';
 import {
   CONFIG_SYNTAX_ERROR_MARKER,
-  KEYS_NEEDING_RESTART,
+  needsCorosyncRestart,
 } from '../../model/pending-changes.ts';
 import {
   compareSettingsWithObservedFlagsAndSockets,
@@ -49,7 +49,7 @@ export function findUnappliedConfigKeys(
     ...new Set([...changed.map(getShortName), ...compareNodelists(file, running)]),
   ];
   if (names.length <= MAX_REPORTED_KEYS) return names;
-  const rank = (name: string) => Number(!KEYS_NEEDING_RESTART.has(name));
+  const rank = (name: string) => Number(!needsCorosyncRestart(name));
   return names.sort((a, b) => rank(a) - rank(b)).slice(0, MAX_REPORTED_KEYS);
 }
 
@@ -62,22 +62,17 @@ const IGNORED_KEYS: ReadonlySet<string> = new Set([
   'quorum.cancel_wait_for_all',
 ]);
 
-/** Keys that Corosync reads only at its start, but that a reload can change or delete in cmap. */
-const STARTUP_KEYS: ReadonlySet<string> = new Set([
-  'totem.version',
-  'totem.transport',
-  'totem.cluster_name',
-  'totem.ip_version',
-  'totem.netmtu',
-  'totem.interface.N.bindnetaddr',
-  'totem.interface.N.broadcast',
-  'totem.interface.N.mcastaddr',
-  'totem.interface.N.ttl',
-  'quorum.provider',
-  'quorum.auto_tie_breaker_node',
-  'quorum.expected_votes_tracking',
-  'quorum.last_man_standing_window',
+/** A reload applies these keys to a link that it adds, but not to an existing one. */
+const KEYS_OF_NEW_LINKS: ReadonlySet<string> = new Set([
+  'totem.interface.N.knet_transport',
+  'totem.interface.N.mcastport',
 ]);
+
+/** Whether Corosync reads a key only at its start, although a reload can change it in cmap. */
+const isReadOnlyAtStartup = (kind: string): boolean =>
+  !kind.startsWith('quorum.device.') &&
+  !KEYS_OF_NEW_LINKS.has(kind) &&
+  needsCorosyncRestart(getShortName(kind));
 
 /** Whether a key outside the nodelist is the same in the file and in cmap, or has no effect. */
 function isUnchanged(
@@ -89,7 +84,7 @@ function isUnchanged(
   if (!isCompared || IGNORED_KEYS.has(key)) return true;
   const kind = key.replace(/^totem\.interface\.\d+\./, 'totem.interface.N.');
   const settings =
-    (STARTUP_KEYS.has(kind) && running.startupSettings) || running.settings;
+    (isReadOnlyAtStartup(kind) && running.startupSettings) || running.settings;
   const [wanted, actual] = [file.get(key), settings.get(key)];
   if (wanted === actual) return true;
   const isKnet = running.value.transport === 'knet';

@@ -12,8 +12,9 @@ import type { CheckDefinition } from '../../model/check.ts';
 import { type Node, wrapCommandInSshIfRemote } from '../../model/node.ts';
 import {
   CONFIG_SYNTAX_ERROR_MARKER,
-  KEYS_NEEDING_RESTART,
+  needsCorosyncRestart,
   QDEVICE_CERTS_CHANGED_MARKER,
+  QDEVICE_SETTINGS_CHANGED_MARKER,
   selectUnappliedConfigKeys,
 } from '../../model/pending-changes.ts';
 import { createProblem, type Problem } from '../../model/problem.ts';
@@ -80,6 +81,17 @@ export function* findUnappliedConfigChanges(
         command: chooseReloadStep(state, node, keys),
         ...afterRejection,
       });
+    } else if (pendingChanges.includes(QDEVICE_SETTINGS_CHANGED_MARKER)) {
+      yield createProblem(check, labels, {
+        ...scope,
+        cause:
+          'a reload has changed quorum.device, but corosync-qdevice reads its settings only when it starts',
+        command: wrapCommandInSshIfRemote(
+          node,
+          state.localId,
+          chooseQdeviceStep(state),
+        ),
+      });
     }
   }
 }
@@ -121,7 +133,7 @@ function chooseReloadStep(
   node: Node,
   keys: readonly string[],
 ): string {
-  if (keys.some((key) => KEYS_NEEDING_RESTART.has(key))) {
+  if (keys.some(needsCorosyncRestart)) {
     const show = wrapCommandInSshIfRemote(
       node,
       state.localId,
@@ -144,7 +156,7 @@ function chooseReloadStep(
 
 /**
  * Returns the shell command to suggest when corosync-qdevice has not loaded its new
- * certificates. It advises against a restart while a node is offline, because quorum can then
+ * certificates or settings. It advises against a restart while a node is offline, because quorum can then
  * depend on the vote that a restart interrupts.
  */
 const chooseQdeviceStep = (state: MembershipState): string =>

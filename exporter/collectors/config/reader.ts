@@ -1,58 +1,89 @@
-import { type CorosyncFileAccess, UNKNOWN_FILE } from '../../corosync/client.ts';
-import type {
-  CorosyncConfigState,
-  RunningCmapSettings,
-} from '../../corosync/config.ts';
+import { UNKNOWN_FILE } from '../../corosync/client.ts';
+import type { RunningCmapSettings } from '../../corosync/config.ts';
 import type {
   CorosyncDetailContext,
   CorosyncDetailReader,
+  CorosyncDetails,
 } from '../../corosync/detail-reader.ts';
+import { QDEVICE_SETTINGS_CHANGED_MARKER } from '../../model/pending-changes.ts';
 import { memoizeLast } from '../../util/memoize.ts';
-import type { ObservedFlagsAndSockets } from './applied-settings.ts';
 import { findUnappliedConfigKeys } from './config-drift.ts';
+import { readKeyFileStatus } from './key-file.ts';
+import { QDEVICE_RUN_DIRECTORY, QdeviceSettingsTracker } from './qdevice-settings.ts';
 
 const DRIFT_CHECK_INTERVAL_MS = 60_000;
 
 /** Creates the reader of the changes on disk that would take effect at a restart. */
 export function createConfigDriftReader({
+  session,
   files,
   config,
   getLocalId,
   getVotequorumFlags,
 }: CorosyncDetailContext): CorosyncDetailReader {
+  const qdevice = new QdeviceSettingsTracker();
+  const createdAt = Date.now();
+  let reloadedAt: number | undefined;
+  let discardCount = 0;
+  session.subscribe({
+    onConfigChange({ key }) {
+      if (key === 'config.reload_in_progress') reloadedAt = Date.now();
+    },
+  });
+
   /**
-   * The result is cached until the running configuration or votequorum's flags change, or the
-   * caller passes a new `_interval` to make it expire.
+   * Lists the changes that would take effect when the local node restarts. The result is cached
+   * until the running configuration or votequorum's flags change, or the caller passes a new
+   * `_interval` or `_discardCount` to make it expire.
    */
   const readCached = memoizeLast(
-    (running: RunningCmapSettings, flags: number | undefined, _interval: number) =>
-      readPendingChanges(files, running, { flags, localId: getLocalId() }),
+    async (
+      running: RunningCmapSettings,
+      flags: number | undefined,
+      _interval: number,
+      _discardCount: number,
+    ): Promise<CorosyncDetails> => {
+      const file = await files.readConfigFile();
+      const text = file === UNKNOWN_FILE ? undefined : file;
+      const sockets = running.wasReloaded ? await files.listUdpSockets() : undefined;
+      const qdeviceStartedAt = await files.readChangeTime(QDEVICE_RUN_DIRECTORY);
+      // Corosync before 3.1.0 neither reports the result of a reload, nor reads the key again.
+      const keyReloadedAt =
+        config.value?.reloadFailed === false ? reloadedAt : undefined;
+      return {
+        pendingChanges: [
+          ...findUnappliedConfigKeys(text, running, {
+            flags,
+            localId: getLocalId(),
+            sockets,
+          }),
+          ...(qdevice.isOutdated(qdeviceStartedAt)
+            ? [QDEVICE_SETTINGS_CHANGED_MARKER]
+            : []),
+          ...(await files.findChangedFiles()),
+        ],
+        isConfigFileUnknown: file === UNKNOWN_FILE,
+        keyFile: await readKeyFileStatus(files, running.settings, keyReloadedAt),
+        areQdeviceSettingsUnknown:
+          config.value?.qdevice &&
+          !running.startupSettings &&
+          !(qdeviceStartedAt > createdAt),
+      };
+    },
   );
-  const read = async () => {
-    const interval = Math.floor(performance.now() / DRIFT_CHECK_INTERVAL_MS);
-    return config.running && readCached(config.running, getVotequorumFlags(), interval);
-  };
-  return { reads: [read] };
-}
 
-/**
- * Lists the changes that would take effect when the local node restarts: unapplied keys of
- * corosync.conf, new qdevice certificates, and a next kernel without the DRBD module. The
- * result also says whether corosync.conf could not be located or read.
- */
-async function readPendingChanges(
-  files: CorosyncFileAccess,
-  running: RunningCmapSettings,
-  evidence: Omit<ObservedFlagsAndSockets, 'sockets'>,
-): Promise<Pick<CorosyncConfigState, 'pendingChanges' | 'isConfigFileUnknown'>> {
-  const file = await files.readConfigFile();
-  const sockets = running.wasReloaded ? await files.listUdpSockets() : undefined;
-  const text = file === UNKNOWN_FILE ? undefined : file;
+  async function read(): Promise<CorosyncDetails | undefined> {
+    const { running } = config;
+    if (running === undefined) return undefined;
+    qdevice.observe(running.settings);
+    const interval = Math.floor(performance.now() / DRIFT_CHECK_INTERVAL_MS);
+    return readCached(running, getVotequorumFlags(), interval, discardCount);
+  }
+
   return {
-    pendingChanges: [
-      ...findUnappliedConfigKeys(text, running, { ...evidence, sockets }),
-      ...(await files.findChangedFiles()),
-    ],
-    isConfigFileUnknown: file === UNKNOWN_FILE,
+    reads: [read],
+    discardCache() {
+      discardCount += 1;
+    },
   };
 }

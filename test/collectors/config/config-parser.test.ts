@@ -75,7 +75,7 @@ test('any text gives a short list of names', () => {
     expect(findUnappliedConfigKeys(parts.join('\n'), running)).not.toContain('');
   });
   fc.assert(property, { seed: 64, numRuns: scaleRuns(500) });
-  const many = Array.from({ length: 1000 }, (_, i) => `key${i}: 1`);
+  const many = Array.from({ length: 1000 }, (_, i) => `exec_${i}: 1`);
   const drift = findDrift(section('totem', ...many, 'netmtu: 1400'), {});
   expect([drift.length, drift[0]]).toEqual([32, 'netmtu']);
 });
