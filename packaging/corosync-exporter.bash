@@ -37,7 +37,7 @@ _corosync_exporter() {
     status) flags='--all --json --config.file --demo --help' ;;
     history) flags='--since --json --config.file --demo --help' ;;
     check) flags='--now --json --config.file --demo --help' ;;
-    may-reboot) flags='--dry-run --release --force --json --config.file --demo --help' ;;
+    may-reboot) flags='--dry-run --accept-unknown --release --force --json --config.file --demo --help' ;;
     doctor) flags='--config.file --demo --help' ;;
   esac
 

@@ -65,17 +65,33 @@ export const commandHandlers: Readonly<Record<CommandLine['action'], Action>> = 
 
 async function obtainRebootAnswer(
   config: ExporterConfig,
-  { demo, node, dryRun, release, force }: CommandLine,
+  { demo, node, dryRun, release, force, acceptsUnknown }: CommandLine,
 ): Promise<RebootAnswer> {
   const directory = await findControlSocketDirectory(config, demo);
   if (directory === undefined) {
     const { createOneShotMonitor } = await import('./create-monitor.ts');
     const { reboots } = await createOneShotMonitor(config, demo);
-    return release ? reboots.release(node, force) : reboots.decide({ node, dryRun });
+    return release
+      ? reboots.release(node, force)
+      : reboots.decide({ node, dryRun, acceptsUnknown });
   }
   const isMetricsOnly = config['metrics-only'];
   if (release) return requestRelease(directory, node, force, isMetricsOnly);
   const { askCephIfLocalDaemonsCanStop } = await import('../reboot/ceph/query.ts');
-  const ceph = demo ? undefined : await askCephIfLocalDaemonsCanStop();
-  return requestReboot(directory, { node, dryRun, ceph }, isMetricsOnly);
+  const { testCorosyncFiles } = await import('../reboot/corosync-test.ts');
+  const { askUntilDecided } = await import('./may-reboot/progress.ts');
+  // Each request needs current findings.
+  return askUntilDecided(async () => {
+    const [ceph, corosyncTest] = demo
+      ? []
+      : await Promise.all([askCephIfLocalDaemonsCanStop(), testCorosyncFiles()]);
+    const request = {
+      node,
+      dryRun,
+      ceph,
+      corosyncTest,
+      acceptsUnknown: acceptsUnknown || undefined,
+    };
+    return requestReboot(directory, request, isMetricsOnly);
+  });
 }

@@ -44,6 +44,8 @@ export interface CommandLine {
   readonly now: boolean;
   /** `--dry-run`: `may-reboot` does not acquire the lock. */
   readonly dryRun: boolean;
+  /** `--accept-unknown`: `may-reboot` approves a reboot that is not proven to be safe. */
+  readonly acceptsUnknown: boolean;
   /** `--release`: `may-reboot` releases the lock. */
   readonly release: boolean;
   /** `--force`: release the lock even if its holder is offline. */
@@ -78,6 +80,7 @@ export function parseCommandLine(args: readonly string[]): CommandLine {
     sinceMs: typeof values.since === 'string' ? parseSinceMs(values.since) : undefined,
     now: values.now === true,
     dryRun: values['dry-run'] === true,
+    acceptsUnknown: values['accept-unknown'] === true,
     release: values.release === true,
     force: values.force === true,
     json: values.json === true,
@@ -123,10 +126,11 @@ function validateCommandFlags(command: CommandName, values: FlagValues): void {
   }
   if (values.force && !values.release)
     throw new ConfigError(`--force needs --release. ${referToHelp(command)}`);
-  if (values.release && values['dry-run'])
-    throw new ConfigError(
-      `--release cannot be combined with --dry-run. ${referToHelp(command)}`,
-    );
+  for (const flag of ['dry-run', 'accept-unknown'])
+    if (values.release && values[flag])
+      throw new ConfigError(
+        `--release cannot be combined with --${flag}. ${referToHelp(command)}`,
+      );
 }
 
 function parseSinceMs(text: string): number {

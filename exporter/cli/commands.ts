@@ -203,10 +203,15 @@ export const COMMANDS: Readonly<Record<CommandName, CommandDefinition>> = {
     summary: 'Decide whether a node may reboot, and acquire the reboot lock',
     description: [
       'Decides whether this node, or NODE, can reboot without an outage. An approval acquires the cluster-wide reboot lock: other nodes are refused until the node has rebooted, or for ten minutes. The command does not reboot the node.',
+      'It approves only what is proven to be safe, and lists every service that moves, restarts or is down. While a simulation runs, it waits for up to five minutes, and shows the progress on stderr.',
     ],
     acceptsNode: true,
     flags: [
       { name: 'dry-run', help: 'Run the checks, but do not acquire the lock' },
+      {
+        name: 'accept-unknown',
+        help: 'Approve a reboot that is not proven to be safe, unless it is known to do harm',
+      },
       { name: 'release', help: 'Release the lock instead' },
       {
         name: 'force',

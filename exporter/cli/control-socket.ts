@@ -3,12 +3,18 @@ import { rm } from 'node:fs/promises';
 import { connect, createServer } from 'node:net';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
+import {
+  decodeCommandInput,
+  encodeCommandInput,
+} from '../formats/reboot-command-input.ts';
 import type { HistoryJsonV1 } from '../http/api/history-v1.ts';
 import type { StatusJsonV1 } from '../http/api/status-v1.ts';
-import { type CephOkToStopResult, isCephOkToStopResult } from '../model/ceph.ts';
-import type { LockReleaseResult, RebootAnswer } from '../model/reboot.ts';
+import type {
+  LockReleaseResult,
+  RebootAnswer,
+  RebootCommandInput,
+} from '../model/reboot.ts';
 import { log } from '../util/log.ts';
-import { parseJsonObject } from '../util/validate.ts';
 import type { NagiosCheckResult } from './check/check.ts';
 import type { CheckJsonV1 } from './check/json-v1.ts';
 
@@ -20,8 +26,8 @@ export interface ControlSocketHandlers {
   'check-now'(node?: string): Promise<NagiosCheckResult>;
   'check-json'(node?: string): Promise<CheckJsonV1>;
   'check-now-json'(node?: string): Promise<CheckJsonV1>;
-  'may-reboot'(node?: string, ceph?: CephOkToStopResult): Promise<RebootAnswer>;
-  'reboot-check'(node?: string, ceph?: CephOkToStopResult): Promise<RebootAnswer>;
+  'may-reboot'(node?: string, input?: RebootCommandInput): Promise<RebootAnswer>;
+  'reboot-check'(node?: string, input?: RebootCommandInput): Promise<RebootAnswer>;
   'release-lock'(node?: string): Promise<LockReleaseResult>;
   'force-release-lock'(node?: string): Promise<LockReleaseResult>;
 }
@@ -29,10 +35,7 @@ export interface ControlSocketHandlers {
 /** The exporter has closed the connection without a reply, as it does for an unknown request. */
 class EmptyReplyError extends Error {}
 
-/**
- * How long a command waits for a reply on the control socket by default. It must cover
- * `may-reboot`, for which the exporter reads the cluster twice and waits for the other nodes.
- */
+/** How long a command waits for a reply on the control socket by default. */
 const DEFAULT_TIMEOUT_MS = 12_000;
 
 /** Returns the path of the control socket, through which commands reach the exporter. */
@@ -42,9 +45,8 @@ export const getControlSocketPath = (stateDirectory: string): string =>
 /**
  * Listens on the Unix socket for local commands, which need no password or certificate. A
  * request is a handler's name and optionally a second line with its argument, such as a node
- * name. The reply is JSON. A reboot request can append a tab and Ceph's answer as JSON to the
- * handler's name. An older exporter without Ceph support then does not recognize the name, so
- * it cannot approve a reboot that Ceph has refused.
+ * name. The reply is JSON. A reboot request can append the command's own
+ * findings to the handler's name, separated by tabs.
  */
 export async function serveControlSocket(
   stateDirectory: string,
@@ -56,14 +58,12 @@ export async function serveControlSocket(
     socket.on('error', () => {});
     socket.once('data', async (request) => {
       const [firstLine = '', argument] = `${request}`.split('\n');
-      const [command = '', cephJson = ''] = firstLine.split('\t');
-      const parsed = parseJsonObject(cephJson);
-      const ceph = isCephOkToStopResult(parsed) ? parsed : undefined;
+      const [command = '', ...fields] = firstLine.split('\t');
       if (!Object.hasOwn(handlers, command)) return void socket.end();
       try {
         const reply = await handlers[command as keyof ControlSocketHandlers](
           argument,
-          ceph,
+          decodeCommandInput(fields),
         );
         socket.end(JSON.stringify(reply));
       } catch (error) {
@@ -93,13 +93,13 @@ export async function sendControlRequest<Command extends keyof ControlSocketHand
   argument?: string,
   {
     timeoutMs = DEFAULT_TIMEOUT_MS,
-    ceph,
-  }: { timeoutMs?: number | undefined; ceph?: CephOkToStopResult | undefined } = {},
+    input = {},
+  }: { timeoutMs?: number | undefined; input?: RebootCommandInput } = {},
 ): Promise<Awaited<ReturnType<ControlSocketHandlers[Command]>>> {
   const socket = connect(getControlSocketPath(stateDirectory));
   socket.setTimeout(timeoutMs, () => socket.destroy(new Error('timeout')));
   await once(socket, 'connect');
-  const firstLine = ceph ? `${command}\t${JSON.stringify(ceph)}` : command;
+  const firstLine = [command, ...encodeCommandInput(input)].join('\t');
   socket.write(argument === undefined ? firstLine : `${firstLine}\n${argument}`);
   const reply = await text(socket);
   if (reply === '') throw new EmptyReplyError();

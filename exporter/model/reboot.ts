@@ -124,9 +124,22 @@ export interface RebootRequest {
    * from the CLI, through the exporter's control socket.
    */
   readonly ceph?: CephOkToStopResult | undefined;
+  /** The result of `corosync -t` on the local node. It too is accepted only from the CLI. */
+  readonly corosyncTest?: CorosyncTestResult | undefined;
   /** `--accept-unknown`. It too is accepted only from the CLI. */
   readonly acceptsUnknown?: boolean | undefined;
 }
+
+/** Whether Corosync would start with its configuration and key files. */
+export type CorosyncTestResult =
+  | { readonly outcome: 'accepted' | 'timeout' }
+  | { readonly outcome: 'rejected'; readonly message: string };
+
+/** What only the command can add to a `RebootRequest`, through the control socket. */
+export type RebootCommandInput = Pick<
+  RebootRequest,
+  'ceph' | 'corosyncTest' | 'acceptsUnknown'
+>;
 
 /** The answer to a `RebootRequest`. It is also the body of /api/v1/may-reboot. */
 export interface RebootAnswer extends RebootAnnouncement {

@@ -11,6 +11,7 @@ import {
 } from './missing-data.ts';
 import { participationBlocker, unprovenPeerBlocker } from './participation.ts';
 import type { ExporterRebootBlocker, ExporterRebootQuestion } from './question.ts';
+import { changedFilesBlocker, corosyncTestBlocker } from './rejoin.ts';
 import { unknownChecksBlocker } from './unknown-checks.ts';
 import { unknownNodeBlocker } from './unknown-node.ts';
 import { combineVerdicts } from './verdicts.ts';
@@ -30,14 +31,6 @@ const pinnedServicesBlocker: ExporterRebootBlocker = {
   }),
 };
 
-const configFileBlocker: ExporterRebootBlocker = {
-  subject: 'corosync.conf',
-  judge: ({ isConfigFileUnknown }) => ({
-    kind: 'safe',
-    notChecked: isConfigFileUnknown ? ['unapplied changes in corosync.conf'] : [],
-  }),
-};
-
 /** All blockers. Among equally important refusals, the answer gives the first. */
 export const rebootBlockers: readonly ExporterRebootBlocker[] = [
   incompleteReadBlocker,
@@ -46,7 +39,8 @@ export const rebootBlockers: readonly ExporterRebootBlocker[] = [
   failingChecksBlocker,
   ...collectors.flatMap(({ reboot }) => reboot?.blockers ?? []),
   pinnedServicesBlocker,
-  configFileBlocker,
+  corosyncTestBlocker,
+  changedFilesBlocker,
   participationBlocker,
   unprovenPeerBlocker,
   failedRefreshBlocker,

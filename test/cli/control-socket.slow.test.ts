@@ -67,7 +67,7 @@ describe('may-reboot', () => {
 
   test('escapes control characters, and prints a refusal in one line', async () => {
     expect(await getOutput(false, 'a\u001b[2J\r\nha-manager b')).toBe(
-      'a\\u001b[2J\\u000d\\u000aha-manager b\n',
+      'a\\u001b[2J\\u000d\\u000aha-manager b\nWaiting may help.\n',
     );
   });
 
@@ -90,15 +90,21 @@ describe('may-reboot', () => {
     },
   );
 
-  test("passes Ceph's answer to the exporter, unless it is malformed", async () => {
+  test("passes the command's findings to the exporter, unless they are malformed", async () => {
     const mayReboot = vi.fn(async () => ({ yes: true, reason: '' }));
     const directory = await serve({ 'may-reboot': mayReboot });
-    const ceph = { daemons: ['osd.0'], refusal: 'a\tb\nc' };
-    await sendControlRequest(directory, 'may-reboot', undefined, { ceph });
-    await sendControlRequest(directory, 'may-reboot', 'node2', { ceph: {} as never });
+    const input = {
+      ceph: { daemons: ['osd.0'], refusal: 'a\tb\nc' },
+      corosyncTest: { outcome: 'rejected', message: 'a\tb' },
+      acceptsUnknown: true,
+    } as const;
+    await sendControlRequest(directory, 'may-reboot', undefined, { input });
+    await sendControlRequest(directory, 'may-reboot', 'node2', {
+      input: { ceph: {}, corosyncTest: {}, acceptsUnknown: 'no' } as never,
+    });
     expect(mayReboot.mock.calls).toEqual([
-      [undefined, ceph],
-      ['node2', undefined],
+      [undefined, input],
+      ['node2', { acceptsUnknown: false }],
     ]);
   });
 

@@ -9,6 +9,7 @@ const STOP_COMMAND = 'ha-manager set vm:101 --state stopped   # stops the guest'
 test.each([
   'test/contracts/released-playbooks/0.5.0.yml',
   'test/contracts/released-playbooks/0.6.0.yml',
+  // It is also the playbook of 0.7.0.
   'config/update-cluster.yml',
 ])('%s takes the lock, and runs only the stop commands of an approval', (path) => {
   const plays: { tasks: { command?: string; loop?: string }[] }[] = parse(
@@ -28,6 +29,9 @@ test.each([
     reason: `node1 may reboot. vm:101 will be down until it returns.\n${STOP_COMMAND}`,
     lockExpiresAt: '2026-12-26T10:52:07.412Z',
     unmanagedGuests: 2,
+    services: [{ name: 'ha-manager', effect: 'moves', node: '\nha-manager' }],
+    assumptions: ['ha-manager'],
+    unproven: ['ha-manager'],
     notChecked: ['ha-manager', 'a name with\nha-manager in it'],
   }).split('\n');
   expect(lines).toContain('2 guests outside HA will stop if the node reboots.');

@@ -15,26 +15,36 @@ import {
 } from '../control-socket.ts';
 import { escapeControlCharacters } from '../terminal.ts';
 
+/** Before it replies, the exporter can refresh its collectors, and wait for the other nodes. */
+const REBOOT_TIMEOUT_MS = 20_000;
+
 /**
  * Asks the running exporter whether a node may reboot. Only that process is connected to
  * the other nodes, so the reboot is refused if it cannot be reached.
  */
 export async function requestReboot(
   stateDirectory: string,
-  { node, dryRun, ceph }: RebootRequest,
+  { node, dryRun, ...input }: RebootRequest,
   isMetricsOnly = false,
 ): Promise<RebootAnswer> {
   // A dry run is not an option of `may-reboot`, which version 0.6.0 would answer with a lock.
   const command = dryRun ? 'reboot-check' : 'may-reboot';
   try {
-    const answer = await sendControlRequest(stateDirectory, command, node, { ceph });
+    const answer = await sendControlRequest(stateDirectory, command, node, {
+      input,
+      timeoutMs: REBOOT_TIMEOUT_MS,
+    });
     // Version 0.6.0 does not say whether a refusal is permanent.
     return answer.yes ? answer : { ...answer, permanent: answer.permanent === true };
   } catch (error) {
     const action = dryRun ? 'check the reboot' : 'acquire the reboot lock';
     const failure = explainControlSocketFailure(stateDirectory, error, isMetricsOnly);
     return {
-      ...describeFailure(action, failure),
+      yes: false,
+      verdict: 'harmful',
+      code: 'ExporterUnreachable',
+      reason: `Cannot ${action}: ${failure.cause}.`,
+      nextStep: failure.command,
       permanent:
         failure === METRICS_ONLY_FAILURE ||
         (error as NodeJS.ErrnoException).code === 'EACCES',
@@ -74,7 +84,7 @@ export function formatRebootAnswer(answer: RebootAnswer): string {
 }
 
 function* listNotes(answer: RebootAnswer): Iterable<string> {
-  const { yes, permanent, nextStep, procedure = [], lockExpiresAt } = answer;
+  const { yes, verdict, permanent, nextStep, procedure = [], lockExpiresAt } = answer;
   const {
     services = [],
     assumptions = [],
@@ -90,6 +100,8 @@ function* listNotes(answer: RebootAnswer): Iterable<string> {
   if (unmanagedGuests !== undefined)
     yield `${unmanagedGuests} ${pluralize('guest', unmanagedGuests)} outside HA will stop if the node reboots.`;
   if (unproven !== undefined) yield `Not proven: ${unproven.join('; ')}.`;
+  if (verdict === 'unknown' && permanent)
+    yield 'To reboot without that proof, add --accept-unknown.';
   if (assumptions.length > 0) yield `Assumed: ${assumptions.join('; ')}.`;
   if (lockExpiresAt !== undefined)
     yield `The reboot lock expires at ${lockExpiresAt.slice(11, 19)} UTC. To reboot later than that, ask again.`;

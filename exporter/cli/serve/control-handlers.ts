@@ -19,8 +19,8 @@ export function createControlSocketHandlers(
     'check-json': async (node) => buildCheckJsonV1(await monitor.read(), node),
     'check-now-json': async (node) =>
       buildCheckJsonV1(await monitor.read(), node, true),
-    'may-reboot': (node, ceph) => reboots.decide({ node, ceph }),
-    'reboot-check': (node, ceph) => reboots.decide({ node, ceph, dryRun: true }),
+    'may-reboot': (node, input) => reboots.decide({ ...input, node }),
+    'reboot-check': (node, input) => reboots.decide({ ...input, node, dryRun: true }),
     'release-lock': (node) => reboots.release(node, false),
     'force-release-lock': (node) => reboots.release(node, true),
   };

@@ -20,6 +20,11 @@ const intendedChanges: readonly IntendedChange[] = [
     scenario: /./,
     path: /^metrics\.corosync_exporter_collector_success\{collector="(health|history)"\}$/,
   },
+  {
+    reason: 'An answer over HTTP lists the files of Corosync that it could not check',
+    scenario: /^lock\//,
+    path: /^responses\[\d+\]\.body\.notChecked\[[45]\]$/,
+  },
 ];
 
 /** Whether a difference from the release at this path is intended. */

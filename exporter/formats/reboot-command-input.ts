@@ -1,0 +1,36 @@
+// What may-reboot adds to its request on the control socket: Ceph's answer, and then the rest,
+// each as JSON. Version 0.7.0 ignores the second field. Version 0.6.0 does not recognize a
+// request with either, so it cannot approve a reboot that Ceph has refused.
+
+import { isCephOkToStopResult } from '../model/ceph.ts';
+import type { CorosyncTestResult, RebootCommandInput } from '../model/reboot.ts';
+import { parseJsonObject } from '../util/validate.ts';
+
+/** Returns the fields that follow the name of the request. */
+export function encodeCommandInput({
+  ceph,
+  ...rest
+}: RebootCommandInput): readonly string[] {
+  const fields = [JSON.stringify(ceph ?? {}), JSON.stringify(rest)];
+  return fields.every((field) => field === '{}') ? [] : fields;
+}
+
+/** Validates the fields that follow the name of a request. A malformed one is omitted. */
+export function decodeCommandInput([
+  cephJson = '',
+  restJson = '',
+]: readonly string[]): RebootCommandInput {
+  const ceph = parseJsonObject(cephJson);
+  const { corosyncTest, acceptsUnknown } = parseJsonObject(restJson);
+  return {
+    ceph: isCephOkToStopResult(ceph) ? ceph : undefined,
+    corosyncTest: decodeCorosyncTest(corosyncTest),
+    acceptsUnknown: acceptsUnknown === true,
+  };
+}
+
+function decodeCorosyncTest(value: unknown): CorosyncTestResult | undefined {
+  const { outcome, message } = Object(value);
+  if (outcome === 'rejected') return { outcome, message: String(message) };
+  return outcome === 'accepted' || outcome === 'timeout' ? { outcome } : undefined;
+}

@@ -1,0 +1,65 @@
+import { SAFE } from '../model/reboot.ts';
+import { sh } from '../util/shell.ts';
+import type { ExporterRebootBlocker } from './question.ts';
+
+/** Refuses the reboot of the local node if Corosync would not start there afterwards. */
+export const corosyncTestBlocker: ExporterRebootBlocker = {
+  subject: 'whether Corosync would start',
+  judge({ localId, members }, { node: { id, name }, corosyncTest }) {
+    if (id !== localId && id !== undefined && members?.includes(id)) return SAFE;
+    if (id !== localId || corosyncTest === undefined)
+      return {
+        kind: 'safe',
+        notChecked: [
+          `whether Corosync accepts its files on ${name} (only may-reboot as root on that node runs corosync -t)`,
+        ],
+      };
+    switch (corosyncTest.outcome) {
+      case 'accepted':
+        return SAFE;
+      case 'rejected':
+        return {
+          kind: 'harmful',
+          code: 'CorosyncWouldNotStart',
+          reason: `Do not reboot ${name}. Corosync would not start again (corosync -t: ${corosyncTest.message}).`,
+          permanent: true,
+          nextStep: 'Correct the file until corosync -t accepts it.',
+        };
+      case 'timeout':
+        return {
+          kind: 'unknown',
+          code: 'CorosyncTestTimeout',
+          reason: `It is unknown whether Corosync would start again on ${name}, because corosync -t did not finish.`,
+          permanent: false,
+          nextStep:
+            'Run corosync -t. If it hangs, check whether the names in corosync.conf resolve.',
+          unproven: [`whether Corosync would start on ${name}`],
+        };
+    }
+  },
+};
+
+/** Refuses the reboot of the local node if it could return with another key than the others. */
+export const changedFilesBlocker: ExporterRebootBlocker = {
+  subject: 'the files that Corosync would read',
+  judge(state, { node: { id, name } }) {
+    const { localId, keyFile, isConfigFileUnknown, areQdeviceSettingsUnknown } = state;
+    if (id !== localId) return SAFE;
+    const notChecked = [
+      isConfigFileUnknown && 'unapplied changes in corosync.conf',
+      keyFile && keyFile.hasChanged === undefined && "changes of Corosync's key file",
+      areQdeviceSettingsUnknown &&
+        'whether corosync-qdevice has read its current settings',
+    ].filter((topic) => typeof topic === 'string');
+    if (!keyFile?.hasChanged) return { kind: 'safe', notChecked };
+    return {
+      kind: 'unknown',
+      code: 'KeyFileChanged',
+      reason: `Do not reboot ${name}. ${keyFile.path} has changed since Corosync read it. With another key than the other nodes, ${name} could not rejoin.`,
+      permanent: true,
+      nextStep: `Compare ${sh`sha256sum ${keyFile.path}`} on all nodes. If it differs, restore the key. Once it is the same, Corosync 3.1.0 and later loads it with: corosync-cfgtool -R`,
+      unproven: [`whether ${name} has the key that the cluster uses`],
+      notChecked,
+    };
+  },
+};

@@ -1,0 +1,249 @@
+import { readdirSync, readFileSync } from 'node:fs';
+import { expect, test } from 'vitest';
+import { formatRebootAnswer } from '../../exporter/cli/may-reboot/command.ts';
+import { collectors } from '../../exporter/collectors/index.ts';
+import * as exporterChecks from '../../exporter/health/checks.ts';
+import type { ClusterState } from '../../exporter/health/state.ts';
+import { listCheckDefinitionsInModule } from '../../exporter/model/check.ts';
+import { createProblem } from '../../exporter/model/problem.ts';
+import type { RebootRefusal } from '../../exporter/model/reboot.ts';
+import { buildRebootAnswer } from '../../exporter/reboot/answer.ts';
+import { rebootBlockers } from '../../exporter/reboot/blockers.ts';
+import { failingChecksBlocker } from '../../exporter/reboot/failing-checks.ts';
+import type { RebootCircumstances } from '../../exporter/reboot/question.ts';
+import { buildRebootQuestion, decideReboot } from '../support/reboot.ts';
+import { buildCluster, buildPacemaker, buildPacemakerNode } from '../support/states.ts';
+
+/** How a situation differs from a healthy cluster in which node1 asks about itself. */
+interface Situation extends Partial<RebootCircumstances> {
+  readonly cluster?: Parameters<typeof buildCluster>[0];
+  readonly node?: string;
+}
+
+const listCephDaemons = () => [{ type: 'osd', id: '0' }] as const;
+const ceph = { daemons: ['osd.0'] };
+const withPeerReport = (report?: { quorate: true }) => ({
+  peerReports: report ? { 2: report } : {},
+});
+const remoteNode = buildPacemakerNode(4, { id: undefined, name: 'remote' });
+
+/** For each code: its kind, whether waiting helps, and a situation that causes it. */
+const cases: Readonly<
+  Record<string, readonly [string, 'waits' | 'permanent', Situation]>
+> = {
+  HealthChecksFailed: [
+    'unknown',
+    'waits',
+    { cluster: { collectorErrors: { health: 'bug' } } },
+  ],
+  CpgGroupsUnknown: ['unknown', 'waits', { cluster: { groups: undefined } }],
+  UnknownNode: ['harmful', 'permanent', { node: 'node9' }],
+  RemoteNode: [
+    'harmful',
+    'permanent',
+    {
+      node: 'remote',
+      cluster: { pacemaker: buildPacemaker([], { nodes: [remoteNode] }) },
+    },
+  ],
+  CollectorDisabled: [
+    'unknown',
+    'permanent',
+    {
+      cluster: {
+        drbd: 'unwatched',
+        settings: { overrides: [], disabledCollectors: ['drbd'] },
+      },
+    },
+  ],
+  CorosyncNodeMissing: ['harmful', 'waits', { cluster: { nodes: 5, absent: [3] } }],
+  CorosyncOneVoteFromQuorumLoss: ['harmful', 'permanent', { cluster: { nodes: 2 } }],
+  CorosyncWouldNotStart: [
+    'harmful',
+    'permanent',
+    { corosyncTest: { outcome: 'rejected', message: 'parse error' } },
+  ],
+  CorosyncTestTimeout: ['unknown', 'waits', { corosyncTest: { outcome: 'timeout' } }],
+  KeyFileChanged: [
+    'unknown',
+    'permanent',
+    { cluster: { keyFile: { path: '/key', hasChanged: true } } },
+  ],
+  LockUnavailable: ['harmful', 'permanent', { joinsGroups: false }],
+  PeerCannotProve: [
+    'unknown',
+    'permanent',
+    {
+      node: 'node2',
+      cluster: { pacemaker: buildPacemaker([]), ...withPeerReport({ quorate: true }) },
+    },
+  ],
+  RefreshFailed: ['unknown', 'waits', { refreshFailures: ['No reply.'] }],
+  CephDaemonsUnknown: [
+    'unknown',
+    'waits',
+    { listCephDaemons: () => expect.fail('EIO') },
+  ],
+  CephNotAsked: ['unknown', 'permanent', { listCephDaemons }],
+  CephRefused: [
+    'harmful',
+    'waits',
+    { listCephDaemons, ceph: { ...ceph, refusal: 'Busy.' } },
+  ],
+  CephNoAnswer: [
+    'unknown',
+    'permanent',
+    {
+      listCephDaemons,
+      ceph: { ...ceph, refusal: 'No key.', isUnknown: true, isPermanent: true },
+    },
+  ],
+  CephDaemonStarted: ['unknown', 'waits', { listCephDaemons, ceph: { daemons: [] } }],
+  CephNodeOffline: [
+    'unknown',
+    'waits',
+    { listCephDaemons, node: 'node2', cluster: { absent: [2] } },
+  ],
+  CephExporterSilent: [
+    'unknown',
+    'waits',
+    { listCephDaemons, node: 'node2', cluster: withPeerReport() },
+  ],
+  CephExporterTooOld: [
+    'unknown',
+    'permanent',
+    { listCephDaemons, node: 'node2', cluster: withPeerReport({ quorate: true }) },
+  ],
+  ChecksUnknown: ['unknown', 'waits', { cluster: { links: undefined } }],
+};
+
+/** The situations for the blockers of the collectors, whose own tests cover their codes. */
+const componentSituations: readonly Situation[] = [
+  { cluster: { pacemaker: buildPacemaker([], { isSimulationPending: true }) } },
+];
+/** The subjects of the blockers that only announce. */
+const NEVER_REFUSING = ['the guests of Proxmox VE', 'the pinned services'];
+
+const buildState = ({ cluster }: Situation): ClusterState =>
+  buildCluster({ groups: [], ...cluster });
+
+function listRefusals(
+  situation: Situation,
+  blockers = rebootBlockers,
+): RebootRefusal[] {
+  const { cluster, node, ...circumstances } = situation;
+  const state = buildState(situation);
+  const question = buildRebootQuestion(state, node, circumstances);
+  return blockers
+    .map((blocker) => blocker.judge(state, question))
+    .filter((verdict) => verdict.kind !== 'safe');
+}
+
+function expectGuidance(refusal: RebootRefusal): void {
+  const lines = formatRebootAnswer(buildRebootAnswer('node1', refusal)).split('\n');
+  expect(lines[1], refusal.code).toBe(
+    refusal.permanent ? 'Waiting will not help.' : 'Waiting may help.',
+  );
+  expect(lines[2], refusal.code).toMatch(/^Next step: \S/);
+  expect(lines.join(), refusal.code).not.toMatch(/undefined|\{\w+\}/);
+  if (refusal.kind === 'unknown')
+    expect(refusal.unproven, refusal.code).not.toEqual([]);
+}
+
+test.each(rebootBlockers)(
+  'the blocker for $subject says whether waiting helps, and gives a way out',
+  (blocker) => {
+    const refusals = [
+      ...Object.values(cases).map(([, , each]) => each),
+      ...componentSituations,
+    ].flatMap((situation) => listRefusals(situation, [blocker]));
+    expect(refusals.length === 0).toBe(NEVER_REFUSING.includes(blocker.subject));
+    for (const refusal of refusals) expectGuidance(refusal);
+  },
+);
+
+test.each(Object.entries(cases))(
+  '%s has the expected kind, and only unknown can be accepted',
+  (code, [kind, waiting, situation]) => {
+    expect(listRefusals(situation)).toContainEqual(
+      expect.objectContaining({ code, kind, permanent: waiting === 'permanent' }),
+    );
+    const refusal = listRefusals(situation).find(
+      (each) => each.code === code,
+    ) as RebootRefusal;
+    expect(buildRebootAnswer('node1', refusal).yes).toBe(false);
+    expect(buildRebootAnswer('node1', refusal, true).yes).toBe(kind === 'unknown');
+  },
+);
+
+test('every code of a blocker has a case', () => {
+  const codes = readdirSync('exporter/reboot', { recursive: true, encoding: 'utf8' })
+    .filter((name) => name.endsWith('.ts') && !name.startsWith('lock/'))
+    .flatMap((name) => [
+      ...readFileSync(`exporter/reboot/${name}`, 'utf8').matchAll(/code: '(\w+)'/g),
+    ])
+    .map(([, code]) => String(code));
+  expect(codes.filter((code) => !(code in cases))).toEqual(['BlockerFailed']);
+});
+
+test('a blocker that throws leaves the reboot unknown', () => {
+  const state = { ...buildState({}), peerReports: undefined as never };
+  expect(decideReboot(state)).toMatchObject({
+    yes: false,
+    verdict: 'unknown',
+    code: 'BlockerFailed',
+  });
+});
+
+test('every health check that can block a reboot says whether waiting helps, and gives a way out', () => {
+  const blocking = [
+    ...collectors.flatMap(({ checks }) => checks),
+    ...listCheckDefinitionsInModule(exporterChecks),
+  ].filter((check) => check.blocksRebootOf ?? check.rebootRefusal);
+  expect(blocking.length).toBeGreaterThan(50);
+  const healthy = buildState({});
+  for (const check of blocking) {
+    const labels = Object.fromEntries(check.labels.map((name) => [name, 'x']));
+    const problem = createProblem(check, labels, {
+      command: 'true',
+      blocksRebootOf: 'all',
+    });
+    const state = { ...healthy, problems: [problem] };
+    const verdict = failingChecksBlocker.judge(state, buildRebootQuestion(state));
+    expect(verdict.kind, check.id).toBe(check.rebootRefusal?.kind);
+    expectGuidance(verdict as RebootRefusal);
+  }
+});
+
+test('the only node with votes is not advised to lower the expected votes', () => {
+  const { permanent, procedure } = decideReboot(buildCluster({ nodes: 1 }));
+  expect(permanent).toBe(true);
+  expect(procedure?.join()).toMatch(/has all votes/);
+  expect(procedure?.join()).not.toMatch(/(expected|-e) 0/);
+});
+
+test.each<[string, Situation['cluster']]>([
+  ['the links', { links: undefined }],
+  ['the votes', { votes: undefined, quorum: undefined }],
+  ['the files', { pendingChanges: undefined }],
+])('a reboot is unknown while %s are missing', (_, cluster) => {
+  expect(decideReboot(buildState({ cluster }))).toMatchObject({
+    yes: false,
+    verdict: 'unknown',
+  });
+});
+
+test('data that a healthy cluster never has does not block a reboot', () => {
+  const configuration = buildState({}).configuration;
+  for (const cluster of [
+    // Corosync 2 has no knet.
+    {
+      links: undefined,
+      configuration: configuration && { ...configuration, transport: 'udp' },
+    },
+    { votes: undefined, quorum: undefined, quorumTransitions: undefined },
+    { isConfigFileUnknown: true },
+    withPeerReport(),
+  ])
+    expect(decideReboot(buildState({ cluster })).reason).toBe('node1 may reboot.');
+});
