@@ -45,6 +45,8 @@ export const unprovenPeerBlocker: ExporterRebootBlocker = {
       id === undefined || id === state.localId ? undefined : state.peerReports[id];
     // An older exporter that asks about its own node decides as its release always has.
     if (report === undefined || report.provesReboots || isForPeer) return SAFE;
+    // The peers of the demo send the reports of an older release.
+    if (state.simulated) return SAFE;
     const component = collectors.find(
       (each) =>
         each.reboot?.isProvenByTarget && getReading(state, each.name)?.isInstalled,
