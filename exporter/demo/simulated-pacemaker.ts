@@ -27,11 +27,18 @@ export function simulatePacemakerStatusFiles(
 <nodes>${renderNodes(online)}</nodes><resources>${renderResources(online)}</resources>${renderHistory(failureTimeMs)}<bans>${isBanned ? BANS_XML : ''}</bans>
 </pacemaker-result>`,
       configuration: '',
-      reasons: '',
+      reasons: renderRebootProof(isBanned),
       losses: isBanned ? FAILOVER_BLOCKERS_XML : '',
     };
     return { text: `${texts[name]}<!-- ${online.join()} ${isBanned} -->`, ageMs: 0 };
   };
+}
+
+function renderRebootProof(isBanned: boolean): string {
+  const findings = ['vip', 'nginx'].map((id) =>
+    isBanned ? `<stops resource="${id}"/>` : `<moves resource="${id}" to="node2"/>`,
+  );
+  return `<proof node="node1" state="complete">${findings.join('')}</proof>`;
 }
 
 const renderNodes = (online: readonly number[]): string =>

@@ -97,7 +97,10 @@ export const SERVICE_EFFECTS = ['down', 'restarts', 'moves'] as const;
 export interface InterruptedService {
   readonly name: string;
   readonly effect: (typeof SERVICE_EFFECTS)[number];
-  /** The node to which it moves, or on which it restarts, if that is known. */
+  /**
+   * The node to which it moves, or on which it restarts, if that is known. With `down`, only
+   * the instance on this node is down.
+   */
   readonly node?: string | undefined;
   /** The command that the operator must run before the reboot. */
   readonly stopCommand?: string | undefined;

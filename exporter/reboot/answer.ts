@@ -59,7 +59,7 @@ function describeApproval(
 ): string {
   const names = services
     .filter(({ effect }) => effect === 'down')
-    .map(({ name }) => name);
+    .map(({ name, node }) => (node === undefined ? name : `${name} on ${node}`));
   const outage =
     names.length > 0 ? ` ${formatList(names)} will be down until it returns.` : '';
   const commands = services.flatMap(({ stopCommand }) => stopCommand ?? []);

@@ -100,7 +100,10 @@ class MainLoop:
         report = self.crm_mon.read_report() if readable else None
         if report is None:
             return
-        if self.status.update(report, discard_provisional=self.refresh.client is not None):
+        is_requested = self.refresh.client is not None
+        if self.status.update(report, discard_provisional=is_requested):
+            if is_requested:
+                self.predictor.request_proof()
             self.refresh.reply()
         else:
             self.crm_mon.schedule_retry()

@@ -10,8 +10,10 @@ MAX_PREDICTION_PROCESS_MIB = 512
 MAX_PREDICTION_CIB_MIB = 10
 # For a prediction and all tools that it runs, together.
 MAX_PREDICTION_CPU_SECONDS = 30
-# The kernel kills a prediction that has not ended by itself after this CPU time.
-KILL_PREDICTION_CPU_SECONDS = MAX_PREDICTION_CPU_SECONDS + 2
+# The same for the simulation of a reboot that the exporter has requested.
+MAX_REQUEST_CPU_SECONDS = 120
+# The kernel kills a prediction that has not ended by itself this long after its limit.
+KILL_DELAY_CPU_SECONDS = 2
 
 
 class LimitExceeded(TimeoutError):
@@ -22,7 +24,7 @@ class LimitExceeded(TimeoutError):
         # helpers/README.md describes both values, as attributes of the element `limit`.
         self.kind = kind
         self.maximum = {
-            'cibSize': MAX_PREDICTION_CIB_MIB, 'memory': MAX_PREDICTION_PROCESS_MIB, 'cpuTime': MAX_PREDICTION_CPU_SECONDS,
+            'cibSize': MAX_PREDICTION_CIB_MIB, 'memory': MAX_PREDICTION_PROCESS_MIB, 'cpuTime': get_cpu_limit_seconds(),
         }[kind]
 
 
@@ -40,16 +42,18 @@ def limit_memory(mib: int) -> None:
     lower_limit(RLIMIT_CORE, 0, 0)
 
 
-def limit_prediction() -> None:
+def limit_prediction(cpu_seconds: int) -> None:
     """Applies the limits of a prediction to this process. run_tool() passes the remaining CPU time on to each tool."""
     def interrupt(*_: object) -> None:
         raise LimitExceeded('cpuTime')
 
     limit_memory(MAX_PREDICTION_PROCESS_MIB)
     signal.signal(signal.SIGXCPU, interrupt)
-    lower_limit(RLIMIT_CPU, MAX_PREDICTION_CPU_SECONDS, KILL_PREDICTION_CPU_SECONDS)
+    lower_limit(RLIMIT_CPU, cpu_seconds, cpu_seconds + KILL_DELAY_CPU_SECONDS)
 
 
-def is_limited_prediction() -> bool:
-    """Returns whether limit_prediction() has been applied to this process."""
-    return getrlimit(RLIMIT_CPU)[1] == KILL_PREDICTION_CPU_SECONDS
+def get_cpu_limit_seconds() -> int:
+    """Returns the CPU time that limit_prediction() has given to this process, or 0 if it has not been applied."""
+    # The kernel raises the soft limit with each SIGXCPU.
+    seconds = getrlimit(RLIMIT_CPU)[1] - KILL_DELAY_CPU_SECONDS
+    return seconds if seconds in (MAX_PREDICTION_CPU_SECONDS, MAX_REQUEST_CPU_SECONDS) else 0

@@ -1,6 +1,6 @@
 """Extracts from a crm_mon report where each resource is active."""
 import re
-from typing import Dict, Set, Tuple
+from typing import Dict, List, NamedTuple, Set, Tuple
 from xml.etree.ElementTree import fromstring
 
 PROMOTED_ROLES = ('Promoted', 'Master')
@@ -10,6 +10,15 @@ UNPROMOTED_ROLES = ('Unpromoted', 'Slave')
 def strip_instance_number(instance_id: str) -> str:
     """Turns the ID of a clone instance, such as "db:0", into the ID of its resource."""
     return re.sub(r':\d+$', '', instance_id)
+
+
+class Instance(NamedTuple):
+    """An active instance of a service."""
+
+    node: str
+    # Where the operator sees it: the node or, for a resource in a bundle, the host of its container.
+    host: str
+    is_serving: bool
 
 
 class ResourcePlacement:
@@ -27,6 +36,8 @@ class ResourcePlacement:
         promotable += [each for each in root.iter('resource') if each.get('role') in PROMOTED_ROLES + UNPROMOTED_ROLES]
         self.promotable = {strip_instance_number(each.get('id', '')) for each in promotable}
         self.cloned = {strip_instance_number(each.get('id', '')) for each in root.iterfind('.//clone//resource')}
+        unique = root.iterfind('.//clone[@unique="true"]//resource')
+        self.unique = {strip_instance_number(each.get('id', '')) for each in unique}
         # The containers of a bundle count as its instances.
         self.bundle_by_container = {
             f"{bundle.get('id')}-{bundle.get('type')}-{replica.get('id')}": bundle.get('id', '')
@@ -51,6 +62,8 @@ class ResourcePlacement:
         self.unmanaged: Set[Tuple[str, str]] = set()
         # Has an entry for every resource, which is empty if the resource is not serving.
         self.serving_nodes: Dict[str, Set[str]] = {}
+        # By service. A service is a resource, except that each instance of a globally unique clone is one of its own.
+        self.instances: Dict[str, List[Instance]] = {}
         # A guest node is a container or virtual machine that is itself a Pacemaker node.
         self.hosts_by_guest_node: Dict[str, Set[str]] = {}
 
@@ -63,13 +76,27 @@ class ResourcePlacement:
             # "cached" means that the node is online. What runs on other nodes is unknown.
             nodes = {node.get('name', '') for node in instance.iterfind('node[@cached="true"]')}
             self.active |= {(node, resource) for node in nodes}
+            is_serving = instance.get('role') not in UNPROMOTED_ROLES
+            for node in sorted(nodes):
+                service = self.resolve_service(instance.get('id', ''))
+                self.instances.setdefault(service, []).append(Instance(node, node, is_serving))
             if instance.get('id') in guest_node_by_resource:
                 self.hosts_by_guest_node[guest_node_by_resource[instance.get('id')]] = nodes
-            if instance.get('role') not in UNPROMOTED_ROLES:
+            if is_serving:
                 serving_nodes |= nodes
             if instance.get('managed') == 'false' and not instance.get('resource_agent', '').startswith('stonith:'):
                 self.unmanaged |= {(node, resource) for node in nodes}
         self.active |= {(host, name) for node, name in self.active for host in self.hosts_by_guest_node.get(node, ())}
+        for service in self.bundled & self.instances.keys():
+            self.instances[service] = [
+                each._replace(host=min(self.hosts_by_guest_node.get(each.node) or {each.node}))
+                for each in self.instances[service]
+            ]
+
+    def resolve_service(self, instance_id: str) -> str:
+        """Like resolve_resource(), but an instance of a globally unique clone keeps its number."""
+        resource = self.resolve_resource(instance_id)
+        return instance_id if resource in self.unique else resource
 
     def resolve_resource(self, instance_id: str) -> str:
         """Returns the ID of the resource to which a clone instance or a bundle's container belongs."""

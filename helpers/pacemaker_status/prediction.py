@@ -4,10 +4,14 @@ import re
 import sys
 from contextlib import suppress
 from time import monotonic
-from typing import Iterable, Set
-from xml.etree.ElementTree import Element, tostring
+from typing import Callable, Iterable, List, Set, Tuple
+from xml.etree.ElementTree import Element, fromstring, tostring
 
-from .limits import MAX_PREDICTION_CIB_MIB, MAX_PREDICTION_PROCESS_MIB, MIB, LimitExceeded, limit_prediction
+from .legacy import create_legacy_reboot_element
+from .limits import (
+    MAX_PREDICTION_CIB_MIB, MAX_PREDICTION_CPU_SECONDS, MAX_PREDICTION_PROCESS_MIB, MAX_REQUEST_CPU_SECONDS, MIB,
+    LimitExceeded, limit_prediction,
+)
 from .reboot import RebootSimulation
 from .search import CauseSearch
 from .status import SETTLE_SECONDS, StatusPublisher
@@ -19,6 +23,10 @@ SETTLE_TIMEOUT_SECONDS = 60
 # Rules can depend on the time, so a prediction is repeated even if nothing changes.
 REPEAT_SECONDS = 600
 MAX_IDLE_SECONDS = 10
+# How soon a requested proof starts after the prediction that it has to wait for.
+REQUEST_POLL_SECONDS = 0.5
+# A requested proof replaces one in these states. The end of a probe, for example, does not change the generation.
+REPLACEABLE_PROOF = re.compile(b'<proof [^>]*state="(deferred|busy)"')
 
 # A prediction can take seconds of CPU time, so a token bucket limits the rate. It gains one token a second. With these
 # values, a large cluster gets ten predictions in a row, and then one a minute.
@@ -41,6 +49,9 @@ class Predictor:
         # Zero while no prediction is running.
         self.child_pid = 0
         self.predicted_generation = 0
+        # The generation for which the exporter awaits a proof, and the one that the child is proving. Otherwise zero.
+        self.requested_generation = 0
+        self.proving_generation = 0
         self.tokens = MAX_TOKENS
         # All three are monotonic times.
         self.refilled_at = 0.0
@@ -49,6 +60,8 @@ class Predictor:
 
     def get_idle_seconds(self) -> float:
         """Returns how long the main loop may sleep before it calls start_if_due() again."""
+        if self.requested_generation == self.status.generation and self.status.inputs:
+            return REQUEST_POLL_SECONDS
         if self.status.generation == self.predicted_generation:
             return MAX_IDLE_SECONDS
         return min(MAX_IDLE_SECONDS, max(1, self.status.changed_at + SETTLE_SECONDS - monotonic()))
@@ -57,13 +70,21 @@ class Predictor:
         """Fills the token bucket."""
         self.tokens = MAX_TOKENS
 
+    def request_proof(self) -> None:
+        """Asks for a finished simulation of the reboot for the current generation, whatever the rate limit says."""
+        self.requested_generation = self.status.generation
+        self.tokens = max(self.tokens, 1)
+
     def start_if_due(self) -> None:
         """Starts a prediction if the last one is outdated, none is running, and the rate limit allows it."""
         status, now = self.status, monotonic()
+        if self.proving_generation not in (0, status.generation):
+            # An outdated proof must not delay the next prediction.
+            self.stop()
         if self.child_pid and not self.reap_child():
             return
         if status.generation == self.predicted_generation and now < self.repeat_at:
-            return
+            return self.start_proof_if_requested()
         self.tokens, self.refilled_at = min(MAX_TOKENS, self.tokens + now - self.refilled_at), now
         if self.tokens <= 0 or not status.inputs:
             return
@@ -74,7 +95,14 @@ class Predictor:
         else:
             return
         self.predicted_generation, self.started_at = status.generation, now
-        self.fork_child()
+        self.fork_child(publish_prediction_within_limits)
+
+    def start_proof_if_requested(self) -> None:
+        """Simulates the reboot with the limits of a request, unless the current prediction has already done so."""
+        is_requested, self.requested_generation = self.requested_generation == self.status.generation, 0
+        if is_requested and any(map(REPLACEABLE_PROOF.match, read_current_findings(self.status))):
+            self.proving_generation = self.status.generation
+            self.fork_child(publish_requested_proof)
 
     def stop(self) -> None:
         """Kills the running prediction, if there is one."""
@@ -86,17 +114,19 @@ class Predictor:
         pid, wait_status, usage = os.wait4(self.child_pid, os.WNOHANG)
         if pid == 0:
             return False
-        self.tokens -= min(MAX_TOKENS_PER_PREDICTION, TOKENS_PER_CPU_SECOND * (usage.ru_utime + usage.ru_stime))
+        # A reboot must not use up the predictions that its own failovers need.
+        if not self.proving_generation:
+            self.tokens -= min(MAX_TOKENS_PER_PREDICTION, TOKENS_PER_CPU_SECOND * (usage.ru_utime + usage.ru_stime))
+            self.tokens -= FAILURE_PENALTY_TOKENS if wait_status != 0 else 0
         if wait_status != 0:
             self.predicted_generation = 0
-            self.tokens -= FAILURE_PENALTY_TOKENS
-        self.child_pid = 0
+        self.child_pid = self.proving_generation = 0
         for name in os.listdir('.'):
             if name.startswith('shadow.'):
                 os.remove(name)
         return True
 
-    def fork_child(self) -> None:
+    def fork_child(self, publish: Callable[[StatusPublisher], None]) -> None:
         """Predicts in a child process, which frees all its memory on exit, and can be killed with the tools it runs."""
         self.child_pid = os.fork()
         # Parent and child both set the process group, because either can run first.
@@ -106,7 +136,7 @@ class Predictor:
             return
         exit_status = 1
         try:
-            publish_prediction_within_limits(self.status)
+            publish(self.status)
             exit_status = 0
         except Exception as error:
             if not isinstance(error, EXPECTED_ERRORS):
@@ -117,7 +147,7 @@ class Predictor:
 
 def publish_prediction_within_limits(status: StatusPublisher) -> None:
     """Limits this process, and publishes a prediction or else the limit that prevents it."""
-    limit_prediction()
+    limit_prediction(MAX_PREDICTION_CPU_SECONDS)
     try:
         return publish_prediction(status)
     except LimitExceeded as error:
@@ -131,33 +161,69 @@ def publish_prediction_within_limits(status: StatusPublisher) -> None:
 
 def publish_prediction(status: StatusPublisher) -> None:
     """Simulates the current cluster, and the reboot and the failure of this node, and writes the results."""
-    local_node = run_tool('crm_node', '--name').decode().strip()
-    cib = run_tool('cibadmin', '--query', timeout_seconds=30)
-    if len(cib) > MAX_PREDICTION_CIB_MIB * MIB:
-        raise LimitExceeded('cibSize')
-    node_ids = read_corosync_node_ids()
-    os.nice(10)
-    current = CauseSearch(status.report, cib, node_ids)
-    after_failure = CauseSearch(status.report, cib, node_ids, local_node)
+    cib, current, after_failure = prepare_searches(status, run_tool('crm_node', '--name').decode().strip())
     findings = [*current.explain(), *after_failure.find_stopped_by_shutdown()]
     reboot = read_reusable_reboot(status, cib)
     if not reboot:
         # explain() may have used up the CPU time of its search.
         current.cpu_deadline_seconds = float('inf')
-        reboot = serialize_findings([RebootSimulation(cib, node_ids, current, after_failure).run()])
+        proof = RebootSimulation(current, after_failure).prove_in_background()
+        reboot = serialize_findings([create_legacy_reboot_element(proof, current.placement), proof])
     publish_file('reasons.xml', serialize_findings(findings) + reboot + status.format_generation())
     publish_file('losses.xml', serialize_findings(after_failure.explain()) + status.format_generation())
     publish_verification_if_changed(cib)
 
 
+def publish_requested_proof(status: StatusPublisher) -> None:
+    """Simulates the reboot of this node, and replaces the `proof` element in reasons.xml at each step."""
+    limit_prediction(MAX_REQUEST_CPU_SECONDS)
+    lines = read_current_findings(status)
+    index = next(index for index, line in enumerate(lines) if REPLACEABLE_PROOF.match(line))
+    node = fromstring(lines[index]).get('node', '')
+
+    def publish(proof: Element) -> None:
+        lines[index] = serialize_findings([proof])
+        publish_file('reasons.xml', b''.join(lines))
+
+    result = {'state': 'failed'}
+    try:
+        _, current, after_failure = prepare_searches(status, node)
+        return publish(RebootSimulation(current, after_failure).prove(report_progress=publish))
+    except LimitExceeded as error:
+        result = {'state': 'limit', 'kind': error.kind, 'maximum': str(error.maximum)}
+    except MemoryError:
+        result = {'state': 'limit', 'kind': 'memory', 'maximum': str(MAX_PREDICTION_PROCESS_MIB)}
+    except Exception:
+        # The exporter refers the operator to the journal.
+        sys.excepthook(*sys.exc_info())
+    publish(Element('proof', {'node': node, **result}))
+
+
+def prepare_searches(status: StatusPublisher, local_node: str) -> Tuple[bytes, CauseSearch, CauseSearch]:
+    """Returns the CIB, and the searches for its current state and for the failure of this node."""
+    cib = run_tool('cibadmin', '--query', timeout_seconds=30)
+    if len(cib) > MAX_PREDICTION_CIB_MIB * MIB:
+        raise LimitExceeded('cibSize')
+    node_ids = read_corosync_node_ids()
+    os.nice(10)
+    return cib, CauseSearch(status.report, cib, node_ids), CauseSearch(status.report, cib, node_ids, local_node)
+
+
+def read_current_findings(status: StatusPublisher) -> List[bytes]:
+    """Returns the lines of reasons.xml, or none if they belong to another generation."""
+    with suppress(OSError), open(output_path('reasons.xml'), 'rb') as file:
+        lines = file.readlines()
+        if lines[-1:] == [status.format_generation()]:
+            return lines
+    return []
+
+
 def read_reusable_reboot(status: StatusPublisher, cib: bytes) -> bytes:
-    """Returns the published `reboot` element if it is still valid, so that an idle cluster does not simulate it again."""
-    if status.provisional_inputs is None and b'<date_expression' not in cib:
-        with suppress(OSError), open(output_path('reasons.xml'), 'rb') as file:
-            lines = file.readlines()
-            if lines[-1:] == [status.format_generation()]:
-                return b''.join(line for line in lines if line.startswith(b'<reboot ') and b'complete="true"' in line)
-    return b''
+    """Returns the published `reboot` and `proof` if they are still valid, so that an idle cluster simulates no reboot."""
+    if status.provisional_inputs is not None or b'<date_expression' in cib:
+        return b''
+    lines = b''.join(line for line in read_current_findings(status) if line.startswith((b'<reboot ', b'<proof ')))
+    return lines if re.search(b'<proof [^>]*state="complete"', lines) else b''
 
 
 def read_corosync_node_ids() -> Set[str]:

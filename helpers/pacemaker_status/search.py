@@ -6,7 +6,7 @@ from typing import Collection, Dict, FrozenSet, Iterable, Iterator, List, Option
 from xml.etree.ElementTree import Element, SubElement, tostring
 
 from .bisection import Experiment, combine_experiments, search_required_repairs
-from .cib import add_transient_attribute_set
+from .cib import add_transient_attribute_set, parse_editable_cib
 from .cib_edits import CibCopy
 from .influence import InfluenceGraph
 from .placement import ResourcePlacement, strip_instance_number
@@ -34,6 +34,7 @@ class CauseSearch:
     def __init__(self, report: bytes, cib: bytes, corosync_node_ids: Set[str], failed_node: str = '') -> None:
         self.placement = ResourcePlacement(report)
         self.copy_cib = partial(CibCopy, cib, self.placement, corosync_node_ids, failed_node)
+        self.parse_cib = partial(parse_editable_cib, cib, corosync_node_ids)
         self.failed_node = failed_node
         # Guest nodes fail with their host.
         guest_nodes = [guest for guest, hosts in self.placement.hosts_by_guest_node.items() if failed_node in hosts]
@@ -80,12 +81,9 @@ class CauseSearch:
 
     def simulate(self, cib: CibCopy, *options: str) -> List[Action]:
         """Returns the actions that Pacemaker would execute for a CIB. `options` are passed to crm_simulate."""
-        return parse_transition(self.run_scheduler(cib, *options), self.placement.resolve_resource)
-
-    def run_scheduler(self, cib: CibCopy, *options: str) -> str:
-        """Returns the summary and the graph of the next transition, as crm_simulate prints them."""
         command = ['crm_simulate', '--xml-pipe', *options, '--run', '--save-graph=/dev/stdout']
-        return run_tool(*command, stdin=tostring(cib.root), timeout_seconds=60).decode()
+        output = run_tool(*command, stdin=tostring(cib.root), timeout_seconds=60).decode()
+        return parse_transition(output, self.placement.resolve_resource)
 
     def copy_cib_for_shutdown(self) -> CibCopy:
         """Returns a copy of the CIB in which `failed_node` has requested a clean shutdown."""
@@ -113,8 +111,27 @@ class CauseSearch:
         return self.is_serving_after(resource, self.simulate_repairs(repairs, *self.failure_options))
 
     def is_serving_after(self, resource: str, transition: Iterable[Action]) -> bool:
-        """Returns whether a resource would be serving on any node after a transition. Unpromoted instances do not count."""
+        """Returns whether a resource would be serving after a transition. A unique clone must also lose no instance."""
         actions = [action for action in transition if action.subject == resource and action.kind not in FENCING_CAUSES]
+        if self.failed_node and resource in self.placement.unique and self.loses_unique_instance(resource, actions):
+            return False
+        return self.is_serving_anywhere_after(resource, actions)
+
+    def loses_unique_instance(self, resource: str, actions: List[Action]) -> bool:
+        """Returns whether an active instance of a globally unique clone would stop or lose its role, after its actions."""
+        for service, instances in self.placement.instances.items():
+            if strip_instance_number(service) != resource:
+                continue
+            own = [action for action in actions if action.instance == service]
+            is_promoted = resource in self.placement.promotable and instances[0].is_serving
+            results = [action for action in own if action.kind not in ('Stop', 'Demote')]
+            is_affected = instances[0].node in self.lost_nodes or len(results) < len(own)
+            if is_affected and not any(action.is_promoted or not is_promoted for action in results):
+                return True
+        return False
+
+    def is_serving_anywhere_after(self, resource: str, actions: List[Action]) -> bool:
+        """Returns whether a resource would be serving on any node after its actions. Unpromoted instances do not count."""
         if resource in self.unpromoted:
             return self.has_replica_after(resource, actions)
         stops = [action for action in actions if action.kind in ('Stop', 'Demote')]
@@ -218,7 +235,10 @@ class CauseSearch:
             demoted = {action.subject for action in transition if action.kind == 'Demote'}
             for action in transition:
                 is_additional = self.placement.serving_nodes.get(action.subject) and action.subject not in demoted
-                if is_additional and action.kind == action_kind and action not in self.simulate_repairs([]):
+                if not is_additional or action.kind != action_kind:
+                    continue
+                # A repair can renumber the instances.
+                if action._replace(instance='') not in [each._replace(instance='') for each in self.simulate_repairs([])]:
                     yield Element(cause_kind, resource=action.subject, node=action.node)
 
     def find_restarts_on_rejoin(self) -> Iterator[Element]:

@@ -9,7 +9,7 @@ from resource import RLIMIT_CPU, RUSAGE_CHILDREN, getrusage
 from typing import Optional
 from xml.etree.ElementTree import ParseError
 
-from .limits import MAX_PREDICTION_CPU_SECONDS, MAX_PREDICTION_PROCESS_MIB, LimitExceeded, is_limited_prediction, lower_limit
+from .limits import MAX_PREDICTION_PROCESS_MIB, LimitExceeded, get_cpu_limit_seconds, lower_limit
 
 # Errors that occur in normal operation: Pacemaker is stopped or frozen, or the output directory is full.
 EXPECTED_ERRORS = (OSError, subprocess.SubprocessError, ParseError)
@@ -20,8 +20,8 @@ def run_tool(*command: str, stdin: Optional[bytes] = None, timeout_seconds: floa
 
     In a prediction, the tool gets the CPU time that is left, and LimitExceeded is raised if it reaches a limit.
     """
-    is_limited = is_limited_prediction()
-    remaining_seconds = ceil(MAX_PREDICTION_CPU_SECONDS - used_cpu_seconds())
+    limit_seconds = get_cpu_limit_seconds()
+    is_limited, remaining_seconds = limit_seconds > 0, ceil(limit_seconds - used_cpu_seconds())
     if is_limited and remaining_seconds <= 0:
         raise LimitExceeded('cpuTime')
     result = subprocess.run(

@@ -1,6 +1,6 @@
 """Parses the output of crm_simulate into the actions that Pacemaker would execute."""
 import re
-from typing import Callable, Dict, Iterable, List, NamedTuple, Optional, Set, Tuple
+from typing import Callable, Dict, Iterable, List, Match, NamedTuple, Optional, Set, Tuple
 from xml.etree.ElementTree import Element, fromstring
 
 # Maps the ID of a clone instance or a bundle's container to the ID of its resource.
@@ -18,6 +18,8 @@ class Action(NamedTuple):
     node: str
     # Whether the resource is promoted after the action.
     is_promoted: bool
+    # The subject with its instance number, such as "db:0".
+    instance: str
 
 
 ROLES = {'Promoted', 'Master', 'Unpromoted', 'Slave', 'Started', 'Stopped'}
@@ -44,10 +46,23 @@ def parse_transition(output: str, resolve: ResourceResolver) -> List[Action]:
     return remove_blocked_actions(parse_summary(GRAPH_XML.sub('', output), resolve), parse_graph(output), resolve)
 
 
-def parse_graph(output: str) -> Element:
+def parse_graph(output: str, keeps_attributes: bool = False) -> Element:
     """Returns the transition graph in the output of `crm_simulate --save-graph=/dev/stdout`."""
+    def quote(match: Match[str]) -> str:
+        return f'<attributes text="{escape_attribute(match.group(1))}"' if keeps_attributes else '<attributes'
+
     # Resource parameters become XML attributes, even if their names are not valid in XML.
-    return fromstring(re.sub('<attributes .*"', '<attributes', ''.join(GRAPH_XML.findall(output))))
+    return fromstring(re.sub('<attributes( .*")', quote, ''.join(GRAPH_XML.findall(output))))
+
+
+def read_step_attributes(step: Element) -> Dict[str, str]:
+    """Returns the parameters and options of a step in a graph that has kept them. The values remain escaped."""
+    return dict(re.findall(' ([^"]+?)="([^"]*)"', ''.join(each.get('text', '') for each in step.iterfind('attributes'))))
+
+
+def escape_attribute(value: str) -> str:
+    """Escapes the value of an XML attribute."""
+    return value.replace('&', '&amp;').replace('<', '&lt;').replace('>', '&gt;').replace('"', '&quot;')
 
 
 def parse_summary(summary: str, resolve: ResourceResolver) -> List[Action]:
@@ -60,7 +75,8 @@ def parse_summary(summary: str, resolve: ResourceResolver) -> List[Action]:
             destination = change.split('->')[-1].split()
             nodes = [word for word in destination if word not in ROLES]
             is_promoted = 'Promoted' in destination or 'Master' in destination
-            actions.append(Action(kind, subject if kind == 'Fence' else resolve(subject), ''.join(nodes[-1:]), is_promoted))
+            resolved = subject if kind == 'Fence' else resolve(subject)
+            actions.append(Action(kind, resolved, ''.join(nodes[-1:]), is_promoted, subject))
     return actions
 
 
@@ -90,21 +106,22 @@ def remove_blocked_actions(actions: List[Action], graph: Element, resolve: Resou
     """
     completed, pending = split_graph_steps(graph)
 
-    def find_resources_and_nodes(steps: Iterable[Element], *operations: str) -> Set[Tuple[str, str]]:
+    def find_instances_and_nodes(steps: Iterable[Element], *operations: str) -> Set[Tuple[str, str]]:
         return {
-            (resolve(resource.get('id', '')), step.get('on_node', ''))
+            (resource.get('id', ''), step.get('on_node', ''))
             for step in steps
             for resource in step.iterfind('primitive')
             if step.get('operation') in operations
         }
 
-    blocked = find_resources_and_nodes(pending, 'start', 'promote', 'migrate_from')
+    waiting = find_instances_and_nodes(pending, 'start', 'promote', 'migrate_from')
+    blocked = {(resolve(instance), node) for instance, node in waiting}
     blocked_resources = {resource for resource, _ in blocked}
     executable = [each for each in actions if each.kind in ('Stop', 'Demote') or (each.subject, each.node) not in blocked]
     # A move whose start is blocked can still stop the resource.
-    stopped = sorted(find_resources_and_nodes(completed, 'stop'))
-    stops = [Action('Stop', resource, node, False) for resource, node in stopped if resource in blocked_resources]
-    return executable + stops
+    stopped = sorted(find_instances_and_nodes(completed, 'stop'))
+    stops = [Action('Stop', resolve(instance), node, False, instance) for instance, node in stopped]
+    return executable + [each for each in stops if each.subject in blocked_resources]
 
 
 def group_by_subject(actions: Iterable[Action]) -> Dict[str, List[Action]]:

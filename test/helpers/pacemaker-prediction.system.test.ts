@@ -13,10 +13,13 @@ import { buildCluster } from '../support/states.ts';
 import { tempDir } from '../support/temp-dir.ts';
 import { PacemakerHelperOnCibFile } from './pacemaker-status.ts';
 
-/** Too large for the full simulation of a reboot, like the clusters that need the batching. */
+/** Too large to simulate a reboot without a request, like the clusters that need the batching. */
 const PINNED: LargeCibOptions = { resourceCount: 150, condition: 'pinned' };
 
-/** Runs the helper of node1, with other values for some of its constants, and its exporter. */
+/**
+ * Runs the helper of node1, with other values for some of its constants, and its exporter. A
+ * reboot is requested if the helper waits for that.
+ */
 async function predict(cib: string, constants: Record<string, number> = {}) {
   const directory = mkdtempSync(join(tempDir, 'helper-'));
   let script = readFileSync(currentBuild.pacemakerHelper, 'utf8');
@@ -33,6 +36,9 @@ async function predict(cib: string, constants: Record<string, number> = {}) {
   await helper.publishStatus();
   await helper.publishPrediction('node1');
   const read = (name: string) => readFileSync(join(directory, `${name}.xml`), 'utf8');
+  const simulations = helper.listSimulations();
+  const inBackground = read('reasons');
+  if (inBackground.includes('state="deferred"')) await helper.publishRequestedProof();
   const corosync = buildCluster();
   const { state, blockedResources, failoverBlockers } = await new PacemakerStatusReader(
     (name) => ({ text: read(name), ageMs: 0 }),
@@ -52,7 +58,8 @@ async function predict(cib: string, constants: Record<string, number> = {}) {
     .find(({ name }) => name === 'pacemaker_failover_ready')
     ?.read(cluster);
   return {
-    simulations: helper.listSimulations(),
+    simulations,
+    inBackground,
     reasons: parseSimulatedObstacles(read('reasons')),
     losses: parseSimulatedObstacles(read('losses')),
     problems,
@@ -61,7 +68,6 @@ async function predict(cib: string, constants: Record<string, number> = {}) {
       ? readiness.flatMap(([, value]) => value ?? [])
       : [],
     reboot: decideReboot(evaluate(cluster), 'node1'),
-    rebootElement: /<reboot .*/.exec(read('reasons'))?.[0],
   };
 }
 
@@ -80,10 +86,9 @@ test('one simulation finds the constraints of all pinned resources, and their no
   // The first one shows which resources would be lost.
   expect(simulations.filter((args) => args.includes('--node-fail'))).toHaveLength(2);
   expect(checkIds).toEqual([]);
-  expect(reboot).toMatchObject({
-    yes: true,
-    reason: expect.stringContaining('service0'),
-  });
+  expect(reboot.yes).toBe(true);
+  expect(reboot.services).toHaveLength(50);
+  expect(reboot.services).toContainEqual({ name: 'service147', effect: 'down' });
 });
 
 test('a fault among pinned resources is not taken for a pin', async () => {
@@ -154,6 +159,34 @@ test.each([
     /<node_state id="1"[^>]*>/,
     `<node_state id="1" uname="node1" ${nodeState}>`,
   );
-  const { rebootElement } = await predict(cib);
-  expect(rebootElement).toBe('<reboot node="node1" complete="false" />');
+  const { inBackground } = await predict(cib);
+  expect(inBackground).toContain('<reboot node="node1" complete="false" />');
+  expect(inBackground).toContain('<proof node="node1" state="busy" />');
 });
+
+test('an exporter of version 0.7.0 is told of a risk while the simulation is deferred', async () => {
+  const { inBackground } = await predict(buildLargeCib({ resourceCount: 150 }));
+  expect(inBackground).toMatch(/<reboot node="node1" complete="false"><uncertain /);
+});
+
+test.each([
+  ['MAX_REQUEST_CPU_SECONDS', 1, 900, 'PacemakerSimulationLimit'],
+  ['MAX_TRANSITIONS', 1, 150, 'PacemakerSimulationUnsettled'],
+  // This makes the simulation raise an exception.
+  ['MAX_TRANSITIONS', 0.5, 150, 'PacemakerSimulationFailed'],
+])(
+  'with %s = %d, the requested simulation has no result, and the reboot is unknown',
+  async (constant, value, resourceCount, code) => {
+    const cib = buildLargeCib({
+      resourceCount,
+      constraints: '<rsc_location id="home" rsc="service0" node="node1" score="1000"/>',
+    });
+    const { reboot } = await predict(cib, { [constant]: value });
+    expect(reboot).toMatchObject({
+      yes: false,
+      verdict: 'unknown',
+      code,
+      permanent: true,
+    });
+  },
+);

@@ -48,6 +48,11 @@ export class PacemakerHelperOnCibFile {
     return this.#run('prediction', node);
   }
 
+  /** Simulates the reboot that the last prediction has deferred, as after a request. */
+  publishRequestedProof(): Promise<PacemakerHelperCost> {
+    return this.#run('request', '');
+  }
+
   /** Lists the arguments of each run of crm_simulate in the last prediction. */
   listSimulations(): string[] {
     const log = readFileSync(join(this.#privateDirectory, 'simulations'), 'utf8');

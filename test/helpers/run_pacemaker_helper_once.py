@@ -1,6 +1,6 @@
 """Makes a built pacemaker-status publish its files once, for the CIB in the file $CIB_file, and prints the cost as JSON.
 
-    run_pacemaker_helper_once.py HELPER status|prediction
+    run_pacemaker_helper_once.py HELPER status|prediction|request
 
 The working directory is the helper's private directory. HELPER can also be that of release 0.6.0.
 """
@@ -35,20 +35,32 @@ def publish_status():
         write(name, GENERATION)
 
 
-def publish_prediction():
+def read_report():
     with open('../status.xml', 'rb') as file:
-        report = file.read()
+        return file.read()
+
+
+def read_status():
+    status = helper['StatusPublisher']()
+    status.report, status.generation = read_report(), 1
+    return status
+
+
+def answer_request():
+    helper['publish_requested_proof'](read_status())
+
+
+def publish_prediction():
     if is_legacy:
+        report = read_report()
         cib, node = subprocess.check_output(['cibadmin', '--query']), os.environ['LOCAL_NODE']
         now, failure = helper['Search'](report, cib, set()), helper['Search'](report, cib, set(), node)
         write('reasons.xml', helper['in_lines']([*now.explain(), *failure.stops()]) + GENERATION)
         write('losses.xml', helper['in_lines'](failure.explain()) + GENERATION)
     else:
-        status = helper['StatusPublisher']()
-        status.report, status.generation = report, 1
-        helper['publish_prediction_within_limits'](status)
+        helper['publish_prediction_within_limits'](read_status())
 
 
-{'status': publish_status, 'prediction': publish_prediction}[sys.argv[2]]()
+{'status': publish_status, 'prediction': publish_prediction, 'request': answer_request}[sys.argv[2]]()
 peak_kib = max(resource.getrusage(who).ru_maxrss for who in (resource.RUSAGE_SELF, resource.RUSAGE_CHILDREN))
 print(json.dumps({'cpuSeconds': round(sum(os.times()[:4]), 1), 'peakMemoryMb': round(peak_kib * 1024 / 1e6)}))

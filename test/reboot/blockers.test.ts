@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { parseRebootSimulation } from '../../exporter/collectors/pacemaker/parse/simulation.ts';
 import type { HaGuest, ProxmoxState } from '../../exporter/collectors/proxmox/state.ts';
 import { createDemoCorosync } from '../../exporter/demo/scenario.ts';
 import type { ClusterState } from '../../exporter/health/state.ts';
@@ -25,6 +26,10 @@ const bans = ['node2', 'node3'].map((node) => ({
   node,
 }));
 
+/** The result of simulating the reboot of node1. */
+const buildProof = (findings = '') =>
+  parseRebootSimulation(`<proof node="node1" state="complete">${findings}</proof>`);
+
 const approval = (node: string) => ({ yes: true, reason: `${node} may reboot.` });
 const refusal = (pattern: RegExp) => ({
   yes: false,
@@ -45,7 +50,9 @@ function listBlockers(snapshot: ClusterState, node: string): string[] {
 }
 
 test('a node may reboot if the others keep quorum and can run its services', () => {
-  const state = buildCluster({ pacemaker: buildPacemaker(web) });
+  const state = buildCluster({
+    pacemaker: buildPacemaker(web, { reboot: buildProof() }),
+  });
   expect(decideReboot(state)).toMatchObject(approval('node1'));
   expect(decideReboot(state, 'node2')).toMatchObject(approval('node2'));
 });
@@ -82,6 +89,7 @@ describe('two nodes with no-quorum-policy=ignore', () => {
       pacemaker: buildPacemaker(web, {
         noQuorumPolicy,
         nodes: [1, 2].map((id) => buildPacemakerNode(id)),
+        reboot: buildProof(),
       }),
       groups: ['crmd', 'corosync-exporter', ...groupNames].map((name) => ({
         name,
@@ -194,6 +202,7 @@ test('a pinned service is named in the approval, but a forgotten ban is a refusa
     buildCluster({
       pacemaker: buildPacemaker(web, {
         bans: bans.map((ban) => ({ ...ban, id: `${prefix}-${ban.node}` })),
+        reboot: buildProof('<pinned resource="vip"/><pinned resource="nginx"/>'),
       }),
       notReady: { 1: ['vip', 'nginx'] },
     });

@@ -396,9 +396,9 @@ export const PacemakerRebootWouldDuplicateResource = defineCheck({
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   rebootRefusal: { kind: 'harmful', permanent: true },
   legacy: ['{resource}', 'would run twice'],
-  needs: ['riskProblems'],
+  needs: ['riskProblems', 'rebootProblems'],
   needsToResolve: ['simulation'],
-  find: ({ riskProblems }) => riskProblems,
+  find: ({ riskProblems, rebootProblems }) => riskProblems.concat(rebootProblems),
 });
 
 /** Fails when a clean shutdown of a node would stop a resource in the whole cluster. */
@@ -704,6 +704,10 @@ export const PacemakerRebootUnsafe = defineCheckVariants(
     hangs: {
       labels: ['node'],
       summary: 'The shutdown of {node} would hang',
+    },
+    fences: {
+      labels: ['node'],
+      summary: 'Rebooting {node} would cause a fencing',
     },
     remainsDown: { summary: '{resource} would not start again' },
     uncertain: {

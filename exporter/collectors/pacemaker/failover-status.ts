@@ -109,7 +109,8 @@ export function findFailoverRisk(
     if (cause?.kind !== 'unknownTargets' || isResourceServedByOtherNode(resource, node))
       return undefined;
     const { text: reason, command } = explainObstacleWithNextStep(cause);
-    return { kind: 'failoverUnknown', node, reason, command };
+    const rebootNextStep = `${sh`crm_resource --resource ${cause.name} --set-parameter pcmk_host_list --parameter-value`} 'NODE ...'   # name every node that the device can fence; restarts only this device`;
+    return { kind: 'failoverUnknown', node, reason, command, rebootNextStep };
   }
   // A peer omits the causes if its report would otherwise be too large.
   const {

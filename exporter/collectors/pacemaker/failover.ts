@@ -49,12 +49,14 @@ export const listResourceIdsServedOnlyByNode = (
 
 /**
  * Whether a resource also has an active instance on a node other than `nodeName`. If the
- * instance on `nodeName` is promoted, the other one must be promoted too.
+ * instance on `nodeName` is promoted, the other one must be promoted too. In a globally unique
+ * clone, the other instances do not count.
  */
 export function isResourceServedByOtherNode(
-  { active }: PacemakerResource,
+  { active, isUnique }: PacemakerResource,
   nodeName: string,
 ): boolean {
+  if (isUnique) return false;
   const isPromotedHere = active.some(
     ({ node, promoted }) => node === nodeName && promoted,
   );

@@ -1,7 +1,16 @@
 import { getStatusIfAvailable } from '../../model/component.ts';
-import { type RebootVerdict, SAFE } from '../../model/reboot.ts';
+import {
+  type InterruptedService,
+  type RebootQuestion,
+  type RebootVerdict,
+  SAFE,
+} from '../../model/reboot.ts';
 import type { RebootContribution } from '../collector.ts';
-import type { CorosyncStateWithPacemaker } from './state.ts';
+import type {
+  CorosyncStateWithPacemaker,
+  RebootAssumption,
+  RebootSimulation,
+} from './state.ts';
 
 /** Pacemaker's part in the decision on a reboot. */
 export const pacemakerReboot: RebootContribution<CorosyncStateWithPacemaker> = {
@@ -11,31 +20,154 @@ export const pacemakerReboot: RebootContribution<CorosyncStateWithPacemaker> = {
   isProvenByTarget: true,
 };
 
+const REBOOT_PHASES = ['shutdown', 'absence', 'return'];
+
 /**
- * Refuses a reboot while the failover simulation after a Pacemaker change is still running. A
- * resource may be moving, and it is not yet known whether it starts on its target.
+ * Requires a complete simulation of the local node's reboot, and announces its result. The
+ * risks that it has found refuse the reboot as health checks.
  */
-function judgeSimulation({ pacemaker }: CorosyncStateWithPacemaker): RebootVerdict {
-  const { isSimulationPending, exceededSimulationLimit: limit } =
-    getStatusIfAvailable(pacemaker) ?? {};
-  const unproven = ['whether the services can run without the node'];
-  if (limit)
+function judgeSimulation(
+  { pacemaker, localId = 0, peerReports }: CorosyncStateWithPacemaker,
+  question: RebootQuestion,
+): RebootVerdict {
+  // A health check refuses the reboot if Pacemaker is installed, but has no status.
+  const state = getStatusIfAvailable(pacemaker);
+  if (state === undefined) return SAFE;
+  const { name, id } = question.node;
+  if (state.exceededSimulationLimit)
+    return refuseForLimit(name, state.exceededSimulationLimit);
+  if (state.isHelperOutdated) return refuseForOtherHelper(name, 'older');
+  // The helper publishes the failover prediction a moment after its other results.
+  const ownReport = id === localId ? peerReports[localId] : undefined;
+  const lacksPrediction = ownReport && ownReport.blockedResources === undefined;
+  // A resource may be moving, and it is not yet known whether it starts on its target.
+  if (state.isSimulationPending || lacksPrediction)
     return {
-      kind: 'unknown',
-      code: 'PacemakerSimulationLimit',
-      reason: `The effects of a reboot are unknown, because ${limit}.`,
-      permanent: true,
-      nextStep: 'Put the node in standby, and wait until its resources have moved.',
-      unproven,
+      ...describeUnknown(name),
+      code: 'PacemakerSimulationRunning',
+      reason:
+        'Do not reboot yet. The cluster state has changed, and the failover simulation is still running.',
+      progress: 'Pacemaker is simulating the changed cluster',
+      permanent: false,
+      nextStep: 'Try again in 10 s.',
     };
-  if (!isSimulationPending) return SAFE;
-  return {
+  // Only the exporter of the node itself has a simulation of its reboot.
+  if (id !== localId) return SAFE;
+  if (state.reboot === undefined || state.reboot.isLegacy)
+    return refuseForOtherHelper(name, 'older');
+  return judgeOwnReboot(state.reboot, question);
+}
+
+function judgeOwnReboot(
+  simulation: RebootSimulation,
+  { node: { name }, manager }: RebootQuestion,
+): RebootVerdict {
+  switch (simulation.state) {
+    case 'complete':
+      return {
+        kind: 'safe',
+        services: listInterruptedServices(simulation, manager),
+        assumptions: simulation.assumptions.map(describeAssumption),
+      };
+    case 'deferred':
+    case 'running': {
+      const { phase = '' } = simulation;
+      const number = REBOOT_PHASES.indexOf(phase) + 1;
+      const step = number
+        ? `: ${phase}, phase ${number} of ${REBOOT_PHASES.length}`
+        : '';
+      return {
+        ...describeUnknown(name),
+        code: 'PacemakerRebootSimulationRunning',
+        reason: `Do not reboot ${name} yet. The simulation of its reboot is still running.`,
+        progress: `Pacemaker is simulating the reboot of ${name}${step}`,
+        permanent: false,
+        nextStep: 'Try again in 10 s.',
+      };
+    }
+    case 'busy':
+      return {
+        ...describeUnknown(name),
+        code: 'PacemakerBusy',
+        reason: `Do not reboot ${name} yet. Pacemaker has actions to finish, and any of them can fail.`,
+        progress: 'Pacemaker is finishing its actions',
+        permanent: false,
+        nextStep:
+          'crm_simulate --live-check --run   # only simulates, and lists the actions',
+      };
+    case 'unsettled':
+      return {
+        ...describeUnknown(name),
+        code: 'PacemakerSimulationUnsettled',
+        reason: `The effects of rebooting ${name} are unknown, because Pacemaker finds no stable placement of the resources in the simulation.`,
+        permanent: true,
+        nextStep: describeManualCheck(name),
+      };
+    case 'limit':
+      return refuseForLimit(name, String(simulation.exceededLimit));
+    case 'failed':
+      return {
+        ...describeUnknown(name),
+        code: 'PacemakerSimulationFailed',
+        reason: `The effects of rebooting ${name} are unknown, because the simulation has ended with an error.`,
+        permanent: true,
+        nextStep:
+          'journalctl -u corosync-exporter-pacemaker -n 20   # shows the error; restart that service to simulate again',
+      };
+    case 'unrecognized':
+      return refuseForOtherHelper(name, 'newer');
+  }
+}
+
+const describeUnknown = (node: string) =>
+  ({
     kind: 'unknown',
-    code: 'PacemakerSimulationRunning',
-    reason:
-      'Do not reboot yet. The cluster state has changed, and the failover simulation is still running.',
-    nextStep: 'Try again in 10 s.',
-    unproven,
-    permanent: false,
-  };
+    unproven: [`whether the services can run without ${node}`],
+  }) as const;
+
+const describeManualCheck = (node: string): string =>
+  `Put ${node} in standby, check that the resources run elsewhere, and repeat the command with --accept-unknown.`;
+
+const refuseForLimit = (node: string, limit: string): RebootVerdict => ({
+  ...describeUnknown(node),
+  code: 'PacemakerSimulationLimit',
+  reason: `The effects of a reboot are unknown, because ${limit}.`,
+  permanent: true,
+  nextStep: describeManualCheck(node),
+});
+
+const refuseForOtherHelper = (node: string, age: 'older' | 'newer'): RebootVerdict => ({
+  ...describeUnknown(node),
+  code: 'PacemakerHelperVersionDiffers',
+  reason: `The effects of rebooting ${node} are unknown, because pacemaker-status is ${age} than the exporter.`,
+  permanent: true,
+  nextStep:
+    'systemctl restart corosync-exporter-pacemaker corosync-exporter   # starts the installed versions',
+});
+
+/** Names the interruptions after their services, such as a group for its members. */
+function listInterruptedServices(
+  { interruptions }: RebootSimulation,
+  { services }: RebootQuestion['manager'],
+): InterruptedService[] {
+  const nameByResource = new Map(
+    services.flatMap(({ names, parts = [] }) => parts.map(({ id }) => [id, names[0]])),
+  );
+  return interruptions.flatMap(({ resource, instanceSuffix, effect, nodes }) => {
+    const name = (nameByResource.get(resource) ?? resource) + instanceSuffix;
+    return nodes.length > 0
+      ? nodes.map((node) => ({ name, effect, node }))
+      : [{ name, effect }];
+  });
+}
+
+function describeAssumption({ kind, name }: RebootAssumption): string {
+  switch (kind) {
+    case 'attribute':
+      return `the node attribute ${name} keeps its values, or follows its resource`;
+    case 'date':
+      return `the date rule in ${name} keeps its result during the reboot`;
+    case 'promotion':
+      return `the agent of ${name} accepts the promotion`;
+  }
 }

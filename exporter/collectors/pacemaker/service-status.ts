@@ -68,6 +68,8 @@ export interface PacemakerServiceStatus {
   readonly hasManagedFault?: boolean;
   /** For the kind `failoverUnknown`: the cause is that no exporter reports from its node. */
   readonly lacksPeerReport?: boolean;
+  /** For the kind `failoverUnknown`, if waiting does not help: what makes a reboot possible. */
+  readonly rebootNextStep?: string;
 }
 
 /**

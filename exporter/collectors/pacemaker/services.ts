@@ -6,7 +6,7 @@ import type {
   ResourceManagerState,
 } from '../../model/service.ts';
 import { findResourceById } from './lookup.ts';
-import { getCompleteRebootSimulation } from './problems/reboot.ts';
+import { getCompleteRebootSimulation } from './reboot-simulation.ts';
 import { isWantedButNotServing } from './resource-status.ts';
 import type { ResourcesOfService } from './service-groups.ts';
 import type { PacemakerServiceStatus, ServiceStatusKind } from './service-status.ts';

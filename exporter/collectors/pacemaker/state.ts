@@ -182,6 +182,8 @@ export interface PacemakerResource {
    */
   readonly bundle?: string | undefined;
   readonly promotable: boolean;
+  /** Its clone is globally unique, so that no instance can stand in for another. */
+  readonly isUnique?: boolean | undefined;
   /** How many instances may be promoted at the same time. */
   readonly promotedMax?: number;
   /** The resource is stopped intentionally. */
@@ -268,29 +270,61 @@ export interface SimulatedResourceRisk {
   readonly otherNode: string;
 }
 
+/**
+ * The states of a reboot simulation, spelled as the helper writes them:
+ *
+ * - 'complete': it has covered the whole reboot, or has ended at a hang or a fencing.
+ * - 'deferred': it is too expensive for the background, and waits for a reboot request.
+ * - 'running': a request has started it.
+ * - 'busy': it needs an idle cluster, and Pacemaker has something to do.
+ * - 'unsettled': the scheduler finds no stable placement during the reboot.
+ * - 'limit', 'failed': it has exceeded a limit, or ended with an error.
+ */
+export const REBOOT_SIMULATION_STATES = [
+  'complete',
+  'deferred',
+  'running',
+  'busy',
+  'unsettled',
+  'limit',
+  'failed',
+] as const;
+
 /** The outcome of simulating the clean shutdown, the absence and the return of a node. */
 export interface RebootSimulation {
   readonly node: string;
   /**
-   * Whether the reboot was simulated in full. False if the simulation failed, was too
-   * expensive or reported an unknown kind of risk, so that `risks` can be incomplete.
+   * Unless it is `complete`, the lists can be incomplete. It is `unrecognized` if a newer
+   * pacemaker-status has written a state or a finding that this release does not know.
    */
-  readonly isComplete: boolean;
+  readonly state: (typeof REBOOT_SIMULATION_STATES)[number] | 'unrecognized';
+  /** It comes from pacemaker-status 0.7.0, which finds some risks, but proves nothing. */
+  readonly isLegacy?: boolean;
+  /** In the state `running`: `shutdown`, `absence` or `return`. */
+  readonly phase?: string | undefined;
+  /** In the state `limit`: a clause that names the limit. */
+  readonly exceededLimit?: string | undefined;
   readonly risks: readonly RebootRisk[];
+  readonly interruptions: readonly RebootInterruption[];
+  readonly assumptions: readonly RebootAssumption[];
 }
 
 /**
  * The kinds of harm that a reboot can do, spelled as the helper writes them:
  *
  * - 'hangs': the shutdown would never finish.
+ * - 'fences': Pacemaker would fence a node.
+ * - 'twice': the resource would start on another node without stopping on this one.
  * - 'stops': the resource would be down while the node is offline.
  * - 'pinned': the same, because its own location constraints allow no other node.
- * - 'uncertain': it would be down if an agent changes a node attribute after the takeover.
- * - 'remainsDown': it would be down after the node has returned.
+ * - 'uncertain': it could be down if an agent changes a node attribute.
+ * - 'remainsDown': it would be down, or lack an instance, after the node has returned.
  * - 'degraded': the clone or bundle has already lost an instance on another node.
  */
 export const REBOOT_RISK_KINDS = [
   'hangs',
+  'fences',
+  'twice',
   'stops',
   'pinned',
   'uncertain',
@@ -298,19 +332,47 @@ export const REBOOT_RISK_KINDS = [
   'degraded',
 ] as const;
 
-/** One harmful effect of a simulated reboot. */
-export interface RebootRisk {
+/** A resource, or one instance of a globally unique clone. */
+export interface SimulatedService {
+  /** The ID of the resource, without an instance number. */
+  readonly resource: string;
+  /** For an instance of a globally unique clone, the end of its ID, such as `:1`. Otherwise empty. */
+  readonly instanceSuffix: string;
+}
+
+/** One harmful effect of a simulated reboot. `resource` is empty for 'hangs' and 'fences'. */
+export interface RebootRisk extends SimulatedService {
   readonly kind: (typeof REBOOT_RISK_KINDS)[number];
   /**
-   * The ID of the resource that the reboot would harm. Empty if `kind` is 'hangs', which
-   * means that the node's shutdown would never finish.
-   */
-  readonly resource: string;
-  /**
-   * The node on which the clone or bundle has already lost an instance, if `kind` is
-   * 'degraded'. Empty for all other kinds.
+   * The node that has lost an instance for 'degraded', that is fenced for 'fences', or that
+   * starts the second instance for 'twice'. Empty for all other kinds.
    */
   readonly otherNode: string;
+  /** For 'uncertain', the node attribute, if it is known. */
+  readonly attribute?: string | undefined;
+}
+
+/** What can happen to a service that a reboot interrupts. */
+export const REBOOT_EFFECTS = ['moves', 'restarts', 'down'] as const;
+
+/** An interruption of a service, during the shutdown of the node or at its return. */
+export interface RebootInterruption extends SimulatedService {
+  readonly effect: (typeof REBOOT_EFFECTS)[number];
+  /**
+   * The nodes to which it moves, or on which it restarts. For 'down', the nodes that lose
+   * their instance while others keep serving, and empty if the whole service is down.
+   */
+  readonly nodes: readonly string[];
+}
+
+/** The inputs of a simulation that can change: a node attribute, the date, or an agent's consent to a promotion. */
+export const REBOOT_ASSUMPTION_KINDS = ['attribute', 'date', 'promotion'] as const;
+
+/** An input that the simulated reboot takes as given. */
+export interface RebootAssumption {
+  readonly kind: (typeof REBOOT_ASSUMPTION_KINDS)[number];
+  /** The attribute, the owner of the rule with the date, or the promoted resource. */
+  readonly name: string;
 }
 
 /** An active instance of a resource on one node. */

@@ -5,14 +5,22 @@ import {
   parseSimulatedResourceRisks,
 } from '../../../exporter/collectors/pacemaker/parse/simulation.ts';
 import type { PacemakerState } from '../../../exporter/collectors/pacemaker/state.ts';
+import { createReading } from '../../../exporter/model/component.ts';
+import type { RebootAnswer } from '../../../exporter/model/reboot.ts';
+import { evaluate } from '../../support/evaluate.ts';
+import { decideReboot } from '../../support/reboot.ts';
 import {
+  buildCluster,
   buildPacemaker,
   buildPacemakerNode,
   buildResource,
 } from '../../support/states.ts';
 import { assess, formatIdentity } from './assess.ts';
 
-const HARMLESS = '<reboot node="node1" complete="true"/>';
+const renderProof = (findings = '', state = 'complete'): string =>
+  `<proof node="node1" state="${state}">${findings}</proof>`;
+
+const HARMLESS = renderProof();
 const NOT_READY = ['PacemakerFailoverNotReady vm node1'];
 const blocker = { resources: ['vm'], cause: 'no capacity', command: 'crm_mon' };
 const noCapacity = { blockedResources: ['vm'], failoverBlockers: [blocker] };
@@ -40,10 +48,21 @@ test('a harmless simulated reboot overrules the prediction for a crash', () => {
 test.each([
   ['an older helper', ''],
   ['an incomplete simulation', '<reboot node="node1" complete="false"/>'],
-  ['an unknown risk', '<reboot node="node1" complete="true"><future/></reboot>'],
+  ['an unknown risk', renderProof('<future/>')],
+  ['a simulation that has failed', renderProof('', 'failed')],
 ])('with %s, the prediction for a crash refuses the reboot', (_, xml) => {
   expect(listRefusals(xml)).toEqual(NOT_READY);
 });
+
+test.each(['deferred', 'running', 'busy'])(
+  'while the simulation is %s, only what it cannot overrule refuses the reboot',
+  (state) => {
+    const xml = `<stops resource="vm" node="node1"/>${renderProof('', state)}`;
+    expect(listRefusals(xml)).toEqual([]);
+    const nodes = [buildPacemakerNode(1, { fencedBy: [] }), buildPacemakerNode(2)];
+    expect(listRefusals(xml, { nodes })).toEqual(NOT_READY);
+  },
+);
 
 test('a stale simulation overrules nothing', () => {
   expect(listRefusals(HARMLESS, { isSimulationPending: true })).toEqual(NOT_READY);
@@ -62,24 +81,133 @@ test('a node that cannot be fenced is refused despite a harmless simulation', ()
 });
 
 test('another node answers for itself only if its exporter takes part in the lock', () => {
-  const onPeer = '<reboot node="node2" complete="true"/>';
+  const onPeer = '<proof node="node2" state="complete"/>';
   expect(listRefusals(onPeer)).toEqual([]);
   expect(listRefusals(onPeer, {}, { blockedResources: ['vm'] })).toEqual(NOT_READY);
 });
 
 test('a risk refuses the reboot even if the simulation is incomplete', () => {
-  const xml =
-    '<reboot node="node1" complete="false"><degraded resource="vm" other="node2"/></reboot>';
+  const xml = renderProof('<degraded resource="vm" other="node2"/>', 'deferred');
   expect(listRefusals(xml, {}, { blockedResources: [] })).toEqual([
     'PacemakerRebootUnsafe/degraded vm node1',
   ]);
 });
 
 test('a pinned resource may stop only if the approval names it', () => {
-  const xml = '<reboot node="node1" complete="true"><pinned resource="vm"/></reboot>';
+  const xml = renderProof('<pinned resource="vm"/>');
   const failoverBlockers = [{ ...blocker, isIntentional: true }];
   expect(listRefusals(xml, {}, { ...noCapacity, failoverBlockers })).toEqual([]);
   expect(listRefusals(xml, {}, { blockedResources: [] })).toEqual([
     'PacemakerRebootWouldStopResource vm node1',
   ]);
+});
+
+/** Returns the answer of node1's exporter. The group `web` runs on node1, and could fail over. */
+function decide(
+  reasonsXml: string,
+  changes: Partial<PacemakerState> = {},
+  node = 'node1',
+): RebootAnswer {
+  const members = ['vip', 'nginx'].map((id) =>
+    buildResource(id, ['node1'], { group: 'web' }),
+  );
+  const state = buildPacemaker(members, {
+    reboot: parseRebootSimulation(reasonsXml),
+    ...changes,
+  });
+  const report = {
+    quorate: true,
+    downLinks: {},
+    blockedResources: [],
+    failoverBlockers: [],
+    provesReboots: true,
+  };
+  const peerReports = { 1: report, 2: report, 3: report };
+  return decideReboot(
+    evaluate({ ...buildCluster(), pacemaker: createReading(state), peerReports }),
+    node,
+  );
+}
+
+test('an approval lists each interruption by its service, and the assumptions', () => {
+  const answer = decide(
+    renderProof(`
+      <moves resource="vip" phase="shutdown" nodes="node1" to="node2"/>
+      <moves resource="nginx" phase="shutdown" nodes="node1" to="node2"/>
+      <moves resource="queue:1" phase="shutdown" nodes="node1" to="node3"/>
+      <down resource="cache" phase="shutdown" nodes="node2" partial="true"/>
+      <restarts resource="gfs2" phase="return" nodes="node2 node3"/>
+      <assumes kind="attribute" name="pingd"/>`),
+  );
+  expect(answer.yes).toBe(true);
+  expect(answer.services).toEqual([
+    { name: 'web', effect: 'moves', node: 'node2' },
+    { name: 'queue:1', effect: 'moves', node: 'node3' },
+    { name: 'cache', effect: 'down', node: 'node2' },
+    { name: 'gfs2', effect: 'restarts', node: 'node2' },
+    { name: 'gfs2', effect: 'restarts', node: 'node3' },
+  ]);
+  expect(answer.assumptions).toEqual([expect.stringContaining('pingd')]);
+});
+
+test.each([
+  ['', 'PacemakerHelperVersionDiffers', true],
+  ['<reboot node="node1" complete="true"/>', 'PacemakerHelperVersionDiffers', true],
+  [renderProof('<future/>'), 'PacemakerHelperVersionDiffers', true],
+  [renderProof('', 'future'), 'PacemakerHelperVersionDiffers', true],
+  [renderProof('', 'deferred'), 'PacemakerRebootSimulationRunning', false],
+  [renderProof('', 'running'), 'PacemakerRebootSimulationRunning', false],
+  [renderProof('', 'busy'), 'PacemakerBusy', false],
+  [renderProof('', 'unsettled'), 'PacemakerSimulationUnsettled', true],
+  [renderProof('', 'limit'), 'PacemakerSimulationLimit', true],
+  [renderProof('', 'failed'), 'PacemakerSimulationFailed', true],
+])('%j proves nothing, which only its own node knows', (xml, code, permanent) => {
+  expect(decide(xml)).toMatchObject({
+    yes: false,
+    verdict: 'unknown',
+    code,
+    permanent,
+  });
+  expect(decide(xml, {}, 'node2').yes).toBe(true);
+});
+
+test.each([
+  ['<fences other="remote1"/>', 'harmful', 'PacemakerRebootUnsafe'],
+  [
+    '<twice resource="vip" other="node2"/>',
+    'harmful',
+    'PacemakerRebootWouldDuplicateResource',
+  ],
+  ['<stops resource="vip:1"/>', 'harmful', 'PacemakerRebootWouldStopResource'],
+  [
+    '<uncertain resource="vip" attribute="db-status"/>',
+    'unknown',
+    'PacemakerRebootUnsafe',
+  ],
+  [
+    '<uncertain resource="vip"/><remainsDown resource="vip"/>',
+    'harmful',
+    'PacemakerRebootUnsafe',
+  ],
+])('after %s, the reboot is %s', (findings, verdict, code) => {
+  expect(decide(renderProof(findings))).toMatchObject({ yes: false, verdict, code });
+});
+
+test('a fence device without a host list refuses until it gets one, and hides no harm', () => {
+  const resources = [
+    buildResource('fence', ['node2'], {
+      agent: 'stonith:fence_xvm',
+      targets: 'unknown',
+    }),
+    buildResource('vip', ['node1']),
+  ];
+  expect(decide(HARMLESS, { resources })).toMatchObject({
+    verdict: 'unknown',
+    permanent: true,
+    nextStep: expect.stringContaining(
+      '--resource fence --set-parameter pcmk_host_list',
+    ),
+  });
+  const stops = renderProof('<stops resource="vip"/>');
+  expect(decide(stops, { resources }).verdict).toBe('harmful');
 });

@@ -11,7 +11,7 @@ import {
 /** What a resource inherits from the groups, clones and bundles that contain it. */
 type Inherited = Pick<
   PacemakerResource,
-  'group' | 'clone' | 'bundle' | 'promotable' | 'disabled'
+  'group' | 'clone' | 'bundle' | 'promotable' | 'isUnique' | 'disabled'
 >;
 
 /** The agents of the resources that Pacemaker creates implicitly for a bundle. */
@@ -103,6 +103,7 @@ const inheritFrom = (
   ...outer,
   [tagName]: stripCloneInstanceNumber(attributes.id),
   promotable: outer.promotable || isCrmMonTrue(attributes.multi_state),
+  isUnique: tagName === 'clone' ? isCrmMonTrue(attributes.unique) : outer.isUnique,
   disabled: outer.disabled || isCrmMonTrue(attributes.disabled),
 });
 
@@ -132,6 +133,7 @@ function readResource(
     clone: inherited.clone,
     bundle,
     promotable: inherited.promotable || hasRole,
+    isUnique: inherited.isUnique,
     disabled,
     disabledBy,
     managed: isCrmMonTrue(attributes.managed),

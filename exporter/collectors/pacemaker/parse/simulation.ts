@@ -10,10 +10,17 @@ import {
 import {
   type PacemakerResource,
   type PacemakerState,
+  REBOOT_ASSUMPTION_KINDS,
+  REBOOT_EFFECTS,
   REBOOT_RISK_KINDS,
+  REBOOT_SIMULATION_STATES,
+  type RebootAssumption,
+  type RebootInterruption,
+  type RebootRisk,
   type RebootSimulation,
   SIMULATED_RESOURCE_RISK_KINDS,
   type SimulatedResourceRisk,
+  type SimulatedService,
 } from '../state.ts';
 import { listChildren, parseXml, type XmlElement } from './xml.ts';
 
@@ -52,7 +59,7 @@ const readCause = ({ attributes }: XmlElement): ResourceObstacle => ({
  */
 export const parseSimulatedResourceRisks = (xml: string): SimulatedResourceRisk[] =>
   parseXml(xml)
-    .filter(({ tagName }) => !['reason', 'reboot', 'limit'].includes(tagName))
+    .filter(({ tagName }) => !['reason', 'reboot', 'proof', 'limit'].includes(tagName))
     .map(({ tagName, attributes: { resource, node, other } }) => ({
       ...readKind(tagName, SIMULATED_RESOURCE_RISK_KINDS),
       resource: `${resource}`,
@@ -61,24 +68,76 @@ export const parseSimulatedResourceRisks = (xml: string): SimulatedResourceRisk[
     }));
 
 /**
- * Parses the result of the simulated reboot of the local node, from the `reboot` element that
- * pacemaker-status writes to reasons.xml. Returns undefined if there is no such element.
+ * Parses the result of the simulated reboot of the local node from reasons.xml: its `proof`
+ * element or, from pacemaker-status 0.7.0, its `reboot` element. Undefined if it has neither.
  */
 export function parseRebootSimulation(xml: string): RebootSimulation | undefined {
-  const element = parseXml(xml).find(({ tagName }) => tagName === 'reboot');
+  const elements = parseXml(xml);
+  const proof = elements.find(({ tagName }) => tagName === 'proof');
+  const element = proof ?? elements.find(({ tagName }) => tagName === 'reboot');
   if (element === undefined) return undefined;
+  const { node, complete, phase } = element.attributes;
+  const legacyState = complete === 'true' ? 'complete' : 'failed';
+  const state = proof ? String(proof.attributes.state) : legacyState;
   const children = listChildren(element);
-  const risks = children.flatMap(({ tagName, attributes: { resource, other } }) => {
-    const kind = REBOOT_RISK_KINDS.find((known) => known === tagName);
-    return kind ? [{ kind, resource: resource ?? '', otherNode: other ?? '' }] : [];
-  });
+  const risks = children.flatMap((child) => readRebootRisk(child) ?? []);
+  const interruptions = children.flatMap((child) => readInterruption(child) ?? []);
+  const assumptions = children.flatMap((child) => readAssumption(child) ?? []);
+  // A finding of an unknown kind, from a newer helper, must not count as no finding.
+  const isUnderstood =
+    risks.length + interruptions.length + assumptions.length === children.length;
   return {
-    node: String(element.attributes.node),
-    // A risk of an unknown kind, from a newer helper, must not count as no risk.
-    isComplete:
-      element.attributes.complete === 'true' && risks.length === children.length,
+    node: String(node),
+    state: isUnderstood
+      ? readKind(state, REBOOT_SIMULATION_STATES).kind
+      : 'unrecognized',
+    isLegacy: proof === undefined,
+    phase: phase ?? undefined,
+    exceededLimit: state === 'limit' ? describeLimit(element) : undefined,
     risks,
+    interruptions,
+    assumptions,
   };
+}
+
+function readService({ attributes }: XmlElement): SimulatedService {
+  const [resource = '', number] = (attributes.resource ?? '').split(':');
+  return { resource, instanceSuffix: number === undefined ? '' : `:${number}` };
+}
+
+function readRebootRisk(element: XmlElement): RebootRisk | undefined {
+  const kind = REBOOT_RISK_KINDS.find((known) => known === element.tagName);
+  const { other, attribute } = element.attributes;
+  return (
+    kind && {
+      kind,
+      ...readService(element),
+      otherNode: other ?? '',
+      attribute: attribute ?? undefined,
+    }
+  );
+}
+
+function readInterruption(element: XmlElement): RebootInterruption | undefined {
+  const effect = REBOOT_EFFECTS.find((known) => known === element.tagName);
+  if (effect === undefined) return undefined;
+  const { nodes, to, partial } = element.attributes;
+  const names = { moves: to, restarts: nodes, down: partial === 'true' ? nodes : '' };
+  return {
+    effect,
+    ...readService(element),
+    nodes: names[effect]?.split(' ').filter(Boolean) ?? [],
+  };
+}
+
+function readAssumption({
+  tagName,
+  attributes,
+}: XmlElement): RebootAssumption | undefined {
+  const kind = REBOOT_ASSUMPTION_KINDS.find((known) => known === attributes.kind);
+  return tagName === 'assumes' && kind
+    ? { kind, name: attributes.name ?? '' }
+    : undefined;
 }
 
 /**
@@ -87,8 +146,10 @@ export function parseRebootSimulation(xml: string): RebootSimulation | undefined
  */
 export function describeExceededSimulationLimit(xml: string): string | undefined {
   const element = parseXml(xml).find(({ tagName }) => tagName === 'limit');
-  if (element === undefined) return undefined;
-  const { kind, maximum } = element.attributes;
+  return element && describeLimit(element);
+}
+
+function describeLimit({ attributes: { kind, maximum } }: XmlElement): string {
   const limits = new Map([
     ['cibSize', `a CIB of ${maximum} MiB`],
     ['memory', `${maximum} MiB of memory`],

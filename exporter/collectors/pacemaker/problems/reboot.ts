@@ -6,47 +6,44 @@ import { listResourcesOnNode } from '../failover.ts';
 import type { FailoverPredictionsByNodeId } from '../failover-status.ts';
 import { findFencingObstacle, listFenceDevices } from '../fencing.ts';
 import { findNodeByName } from '../lookup.ts';
+import {
+  getCompleteRebootSimulation,
+  isKnownHarm,
+  isRebootSimulationAwaited,
+} from '../reboot-simulation.ts';
 import { findUnmanagedDependentBlockingStop } from '../resource-status.ts';
 import type { ServiceStatusKind } from '../service-status.ts';
 import type { ServiceWithStatus } from '../services.ts';
-import type { PacemakerState, RebootRisk, RebootSimulation } from '../state.ts';
+import type { PacemakerState, RebootRisk } from '../state.ts';
 
 /**
  * The service statuses that do not by themselves show that a clean reboot is unsafe, so that
- * the reboot simulation can overrule them: the service could not survive a crash, or a part
- * of it is down already.
+ * the reboot simulation can overrule them: the service could not or might not survive a
+ * crash, or a part of it is down already.
  */
 const OVERRULED_KINDS: ReadonlySet<ServiceStatusKind> = new Set([
   'notReady',
+  'failoverUnknown',
   'partial',
   'unpromoted',
 ]);
 
 /**
- * Returns the result of the simulated reboot of the local node, if it is current and covers
- * the node's shutdown, absence and return. Returns undefined otherwise, for example if the
- * shutdown would hang.
- */
-export function getCompleteRebootSimulation({
-  reboot,
-  isSimulationPending,
-}: PacemakerState): RebootSimulation | undefined {
-  const hangs = reboot?.risks.some(({ kind }) => kind === 'hangs');
-  return reboot?.isComplete && !isSimulationPending && !hangs ? reboot : undefined;
-}
-
-/**
  * Returns a function that tells whether a service's problem, such as being unable to fail
- * over, blocks the reboot of a node. A current and complete reboot simulation can show that
- * the problem does not matter. Without one, the function always returns true.
+ * over, blocks the reboot of a node. A complete reboot simulation can show that the problem
+ * does not matter. Unless there is one, or one is awaited, the function always returns true.
  */
 export function createServiceBlocksRebootPredicate(
   state: PacemakerState,
   predictions: FailoverPredictionsByNodeId,
 ): (service: ServiceWithStatus, node: string) => boolean {
-  const reboot = getCompleteRebootSimulation(state);
+  const reboot = isRebootSimulationAwaited(state)
+    ? state.reboot
+    : getCompleteRebootSimulation(state);
   if (reboot === undefined) return () => true;
-  const atRisk = new Set(reboot.risks.map(({ resource }) => resource));
+  const atRisk = new Set(
+    reboot.risks.filter(isKnownHarm).map(({ resource }) => resource),
+  );
   return (service, node) => {
     const { status, resources } = service;
     if (!OVERRULED_KINDS.has(status.kind) && !hasOnlyIgnoredFailures(service))
@@ -94,20 +91,28 @@ export function* findRebootProblems(
 ): Iterable<Problem> {
   if (state.reboot === undefined) return;
   const { node, risks } = state.reboot;
-  const blocking = reported.filter(
+  const refusing = reported.filter(
     ({ blocksRebootOf }) =>
       typeof blocksRebootOf !== 'string' && blocksRebootOf.includes(node),
   );
+  // The operator can accept what is unknown, so that must not stand in for a known harm.
+  const blocking = refusing.filter(
+    ({ check }) => check.rebootRefusal?.kind !== 'unknown',
+  );
+  const refusedServices = new Set(refusing.map(({ labels }) => labels.resource));
   const covered = new Set(blocking.map(({ labels }) => labels.resource));
   const serviceByResource = new Map(
     services.flatMap((service) => service.resources.map(({ id }) => [id, service])),
   );
-  for (const risk of risks) {
+  const uncertain = risks.filter((risk) => !isKnownHarm(risk));
+  for (const risk of [...risks.filter(isKnownHarm), ...uncertain]) {
     const service = serviceByResource.get(risk.resource);
     if (covered.has(risk.resource) || (service && covered.has(service.name))) continue;
     // The operator has accepted this outage, and the approval names the service.
-    const isAnnounced = service?.status.pinnedNodes?.includes(node);
-    if (risk.kind === 'pinned' && isAnnounced) continue;
+    const isAccepted = service?.status.pinnedNodes?.includes(node);
+    // Without a failover prediction, the service may be pinned. Its own problem refuses.
+    const mayBeAccepted = refusedServices.has(service?.name);
+    if (risk.kind === 'pinned' && (isAccepted || mayBeAccepted)) continue;
     covered.add(risk.resource);
     yield reportRisk(risk, node, state);
   }
@@ -126,19 +131,36 @@ export const createRebootWouldStopProblem = (resource: string, node: string): Pr
     },
   );
 
+/** Reports that a resource would start on `otherNode` without a stop on the rebooted node. */
+export const createRebootWouldDuplicateProblem = (
+  resource: string,
+  node: string,
+  otherNode: string,
+): Problem =>
+  createProblem(
+    checks.PacemakerRebootWouldDuplicateResource,
+    { resource, node },
+    {
+      cause: `${resource} is unmanaged on ${node}, so Pacemaker would start it on ${otherNode} without stopping it first`,
+      command: explainObstacleWithNextStep({ kind: 'maintenance', nodes: [node] })
+        .command,
+      ...blockNode(node),
+    },
+  );
+
 const showConstraints = (resource: string): string =>
   sh`crm_resource --constraints --resource ${resource}   # shows its dependencies`;
 
 const blockNode = (node: string) => ({ blocksRebootOf: [node], owners: [node] });
 
 function reportRisk(
-  { kind, resource, otherNode }: RebootRisk,
+  { kind, resource, otherNode, attribute }: RebootRisk,
   node: string,
   state: PacemakerState,
 ): Problem {
   const variants = checks.PacemakerRebootUnsafe;
   const report = (
-    variant: 'remainsDown' | 'uncertain' | 'degraded',
+    variant: 'remainsDown' | 'degraded',
     cause: string,
     command: string,
   ): Problem =>
@@ -153,17 +175,37 @@ function reportRisk(
       return createRebootWouldStopProblem(resource, node);
     case 'hangs':
       return reportHangingShutdown(node, state);
+    case 'twice':
+      return createRebootWouldDuplicateProblem(resource, node, otherNode);
+    case 'fences':
+      return createProblem(
+        variants.fences,
+        { node },
+        {
+          cause: `Pacemaker would fence ${otherNode} during the reboot`,
+          command: 'crm_mon --one-shot --inactive --failcounts',
+          ...blockNode(node),
+        },
+      );
     case 'remainsDown':
       return report(
         kind,
-        `it would still be down after ${node} has returned, for example because it is unmanaged`,
+        `it would still be down, or lack an instance, after ${node} has returned, for example because it is unmanaged`,
         sh`crm_resource --why --resource ${resource}`,
       );
     case 'uncertain':
-      return report(
-        kind,
-        'the outcome is unknown, because it depends on a rule about a node attribute that a resource agent may change after the takeover, or may not set again after the reboot',
-        'crm_mon --one-shot --show-node-attributes',
+      return createProblem(
+        variants.uncertain,
+        { resource, node },
+        {
+          cause: `the outcome is unknown, because it depends on a rule about ${attribute ? `the node attribute ${attribute}, which` : 'a node attribute that'} a resource agent may change after the takeover, or may not set again after the reboot`,
+          command: 'crm_mon --one-shot --show-node-attributes',
+          rebootRefusal: {
+            nextStep:
+              'Check what the rule does after the takeover, then repeat the command with --accept-unknown.',
+          },
+          ...blockNode(node),
+        },
       );
     case 'degraded':
       return report(

@@ -60,7 +60,13 @@ function findServiceProblem(
       return createProblem(
         checks.PacemakerFailoverUnknown,
         { resource },
-        { ...details, forSeconds: status.lacksPeerReport ? Infinity : undefined },
+        {
+          ...details,
+          forSeconds: status.lacksPeerReport ? Infinity : undefined,
+          rebootRefusal: status.rebootNextStep
+            ? { permanent: true, nextStep: status.rebootNextStep }
+            : undefined,
+        },
       );
     // findMultipleActiveProblems() reports this kind.
     case 'duplicate':

@@ -3,9 +3,17 @@ import { sh } from '../../../util/shell.ts';
 import { explainObstacleWithNextStep } from '../causes.ts';
 import * as checks from '../checks.ts';
 import { findLastFailure, findResourceById } from '../lookup.ts';
+import {
+  getCompleteRebootSimulation,
+  isKnownHarm,
+  isRebootSimulationAwaited,
+} from '../reboot-simulation.ts';
 import { LEVEL_AND_TEXT_BY_STATUS_KIND, type ServiceWithStatus } from '../services.ts';
 import type { PacemakerState, SimulatedResourceRisk } from '../state.ts';
-import { createRebootWouldStopProblem, getCompleteRebootSimulation } from './reboot.ts';
+import {
+  createRebootWouldDuplicateProblem,
+  createRebootWouldStopProblem,
+} from './reboot.ts';
 
 /**
  * Reports the risks that pacemaker-status found by simulating the cluster: resources that a
@@ -36,24 +44,20 @@ function reportFinding(
   state: PacemakerState,
 ): Problem | undefined {
   const { kind, resource, node, otherNode } = finding;
-  const onNode = { blocksRebootOf: [node], owners: [node] };
   switch (kind) {
     case 'twin':
-      return createProblem(
-        checks.PacemakerRebootWouldDuplicateResource,
-        { resource, node },
-        {
-          cause: `${resource} is unmanaged on ${node}, so Pacemaker would start it on ${otherNode} without stopping it first`,
-          command: explainObstacleWithNextStep({ kind: 'maintenance', nodes: [node] })
-            .command,
-          ...onNode,
-        },
-      );
+      return createRebootWouldDuplicateProblem(resource, node, otherNode);
     case 'stops': {
       // This finding comes from a single transition, and a later one can start the resource.
       const risks = getCompleteRebootSimulation(state)?.risks;
-      const isRefuted = risks?.every((risk) => risk.resource !== resource);
-      return isRefuted ? undefined : createRebootWouldStopProblem(resource, node);
+      const isRefuted = risks?.every(
+        (risk) => risk.resource !== resource || !isKnownHarm(risk),
+      );
+      if (isRefuted) return undefined;
+      const problem = createRebootWouldStopProblem(resource, node);
+      return isRebootSimulationAwaited(state)
+        ? { ...problem, blocksRebootOf: [] }
+        : problem;
     }
     case 'restart': {
       const clone = findResourceById(state, resource)?.clone;
