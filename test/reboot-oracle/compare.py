@@ -1,147 +1,197 @@
 """Compares may-reboot and pacemaker_failover_ready with the oracle, on random cases or on the given files.
 
-The exit status is 1 after an unsafe approval, a wrong announcement, or a pacemaker_failover_ready that is wrongly 1.
+A file is a case, or a saved input of the scheduler. The exit status is 1 after any of the ERRORS.
 """
 import argparse
 import json
 import os
+import pickle
 import re
-import subprocess
 import sys
 import tempfile
 from collections import Counter
-from unittest.mock import patch
-from xml.etree.ElementTree import fromstring
+from functools import partial
+from xml.etree.ElementTree import ParseError, SubElement, fromstring, tostring
 
-ROOT = os.path.abspath(os.path.join(os.path.dirname(__file__), '../..'))
 sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(ROOT, 'helpers'))
+from case_world import CaseWorld  # noqa: E402
 from generate import RandomCase  # noqa: E402
-from legacy_product import Release060  # noqa: E402
-from oracle import NeverSettles, World  # noqa: E402
-from pacemaker_status import prediction, reboot, status, system  # noqa: E402
-from pacemaker_status.crm_mon import BASE_SECTIONS, HISTORY_SECTIONS  # noqa: E402
+from oracle import judge_crash, judge_reboot  # noqa: E402
+from product import ROOT, Exporters, Helper, extract_release  # noqa: E402
+from saved_world import SavedWorld  # noqa: E402
+from world import CannotJudge, read_pairs  # noqa: E402
 
-ERRORS = ('unsafe approval', 'wrong announcement', 'ready wrongly 1')
+ERRORS = ('unsafe approval', 'unannounced interruption', 'wrong announcement', 'ready wrongly 1', '0.7.0 approves more')
 # The facts from the oracle that each justify a refusal.
-HARMS = ('unaccepted', 'remains_down', 'duplicated', 'degraded', 'hangs', 'unfenceable')
+HARMS = ('hangs', 'fenced', 'duplicated', 'remains_down', 'unaccepted', 'degraded', 'unfenceable')
 # may-reboot refuses deliberately while another node is out of service.
 PLANNED_WORK_CHECKS = {'PacemakerUnattended/standby', 'PacemakerUnattended/maintenance'}
+MAX_SAVED_INPUT_BYTES = 100 * 1024
 
 
-class Product:
-    """The real helper, running on a CIB file, and the exporter's real decision."""
-
-    def __init__(self, directory):
-        self.exporter = subprocess.Popen(['node', '--import', 'tsx', 'test/reboot-oracle/decide.ts'], cwd=ROOT,
-                                         stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
-        os.mkdir(f'{directory}/private')
-        os.chdir(f'{directory}/private')
-        os.environ.update(CIB_shadow_dir=os.getcwd(), LC_ALL='C', TZ='UTC')
-        self.node, self.outputs = '', {}
-
-    def run_tool(self, *command, stdin=None, timeout_seconds=None):
-        """Replaces the helper's run_tool(). All nodes make the same simulations of the current state, so they are cached."""
-        if command[0] == 'crm_node':
-            return self.node.encode()
-        if (command, stdin) not in self.outputs:
-            self.outputs[command, stdin] = system.run_tool(*command, stdin=stdin, timeout_seconds=300)
-        return self.outputs[command, stdin]
-
-    def ask(self, world, quorum):
-        """Returns the answer for each node of a world."""
-        world.save()
-        self.outputs, files = {}, []
-        with patch.dict(os.environ, CIB_file=world.file), patch('os.nice'), \
-                patch('pacemaker_status.prediction.read_corosync_node_ids', set), \
-                patch('pacemaker_status.prediction.run_tool', self.run_tool), \
-                patch('pacemaker_status.status.run_tool', self.run_tool), \
-                patch('pacemaker_status.search.run_tool', self.run_tool):
-            publisher = status.StatusPublisher()
-            sections = f'--include={BASE_SECTIONS},{HISTORY_SECTIONS}'
-            publisher.update(self.run_tool('crm_mon', '--inactive', '--exclude=all', sections, '--output-as=xml'), False)
-            for self.node in world.nodes:
-                system.publish_file('reasons.xml', b'')
-                prediction.publish_prediction(publisher)
-                names = ('status', 'configuration', 'reasons', 'losses')
-                files.append({name: system.read_text(f'../{name}.xml') for name in names})
-        print(json.dumps({'quorum': quorum, 'files': files}), file=self.exporter.stdin, flush=True)
-        answers = json.loads(self.exporter.stdout.readline())
-        return [{**answer, 'simulation': re.findall('<reboot .*', own['reasons'])} for answer, own in zip(answers, files)]
-
-
-def list_announced(case, reason):
-    """Returns the primitives of each service that an approval names, as in "web and backup will be down"."""
-    found = re.search(r'may reboot\. (.*) will be down', reason)
-    names = re.split(', | and ', found.group(1)) if found else []
-    services = [case.find(f'.//resources//*[@id="{name}"]') for name in names]
-    if any(service is None for service in services):
-        # A long list ends with "and 3 more", which can stand for any resources.
-        services = [case if service is None else service for service in services]
-    return [{each.get('id') for each in service.iter('primitive')} for service in services]
-
-
-def classify(case, answer, truth):
-    """Returns the classification of one answer."""
-    is_harmful = any(truth[harm] for harm in HARMS)
+def classify(answer, truth):
+    """Returns the classification of one answer. The exporter announces a group or bundle with all its resources."""
+    is_harmful = any(truth.get(harm) for harm in HARMS)
     if not answer['yes']:
         if is_harmful or truth['stopped']:
             return 'justified refusal'
         return 'refusal for planned work' if PLANNED_WORK_CHECKS & set(answer['checks']) else 'needless refusal'
-    announced = list_announced(case, answer['reason'])
-    if is_harmful or set(truth['stopped']).difference(*announced):
+
+    def is_announced(service, announcements):
+        return any({service, service.split(':')[0]} & {*each['resources']} for each in announcements)
+
+    down = [each for each in answer['announced'] if each['effect'] == 'down']
+    if is_harmful or not all(is_announced(service, down) for service in truth['stopped']):
         return 'unsafe approval'
-    if any(service.isdisjoint(truth['stopped'] + truth['inactive']) for service in announced):
+    if not all(is_announced(service, answer['announced']) for service in truth['interrupted']):
+        return 'unannounced interruption'
+    affected = truth['stopped'] + truth['inactive'] + truth['interrupted']
+    if not all(any(is_announced(service, [each]) for service in affected) for each in down):
         return 'wrong announcement'
-    return 'announced stop' if announced else 'safe approval'
+    return 'announced stop' if down else 'safe approval'
 
 
-def compare_case(case, product, directory):
-    """Yields a result for each node of a case."""
-    world = World(case, directory)
-    truths = [(world.reboot(node), world.crash(node)) for node in world.nodes]
-    for node, answer, (truth, survivors) in zip(world.nodes, product.ask(world, case.get('quorum')), truths):
-        readiness = {}
+def add_host_lists(configuration, nodes):
+    """Returns a configuration in which the fence devices that name no targets can fence all nodes."""
+    root = fromstring(configuration)
+    for device in root.iterfind('.//primitive[@class="stonith"]'):
+        if read_pairs(device).keys().isdisjoint(('pcmk_host_list', 'pcmk_host_map')):
+            SubElement(SubElement(device, 'instance_attributes'), 'nvpair', name='pcmk_host_list', value=' '.join(nodes))
+    return tostring(root, encoding='unicode')
+
+
+class Comparison:
+    """Asks the questions of one run. It keeps the results of the oracle and of release 0.7.0 in the cache directory."""
+
+    def __init__(self, args, directory):
+        self.args, self.cache = args, args.cache or directory
+        os.makedirs(self.cache, exist_ok=True)
+        os.mkdir(f'{directory}/private')
+        os.chdir(f'{directory}/private')
+        os.environ.update(CIB_shadow_dir=os.getcwd(), LC_ALL='C', TZ='UTC')
+        if args.release:
+            source = extract_release(directory)
+            self.released_helper, self.released_exporters = Helper(source, 'released'), Exporters('legacy-decide.ts', source)
+        if args.release != 'instead':
+            self.helper, self.exporters = Helper(ROOT, 'current'), Exporters('decide.ts')
+
+    def remember(self, key, compute):
+        """Returns the result of a function, which runs only if the cache does not have it."""
+        path = f'{self.cache}/{key}.pickle'
+        if not os.path.exists(path):
+            try:
+                result = compute()
+            except CannotJudge as error:
+                result = error
+            with open(f'{path}.new', 'wb') as file:
+                pickle.dump(result, file)
+            os.rename(f'{path}.new', path)
+        with open(path, 'rb') as file:
+            result = pickle.load(file)
+        if isinstance(result, CannotJudge):
+            raise result
+        return result
+
+    def compare(self, name, root):
+        """Yields a result for each node of a case. Of a saved input, it asks the two busiest nodes and the idlest one."""
+        world = self.remember(name, partial(CaseWorld if root.tag == 'case' else SavedWorld, root))
+        cib, release = world.to_xml(validates=not self.args.fast), self.args.release
+
+        def predict_as_released():
+            return self.remember(f'{name}.released', partial(self.released_helper.predict, cib, world.nodes))
+
+        files = predict_as_released() if release == 'instead' else self.helper.predict(cib, world.nodes)
+        answers = self.decide(self.released_exporters if release == 'instead' else self.exporters, world, files)
+        mixed = self.decide(self.released_exporters, world, files) if release == 'also' else {}
+        nodes = world.nodes
+        if root.tag != 'case' and len(nodes) > 3:
+            load = Counter(world.get_host(each.node) for each in world.running)
+            nodes = [sorted(nodes, key=lambda node: -load[node])[rank] for rank in (0, 1, -1)]
+        for node in nodes:
+            result = self.judge(name, world, node, answers[node])
+            result['simulation'] = ''.join(re.findall('<proof .*', files[world.nodes.index(node)]['reasons']))
+            is_harmless_refusal = result['outcome'] in ('needless refusal', 'refusal for planned work')
+            is_mixed_approval = mixed and mixed[node]['yes'] and not self.args.skip_mixed
+            if release == 'also' and (is_harmless_refusal or is_mixed_approval):
+                is_approved = self.decide(self.released_exporters, world, predict_as_released())[node]['yes']
+                result['notes'] += ['harmless, and approved by 0.7.0'] * (is_harmless_refusal and is_approved)
+                result['notes'] += ['0.7.0 approves more'] * (mixed[node]['yes'] and not is_approved)
+            yield result
+
+    def decide(self, exporters, world, files):
+        """Returns the answer for each node. With --host-lists, the exporters see a host list for each fence device."""
+        if self.args.host_lists:
+            files = [{**each, 'configuration': add_host_lists(each['configuration'], world.nodes)} for each in files]
+        return exporters.decide(world, files)
+
+    def judge(self, name, world, node, answer):
+        """Returns an answer together with the oracle's verdict on it."""
+        truth, readiness, notes = {}, {}, []
+        try:
+            truth = self.remember(f'{name}.reboot.{node}', partial(judge_reboot, world, node))
+            outcome = classify(answer, truth)
+        except CannotJudge as error:
+            outcome = f'{"approval" if answer["yes"] else "refusal"} not judged ({error})'
+        try:
+            skips = self.args.skip_crashes or not answer['ready']
+            survivors = {} if skips else self.remember(f'{name}.crash.{node}', partial(judge_crash, world, node))
+        except CannotJudge as error:
+            survivors, notes = {}, [f'crash not judged ({error})']
         for resource, survives in survivors.items():
             ready = answer['ready'].get(resource)
             readiness[resource] = 'missing' if ready is None else 'right' if ready == survives else f'wrongly {int(ready)}'
-        yield {
-            'case': case.get('name'), 'node': node, 'outcome': classify(case, answer, truth), 'parts': case.get('parts'),
-            'truth': {key: value for key, value in truth.items() if value}, 'readiness': readiness,
-            'running': sorted(world.running), **answer,
+        return {
+            'case': name, 'node': node, 'outcome': outcome, 'notes': notes, 'readiness': readiness,
+            'truth': {key: value for key, value in truth.items() if value},
+            'running': sorted(each._replace(node=world.get_host(each.node)) for each in world.running), **answer,
         }
 
 
-def main():
+def list_inputs(args):
+    """Yields the name and the XML of each cluster."""
+    if not args.files:
+        for number in range(args.first, args.first + args.count):
+            yield f'{args.seed}-{number}', RandomCase(args.seed, number).to_xml()
+    for path in args.files:
+        with open(path, 'rb') as file:
+            text = file.read()
+        if len(text) <= MAX_SAVED_INPUT_BYTES or b'<case ' in text:
+            yield os.path.basename(path).removesuffix('.xml'), text
+
+
+def parse_arguments():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument('--seed', default='1')
     parser.add_argument('--count', type=int, default=300, help='the number of cases, each with one question per node')
     parser.add_argument('--first', type=int, default=0, help='the number of the first case')
     parser.add_argument('--json', action='store_true', help='print every result, as one line of JSON')
-    parser.add_argument('--estimate', action='store_true', help='treat each cluster as too large for the full simulation')
-    parser.add_argument('--baseline', action='store_true', help='ask release 0.6.0, from the Git history, instead')
+    parser.add_argument('--release', choices=('instead', 'also'), help='ask release 0.7.0, from the Git history')
+    parser.add_argument('--skip-mixed', action='store_true', help='do not check release 0.7.0 with the current helper')
+    parser.add_argument('--skip-crashes', action='store_true', help='do not check pacemaker_failover_ready')
+    parser.add_argument('--host-lists', action='store_true', help='keep a missing pcmk_host_list from refusing')
+    parser.add_argument('--fast', action='store_true', help='keep the tools from validating the CIB')
+    parser.add_argument('--cache', type=os.path.abspath, help='keep the results of the oracle and of 0.7.0 here')
     parser.add_argument('files', nargs='*', type=os.path.abspath)
-    args = parser.parse_args()
-    if args.estimate:
-        reboot.MAX_HISTORY_ENTRIES = -1
-    numbers = range(args.first, args.first + args.count)
-    texts = [system.read_text(file) for file in args.files] or (RandomCase(args.seed, each).to_xml() for each in numbers)
-    counts = Counter()
+    return parser.parse_args()
+
+
+def main():
+    args, counts = parse_arguments(), Counter()
     with tempfile.TemporaryDirectory() as directory:
-        product = Release060(ROOT, directory) if args.baseline else Product(directory)
-        for case in map(fromstring, texts):
+        comparison = Comparison(args, directory)
+        for name, text in list_inputs(args):
             try:
-                results = list(compare_case(case, product, directory))
-            except NeverSettles:
-                counts['cases that never settle'] += 1
-                print(case.get('name'), 'never settles', file=sys.stderr)
+                results = list(comparison.compare(name, fromstring(text)))
+            except (CannotJudge, ParseError) as error:
+                counts[f'clusters skipped ({error if isinstance(error, CannotJudge) else "invalid XML"})'] += 1
                 continue
+            counts['clusters'] += 1
             for result in results:
-                outcomes = [result['outcome'], *(f'ready {each}' for each in result['readiness'].values())]
+                outcomes = [result['outcome'], *result['notes'], *(f'ready {each}' for each in result['readiness'].values())]
                 counts.update(['questions', *outcomes])
                 if args.json or {*ERRORS, 'needless refusal', 'ready wrongly 0'} & set(outcomes):
                     print(json.dumps(result), flush=True)
-    print(', '.join(f'{name}: {count}' for name, count in sorted(counts.items())), file=sys.stderr)
+    print('\n'.join(f'{count:6} {name}' for name, count in sorted(counts.items())), file=sys.stderr)
     sys.exit(int(any(counts[error] for error in ERRORS)))
 
 

@@ -1,13 +1,16 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
+import type { InterruptedService } from '../../exporter/model/reboot.ts';
 
 interface Result {
   readonly case: string;
   readonly node: string;
   readonly outcome: string;
+  readonly code?: string;
   /** The checks that refuse the reboot on the node itself. */
   readonly checks: readonly string[];
+  readonly services?: readonly InterruptedService[];
   readonly readiness: Readonly<Record<string, string>>;
 }
 
@@ -62,7 +65,10 @@ const REFUSALS: Readonly<Record<string, readonly string[]>> = {
     'PacemakerRebootUnsafe/degraded',
     'PacemakerFailoverNotReady,PacemakerRebootUnsafe/degraded',
   ],
-  'pinned-only-after-crash': ['', ''],
+  'pinned-only-after-crash': [
+    'PacemakerRebootUnsafe/remainsDown',
+    'PacemakerRebootUnsafe/remainsDown',
+  ],
   'unmanaged-failed-primary': ['PacemakerRebootUnsafe/degraded', '', '', ''],
   'shuffled-instances': [
     'PacemakerRebootUnsafe/degraded',
@@ -73,7 +79,23 @@ const REFUSALS: Readonly<Record<string, readonly string[]>> = {
     'PacemakerRebootWouldStopResource',
     'PacemakerFailoverNotReady',
   ],
-  'unmanaged-ping': ['', 'PacemakerRebootUnsafe/uncertain'],
+  'unmanaged-ping': [
+    'PacemakerRebootUnsafe/remainsDown,PacemakerRebootUnsafe/uncertain',
+    'PacemakerRebootUnsafe/remainsDown,PacemakerRebootUnsafe/uncertain',
+  ],
+  'many-pinned': ['', ''],
+  'not-interleaved': ['', ''],
+  'pgsql-status-rule': [
+    'PacemakerRebootUnsafe/uncertain',
+    'PacemakerRebootUnsafe/uncertain',
+  ],
+  'two-successors': ['', '', '', ''],
+  'unique-instance': [
+    'PacemakerFailoverNotReady',
+    'PacemakerRebootWouldStopResource',
+    'PacemakerRebootWouldStopResource',
+  ],
+  'unique-instance-moves': ['', '', ''],
 };
 
 test('may-reboot agrees with the oracle on the hand-made cases', async () => {
@@ -87,6 +109,16 @@ test('may-reboot agrees with the oracle on the hand-made cases', async () => {
     REFUSALS,
   );
   expect(results.filter(({ outcome }) => outcome === 'needless refusal')).toEqual([]);
+  const listServices = (name: string) =>
+    results.find((result) => result.case === name)?.services;
+  expect(listServices('not-interleaved')).toEqual([
+    { name: 'gfs2', effect: 'restarts', node: 'node2' },
+    { name: 'guest', effect: 'restarts', node: 'node2' },
+  ]);
+  expect(listServices('unique-instance-moves')).toEqual([
+    { name: 'queue:0', effect: 'moves', node: 'node2' },
+  ]);
+  expect(listServices('many-pinned')).toHaveLength(7);
   // The container does not survive a crash of its host, although its history says so.
   expect(results.find((result) => result.case === 'lone-container')?.readiness).toEqual(
     {
@@ -103,13 +135,9 @@ test('may-reboot agrees with the oracle on the hand-made cases', async () => {
   ).toEqual({ db: 'missing' });
 });
 
-test('the estimate for a large cluster also refuses unsafe reboots', async () => {
-  const names = ['pinned-unmanaged', 'unmanaged-clone', 'depends-on-pinned'];
-  const files = names.map((name) => `test/reboot-oracle/cases/${name}.xml`);
-  const results = await compare('--estimate', ...files);
-  expect(results.map(({ checks }) => checks.join())).toEqual(
-    names.flatMap((name) => REFUSALS[name]),
-  );
+test('no reboot is approved while Pacemaker has an instance to start', async () => {
+  const results = await compare('test/reboot-oracle/cases/still-starting.xml');
+  expect(results.map(({ code }) => code)).toEqual(['PacemakerBusy', 'PacemakerBusy']);
 });
 
 test('may-reboot approves no unsafe reboot in random cases', async () => {

@@ -14,6 +14,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { InterruptedService } from '../../exporter/model/reboot.ts';
 import { createOptionsWithStateDir, EXPORTER_PATH, Exporter } from '../lab/exporter.ts';
 import { Lab } from '../lab/lab.ts';
 import { listNamespaceProcesses } from '../lab/network.ts';
@@ -47,12 +48,16 @@ interface RebootEffects {
   readonly stopped?: readonly string[];
   readonly duplicated?: readonly string[];
   readonly remains_down?: readonly string[];
+  /** The resources that have moved, or have had a stop or a demotion on another node. */
+  readonly interrupted?: readonly string[];
 }
 
 /** The answer of may-reboot for one node, and what its reboot does. */
 interface RebootResult {
   readonly yes: boolean;
   readonly reason: string;
+  /** The services that the answer announces. */
+  readonly services?: readonly InterruptedService[] | undefined;
   /** The resource, node and role of each instance before the reboot. */
   readonly running: readonly (readonly string[])[];
   readonly truth: RebootEffects;
@@ -219,7 +224,10 @@ async function reboot(
 ): Promise<RebootEffects> {
   const node = lab.node(nodeid);
   const otherId = nodeid === 1 ? 2 : 1;
-  const before = listServing(await listInstances(lab));
+  const instances = await listInstances(lab);
+  const before = listServing(instances);
+  const stopLog = join(lab.sharedMemory, 'mock-stops');
+  writeFileSync(stopLog, '');
   const listServingNow = async () => listServing(await listInstances(lab));
   pacemaker.kill();
   if (!(await pollUntil(() => pacemaker.exitCode !== null, SHUTDOWN_TIMEOUT_MS)))
@@ -247,9 +255,19 @@ async function reboot(
   startPacemaker(lab, nodeid);
   await settle(lab, otherId, lab.nodes.length);
   const returned = await listServingNow();
+  const stopped = before.filter((each) => !absent.includes(each));
+  const onOthers = instances.filter((each) => each.node !== node.name);
+  const stops = readFileSync(stopLog, 'utf8').split('\n');
+  const interrupted = new Set([
+    ...before.filter((each) => !listServing(onOthers).includes(each)),
+    ...onOthers
+      .filter((each) => stops.includes(`${each.resource} ${each.node}`))
+      .map(({ resource }) => resource),
+  ]);
   return {
     hangs: false,
-    stopped: before.filter((each) => !absent.includes(each)),
+    stopped,
+    interrupted: [...interrupted].filter((each) => !stopped.includes(each)).sort(),
     duplicated: leftRunning.filter((each) => absent.includes(each)),
     remains_down: before.filter((each) => !returned.includes(each)),
   };
@@ -294,7 +312,7 @@ async function rebootInLab(
   try {
     const pacemakers = await startCluster(lab, xml, hasQdevice);
     await loadCase(lab, xml);
-    const { yes, reason } = JSON.parse(await askMayReboot(lab, nodeid));
+    const { yes, reason, services } = JSON.parse(await askMayReboot(lab, nodeid));
     const running = (await listInstances(lab)).map(({ resource, node, role }) => [
       resource,
       node,
@@ -305,6 +323,7 @@ async function rebootInLab(
     return {
       yes,
       reason,
+      services,
       running,
       cib,
       truth: await reboot(lab, nodeid, pacemaker, hasQdevice),
@@ -331,14 +350,17 @@ function simulate(xml: string, nodeid: number): RebootResult {
 function listDifferences(real: RebootResult, simulated: RebootResult): string[] {
   const summarize = ({
     yes,
+    services = [],
     running,
     truth,
   }: RebootResult): Record<string, unknown> => ({
     answer: yes,
+    services: yes ? services.map((each) => JSON.stringify(each)) : [],
     placement: running.map(String).sort(),
     hangs: truth.hangs === true,
     ...(!real.truth.hangs && {
       stopped: truth.stopped ?? [],
+      interrupted: truth.interrupted ?? [],
       duplicated: truth.duplicated ?? [],
       remains_down: truth.remains_down ?? [],
     }),
