@@ -22,6 +22,8 @@ export interface KnetLinkCounters
 export interface LinkToRead {
   readonly keys: KnetLinkKeys;
   readonly lastCounters?: KnetLinkCounters | undefined;
+  /** If `latency_ave` is as in that reading, `latency_samples` cannot affect the estimate. */
+  readonly hasLatencyChanged: boolean;
 }
 
 /**
@@ -35,24 +37,21 @@ export async function readLinkCounters(
 ): Promise<readonly (KnetLinkCounters | undefined)[]> {
   const mtus = await stats.getManyTracked(links.map(({ keys }) => keys.mtu));
   const batch: string[] = [];
-  for (const { keys } of links)
-    batch.push(keys.rx_pong_packets, keys.tx_ping_packets, keys.latency_samples);
-  const values = (await stats.getMany(batch)).map(Number);
+  for (const { keys, hasLatencyChanged } of links) {
+    batch.push(keys.rx_pong_packets, keys.tx_ping_packets);
+    if (hasLatencyChanged) batch.push(keys.latency_samples);
+  }
+  const values = await stats.getMany(batch);
+  let next = 0;
   const results: (KnetLinkCounters | undefined)[] = [];
-  for (const { keys, lastCounters } of links) {
-    const i = results.length;
-    const mtuBytes = Number(mtus[i]);
-    const pongs = Number(values[3 * i]);
-    const pings = Number(values[3 * i + 1]);
+  for (const { keys, lastCounters: last, hasLatencyChanged } of links) {
+    const mtuBytes = Number(mtus[results.length]);
+    const pongs = Number(values[next++]);
+    const pings = Number(values[next++]);
+    const samples = Number(hasLatencyChanged ? values[next++] : last?.latencySamples);
     results.push(
-      lastCounters && wereAllAnsweredSince(lastCounters, pings, pongs)
-        ? createCounters(
-            pongs,
-            pings,
-            lastCounters.pingRetries,
-            Number(values[3 * i + 2]),
-            mtuBytes,
-          )
+      last && wereAllAnsweredSince(last, pings, pongs)
+        ? createCounters(pongs, pings, last.pingRetries, samples, mtuBytes)
         : ((await readWithRetries(stats, keys, mtuBytes)) ??
             (await readWithRetries(stats, keys, mtuBytes))),
     );

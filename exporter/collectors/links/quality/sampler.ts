@@ -25,6 +25,8 @@ interface SampledLink extends Pick<KnetLinkStatus, 'node' | 'number'> {
   readonly estimator: LinkQualityEstimator;
   readAtSeconds: number;
   lastCounters?: KnetLinkCounters | undefined;
+  lastLatencySeconds?: number | undefined;
+  hasLatencyChanged: boolean;
 }
 
 /** Polls knet's counters of the local links, and adds the measured quality to each link. */
@@ -57,6 +59,7 @@ export class LinkQualitySampler {
       const { status, estimator, keys } = sampled;
       const counters = results[i++];
       sampled.lastCounters = counters;
+      sampled.lastLatencySeconds = status.latencySeconds;
       sampled.readAtSeconds = nowSeconds;
       if (!counters || status.latencySeconds === undefined) continue;
       const changes = membership.countsByNode.get(status.node.id);
@@ -93,8 +96,10 @@ export class LinkQualitySampler {
         keys: buildKnetLinkKeys(node.id, number),
         estimator: new LinkQualityEstimator(),
         readAtSeconds: Number.NEGATIVE_INFINITY,
+        hasLatencyChanged: true,
       };
       sampled.status = status;
+      sampled.hasLatencyChanged = status.latencySeconds !== sampled.lastLatencySeconds;
       return sampled;
     });
     return this.#links;

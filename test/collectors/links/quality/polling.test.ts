@@ -131,7 +131,7 @@ test('a node behind a lossy link is critical only after it has been unresponsive
   expect(await readSeverity()).toBe('critical');
 });
 
-test('a link without losses costs four calls to Corosync per reading', async () => {
+test('a link without losses or a change of latency costs three calls to Corosync per reading', async () => {
   await ping(10, 0);
   const get = vi.spyOn(corosync.statistics, 'get');
   const prefix = 'stats.knet.node2.link0.';
@@ -142,8 +142,32 @@ test('a link without losses costs four calls to Corosync per reading', async () 
     .filter(([key]) => key.startsWith(prefix))
     .map(([key]) => key.slice(prefix.length));
   expect(new Set(keys)).toEqual(
-    new Set(['latency_ave', 'latency_samples', 'rx_pong_packets', 'tx_ping_packets']),
+    new Set(['latency_ave', 'rx_pong_packets', 'tx_ping_packets']),
   );
+});
+
+test('when the average latency changes, the estimate uses the current number of samples', async () => {
+  await ping(10, 0);
+  await ping(10, 0);
+  simulateLinkPings(corosync, 2, 0, { sent: 10 });
+  corosync.setStats({
+    'stats.knet.node2.link0.latency_ave': 300,
+    'stats.knet.node2.link0.latency_samples': 100,
+  });
+  await pass(20);
+  // Ten of 100 samples have raised the average from 200 to 300 microseconds.
+  expect((await read()).links?.[0]?.quality?.recentLatencySeconds).toBe(0.0012);
+});
+
+test('a long round trip is not blamed on the network if local calls take even longer', async () => {
+  const readLatency = async () =>
+    (await read()).links?.[0]?.quality?.recentLatencySeconds;
+  corosync.setStats({ 'stats.knet.node2.link0.latency_ave': 8_000 });
+  for (let i = 0; i < 3; i++) await ping(10, 0);
+  expect(await readLatency()).toBe(0.008);
+  corosync.delayMs = 20;
+  await ping(10, 0);
+  expect(await readLatency()).toBeUndefined();
 });
 
 test('a change of the MTU is noticed without polling it', async () => {
