@@ -200,9 +200,13 @@ export class CorosyncSession {
    * votequorum, and uses a whole CPU while any other request waits. So this sends no request.
    */
   async waitUntilRequestsAreAccepted(): Promise<void> {
+    while (this.isHoldingRequests) await sleep(FLOW_CONTROL_POLL_INTERVAL_MS);
+  }
+
+  /** Whether a membership change is in progress now. */
+  get isHoldingRequests(): boolean {
     // If Corosync dies during the change, its flag stays set in the shared memory.
-    while (this.quorum.connected && this.#flowControl?.isHoldingRequests)
-      await sleep(FLOW_CONTROL_POLL_INTERVAL_MS);
+    return this.quorum.connected && this.#flowControl?.isHoldingRequests === true;
   }
 
   /** Resolves to true when there are events to drain, or to false after the timeout. */

@@ -140,7 +140,7 @@ export class CorosyncSnapshotReader {
   readonly #detailTasks: readonly TaskWithDeadline<DetailResult>[];
 
   constructor(options: CorosyncSnapshotReaderOptions) {
-    const { session, listener } = options;
+    const { session, listener, statsPattern } = options;
     this.#options = options;
     this.#session = session;
     this.#liveness = new CorosyncLivenessTracker((event, isStart) =>
@@ -166,7 +166,7 @@ export class CorosyncSnapshotReader {
       ...this.#detailReaders.flatMap(({ reads }) => reads),
       () => this.#joinLockGroup(),
       () => this.#checkStateDir(),
-      () => this.#readSelectedStats(),
+      ...(statsPattern ? [() => this.#readSelectedStats(statsPattern)] : []),
     ].map(createDetailTask);
   }
 
@@ -217,7 +217,8 @@ export class CorosyncSnapshotReader {
     // During a membership change, no request may be sent except to votequorum.
     const wasSyncing =
       probed !== undefined &&
-      (this.#isSyncing || (await this.#probeSync()) === TIMED_OUT);
+      (this.#isSyncing ||
+        (this.#session.isHoldingRequests && (await this.#probeSync()) === TIMED_OUT));
     const results = probed && !wasSyncing ? await this.#readDetails(until) : [];
     // Corosync can have stopped meanwhile, or have begun a membership change.
     const response = this.#liveness.outage ? undefined : probed;
@@ -363,9 +364,7 @@ export class CorosyncSnapshotReader {
     };
   }
 
-  async #readSelectedStats(): Promise<CorosyncDetails | undefined> {
-    const { statsPattern } = this.#options;
-    if (!statsPattern) return undefined;
+  async #readSelectedStats(statsPattern: RegExp): Promise<CorosyncDetails> {
     return {
       stats: await this.#session.stats.use((map) =>
         readStatsMatchingPattern(map, statsPattern),

@@ -69,19 +69,22 @@ export function runChecks<State extends CorosyncState>(
   return { failing, unknownChecks, errors };
 }
 
+const NOTHING_FOUND = { problems: [], missingInputs: [] };
+
 function runFinder(
   finder: CheckFinder,
   readInput: (name: string) => unknown,
 ): { problems: readonly Problem[]; missingInputs: readonly string[] } {
   const { needs, needsToResolve, uses } = finder;
-  if (needs.some((name) => readInput(name) === NOT_APPLICABLE))
-    return { problems: [], missingInputs: [] };
+  const inputs: Record<string, unknown> = {};
+  for (const name of needs) {
+    inputs[name] = readInput(name);
+    if (inputs[name] === NOT_APPLICABLE) return NOTHING_FOUND;
+  }
   const isMissing = (name: string): boolean => readInput(name) === undefined;
   if (needs.some(isMissing))
     return { problems: [], missingInputs: needs.filter(isMissing) };
-
-  const inputs: Record<string, unknown> = {};
-  for (const name of [...needs, ...needsToResolve, ...uses]) {
+  for (const name of needsToResolve.concat(uses)) {
     const value = readInput(name);
     inputs[name] = value === NOT_APPLICABLE ? undefined : value;
   }

@@ -9,6 +9,7 @@ import { createServer as createTlsServer } from 'node:https';
 import type { Socket } from 'node:net';
 import type { Express } from 'express';
 import type { TlsConfig } from '../config/tls-config.ts';
+import { memoizeByObjectIdentity } from '../util/memoize.ts';
 
 /**
  * The web server's limits on the duration and header size of a request. The timeouts are in
@@ -40,7 +41,7 @@ const INACTIVITY_TIMEOUT_MS = 20_000;
 
 /** Creates an HTTP or HTTPS server with connection limits. It does not listen yet. */
 export function createWebServer(app: Express, tls: TlsConfig | undefined): Server {
-  const options = { ...REQUEST_LIMITS, ...createMessageClasses(app) };
+  const options = { ...REQUEST_LIMITS, ...getMessageClasses(app) };
   const server =
     tls === undefined ? createServer(options) : createSecureServer(tls, options);
   server.maxConnections = MAX_CONNECTIONS;
@@ -54,13 +55,13 @@ export function createWebServer(app: Express, tls: TlsConfig | undefined): Serve
  * Returns classes for requests and responses that have the prototypes of Express from the start.
  * Express would replace those of each object, which makes V8 forget what it has learned about it.
  */
-function createMessageClasses(app: Express): ServerOptions {
+const getMessageClasses = memoizeByObjectIdentity((app: Express): ServerOptions => {
   class Request extends IncomingMessage {}
   class Response extends ServerResponse {}
   app.request = Object.setPrototypeOf(Request.prototype, app.request);
   app.response = Object.setPrototypeOf(Response.prototype, app.response);
   return { IncomingMessage: Request, ServerResponse: Response } as ServerOptions;
-}
+});
 
 /** Passes requests to the app, and limits idle connections and pipelining. */
 function routeRequests(server: Server, app: Express): void {
