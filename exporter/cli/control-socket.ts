@@ -33,7 +33,7 @@ export interface ControlSocketHandlers {
 }
 
 /** The exporter has closed the connection without a reply, as it does for an unknown request. */
-class EmptyReplyError extends Error {}
+export class EmptyReplyError extends Error {}
 
 /** How long a command waits for a reply on the control socket by default. */
 const DEFAULT_TIMEOUT_MS = 12_000;

@@ -2,6 +2,7 @@ import {
   type InterruptedService,
   type LockReleaseResult,
   type RebootAnswer,
+  type RebootCommandInput,
   type RebootRequest,
   SERVICE_EFFECTS,
 } from '../../model/reboot.ts';
@@ -9,6 +10,7 @@ import { groupBy } from '../../util/group-by.ts';
 import { pluralize } from '../../util/text.ts';
 import {
   type ControlSocketFailure,
+  EmptyReplyError,
   explainControlSocketFailure,
   METRICS_ONLY_FAILURE,
   sendControlRequest,
@@ -29,10 +31,18 @@ export async function requestReboot(
 ): Promise<RebootAnswer> {
   // A dry run is not an option of `may-reboot`, which version 0.6.0 would answer with a lock.
   const command = dryRun ? 'reboot-check' : 'may-reboot';
-  try {
-    const answer = await sendControlRequest(stateDirectory, command, node, {
-      input,
+  const send = (sent: RebootCommandInput): Promise<RebootAnswer> =>
+    sendControlRequest(stateDirectory, command, node, {
+      input: sent,
       timeoutMs: REBOOT_TIMEOUT_MS,
+    });
+  try {
+    const answer = await send(input).catch((error) => {
+      // Version 0.6.0, which may run until its restart, knows only requests without findings.
+      const hasObjection =
+        input.ceph || (input.corosyncTest?.outcome ?? 'accepted') !== 'accepted';
+      if (error instanceof EmptyReplyError && !hasObjection) return send({});
+      throw error;
     });
     // Version 0.6.0 does not say whether a refusal is permanent.
     return answer.yes ? answer : { ...answer, permanent: answer.permanent === true };
