@@ -17,7 +17,7 @@ export const unknownChecksBlocker: ExporterRebootBlocker = {
       reason: `The effects of rebooting ${node.name} are unknown, because ${getLocalNodeName(state)} lacks the data for ${formatList(ids)}.`,
       permanent: false,
       nextStep: `Ask again in a few seconds. If this repeats, run on ${getLocalNodeName(state)}: corosync-exporter doctor`,
-      unproven: [`the results of the health checks ${ids.join(', ')}`],
+      unproven: [`the results of the health checks ${formatList(ids)}`],
     };
   },
 };
