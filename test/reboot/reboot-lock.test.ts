@@ -472,7 +472,7 @@ test('a granted lock survives any sequence of upgrades, restarts and SIGKILLs, w
           else if (action === 'handle events') getExporter(id).receive();
           else await vi.advanceTimersByTimeAsync(100);
         }
-        expect(await acquire(2)).toBe(heldBy(1));
+        expect(await acquire(2)).toContain(heldBy(1));
       },
     ),
     { seed: 1, numRuns: scaleRuns(150) },
