@@ -90,6 +90,7 @@ const REFUSALS: Readonly<Record<string, readonly string[]>> = {
     'PacemakerRebootUnsafe/uncertain',
   ],
   'two-successors': ['', '', '', ''],
+  'unique-fence-device': ['', '', ''],
   'unique-instance': [
     'PacemakerFailoverNotReady',
     'PacemakerRebootWouldStopResource',
