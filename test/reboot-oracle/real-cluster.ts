@@ -197,7 +197,7 @@ async function askMayReboot(lab: Lab, nodeid: number): Promise<string> {
   await pollUntil(() => lab.nodes.every(hasPredicted), 120_000);
   // An exporter sends its prediction to the others when it is scraped.
   for (const exporter of [...exporters, ...exporters]) await exporter.scrape();
-  const command = `STATE_DIRECTORY=${lab.node(nodeid).stateDir} ${EXPORTER_PATH} may-reboot --json`;
+  const command = `STATE_DIRECTORY=${lab.node(nodeid).stateDir} ${EXPORTER_PATH} may-reboot --json 2>/dev/null`;
   const isSimulationPending = async (): Promise<boolean> => {
     const states = await Promise.all(
       exporters.map((each) => each.scrape('/api/v1/state')),
