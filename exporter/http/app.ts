@@ -17,6 +17,7 @@ import type { ClusterMonitor } from '../monitor/cluster-monitor.ts';
 import { log } from '../util/log.ts';
 import { createHistoryJsonHandler, createStatusJsonHandler } from './api/routes.ts';
 import { requireBasicAuth } from './basic-auth.ts';
+import { createDocsHandler, SERVED_DOCS } from './docs-route.ts';
 import {
   createMayRebootHandler,
   createRebootCheckHandler,
@@ -101,6 +102,7 @@ function addPageAndApiRoutes(
     response.set('Content-Security-Policy', contentSecurityPolicy).type('html');
     response.send(await readPage(parseHistoryExpansion(query)));
   });
+  for (const page of SERVED_DOCS) app.get(`/docs/${page}`, createDocsHandler(page));
   app.get('/api/v1/state', async (_, response) => {
     response.type('json').send(await readStateV1());
   });

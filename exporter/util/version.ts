@@ -1,9 +1,15 @@
 import { createRequire } from 'node:module';
+import { dirname } from 'node:path';
 
-const manifest = createRequire(import.meta.url)('corosync-exporter/package.json') as {
+const require = createRequire(import.meta.url);
+const MANIFEST_PATH = require.resolve('corosync-exporter/package.json');
+const manifest = require(MANIFEST_PATH) as {
   version: string;
   homepage: string;
 };
+
+/** The directory in which the package is installed. */
+export const PACKAGE_DIRECTORY: string = dirname(MANIFEST_PATH);
 
 /** The exporter's version, from package.json. */
 export const version: string = manifest.version;

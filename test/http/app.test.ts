@@ -19,8 +19,10 @@ import { array, assert, asyncProperty, constantFrom, oneof, string } from 'fast-
 import { afterEach, beforeAll, describe, expect, test, vi } from 'vitest';
 import { readWebConfig } from '../../exporter/config/web-config.ts';
 import { createDemoCorosync } from '../../exporter/demo/scenario.ts';
+import { allChecks } from '../../exporter/health/catalog.ts';
 import { createExpressApp } from '../../exporter/http/app.ts';
 import { requireBasicAuth } from '../../exporter/http/basic-auth.ts';
+import { SERVED_DOCS } from '../../exporter/http/docs-route.ts';
 import { createWebServer } from '../../exporter/http/server.ts';
 import type { TargetGroup } from '../../exporter/http/service-discovery.ts';
 import { ClusterMonitor } from '../../exporter/monitor/cluster-monitor.ts';
@@ -61,6 +63,26 @@ async function serve(
   await once(server.listen(0, '127.0.0.1'), 'listening');
   return (server.address() as AddressInfo).port;
 }
+
+test('every check and every link between the served pages of the manual has its target', async () => {
+  const base = `http://127.0.0.1:${await serve()}/docs/`;
+  const pages: Record<string, string> = {};
+  for (const page of SERVED_DOCS) pages[page] = await (await fetch(base + page)).text();
+  const links = Object.entries(pages).flatMap(([page, text]) =>
+    Array.from(text.matchAll(/href="(\w*)#([^"]+)"/g), ([, to, id]) => [
+      to || page,
+      id,
+    ]),
+  );
+  expect(links).toContainEqual(['runbooks', 'end-maintenance']);
+  const targets = [
+    ...links,
+    ...allChecks.map(({ id }) => ['alerts', id.toLowerCase()]),
+  ];
+  expect(
+    targets.filter(([page = '', id]) => !pages[page]?.includes(` id="${id}"`)),
+  ).toEqual([]);
+});
 
 const tls = 'tls_server_config:\n  cert_file: server.pem\n  key_file: server.key\n';
 

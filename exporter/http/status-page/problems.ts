@@ -1,5 +1,4 @@
 import type { GroupedProblemsMessage } from '../../health/messages.ts';
-import { getAlertReferenceUrl } from '../../health/reference-url.ts';
 import type { HealthSummary } from '../../status/summary.ts';
 import { type Html, html } from './html.ts';
 
@@ -50,4 +49,4 @@ const renderProblem = ({
 <small>${impact} ${cause && `Cause: ${cause}.`} ${command && html`Next step: <code>${command}</code>`}</small></li>`;
 
 const renderReferenceLink = (checkId: string): Html =>
-  html`<a class="check-id" href="${getAlertReferenceUrl(checkId)}" rel="noreferrer">${checkId}</a>`;
+  html`<a class="check-id" href="docs/alerts#${checkId.toLowerCase()}">${checkId}</a>`;

@@ -1,4 +1,3 @@
-import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import type { RunningCorosyncConfig } from '../../../exporter/corosync/config.ts';
 import type { ClusterState } from '../../../exporter/health/state.ts';
@@ -56,9 +55,8 @@ describe('problems', () => {
   });
 
   test('the check ID links to its entry in the alert reference', () => {
-    const { homepage } = JSON.parse(readFileSync('package.json', 'utf8'));
     expect(renderPage(buildCluster({ broken: [[2, 3]] }))).toContain(
-      `href="${homepage}/blob/main/docs/alerts.md#corosynclinkdown"`,
+      'href="docs/alerts#corosynclinkdown"',
     );
   });
 

@@ -1,0 +1,67 @@
+// Converts the pages of the manual that the exporter serves to HTML, in dist/docs.
+//
+// It is plain JavaScript, because `npm run build` has no other tool than the compiler.
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { Marked } from 'marked';
+
+const PAGES = ['alerts', 'runbooks'];
+const { homepage } = JSON.parse(readFileSync('package.json', 'utf8'));
+
+const STYLE_SHEET = `
+:root { color-scheme: light dark }
+body { font: .9375rem/1.5 system-ui, sans-serif; margin: auto; max-width: 780px; overflow-wrap: break-word; padding: 16px }
+h3 { border-top: 1px solid GrayText; margin-top: 2em; padding-top: 1em }
+code { font: .87em ui-monospace, monospace }
+pre { background: #8882; border-radius: 6px; padding: 8px 12px; white-space: pre-wrap }
+table { border-collapse: collapse }
+th, td { border-top: 1px solid #8886; padding: 5px 12px 5px 0; text-align: left; vertical-align: top }
+`;
+
+/** Returns the anchor that GitHub gives to a heading, so that the same links work. */
+const toAnchor = (heading) =>
+  heading
+    .toLowerCase()
+    .replace(/[^\w -]/g, '')
+    .replaceAll(' ', '-');
+
+/** Points a link to the served page if there is one, and otherwise to the public manual. */
+function resolveLink(href) {
+  const [path, anchor] = href.split(/(?=#)/);
+  if (href.startsWith('#') || /^\w+:/.test(href)) return href;
+  const page = PAGES.find((name) => path === `${name}.md`);
+  return page
+    ? `${page}${anchor ?? ''}`
+    : new URL(href, `${homepage}/blob/main/docs/`).href;
+}
+
+const marked = new Marked({
+  walkTokens(token) {
+    if (token.type === 'link') token.href = resolveLink(token.href);
+  },
+  renderer: {
+    heading({ tokens, depth, text }) {
+      return `<h${depth} id="${toAnchor(text)}">${this.parser.parseInline(tokens)}</h${depth}>\n`;
+    },
+  },
+});
+
+mkdirSync('dist/docs', { recursive: true });
+for (const page of PAGES) {
+  const markdown = readFileSync(`docs/${page}.md`, 'utf8');
+  const [, title] = /^# (.*)/.exec(markdown);
+  writeFileSync(
+    `dist/docs/${page}.html`,
+    `<!doctype html>
+<html lang="en">
+<meta charset="utf-8">
+<meta name="viewport" content="width=device-width, initial-scale=1">
+<meta name="referrer" content="no-referrer">
+<title>${title} · corosync-exporter</title>
+<style>${STYLE_SHEET}</style>
+<nav><a href="..">Cluster status</a></nav>
+<main>
+${marked.parse(markdown)}</main>
+</html>
+`,
+  );
+}
