@@ -45,7 +45,7 @@ class Phase:
     ) -> Iterator[Element]:
         """Yields what becomes of the interrupted instances of a service."""
         def describe(effect: str, instances: List[Instance], **attributes: str) -> Element:
-            return Element(effect, resource=service, phase=self.name, nodes=join_hosts(instances), **attributes)
+            return Element(effect, {'resource': service, 'phase': self.name, 'nodes': join_hosts(instances), **attributes})
 
         was_serving = any(each.is_serving for each in earlier)
         if not any(each.is_serving >= was_serving for each in later):

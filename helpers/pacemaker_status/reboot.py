@@ -5,6 +5,8 @@ every instance. helpers/README.md describes the resulting `proof` element.
 """
 import re
 from contextlib import suppress
+from copy import deepcopy
+from functools import partial
 from time import time
 from typing import Callable, Dict, Iterator, List, Set
 from xml.etree.ElementTree import Element, tostring
@@ -112,18 +114,32 @@ class RebootSimulation:
 
         begin_phase('return')
         attributes = self.exchange_promotion_scores(cluster, attributes, successors)
-        cluster.bring_online(node, {name: attributes[name] for name in attributes if not FORGOTTEN_ATTRIBUTE.match(name)})
-        returning = cluster.settle()
-        returned = cluster.read_placement()
-        yield from self.find_unrestored(returned)
-
-        yield from self.find_uncertain({*own_attributes}, leaving + returning, returned)
+        kept = {name: attributes[name] for name in attributes if not FORGOTTEN_ATTRIBUTE.match(name)}
+        recovered = self.clear_faults(cluster, kept)
         lost_nodes = self.after_failure.lost_nodes
         yield from Phase('shutdown', self.before, leaving, absent).list_interruptions(self.services, lost_nodes)
-        yield from Phase('return', absent, returning, returned).list_interruptions(self.services, set())
+        # A reboot may or may not clear a fault of the node, so both outcomes have to be safe, and are announced.
+        for returning_attributes in [kept] if recovered == kept else [kept, recovered]:
+            future = deepcopy(cluster)
+            future.bring_online(node, returning_attributes)
+            returning = future.settle(react=partial(self.follow_promotions, future))
+            returned = future.read_placement()
+            yield from self.find_unrestored(returned)
+            yield from self.find_uncertain({*own_attributes}, leaving + returning, returned)
+            yield from Phase('return', absent, returning, returned).list_interruptions(self.services, set())
         yield from self.rules.list_assumptions()
         for resource in sorted(self.before.promotable & successors.keys()):
             yield Element('assumes', kind='promotion', name=resource)
+
+    def clear_faults(self, cluster: SimulatedCluster, attributes: Attributes) -> Attributes:
+        """Returns the node's attributes without health warnings, and with the best promotion score for those it lacks."""
+        recovered = {name: value for name, value in attributes.items() if not name.startswith('#health')}
+        for name in sorted(f'master-{resource}' for resource in self.before.promotable):
+            scores = [cluster.get_attributes(node).get(name, '') for node in sorted(self.before.online_nodes)]
+            positive = [score for score in scores if is_positive(score)]
+            if positive and not is_positive(attributes.get(name, '')):
+                recovered[name] = max(positive, key=float)
+        return recovered
 
     def find_uncertain(
         self, transient_attributes: Set[str], operations: List[Operation], returned: ResourcePlacement,
@@ -225,6 +241,17 @@ class RebootSimulation:
             if is_positive(own_attributes.get(name, '')) and name in cluster.get_attributes(min(nodes)):
                 own_attributes = exchange_attribute(cluster, own_attributes, name, nodes)
         return own_attributes
+
+    def follow_promotions(self, cluster: SimulatedCluster, operations: List[Operation]) -> None:
+        """Gives a newly promoted instance the score of the one that it replaces, if that is higher."""
+        demoted = {self.before.resolve_resource(each.instance): each.node for each in operations if each.name == 'demote'}
+        for promotion in (each for each in operations if each.name == 'promote'):
+            resource = self.before.resolve_resource(promotion.instance)
+            name, previous = f'master-{resource}', demoted.get(resource, promotion.node)
+            old, new = (cluster.get_attributes(node).get(name, '') for node in (previous, promotion.node))
+            if is_positive(old) and is_positive(new) and float(old) > float(new):
+                attributes = exchange_attribute(cluster, cluster.get_attributes(previous), name, {promotion.node})
+                cluster.set_attributes(previous, attributes)
 
 
 def exchange_attribute(cluster: SimulatedCluster, own_attributes: Attributes, name: str, nodes: Set[str]) -> Attributes:

@@ -2,7 +2,7 @@
 import re
 import subprocess
 from contextlib import suppress
-from typing import Dict, List, NamedTuple
+from typing import Callable, Dict, List, NamedTuple
 from xml.etree.ElementTree import Element, SubElement, tostring
 
 from .cib import add_transient_attribute_set
@@ -64,8 +64,11 @@ class SimulatedCluster:
             return False
         return not list_operations(self.plan_transition())
 
-    def settle(self, until: str = '') -> List[Operation]:
-        """Executes transitions until one changes no resource or has the operation `until`. Returns their operations."""
+    def settle(self, until: str = '', react: Callable[[List[Operation]], None] = lambda _: None) -> List[Operation]:
+        """Executes transitions until one changes no resource or has the operation `until`. Returns their operations.
+
+        `react` gets the operations of each transition, and can change attributes as the agents would.
+        """
         executed: List[Operation] = []
         for _ in range(MAX_TRANSITIONS):
             steps, history = self.plan_transition(), OperationHistory(self.root)
@@ -76,6 +79,7 @@ class SimulatedCluster:
                 if operation.name == 'stonith':
                     raise NodeFenced(operation.node)
             executed += operations
+            react(operations)
             names = {operation.name for operation in operations}
             if names.isdisjoint(RESOURCE_CHANGES) or until in names:
                 return executed

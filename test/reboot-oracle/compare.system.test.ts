@@ -136,6 +136,25 @@ test('may-reboot agrees with the oracle on the hand-made cases', async () => {
   ).toEqual({ db: 'missing' });
 });
 
+test('a service that moves to the returning node is announced, also after a fault', async () => {
+  const names = [
+    'failed-replica-returns',
+    'unhealthy-node-returns',
+    'promotion-returns',
+  ];
+  const results = await compare(
+    ...names.map((name) => `test/reboot-oracle/cases/${name}.xml`),
+  );
+  const listMoves = (name: string, node: string) =>
+    results
+      .find((result) => result.case === name && result.node === node)
+      ?.services?.filter((each) => each.effect === 'moves' && each.node === node)
+      .map((each) => each.name);
+  expect(listMoves('failed-replica-returns', 'node1')).toContain('drbd');
+  expect(listMoves('unhealthy-node-returns', 'node2')).toEqual(['rabbitmq-bundle']);
+  expect(listMoves('promotion-returns', 'node2')).toContain('paf');
+});
+
 test('no reboot is approved while Pacemaker has an instance to start', async () => {
   const results = await compare('test/reboot-oracle/cases/still-starting.xml');
   expect(results.map(({ code }) => code)).toEqual(['PacemakerBusy', 'PacemakerBusy']);
