@@ -56,14 +56,12 @@ export class RebootLockClaims {
   }
 
   /**
-   * The IDs of the latest reboot lock requests that were withdrawn after a refusal, or
-   * released by an operator. After the TTL, no exporter can still hold their claims.
+   * Lists the IDs of the latest requests that were released or withdrawn, or that have lapsed.
+   * After the TTL, no exporter can still hold their claims.
    */
-  get releasedIds(): readonly string[] {
+  listEnded(kind: ClaimEnd['how']): readonly string[] {
     return [...this.#ended]
-      .filter(
-        ([, { how, at }]) => how === 'released' && performance.now() - at < LOCK_TTL_MS,
-      )
+      .filter(([, { how, at }]) => how === kind && performance.now() - at < LOCK_TTL_MS)
       .map(([id]) => id);
   }
 

@@ -173,6 +173,8 @@ export class RebootLock {
     const claims = this.#claims
       .list()
       .filter((claim) => claim.nodeId === (nodeId ?? claim.nodeId));
+    // A claim expires later on an exporter that was frozen, or has restored it after a boot.
+    await this.#announceEnds(this.#claims.listEnded('lapsed'));
     const [first] = claims;
     if (first === undefined) {
       const subject =
@@ -280,7 +282,10 @@ export class RebootLock {
   }
 
   #getState(): ActiveAndReleasedLockClaims {
-    return { claims: this.#claims.share(), releasedIds: this.#claims.releasedIds };
+    return {
+      claims: this.#claims.share(),
+      releasedIds: this.#claims.listEnded('released'),
+    };
   }
 
   #merge({ claims, releasedIds }: ActiveAndReleasedLockClaims): void {
