@@ -11,6 +11,8 @@ interface Result {
   /** The checks that refuse the reboot on the node itself. */
   readonly checks: readonly string[];
   readonly services?: readonly InterruptedService[];
+  /** The values of `pacemaker_failover_ready`, and how they compare with the oracle. */
+  readonly ready: Readonly<Record<string, boolean>>;
   readonly readiness: Readonly<Record<string, string>>;
 }
 
@@ -128,12 +130,12 @@ test('may-reboot agrees with the oracle on the hand-made cases', async () => {
   );
   // Without a primary, the other node's replica stops with the pinned resource.
   expect(
-    results.find((result) => result.case === 'replicas-depend-on-pinned')?.readiness,
-  ).toEqual({ backup: 'missing', paf: 'missing' });
+    results.find((result) => result.case === 'replicas-depend-on-pinned')?.ready,
+  ).toEqual({});
   // The replica is pinned to its node, so pacemaker_failover_ready is omitted.
-  expect(
-    results.filter((result) => result.case === 'lone-replica')[1]?.readiness,
-  ).toEqual({ db: 'missing' });
+  expect(results.filter((result) => result.case === 'lone-replica')[1]?.ready).toEqual(
+    {},
+  );
 });
 
 test('a service that moves to the returning node is announced, also after a fault', async () => {

@@ -69,11 +69,18 @@ test('a clone cannot fail over if a resource that it depends on cannot', () => {
 });
 
 test('each instance of a globally unique clone has its own promotion score', () => {
-  const meta = { promotable: 'true', 'globally-unique': 'true' };
+  // No other instance can stand in for db:0, so node2 needs room for it.
+  const meta = {
+    promotable: 'true',
+    'globally-unique': 'true',
+    'clone-node-max': '2',
+    'promoted-max': '2',
+    'promoted-node-max': '2',
+  };
   const withScore = (score: number) =>
     new Scheduler({
       resources: clone('db-clone', database, meta),
-      attributes: { 1: { 'master-db:0': 10 }, 2: { 'master-db:1': score } },
+      attributes: { 1: { 'master-db:0': 10 }, 2: { 'master-db:0': score } },
     });
   expect(withScore(5).getStatus('db')).toMatchObject(expectedStatus('ready'));
   expect(withScore(-1).getStatus('db')).toMatchObject(
