@@ -1,4 +1,4 @@
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { beforeAll, expect, test } from 'vitest';
@@ -53,6 +53,12 @@ beforeAll(() =>
   esac`),
 );
 
+/** The helper reads the file all the time, and must never find it empty. */
+function replaceFile(path: string, text: string): void {
+  writeFileSync(`${path}.new`, text);
+  renameSync(`${path}.new`, path);
+}
+
 /** Replaces the times, which depend on when the test runs. */
 const withFixedTimes = (state: ClusterState): ClusterState =>
   evaluate({
@@ -70,8 +76,8 @@ test.each([
   async (version, options) => {
     const lines = [];
     for (const { situation, node, module, status } of samples[version] ?? []) {
-      writeFileSync(json, status);
-      writeFileSync(procDrbdFile, module);
+      replaceFile(json, status);
+      replaceFile(procDrbdFile, module);
       if (lines.length === 0) startDrbdHelper();
       const state = withFixedTimes(
         await waitForNextState({ ...options, localId: node }),
