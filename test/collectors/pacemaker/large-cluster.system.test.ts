@@ -76,7 +76,8 @@ test('a request proves the reboot of a cluster with 300 resources within a minut
 
   const answer: RebootAnswer = JSON.parse(result.stdout);
   expect(answer).toMatchObject({ yes: true, verdict: 'safe' });
-  expect(result.stderr).toContain('simulating the reboot of node1');
+  // Which of the simulations is running at each question depends on the timing.
+  expect(result.stderr).toContain('Pacemaker is simulating');
   expect(seconds).toBeLessThan(60);
   const { stdout: status } = await lab.exec(1, 'crm_mon', ['--one-shot']);
   const local = [...status.matchAll(/(service\d+)\s.*Started node1/g)];
