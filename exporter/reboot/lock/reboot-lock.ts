@@ -174,7 +174,7 @@ export class RebootLock {
       .list()
       .filter((claim) => claim.nodeId === (nodeId ?? claim.nodeId));
     // A claim expires later on an exporter that was frozen, or has restored it after a boot.
-    await this.#announceEnds(this.#claims.listEnded('lapsed'));
+    void this.#announceEnds(this.#claims.listEnded('lapsed'));
     const [first] = claims;
     if (first === undefined) {
       const subject =
