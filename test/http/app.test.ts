@@ -64,25 +64,29 @@ async function serve(
   return (server.address() as AddressInfo).port;
 }
 
-test('every check and every link between the served pages of the manual has its target', async () => {
-  const base = `http://127.0.0.1:${await serve()}/docs/`;
-  const pages: Record<string, string> = {};
-  for (const page of SERVED_DOCS) pages[page] = await (await fetch(base + page)).text();
-  const links = Object.entries(pages).flatMap(([page, text]) =>
-    Array.from(text.matchAll(/href="(\w*)#([^"]+)"/g), ([, to, id]) => [
-      to || page,
-      id,
-    ]),
-  );
-  expect(links).toContainEqual(['runbooks', 'end-maintenance']);
-  const targets = [
-    ...links,
-    ...allChecks.map(({ id }) => ['alerts', id.toLowerCase()]),
-  ];
-  expect(
-    targets.filter(([page = '', id]) => !pages[page]?.includes(` id="${id}"`)),
-  ).toEqual([]);
-});
+slowTest(
+  'every check and every link between the served pages of the manual has its target',
+  async () => {
+    const base = `http://127.0.0.1:${await serve()}/docs/`;
+    const pages: Record<string, string> = {};
+    for (const page of SERVED_DOCS)
+      pages[page] = await (await fetch(base + page)).text();
+    const links = Object.entries(pages).flatMap(([page, text]) =>
+      Array.from(text.matchAll(/href="(\w*)#([^"]+)"/g), ([, to, id]) => [
+        to || page,
+        id,
+      ]),
+    );
+    expect(links).toContainEqual(['runbooks', 'end-maintenance']);
+    const targets = [
+      ...links,
+      ...allChecks.map(({ id }) => ['alerts', id.toLowerCase()]),
+    ];
+    expect(
+      targets.filter(([page = '', id]) => !pages[page]?.includes(` id="${id}"`)),
+    ).toEqual([]);
+  },
+);
 
 const tls = 'tls_server_config:\n  cert_file: server.pem\n  key_file: server.key\n';
 
