@@ -1,5 +1,5 @@
+import * as commonChecks from '../collectors/common-checks.ts';
 import { collectors } from '../collectors/index.ts';
-import * as sharedChecks from '../collectors/shared-checks.ts';
 import { type CheckDefinition, listCheckDefinitionsInModule } from '../model/check.ts';
 import * as exporterChecks from './checks.ts';
 
@@ -16,11 +16,11 @@ const compareIds = (a: CheckDefinition, b: CheckDefinition): number =>
 export const checksByComponent: readonly ComponentHealthChecks[] = [
   ...collectors.map(({ name, checks }) => ({
     name,
-    checks: checks.filter(({ id }) => !(id in sharedChecks)).sort(compareIds),
+    checks: checks.filter(({ id }) => !(id in commonChecks)).sort(compareIds),
   })),
   {
     name: 'exporter',
-    checks: listCheckDefinitionsInModule({ ...sharedChecks, ...exporterChecks }).sort(
+    checks: listCheckDefinitionsInModule({ ...commonChecks, ...exporterChecks }).sort(
       compareIds,
     ),
   },

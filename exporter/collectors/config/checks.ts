@@ -7,7 +7,7 @@ import { COROSYNC_CONF_PATH } from '../../corosync/problems/commands.ts';
 import { createCheckDefiners } from '../../model/check-finder.ts';
 import { createProblem } from '../../model/problem.ts';
 import { MINUTE_SECONDS } from '../../util/time.ts';
-import { CorosyncExporterEmptySelection } from '../shared-checks.ts';
+import { CorosyncExporterEmptySelection } from '../common-checks.ts';
 import type { ConfigCheckInputs } from './check-inputs.ts';
 import {
   findNodesWithDifferingConfig,

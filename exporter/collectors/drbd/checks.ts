@@ -2,13 +2,13 @@ import { createCheckDefiners } from '../../model/check-finder.ts';
 import { createProblem } from '../../model/problem.ts';
 import { HOUR_SECONDS, MINUTE_SECONDS } from '../../util/time.ts';
 import {
+  CorosyncExporterHelperMissing,
+  CorosyncExporterHelperOutdated,
+} from '../common-checks.ts';
+import {
   createOutdatedStatusHelperProblem,
   explainMissingStatusHelper,
 } from '../helper-problems.ts';
-import {
-  CorosyncExporterHelperMissing,
-  CorosyncExporterHelperOutdated,
-} from '../shared-checks.ts';
 import type { DrbdCheckInputs } from './check-inputs.ts';
 import { findNextKernelProblems, reportModuleFault } from './module-problems.ts';
 import {

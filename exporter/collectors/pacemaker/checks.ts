@@ -5,13 +5,13 @@ import {
 import { createCheckDefiners } from '../../model/check-finder.ts';
 import { createProblem } from '../../model/problem.ts';
 import { HOUR_SECONDS, MINUTE_SECONDS } from '../../util/time.ts';
-import { findMissingStatusHelper } from '../daemon.ts';
-import { createOutdatedStatusHelperProblem } from '../helper-problems.ts';
 import {
   CorosyncExporterEmptySelection,
   CorosyncExporterHelperMissing,
   CorosyncExporterHelperOutdated,
-} from '../shared-checks.ts';
+} from '../common-checks.ts';
+import { findMissingStatusHelper } from '../daemon.ts';
+import { createOutdatedStatusHelperProblem } from '../helper-problems.ts';
 import type { PacemakerCheckInputs } from './check-inputs.ts';
 import { PACEMAKER_DAEMON_IDENTIFIERS } from './daemon.ts';
 import { findFenceRace, findUnavailableFenceDevices } from './problems/fencing.ts';

@@ -2,8 +2,8 @@ import { NO_STABLE_QUORUM_INHIBITORS } from '../../corosync/inhibitors.ts';
 import { createCheckDefiners } from '../../model/check-finder.ts';
 import { createProblem } from '../../model/problem.ts';
 import { HOUR_SECONDS, MINUTE_SECONDS } from '../../util/time.ts';
+import { CorosyncExporterHelperMissing } from '../common-checks.ts';
 import { findMissingStatusHelper } from '../daemon.ts';
-import { CorosyncExporterHelperMissing } from '../shared-checks.ts';
 import type { ProxmoxCheckInputs } from './check-inputs.ts';
 import { PMXCFS_DAEMON_IDENTIFIERS } from './daemon.ts';
 import {
