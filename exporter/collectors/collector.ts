@@ -9,6 +9,7 @@ import type { RebootBlocker, RebootWithoutQuorum } from '../model/reboot.ts';
 import type {
   FailoverBlocker,
   HaService,
+  ObservedChange,
   ResourceManagerEvent,
   ResourceManagerState,
 } from '../model/service.ts';
@@ -105,6 +106,8 @@ export interface ComponentStatusReadResult<State> {
   readonly exceededLimit?: ExceededInputLimit | undefined;
   /** Events for the history, in any order. */
   readonly events?: readonly ResourceManagerEvent[] | undefined;
+  /** The changes since the previous read that have no timestamp of their own. */
+  readonly changes?: readonly ObservedChange[] | undefined;
   /**
    * The node whose clock dated all `events`. By default, a resource event is dated by the node
    * on which it happened.

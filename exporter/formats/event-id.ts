@@ -77,9 +77,13 @@ function getLegacyEventIdPrefix(event: ClusterEvent): string {
     case 'promoted':
     case 'demoted':
     case 'stopped':
+    case 'unavailable':
+    case 'available':
       return `${event.resource} ${event.kind} on ${event.node}`;
     case 'note':
       return event.text;
+    case 'operator':
+      return `${event.action} ${event.node ?? ''}`;
     case 'alert':
       return `alert ${event.key}`;
     case 'evicted':

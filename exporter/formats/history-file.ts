@@ -13,7 +13,7 @@ import {
 export const HISTORY_FILE_NAME = 'story';
 
 /** The format that this version writes. It must be able to read all earlier ones. */
-const FORMAT_VERSION = 2;
+const FORMAT_VERSION = 3;
 
 /**
  * The JSON key under which a line of the history file holds a membership record. The record
@@ -43,7 +43,7 @@ export interface ParsedHistoryFile extends HistoryFileContents {
 }
 
 /**
- * Parses a history file of format 1 or 2. Unknown and malformed lines are skipped. `bootId` is
+ * Parses a history file of format 1, 2 or 3. Unknown and malformed lines are skipped. `bootId` is
  * that of the current boot.
  */
 export function parseHistoryFile(text: string, bootId: string): ParsedHistoryFile {

@@ -163,8 +163,9 @@ export class ObservedEventRecorder {
 
 /** Whether an event from a peer or a resource manager is logged when it is first stored. */
 function isLoggedOnImport(event: ClusterEvent): boolean {
-  // Departures are logged when they are derived, and each exporter logs its own alerts.
-  if (isNodeDeparture(event) || event.kind === 'alert') return false;
+  // Departures are logged when they are derived. Each exporter sees the others for itself.
+  if (isNodeDeparture(event) || event.kind === 'alert' || event.kind === 'operator')
+    return false;
   // A peer that returns sends its old events, which are in its own log already.
   return !event.from || Date.now() - event.time < MIN_AGE_OF_PAST_EVENT_MS;
 }
@@ -177,6 +178,7 @@ export function isEventSentToPeers(event: ClusterEvent): boolean {
     case 'down':
       return event.problem === 'frozen';
     case 'alert':
+    case 'operator':
     case 'pause':
     case 'loss':
     case 'links':

@@ -8,6 +8,8 @@ const MAX_RETAINED_RESOURCE_EVENTS = 5_000;
 const MAX_EVENTS_PER_RESOURCE = 100;
 /** The most events that are not about a resource, such as link failures and fencing. */
 const MAX_OTHER_EVENTS = 200;
+/** The most observations of the operator's actions. Every exporter contributes its own. */
+const MAX_OPERATOR_EVENTS = 500;
 /**
  * The importance, on the scale of `getEventImportance`, from which an event is evicted from a
  * full history only if no less important event is left.
@@ -22,6 +24,7 @@ export class SizeLimitedEventCollection {
   readonly #eventsById = new Map<string, ClusterEvent>();
   // Each set of IDs is in the order of arrival.
   readonly #otherIds = new Set<string>();
+  readonly #operatorIds = new Set<string>();
   readonly #transitionIds = new Set<string>();
   readonly #failureIds = new Set<string>();
   readonly #idsByResource = new Map<string, Set<string>>();
@@ -42,6 +45,7 @@ export class SizeLimitedEventCollection {
     const id = getEventId(event);
     this.#eventsById.set(id, event);
     if ('resource' in event) this.#limitResourceEvents(id, event.resource, event);
+    else if (event.kind === 'operator') this.#limitOperatorEvents(id);
     else if (event.kind !== 'evicted') this.#limitOtherEvents(id);
   }
 
@@ -59,6 +63,13 @@ export class SizeLimitedEventCollection {
       return merged !== undefined;
     }
     return false;
+  }
+
+  #limitOperatorEvents(newId: string): void {
+    if (this.#operatorIds.add(newId).size <= MAX_OPERATOR_EVENTS) return;
+    const [oldestId = ''] = this.#operatorIds;
+    this.#operatorIds.delete(oldestId);
+    this.#eventsById.delete(oldestId);
   }
 
   #limitOtherEvents(newId: string): void {

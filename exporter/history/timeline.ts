@@ -8,6 +8,7 @@ import type { Node } from '../model/node.ts';
 import { mergeAlertPeriodsOfAllExporters } from './alert-periods.ts';
 import { CLOCK_SKEW_TOLERANCE_MS, convertEventToLocalClock } from './clock-offset.ts';
 import type { DerivedMembershipEvents } from './derive-events.ts';
+import { dropRepeatedOperatorActions } from './operator-actions.ts';
 
 type ResourceEvent = Extract<ClusterEvent, { readonly resource: string }>;
 
@@ -31,7 +32,7 @@ export function buildTimeline(
         !derived.some((other) => duplicatesDerivedEvent(event, other)),
     );
   const unique = mergeAlertPeriodsOfAllExporters(
-    dropRepeatedResourceEvents(stored),
+    dropRepeatedOperatorActions(dropRepeatedResourceEvents(stored)),
   ).map((event) => dateFailoverAfterDeparture(event, departures));
   return sortNewestFirst([
     ...mergeStoredAndDerivedDepartures(unique, departures),

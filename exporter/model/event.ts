@@ -11,14 +11,20 @@ import {
   type Validator,
 } from '../util/validate.ts';
 import type { Node } from './node.ts';
-import type { ResourceManagerEvent } from './service.ts';
+import { describeOperatorEvent } from './operator-event.ts';
+import type { ObservedChange, ResourceManagerEvent } from './service.ts';
 
 /**
  * One entry of the event history, shown in the log and on the status page. Events appear
  * unchanged in /api/v1/state, the history file and peer messages, so their keys and
  * `kind` values must not be renamed.
  */
-export type ClusterEvent = (ResourceManagerEvent | CorosyncEvent | ExporterEvent) & {
+export type ClusterEvent = (
+  | ResourceManagerEvent
+  | ObservedChange
+  | CorosyncEvent
+  | ExporterEvent
+) & {
   /** When it happened, in milliseconds since the epoch. */
   readonly time: number;
   /** Identifies the event, whichever exporter reports it. See `getEventId`. */
@@ -192,14 +198,18 @@ export function getEventImportance(event: ClusterEvent): number {
     case 'evicted':
     case 'started':
     case 'promoted':
+    case 'available':
       return 0;
     case 'demoted':
       return 1;
     case 'stopped':
       return 1.5;
+    case 'operator':
+      return event.action === 'reloadRefused' ? 2 : 1.5;
     case 'pause':
       return 2;
     case 'failed':
+    case 'unavailable':
       return 3;
     case 'fenced':
     case 'fencingFailed':
@@ -298,6 +308,12 @@ function formatTitle(event: ClusterEvent): string {
     case 'demoted':
     case 'stopped':
       return `${event.resource} ${event.kind} on ${event.node}`;
+    case 'unavailable':
+      return `${event.resource} went down on ${event.node}`;
+    case 'available':
+      return `${event.resource} is running again on ${event.node}`;
+    case 'operator':
+      return describeOperatorEvent(event);
     case 'note':
       return event.text;
     case 'alert':
@@ -430,7 +446,11 @@ function toLogEntry(
     case 'promoted':
     case 'demoted':
     case 'stopped':
+    case 'unavailable':
+    case 'available':
       return [`Resource ${event.kind}`, { resource: event.resource, node: event.node }];
+    case 'operator':
+      return ['Operator action', { event: describeOperatorEvent(event) }];
     case 'note':
       return ['Cluster event', { node: event.node, event: event.text }];
     case 'alert':
@@ -468,7 +488,11 @@ const COMMON_FIELDS: FieldValidators = {
   resource: optional(isString),
   resources: optional(isStringList),
 };
-const RESOURCE_FIELDS: FieldValidators = { resource: isString, node: isString };
+const RESOURCE_FIELDS: FieldValidators = {
+  resource: isString,
+  node: isString,
+  call: optional(Number.isFinite),
+};
 const FENCING_FIELDS: FieldValidators = { by: isString, node: isString };
 
 const FIELDS_BY_KIND: Readonly<Record<ClusterEvent['kind'], FieldValidators>> = {
@@ -497,12 +521,24 @@ const FIELDS_BY_KIND: Readonly<Record<ClusterEvent['kind'], FieldValidators>> = 
   },
   device: { votes: isBoolean },
   pause: { seconds: Number.isFinite },
-  failed: { ...RESOURCE_FIELDS, reason: isString },
+  failed: {
+    ...RESOURCE_FIELDS,
+    reason: isString,
+    task: optional(isString),
+    durationMs: optional(isDurationMs),
+  },
   duplicate: { ...RESOURCE_FIELDS, other: isString },
   started: RESOURCE_FIELDS,
   promoted: RESOURCE_FIELDS,
   demoted: RESOURCE_FIELDS,
   stopped: RESOURCE_FIELDS,
+  unavailable: RESOURCE_FIELDS,
+  available: RESOURCE_FIELDS,
+  operator: {
+    action: isString,
+    node: optional(isString),
+    value: optional(Number.isFinite),
+  },
   fenced: FENCING_FIELDS,
   fencingFailed: FENCING_FIELDS,
   note: { text: isString, importance: Number.isFinite, detail: optional(isString) },

@@ -1,3 +1,5 @@
+import type { OperatorEvent } from './operator-event.ts';
+
 /**
  * What Pacemaker or the Proxmox VE HA manager runs, and how it behaves without quorum,
  * in a form that is common to both. Nodes have the resource manager's own names.
@@ -105,9 +107,23 @@ export type ResourceManagerEvent = { readonly time: number; readonly node: strin
   | {
       readonly kind: 'started' | 'promoted' | 'demoted' | 'stopped';
       readonly resource: string;
+      /** Pacemaker's number for the operation, which increases on each node. */
+      readonly call?: number | undefined;
     }
-  /** `reason` is the exit reason of the resource agent. */
-  | { readonly kind: 'failed'; readonly resource: string; readonly reason: string }
+  | {
+      readonly kind: 'failed';
+      readonly resource: string;
+      /** The exit reason of the resource agent. */
+      readonly reason: string;
+      /** The kind of operation that failed, such as `monitor` or `stop`. Only Pacemaker has it. */
+      readonly task?: string | undefined;
+      /**
+       * How long the operation ran, unless it is a recurring one. Pacemaker and the history file
+       * date it at its beginning, and the timeline at its end.
+       */
+      readonly durationMs?: number | undefined;
+      readonly call?: number | undefined;
+    }
   /** A resource that may run on one node only was also active on `other`. */
   | { readonly kind: 'duplicate'; readonly resource: string; readonly other: string }
   | { readonly kind: 'fenced' | 'fencingFailed'; readonly by: string }
@@ -124,6 +140,17 @@ export type ResourceManagerEvent = { readonly time: number; readonly node: strin
       readonly ends?: string;
     }
 );
+
+/** A change of which the resource manager keeps no record. It is dated by the local clock. */
+export type ObservedChange =
+  | OperatorEvent
+  /** A resource has stopped or begun to serve clients, and no operation says when. */
+  | {
+      readonly kind: 'unavailable' | 'available';
+      readonly time: number;
+      readonly resource: string;
+      readonly node: string;
+    };
 
 const LEVEL_ORDER: readonly HaServiceStatus['level'][] = [
   'bad',

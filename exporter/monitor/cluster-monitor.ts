@@ -22,6 +22,7 @@ import type {
   HealthCheckSettings,
 } from '../health/state.ts';
 import { CleanShutdownDetector } from '../history/clean-shutdown.ts';
+import { CorosyncChangeDetector } from '../history/corosync-changes.ts';
 import { EventHistory } from '../history/history.ts';
 import type { HistoryStore } from '../history/store.ts';
 import type { CephDaemon } from '../model/ceph.ts';
@@ -98,6 +99,7 @@ export class ClusterMonitor {
   readonly #alertTracker: AlertTracker;
   readonly #settings: HealthCheckSettings;
   readonly #dispatchIntervalMs: number;
+  readonly #corosyncChanges = new CorosyncChangeDetector();
   readonly #errorLog = new CollectorErrorLog();
   readonly #corosyncGuard = this.#createGuard('corosync');
   readonly #historyGuard = this.#createGuard('history');
@@ -224,6 +226,10 @@ export class ClusterMonitor {
     const results = await Promise.all(
       this.#readers.map((reader) => runStatusReaderCatchingErrors(reader, corosync)),
     );
+    guard.run('operator', () => {
+      for (const event of this.#corosyncChanges.update(corosync))
+        this.#history.record(event);
+    });
     guard.run('services', () => this.#recordServices(results));
     if (corosync.up && !corosync.syncing) this.#exchangeReports(corosync, results);
 
@@ -343,6 +349,7 @@ export class ClusterMonitor {
       for (const { id, services } of report.servicesByNode ?? [])
         if (id !== undefined) this.#history.setNodeServices(id, services);
       this.#history.recordServiceEvents(report.events ?? [], report.eventClockNodeName);
+      for (const change of report.changes ?? []) this.#history.record(change);
     }
   }
 

@@ -103,9 +103,9 @@ test('after an upgrade and a crash, the history has the old events and the crash
       pressure: { memory: 93 },
     },
   );
-  // The file is rewritten in format 2, with the same contents.
+  // The file is rewritten in format 3, with the same contents.
   await eventually(() =>
-    expect(readHistoryFile(path)).toMatch(/"format":2.*"ring":8/s),
+    expect(readHistoryFile(path)).toMatch(/"format":3.*"ring":8/s),
   );
   const { events: kept, records } = new HistoryStore(readHistoryFile(path));
   expect([kept.length, records.length]).toEqual([11, 2]);

@@ -1,11 +1,7 @@
+import type { ResourceManagerEvent } from '../../model/service.ts';
 import { groupByKeys } from '../../util/group-by.ts';
 import { memoizeByObjectIdentity } from '../../util/memoize.ts';
-import type {
-  PacemakerEvent,
-  PacemakerNode,
-  PacemakerResource,
-  PacemakerState,
-} from './state.ts';
+import type { PacemakerNode, PacemakerResource, PacemakerState } from './state.ts';
 
 // Indexed lookups in a snapshot. A cluster can have thousands of resources and events, so
 // a linear search inside a loop over the resources would be too slow.
@@ -37,7 +33,7 @@ const indexNodes = memoizeByObjectIdentity(
   (nodes: readonly PacemakerNode[]) => new Map(nodes.map((node) => [node.name, node])),
 );
 
-const indexEvents = memoizeByObjectIdentity((events: readonly PacemakerEvent[]) =>
+const indexEvents = memoizeByObjectIdentity((events: readonly ResourceManagerEvent[]) =>
   groupByKeys(events, (event) => ('resource' in event ? [event.resource] : [])),
 );
 
@@ -76,14 +72,14 @@ export const findNodeByName = (
 export const listResourceEvents = (
   { events }: WithEvents,
   resource: string,
-): readonly PacemakerEvent[] => indexEvents(events).get(resource) ?? [];
+): readonly ResourceManagerEvent[] => indexEvents(events).get(resource) ?? [];
 
 /** Finds the latest start, promotion or failure of a resource, on one node or on any. */
 export const findLastStartOrFailure = (
   state: WithEvents,
   resource: string,
   onNode?: string,
-): PacemakerEvent | undefined =>
+): ResourceManagerEvent | undefined =>
   listResourceEvents(state, resource).find(
     ({ kind, node }) =>
       (kind === 'started' || kind === 'promoted' || kind === 'failed') &&
@@ -91,7 +87,7 @@ export const findLastStartOrFailure = (
   );
 
 /** A failed operation of a resource, with the exit reason of its agent. */
-export type ResourceFailureEvent = Extract<PacemakerEvent, { kind: 'failed' }>;
+export type ResourceFailureEvent = Extract<ResourceManagerEvent, { kind: 'failed' }>;
 
 /** Finds the latest failure of a resource on any of the given nodes. */
 export const findLastFailure = (

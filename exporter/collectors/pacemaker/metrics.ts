@@ -222,9 +222,14 @@ function sampleLastEvents(
       event,
     ]),
   );
-  return Array.from(latest.values(), ({ time, kind, task, ...labels }) => [
-    labels,
-    time / 1000,
+  return Array.from(latest.values(), (event) => [
+    {
+      ...('resource' in event && { resource: event.resource }),
+      node: event.node,
+      ...('reason' in event && { reason: event.reason }),
+      ...('by' in event && { by: event.by }),
+    },
+    event.time / 1000,
   ]);
 }
 

@@ -23,6 +23,7 @@ import {
 } from './parse/simulation.ts';
 import { addEventsMissingFromCrmMon } from './retained-events.ts';
 import type { CorosyncStateWithPacemaker, PacemakerState } from './state.ts';
+import { listStatusChanges } from './status-changes.ts';
 
 /**
  * The age at which a status is stale. The helper checks Pacemaker's daemons every ten
@@ -55,6 +56,8 @@ export class PacemakerStatusReader
   readonly #predictFailover = memoizeLast(predictFailover);
   readonly #summarizeForHistory = memoizeLast(summarizeForHistory);
   #previousState: PacemakerState | undefined;
+  /** The state in the last report. After a gap, it is unknown when a change happened. */
+  #reportedState: PacemakerState | undefined;
 
   /**
    * Creates a reader that gets the files of pacemaker-status through `readFile`.
@@ -77,6 +80,8 @@ export class PacemakerStatusReader
   async report(
     corosync: CorosyncState,
   ): Promise<ComponentStatusReadResult<CorosyncStateWithPacemaker>> {
+    const previous = this.#reportedState;
+    this.#reportedState = undefined;
     if (!corosync.up) return { state: { pacemaker: UNKNOWN_COMPONENT } };
     const status = this.#readFile('status');
     const configuration = status && this.#readFile('configuration');
@@ -90,7 +95,14 @@ export class PacemakerStatusReader
       ? createReading(this.#readState(status, configuration?.text, corosync))
       : classifyDaemonWithoutStatus(PACEMAKER_DAEMON_IDENTIFIERS, corosync);
     const state = reading.status;
-    const history = state && this.#summarizeForHistory(state);
+    this.#reportedState = state;
+    const history = state && {
+      ...this.#summarizeForHistory(state),
+      changes:
+        previous && previous !== state
+          ? listStatusChanges(previous, state, Date.now())
+          : undefined,
+    };
     // During a membership change, Pacemaker reports stale data. Without the CPG groups, it
     // is unknown whether the controller that produced the status still runs.
     if (corosync.syncing || (status?.controllerPid && !corosync.groups))
@@ -214,12 +226,7 @@ function predictFailover(
 const summarizeForHistory = (
   state: PacemakerState,
 ): Pick<ComponentStatusReadResult<never>, 'events' | 'servicesByNode'> => ({
-  // The history stores every field of an event, and `task` is no part of its format.
-  events: state.events.map((event) => {
-    if (event.kind !== 'failed') return event;
-    const { task, ...stored } = event;
-    return stored;
-  }),
+  events: state.events,
   servicesByNode: state.nodes
     .filter(({ online }) => online)
     .map(({ id, name }) => ({

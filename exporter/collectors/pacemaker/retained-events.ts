@@ -1,7 +1,8 @@
+import type { ResourceManagerEvent } from '../../model/service.ts';
 import { findLastFailure, findResourceById, listResourceEvents } from './lookup.ts';
 import { sortNewestFirst } from './parse/operations.ts';
 import { isWantedButNotServing } from './resource-status.ts';
-import type { PacemakerEvent, PacemakerState } from './state.ts';
+import type { PacemakerState } from './state.ts';
 
 /**
  * Returns the Pacemaker status with the events added that crm_mon does not list. These are
@@ -27,11 +28,11 @@ export const addEventsMissingFromCrmMon = (
 function listDuplicateEvents(
   { resources }: PacemakerState,
   previous: PacemakerState | undefined,
-): PacemakerEvent[] {
+): ResourceManagerEvent[] {
   const time = Date.now();
   return resources.flatMap(({ id: resource, duplicates = [] }) => {
     const [node = '', ...otherNodes] = [...new Set(duplicates)].sort();
-    return otherNodes.map((other): PacemakerEvent => {
+    return otherNodes.map((other): ResourceManagerEvent => {
       const earlier = (previous ? listResourceEvents(previous, resource) : []).find(
         (event) => event.kind === 'duplicate' && event.other === other,
       );
@@ -48,7 +49,7 @@ function listDuplicateEvents(
 const listExpiredFailures = (
   state: PacemakerState,
   previous: PacemakerState | undefined,
-): PacemakerEvent[] =>
+): ResourceManagerEvent[] =>
   (previous?.events ?? []).filter((event) => {
     if (event.kind !== 'failed') return false;
     const resource = findResourceById(state, event.resource);

@@ -33,12 +33,6 @@ export interface PacemakerStatusSource {
   readonly hosts: HostNodeByBundleContainer;
 }
 
-/** An event in Pacemaker's history. */
-export type PacemakerEvent = ResourceManagerEvent & {
-  /** For a failure: the kind of operation that failed, such as `monitor` or `start`. */
-  readonly task?: string;
-};
-
 /** The timeouts in sbd's configuration file. Each is undefined if it is unset, or sbd does not run. */
 export interface SbdFileTimeouts {
   /** No device is configured, so sbd relies on quorum and the watchdog alone. */
@@ -125,7 +119,7 @@ export interface PacemakerState {
    * Pacemaker's operation and fencing history, the newest event first. Pacemaker keeps only
    * the latest event of each kind.
    */
-  readonly events: readonly PacemakerEvent[];
+  readonly events: readonly ResourceManagerEvent[];
   readonly source?: PacemakerStatusSource;
   /** The node attributes that the setting `pacemaker.attributes` selects. */
   readonly attributes: readonly NodeAttribute[];

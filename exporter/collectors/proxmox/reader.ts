@@ -12,7 +12,7 @@ import type { ComponentStatusReader, ComponentStatusReadResult } from '../collec
 import { classifyDaemonWithoutStatus, detectDaemon } from '../daemon.ts';
 import { LargeStatusFileWatcher } from '../large-file-watcher.ts';
 import { isClusterFilesystemStale, PMXCFS_DAEMON_IDENTIFIERS } from './daemon.ts';
-import { deriveGuestEvents } from './events.ts';
+import { deriveGuestEvents, listStatusChanges } from './events.ts';
 import { listLocalGuestFailoverReadiness, predictGuestFailovers } from './failover.ts';
 import { collectQuorumAndPeerReports } from './failover-context.ts';
 import { GuestsInterruptedByNodeFailureTracker } from './interrupted-guests.ts';
@@ -97,6 +97,8 @@ export class ProxmoxHaStatusReader
       cluster.membershipStats,
       this.#lastState,
     );
+    // After a gap, it is unknown when a change happened.
+    const previous = this.#lastCluster && this.#lastState;
     const reading = this.#takeReading(cluster);
     this.#isInstalled = reading === 'tooLarge' || reading.isInstalled;
     this.#lastCluster = reading !== 'tooLarge' && reading.status ? cluster : undefined;
@@ -128,6 +130,7 @@ export class ProxmoxHaStatusReader
     return {
       state,
       events: proxmox.events,
+      changes: previous && listStatusChanges(previous, proxmox, Date.now()),
       eventClockNodeName: proxmox.master,
       servicesByNode: places,
       blockedResources: notReady,

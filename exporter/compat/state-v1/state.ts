@@ -23,16 +23,30 @@ export function serializeStateV1(state: ClusterState): object {
     proxmoxUp: isDaemonResponding(state.proxmox),
     proxmox: proxmox && serializeProxmoxForApiV1(proxmox),
     // The fields of an event are a released format themselves, in the history file too.
-    changes: state.events.filter(isEventListedInStateV1),
+    changes: listEventsV1(state.events),
     views: serializePeerReportsV1(state.peerReports),
     alerts: dedupeByLegacyLabels(firing).map(serializeLegacyAlert),
     settings: serializeLegacySettings(state.settings),
   };
 }
 
-/** Whether /api/v1/state may list an event. It has only the kinds that version 0.6.0 had. */
-const isEventListedInStateV1 = ({ kind }: ClusterEvent): boolean =>
-  kind !== 'alert' && kind !== 'evicted';
+const KINDS_AFTER_V1: ReadonlySet<ClusterEvent['kind']> = new Set([
+  'alert',
+  'evicted',
+  'operator',
+  'unavailable',
+  'available',
+]);
+
+/** Returns the events for /api/v1/state, which has only the kinds and keys of version 0.6.0. */
+const listEventsV1 = (events: readonly ClusterEvent[]): readonly object[] =>
+  events
+    .filter(({ kind }) => !KINDS_AFTER_V1.has(kind))
+    .map((event) =>
+      'resource' in event
+        ? { ...event, task: undefined, durationMs: undefined, call: undefined }
+        : event,
+    );
 
 /**
  * Maps the peer reports to `views` in /api/v1/state. Membership records are left out,
@@ -44,7 +58,7 @@ export function serializePeerReportsV1(
   return Object.fromEntries(
     Object.entries(reports).map(([nodeId, report]) => {
       const { stays, dryRun, links, paced, steps, ...view } = toWireReport(report);
-      const news = view.news?.filter(isEventListedInStateV1);
+      const news = view.news && listEventsV1(view.news);
       const hasOnlyNewKinds = news?.length === 0 && view.news?.length !== 0;
       return [nodeId, { ...view, news: hasOnlyNewKinds ? undefined : news }];
     }),

@@ -1,4 +1,5 @@
-import type { PacemakerEvent } from '../state.ts';
+import type { ResourceManagerEvent } from '../../../model/service.ts';
+import { isNonZeroDuration } from './values.ts';
 import {
   findChild,
   listChildren,
@@ -36,8 +37,9 @@ export interface ResourceOperationHistory {
 }
 
 /** Returns a copy of the events, sorted from the newest to the oldest. */
-export const sortNewestFirst = (events: readonly PacemakerEvent[]): PacemakerEvent[] =>
-  [...events].sort((a, b) => b.time - a.time);
+export const sortNewestFirst = (
+  events: readonly ResourceManagerEvent[],
+): ResourceManagerEvent[] => [...events].sort((a, b) => b.time - a.time);
 
 /** Reads the section `node_history` of crm_mon's root element. */
 export const readResourceHistories = (
@@ -65,7 +67,7 @@ export function readResourceAndFencingEvents(
   root: XmlElement | undefined,
   names: ResourceAndNodeNameResolver,
   histories: readonly ResourceOperationHistory[] = readResourceHistories(root, names),
-): PacemakerEvent[] {
+): ResourceManagerEvent[] {
   const readSection = (name: string) => listChildren(findChild(root, name));
   const events = [
     ...histories.flatMap((history) =>
@@ -87,7 +89,7 @@ const EVENT_KIND_BY_TASK = new Map([
 function readOperation(
   operation: OperationHistoryAttributes,
   { resource, node }: ResourceOperationHistory,
-): PacemakerEvent[] {
+): ResourceManagerEvent[] {
   const kind = EVENT_KIND_BY_TASK.get(operation.task as 'start');
   if (kind === undefined || operation.rc !== '0') return [];
   // An outage lasts from the beginning of the stop to the end of the start.
@@ -96,13 +98,13 @@ function readOperation(
   const time = beginsOutage
     ? beganAt
     : beganAt + parseDurationMs(operation['exec-time']);
-  return [{ time, kind, resource, node }];
+  return [{ time, kind, resource, node, call: parseCall(operation) }];
 }
 
 function readFailure(
   { attributes }: XmlElement,
   names: ResourceAndNodeNameResolver,
-): PacemakerEvent[] {
+): ResourceManagerEvent[] {
   // The key has the form RESOURCE_TASK_INTERVAL.
   const key = `${attributes.op_key}`;
   const resource = names.resolveResource(
@@ -112,7 +114,16 @@ function readFailure(
   if (resource === undefined || node === undefined) return [];
   const time = parseTime(attributes['last-rc-change']);
   const reason = formatReason(attributes);
-  return [{ time, kind: 'failed', resource, node, reason, task: `${attributes.task}` }];
+  // Pacemaker dates a recurring operation at its result, and any other at its beginning.
+  const durationMs = isNonZeroDuration(attributes.interval)
+    ? undefined
+    : parseDurationMs(attributes.exec);
+  const details = {
+    task: `${attributes.task}`,
+    durationMs,
+    call: parseCall(attributes),
+  };
+  return [{ time, kind: 'failed', resource, node, reason, ...details }];
 }
 
 /**
@@ -134,7 +145,7 @@ function formatReason({
   return reason.slice(0, MAX_REASON_LENGTH);
 }
 
-function readFencing({ attributes }: XmlElement): PacemakerEvent[] {
+function readFencing({ attributes }: XmlElement): ResourceManagerEvent[] {
   const { status, action, target, delegate, origin, completed } = attributes;
   // The action "on" is unfencing.
   if (status === 'pending' || action === 'on') return [];
@@ -152,6 +163,10 @@ function parseTime(text: XmlAttributeValue): number {
   const hasTimeZone = /Z$|[+-]\d\d:?\d\d$/.test(`${text}`);
   return Date.parse(hasTimeZone ? `${text}` : `${text} UTC`) || 0;
 }
+
+/** Parses the number of an operation. One that the executor never ran has none. */
+const parseCall = ({ call }: OperationHistoryAttributes): number | undefined =>
+  Number(call) > 0 ? Number(call) : undefined;
 
 /** Parses a duration such as `38ms`. */
 const parseDurationMs = (text: XmlAttributeValue): number =>
