@@ -90,8 +90,11 @@ export interface RebootAnnouncement {
   readonly notChecked?: readonly string[] | undefined;
 }
 
-/** What a reboot can do to a service. `down`: it does not run until the node returns. */
-export const SERVICE_EFFECTS = ['down', 'restarts', 'moves'] as const;
+/**
+ * What a reboot can do to a service. `down`: it does not run until the node returns. `mayMove`:
+ * whether it moves or restarts depends on the timing of resource agents.
+ */
+export const SERVICE_EFFECTS = ['down', 'restarts', 'moves', 'mayMove'] as const;
 
 /** What a reboot does to one service. */
 export interface InterruptedService {

@@ -3,11 +3,20 @@
 The simulation cannot know what resource agents will write.
 """
 import re
-from typing import Iterator, List, Set
+from typing import Iterator, List, NamedTuple, Set
 from xml.etree.ElementTree import Element
 
 from .cib import is_false, is_negative
 from .placement import ResourcePlacement
+
+
+class Dependency(NamedTuple):
+    """A resource with a constraint on a node attribute that an agent may write."""
+
+    resource: str
+    attribute: str
+    # Whether the attribute can stop the resource. Otherwise it can only move it.
+    is_mandatory: bool
 
 
 class AttributeRules:
@@ -23,10 +32,14 @@ class AttributeRules:
         self.measured = {name for name in self.tested if name == 'pingd' or self.list_measuring_resources(name)}
         self.role_dependent = {name for name in self.tested - self.measured if not name.startswith('#')}
 
-    def find_uncertain(
+    def affects_placement(self, attribute: str) -> bool:
+        """Returns whether a transient attribute is a promotion score, a health attribute or tested by a constraint."""
+        return attribute.startswith(('master-', '#health')) or attribute in self.tested
+
+    def find_dependencies(
         self, local: Set[str], changed: Set[str], stopped_elsewhere: Set[str], have_clones_returned: bool,
-    ) -> Iterator[Element]:
-        """Yields the active resources that a mandatory rule could stop, because an agent may write its attribute.
+    ) -> Iterator[Dependency]:
+        """Yields the active resources with a constraint on an attribute that an agent may write during the reboot.
 
         `local` has the attributes of the rebooted node, `changed` the resources that the reboot acts on, and
         `stopped_elsewhere` those that it stops on other nodes.
@@ -37,8 +50,6 @@ class AttributeRules:
             if not have_clones_returned or stopped_elsewhere & self.list_measuring_resources(name)
         }
         for constraint in self.root.iterfind('configuration/constraints/*'):
-            if not self.is_mandatory(constraint):
-                continue
             for name in sorted(names & list_attributes(constraint)):
                 writers = self.list_resources_named_in(name)
                 if name not in self.transient and not writers:
@@ -46,7 +57,7 @@ class AttributeRules:
                 # Without a hint in its name, any agent can be the one that writes a transient attribute.
                 if name in local or (changed & writers if writers else changed):
                     for resource in self.list_active_resources(constraint):
-                        yield Element('uncertain', resource=resource, attribute=name)
+                        yield Dependency(resource, name, self.is_mandatory(constraint))
 
     def list_assumptions(self) -> Iterator[Element]:
         """Yields the node attributes and the dates that any rule depends on."""

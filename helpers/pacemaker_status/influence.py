@@ -1,4 +1,7 @@
-"""Determines which repairs can affect a resource, so that one simulation can test the repairs of many resources."""
+"""Determines what can affect a resource.
+
+With that, one simulation can test the repairs of many resources, and a reboot can announce what follows a role.
+"""
 from typing import Dict, List, Set
 from xml.etree.ElementTree import Element
 
@@ -93,10 +96,23 @@ class InfluenceGraph:
         # Pacemaker creates some resources implicitly, such as the connection to a guest node.
         if resource not in self.influences_by_id:
             return [*range(self.repair_count)]
-        reached = {resource, *self.node_providers}
-        queue = [*reached]
-        for each in queue:
-            new = self.influences_by_id.get(each, set()) - reached
-            reached |= new
-            queue += new
+        reached = find_reachable({resource, *self.node_providers}, self.influences_by_id)
         return sorted(self.cluster_wide_repairs + [index for each in reached for index in self.repairs_by_id.get(each, [])])
+
+    def find_influenced(self, resources: Set[str]) -> Set[str]:
+        """Returns the resources, and the IDs of everything that they influence, directly or not."""
+        influenced_by_id: Dict[str, Set[str]] = {}
+        for influenced, influences in self.influences_by_id.items():
+            for each in influences:
+                influenced_by_id.setdefault(each, set()).add(influenced)
+        return find_reachable(resources, influenced_by_id)
+
+
+def find_reachable(start: Set[str], edges: Dict[str, Set[str]]) -> Set[str]:
+    """Returns the vertices of a directed graph that can be reached from `start`, including those."""
+    reached, queue = {*start}, [*start]
+    for each in queue:
+        new = edges.get(each, set()) - reached
+        reached |= new
+        queue += new
+    return reached

@@ -2,7 +2,8 @@
 from typing import Dict, Iterable, Iterator, List, Set, Tuple
 from xml.etree.ElementTree import Element
 
-from .placement import Instance, ResourcePlacement
+from .influence import InfluenceGraph
+from .placement import Instance, ResourcePlacement, strip_instance_number
 from .simulated_cluster import Operation
 
 
@@ -63,6 +64,17 @@ class Phase:
             yield describe('moves', moved, to=join_hosts(targets), **({'live': 'true'} if is_live else {}))
         if len(moved) < len(gone):
             yield describe('down', [each for each in gone if each not in moved], partial='true')
+
+
+def list_dependents(
+    resources: Set[str], influences: InfluenceGraph, services: Iterable[str], interruptions: List[Element],
+) -> Iterator[Element]:
+    """Yields `mayMove` for each service that one of the resources influences, unless it has an interruption already."""
+    announced = {each.get('resource') for each in interruptions}
+    influenced = influences.find_influenced(resources)
+    for service in services:
+        if service not in announced and strip_instance_number(service) in influenced:
+            yield Element('mayMove', resource=service)
 
 
 def has_equal_instance(instances: List[Instance], instance: Instance) -> bool:

@@ -8,14 +8,14 @@ from contextlib import suppress
 from copy import deepcopy
 from functools import partial
 from time import time
-from typing import Callable, Dict, Iterator, List, Set
+from typing import Callable, Dict, Iterator, List, Set, Tuple
 from xml.etree.ElementTree import Element, tostring
 
-from .attribute_rules import AttributeRules
+from .attribute_rules import AttributeRules, Dependency
 from .cib import is_positive
 from .cib_edits import is_promoted_late
 from .degraded_clones import find_degraded_clones, find_unrecovered_clones
-from .interruptions import Phase
+from .interruptions import Phase, list_dependents
 from .placement import Instance, ResourcePlacement, strip_instance_number
 from .search import CPU_LIMIT_SECONDS, CauseSearch
 from .simulated_cluster import Attributes, NeverSettles, NodeFenced, Operation, SimulatedCluster
@@ -115,21 +115,47 @@ class RebootSimulation:
         begin_phase('return')
         attributes = self.exchange_promotion_scores(cluster, attributes, successors)
         kept = {name: attributes[name] for name in attributes if not FORGOTTEN_ATTRIBUTE.match(name)}
-        recovered = self.clear_faults(cluster, kept)
         lost_nodes = self.after_failure.lost_nodes
-        yield from Phase('shutdown', self.before, leaving, absent).list_interruptions(self.services, lost_nodes)
-        # A reboot may or may not clear a fault of the node, so both outcomes have to be safe, and are announced.
-        for returning_attributes in [kept] if recovered == kept else [kept, recovered]:
-            future = deepcopy(cluster)
-            future.bring_online(node, returning_attributes)
-            returning = future.settle(react=partial(self.follow_promotions, future))
-            returned = future.read_placement()
+        interruptions = [*Phase('shutdown', self.before, leaving, absent).list_interruptions(self.services, lost_nodes)]
+        dependencies: List[Dependency] = []
+        for returning, returned in self.simulate_returns(cluster, kept):
             yield from self.find_unrestored(returned)
-            yield from self.find_uncertain({*own_attributes}, leaving + returning, returned)
-            yield from Phase('return', absent, returning, returned).list_interruptions(self.services, set())
+            found = self.find_dependencies({*own_attributes}, leaving + returning, returned)
+            yield from (Element('uncertain', resource=each.resource, attribute=each.attribute)
+                        for each in found if each.is_mandatory)
+            dependencies += found
+            interruptions += Phase('return', absent, returning, returned).list_interruptions(self.services, set())
+        yield from interruptions
+        # No simulation covers every order in which agents can write. So whatever their writes can reach is announced.
+        moved = {strip_instance_number(each.get('resource', '')) for each in interruptions if each.tag == 'moves'}
+        unsettled = moved & self.before.promotable | {each.resource for each in dependencies}
+        yield from list_dependents(unsettled, self.current.influences, self.services, interruptions)
         yield from self.rules.list_assumptions()
         for resource in sorted(self.before.promotable & successors.keys()):
             yield Element('assumes', kind='promotion', name=resource)
+
+    def simulate_returns(
+        self, cluster: SimulatedCluster, attributes: Attributes,
+    ) -> Iterator[Tuple[List[Operation], ResourcePlacement]]:
+        """Yields the operations and the final placement of each way in which the node can return.
+
+        A reboot may or may not clear a fault of the node. Its agents may write their attributes before the first
+        transition, or only after the cluster has settled without them. Every combination has to be safe.
+        """
+        def join(start: SimulatedCluster, values: Attributes) -> Tuple[SimulatedCluster, List[Operation]]:
+            future = deepcopy(start)
+            future.bring_online(self.node, values)
+            return future, future.settle(react=partial(self.follow_promotions, future))
+
+        recovered = self.clear_faults(cluster, attributes)
+        unwritten = {name: value for name, value in attributes.items() if not self.rules.affects_placement(name)}
+        starts: List[Tuple[SimulatedCluster, List[Operation]]] = [(cluster, [])]
+        if not attributes == recovered == unwritten:
+            starts.append(join(cluster, unwritten))
+        for start, earlier in starts:
+            for values in [attributes] if recovered == attributes else [attributes, recovered]:
+                future, operations = join(start, values)
+                yield earlier + operations, future.read_placement()
 
     def clear_faults(self, cluster: SimulatedCluster, attributes: Attributes) -> Attributes:
         """Returns the node's attributes without health warnings, and with the best promotion score for those it lacks."""
@@ -141,10 +167,10 @@ class RebootSimulation:
                 recovered[name] = max(positive, key=float)
         return recovered
 
-    def find_uncertain(
+    def find_dependencies(
         self, transient_attributes: Set[str], operations: List[Operation], returned: ResourcePlacement,
-    ) -> Iterator[Element]:
-        """Yields the resources whose outcome depends on what an agent writes during the reboot."""
+    ) -> List[Dependency]:
+        """Returns the resources with a constraint on what an agent may write during the reboot."""
         before = self.before
         pairs = self.root.iterfind(f'configuration/nodes/node[@uname="{self.node}"]/instance_attributes/nvpair')
         local = transient_attributes | {pair.get('name', '') for pair in pairs}
@@ -152,7 +178,7 @@ class RebootSimulation:
         not_returned = {resource for node, resource in before.active - returned.active if node == self.node}
         stops = [each for each in operations if each.name == 'stop' and each.node not in self.after_failure.lost_nodes]
         stopped_elsewhere = {before.resolve_resource(each.instance) for each in stops}
-        return self.rules.find_uncertain(local, changed, stopped_elsewhere, not_returned.isdisjoint(before.cloned))
+        return [*self.rules.find_dependencies(local, changed, stopped_elsewhere, not_returned.isdisjoint(before.cloned))]
 
     def find_lost(self, placement: ResourcePlacement) -> List[str]:
         """Returns the services that are serving now, but not in a simulated placement."""

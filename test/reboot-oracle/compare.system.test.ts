@@ -157,6 +157,27 @@ test('a service that moves to the returning node is announced, also after a faul
   expect(listMoves('promotion-returns', 'node2')).toContain('paf');
 });
 
+test('the approval lists what the timing of the agents can move, and nothing else', async () => {
+  const results = await compare(
+    'test/reboot-oracle/cases/address-follows-replica.xml',
+    'test/reboot-oracle/cases/depends-on-role.xml',
+  );
+  const listServices = (name: string, node: string) =>
+    results.find((result) => result.case === name && result.node === node)?.services;
+  // The address moves to the returning replica, and back when that is promoted.
+  expect(listServices('address-follows-replica', 'node2')).toContainEqual({
+    name: 'read-ip',
+    effect: 'restarts',
+    node: 'node1',
+  });
+  expect(listServices('depends-on-role', 'node1')).toEqual([
+    { name: 'db', effect: 'moves', node: 'node2' },
+    { name: 'read-ip', effect: 'mayMove' },
+    { name: 'reports', effect: 'mayMove' },
+  ]);
+  expect(listServices('depends-on-role', 'node2')).toEqual([]);
+});
+
 test('no reboot is approved while Pacemaker has an instance to start', async () => {
   const results = await compare('test/reboot-oracle/cases/still-starting.xml');
   expect(results.map(({ code }) => code)).toEqual(['PacemakerBusy', 'PacemakerBusy']);

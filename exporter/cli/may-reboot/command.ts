@@ -131,6 +131,7 @@ function* listInterruptedServices(
         down: node ? `Down on ${node}` : 'Down',
         restarts: node ? `Restarts on ${node}` : 'Restarts',
         moves: `Moves to ${node || 'another node'}`,
+        mayMove: 'May move or restart',
       }[effect];
       yield `${heading}: ${some.map(({ name }) => name).join(', ')}`;
     }

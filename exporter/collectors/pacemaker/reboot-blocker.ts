@@ -153,12 +153,17 @@ function listInterruptedServices(
   const nameByResource = new Map(
     services.flatMap(({ names, parts = [] }) => parts.map(({ id }) => [id, names[0]])),
   );
-  return interruptions.flatMap(({ resource, instanceSuffix, effect, nodes }) => {
+  const all = interruptions.flatMap(({ resource, instanceSuffix, effect, nodes }) => {
     const name = (nameByResource.get(resource) ?? resource) + instanceSuffix;
     return nodes.length > 0
       ? nodes.map((node) => ({ name, effect, node }))
       : [{ name, effect }];
   });
+  // A group can have members with both a certain and a possible interruption.
+  const certain = new Set(
+    all.filter(({ effect }) => effect !== 'mayMove').map(({ name }) => name),
+  );
+  return all.filter(({ name, effect }) => effect !== 'mayMove' || !certain.has(name));
 }
 
 function describeAssumption({ kind, name }: RebootAssumption): string {

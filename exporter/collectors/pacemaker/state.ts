@@ -347,7 +347,7 @@ export interface RebootRisk extends SimulatedService {
 }
 
 /** What can happen to a service that a reboot interrupts. */
-export const REBOOT_EFFECTS = ['moves', 'restarts', 'down'] as const;
+export const REBOOT_EFFECTS = ['moves', 'restarts', 'down', 'mayMove'] as const;
 
 /** An interruption of a service, during the shutdown of the node or at its return. */
 export interface RebootInterruption extends SimulatedService {

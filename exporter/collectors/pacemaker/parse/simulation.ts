@@ -122,7 +122,8 @@ function readInterruption(element: XmlElement): RebootInterruption | undefined {
   const effect = REBOOT_EFFECTS.find((known) => known === element.tagName);
   if (effect === undefined) return undefined;
   const { nodes, to, partial } = element.attributes;
-  const names = { moves: to, restarts: nodes, down: partial === 'true' ? nodes : '' };
+  const down = partial === 'true' ? nodes : '';
+  const names = { moves: to, restarts: nodes, down, mayMove: '' };
   return {
     effect,
     ...readService(element),
