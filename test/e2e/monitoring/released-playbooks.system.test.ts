@@ -1,0 +1,36 @@
+import { execFileSync } from 'node:child_process';
+import { expect, test } from 'vitest';
+import { Lab } from '../../lab/lab.ts';
+import { collectOutput, PIPED_SPAWN_OPTIONS } from '../../lab/processes.ts';
+import { RebootableNodes } from './rebootable-nodes.ts';
+
+const TIMEOUT_MS = 900_000;
+
+// Each playbook takes minutes, so CI leaves them out.
+test.runIf(process.env.RELEASED_PLAYBOOKS).each([
+  ['0.5.0', 'test/contracts/released-playbooks/0.5.0.yml'],
+  ['0.6.0', 'test/contracts/released-playbooks/0.6.0.yml'],
+  ['0.7.0', 'config/update-cluster.yml'],
+])(
+  'the unchanged playbook of %s reboots all nodes in turn',
+  async (_, playbook) => {
+    execFileSync('bash', ['test/setup', 'ansible-core', 'openssh-server', 'sudo']);
+    const lab = await Lab.up({ nodes: 3 });
+    try {
+      const nodes = await RebootableNodes.start(lab);
+      const names = lab.nodes.map(({ name }) => name);
+      // The nodes share the packages of this machine.
+      const args = [`--inventory=${names.join()},`, '--skip-tags=packages', playbook];
+      const env = { ...process.env, ...nodes.ansibleEnvironment };
+      const { code, stdout } = await collectOutput(
+        lab.spawnOutside('ansible-playbook', args, { ...PIPED_SPAWN_OPTIONS, env }),
+        TIMEOUT_MS,
+      );
+      expect(code, stdout).toBe(0);
+      expect(nodes.reboots).toEqual(names);
+    } finally {
+      await lab.down();
+    }
+  },
+  TIMEOUT_MS,
+);
