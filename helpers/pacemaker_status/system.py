@@ -2,6 +2,7 @@
 import os
 import signal
 import subprocess
+import sys
 from contextlib import suppress
 from functools import partial
 from math import ceil
@@ -45,6 +46,11 @@ def read_text(path: str) -> str:
     """Reads a UTF-8 file, and replaces invalid bytes."""
     with open(path, encoding='utf-8', errors='replace') as file:
         return file.read()
+
+
+def log_unknown_input(name: str, reason: object) -> None:
+    """Tells the journal that the output no longer has a value from an input."""
+    print(f'Cannot read {name}: {reason}', file=sys.stderr, flush=True)
 
 
 def output_path(name: str) -> str:

@@ -3,14 +3,17 @@
 The messages of crm_verify quote values from the CIB. So it gets a copy without the parameters of resources, nodes and
 alerts, and any other value that a message quotes is masked.
 """
+import os
 import re
 import subprocess
 from contextlib import suppress
 from hashlib import sha256
+from time import time
 from typing import List, Optional
 from xml.etree.ElementTree import Element, SubElement, fromstring, tostring
 
-from .system import EXPECTED_ERRORS, publish_file, read_text
+from .cib_edits import ONLINE_NODE_STATE
+from .system import EXPECTED_ERRORS, log_unknown_input, publish_file, read_text
 
 VERIFY_TIMEOUT_SECONDS = 60
 # The exit status of crm_verify for a configuration with errors or warnings.
@@ -19,6 +22,14 @@ MAX_PUBLISHED_ERRORS = 20
 MAX_ERROR_LENGTH = 300
 # The file in the private directory that has the hash of the last verified configuration.
 VERIFIED_DIGEST_FILE = 'verified'
+# A crm_verify that hangs delays the next prediction, so a failure is not repeated after each one.
+VERIFY_RETRY_SECONDS = 300
+
+# A line has the log level, and before that the name of the reporting function in some releases.
+LOGGED_LINE = re.compile(r'\s*(?:\(?\w+\)?\s+)?(crit|error|warning|notice|info): (.+)')
+ERRORS_SUMMARY = 'Errors found during check'
+WARNINGS_SUMMARY = re.compile('Warnings found during check|Configuration invalid .with warnings')
+SCHEMA_ERROR = 'CIB did not pass schema validation'
 
 # XML attributes with free text that Pacemaker only passes on.
 FREE_TEXT_ATTRIBUTES = ('description', 'options', 'run-command')
@@ -35,6 +46,8 @@ def build_cib_for_verification(xml: bytes) -> Element:
     root = fromstring(xml)
     root.attrib = {name: value for name, value in root.items() if name in ('validate-with', 'crm_feature_set')}
     root.attrib.update(admin_epoch='0', epoch='0', num_updates='0')
+    # Without quorum, the scheduler would start no resource, and so read none of its operations.
+    root.set('have-quorum', '1')
     for alerts in root.findall('configuration/alerts'):
         alerts.clear()
     parameters = set(root.iterfind('.//instance_attributes/nvpair'))
@@ -60,7 +73,7 @@ def mask_cib_values(text: str, root: Element) -> str:
 
 
 def run_crm_verify(root: Element) -> Optional[List[str]]:
-    """Returns the distinct errors that crm_verify reports, without its warnings. None if it does not finish."""
+    """Returns the distinct errors that crm_verify reports, or None if that is unknown."""
     try:
         result = subprocess.run(
             ['crm_verify', '--xml-pipe', '--verbose'],
@@ -71,44 +84,70 @@ def run_crm_verify(root: Element) -> Optional[List[str]]:
         )
     except EXPECTED_ERRORS:
         return None
-    if result.returncode != INVALID_CONFIGURATION_STATUS:
-        return [] if result.returncode == 0 else None
-    output = mask_cib_values(result.stdout.decode(errors='replace'), root)
-    # A line has the log level, and before that the name of the reporting function in some releases.
-    errors = re.findall(r'^\s*(?:\(?\w+\)?\s+)?error: (.+)', output, re.MULTILINE)
-    return sorted(set(errors), key=errors.index)
+    return parse_crm_verify(result.returncode, mask_cib_values(result.stdout.decode(errors='replace'), root))
 
 
-def copy_with_empty_status(root: Element) -> Element:
-    """Returns a shallow copy of a CIB with an empty status. Without that element, crm_verify skips the constraints."""
+def parse_crm_verify(exit_status: int, output: str) -> Optional[List[str]]:
+    """Returns the distinct errors in a reply of crm_verify, or None if the reply is not understood."""
+    if exit_status != INVALID_CONFIGURATION_STATUS:
+        return [] if exit_status == 0 else None
+    # The cluster has validated its CIB, so only the copy can be invalid. 3.0.0 makes that claim after any error, but
+    # has another summary.
+    if SCHEMA_ERROR in output and ERRORS_SUMMARY in output:
+        return None
+    errors = []
+    for line in filter(str.strip, output.splitlines()):
+        logged = LOGGED_LINE.match(line)
+        if logged and logged.group(1) == 'error' and logged.group(2) != SCHEMA_ERROR:
+            errors.append(logged.group(2))
+        # 2.1.7 prints errors and warnings without a level. Only its summary tells whether there is an error among them.
+        elif not logged and ERRORS_SUMMARY in output and ERRORS_SUMMARY not in line:
+            errors.append(line.strip())
+    return sorted(set(errors), key=errors.index) if errors or WARNINGS_SUMMARY.search(output) else None
+
+
+def copy_without_history(root: Element) -> Element:
+    """Returns a shallow copy of a CIB in which all nodes have just joined.
+
+    crm_verify skips the constraints without a status, and options such as on-fail without a node to run the operation.
+    """
     copy = Element(root.tag, root.attrib)
-    copy.extend([*root.findall('configuration'), Element('status')])
+    copy.extend(root.findall('configuration'))
+    status = SubElement(copy, 'status')
+    for node in root.iterfind('configuration/nodes/node'):
+        if node.get('type') != 'remote':
+            SubElement(status, 'node_state', ONLINE_NODE_STATE, id=node.get('id', ''), uname=node.get('uname', ''))
     return copy
 
 
 def find_configuration_errors(root: Element) -> Optional[List[str]]:
-    """Returns the errors that crm_verify reports both with and without the status. None if it does not finish.
+    """Returns the errors that crm_verify reports both with and without the cluster's history, or None if that is unknown.
 
-    With the status, it also reports failures of the running cluster. Without it, it rejects some constraints that
+    With the history, it also reports failures of the running cluster. Without it, it rejects some constraints that
     Pacemaker does apply, such as those for the primitive inside a clone.
     """
-    errors = run_crm_verify(copy_with_empty_status(root))
-    if not errors:
+    errors = run_crm_verify(root)
+    if errors == []:
         return errors
-    confirmed = run_crm_verify(root)
-    return None if confirmed is None else [error for error in errors if error in confirmed]
+    confirmed = run_crm_verify(copy_without_history(root))
+    if not confirmed:
+        return confirmed
+    return None if errors is None else [error for error in errors if error in confirmed]
 
 
 def publish_verification_if_changed(cib: bytes) -> None:
     """Writes verification.xml, unless this configuration has been verified already. The file is empty after a failure."""
     root = build_cib_for_verification(cib)
-    digest = sha256(tostring(copy_with_empty_status(root))).hexdigest()
+    digest = sha256(tostring(copy_without_history(root))).hexdigest()
     with suppress(FileNotFoundError):
-        if read_text(VERIFIED_DIGEST_FILE) == digest:
+        verified, age_seconds = read_text(VERIFIED_DIGEST_FILE), time() - os.path.getmtime(VERIFIED_DIGEST_FILE)
+        if verified == digest or verified == f'{digest} unknown' and 0 <= age_seconds < VERIFY_RETRY_SECONDS:
             return
     errors = find_configuration_errors(root)
+    if errors is None:
+        log_unknown_input('crm_verify', 'it failed, or its reply is not understood')
     result = Element('verification')
     result.extend([Element('error', message=error[:MAX_ERROR_LENGTH]) for error in (errors or [])[:MAX_PUBLISHED_ERRORS]])
     publish_file('verification.xml', b'' if errors is None else tostring(result) + b'\n')
     with open(VERIFIED_DIGEST_FILE, 'w') as file:
-        file.write(digest)
+        file.write(f'{digest} unknown' if errors is None else digest)

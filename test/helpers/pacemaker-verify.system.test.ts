@@ -1,5 +1,12 @@
 import { execFileSync } from 'node:child_process';
-import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  existsSync,
+  mkdirSync,
+  readFileSync,
+  rmSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs';
 import { join, resolve } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
 import { parseCrmVerifyErrors } from '../../exporter/collectors/pacemaker/parse/settings.ts';
@@ -14,7 +21,7 @@ const realTool = execFileSync('sh', ['-c', 'command -v crm_verify'], {
 }).trim();
 writeFileSync(
   join(tempDir, 'crm_verify'),
-  `#!/bin/sh\ntee -a ${inputLog} | ${realTool} "$@"\n`,
+  `#!/bin/sh\n[ ! -e fails ] || exit 1\ntee -a ${inputLog} | ${realTool} "$@"\n`,
   { mode: 0o755 },
 );
 
@@ -33,10 +40,10 @@ function verify(cib: string): readonly string[] | undefined {
 
 const buildCib = (
   resources: string,
-  { constraints = '', more = '', status = '', epoch = 1 } = {},
+  { options = '', constraints = '', more = '', status = '', epoch = 1 } = {},
 ): string =>
   `<cib validate-with="pacemaker-3.2" crm_feature_set="3.2.0" admin_epoch="0" epoch="${epoch}" num_updates="0">
-    <configuration><crm_config/><nodes><node id="1" uname="node1"/><node id="2" uname="node2"/></nodes>
+    <configuration><crm_config>${options}</crm_config><nodes><node id="1" uname="node1"/><node id="2" uname="node2"/></nodes>
     <resources>${resources}</resources><constraints>${constraints}</constraints>${more}</configuration>
     <status>${status}</status></cib>`;
 const buildResource = (id: string, content = ''): string =>
@@ -77,6 +84,27 @@ test('a constraint that Pacemaker applies to a running clone instance is not an 
     constraints: '<rsc_location id="l" rsc="web" node="node1" score="1"/>',
     status: buildRunningStatus(1, 'web'),
   });
+  expect(verify(cib)).toEqual([]);
+});
+
+test('on-fail=fence is an error if fencing is disabled', () => {
+  const operations =
+    '<operations><op id="m" name="monitor" interval="5s" on-fail="fence"/></operations>';
+  const cib = buildCib(buildResource('web', operations), {
+    options: buildPairs('cluster_property_set', 'o', 'stonith-enabled', 'false'),
+    status: buildRunningStatus(1, 'web'),
+  });
+  expect(verify(cib)).toEqual([expect.stringMatching(/on-fail.*web/)]);
+});
+
+test('the result is unknown after crm_verify has failed, until a later attempt succeeds', () => {
+  const cib = buildCib(buildResource('web'));
+  writeFileSync(join(cwd, 'fails'), '');
+  expect(verify(cib)).toBeUndefined();
+  rmSync(join(cwd, 'fails'));
+  expect(verify(cib)).toBeUndefined();
+  const tenMinutesAgo = Date.now() / 1000 - 600;
+  utimesSync(join(cwd, 'verified'), tenMinutesAgo, tenMinutesAgo);
   expect(verify(cib)).toEqual([]);
 });
 
