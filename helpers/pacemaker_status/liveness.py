@@ -8,7 +8,7 @@ import re
 from contextlib import suppress
 from typing import Dict, List
 
-from .sbd_config import list_sbd_devices, read_sbd_variables
+from .sbd_config import SBD_PID_FILE, list_sbd_devices, read_sbd_variables
 from .system import read_text
 
 # The kernel truncates process names to 15 characters.
@@ -87,7 +87,7 @@ class SbdWatchers:
     def check_devices(self) -> List[str]:
         """Returns a line per device: "1 PATH" if it responds, otherwise "0 PATH". Returns no lines if that is unknown."""
         try:
-            sbd_pid = read_text('/run/sbd.pid').strip()
+            sbd_pid = read_text(SBD_PID_FILE).strip()
             # This also fails if /proc is mounted with hidepid=.
             watcher_pids = read_text(f'/proc/{sbd_pid}/task/{sbd_pid}/children').split()
         except OSError:
@@ -103,6 +103,7 @@ class SbdWatchers:
         if sbd_pid == self.sbd_pid:
             return [f'{int(device in responsive)} {device}' for device in self.devices]
         # The first check of a new sbd has no earlier counts to compare with. sbd reads its configuration only when it
-        # starts, so this does the same.
-        self.sbd_pid, self.devices = sbd_pid, list_sbd_devices(read_sbd_variables())
+        # starts, so this does the same, until it succeeds.
+        with suppress(OSError):
+            self.sbd_pid, self.devices = sbd_pid, list_sbd_devices(read_sbd_variables())
         return []

@@ -5,16 +5,20 @@ from contextlib import suppress
 from typing import Dict, List, Optional
 from xml.etree.ElementTree import Element, tostring
 
-from .system import publish_file, read_text
+from .system import log_unknown_input, publish_file, read_text
 
 SBD_CONFIG_PATHS = ('/etc/sysconfig/sbd', '/etc/default/sbd')
+SBD_PID_FILE = '/run/sbd.pid'
 
 
 def read_sbd_variables() -> Dict[str, str]:
-    """Returns the variables in sbd's configuration file. If there are two files, one that lists devices is preferred."""
+    """Returns the variables in sbd's configuration file. If there are two files, one that lists devices is preferred.
+
+    Raises OSError if a file exists, but cannot be read.
+    """
     files = []
     for path in SBD_CONFIG_PATHS:
-        with suppress(OSError):
+        with suppress(FileNotFoundError):
             files.append(dict(re.findall(r'^ *(\w+)=["\']?([^"\'\n]*)', read_text(path), re.MULTILINE)))
     return next(filter(list_sbd_devices, files), files[0] if files else {})
 
@@ -44,10 +48,20 @@ class SbdTimeoutPublisher:
 
     def __init__(self) -> None:
         self.published_variables: Optional[Dict[str, str]] = None
+        self.failed_reads = 0
 
     def update(self) -> None:
-        """Writes the file if sbd's configuration has changed."""
-        variables = read_sbd_variables() if os.path.exists('/run/sbd.pid') else {}
+        """Writes the file if sbd's configuration has changed, and empties it after two failed reads in a row."""
+        try:
+            variables = read_sbd_variables() if os.path.exists(SBD_PID_FILE) else {}
+        except OSError as error:
+            self.failed_reads += 1
+            if self.failed_reads == 2:
+                log_unknown_input("sbd's configuration", error)
+                self.published_variables = None
+                publish_file('sbd.xml', b'')
+            return
+        self.failed_reads = 0
         if variables != self.published_variables:
             publish_file('sbd.xml', format_sbd_timeouts(variables))
             self.published_variables = variables

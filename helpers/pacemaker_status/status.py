@@ -6,7 +6,7 @@ from time import monotonic
 from typing import List, Optional
 
 from .redact import redact_configuration
-from .system import EXPECTED_ERRORS, output_path, publish_file, run_tool
+from .system import EXPECTED_ERRORS, log_unknown_input, output_path, publish_file, run_tool
 
 CIB_QUERY = '--xpath=' + ' | '.join([
     '/cib/configuration',
@@ -53,6 +53,8 @@ class StatusPublisher:
         self.configuration = b''
         # The relevant attributes of the elements that CIB_QUERY selects in the status section, one element per entry.
         self.status_section: List[bytes] = []
+        # How many reads of the configuration have failed in a row.
+        self.failed_reads = 0
         self.generation = 0
         # The lines of the report and the CIB on which a prediction depends. Empty if the status is unknown.
         self.inputs: List[bytes] = []
@@ -77,11 +79,12 @@ class StatusPublisher:
         """Publishes a crm_mon report and the current configuration. Returns False if reading the configuration failed.
 
         crm_mon dates a configuration change too late, so the configuration is read after every report. The report is
-        published first, so that a slow cibadmin does not delay it.
+        published first, so that a slow cibadmin does not delay it. After a failed read, the order is reversed, and a
+        second failure raises its error, because the status must not be published with an outdated configuration.
         """
         if discard_provisional and self.provisional_inputs is not None:
             self.provisional_inputs, self.inputs = None, []
-        if not self.configuration:
+        if not self.configuration or self.failed_reads:
             self.refresh_configuration()
         self.publish_report(report)
         try:
@@ -93,7 +96,14 @@ class StatusPublisher:
 
     def refresh_configuration(self) -> bool:
         """Queries the CIB, and publishes the configuration if it has changed. Returns whether anything has changed."""
-        result = run_tool('cibadmin', '--query', CIB_QUERY)
+        try:
+            result = run_tool('cibadmin', '--query', CIB_QUERY)
+        except EXPECTED_ERRORS as error:
+            self.failed_reads += 1
+            if self.failed_reads == 2:
+                log_unknown_input('the CIB', error)
+            raise
+        self.failed_reads = 0
         configuration = STATUS_SECTION_LINE.sub(b'', result)
         status_section = [b''.join(STATUS_SECTION_ATTRIBUTE.findall(line)) for line in STATUS_SECTION_LINE.findall(result)]
         if configuration != self.configuration:

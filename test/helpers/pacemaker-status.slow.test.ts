@@ -23,6 +23,7 @@ import { tempDir } from '../support/temp-dir.ts';
 vi.setConfig({ testTimeout: 120_000, hookTimeout: 60_000 });
 
 // These tests run the built pacemaker-status with fake Pacemaker tools that print files.
+// A tool fails once if the file TOOL.fails is empty, and always if that has any content.
 const fakeTools = {
   // Like crm_mon 3.0.2, it rejects --pid-file. It reports when it starts, and after each
   // change unless the file "late" exists.
@@ -40,7 +41,7 @@ const fakeTools = {
     touch -r status.xml written
     cat status.xml >"\${to##*--output-to=}"
   done`,
-  cibadmin: '[ ! -e busy ] || { rm busy; exit 124; }; cat configuration.xml',
+  cibadmin: 'cat configuration.xml',
   crm_node: 'echo node1',
   crm_simulate: `echo '<transition_graph transition_id="0"/>'`,
 };
@@ -67,9 +68,9 @@ let helper: ChildProcess;
 beforeAll(() => {
   for (const name of ['bin', 'output']) mkdirSync(join(tempDir, name));
   for (const [name, text] of Object.entries(fakeTools)) {
-    writeFileSync(join(tempDir, 'bin', name), `#!/bin/bash\ncd ${tempDir}\n${text}\n`, {
-      mode: 0o755,
-    });
+    const fail = `[ ! -e ${name}.fails ] || { [ -s ${name}.fails ] || rm ${name}.fails; exit 124; }`;
+    const script = `#!/bin/bash\ncd ${tempDir}\n${fail}\n${text}\n`;
+    writeFileSync(join(tempDir, 'bin', name), script, { mode: 0o755 });
   }
   // The helper finds Pacemaker's daemons by their process names.
   symlinkSync('/bin/bash', join(tempDir, 'bin/pacemaker-controld'));
@@ -95,7 +96,7 @@ const stopHelper = async () => {
 beforeEach(async () => {
   write('configuration.xml', '<configuration>\n</configuration>\n');
   write('status.xml', status);
-  for (const name of ['written', 'starts', 'busy', 'output/status.xml'])
+  for (const name of ['written', 'starts', 'output/status.xml'])
     rmSync(join(tempDir, name), { force: true });
   controller = spawn('pacemaker-controld', ['-c', 'while sleep 0.1; do :; done'], {
     env,
@@ -171,9 +172,73 @@ test('publishes the delay parameter only of a fence device, and only as a number
 });
 
 test('publishes the status even if cibadmin times out once', async () => {
-  write('busy', '');
+  write('cibadmin.fails', '');
   write('status.xml', laterStatus);
   await expect.poll(() => read('status.xml')).toContain('later');
+});
+
+const PATIENTLY = { timeout: 60_000, interval: 500 };
+const hasStatus = (): boolean => read('status.xml') !== '';
+const hasPrediction = (): boolean =>
+  hasStatus() && readGeneration('reasons.xml') === readGeneration('status.xml');
+const changeConfiguration = (id: string): void =>
+  write('configuration.xml', `<configuration>\n<tags id="${id}"/>\n</configuration>\n`);
+
+test.each([
+  { tool: 'crm_mon', isPublished: hasStatus },
+  { tool: 'cibadmin', isPublished: hasStatus },
+  { tool: 'crm_node', isPublished: hasPrediction },
+  { tool: 'crm_simulate', isPublished: hasPrediction },
+])(
+  'overcomes one failure of $tool, and withdraws its result while the failure lasts',
+  async ({ tool, isPublished }) => {
+    const failure = join(tempDir, `${tool}.fails`);
+    // A request makes the helper read at once, instead of after its retry delay.
+    const askAndCheck = async (): Promise<boolean> => {
+      await requestPacemakerStatusRefresh(outputDirectory);
+      return isPublished();
+    };
+    await expect.poll(hasPrediction, PATIENTLY).toBe(true);
+    writeFileSync(failure, '');
+    changeConfiguration('once');
+    await requestPacemakerStatusRefresh(outputDirectory);
+    await expect.poll(() => existsSync(failure), PATIENTLY).toBe(false);
+    await expect.poll(isPublished, PATIENTLY).toBe(true);
+
+    writeFileSync(failure, 'always');
+    try {
+      changeConfiguration('always');
+      // After a failed read of the CIB, the request stays open until the next report.
+      write('status.xml', laterStatus);
+      await expect.poll(askAndCheck, PATIENTLY).toBe(false);
+    } finally {
+      rmSync(failure);
+    }
+    await expect.poll(askAndCheck, PATIENTLY).toBe(true);
+  },
+);
+
+test("withdraws sbd's timeouts while its file is unreadable, but stays alive", async () => {
+  const file = join(tempDir, 'sbd');
+  const wakeAndRead = (): string => {
+    write('status.xml', status);
+    return read('sbd.xml');
+  };
+  write('sbd', 'SBD_DEVICE=/dev/a\n');
+  write('sbd.pid', `${controller.pid}`);
+  try {
+    await expect.poll(wakeAndRead, PATIENTLY).toContain('devices="1"');
+    rmSync(file);
+    mkdirSync(file);
+    await expect.poll(wakeAndRead, PATIENTLY).toBe('');
+    rmSync(join(outputDirectory, 'alive'));
+    await expect.poll(() => wakeAndRead() + read('alive'), PATIENTLY).not.toBe('');
+    rmSync(file, { recursive: true });
+    write('sbd', 'SBD_DEVICE=/dev/a\n');
+    await expect.poll(wakeAndRead, PATIENTLY).toContain('devices="1"');
+  } finally {
+    for (const path of [file, `${file}.pid`]) rmSync(path, { recursive: true });
+  }
 });
 
 test('increases the generation by one when the configuration changes', async () => {
