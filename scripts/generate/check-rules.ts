@@ -1,8 +1,8 @@
 import type { ComponentHealthChecks } from '../../exporter/health/catalog.ts';
-import { getAlertReferenceUrl } from '../../exporter/health/reference-url.ts';
 import { getPrometheusAlertSeverity } from '../../exporter/health/severity.ts';
 import type { CheckDefinition } from '../../exporter/model/check.ts';
 import { fillTemplate } from '../../exporter/util/text.ts';
+import { annotateFromCheck } from './annotations.ts';
 import { type Rule, selectRecent } from './rule.ts';
 
 /** The definitions that share one check ID, and so one alert. */
@@ -63,31 +63,16 @@ export function createCheckRule(component: string, variants: CheckVariants): Rul
       ? `max without (check, state) (${selectOneReporter(check.id, series)})`
       : `max by (${kept.join(', ')}) (${series})`,
     labels: { severity: getPrometheusAlertSeverity(check), component },
-    annotations: {
-      summary: `{{ $labels.cluster }}: ${selectByVariant(variants, 'summary')}`,
-      description: `${selectByVariant(variants, 'impact')}\n${createCauseTemplate(check.id, identity)}`,
-      runbook_url: getAlertReferenceUrl(check.id),
-    },
+    annotations: annotateFromCheck(
+      {
+        alert: check.id,
+        summary: `{{ $labels.cluster }}: ${selectByVariant(variants, 'summary')}`,
+        impact: selectByVariant(variants, 'impact'),
+      },
+      check.id,
+      identity,
+    ),
   };
-}
-
-/**
- * Returns the template that appends a check's cause and next step to a description. They are
- * in a separate series, so that a new cause does not create a new alert.
- */
-export function createCauseTemplate(
-  checkId: string,
-  labels: readonly string[],
-): string {
-  const matchers = labels.map((name) => `${name}=%q`).join(', ');
-  const values = labels.map((name) => `$labels.${name}`).join(' ');
-  const selector = `corosync_health_check_info{check='${checkId}', state='firing', ${matchers}}`;
-  return [
-    `{{- with query (printf "${selector}" ${values}) }}`,
-    '{{- with . | sortByLabel "instance" | first }}',
-    '{{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}',
-    '{{- end }}{{ else }} Next step: corosync-exporter check{{ end }}',
-  ].join('\n');
 }
 
 /** Returns a Go template that prints the text of the alert's variant. */

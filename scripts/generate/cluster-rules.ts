@@ -1,8 +1,11 @@
 import { CorosyncNodeWithoutQuorum } from '../../exporter/corosync/checks.ts';
 import { CorosyncExporterCollectorFailed } from '../../exporter/health/checks.ts';
-import { getAlertReferenceUrl } from '../../exporter/health/reference-url.ts';
 import { fillTemplate } from '../../exporter/util/text.ts';
-import { createCauseTemplate } from './check-rules.ts';
+import {
+  annotate,
+  annotateFromCheck,
+  createShortCauseTemplate,
+} from './annotations.ts';
 import { dedent, nest, type Rule } from './rule.ts';
 
 // The alerts that no exporter can raise alone, because only Prometheus sees all nodes.
@@ -95,11 +98,16 @@ export const quorumRules: readonly Rule[] = [
       `unless on (cluster) ${nest(QUORATE_NODES)}`,
     ].join('\n'),
     labels: { ...noQuorumLabels, about: '{{ $labels.cluster }}' },
-    annotations: {
-      summary: '{{ $labels.cluster }}: quorum lost',
-      description: `No reachable node has quorum. Services that need quorum are stopped or blocked.\n${createCauseTemplate(NO_QUORUM.id, ['cluster'])}`,
-      runbook_url: getAlertReferenceUrl('CorosyncQuorumLost'),
-    },
+    annotations: annotateFromCheck(
+      {
+        alert: 'CorosyncQuorumLost',
+        summary: '{{ $labels.cluster }}: quorum lost',
+        impact:
+          'No reachable node has quorum. Services that need quorum are stopped or blocked.',
+      },
+      NO_QUORUM.id,
+      ['cluster'],
+    ),
   },
   {
     comment:
@@ -115,11 +123,15 @@ export const quorumRules: readonly Rule[] = [
       node: NODE_NAME,
       about: '{{ or $labels.about $labels.instance }}',
     },
-    annotations: {
-      summary: `{{ $labels.cluster }}: ${fillTemplate(NO_QUORUM.summary, () => NODE_NAME)}`,
-      description: `The rest of the cluster has quorum. ${fillTemplate(NO_QUORUM.impact, () => NODE_NAME)}\n${createCauseTemplate(NO_QUORUM.id, ['cluster', 'instance'])}`,
-      runbook_url: getAlertReferenceUrl(NO_QUORUM.id),
-    },
+    annotations: annotateFromCheck(
+      {
+        alert: NO_QUORUM.id,
+        summary: `{{ $labels.cluster }}: ${fillTemplate(NO_QUORUM.summary, () => NODE_NAME)}`,
+        impact: `The rest of the cluster has quorum. ${fillTemplate(NO_QUORUM.impact, () => NODE_NAME)}`,
+      },
+      NO_QUORUM.id,
+      ['cluster', 'instance'],
+    ),
   },
   {
     comment:
@@ -131,12 +143,15 @@ export const quorumRules: readonly Rule[] = [
         and on (cluster, instance) (corosync_up == 1 and ${UP} == 1)
       ) >= 3`),
     labels: { severity: 'critical', component: 'corosync' },
-    annotations: {
-      summary: '{{ $labels.cluster }}: quorum is flapping',
-      description:
-        'Every responding node has lost quorum at least three times in five minutes. Services that need quorum are interrupted each time. Next step, on any node: corosync-exporter history',
-      runbook_url: getAlertReferenceUrl('CorosyncQuorumFlapping'),
-    },
+    annotations: annotate(
+      {
+        alert: 'CorosyncQuorumFlapping',
+        summary: '{{ $labels.cluster }}: quorum is flapping',
+        impact:
+          'Every responding node has lost quorum at least three times in five minutes. Services that need quorum are interrupted each time.',
+      },
+      'on any node: corosync-exporter history',
+    ),
   },
 ];
 
@@ -171,10 +186,15 @@ export const reachabilityRules: readonly Rule[] = [
     for: '45s',
     labels: { severity: 'critical', component: 'corosync' },
     annotations: {
-      summary: '{{ $labels.cluster }}: no node is responding',
-      description:
-        'No node reports a working Corosync, so assume that quorum is lost. Next step, on any node: corosync-quorumtool -s',
-      runbook_url: getAlertReferenceUrl('CorosyncSilent'),
+      ...annotate(
+        {
+          alert: 'CorosyncSilent',
+          summary: '{{ $labels.cluster }}: no node is responding',
+          impact: 'No node reports a working Corosync, so assume that quorum is lost.',
+        },
+        'on any node: corosync-quorumtool -s',
+      ),
+      cause: createShortCauseTemplate("check='CorosyncDown'", ['cluster']),
     },
   },
   {
@@ -184,12 +204,15 @@ export const reachabilityRules: readonly Rule[] = [
     expr: 'absent_over_time(up{job="corosync"}[2m])',
     for: '90s',
     labels: { severity: 'critical', component: 'exporter' },
-    annotations: {
-      summary: 'Prometheus has no Corosync targets',
-      description:
-        'No cluster is monitored. All nodes were down when Prometheus started, or its configuration is wrong. Next step: open Status > Targets in Prometheus.',
-      runbook_url: getAlertReferenceUrl('CorosyncNoTargets'),
-    },
+    annotations: annotate(
+      {
+        alert: 'CorosyncNoTargets',
+        summary: 'Prometheus has no Corosync targets',
+        impact:
+          'No cluster is monitored. All nodes were down when Prometheus started, or its configuration is wrong.',
+      },
+      'open Status > Targets in Prometheus.',
+    ),
   },
   {
     comment:
@@ -200,12 +223,15 @@ export const reachabilityRules: readonly Rule[] = [
     )}`,
     for: '90s',
     labels: { severity: 'critical', component: 'corosync' },
-    annotations: {
-      summary: '{{ $labels.cluster }}: split brain',
-      description:
-        'Two partitions have quorum at the same time, and both can write to the same data. Next step, on every node: corosync-quorumtool -s',
-      runbook_url: getAlertReferenceUrl('CorosyncSplitBrain'),
-    },
+    annotations: annotate(
+      {
+        alert: 'CorosyncSplitBrain',
+        summary: '{{ $labels.cluster }}: split brain',
+        impact:
+          'Two partitions have quorum at the same time, and both can write to the same data.',
+      },
+      'on every node: corosync-quorumtool -s',
+    ),
   },
 ];
 
@@ -214,11 +240,19 @@ export const exporterDownRule: Rule = {
   alert: 'CorosyncExporterDown',
   expr: `${UP} == 0`,
   for: '5m',
-  labels: { severity: 'warning', component: 'exporter' },
-  annotations: {
-    summary: '{{ $labels.cluster }}: cannot scrape {{ $labels.instance }}',
-    description:
-      'The node is not monitored. It is down or unreachable, or its exporter is not running. Next step, on {{ $labels.instance }}: systemctl status corosync-exporter',
-    runbook_url: getAlertReferenceUrl('CorosyncExporterDown'),
+  // With `node`, Alertmanager can inhibit this alert while the node is reported as offline.
+  labels: {
+    severity: 'warning',
+    component: 'exporter',
+    node: '{{ $labels.instance }}',
   },
+  annotations: annotate(
+    {
+      alert: 'CorosyncExporterDown',
+      summary: '{{ $labels.cluster }}: cannot scrape {{ $labels.instance }}',
+      impact:
+        'The node is not monitored. It is down or unreachable, or its exporter is not running.',
+    },
+    'on {{ $labels.instance }}: systemctl status corosync-exporter',
+  ),
 };

@@ -1,5 +1,6 @@
 import { Document, isMap, visit } from 'yaml';
 import { checksByComponent } from '../../exporter/health/catalog.ts';
+import { ABSENCE_EXCLUSIONS } from './absence-rules.ts';
 import { createCheckRule, groupVariants } from './check-rules.ts';
 import { exporterDownRule, quorumRules, reachabilityRules } from './cluster-rules.ts';
 import { fallbackRule, oldExporterRules } from './legacy-rules.ts';
@@ -10,24 +11,50 @@ const HEADER = ` Alerts for Corosync, Pacemaker, Proxmox VE and DRBD. Generated 
  prometheus.yml. If it is not called corosync, see "Another job name" in install.md.
  The exporter applies the delay of each check: change it in exporter.yml.`;
 
-const clusterRules: readonly Rule[] = [...quorumRules, ...reachabilityRules];
+/** By default, Mimir rejects a larger group. */
+const MAX_RULES_PER_GROUP = 20;
+
+const checkGroups: readonly RuleGroup[] = checksByComponent.map((component) => ({
+  name: `corosync-checks-${component.name}`,
+  rules: groupVariants(component).map((variants) =>
+    createCheckRule(component.name, variants),
+  ),
+}));
+
+const absenceRules: readonly Rule[] = Object.entries(ABSENCE_EXCLUSIONS).flatMap(
+  ([name, clauses]) =>
+    [...checkGroups.flatMap(({ rules }) => rules), exporterDownRule]
+      .filter(({ alert }) => alert === name)
+      .map((rule) => ({ ...rule, expr: [rule.expr, ...clauses].join('\n') })),
+);
+
+const clusterRules: readonly Rule[] = [
+  ...quorumRules,
+  ...reachabilityRules,
+  ...absenceRules,
+];
 
 /** All alerting rules that the project ships. */
 export const ruleGroups: readonly RuleGroup[] = [
   { name: 'corosync', rules: clusterRules },
-  ...checksByComponent.map((component) => ({
-    name: `corosync-checks-${component.name}`,
-    rules: groupVariants(component)
-      .filter(([{ id }]) => !clusterRules.some(({ alert }) => alert === id))
-      .map((variants) => createCheckRule(component.name, variants)),
+  ...checkGroups.map(({ name, rules }) => ({
+    name,
+    rules: rules.filter(
+      (rule) => !clusterRules.some(({ alert }) => alert === rule.alert),
+    ),
   })),
   { name: 'corosync-fallback', rules: [fallbackRule] },
-  {
-    name: 'corosync-exporter',
-    interval: '1m',
-    rules: [exporterDownRule, ...oldExporterRules],
-  },
-];
+  { name: 'corosync-exporter', interval: '1m', rules: oldExporterRules },
+].flatMap(splitLargeGroup);
+
+function splitLargeGroup(group: RuleGroup): readonly RuleGroup[] {
+  const count = Math.ceil(group.rules.length / MAX_RULES_PER_GROUP);
+  return Array.from({ length: count }, (_, i) => ({
+    ...group,
+    name: i === 0 ? group.name : `${group.name}-${i + 1}`,
+    rules: group.rules.slice(i * MAX_RULES_PER_GROUP, (i + 1) * MAX_RULES_PER_GROUP),
+  }));
+}
 
 /** Returns the rule file for Prometheus. */
 export const renderRuleFile = (): string => renderYaml({ groups: ruleGroups });

@@ -9,6 +9,10 @@ export interface Rule {
   readonly annotations: {
     readonly summary: string;
     readonly description: string;
+    /** The parts of the description, for the template of Alertmanager. */
+    readonly cause?: string;
+    readonly impact?: string;
+    readonly next_step?: string;
     readonly runbook_url: string;
   };
 }

@@ -1,4 +1,4 @@
-import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
+import { copyFileSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
@@ -15,36 +15,65 @@ export interface DeliveredAlert extends Alert {
   readonly receivedAtMs: number;
 }
 
-const WEBHOOK_PORT = 9099;
+/** A message that a mock of Slack, Telegram or a mail server has received. */
+export interface ReceivedMessage {
+  readonly receiver: 'slack' | 'telegram' | 'mail';
+  readonly receivedAtMs: number;
+  /** Slack's attachment, Telegram's request, or the `subject`, `plain` and `html` of a mail. */
+  readonly fields: Readonly<Record<string, string>>;
+}
 
-/** A webhook receiver that prints each notification as one line of JSON. */
-const WEBHOOK_SCRIPT = `
-  require('node:http').createServer(async (request, response) => {
-    const { alerts } = await require('node:stream/consumers').json(request);
-    console.log(JSON.stringify(alerts.map((alert) => ({ ...alert, receivedAtMs: Date.now() }))));
-    response.end();
-  }).listen(${WEBHOOK_PORT}, '127.0.0.1');`;
+const HTTP_PORT = 9099;
+const SMTP_PORT = 9025;
+
+/** Returns the example receivers in the comments of alertmanager.yml, directed at the mocks. */
+function createMockReceivers(configText: string): object {
+  const [examples = ''] = /( {4}# slack_configs:\n)( {4}#.*\n)+/.exec(configText) ?? [];
+  const receivers = parse(examples.replaceAll('    # ', '')) ?? {};
+  const url = `http://127.0.0.1:${HTTP_PORT}`;
+  const redirect = (name: string, settings: object) =>
+    receivers[name] && { [name]: [{ ...receivers[name][0], ...settings }] };
+  return {
+    webhook_configs: [{ url: `${url}/webhook` }],
+    ...redirect('slack_configs', { api_url: `${url}/slack` }),
+    ...redirect('telegram_configs', { api_url: `${url}/telegram` }),
+    ...redirect('email_configs', {
+      smarthost: `127.0.0.1:${SMTP_PORT}`,
+      require_tls: false,
+    }),
+  };
+}
 
 /**
  * A real Alertmanager for a lab's Prometheus, with the configuration that a release ships.
- * Its receiver is a webhook that records the notifications.
+ * Its receivers are mocks that record the notifications.
  */
 export class Alertmanager {
-  /** The alerts of all notifications so far, in the order of their arrival. */
+  /** The alerts of all notifications to the webhook so far, in the order of their arrival. */
   readonly delivered: DeliveredAlert[] = [];
+  /** What the other receivers have got. Releases before 0.8.0 have none. */
+  readonly messages: ReceivedMessage[] = [];
 
   constructor(lab: Lab, release: Release = 'current') {
-    const webhook = lab.spawnOutside(process.execPath, ['-e', WEBHOOK_SCRIPT], {
-      stdio: ['ignore', 'pipe', 'inherit'],
-    });
-    createInterface(webhook.stdout as Readable).on('line', (line) =>
-      this.delivered.push(...JSON.parse(line)),
+    const mocks = lab.spawnOutside(
+      'python3',
+      ['test/lab/receivers.py', `${HTTP_PORT}`, `${SMTP_PORT}`],
+      { stdio: ['ignore', 'pipe', 'inherit'] },
     );
+    createInterface(mocks.stdout as Readable).on('line', (line) => {
+      const message = { ...JSON.parse(line), receivedAtMs: Date.now() };
+      if (message.receiver !== 'webhook') this.messages.push(message);
+      else
+        for (const alert of message.fields.alerts)
+          this.delivered.push({ ...alert, receivedAtMs: message.receivedAtMs });
+    });
 
     const directory = mkdtempSync(join(lab.directory, 'alertmanager-'));
-    const config = parse(readFileSync(alertingFiles[release].alertmanager, 'utf8'));
-    config.receivers[0].webhook_configs = [{ url: `http://127.0.0.1:${WEBHOOK_PORT}` }];
+    const configText = readFileSync(alertingFiles[release].alertmanager, 'utf8');
+    const config = parse(configText);
+    Object.assign(config.receivers[0], createMockReceivers(configText));
     writeFileSync(join(directory, 'alertmanager.yml'), stringify(config));
+    copyFileSync('config/corosync.tmpl', join(directory, 'corosync.tmpl'));
     const flags = [
       `--config.file=${directory}/alertmanager.yml`,
       `--storage.path=${directory}/data`,
@@ -52,6 +81,11 @@ export class Alertmanager {
       '--cluster.listen-address=',
     ];
     lab.spawnOutside('prometheus-alertmanager', flags, { stdio: 'ignore' });
+  }
+
+  /** Lists the messages of one receiver, in the order of their arrival. */
+  listMessages(receiver: ReceivedMessage['receiver']): readonly ReceivedMessage[] {
+    return this.messages.filter((message) => message.receiver === receiver);
   }
 
   /** Finds the first delivery of a firing alert with this name, or name and subject. */

@@ -97,6 +97,9 @@ test('each check raises one alert, with its summary, impact, cause, next step an
         exp_annotations: {
           summary: `${cluster}: ${formatProblemSummary(problem)}`,
           description: `${preface}${formatProblemImpact(problem)} Cause: the "cause". Next step, on node1: true   # comment`,
+          cause: 'the "cause".',
+          impact: `${preface}${formatProblemImpact(problem)}`,
+          next_step: 'on node1: true   # comment',
           runbook_url: `${DOCS}/alerts.md#${check.id.toLowerCase()}`,
         },
       };
