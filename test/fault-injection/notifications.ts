@@ -8,6 +8,7 @@ import {
   COMPATIBILITY_COLUMNS,
   compatibilityScenarios,
 } from './notifications/compatibility.ts';
+import { INCIDENT_COLUMNS, incidentScenarios } from './notifications/incidents.ts';
 import {
   OVERLAPPING_FAULT_COLUMNS,
   overlappingFaultScenarios,
@@ -48,6 +49,15 @@ function writeNotificationsReport(
     failures.length === 0
       ? 'All requirements on this page were met.'
       : `**These requirements were missed:**\n\n${failures.map((each) => `- ${each.split('\n')[0]}`).join('\n')}`,
+    '## Notifications per incident',
+    'An approved reboot must send no notification, without a silence. A fault may send three, including the all-clear, and no alert may be sent as firing after the recovery. Mocks of Slack, Telegram and a mail server count them until 170 s after the recovery. These clusters run Pacemaker, with a fence device that only reports success. The isolated node is not fenced.',
+    table(INCIDENT_COLUMNS, getRows(incidentScenarios)),
+    'Telegram received these messages:',
+    ...getMeasurements(incidentScenarios).flatMap(({ row = [], messages = [] }) =>
+      messages.length === 0
+        ? []
+        : [`**${row[0]}, ${row[1]}**`, `\`\`\`text\n${messages.join('\n\n')}\n\`\`\``],
+    ),
     '## Loss of quorum',
     `When two of three nodes lose power, \`CorosyncQuorumLost\` must fire within ${firing} s and be delivered within ${delivery} s. An isolated node must raise \`CorosyncNodeWithoutQuorum\` instead. Neither fault may raise the alert of the other. After quorum has returned, the alert must resolve in Prometheus within ${resolution} s, and the first run of \`corosync-exporter check\` must no longer report it.`,
     'These clusters run Pacemaker. Scrapes of a node without power time out. The runs differ in the time between a scrape and the fault, and the phase of the rule evaluation is random.',
@@ -70,6 +80,7 @@ function writeNotificationsReport(
 
 const options = parseRunOptions();
 const scenarios = [
+  ...incidentScenarios,
   ...quorumScenarios,
   ...overlappingFaultScenarios,
   ...compatibilityScenarios,

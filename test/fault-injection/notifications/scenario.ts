@@ -16,6 +16,8 @@ export interface Measurement {
   readonly row?: readonly string[];
   /** A delivered alert that the report quotes, with a description of the fault. */
   readonly quote?: { readonly fault: string; readonly alert: DeliveredAlert };
+  /** The texts that Telegram has received. */
+  readonly messages?: readonly string[];
   /** The requirements that were missed. */
   readonly failures: readonly string[];
 }
@@ -44,7 +46,8 @@ export function createScenario(
       const lines = [
         name,
         row.join(' | '),
-        ...new Set(alertmanager.delivered.map(formatAlertText)),
+        ...(measurement.messages ??
+          new Set(alertmanager.delivered.map(formatAlertText))),
         ...failures.map((failure) => `FAILED ${failure}`),
         failures.length > 0 ? `logs: ${saveLogs(cluster.site)}` : '',
       ];
