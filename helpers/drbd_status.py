@@ -17,6 +17,8 @@ from typing import Any, Callable, Dict, Iterator, List, Optional, Tuple
 Json = Dict[str, Any]
 
 INTERVAL_SECONDS = 10
+# The pause after a failed read. After the usual one, a single timeout could let the output expire.
+RETRY_SECONDS = 2
 SETTINGS_TTL_SECONDS = 60
 # How long the state file remembers a replica that drbdsetup no longer lists, for example because its resource is down.
 RETENTION_SECONDS = 90 * 86400
@@ -177,16 +179,14 @@ class StatusReader:
         self.quorum_cache = SettingsCache(read_quorum_settings)
 
     def read(self) -> Optional[List[Json]]:
-        """Returns the resources, or None if the kernel module is not loaded or drbdsetup fails."""
+        """Returns the resources, or None if the kernel module is not loaded. Raises an error if they are unknown."""
         proc_drbd = read_if_exists(self.proc_path)
         # Running drbdsetup would load the module.
         if not proc_drbd:
             return None
-        with suppress(OSError, ValueError, subprocess.SubprocessError):
-            if proc_drbd.startswith('version: 8'):
-                return parse_drbd84_status(proc_drbd, self.volume_cache)
-            return read_drbd9_status(self.quorum_cache)
-        return None
+        if proc_drbd.startswith('version: 8'):
+            return parse_drbd84_status(proc_drbd, self.volume_cache)
+        return read_drbd9_status(self.quorum_cache)
 
 
 def list_replicas(resources: List[Json]) -> Iterator[Tuple[str, str, Json]]:
@@ -297,9 +297,15 @@ def main(
 ) -> None:
     """Writes the output file every ten seconds."""
     reader, history = StatusReader(proc_path), ReplicaHistory(state_path)
+    failures = 0
     while True:
         now = int(time())
-        resources = reader.read()
+        try:
+            resources, failures = reader.read(), 0
+        except (OSError, ValueError, subprocess.SubprocessError) as error:
+            resources, failures = None, failures + 1
+            if failures == 2:
+                print(f'Cannot read the status of DRBD: {error}', file=sys.stderr, flush=True)
         # Without a status, the file is left alone, and the exporter notices its age.
         if resources is not None:
             history.load()
@@ -308,7 +314,7 @@ def main(
             text = json.dumps(resources)
             digest_line = format_digest_line(resources, text)
             overwrite(f'{output_directory}/drbd', f'{now}\n{history.serialize()}{text}\n==> {now}\n{digest_line}')
-        sleep(INTERVAL_SECONDS)
+        sleep(RETRY_SECONDS if failures == 1 else INTERVAL_SECONDS)
 
 
 if __name__ == '__main__':
