@@ -6,12 +6,12 @@ Configuration files are reduced to an allow-list. The output has no notes, passw
 of a guest's configuration only what can restrict it to a node. The helper starts no other process. helpers/README.md
 specifies the output.
 """
+import errno
 import json
 import os
 import re
 import sys
-from contextlib import suppress
-from time import sleep, time
+from time import monotonic, sleep, time
 from typing import Any, Callable, Dict, Iterator, List, NamedTuple, Optional, Set, Tuple, TypeVar
 
 Json = Dict[str, Any]
@@ -21,6 +21,12 @@ Section = Tuple[str, str]
 Filtered = TypeVar('Filtered')
 
 INTERVAL_SECONDS = 10
+# pmxcfs returns ENOENT while a file is being replaced, and often for an immediate retry as well.
+RETRY_PAUSES_SECONDS = 0.02, 0.1
+# Retries end this long after the start of an iteration, in case thousands of files are missing.
+RETRY_PERIOD_SECONDS = 3
+# ENOTCONN means that pmxcfs has exited without unmounting /etc/pve.
+ABSENT_ERRORS = errno.ENOENT, errno.ENOTCONN
 
 
 def read_file(path: str) -> str:
@@ -37,12 +43,32 @@ def read_file(path: str) -> str:
 
 
 def parse_object(text: str) -> Json:
-    """Parses a JSON object. Any other text gives an empty object."""
-    with suppress(ValueError):
-        value = json.loads(text)
-        if isinstance(value, dict):
-            return value
-    return {}
+    """Parses a JSON object. An empty text gives an empty object, and any other raises ValueError."""
+    value = json.loads(text.strip() or '{}')
+    if not isinstance(value, dict):
+        raise ValueError('not a JSON object')
+    return value
+
+
+def validate_object(text: str) -> str:
+    """Returns a text unchanged if parse_object() accepts it."""
+    parse_object(text)
+    return text
+
+
+class UnreadableFile(Exception):
+    """The content of a file is unknown. The message has its path and the reason."""
+
+
+class CachedFile(NamedTuple):
+    """The last result for a file."""
+
+    filtered: Any
+    # The version for which the result holds. None if the file must be read again.
+    version: object
+    exists: bool
+    # Whether the result was kept after a failed read.
+    is_kept: bool = False
 
 
 class ClusterFilesystem:
@@ -52,40 +78,67 @@ class ClusterFilesystem:
         self.directory = directory
         # The content of .version: a change counter for each well-known file.
         self.versions: Json = {}
-        # The version and the filtered content, by file name.
-        self.cache: Dict[str, Tuple[object, Any]] = {}
+        self.cache: Dict[str, CachedFile] = {}
+        self.retry_until = 0.0
         # The timestamp in a status file and the local time of its last change, by file name.
         self.heartbeats: Dict[str, Tuple[int, int]] = {}
 
-    def read(self, name: str) -> str:
-        """Returns the content of a file, or an empty string if it cannot be read."""
-        with suppress(OSError):
-            return read_file(f'{self.directory}/{name}')
-        return ''
-
-    def refresh_versions(self) -> None:
+    def start_iteration(self) -> None:
         """Reads the change counters that read_cached() compares."""
-        self.versions = parse_object(self.read('.version'))
+        self.retry_until = monotonic() + RETRY_PERIOD_SECONDS
+        self.versions = self.read('.version', parse_object)
 
-    def read_cached(self, name: str, filter_text: Callable[[str], Filtered], version: object = None) -> Filtered:
+    def read(self, name: str, filter_text: Callable[[str], Filtered], version: object = None, key: str = '') -> Filtered:
+        """Returns the filtered content of a file. An absent file counts as empty.
+
+        One failed read gives the previous result. After that, UnreadableFile is raised unless the file is absent. `key`
+        identifies a file that can move.
+        """
+        key = key or name
+        result = self.cache.get(key)
+        if result is None or not version or result.version != version:
+            result = self.cache[key] = self.load(os.path.join(self.directory, name), filter_text, version, result)
+        filtered: Filtered = result.filtered
+        return filtered
+
+    def load(self, path: str, filter_text: Callable[[str], Any], version: object, last: Optional[CachedFile]) -> CachedFile:
+        """Reads a file, and decides what a failure means."""
+        was_absent = last is not None and not last.exists
+        pauses = [] if was_absent else list(RETRY_PAUSES_SECONDS)
+        while True:
+            try:
+                # Proxmox VE accepts Windows line endings.
+                return CachedFile(filter_text(read_file(path).replace('\r\n', '\n')), version, exists=True)
+            except OSError as error:
+                is_absent, reason = error.errno in ABSENT_ERRORS, error.strerror
+            except ValueError:
+                is_absent, reason = False, 'Invalid content'
+            if not pauses or monotonic() > self.retry_until:
+                break
+            sleep(pauses.pop(0))
+        if last is not None and not last.is_kept and not (was_absent and is_absent):
+            return last._replace(version=None, is_kept=True)
+        if not is_absent:
+            raise UnreadableFile(f'{path}: {reason}')
+        # The absence of a file is cached only when a second iteration has confirmed it.
+        return CachedFile(filter_text(''), version if last else None, exists=False)
+
+    def read_cached(
+        self, name: str, filter_text: Callable[[str], Filtered], version: object = None, key: str = ''
+    ) -> Filtered:
         """Returns the filtered content of a file, which is read again only if its version has changed or is unknown.
 
         The cache also avoids most lookups of missing files, which hang while Corosync hangs.
         """
         version = version or self.versions.get(name)
-        key = version and (self.versions.get('starttime'), version)
-        if not key or name not in self.cache or self.cache[name][0] != key:
-            # Proxmox VE accepts Windows line endings.
-            self.cache[name] = key, filter_text(self.read(name).replace('\r\n', '\n'))
-        filtered: Filtered = self.cache[name][1]
-        return filtered
+        return self.read(name, filter_text, version and (self.versions.get('starttime'), version), key)
 
     def read_daemon_status(self, name: str, is_quorate: bool) -> str:
         """Returns the status file of the CRM or of an LRM.
 
         The timestamp is replaced with the local time of its last change, because another node's clock can be wrong.
         """
-        text, now = self.read(name), int(time())
+        text, now = self.read(name, validate_object), int(time())
         status = parse_object(text)
         timestamp = status.get('timestamp')
         if not isinstance(timestamp, int):
@@ -202,6 +255,8 @@ class PvestatdReports:
     def __init__(self) -> None:
         # The newest timestamp of a node and the local time at which it appeared, by node name.
         self.heartbeats: Dict[str, Tuple[int, float]] = {}
+        # The local time since which a node has been online, by node name.
+        self.online_since: Dict[str, float] = {}
         self.states_by_vmid: Dict[str, str] = {}
         self.storages_by_node: Dict[str, List[str]] = {}
 
@@ -220,20 +275,24 @@ class PvestatdReports:
             if self.is_recent(node, timestamp):
                 self.storages_by_node.setdefault(node, []).append(storage)
 
+    def list_silent_nodes(self, online_nodes: List[str]) -> List[str]:
+        """Returns the nodes that have been online for long enough to report, but have no recent report."""
+        now = time()
+        self.online_since = {node: self.online_since.get(node, now) for node in online_nodes}
+        return [
+            node
+            for node, since in sorted(self.online_since.items())
+            if now - max(since, self.heartbeats.get(node, (0, 0.0))[1]) > NODE_TIMEOUT_SECONDS
+        ]
+
     def is_recent(self, node: str, timestamp: str) -> bool:
         """Returns whether a node still reports, and a line with this timestamp belongs to one of its recent reports."""
         newest_timestamp, seen_at = self.heartbeats.get(node, (0, 0.0))
         return time() - seen_at <= NODE_TIMEOUT_SECONDS and newest_timestamp - int(timestamp) <= MAX_LAG_SECONDS
 
 
-def read_replication_jobs(path: str) -> Optional[str]:
-    """Returns a line per replication job of this node: guest, target, age in days and last result. None if unreadable."""
-    try:
-        jobs = parse_object(read_file(path))
-    except FileNotFoundError:
-        jobs = {}
-    except OSError:
-        return None
+def format_replication_jobs(jobs: Json) -> str:
+    """Returns a line per replication job of this node: guest, target, age in days and last result."""
     lines = []
     for vmid, targets in jobs.items():
         for target, job in targets.items():
@@ -246,17 +305,17 @@ def read_replication_jobs(path: str) -> Optional[str]:
 
 def collect_sections(pve: ClusterFilesystem, reports: PvestatdReports, replication_path: str) -> Iterator[Section]:
     """Yields the sections of the output file. The exporter relies on their order."""
-    members_text = pve.read('.members')
+    pve.start_iteration()
+    members_text = pve.read('.members', validate_object)
     members = parse_object(members_text)
     is_quorate = members.get('cluster', {}).get('quorate') == 1
-    pve.refresh_versions()
     yield '.members', members_text
     manager_status = pve.read_daemon_status('ha/manager_status', is_quorate)
     yield 'ha/manager_status', manager_status
     for node in members.get('nodelist', {}):
         yield f'nodes/{node}/lrm_status', pve.read_daemon_status(f'nodes/{node}/lrm_status', is_quorate)
-    vmlist: Json = parse_object(pve.read_cached('.vmlist', str, pve.versions.get('vmlist'))).get('ids', {})
-    reports.update(pve.read('.rrd'), vmlist)
+    vmlist: Json = pve.read_cached('.vmlist', parse_object, pve.versions.get('vmlist')).get('ids', {})
+    reports.update(pve.read('.rrd', str), vmlist)
     # A service ID is the HA manager's name for a guest, such as "vm:100".
     vmids_by_service_id = {
         f"{'ct' if vmlist[vmid].get('type') == 'lxc' else 'vm'}:{vmid}": vmid for vmid in sorted(vmlist, key=int)
@@ -265,6 +324,8 @@ def collect_sections(pve: ClusterFilesystem, reports: PvestatdReports, replicati
         f"{service_id} {vmlist[vmid]['node']} {reports.states_by_vmid.get(vmid, '')}"
         for service_id, vmid in vmids_by_service_id.items()
     )
+    online_nodes = [node for node, entry in members.get('nodelist', {}).items() if is_quorate and entry.get('online')]
+    yield 'silent', '\n'.join(reports.list_silent_nodes(online_nodes))
 
     # The remaining sections rarely change.
     ha_resources = pve.read_cached('ha/resources.cfg', filter_section_config)
@@ -272,9 +333,14 @@ def collect_sections(pve: ClusterFilesystem, reports: PvestatdReports, replicati
     for name in SECTION_CONFIGS:
         yield f'{name}.cfg', pve.read_cached(f'{name}.cfg', filter_section_config)
     yield 'reached', '\n'.join(' '.join([node, *sorted(names)]) for node, names in sorted(reports.storages_by_node.items()))
-    jobs = read_replication_jobs(replication_path)
-    if jobs is not None and 'nodename' in members:
-        yield 'replicas', f"{members['nodename']}\n{jobs}"
+    try:
+        jobs = format_replication_jobs(pve.read(os.path.abspath(replication_path), parse_object))
+        if 'nodename' in members:
+            yield 'replicas', f"{members['nodename']}\n{jobs}"
+    except UnreadableFile:
+        # Without replication jobs, their results do not matter.
+        if pve.read_cached('replication.cfg', filter_section_config):
+            raise
     ha_services: Json = dict.fromkeys(map(':'.join, re.findall(r'^(vm|ct): *(\d+)', ha_resources, re.M)), {})
     ha_services.update(parse_object(manager_status).get('service_status', {}))
     yield from collect_guest_sections(pve, vmlist, ha_services, list(vmids_by_service_id))
@@ -293,7 +359,7 @@ def collect_guest_sections(pve: ClusterFilesystem, vmlist: Json, ha_services: Js
         name = f"nodes/{entry['node']}/{'qemu-server' if kind == 'vm' else 'lxc'}/{vmid}.conf"
         # A guest's entry in .vmlist contains the change counter of its configuration.
         version = pve.versions.get('vmlist') and (str(entry), qnetd_host)
-        config = pve.read_cached(name, lambda text: filter_guest_config(text, qnetd_host), version)
+        config = pve.read_cached(name, lambda text: filter_guest_config(text, qnetd_host), version, service_id)
         if config.runs_qnetd:
             qnetd_guest = f"{service_id} {entry['node']}"
         for storage in config.disk_storages:
@@ -311,9 +377,18 @@ def main(
 ) -> None:
     """Writes the output file every ten seconds."""
     pve, reports = ClusterFilesystem(pve_directory), PvestatdReports()
+    logged_error = ''
     while True:
         now = int(time())
-        sections = ''.join(f'==> {name}\n{text}\n' for name, text in collect_sections(pve, reports, replication_path))
+        try:
+            sections = ''.join(f'==> {name}\n{text}\n' for name, text in collect_sections(pve, reports, replication_path))
+            logged_error = ''
+        except UnreadableFile as error:
+            # Every release of the exporter takes an output without .members for an unknown status.
+            sections = f'==> unreadable\n{error}\n'
+            if str(error) != logged_error:
+                print(f'Cannot read {error}', file=sys.stderr, flush=True)
+            logged_error = str(error)
         # The exporter can read the file during the write. It is complete if it begins and ends with the same time.
         content = f'{now}\n{sections}==> {now}'.encode(errors='surrogateescape')
         # An atomic rename is impossible, because the directory belongs to another user.

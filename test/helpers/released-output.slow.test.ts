@@ -46,10 +46,10 @@ test.each(['8.4', '9'])(
   },
 );
 
-test('proxmox-status writes the same bytes as release 0.6.0, and one more section', () => {
+test('proxmox-status writes the same bytes as release 0.6.0, and two more sections', () => {
   const directory = join(DATA_DIRECTORY, 'proxmox');
   const output = runOnce('proxmox', directory, 'pve', 'replication-state');
-  expect(output.replace(/^==> disks\n[^=]*/m, '')).toBe(
+  expect(output.replace(/^==> (disks|silent)\n[^=]*/gm, '')).toBe(
     readFileSync(join(directory, 'expected'), 'utf8'),
   );
 });

@@ -15,12 +15,13 @@ import {
   checkManager,
   checkQdeviceServer,
   checkQuorumMargin,
+  explainUnreadableStatus,
   findLockedGuests,
   findLostStorages,
   findNodesOutOfService,
   findQueuedGuests,
+  findSilentPvestatds,
   findUnmanagedGuests,
-  reportUnreadableStatus,
 } from './problems.ts';
 import { isHaArmed, isHaInUse } from './queries.ts';
 import { checkFailureDetectionTime, checkLacpRate } from './watchdog-conflicts.ts';
@@ -38,11 +39,28 @@ export const ProxmoxStorageLost = defineCheck({
   summary: '{node} has lost the storage {storage}',
   impact:
     'Its guests on {storage} probably hang or get I/O errors. They still count as running, so HA does not recover them.',
-  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+  inhibitedBy: [
+    ...NO_STABLE_QUORUM_INHIBITORS,
+    { id: 'ProxmoxPvestatdDown', equal: 'node' },
+  ],
   isLikelyCause: true,
   rebootRefusal: { kind: 'harmful', permanent: false },
   needs: ['status'],
   find: ({ status }, check) => findLostStorages(status, check),
+});
+
+/** Fails when pvestatd on an online node no longer reports its guests and storages. */
+export const ProxmoxPvestatdDown = defineCheck({
+  id: 'ProxmoxPvestatdDown',
+  severity: 'warning',
+  forSeconds: 5 * MINUTE_SECONDS,
+  labels: ['node'],
+  summary: 'pvestatd on {node} is not reporting',
+  impact: 'A crashed guest or a lost storage on {node} is not detected.',
+  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+  rebootRefusal: { kind: 'unknown', permanent: false },
+  needs: ['status'],
+  find: ({ status }, check) => findSilentPvestatds(status, check),
 });
 
 /** Fails when the quorum server is a guest of the cluster, and its node's failure would lose quorum. */
@@ -113,11 +131,15 @@ export const ProxmoxHaDown = defineCheckVariants(
     rebootRefusal: { kind: 'harmful', permanent: false },
     needs: ['isResponding', 'localNodeName'],
     needsToResolve: ['status', 'context'],
-    uses: ['isFilesystemStale', 'isPveUnmounted'],
+    uses: ['isFilesystemStale', 'isPveUnmounted', 'pveReadError'],
     find: function* (inputs, check) {
-      const { status, context, localNodeName, isPveUnmounted } = inputs;
+      const { status, context, localNodeName } = inputs;
       if (!inputs.isResponding && !inputs.isFilesystemStale)
-        yield reportUnreadableStatus(localNodeName, isPveUnmounted, check.unresponsive);
+        yield createProblem(
+          check.unresponsive,
+          { node: localNodeName },
+          explainUnreadableStatus(inputs),
+        );
       if (!status || !context || !isHaInUse(status)) return;
       yield* checkManager(status, context, check.manager);
       yield* checkLrms(status, context, check.lrm);

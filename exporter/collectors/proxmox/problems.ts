@@ -5,6 +5,7 @@ import {
   type ProblemCauseCommandAndOptions,
 } from '../../model/problem.ts';
 import { memoizeByIdentityAndDeepEquality } from '../../util/memoize.ts';
+import { wrapCommandInSsh } from '../../util/shell.ts';
 import { formatList, pluralize } from '../../util/text.ts';
 import { MINUTE_SECONDS } from '../../util/time.ts';
 import { memoizeFinder } from '../component-checks.ts';
@@ -23,10 +24,12 @@ import type { QuorumAndPeerReportsByNode } from './failover-context.ts';
 import {
   countGuestsByNodeName,
   isGuestRequestedToRun,
+  isHaInUse,
   isMaintenanceOrShutdownState,
 } from './queries.ts';
 import type {
   CauseAndSuggestedCommand,
+  CorosyncStateWithProxmox,
   HaGuest,
   ProxmoxNode,
   ProxmoxState,
@@ -38,23 +41,47 @@ import type {
  */
 const BLOCKED_EVACUATION_SECONDS = 15 * MINUTE_SECONDS;
 
-/** Reports that the status of the local node cannot be read. */
-export function reportUnreadableStatus(
-  node: string,
-  isPveUnmounted: boolean | undefined,
-  check: CheckDefinition<'node'>,
-): Problem {
+/** Returns the cause and the next step for a local status that cannot be read. */
+export function explainUnreadableStatus({
+  isPveUnmounted,
+  pveReadError,
+}: Pick<
+  CorosyncStateWithProxmox,
+  'isPveUnmounted' | 'pveReadError'
+>): CauseAndSuggestedCommand {
   const { service, helper } = PMXCFS_DAEMON_IDENTIFIERS;
-  const details = isPveUnmounted
-    ? {
-        cause: `/etc/pve is not mounted, so ${service} is not running`,
-        command: `systemctl status ${service}`,
-      }
-    : {
-        cause: `${service} or ${helper} is stopped, starting or frozen`,
-        command: `systemctl status ${service} ${helper}`,
-      };
-  return createProblem(check, { node }, details);
+  if (isPveUnmounted)
+    return {
+      cause: `/etc/pve is not mounted, so ${service} is not running`,
+      command: `systemctl status ${service}`,
+    };
+  return {
+    cause: pveReadError
+      ? `${helper} cannot read ${pveReadError}`
+      : `${service} or ${helper} is stopped, starting or frozen`,
+    command: `systemctl status ${service} ${helper}`,
+  };
+}
+
+/** Reports each online node whose pvestatd no longer reports its guests and storages. */
+export function* findSilentPvestatds(
+  state: ProxmoxState,
+  check: CheckDefinition<'node'>,
+): Iterable<Problem> {
+  for (const { name, online, isPvestatdSilent } of state.nodes) {
+    if (!online || !isPvestatdSilent) continue;
+    yield createProblem(
+      check,
+      { node: name },
+      {
+        cause:
+          'pvestatd has sent no status for more than 60 s. It is stopped, or waits for a storage',
+        command: wrapCommandInSsh(name, 'systemctl status pvestatd'),
+        // HA could move guests to this node, whose storages are unknown.
+        blocksRebootOf: isHaInUse(state) ? 'others' : [],
+      },
+    );
+  }
 }
 
 /** Reports each storage that an online node cannot reach, although its guests run from it. */

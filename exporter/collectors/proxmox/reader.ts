@@ -46,6 +46,9 @@ const CONFIG_HEADER = '==> ha/resources.cfg\n';
 /** Matches the output of proxmox-status while /etc/pve is not mounted. */
 const EMPTY_MEMBERS_SECTION = /^\d+\n==> \.members\n\n==> /;
 
+/** Matches the output of proxmox-status while it cannot read a file, and captures the error. */
+const UNREADABLE_SECTION = /^\d+\n==> unreadable\n(.*)/;
+
 type ReadFailure = 'silent' | 'absent' | 'tooLarge';
 
 /**
@@ -107,13 +110,13 @@ export class ProxmoxHaStatusReader
         state: { proxmox: createReading('outdated'), lastProxmox: this.last },
         exceededLimit: EXCEEDED_LIMIT,
       };
-    const isPveUnmounted =
-      reading.noStatusReason === 'silent' && EMPTY_MEMBERS_SECTION.test(this.#text);
+    const failedOutput = reading.noStatusReason === 'silent' ? this.#text : '';
     const state = {
       proxmox: reading,
       lastProxmox: this.last,
       interruptedGuestIds,
-      isPveUnmounted,
+      isPveUnmounted: EMPTY_MEMBERS_SECTION.test(failedOutput),
+      pveReadError: UNREADABLE_SECTION.exec(failedOutput)?.[1],
     };
     const proxmox = reading.status;
     if (!proxmox) return { state };

@@ -14,6 +14,8 @@ export interface CorosyncStateWithProxmox extends CorosyncState {
   readonly interruptedGuestIds?: readonly string[] | undefined;
   /** /etc/pve is not mounted on this node, because pve-cluster is not running. */
   readonly isPveUnmounted?: boolean | undefined;
+  /** The path of a file that the helper has repeatedly failed to read, and the reason. */
+  readonly pveReadError?: string | undefined;
 }
 
 /** A snapshot of Proxmox VE's HA manager, its nodes and its guests. */
@@ -91,6 +93,8 @@ export interface ProxmoxNode {
   readonly state: string;
   /** The node's local resource manager (LRM), which starts the guests, is working. */
   readonly isLrmActive: boolean;
+  /** pvestatd no longer reports the node's guests and storages. Helpers before 0.8.0 do not say so. */
+  readonly isPvestatdSilent?: boolean;
   /**
    * How many running HA guests would stop if the node lost quorum and its watchdog reset
    * it. Undefined if the LRM has not armed the watchdog.

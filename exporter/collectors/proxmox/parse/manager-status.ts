@@ -58,6 +58,7 @@ export function parseHaManagerAndLrmStatus(
     guestLists.guests.filter((guest) => guest.running),
   );
 
+  const silentNodes = files.get('silent')?.split('\n') ?? [];
   const nodes = Object.entries(nodelist).map(([name, { id }]): ProxmoxNode => {
     const lrm: LrmStatusJson = JSON.parse(getJsonText(`nodes/${name}/lrm_status`));
     const isLrmActive = nowSeconds - (lrm.timestamp ?? 0) <= MAX_STATUS_AGE_SECONDS;
@@ -69,6 +70,7 @@ export function parseHaManagerAndLrmStatus(
       online: members.includes(id),
       state: getNodeState(name, manager, lrm),
       isLrmActive,
+      ...(silentNodes.includes(name) && { isPvestatdSilent: true }),
       guestsUnderWatchdog: isArmed ? runningCount : undefined,
     };
   });
