@@ -134,14 +134,14 @@ export const settings: {
     placeholder: 'LEVEL',
     help: 'Lowest level to log: debug, info, warn or error',
     choices: LOG_LEVELS,
-    parse: (text) => parseChoice(text, LOG_LEVELS),
+    parse: (text) => parseChoice(text.toLowerCase(), LOG_LEVELS),
   },
   'log.format': {
     default: 'logfmt',
     placeholder: 'FORMAT',
     help: 'Format of the log: logfmt or json',
     choices: LOG_FORMATS,
-    parse: (text) => parseChoice(text, LOG_FORMATS),
+    parse: (text) => parseChoice(text.toLowerCase(), LOG_FORMATS),
   },
 };
 

@@ -26,6 +26,10 @@ describe('exporter.yml', () => {
     expect(await read(text)).toEqual(defaults);
   });
 
+  test('the letter case of log.level does not matter', async () => {
+    expect((await read('log.level: WARN'))['log.level']).toBe('warn');
+  });
+
   test('a document marker followed by only comments yields the defaults', async () => {
     expect(await read('---\n#cpg:\n#  join: false\n')).toEqual(await readConfig({}));
   });
