@@ -32,7 +32,7 @@ test('an offline node is only a note', () => {
   );
 });
 
-test('an isolated node fails if it lacks the address of a link', () => {
+test('an isolated node fails, and is told if it lacks the address of a link', () => {
   const state = buildCluster({ absent: [2, 3] });
   const withAddress = (address: string): ClusterState =>
     evaluate({
@@ -45,7 +45,9 @@ test('an isolated node fails if it lacks the address of a link', () => {
         })),
       },
     });
-  expect(listFailures(withAddress('127.0.0.1'))).toEqual([]);
+  expect(listFailures(withAddress('127.0.0.1'))).toMatchObject([
+    { text: 'No link reaches another node' },
+  ]);
   expect(listFailures(withAddress('203.0.113.77'))).toMatchObject([
     { text: expect.stringContaining('203.0.113.77') },
   ]);

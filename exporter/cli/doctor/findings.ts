@@ -42,6 +42,7 @@ export function diagnoseCluster(state: ClusterState): readonly DoctorTestResult[
     const text = `${checkId}: ${COROSYNC_UNREACHABLE_DESCRIPTIONS[state.outage].title}`;
     return [{ level: 'FAIL', text, details }];
   }
+  const missingAddresses = findMissingAddresses(state);
   const readings = {
     Corosync: state,
     Pacemaker: state.pacemaker.status,
@@ -60,7 +61,7 @@ export function diagnoseCluster(state: ClusterState): readonly DoctorTestResult[
         text: `collector.${name} is false, so its component is not tested`,
       }),
     ),
-    ...findMissingAddresses(state),
+    ...(missingAddresses.length > 0 ? missingAddresses : findIsolation(state)),
     ...describeProblems(state),
     ...failedCalls
       // Corosync 2 has no stats map.
@@ -129,6 +130,21 @@ function findMissingAddresses(state: ClusterState): readonly DoctorTestResult[] 
       text: `No active interface has the address ${address}, which corosync.conf assigns to link ${number}`,
       details: ['Next step: ip address'],
     }));
+}
+
+/** Returns a `doctor` failure if no link reaches any node. `CorosyncLinkDown` covers only members. */
+function findIsolation({ links = [] }: ClusterState): readonly DoctorTestResult[] {
+  if (links.length === 0 || links.some(({ connected }) => connected)) return [];
+  return [
+    {
+      level: 'FAIL',
+      text: 'No link reaches another node',
+      details: [
+        'Cause: the network of this node has failed, or Corosync runs on no other node.',
+        'Next step: corosync-cfgtool -s',
+      ],
+    },
+  ];
 }
 
 function suggestCommands(outage: CorosyncUnreachableReason): readonly string[] {
