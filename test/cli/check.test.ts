@@ -146,8 +146,9 @@ describe('alert states', () => {
     const result = checkNow({ ...buildBannedVip(), localId: 2 });
     expect(result.status).toBe(0);
     expect(getFirstLine(result)).toBe(
-      'OK - no firing alerts for node2 (reported by another node: PacemakerFailoverNotReady vip)',
+      'OK - no firing alerts for node2 (warning, reported by another node: vip cannot fail over [PacemakerFailoverNotReady])',
     );
+    expect(result.output).toContain('Next step: crm_resource --clear');
   });
 });
 

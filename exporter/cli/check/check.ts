@@ -71,6 +71,8 @@ interface CheckFindings {
   readonly current: readonly GroupedProblemsMessage[];
   readonly held: readonly GroupedProblemsMessage[];
   readonly pending: readonly GroupedProblemsMessage[];
+  /** With `--now`, the problems that need action, but that another node reports. */
+  readonly remote: readonly GroupedProblemsMessage[];
 }
 
 /**
@@ -87,7 +89,7 @@ export function buildNagiosCheckResult(
 ): NagiosCheckResult {
   const findings = collectFindings(state, node, now);
   if ('error' in findings) return createUnknownOutput(findings.error);
-  const { result, headline, current, held, pending } = findings;
+  const { result, headline, current, held, pending, remote } = findings;
   const count = (severity: Severity): number =>
     [...current, ...held].filter((message) => message.severity === severity).length;
   const output = formatNagiosOutput({
@@ -97,6 +99,9 @@ export function buildNagiosCheckResult(
       ...current.map((message) => toDetail(message, message.severity)),
       ...held.map((each) => toDetail(each, `${each.severity}, not confirmed now`)),
       ...pending.map((each) => toDetail(each, 'pending')),
+      ...remote.map((each) =>
+        toDetail(each, `${each.severity}, reported by another node`),
+      ),
     ],
     footer: serviceFailure && {
       text: `check evaluated the cluster alone, without alert delays, the event history or reports from other nodes. Cause: ${serviceFailure.cause}.`,
@@ -144,6 +149,9 @@ function collectFindings(
   const selected = selectProblems(state, node === undefined ? undefined : aliases, now);
   const current = groupProblemsIntoMessages(selected.current);
   const held = groupProblemsIntoMessages(selected.held);
+  const remote = groupProblemsIntoMessages(
+    now ? selected.remote.filter(needsOperatorAction) : [],
+  );
   const severities = new Set([...current, ...held].map(({ severity }) => severity));
   const titles = [
     ...current.map(({ title, checkId }) => `${title} [${checkId}]`),
@@ -154,10 +162,11 @@ function collectFindings(
     headline:
       titles.length > 0
         ? joinListWithinByteLimit(titles)
-        : describeOk(state, selected, node),
+        : describeOk(state, selected, remote, node),
     current,
     held,
     pending: groupProblemsIntoMessages(selected.pending),
+    remote,
   };
 }
 
@@ -219,6 +228,7 @@ function subtract(
 function describeOk(
   state: ClusterState,
   { pending, remote }: SelectedProblems,
+  urgent: readonly GroupedProblemsMessage[],
   node: string | undefined,
 ): string {
   const activeSeconds = new Map(
@@ -230,12 +240,16 @@ function describeOk(
     return seconds < 1 ? 'pending' : `pending for ${formatAge(seconds)}`;
   };
   const notes = [
+    ...urgent.map(
+      ({ severity, title, checkId }) =>
+        `${severity}, reported by another node: ${title} [${checkId}]`,
+    ),
     ...groupByCheck(pending).map(
       (each) => `${describePending(each)}: ${identify(each)}`,
     ),
-    ...groupByCheck(remote).map(
-      (each) => `reported by another node: ${identify(each)}`,
-    ),
+    ...groupByCheck(
+      remote.filter(({ check }) => !urgent.some(({ checkId }) => checkId === check.id)),
+    ).map((each) => `reported by another node: ${identify(each)}`),
   ];
   const scope = node ?? (remote.length > 0 ? getLocalNodeName(state) : undefined);
   const title =
