@@ -100,6 +100,8 @@ export interface ResourceObstacle {
    * this obstacle, according to the simulation.
    */
   readonly effects?: string | undefined;
+  /** The `on-fail` policy of the failed operation, if it forbids a recovery. */
+  readonly onFail?: 'block' | 'stop' | undefined;
   /** The resource in `name` is the connection to a Pacemaker remote node. */
   readonly isRemoteConnection?: boolean;
   /** The resource in `name` is unmanaged through `maintenance=true`, not `is-managed`. */
@@ -180,7 +182,11 @@ export function explainObstacleWithNextStep(
 ): ObstacleTextAndNextStep {
   const { waitsFor, device, others = [] } = cause;
   const causes = [cause, ...others];
-  const reason = causes.map((each) => describeSingleObstacle(each).text).join(', and ');
+  // Pacemaker would recover from a failure, so whatever forbids that comes first.
+  const reason = [...causes]
+    .sort((a, b) => Number(a.kind === 'failed') - Number(b.kind === 'failed'))
+    .map((each) => describeSingleObstacle(each).text)
+    .join(', and ');
   const text =
     device === undefined ? reason : `its fence device is unusable because ${reason}`;
   return {
@@ -432,7 +438,7 @@ export function describeSingleObstacle(
  * agent's exit reason, and the command shows the log or service status with more detail.
  */
 function describeFailure(
-  { name = '', detail = '', nodes = [], isRemoteConnection }: ResourceObstacle,
+  { name = '', detail = '', nodes = [], isRemoteConnection, onFail }: ResourceObstacle,
   verb: 'failed' | 'cannot run',
 ): { text: string; firstStep: string } {
   const evidence = `on ${formatList(nodes)}${detail && ` (${detail})`}`;
@@ -444,7 +450,7 @@ function describeFailure(
   }
   const [node] = nodes;
   return {
-    text: `${name} ${verb} ${evidence}`,
+    text: `${onFail ? `on-fail=${onFail} forbids a recovery after ` : ''}${name} ${verb} ${evidence}`,
     firstStep: node === undefined ? SHOW_LOG : wrapCommandInSsh(node, SHOW_LOG),
   };
 }

@@ -1,7 +1,8 @@
-import type { ResourceObstacle } from './causes.ts';
+import { isCausedByMaintenance, type ResourceObstacle } from './causes.ts';
 import {
   findLastFailure,
   findLastStartOrFailure,
+  findNodeByName,
   listPrimitivesByOwnOrParentId,
   listResourceAndParentIds,
   listResourcesOrderedAfter,
@@ -99,11 +100,37 @@ export function findWhyResourceIsDown(
       ? findUnmanagedDependentBlockingStop(resource, state)
       : undefined) ??
     cause;
+  if (known?.kind === 'failed' && known.name === id)
+    return addWhatForbidsRecovery(known, resource, state);
   if (known) return known;
   if (state.exceededSimulationLimit)
     return { kind: 'simulationLimit', detail: state.exceededSimulationLimit };
   if (state.isHelperOutdated) return { kind: 'helperOutdated' };
   return { kind: state.isSimulationPending ? 'simulationPending' : 'noNode' };
+}
+
+/** Adds to a resource's own failure the setting that keeps Pacemaker from recovering it. */
+function addWhatForbidsRecovery(
+  failure: ResourceObstacle,
+  resource: PacemakerResource,
+  state: PacemakerState,
+): ResourceObstacle {
+  const { nodes = [], others = [] } = failure;
+  if (others.some(isCausedByMaintenance)) return failure;
+  const add = (obstacle: ResourceObstacle) => ({
+    ...failure,
+    others: [...others, obstacle],
+  });
+  if (state.maintenance) return add({ kind: 'maintenanceMode' });
+  if (resource.unmanagedBy) return add(createUnmanagedResourceObstacle(resource));
+  const inMaintenance = nodes.filter(
+    (name) => findNodeByName(state, name)?.maintenance,
+  );
+  if (!resource.managed && inMaintenance.length > 0)
+    return add({ kind: 'maintenance', nodes: inMaintenance });
+  const task = findCurrentFailure(resource, state)?.task;
+  const onFail = task && state.source?.cib.findOnFail(resource.id, task);
+  return onFail === 'block' || onFail === 'stop' ? { ...failure, onFail } : failure;
 }
 
 /**

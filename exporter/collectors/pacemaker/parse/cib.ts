@@ -16,6 +16,8 @@ export type AttributeSetTag = 'instance_attributes' | 'meta_attributes' | 'utili
 interface ResourceDefinition extends Readonly<Record<AttributeSetTag, NameValuePairs>> {
   readonly parent: string | undefined;
   readonly template: string | undefined;
+  /** The attributes of its `op` elements, if any of them sets `on-fail`. */
+  readonly operations: readonly XmlElement['attributes'][] | undefined;
 }
 
 /** Most attribute sets are empty, and a map for each would cost time and memory. */
@@ -101,6 +103,17 @@ export class Cib {
     return value === undefined ? inherited : [{ owner: id, value }, ...inherited];
   }
 
+  /** Returns the `on-fail` policy of a resource's operation, if all of that name have the same. */
+  findOnFail(id: string, task: string): string | undefined {
+    const own = this.#resources.get(id);
+    const operations =
+      own?.operations ?? this.#resources.get(own?.template ?? '')?.operations ?? [];
+    const [first, ...rest] = operations
+      .filter(({ name }) => name === task)
+      .map((each) => each['on-fail']);
+    return (rest.every((each) => each === first) && first) || undefined;
+  }
+
   /** Expands an ID in a constraint to the IDs of the primitives that it stands for. */
   listPrimitives(id: string): readonly string[] {
     const ids = new Set([id]);
@@ -115,9 +128,13 @@ export class Cib {
       const id = getElementId(element);
       if (!RESOURCE_TAGS.has(element.tagName) || this.hasResource(id)) continue;
       const template = element.attributes.template ?? undefined;
+      const operations = listChildren(findChild(element, 'operations'), 'op').map(
+        ({ attributes }) => attributes,
+      );
       this.#resources.set(id, {
         parent,
         template,
+        operations: operations.some((each) => each['on-fail']) ? operations : undefined,
         instance_attributes: readAttributeSets(element, 'instance_attributes'),
         meta_attributes: readAttributeSets(element, 'meta_attributes'),
         utilization: readAttributeSets(element, 'utilization'),
