@@ -1,5 +1,6 @@
 import * as checks from '../exporter/collectors/links/checks.ts';
 import { createDashboard } from './dashboard.ts';
+import { countLinksDown } from './links.ts';
 import {
   colorFrom,
   createPanel,
@@ -31,9 +32,6 @@ const nodes = {
 } as const;
 
 const largestPartition = `max(${selectInCluster('corosync_membership_members')})`;
-
-/** 1 for each peer that Prometheus also scrapes, and which therefore reports the same links. */
-const isReportedTwice = `max by (instance, node_id) (${selectInCluster('corosync_node_info')} and on (node_id) ${selectInCluster('corosync_node_info', ',local="true"')} or 0 * ${selectInCluster('corosync_node_info')})`;
 
 const LINK_QUALITY_CHECKS = [
   checks.CorosyncNetworkTrouble.node,
@@ -115,7 +113,7 @@ export const clusterDashboard = createDashboard(
       description:
         'Links that are down, including those to offline nodes. Each pair of nodes counts once.',
       queries: {
-        links: `ceil(sum((${selectInCluster('corosync_link_connected')} == bool 0) / on (instance, node_id) group_left () (1 + ${isReportedTwice})))`,
+        links: `sum(${countLinksDown('cluster="$cluster",')})`,
       },
       width: 3,
       height: 3,
@@ -192,7 +190,8 @@ export const clusterDashboard = createDashboard(
       createPanel({
         type: 'state-timeline',
         title: 'Links that were down',
-        description: 'As seen from both ends. Empty if all links worked.',
+        description: 'As seen from both ends.',
+        empty: 'no link was down',
         queries: {
           [LINK_LEGEND]: `${selectInCluster('corosync_link_connected')} and min_over_time(${selectInCluster('corosync_link_connected')}[$__range] @ end()) == 0`,
         },
@@ -252,7 +251,8 @@ export const clusterDashboard = createDashboard(
       createPanel({
         type: 'state-timeline',
         title: 'Vote of the quorum device',
-        description: 'Empty if no quorum device is configured.',
+        description: 'Whether the quorum device votes for each node.',
+        empty: 'no quorum device',
         queries: { '{{instance}}': selectInCluster('corosync_qdevice_cast_vote') },
         width: 12,
         height: 8,

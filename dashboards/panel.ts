@@ -19,6 +19,10 @@ export const setLabel = (
 /** The data source of all panels, which a dashboard variable selects. */
 export const datasource = { type: 'prometheus', uid: '${datasource}' };
 
+/** Returns the URL of a dashboard for one cluster, with the current time range and data source. */
+export const linkToCluster = (uid: string, cluster: string): string =>
+  `/d/${uid}?var-cluster=${cluster}&\${datasource:queryparam}&\${__url_time_range}`;
+
 /** The neutral color of Grafana's theme. Only faults get another color. */
 export const NEUTRAL_COLOR = 'text';
 
@@ -44,7 +48,7 @@ export interface PanelOptions {
   readonly unit?: string;
   /** What a stat shows: its value, the name of the series, or both. */
   readonly text?: 'value' | 'name' | 'value_and_name';
-  /** The text to show if there is no series. */
+  /** The text to show if there is no series. A state-timeline shows it only while Corosync responds. */
   readonly empty?: string;
   readonly thresholds?: readonly Threshold[];
   readonly mappings?: ValueMappings;
@@ -134,7 +138,10 @@ export function createPanel({
   sortBy,
 }: PanelOptions): Panel {
   const table = type === 'table';
-  const targets = Object.entries(queries).map(([legendFormat, expr], i) => ({
+  const isTimeline = type === 'state-timeline';
+  const targets = Object.entries(
+    isTimeline ? fillEmptySteps(queries, states) : queries,
+  ).map(([legendFormat, expr], i) => ({
     refId: String.fromCharCode(65 + i),
     datasource,
     expr,
@@ -166,11 +173,18 @@ export function createPanel({
           thresholds: { mode: 'absolute', steps: thresholds },
         }),
         // With thresholds, Grafana ignores the mappings of a state-timeline.
-        ...(type === 'state-timeline' && {
+        ...(isTimeline && {
           color: { mode: 'fixed', fixedColor: NEUTRAL_COLOR },
         }),
-        ...(empty && { noValue: empty }),
-        mappings: toValueMappings(mappings),
+        ...(empty && !isTimeline && { noValue: empty }),
+        mappings: toValueMappings({
+          ...mappings,
+          ...(isTimeline &&
+            !states && {
+              '-1': [empty ?? NO_DATA, EMPTY_COLOR],
+              '-2': [NO_DATA, EMPTY_COLOR],
+            }),
+        }),
         custom: {
           ...fieldOptions[type],
           // If all values are 0, Grafana scales the axis to 100, which is 10,000 %.
@@ -180,6 +194,33 @@ export function createPanel({
       overrides: columns ?? [],
     },
     ...(transformations && { transformations }),
+  };
+}
+
+const NO_DATA = 'no data';
+const EMPTY_ROW = 'all';
+const EMPTY_COLOR = 'transparent';
+
+/**
+ * Adds a row to a timeline for the steps without any series. Grafana shows an error instead of
+ * an empty timeline. Before 12.3, it also extends the states of a pivoted table across such steps.
+ */
+function fillEmptySteps(
+  queries: PanelOptions['queries'],
+  states: PanelOptions['states'],
+): PanelOptions['queries'] {
+  const expression = Object.values(queries).join(' or ');
+  if (states) {
+    const [row, state] = states;
+    const filler = setLabel(row, EMPTY_ROW, setLabel(state, NO_DATA, 'vector(1)'));
+    return { states: `${expression} or on () ${filler}` };
+  }
+  const up = expression.includes('$cluster')
+    ? selectInCluster('corosync_up')
+    : 'corosync_up';
+  return {
+    ...queries,
+    [EMPTY_ROW]: `-(sum(absent(${expression})) + (sum(absent(${up} == 1)) or vector(0)))`,
   };
 }
 
@@ -195,6 +236,8 @@ export const toValueMappings = (mappings: ValueMappings): object[] =>
 /** Returns the transformations that turn two labels into the rows and states of a timeline. */
 function pivotStates(row: string, state: string): object[] {
   return [
+    // The rows arrive series by series, and the matrix keeps the order of their times.
+    { id: 'sortBy', options: { fields: {}, sort: [{ field: 'Time' }] } },
     {
       id: 'groupingToMatrix',
       options: {

@@ -18,6 +18,8 @@ type Labels = Readonly<Record<string, string>>;
 export interface Result {
   readonly labels: Labels;
   readonly times: ReadonlySet<number>;
+  /** The value at each of those seconds. */
+  readonly values: ReadonlyMap<number, number>;
 }
 
 /** A private Prometheus that stores samples and evaluates expressions. */
@@ -129,6 +131,7 @@ export async function withQueryServer<T>(
         return result.map(({ metric, values }) => ({
           labels: metric,
           times: new Set(values.map(([time]) => time - START)),
+          values: new Map(values.map(([time, value]) => [time - START, Number(value)])),
         }));
       },
     });

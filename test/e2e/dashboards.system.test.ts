@@ -152,6 +152,13 @@ test('a problem is one row with its start, cause and next step, however many nod
       instance: 'node2',
     }),
     series('ALERTS_FOR_STATE', split, 540),
+    series('ALERTS', { ...split, alertstate: 'firing' }),
+    series('ALERTS_FOR_STATE', { ...split, alertname: 'CorosyncQuorumLost' }, 700),
+    series('ALERTS', {
+      ...split,
+      alertname: 'CorosyncQuorumLost',
+      alertstate: 'pending',
+    }),
     series('ALERTS_FOR_STATE', { ...split, alertname: 'CorosyncProblem' }, 540),
   ];
   const rows = [
@@ -162,21 +169,23 @@ test('a problem is one row with its start, cause and next step, however many nod
       cause: 'two partitions have quorum, and both can write to the same data',
       command: 'corosync-quorumtool -s',
       instance: 'every node',
-      order: 'critical 0 lab Split brain',
+      state: 'firing',
+      order: 'firing critical 0 lab Split brain',
       value: 540_000,
     },
     {
       ...health('node3', 'firing'),
       ...advice,
       instance,
-      order: 'warning 1 lab node3 is offline',
+      order: 'firing warning 1 lab node3 is offline',
       value: 60_000,
     },
     {
       ...health('node4', 'pending'),
       ...pendingAdvice,
       instance,
-      order: 'warning 1 lab node4 is offline',
+      severity: 'pending',
+      order: 'pending warning 1 lab node4 is offline',
       value: 0,
     },
     {
@@ -184,7 +193,9 @@ test('a problem is one row with its start, cause and next step, however many nod
       summary: 'node5 is missing',
       command: 'corosync-exporter check --now',
       instance,
-      order: 'warning 2 lab node5 is missing',
+      severity: 'pending',
+      state: 'pending',
+      order: 'pending warning 2 lab node5 is missing',
       value: 0,
     },
   ];
@@ -211,6 +222,10 @@ test('the first row of the cluster dashboard shows a lost quorum, the offline no
   };
   for (const [title, value] of Object.entries(expected))
     expectPanel(title, series, [{ value }]);
+  const values = Object.fromEntries(
+    series.map((each) => [each.series, Number(each.values)]),
+  );
+  expectOverview(1, 5, values, { lab: linksDown });
 });
 
 test('link quality is poor while a link check fails, and unknown without measurements', () => {
