@@ -97,7 +97,7 @@ spec:
           annotations:
             summary: '{{ $labels.cluster }}: {{ or $labels.node $labels.instance }} has no quorum'
             description: |-
-              The rest of the cluster has quorum. Services that need quorum are stopped or blocked on {{ or $labels.node $labels.instance }}, and the node may be fenced.
+              The rest of the cluster has quorum. Services that need quorum are stopped or blocked on {{ or $labels.node $labels.instance }}.
               {{- with query (printf "corosync_health_check_info{check='CorosyncNodeWithoutQuorum', state='firing', cluster=%q, instance=%q}" $labels.cluster $labels.instance) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
@@ -107,7 +107,7 @@ spec:
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
-            impact: The rest of the cluster has quorum. Services that need quorum are stopped or blocked on {{ or $labels.node $labels.instance }}, and the node may be fenced.
+            impact: The rest of the cluster has quorum. Services that need quorum are stopped or blocked on {{ or $labels.node $labels.instance }}.
             next_step: |-
               {{- with query (printf "corosync_health_check_info{check='CorosyncNodeWithoutQuorum', state='firing', cluster=%q, instance=%q}" $labels.cluster $labels.instance) }}
               {{- with . | sortByLabel "instance" | first }}
@@ -267,7 +267,7 @@ spec:
           annotations:
             summary: '{{ $labels.cluster }}: Losing {{ $labels.node }} would lose quorum'
             description: |-
-              If {{ $labels.node }} fails or reboots, services stop in the whole cluster.
+              If {{ $labels.node }} fails or reboots, services that need quorum are stopped or blocked on all nodes.
               {{- with query (printf "corosync_health_check_info{check='CorosyncOneVoteFromQuorumLoss', state='firing', cluster=%q, node=%q, node_id=%q}" $labels.cluster $labels.node $labels.node_id) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
@@ -277,7 +277,7 @@ spec:
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
-            impact: If {{ $labels.node }} fails or reboots, services stop in the whole cluster.
+            impact: If {{ $labels.node }} fails or reboots, services that need quorum are stopped or blocked on all nodes.
             next_step: |-
               {{- with query (printf "corosync_health_check_info{check='CorosyncOneVoteFromQuorumLoss', state='firing', cluster=%q, node=%q, node_id=%q}" $labels.cluster $labels.node $labels.node_id) }}
               {{- with . | sortByLabel "instance" | first }}
@@ -1359,6 +1359,17 @@ spec:
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
+            cause: |-
+              {{- with query (printf "corosync_health_check_info{check='ProxmoxPvestatdDown', state='firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
+              {{- with . | sortByLabel "instance" | first }}
+              {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
+              {{- end }}{{ end }}
+            impact: A crashed guest or a lost storage on {{ $labels.node }} is not detected.
+            next_step: |-
+              {{- with query (printf "corosync_health_check_info{check='ProxmoxPvestatdDown', state='firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
+              {{- with . | sortByLabel "instance" | first }}
+              {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
+              {{- end }}{{ else }}corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#proxmoxpvestatddown
 
         - alert: ProxmoxQdeviceInCluster
@@ -1917,7 +1928,7 @@ spec:
           annotations:
             summary: '{{ $labels.cluster }}: {{ if eq $labels.variant "inaccessible" }}The exporter cannot access Corosync on {{ $labels.node }}{{ else }}Corosync on {{ $labels.node }} is not responding{{ end }}'
             description: |-
-              {{ if eq $labels.variant "inaccessible" }}The node is not monitored. Corosync itself may be healthy.{{ else }}The node takes no part in the cluster. Its services stop, and it may be fenced.{{ end }}
+              {{ if eq $labels.variant "inaccessible" }}The node is not monitored. Corosync itself may be healthy.{{ else }}The node takes no part in the cluster. If it runs Pacemaker or HA guests, they stop, and it may be fenced.{{ end }}
               {{- with query (printf "corosync_health_check_info{check='CorosyncDown', state='firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
@@ -1927,7 +1938,7 @@ spec:
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
-            impact: '{{ if eq $labels.variant "inaccessible" }}The node is not monitored. Corosync itself may be healthy.{{ else }}The node takes no part in the cluster. Its services stop, and it may be fenced.{{ end }}'
+            impact: '{{ if eq $labels.variant "inaccessible" }}The node is not monitored. Corosync itself may be healthy.{{ else }}The node takes no part in the cluster. If it runs Pacemaker or HA guests, they stop, and it may be fenced.{{ end }}'
             next_step: |-
               {{- with query (printf "corosync_health_check_info{check='CorosyncDown', state='firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}

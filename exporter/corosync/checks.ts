@@ -32,7 +32,7 @@ export const CorosyncDown = defineCheckVariants(
     forSeconds: 20,
     labels: ['node'],
     impact:
-      'The node takes no part in the cluster. Its services stop, and it may be fenced.',
+      'The node takes no part in the cluster. If it runs Pacemaker or HA guests, they stop, and it may be fenced.',
     perInstance: true,
     isLikelyCause: true,
     blocksRebootOf: 'all',
@@ -129,8 +129,7 @@ export const CorosyncNodeWithoutQuorum = defineCheck({
   forSeconds: 20,
   labels: ['node'],
   summary: '{node} has no quorum',
-  impact:
-    'Services that need quorum are stopped or blocked on {node}, and the node may be fenced.',
+  impact: 'Services that need quorum are stopped or blocked on {node}.',
   inhibitedBy: [...COROSYNC_UNAVAILABLE_INHIBITORS, 'CorosyncNodeNotConfigured'],
   perInstance: true,
   isLikelyCause: true,
@@ -146,6 +145,7 @@ export const CorosyncNodeWithoutQuorum = defineCheck({
     'links',
     'groups',
     'pendingChanges',
+    'downInterfaces',
   ],
   find: findQuorumLoss,
 });
@@ -336,7 +336,8 @@ export const CorosyncOneVoteFromQuorumLoss = defineCheck({
   forSeconds: 5 * MINUTE_SECONDS,
   labels: ['node', 'node_id'],
   summary: 'Losing {node} would lose quorum',
-  impact: 'If {node} fails or reboots, services stop in the whole cluster.',
+  impact:
+    'If {node} fails or reboots, services that need quorum are stopped or blocked on all nodes.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   rebootRefusal: {
     kind: 'harmful',

@@ -34,7 +34,9 @@ export function getCombinedResourceManagerState(
     services,
     nodes: managers.flatMap(({ nodes }) => nodes),
     ignoresQuorum: managers.some((manager) => manager.ignoresQuorum),
-    freezesWithoutQuorum: managers.some((manager) => manager.freezesWithoutQuorum),
+    quorumLossEffect:
+      managers.flatMap((each) => each.quorumLossEffect ?? []).join('. ') || undefined,
+    quorumWayOut: managers.find((each) => each.quorumWayOut)?.quorumWayOut,
     fencingDisabled: managers.some((manager) => manager.fencingDisabled),
     watchdog: managers.find((manager) => manager.watchdog)?.watchdog,
   };

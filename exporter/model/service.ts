@@ -10,8 +10,10 @@ export interface ResourceManagerState {
   readonly nodes: readonly ResourceManagerNode[];
   /** Services keep running, and are recovered, without quorum. */
   readonly ignoresQuorum?: boolean;
-  /** Without quorum, running services are left alone, but none is recovered. */
-  readonly freezesWithoutQuorum?: boolean;
+  /** One sentence on what a loss of quorum does to the services of the local node. */
+  readonly quorumLossEffect?: string | undefined;
+  /** Without quorum: one sentence on how to regain it without the missing nodes. */
+  readonly quorumWayOut?: string | undefined;
   /** The resource manager never fences a node. */
   readonly fencingDisabled?: boolean;
   /** One sentence on what the local watchdog does without quorum. */

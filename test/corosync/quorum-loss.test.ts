@@ -1,15 +1,19 @@
 import { expect, test } from 'vitest';
 import { corosyncCollector } from '../../exporter/collectors/corosync.ts';
+import type { PacemakerState } from '../../exporter/collectors/pacemaker/state.ts';
 import type { RunningCorosyncConfig } from '../../exporter/corosync/config.ts';
+import { getCombinedResourceManagerState } from '../../exporter/health/resource-managers.ts';
 import { runChecks } from '../../exporter/health/run-checks.ts';
 import type { ClusterState } from '../../exporter/health/state.ts';
+import { createReading } from '../../exporter/model/component.ts';
 import {
   CLEAN_SHUTDOWN_MARKER,
   type ClusterEvent,
 } from '../../exporter/model/event.ts';
 import type { ResourceManagerState } from '../../exporter/model/service.ts';
 import { VotequorumFlag } from '../../src/index.ts';
-import { buildCluster } from '../support/states.ts';
+import { IDLE_LRM, readState, status } from '../collectors/proxmox/pve.ts';
+import { buildCluster, buildPacemaker } from '../support/states.ts';
 import { listCheckIds } from './find-problems.ts';
 
 /** Returns the cause and the next step of `CorosyncNodeWithoutQuorum`. */
@@ -48,7 +52,7 @@ const pacemakerGroups = [{ name: 'crmd', members: { 1: 1 }, pid: 7 }];
 test('a lone survivor states the votes, and blames neither its network nor the other nodes', () => {
   const { cause, command } = explain(buildCluster({ absent: [2, 3] }));
   expect(cause).toBe(
-    'the partition of node1 has 1 of 3 votes, and quorum needs 2. Missing: node2 and node3. All links of node1 are down: either its own network has failed, or the other nodes are down or unreachable',
+    'node2 and node3 are missing. The partition of node1 has 1 of 3 votes, and quorum needs 2. All links of node1 are down: either its own network has failed, or the other nodes are down or unreachable',
   );
   expect(command).toMatch(/^ping -c 3 192\.0\.2\.0 {3}#/);
   expect(command).not.toMatch(/restart|undo|diff/);
@@ -62,7 +66,7 @@ test('without knet, the cause says nothing about links', () => {
 test('a node in a minority partition names the nodes that it still reaches', () => {
   const { cause, command } = explain(buildCluster({ nodes: 5, absent: [3, 4, 5] }));
   expect(cause).toContain(
-    '2 of 5 votes, and quorum needs 3. Missing: node3, node4 and node5',
+    'node3, node4 and node5 are missing. The partition of node1 has 2 of 5 votes, and quorum needs 3',
   );
   expect(cause).toContain('still reaches node2');
   expect(command).toMatch(/^ping /);
@@ -96,7 +100,9 @@ test('a shutdown is not the lead if that node cannot restore quorum, or has fail
 test('a quorum device that could restore quorum is the lead', () => {
   const options = { nodes: 2, device: 1, absent: [2] };
   const stopped = explain(buildCluster(options));
-  expect(stopped.cause).toContain('Missing: node2, and the vote of the quorum device');
+  expect(stopped.cause).toContain(
+    'node2 and the vote of the quorum device are missing',
+  );
   expect(stopped.command).toBe('systemctl status corosync-qdevice');
   const flags =
     VotequorumFlag.VOTEQUORUM_INFO_QDEVICE_REGISTERED |
@@ -118,7 +124,7 @@ test('wait_for_all is named, and needs the missing node instead of the quorum de
 
 test('if all nodes are members, the next step is to look at the votes', () => {
   const { cause, command } = explain(buildCluster({ needed: 4 }));
-  expect(cause).toContain('All configured nodes are members');
+  expect(cause).toContain('all configured nodes are members');
   expect(command).toBe('corosync-quorumtool -s');
 });
 
@@ -147,23 +153,45 @@ test('corosync.conf is suspected only after a change that can disconnect a node'
   expect(afterRestart('token')).toMatch(/^ping /);
 });
 
-test('the cause ends with the effect on the local services', () => {
-  const state = buildCluster({ absent: [2, 3], groups: pacemakerGroups });
-  expect(explain(state).cause).toMatch(
-    /no-quorum-policy, which by default stops all services in the partition$/,
+test('Pacemaker supplies the effect of its no-quorum-policy, and of fencing', () => {
+  const explainWith = (changes?: Partial<PacemakerState>) => {
+    const pacemaker = changes && { ...buildPacemaker([]), ...changes };
+    const state = buildCluster({
+      absent: [2, 3],
+      groups: pacemakerGroups,
+      ...(pacemaker && { pacemaker }),
+    });
+    return explain(state, getCombinedResourceManagerState(state)).cause;
+  };
+  expect(explainWith()).toMatch(
+    /by default stops all services in the partition\. .* may fence this node$/,
   );
-  expect(explain(state, { ignoresQuorum: true }).cause).toMatch(
-    /no-quorum-policy=ignore\)$/,
+  for (const noQuorumPolicy of ['ignore', 'freeze'])
+    expect(explainWith({ noQuorumPolicy, fencingEnabled: false })).toMatch(
+      new RegExp(`no-quorum-policy=${noQuorumPolicy}\\)$`),
+    );
+});
+
+test('Proxmox VE without HA threatens no fencing, and offers pvecm expected', () => {
+  const state: ClusterState = {
+    ...buildCluster({ absent: [2, 3] }),
+    proxmox: createReading('outdated'),
+    lastProxmox: readState(status({}, { timestamp: 0 }, { node1: IDLE_LRM })),
+  };
+  const { cause } = explain(state, getCombinedResourceManagerState(state));
+  expect(cause).toMatch(
+    /read-only.*keep running.*will not reset itself.*powered off, .* pvecm expected 1$/,
   );
-  expect(explain(state, { freezesWithoutQuorum: true }).cause).toMatch(
-    /no-quorum-policy=freeze\)$/,
-  );
-  const { cause } = explain(
-    { ...state, groups: [] },
-    { watchdog: 'The watchdog resets this node' },
-  );
-  expect(cause).toMatch(/\. The watchdog resets this node$/);
-  expect(cause).not.toContain('Pacemaker');
+  expect(cause).not.toMatch(/Pacemaker|fence/);
+});
+
+test('an isolated node inspects its own interface first', () => {
+  const { cause, command } = explain({
+    ...buildCluster({ absent: [2, 3] }),
+    downInterfaces: ['eth1'],
+  });
+  expect(cause).toContain('node1 has no carrier on eth1');
+  expect(command).toMatch(/^ip link show eth1 /);
 });
 
 test.each<[string, Parameters<typeof buildCluster>[0]]>([

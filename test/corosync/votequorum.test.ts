@@ -233,6 +233,40 @@ test('a node that quorum depends on is reported with the votes needed and remain
   ]);
 });
 
+test('a node that has most of the votes is a note, unless missing votes make it necessary', () => {
+  const listDelays = (weights: readonly number[], absent: number[], quorum: number) => {
+    const state = buildCluster({ nodes: weights.length, absent });
+    const { configuration, votes } = state;
+    if (!configuration || !votes) throw new Error('The cluster has no votes');
+    const nodes = configuration.nodes.map((node, i) => ({
+      ...node,
+      votes: weights[i] ?? 1,
+    }));
+    const nodeExpectedVotes = weights.reduce((sum, each) => sum + each);
+    const totalVotes = nodeExpectedVotes - absent.length;
+    return findProblems(
+      {
+        ...state,
+        configuration: { ...configuration, nodes },
+        votes: {
+          ...votes,
+          nodeExpectedVotes,
+          highestExpected: nodeExpectedVotes,
+          nodeVotes: weights[0] ?? 1,
+          totalVotes,
+          quorum,
+        },
+      },
+      'CorosyncOneVoteFromQuorumLoss',
+    ).map(({ labels, forSeconds }) => [labels.node, forSeconds]);
+  };
+  expect(listDelays([2, 1], [], 2)).toEqual([['node1', Infinity]]);
+  expect(listDelays([2, 1, 1], [3], 3)).toEqual([
+    ['node1', Infinity],
+    ['node2', 300],
+  ]);
+});
+
 test('in a cluster that never has a spare vote, that problem is informational', () => {
   const [problem] = findProblems(
     buildCluster({ nodes: 2 }),

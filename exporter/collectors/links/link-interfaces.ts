@@ -29,6 +29,16 @@ export function readLocalInterfacesOfLinks(
   });
 }
 
+/** Lists the ports of the links on which no port has a carrier. One port is enough for a bond. */
+export function listDownInterfaces(
+  files: KernelNetworkFiles,
+  links: readonly LocalInterfacesOfLink[],
+): readonly string[] {
+  const isDown = (name: string): boolean =>
+    /^(lowerlayer)?down/.test(files.readFile(`${SYSFS}/${name}/operstate`));
+  return [...new Set(links.flatMap(({ ports }) => (ports.every(isDown) ? ports : [])))];
+}
+
 const isRoutedInterface = (files: KernelNetworkFiles, name: string): boolean =>
   (Number(files.readFile(`${SYSFS}/${name}/flags`)) & ROUTED_INTERFACE_FLAGS) !== 0;
 

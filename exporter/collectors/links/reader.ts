@@ -6,8 +6,9 @@ import type {
   CorosyncDetails,
 } from '../../corosync/detail-reader.ts';
 import { CmapStatsReader } from '../../corosync/stats.ts';
+import type { LocalInterfacesOfLink } from '../../model/link.ts';
 import { memoizeLast } from '../../util/memoize.ts';
-import { readLocalInterfacesOfLinks } from './link-interfaces.ts';
+import { listDownInterfaces, readLocalInterfacesOfLinks } from './link-interfaces.ts';
 import { KnetLinkReader } from './links.ts';
 import { NetworkIsolationCounter } from './quality/isolation-counter.ts';
 import { LinkQualitySampler } from './quality/sampler.ts';
@@ -60,7 +61,11 @@ export function createLinkReader({
         membership,
         totemReader.schedulingDelayCount,
       );
-      return { links, networkIsolationCount, ...totem };
+      const downInterfaces =
+        files.network && !links?.some(({ connected }) => connected)
+          ? listDownInterfaces(files.network, getInterfaces() ?? [])
+          : undefined;
+      return { links, downInterfaces, networkIsolationCount, ...totem };
     });
     // Corosync 2 has no stats map.
     return stats.connected ? details : cmap.use(readCorosync2Totem);
@@ -74,13 +79,14 @@ export function createLinkReader({
         : [],
   );
 
-  async function readInterfaces(): Promise<CorosyncDetails | undefined> {
+  function getInterfaces(): readonly LocalInterfacesOfLink[] | undefined {
     const interval = Math.floor(performance.now() / INTERFACE_CHECK_INTERVAL_MS);
-    return (
-      config.running && {
-        linkInterfaces: lookUpInterfaces(config.running, getLocalId(), interval),
-      }
-    );
+    return config.running && lookUpInterfaces(config.running, getLocalId(), interval);
+  }
+
+  async function readInterfaces(): Promise<CorosyncDetails | undefined> {
+    const linkInterfaces = getInterfaces();
+    return linkInterfaces && { linkInterfaces };
   }
 
   return {

@@ -13,6 +13,7 @@ import {
 } from './helper-client.ts';
 import { listResourceAndParentIds } from './lookup.ts';
 import { pacemakerMetrics } from './metrics.ts';
+import { describeQuorumLossEffect } from './quorum-loss.ts';
 import { PacemakerStatusReader } from './reader.ts';
 import { pacemakerReboot } from './reboot-blocker.ts';
 import type { CorosyncStateWithPacemaker } from './state.ts';
@@ -31,9 +32,12 @@ export const pacemakerCollector: Collector<CorosyncStateWithPacemaker> = {
       createSettingsReportReader(),
     ),
   detectComponent: (corosync) => detectDaemon(PACEMAKER_DAEMON_IDENTIFIERS, corosync),
-  describeServices: (cluster) =>
-    cluster.pacemaker.status &&
-    assessServices(cluster.pacemaker.status, cluster).manager,
+  describeServices: (cluster) => ({
+    ...(cluster.pacemaker.status
+      ? assessServices(cluster.pacemaker.status, cluster).manager
+      : { services: [], nodes: [] }),
+    quorumLossEffect: describeQuorumLossEffect(cluster),
+  }),
   listSubjects,
   reboot: pacemakerReboot,
 };

@@ -64,7 +64,6 @@ export function summarizePacemakerServicesAndNodes(
       .filter(({ name }) => !removedNodes.includes(name))
       .map(describeNode),
     ignoresQuorum: state.noQuorumPolicy === 'ignore',
-    freezesWithoutQuorum: state.noQuorumPolicy === 'freeze',
     fencingDisabled: !state.fencingEnabled,
   };
 }

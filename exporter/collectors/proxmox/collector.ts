@@ -9,6 +9,7 @@ import * as checks from './checks.ts';
 import { PMXCFS_DAEMON_IDENTIFIERS } from './daemon.ts';
 import { collectQuorumAndPeerReports } from './failover-context.ts';
 import { proxmoxMetrics } from './metrics.ts';
+import { describeQuorumLossEffect, describeQuorumWayOut } from './quorum-loss.ts';
 import { ProxmoxHaStatusReader } from './reader.ts';
 import { proxmoxReboot } from './reboot-blocker.ts';
 import { summarizeHaGuestsAndNodes } from './services.ts';
@@ -41,13 +42,15 @@ function listSubjects({
 
 function describeServices(cluster: CorosyncStateWithProxmox): ResourceManagerState {
   const state = getStatusIfAvailable(cluster.proxmox);
-  const watchdog = explainWhetherWatchdogResetsNode(
-    state ?? cluster.lastProxmox,
-    cluster.localId,
-  );
-  if (state === undefined) return { services: [], nodes: [], watchdog };
+  const lastState = state ?? cluster.lastProxmox;
   return {
-    ...summarizeHaGuestsAndNodes(state, collectQuorumAndPeerReports(cluster, state)),
-    watchdog,
+    ...(state
+      ? summarizeHaGuestsAndNodes(state, collectQuorumAndPeerReports(cluster, state))
+      : { services: [], nodes: [] }),
+    watchdog: explainWhetherWatchdogResetsNode(lastState, cluster.localId),
+    ...(cluster.proxmox.isInstalled && {
+      quorumLossEffect: describeQuorumLossEffect(lastState, cluster.localId),
+      quorumWayOut: describeQuorumWayOut(cluster),
+    }),
   };
 }

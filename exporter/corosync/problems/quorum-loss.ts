@@ -22,6 +22,7 @@ type Inputs = FinderInputs<
   | 'links'
   | 'groups'
   | 'pendingChanges'
+  | 'downInterfaces'
 >;
 
 /**
@@ -76,12 +77,15 @@ export function* findQuorumLoss(
   const missing = { all, shutDown, unexplained };
   const { evidence, command } = diagnose(state, missing);
   const sentences = [
-    describeVotes(state),
+    // A notification shows only the start of the cause.
     describeMissingVoters(state, missing),
+    describeVotes(state),
     state.configuration?.waitingForAll &&
       `wait_for_all withholds quorum until ${getLocalNodeName(state)} has seen all nodes, or joins a quorate partition`,
     evidence,
-    ...describeEffects(state),
+    state.manager.quorumLossEffect,
+    state.manager.watchdog,
+    state.manager.quorumWayOut,
   ];
   yield createProblem(
     check,
@@ -93,10 +97,11 @@ export function* findQuorumLoss(
 /** Describes the votes of the local partition. It names the node, for readers of a notification. */
 function describeVotes(state: Inputs): string {
   const { votes } = state;
-  if (votes === undefined) return 'votequorum does not report the votes';
+  if (votes === undefined)
+    return 'The votes are unknown, because votequorum does not report them';
   const { totalVotes, nodeExpectedVotes, quorum } = votes;
   const expected = `${nodeExpectedVotes} ${pluralize('vote', nodeExpectedVotes)}`;
-  return `the partition of ${getLocalNodeName(state)} has ${totalVotes} of ${expected}, and quorum needs ${quorum}`;
+  return `The partition of ${getLocalNodeName(state)} has ${totalVotes} of ${expected}, and quorum needs ${quorum}`;
 }
 
 function describeMissingVoters(
@@ -104,11 +109,11 @@ function describeMissingVoters(
   { all, shutDown }: MissingNodes,
 ): string | undefined {
   const voters = [
-    ...(all.length > 0 ? [formatNames(all)] : []),
+    ...all.map(({ name }) => name),
     ...(lacksQdeviceVote(state) ? ['the vote of the quorum device'] : []),
   ];
-  if (voters.length === 0) return state.members && 'All configured nodes are members';
-  const missing = `Missing: ${voters.join(', and ')}`;
+  if (voters.length === 0) return state.members && 'all configured nodes are members';
+  const missing = `${formatListWithIsOrAre(voters)} missing`;
   return shutDown.length > 0
     ? `${missing}. Corosync was shut down cleanly on ${formatNames(shutDown)}`
     : missing;
@@ -123,6 +128,7 @@ function diagnose(state: Inputs, missing: MissingNodes): Diagnosis {
     diagnoseConfigChange(state, missing) ??
     diagnoseConnectedNonMember(state, missing) ??
     diagnoseShutdown(state, missing) ??
+    diagnoseOwnInterfaces(state, missing) ??
     diagnoseQdevice(state, missing) ??
     diagnoseUnreachableNodes(state, missing) ?? { command: 'corosync-quorumtool -s' }
   );
@@ -194,6 +200,20 @@ function diagnoseShutdown(
   };
 }
 
+/** Explains a loss of quorum by the local network interfaces, if any of them is down. */
+function diagnoseOwnInterfaces(
+  state: Inputs,
+  { all }: MissingNodes,
+): Diagnosis | undefined {
+  const { downInterfaces = [] } = state;
+  const [first] = downInterfaces;
+  if (first === undefined || all.length === 0) return undefined;
+  return {
+    evidence: `${getLocalNodeName(state)} has no carrier on ${formatList(downInterfaces)}`,
+    command: sh`ip link show ${first}   # check that it is enabled, then its cable, and the switch or node at the other end`,
+  };
+}
+
 /**
  * Explains a loss of quorum by the quorum device, if only its vote is missing or that vote
  * may restore quorum. Returns undefined otherwise.
@@ -241,25 +261,6 @@ function wouldRegainQuorum(
 ): boolean {
   if (votes === undefined || configuration?.waitingForAll) return false;
   return votes.totalVotes + addedVotes >= votes.quorum;
-}
-
-/** Returns sentences on what the loss of quorum does to the services of the local node. */
-function describeEffects(state: Inputs): readonly string[] {
-  const effects = [describePacemakerPolicy(state), state.manager.watchdog];
-  return effects.filter((effect) => effect !== undefined);
-}
-
-function describePacemakerPolicy(state: Inputs): string | undefined {
-  const { ignoresQuorum, freezesWithoutQuorum } = state.manager;
-  if (ignoresQuorum)
-    return 'Pacemaker keeps running services (no-quorum-policy=ignore)';
-  if (freezesWithoutQuorum)
-    return 'Pacemaker leaves running services alone, but recovers none (no-quorum-policy=freeze)';
-  const controller = state.groups?.find(
-    ({ name }) => name === PACEMAKER_CONTROLLER_GROUP,
-  );
-  if (!controller?.pid) return undefined;
-  return 'Pacemaker applies its no-quorum-policy, which by default stops all services in the partition';
 }
 
 const hasPacemaker = ({ groups = [] }: Inputs): boolean =>

@@ -88,11 +88,15 @@ export function* findNodesNeededForQuorum(
     const qnetd = isQnetdHostedOnNode(state, node.id)
       ? '. The server of the quorum device runs on that node'
       : '';
-    const canHaveSpareVote = votes.nodeExpectedVotes > votes.quorum;
+    const missingVotes = votes.nodeExpectedVotes - votes.totalVotes;
+    // A node that is needed even with all votes present is a choice of the configuration.
+    const canHaveMargin = qnetd
+      ? votes.nodeExpectedVotes > votes.quorum
+      : (remaining ?? 0) + missingVotes >= votes.quorum;
     yield createProblem(check, getNodeMetricLabels(node), {
       cause: `${formatNeededVotes(votes.quorum)}, and ${remaining} would remain${qnetd}`,
       command: SHOW_VOTES,
-      forSeconds: canHaveSpareVote ? undefined : Infinity,
+      forSeconds: canHaveMargin ? undefined : Infinity,
       blocksRebootOf: canRunWithoutQuorum(state, manager) ? [] : [node.name],
       owners: [node.name],
     });

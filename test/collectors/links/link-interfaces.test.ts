@@ -1,7 +1,10 @@
 import { endianness } from 'node:os';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { readLocalInterfacesOfLinks } from '../../../exporter/collectors/links/link-interfaces.ts';
+import {
+  listDownInterfaces,
+  readLocalInterfacesOfLinks,
+} from '../../../exporter/collectors/links/link-interfaces.ts';
 import { findProblems } from '../../corosync/find-problems.ts';
 import { buildCluster } from '../../support/states.ts';
 
@@ -158,4 +161,22 @@ test('an address is assigned to the interface of its subnet, whatever else the k
     ]);
   });
   fc.assert(property, { seed: 1 });
+});
+
+test('a link has no carrier only if all of its ports are known to be down', () => {
+  const files = sysfs(
+    'a/operstate=down',
+    'b/operstate=lowerlayerdown',
+    'c/operstate=up',
+  );
+  const list = (...ports: string[]) =>
+    listDownInterfaces(
+      { readFile: (path) => files[path] ?? '', listDirectory: () => [] },
+      [{ link: 0, ports }],
+    );
+  expect([list('a', 'b'), list('a', 'c'), list('unreadable')]).toEqual([
+    ['a', 'b'],
+    [],
+    [],
+  ]);
 });

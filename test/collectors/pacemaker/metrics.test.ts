@@ -71,9 +71,9 @@ test('an unchanged status with 1,000 resources is neither sampled nor assessed a
   const manager = pacemakerCollector.describeServices?.(cluster);
   expect(manager?.services).toHaveLength(1_000);
   expect(
-    pacemakerCollector.describeServices?.({ ...cluster, peerReports: views }),
-  ).toBe(manager);
+    pacemakerCollector.describeServices?.({ ...cluster, peerReports: views })?.services,
+  ).toBe(manager?.services);
   expect(
-    pacemakerCollector.describeServices?.({ ...cluster, peerReports: {} }),
-  ).not.toBe(manager);
+    pacemakerCollector.describeServices?.({ ...cluster, peerReports: {} })?.services,
+  ).not.toBe(manager?.services);
 });

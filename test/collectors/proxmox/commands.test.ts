@@ -76,6 +76,7 @@ test('every suggested ha-manager command was verified, and says what it interrup
 /** Commands whose syntax the real programs accepted, on a node without guests or a cluster. */
 const acceptedCommands = [
   'pvecm delnode NAME',
+  'pvecm expected 1',
   'pvecm nodes',
   'pvecm qdevice remove',
   'pvecm qdevice setup ADDRESS',
@@ -100,6 +101,7 @@ test('every suggested qm, pvecm, pvesm and pvesr command has a verified syntax',
       found.add(
         command
           .replace('${vmid}', '100')
+          .replace('${totalVotes}', '1')
           .replace(/ on .*/, '')
           .trim(),
       );
