@@ -8,6 +8,7 @@ import {
   listResourcesOrderedAfter,
   type ResourceFailureEvent,
 } from './lookup.ts';
+import { isCibFalse } from './parse/values.ts';
 import type { PacemakerResource, PacemakerState, ResourceInstance } from './state.ts';
 
 /** Whether a resource is a fence device. */
@@ -123,6 +124,11 @@ function addWhatForbidsRecovery(
   });
   if (state.maintenance) return add({ kind: 'maintenanceMode' });
   if (resource.unmanagedBy) return add(createUnmanagedResourceObstacle(resource));
+  // An unmanaged group is not recovered, even if crm_mon shows its members as managed.
+  const parent = state.source?.cib
+    .findMetaAttribute(resource.id, 'is-managed')
+    .find(({ value }) => isCibFalse(value));
+  if (parent) return add({ kind: 'unmanaged', name: parent.owner });
   const inMaintenance = nodes.filter(
     (name) => findNodeByName(state, name)?.maintenance,
   );

@@ -48,6 +48,10 @@ test.each([
     'web is unmanaged, and ',
     { managed: false, groupMeta: '<nvpair name="is-managed" value="false"/>' },
   ],
+  [
+    'web is unmanaged, and ',
+    { groupMeta: '<nvpair name="is-managed" value="false"/>' },
+  ],
   ['vip is unmanaged, and ', { managed: false }],
   [
     'the cluster is in maintenance mode (maintenance-mode=true), and ',
