@@ -16,6 +16,12 @@ const intendedChanges: readonly IntendedChange[] = [
     path: /^report\.(stays|news)\[/,
   },
   {
+    reason:
+      'The cause of a lost quorum begins with the missing nodes, and fits the resource manager',
+    scenario: /\/quorum lost$/,
+    path: /^metrics\.corosync_health_check_info\{.*check="CorosyncNodeWithoutQuorum"/,
+  },
+  {
     reason: 'The success of the health checks and of the history is exported too',
     scenario: /./,
     path: /^metrics\.corosync_exporter_collector_success\{collector="(health|history)"\}$/,
