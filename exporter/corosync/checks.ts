@@ -10,7 +10,11 @@ import {
   NO_STABLE_QUORUM_INHIBITORS,
 } from './inhibitors.ts';
 import { findNodesOutsidePartition } from './membership.ts';
-import { explainWhyNodeIsOffline } from './problems/departures.ts';
+import {
+  describeAbsence,
+  findOpenAbsence,
+  suggestCommandForAbsence,
+} from './problems/departures.ts';
 import { findRecentNodeFailures, findUnresponsiveMembers } from './problems/nodes.ts';
 import { findQuorumLoss } from './problems/quorum-loss.ts';
 import {
@@ -38,17 +42,18 @@ export const CorosyncDown = defineCheckVariants(
     blocksRebootOf: 'all',
     rebootRefusal: { kind: 'harmful', permanent: false },
     needs: ['up', 'localNodeName'],
-    uses: ['outage'],
+    uses: ['outage', 'localId', 'events'],
     *find(
-      { up, outage = 'stopped', localNodeName: node },
+      { up, outage = 'stopped', localNodeName: node, localId, events = [] },
       { inaccessible, unresponsive },
     ) {
       if (up) return;
-      const {
-        explanation: cause,
-        command,
-        corosyncMayBeHealthy,
-      } = COROSYNC_UNREACHABLE_DESCRIPTIONS[outage];
+      const { explanation, command, corosyncMayBeHealthy } =
+        COROSYNC_UNREACHABLE_DESCRIPTIONS[outage];
+      const absence =
+        outage === 'stopped' ? findOpenAbsence(localId, events) : undefined;
+      const cause =
+        absence?.kind === 'shutDown' ? describeAbsence(absence) : explanation;
       const check = corosyncMayBeHealthy ? inaccessible : unresponsive;
       yield createProblem(check, { node }, { cause, command });
     },
@@ -285,13 +290,19 @@ export const CorosyncNodeMissing = defineCheck({
   },
   legacy: ['{node}', 'is missing'],
   needs: ['configuration', 'members', 'events'],
+  uses: ['localId'],
   find: (state, check) =>
-    findNodesOutsidePartition(state).map((node) =>
-      createProblem(check, getNodeMetricLabels(node), {
-        cause: explainWhyNodeIsOffline(node.id, state.events),
-        command: sh`ping -c 3 ${node.name}`,
-      }),
-    ),
+    findNodesOutsidePartition(state).map((node) => {
+      const absence = findOpenAbsence(node.id, state.events);
+      return createProblem(check, getNodeMetricLabels(node), {
+        cause: absence
+          ? describeAbsence(absence)
+          : 'the history does not show how it left. Its Corosync may not have been started',
+        command: absence
+          ? suggestCommandForAbsence(absence, state.localId)
+          : sh`ping -c 3 ${node.name}`,
+      });
+    }),
 });
 
 /** Fails when a quorum device is configured, but does not vote for the local node. */

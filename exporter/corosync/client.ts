@@ -62,6 +62,9 @@ export interface CorosyncClient extends CorosyncFileAccess {
   ): Promise<boolean>;
 }
 
+/** Corosync writes this file when it starts, and removes it when it exits cleanly. */
+export const COROSYNC_PID_FILE = '/run/corosync.pid';
+
 /** Stands for a corosync.conf that is too large or unreadable, or whose path is unknown. */
 export const UNKNOWN_FILE: unique symbol = Symbol('unknown file');
 

@@ -38,6 +38,7 @@ export function serializeMembershipRecord(
     restarted: record.corosyncRestarted,
     left: mapValues(record.departures, (departure) => ({
       goodbye: departure.shutdownSignal,
+      approved: departure.approvedForMs,
       services: departure.services,
     })),
     services: record.services,
@@ -45,6 +46,8 @@ export function serializeMembershipRecord(
     uptime: record.startUptimeSeconds,
     stops: record.shutdownCount,
     ended: record.exitedForShutdown,
+    stopped: record.corosyncStopped,
+    watchdog: record.watchdogSeconds,
   };
 }
 
@@ -64,10 +67,13 @@ export function parseMembershipRecord(value: unknown): MembershipRecord | undefi
     startMissed: value.late,
     corosyncRestarted: value.restarted,
     exitedForShutdown: value.ended,
+    corosyncStopped: value.stopped,
+    watchdogSeconds: value.watchdog,
     departures: mapValues(
       value.left,
       (departure): NodeDepartureObservation => ({
         shutdownSignal: departure.goodbye,
+        approvedForMs: departure.approved,
         services: departure.services,
       }),
     ),

@@ -39,6 +39,8 @@ export function getCombinedResourceManagerState(
     quorumWayOut: managers.find((each) => each.quorumWayOut)?.quorumWayOut,
     fencingDisabled: managers.some((manager) => manager.fencingDisabled),
     watchdog: managers.find((manager) => manager.watchdog)?.watchdog,
+    watchdogSeconds: managers.find((manager) => manager.watchdogSeconds)
+      ?.watchdogSeconds,
   };
 }
 

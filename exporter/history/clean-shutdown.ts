@@ -1,4 +1,5 @@
 import { type CpgEvent, CpgReason } from '../../src/index.ts';
+import type { RebootLockState } from '../model/peers.ts';
 import type { JoinedRing, RingJoinListener } from '../model/ring.ts';
 import { type TaskWithDeadline, TIMED_OUT, withDeadline } from '../util/deadline.ts';
 import { log } from '../util/log.ts';
@@ -24,6 +25,7 @@ const MAX_READ_RETRIES = 10;
  */
 export class CleanShutdownDetector implements RingJoinListener {
   readonly #history: EventHistory;
+  readonly #getRebootLock: () => RebootLockState;
   readonly #readShutdownCount: TaskWithDeadline<number | undefined>;
   /**
    * When the exporter of each node left the exporters' CPG group while the node was still up,
@@ -41,7 +43,9 @@ export class CleanShutdownDetector implements RingJoinListener {
   constructor(
     history: EventHistory,
     readShutdownCount: () => Promise<number | undefined>,
+    getRebootLock: () => RebootLockState,
   ) {
+    this.#getRebootLock = getRebootLock;
     this.#history = history;
     this.#readShutdownCount = withDeadline(READ_TIMEOUT_MS, readShutdownCount);
   }
@@ -61,14 +65,15 @@ export class CleanShutdownDetector implements RingJoinListener {
    * received, to tell clean shutdowns from failures.
    */
   enter(rings: readonly JoinedRing[]): void {
+    const lock = this.#getRebootLock();
     this.#queue = this.#queue
-      .then(() => this.#record(rings))
+      .then(() => this.#record(rings, lock))
       .catch((error) =>
         log.error('Cannot record a membership', { error: error?.stack }),
       );
   }
 
-  async #record(rings: readonly JoinedRing[]): Promise<void> {
+  async #record(rings: readonly JoinedRing[], lock: RebootLockState): Promise<void> {
     let result = await this.#readShutdownCount();
     // A failure must reach the disk before a watchdog resets this node. After an exporter has
     // left first, the departure is probably planned, and a slow Corosync gets more time.
@@ -83,7 +88,7 @@ export class CleanShutdownDetector implements RingJoinListener {
     const lastCount = this.#history.currentMembership?.shutdownCount;
     const shutdownCount = (result === TIMED_OUT ? lastCount : result) ?? 0;
     for (const ring of rings) {
-      const departures = this.#classifyDepartures(ring, shutdownCount);
+      const departures = this.#classifyDepartures(ring, shutdownCount, lock);
       this.#history.recordMembership({ ...ring, shutdownCount, departures });
     }
   }
@@ -92,6 +97,7 @@ export class CleanShutdownDetector implements RingJoinListener {
   #classifyDepartures(
     ring: JoinedRing,
     shutdownCount: number,
+    { rebootLockHolder, rebootLockExpiresAt = 0 }: RebootLockState,
   ): Record<number, NodeDepartureObservation> {
     const previous = this.#history.currentMembership;
     const announcements = shutdownCount - (previous?.shutdownCount ?? shutdownCount);
@@ -105,6 +111,10 @@ export class CleanShutdownDetector implements RingJoinListener {
       const exporterSignal = this.#hasExporterLeft(id) ? 'exporter' : undefined;
       departures[id] = {
         shutdownSignal: index < announcements ? 'corosync' : exporterSignal,
+        approvedForMs:
+          rebootLockHolder?.id === id
+            ? Math.max(0, Math.round(rebootLockExpiresAt - ring.startedAt))
+            : undefined,
         services: this.#history.getNodeServices(id),
       };
     }

@@ -19,6 +19,8 @@ import {
 /** The node and quorum events that follow from the membership records, in local time. */
 export interface DerivedMembershipEvents {
   readonly departures: readonly NodeDepartureEvent[];
+  /** When each node was first seen as a member, by its ID. */
+  readonly firstSeenAtByNodeId: ReadonlyMap<number, number>;
   readonly joins: readonly ClusterEvent[];
   readonly quorumChanges: readonly ClusterEvent[];
   readonly clockOffsets: ClockOffsetMsByBootId;
@@ -47,6 +49,12 @@ export function deriveMembershipEvents(
   return {
     departures: outages.map((outage) =>
       toDeparture(outage, resolveNode(outage.nodeId)),
+    ),
+    firstSeenAtByNodeId: new Map(
+      [...nodeIds].map((id) => [
+        id,
+        rings.find(createRingHasMemberPredicate(id))?.startedAt ?? 0,
+      ]),
     ),
     joins: findJoins(primaryRings, outages, resolveNode),
     quorumChanges: primaryRings.flatMap((ring, i) =>
@@ -85,6 +93,14 @@ function findPrimaryRings(
   return quorate.filter((ring) => !quorate.some((other) => prevailsOver(other, ring)));
 }
 
+/** The released values of the key `why` in /api/v1/state. */
+const WHY_BY_OWN_RECORD = {
+  isolated: 'it could not reach the other nodes',
+  paused: 'it was not running, like a paused virtual machine',
+  corosyncExited: 'Corosync exited and was restarted',
+  missing: undefined,
+};
+
 function toDeparture(outage: NodeOutage, { id, name }: Node): NodeDepartureEvent {
   const { kind } = outage;
   const node = { id, name, boot: kind !== 'isolated' && outage.bootId };
@@ -95,6 +111,7 @@ function toDeparture(outage: NodeOutage, { id, name }: Node): NodeDepartureEvent
     ring: outage.firstPositionWithout,
     until: outage.rejoinRing?.startedAt,
     resources: outage.resources,
+    evidence: outage.evidence,
   };
   if (kind === 'left' || kind === 'shutDown') {
     const marker = kind === 'shutDown' ? CLEAN_SHUTDOWN_MARKER : {};
@@ -107,7 +124,10 @@ function toDeparture(outage: NodeOutage, { id, name }: Node): NodeDepartureEvent
     noticed: outage.detectedAt,
     died: kind === 'crashed',
     pressure: outage.pressure,
-    why: outage.isolationCause,
+    why:
+      kind === 'isolated'
+        ? WHY_BY_OWN_RECORD[outage.evidence.ownRecord ?? 'missing']
+        : undefined,
   };
 }
 
@@ -147,9 +167,13 @@ function findQuorumChanges(
   nextRing: ReconstructedRing | undefined,
   rings: readonly ReconstructedRing[],
 ): readonly ClusterEvent[] {
-  const ringsBetween = rings
-    .slice(ring.index + 1, nextRing?.index)
-    .filter((other) => ringsShareABootId(ring, other));
+  // A Corosync that starts again has no quorum yet, but has not lost it.
+  const running = new Set(ring.bootIds);
+  const ringsBetween = rings.slice(ring.index + 1, nextRing?.index).filter((other) => {
+    for (const { bootId, corosyncRestarted } of other.records)
+      if (corosyncRestarted) running.delete(bootId);
+    return other.bootIds.some((id) => running.has(id));
+  });
   const lostQuorum = ring.records.filter(({ nodeId }) =>
     ringsBetween.some(createRingHasMemberPredicate(nodeId)),
   );

@@ -1,9 +1,10 @@
 import { getEventsForLegacyPeers } from '../compat/departures.ts';
 import { getEventId } from '../formats/event-id.ts';
 import { parsePeerHistory, serializePeerHistory } from '../formats/history-message.ts';
+import { explainAbsence } from '../model/absence.ts';
 import {
   type ClusterEvent,
-  getDepartureKind,
+  getAbsence,
   isNodeDeparture,
   isNodeFailure,
   type NodeFailureEvent,
@@ -11,8 +12,9 @@ import {
 import type { ReceivedPeerHistory, WirePeerHistory } from '../model/history-sync.ts';
 import type { Node } from '../model/node.ts';
 import type { Alert } from '../model/problem.ts';
-import type { ResourceManagerEvent } from '../model/service.ts';
+import type { ResourceManagerEvent, ResourceManagerState } from '../model/service.ts';
 import { memoizeLast } from '../util/memoize.ts';
+import { addEvidenceToDepartures } from './absence-evidence.ts';
 import { AlertPeriodRecorder } from './alert-periods.ts';
 import { bootId } from './clock.ts';
 import {
@@ -90,6 +92,8 @@ export class EventHistory {
   readonly #membershipLog: MembershipLog;
   readonly #alertPeriods: AlertPeriodRecorder;
   #localNodeId: number | undefined;
+  /** The names by which the resource manager calls the nodes, by node ID. */
+  #managerNamesByNodeId: ReadonlyMap<number | undefined, string> = new Map();
   /** Memberships that were reported before the local node ID was known. */
   readonly #pendingEntries: MembershipChange[] = [];
   /**
@@ -126,6 +130,32 @@ export class EventHistory {
       return buildTimeline(derived, events, localNode);
     },
   );
+  readonly #addEvidenceCached = memoizeLast(
+    (
+      timeline: readonly ClusterEvent[],
+      managerNames: ReadonlyMap<number | undefined, string>,
+    ) =>
+      addEvidenceToDepartures(
+        timeline,
+        Array.from(this.#derived.firstSeenAtByNodeId, ([id, since]) => ({
+          id,
+          since,
+          names: [this.resolveNode(id).name, managerNames.get(id) ?? []].flat(),
+        })),
+      ),
+  );
+  /** Lists the derived departures, with all their evidence, and the joins, oldest first. */
+  readonly #listDerivedEvents = memoizeLast((timeline: readonly ClusterEvent[]) => {
+    const { departures, joins } = this.#derived;
+    const ids = new Set(departures.map(getEventId));
+    const explained = timeline.filter(
+      (event) => isNodeDeparture(event) && ids.has(getEventId(event)),
+    );
+    return [...explained.reverse(), ...joins].map((event) => ({
+      event,
+      key: getLogKey(event),
+    }));
+  });
   readonly #listFailures = memoizeLast((timeline: readonly ClusterEvent[]) =>
     timeline.filter(isNodeFailure),
   );
@@ -157,10 +187,9 @@ export class EventHistory {
     this.#membershipLog = new MembershipLog(store);
     this.#alertPeriods = new AlertPeriodRecorder(store, onEvent);
     try {
-      const { departures, joins } = this.#derived;
-      for (const event of [...departures, ...joins])
-        this.#loggedKeys.add(getLogKey(event));
-      for (const event of departures.filter(isNodeFailure))
+      for (const { key } of this.#listDerivedEvents(this.timeline))
+        this.#loggedKeys.add(key);
+      for (const event of this.#derived.departures.filter(isNodeFailure))
         this.#countedIds.add(getEventId(event));
     } catch {
       // The exporter must start anyway. Its first read gets the same error, and reports it.
@@ -169,7 +198,10 @@ export class EventHistory {
 
   /** All retained events, newest first. The array is reused until something changes. */
   get timeline(): readonly ClusterEvent[] {
-    return this.#buildTimelineCached(this.#derived, this.#store.eventsVersion);
+    return this.#addEvidenceCached(
+      this.#buildTimelineCached(this.#derived, this.#store.eventsVersion),
+      this.#managerNamesByNodeId,
+    );
   }
 
   /** When the history began, in milliseconds since the epoch. */
@@ -237,6 +269,21 @@ export class EventHistory {
   /** Records that the local node is still running. It is cheap to call on every read. */
   recordHeartbeat(): void {
     this.#membershipLog.recordHeartbeat();
+  }
+
+  /** Records that the local Corosync is down after a clean stop. It is cheap to call again. */
+  recordCorosyncStopped(): void {
+    this.#membershipLog.noteCorosyncStopped();
+  }
+
+  /** Notes the resource manager's node names and watchdog. Call it while the node has quorum. */
+  setResourceManager({ nodes, watchdogSeconds }: ResourceManagerState): void {
+    // Without nodes, the status is missing. That disarms no watchdog.
+    if (nodes.length === 0) return;
+    this.#membershipLog.watchdogSeconds = watchdogSeconds;
+    const names = new Map(nodes.map(({ id, name }) => [id, name]));
+    if ([...names].some(([id, name]) => this.#managerNamesByNodeId.get(id) !== name))
+      this.#managerNamesByNodeId = names;
   }
 
   /** If the wall clock was corrected, shifts the timestamps that it produced in this boot. */
@@ -333,13 +380,11 @@ export class EventHistory {
    */
   reportDerivedEvents(): void {
     const isWaitingForPeers = performance.now() < this.#waitForPeersUntil;
-    const { departures, joins } = this.#derived;
-    for (const event of [...departures, ...joins]) {
+    for (const { event, key } of this.#listDerivedEvents(this.timeline)) {
       if (this.#isCountableFailure(event)) {
         if (isWaitingForPeers && event.node.id === this.#localNodeId) continue;
         this.#countFailure(event);
       }
-      const key = getLogKey(event);
       if (event.time <= this.#store.since || this.#loggedKeys.has(key)) continue;
       this.#loggedKeys.add(key);
       this.#onEvent(event);
@@ -409,7 +454,7 @@ const getAgeMs = ({ time, noticed = time }: NodeFailureEvent): number =>
 /**
  * Returns the key that prevents an event from being logged twice. It does not depend on node
  * names or clocks. A node's departure gets a new key, and is logged again, when its
- * classification changes, such as from "left unexpectedly" to "crashed".
+ * explanation changes, such as from "left unexpectedly" to "crashed".
  */
 const getLogKey = (event: ClusterEvent): string =>
-  `${getEventId(event)} ${isNodeDeparture(event) ? getDepartureKind(event) : ''}`;
+  `${getEventId(event)} ${isNodeDeparture(event) ? explainAbsence(getAbsence(event)).reason : ''}`;

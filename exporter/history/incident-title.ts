@@ -1,14 +1,16 @@
+import { explainAbsence, type NodeDepartureKind } from '../model/absence.ts';
 import {
   type ClusterEvent,
   describeEvent,
+  getAbsence,
   getDepartedNode,
   getDepartureKind,
   getEventImportance,
   isNodeDeparture,
   isNodeFailure,
   type NodeDepartureEvent,
-  type NodeDepartureKind,
 } from '../model/event.ts';
+import { groupBy } from '../util/group-by.ts';
 import {
   describeSimilarEventGroup,
   groupSimilarEvents,
@@ -32,8 +34,9 @@ export function describeNodeDeparturesForTitle(
   events: readonly ClusterEvent[],
   clusterSize: number | undefined,
 ): string {
-  return groupTitleDeparturesByKind(events)
+  return groupTitleDepartures(events)
     .map((group) => {
+      if (group.every(isPartOfClusterStop)) return 'The cluster was stopped';
       // "All nodes" is reserved for nodes that were offline at the same time.
       const size = wereAllNodesOfflineAtOnce(group, clusterSize)
         ? clusterSize
@@ -53,10 +56,18 @@ export function describeNodeDeparturesForTitle(
 export function findTitleDepartureKey(
   events: readonly ClusterEvent[],
 ): string | undefined {
-  const [group, ...others] =
-    groupTitleDeparturesByKind(events).flatMap(groupSimilarEvents);
-  return group && others.length === 0 ? getDepartureKey(group) : undefined;
+  const [group, ...others] = groupTitleDepartures(events).flatMap(groupSimilarEvents);
+  return group && others.length === 0 && !group.every(isPartOfClusterStop)
+    ? getDepartureKey(group)
+    : undefined;
 }
+
+const isPartOfClusterStop = (event: ClusterEvent): boolean =>
+  isNodeDeparture(event) &&
+  explainAbsence(getAbsence(event)).reason === 'clusterStopped';
+
+const getPhrase = (departure: NodeDepartureEvent): string =>
+  explainAbsence(getAbsence(departure)).phrase;
 
 /**
  * Returns a key that is equal for groups in which the same nodes left in the same way, or
@@ -65,15 +76,13 @@ export function findTitleDepartureKey(
 export function getDepartureKey(group: readonly ClusterEvent[]): string | undefined {
   if (!group.every(isNodeDeparture)) return undefined;
   return group
-    .map(
-      (departure) => `${getDepartedNode(departure).id} ${getDepartureKind(departure)}`,
-    )
+    .map((departure) => `${getDepartedNode(departure).id} ${getPhrase(departure)}`)
     .sort()
     .join();
 }
 
-/** Returns the worst departure of each node that a title names, in groups of one kind. */
-function groupTitleDeparturesByKind(
+/** Returns the worst departure of each node that a title names, in groups with one explanation. */
+function groupTitleDepartures(
   events: readonly ClusterEvent[],
 ): readonly NodeDepartureEvent[][] {
   const departures = events
@@ -86,11 +95,14 @@ function groupTitleDeparturesByKind(
       .filter((departure) => isNodeFailure(departure) === hasFailure)
       .map((departure) => [getDepartedNode(departure).id, departure]),
   );
-  return TITLE_ORDER.map((kind) =>
-    [...worstByNode.values()]
-      .filter((departure) => getDepartureKind(departure) === kind)
-      .sort((a, b) => a.time - b.time),
-  ).filter((group) => group.length > 0);
+  const rank = (departure: NodeDepartureEvent) =>
+    TITLE_ORDER.indexOf(getDepartureKind(departure));
+  const worst = [...worstByNode.values()].sort(
+    (a, b) => rank(a) - rank(b) || a.time - b.time,
+  );
+  return Array.from(groupBy(worst, getPhrase).values(), (group) =>
+    [...group].sort((a, b) => a.time - b.time),
+  );
 }
 
 /**

@@ -8,6 +8,7 @@ import {
   type MembershipRecord,
   type NodeDepartureObservation,
 } from './membership-record.ts';
+import { WATCHDOG_LAG_MS } from './own-records.ts';
 import { readPressureStallPercentages } from './psi.ts';
 import {
   advanceRingSequenceForQuorumChange,
@@ -26,6 +27,7 @@ const MAX_SHARED_BYTES = 8_192;
  */
 const MAX_SHARED_RECORD_BYTES = 2_048;
 const HEARTBEAT_INTERVAL_MS = 44_000;
+const WATCHDOG_HEARTBEAT_INTERVAL_MS = 10_000;
 
 /**
  * A Corosync ring that the local node has entered, with what it observed about the nodes that
@@ -49,6 +51,8 @@ export class MembershipLog {
    * on that node.
    */
   readonly servicesByNode = new Map<number, readonly string[]>();
+  /** The timeout of the watchdog that was armed when the local node last had quorum. */
+  watchdogSeconds: number | undefined;
   readonly #store: HistoryStore;
   /** When the next heartbeat is due, on the monotonic clock. */
   #nextHeartbeatAt = 0;
@@ -112,7 +116,10 @@ export class MembershipLog {
         ...extendRecordDurationToNow(previous),
         services: this.servicesByNode.get(localNodeId),
       });
-    const record = createRecord(localNodeId, entry, previous);
+    const record = {
+      ...createRecord(localNodeId, entry, previous),
+      watchdogSeconds: entry.quorate ? undefined : this.watchdogSeconds,
+    };
     // The record exists if the exporter was restarted during this membership.
     const existing = this.#store.findStoredRecord(record);
     this.#store.putRecord(
@@ -137,7 +144,15 @@ export class MembershipLog {
     if (!record || this.#hasCorosyncExited || this.#store.pendingWrite) return;
     const services = this.servicesByNode.get(record.nodeId) ?? [];
     const isUnchanged = services.join() === (record.services ?? []).join();
-    if (isUnchanged && performance.now() < this.#nextHeartbeatAt) return;
+    // How long the node survives tells a reset by its watchdog from a loss of power.
+    const isWatchdogRunning =
+      record.watchdogSeconds !== undefined &&
+      record.durationMs <= 1000 * record.watchdogSeconds + WATCHDOG_LAG_MS;
+    const isDue = isWatchdogRunning
+      ? extendRecordDurationToNow(record).durationMs - record.durationMs >=
+        WATCHDOG_HEARTBEAT_INTERVAL_MS
+      : performance.now() >= this.#nextHeartbeatAt;
+    if (isUnchanged && !isDue) return;
     const pressure = readPressureStallPercentages();
     // A node under pressure may fail soon, so it writes heartbeats twice as often.
     const isUnderPressure = Object.keys(pressure).length > 0;
@@ -162,7 +177,18 @@ export class MembershipLog {
 
   /** Stops the heartbeats until the next ring, which is recorded shortly after Corosync is back. */
   noteCorosyncExited(): void {
+    this.extendCurrentRecord();
     this.#hasCorosyncExited = true;
+  }
+
+  /** Marks the current record as ended by a clean stop of Corosync. */
+  noteCorosyncStopped(): void {
+    this.#hasCorosyncExited = true;
+    const record = this.#store.currentRecord;
+    if (!record || record.corosyncStopped) return;
+    // Peers accept a new version of a record only if it has grown.
+    const durationMs = record.durationMs + 1;
+    this.#store.putRecord({ ...record, durationMs, corosyncStopped: true });
   }
 
   /**
@@ -193,9 +219,9 @@ const omitResourceLists = (record: MembershipRecord): MembershipRecord => ({
   departures:
     record.departures &&
     Object.fromEntries(
-      Object.entries(record.departures).map(([id, { shutdownSignal }]) => [
+      Object.entries(record.departures).map(([id, departure]) => [
         id,
-        { shutdownSignal },
+        { ...departure, services: undefined },
       ]),
     ),
 });

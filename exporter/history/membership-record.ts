@@ -39,6 +39,10 @@ export interface MembershipRecord {
   readonly corosyncRestarted?: boolean | undefined;
   /** The exporter was stopped cleanly, and the whole node may have been shutting down. */
   readonly exitedForShutdown?: boolean | undefined;
+  /** Corosync was stopped cleanly on the recording node during this membership. */
+  readonly corosyncStopped?: boolean | undefined;
+  /** Without quorum: the timeout of the watchdog that was armed on the recording node. */
+  readonly watchdogSeconds?: number | undefined;
   /** The members of the previous ring that are missing from this one, by node ID. */
   readonly departures?: Readonly<Record<number, NodeDepartureObservation>> | undefined;
   /** Resources that ran only on the recording node. */
@@ -61,6 +65,8 @@ export interface MembershipRecord {
 export interface NodeDepartureObservation {
   /** The process that announced the shutdown; undefined if there was no announcement. */
   readonly shutdownSignal?: ShutdownAnnouncer | undefined;
+  /** If the node held the reboot lock: how much longer the lock was valid. */
+  readonly approvedForMs?: number | undefined;
   /** Resources that ran only on the node that left. */
   readonly services?: readonly string[] | undefined;
 }

@@ -1,4 +1,5 @@
-import type { NodeDepartureKind, ShutdownAnnouncer } from '../model/event.ts';
+import type { AbsenceEvidence, NodeDepartureKind } from '../model/absence.ts';
+import type { ShutdownAnnouncer } from '../model/event.ts';
 import {
   hasRingOutlastedRejoinGrace,
   wereOtherNodesSplitWithoutQuorum,
@@ -8,6 +9,7 @@ import {
   type NodeRestart,
   type RingWithNodeRecord,
 } from './node-restarts.ts';
+import { readRecordsOfEndedBoot, readRecordsOfReturnedNode } from './own-records.ts';
 import type { StallPercentByResource } from './psi.ts';
 import type { FractionalRingSequence } from './ring-position.ts';
 import {
@@ -47,8 +49,8 @@ export interface NodeOutage {
    * recorded before the outage.
    */
   readonly pressure?: StallPercentByResource | undefined;
-  /** For an isolated node, a sentence that explains the cause. */
-  readonly isolationCause?: string | undefined;
+  /** What the membership records show about the cause. */
+  readonly evidence: AbsenceEvidence;
 }
 
 /** Everything from which the outages of one node are determined. */
@@ -78,6 +80,8 @@ interface DepartureEvidence {
   /** The first ring in which another node recorded the departure. */
   readonly witnessRing: ReconstructedRing | undefined;
   readonly signals: readonly ShutdownAnnouncer[];
+  /** When the reboot lock expired, if the node held it. */
+  readonly approvedUntil: number | undefined;
   readonly resources: readonly string[];
 }
 
@@ -114,8 +118,38 @@ export function findNodeOutages(
     findGaps(nodeId, rings, primaryRings).flatMap(
       (gap) => classifyGap(gap, inputs) ?? [],
     ),
-    restarts.map((restart) => classifyRestart(restart, inputs)),
+    [
+      ...restarts.map((restart) => classifyRestart(restart, inputs)),
+      ...findStop(inputs),
+    ],
   );
+}
+
+/** Returns the outage of a node whose Corosync was stopped cleanly, and has not started again. */
+function findStop({ nodeId, rings, recorded }: OutageInputs): readonly NodeOutage[] {
+  const last = recorded.at(-1);
+  const lastSeen = rings.filter(createRingHasMemberPredicate(nodeId)).at(-1);
+  if (!last?.record.corosyncStopped || last.ring !== lastSeen) return [];
+  const { witnessRing, resources, approvedUntil } = collectEvidence(
+    nodeId,
+    last.ring,
+    rings,
+  );
+  const startedAt = witnessRing?.startedAt ?? last.ring.lastSeenAt + 1;
+  return [
+    {
+      nodeId,
+      kind: 'shutDown',
+      bootId: undefined,
+      lastRing: last.ring,
+      rejoinRing: undefined,
+      startedAt,
+      detectedAt: startedAt,
+      firstPositionWithout: witnessRing?.position,
+      resources,
+      evidence: { approvedUntil },
+    },
+  ];
 }
 
 function findGaps(
@@ -160,7 +194,7 @@ function classifyGap(gap: Gap, inputs: OutageInputs): NodeOutage | undefined {
   const bootId = isBootUnrecorded ? undefined : earlier.at(-1)?.record.bootId;
   const isBackInSameBoot =
     rejoinRing !== undefined && later.some(({ record }) => record.bootId === bootId);
-  const { signals, resources } = collectEvidence(
+  const { signals, resources, approvedUntil } = collectEvidence(
     nodeId,
     lastRing,
     rings.slice(0, rejoinRing?.index),
@@ -175,7 +209,11 @@ function classifyGap(gap: Gap, inputs: OutageInputs): NodeOutage | undefined {
     detectedAt: firstRingWithout.startedAt,
     firstPositionWithout: departureRing.position,
     resources,
+    evidence: { approvedUntil },
   };
+  const last = earlier.at(-1);
+  if (last?.ring === lastRing && last.record.corosyncStopped)
+    return { ...outage, kind: 'shutDown' };
   // If the node did not reboot, the exit of its exporter does not prove a shutdown.
   if (isBackInSameBoot ? signals.includes('corosync') : signals.length > 0)
     return { ...outage, kind: 'shutDown' };
@@ -191,8 +229,8 @@ function classifyGap(gap: Gap, inputs: OutageInputs): NodeOutage | undefined {
     .every((ring) => ring.quorate || ring.members.includes(nodeId));
   if (!othersKeptQuorum && rejoinRing.startedAt - outage.detectedAt < REJOIN_GRACE_MS)
     return undefined;
-  const isolationCause = explainIsolation(later, outage.startedAt, rejoinRing);
-  return { ...failure, kind: 'isolated', isolationCause };
+  const ownRecord = readRecordsOfReturnedNode(later, outage.startedAt, rejoinRing);
+  return { ...failure, kind: 'isolated', evidence: { approvedUntil, ownRecord } };
 }
 
 /**
@@ -244,47 +282,25 @@ function findDepartureRing(
 }
 
 /**
- * Returns why a node was isolated from the cluster: Corosync was restarted, the other nodes
- * were unreachable, or the machine was paused. It uses the membership records that the node
- * itself made until it rejoined.
- */
-function explainIsolation(
-  recorded: readonly RingWithNodeRecord[],
-  startedAt: number,
-  rejoinRing: ReconstructedRing,
-): string {
-  const wasRestarted = recorded.some(
-    ({ ring, record }) => ring.index <= rejoinRing.index && record.corosyncRestarted,
-  );
-  if (wasRestarted) return 'Corosync exited and was restarted';
-  // A running node forms its own ring. A paused node leaves the old one only on resuming.
-  const runningMs = recorded
-    .filter(({ ring }) => ring.index < rejoinRing.index)
-    .reduce((sum, { record }) => sum + record.durationMs, 0);
-  return 2 * runningMs > rejoinRing.startedAt - startedAt
-    ? 'it could not reach the other nodes'
-    : 'it was not running, like a paused virtual machine';
-}
-
-/**
  * Returns the outage for a node's reboot or Corosync restart between two of its membership
  * records, classified as a clean shutdown, a crash or an unexpected departure. This works
  * whether or not there was quorum.
  */
 function classifyRestart(
   { before, after, firstRingAfter }: NodeRestart,
-  { rings, primaryRings }: OutageInputs,
+  { rings, primaryRings, recorded }: OutageInputs,
 ): NodeOutage {
   const { nodeId, bootId, pressure } = before.record;
   const hasRebooted = after.record.bootId !== bootId;
   const earlierRings = rings.slice(0, firstRingAfter.index);
-  const { witnessRing, signals, resources } = collectEvidence(
+  const { witnessRing, signals, resources, approvedUntil } = collectEvidence(
     nodeId,
     before.ring,
     earlierRings,
   );
   // The node's own note of a clean exit counts unless a witness saw no announcement.
   const wasShutDown =
+    before.record.corosyncStopped ||
     signals.includes('corosync') ||
     (before.record.exitedForShutdown && (!witnessRing || signals.length > 0));
   const { lastSeenAt } =
@@ -303,6 +319,16 @@ function classifyRestart(
     firstPositionWithout: witnessRing?.position,
     resources,
     pressure,
+    evidence: {
+      approvedUntil,
+      ...(hasRebooted &&
+        !wasShutDown &&
+        readRecordsOfEndedBoot(
+          recorded.slice(0, recorded.indexOf(after)),
+          rings,
+          primaryRings,
+        )),
+    },
   };
 }
 
@@ -319,20 +345,23 @@ function collectEvidence(
   const signals: ShutdownAnnouncer[] = [];
   let witnessRing: ReconstructedRing | undefined;
   let resources: readonly string[] | undefined;
+  let approvedUntil: number | undefined;
   for (const ring of rings.slice(lastRing.index)) {
     for (const { bootId, departures } of ring.records) {
       const departure = departures?.[nodeId];
       if (departure && seenBootIds.has(bootId)) {
-        const { shutdownSignal: signal, services } = departure;
+        const { shutdownSignal: signal, services, approvedForMs } = departure;
         witnessRing ??= ring;
         if (signal) signals.push(signal);
+        if (approvedForMs !== undefined)
+          approvedUntil ??= ring.startedAt + approvedForMs;
         if (services?.length) resources ??= services;
       }
       seenBootIds.add(bootId);
     }
   }
   resources ??= lastRing.records.find((record) => record.nodeId === nodeId)?.services;
-  return { witnessRing, signals, resources: resources ?? [] };
+  return { witnessRing, signals, approvedUntil, resources: resources ?? [] };
 }
 
 /**
@@ -390,12 +419,14 @@ function mergeGapWithReboot(
 ): readonly NodeOutage[] {
   if (coincide(gap, reboot)) {
     const startedAt = Math.min(gap.detectedAt, reboot.startedAt);
-    return [{ ...reboot, ...gap, kind: reboot.kind, startedAt }];
+    const approvedUntil = gap.evidence.approvedUntil ?? reboot.evidence.approvedUntil;
+    const evidence = { ...reboot.evidence, approvedUntil };
+    return [{ ...reboot, ...gap, kind: reboot.kind, startedAt, evidence }];
   }
   // The node was isolated first and went down much later. The cluster already knew that it
   // was missing, so the reboot must not look newly detected.
   return [
-    { ...gap, kind: 'isolated' },
+    { ...gap, kind: 'isolated', evidence: { ownRecord: 'isolated' } },
     { ...reboot, detectedAt: gap.detectedAt },
   ];
 }

@@ -1,8 +1,9 @@
+import { explainAbsence } from '../model/absence.ts';
 import {
   type ClusterEvent,
   describeEvent,
-  formatDepartureVerbPhrase,
   formatLinkNumbers,
+  getAbsence,
   getDepartedNode,
   getDepartureKind,
   isNodeDeparture,
@@ -15,7 +16,7 @@ export type SimilarEventGroup = [ClusterEvent, ...ClusterEvent[]];
  * The time within which nodes that leave in the same way, such as by crashing, are shown as
  * one line of an incident.
  */
-const DEPARTURE_WINDOW_MS = 120_000;
+const DEPARTURE_WINDOW_MS = 60_000;
 /**
  * The time within which link changes are assumed to have one cause, and are shown as one line
  * of an incident.
@@ -81,7 +82,8 @@ function canShareEntry(earlier: ClusterEvent, event: ClusterEvent): boolean {
     isNodeDeparture(event) &&
     delayMs <
       (areWitnessedFailures ? WITNESSED_FAILURE_WINDOW_MS : DEPARTURE_WINDOW_MS) &&
-    getDepartureKind(earlier) === getDepartureKind(event) &&
+    explainAbsence(getAbsence(earlier)).phrase ===
+      explainAbsence(getAbsence(event)).phrase &&
     getDepartedNode(earlier).id !== getDepartedNode(event).id &&
     // In a rolling reboot, each node leaves after the previous one has rejoined.
     event.time < (earlier.until ?? Infinity)
@@ -99,7 +101,7 @@ export function describeSimilarEventGroup(
   const [first] = group;
   if (first.kind === 'links') return describeLinkGroup(group, first.connected);
   if (group.length === 1 || !isNodeDeparture(first)) return describeEvent(first)[0];
-  const phrase = formatDepartureVerbPhrase(getDepartureKind(first), group.length);
+  const phrase = explainAbsence(getAbsence(first)).pluralPhrase;
   if (group.length === clusterSize)
     return `${clusterSize === 2 ? 'Both' : `All ${clusterSize}`} nodes ${phrase}`;
   const names = group.filter(isNodeDeparture).map((each) => getDepartedNode(each).name);

@@ -215,7 +215,7 @@ export class HistoryStore {
   ): Promise<void> {
     const mayBeShuttingDown = !(await nodeKeepsRunning);
     const record = this.currentRecord;
-    if (record)
+    if (record && !record.corosyncStopped)
       this.putRecord({
         ...extendRecordDurationToNow(record),
         exitedForShutdown: mayBeShuttingDown,

@@ -10,6 +10,13 @@ import {
   isTimestampMs,
   type Validator,
 } from '../util/validate.ts';
+import {
+  type Absence,
+  type AbsenceEvidence,
+  type AbsenceReason,
+  explainAbsence,
+  type NodeDepartureKind,
+} from './absence.ts';
 import type { Node } from './node.ts';
 import { describeOperatorEvent } from './operator-event.ts';
 import type { ObservedChange, ResourceManagerEvent } from './service.ts';
@@ -35,6 +42,8 @@ export type ClusterEvent = (
   readonly from?: (Node & { readonly time: number }) | undefined;
   /** For a departure, the number of the first ring without the node. For API clients. */
   readonly ring?: number | undefined;
+  /** For a departure, the observations that explain it. */
+  readonly evidence?: AbsenceEvidence | undefined;
 };
 
 type CorosyncEvent =
@@ -149,23 +158,6 @@ export type NodeDepartureEvent =
 /** An event in which a node left the cluster without a clean shutdown. */
 export type NodeFailureEvent = Extract<ClusterEvent, { kind: 'loss' }>;
 
-/**
- * How a node left the cluster.
- *
- * - `crashed`: it came back with a new boot ID, without a clean shutdown.
- * - `isolated`: the cluster continued without it, and it came back in the same boot.
- * - `leftUnexpectedly`: there was no clean shutdown, and the cause is not known, because
- *   the node is still offline or runs no exporter.
- * - `shutDown`: Corosync was stopped cleanly, with or without the rest of the node.
- * - `left`: no quorate partition saw it leave, so it may or may not have failed.
- */
-export type NodeDepartureKind =
-  | 'crashed'
-  | 'isolated'
-  | 'leftUnexpectedly'
-  | 'shutDown'
-  | 'left';
-
 /** Whether the event says that a node left the cluster without a clean shutdown. */
 export const isNodeFailure = (
   event: ClusterEvent | undefined,
@@ -180,12 +172,26 @@ export const isNodeDeparture = (event: ClusterEvent): event is NodeDepartureEven
 export const getDepartedNode = (departure: NodeDepartureEvent): NodeWithBootId =>
   departure.kind === 'loss' ? departure.node : (departure.left[0] as NodeWithBootId);
 
-/** Classifies how a node left the cluster, such as `crashed` or `shutDown`. */
+/** Returns what the rings and boot IDs show about a departure, such as `shutDown`. */
 export function getDepartureKind(departure: NodeDepartureEvent): NodeDepartureKind {
   if (departure.kind === 'membership')
     return hasCleanShutdownMarker(departure) ? 'shutDown' : 'left';
   if (departure.node.boot === false) return 'isolated';
   return departure.died ? 'crashed' : 'leftUnexpectedly';
+}
+
+/** Returns the absence that begins with a departure, for `explainAbsence`. */
+export function getAbsence(departure: NodeDepartureEvent): Absence {
+  const { id, name, boot } = getDepartedNode(departure);
+  return {
+    ...departure.evidence,
+    node: { id, name },
+    time: departure.time,
+    until: departure.until,
+    kind: getDepartureKind(departure),
+    bootId: boot || undefined,
+    pressure: departure.kind === 'loss' ? departure.pressure : undefined,
+  };
 }
 
 /**
@@ -223,7 +229,7 @@ export function getEventImportance(event: ClusterEvent): number {
       if (event.quorate) return 1;
       return event.from ? 4 : 6;
     case 'membership':
-      if (event.joined.length === 0) return 2.5;
+      if (event.joined.length === 0) return event.evidence?.fencedBy ? 5 : 2.5;
       return event.left.length === 0 ? 1 : 2;
     case 'loss':
       return getDepartureKind(event) === 'crashed' ? 7 : 5;
@@ -246,22 +252,6 @@ export const describeEvent = (
   formatDetail(event),
 ];
 
-/** Returns the words that follow the node names in a title, such as "were shut down". */
-export function formatDepartureVerbPhrase(
-  kind: NodeDepartureKind,
-  nodeCount: number,
-): string {
-  const was = nodeCount === 1 ? 'was' : 'were';
-  const phrases: Readonly<Record<NodeDepartureKind, string>> = {
-    crashed: 'crashed',
-    isolated: `${was} isolated`,
-    leftUnexpectedly: 'left unexpectedly',
-    shutDown: `${was} shut down`,
-    left: 'left',
-  };
-  return phrases[kind];
-}
-
 function formatTitle(event: ClusterEvent): string {
   const { from } = event;
   switch (event.kind) {
@@ -275,17 +265,14 @@ function formatTitle(event: ClusterEvent): string {
       if (event.quorate) return 'Quorum gained';
       return from ? `${from.name} lost quorum` : 'Quorum lost';
     case 'membership': {
-      const phrase = formatDepartureVerbPhrase(
-        getDepartureKind(event),
-        event.left.length,
-      );
-      const left = `${formatNames(event.left)} ${phrase}`;
       const joined = `${formatNames(event.joined)} joined`;
-      if (event.joined.length === 0) return left;
-      return event.left.length === 0 ? joined : `${left}, ${joined}`;
+      if (event.left.length === 0) return joined;
+      const { phrase, pluralPhrase } = explainAbsence(getAbsence(event));
+      const left = `${formatNames(event.left)} ${event.left.length > 1 ? pluralPhrase : phrase}`;
+      return event.joined.length === 0 ? left : `${left}, ${joined}`;
     }
     case 'loss':
-      return `${event.node.name} ${formatDepartureVerbPhrase(getDepartureKind(event), 1)}`;
+      return `${event.node.name} ${explainAbsence(getAbsence(event)).phrase}`;
     case 'links': {
       const nodes = formatNames([event.node, ...event.others]);
       return `${formatLinkNumbers(event.numbers)} to ${nodes} ${event.connected ? 'up' : 'down'}`;
@@ -332,21 +319,12 @@ function formatDetail(event: ClusterEvent): string | undefined {
       durationMs === undefined ? '' : ` for ${formatDuration(durationMs)}`;
     return `alert ${check}${duration}${cause ? `: ${cause}` : ''}`;
   }
-  if (event.kind !== 'loss') return undefined;
-  const { time, until = time, why, pressure = {} } = event;
-  const kind = getDepartureKind(event);
-  if (kind === 'isolated')
-    return why
-      ? `for ${formatDuration(until - time)}, without a reboot: ${why}`
-      : 'without a reboot';
-  if (kind !== 'crashed') return 'Corosync was not shut down cleanly on that node';
-  const cause = 'kernel crash, reset or power failure';
-  const stalls = Object.entries(pressure).map(
-    ([resource, percent]) => `${percent} % of the time for ${resource}`,
-  );
-  return stalls.length > 0
-    ? `${cause}; before that, tasks waited ${formatList(stalls)}`
-    : cause;
+  if (!isNodeDeparture(event)) return undefined;
+  const absence = getAbsence(event);
+  const { detail } = explainAbsence(absence);
+  const { kind, time, until } = absence;
+  if (kind !== 'isolated' || until === undefined) return detail;
+  return `for ${formatDuration(until - time)}, without a reboot${detail ? `: ${detail}` : ''}`;
 }
 
 const formatNames = (nodes: readonly Node[]): string =>
@@ -388,13 +366,27 @@ export function logEvent(event: ClusterEvent): void {
   });
 }
 
-const DEPARTURE_LOG_MESSAGES: Readonly<Record<NodeDepartureKind, string>> = {
+const DEPARTURE_LOG_MESSAGES: Readonly<Record<AbsenceReason, string>> = {
+  approvedReboot: 'Node shut down',
+  clusterStopped: 'Node shut down',
+  shutDown: 'Node shut down',
+  fencedAfterFailedStop: 'Node was fenced after a failed stop',
+  fencedDuringShutdown: 'Node was fenced during its shutdown',
+  isolatedAndFenced: 'Node was isolated and fenced',
+  fenced: 'Node left after fencing',
+  silentAndFenced: 'Node stopped responding and was fenced',
+  watchdogReset: 'Node was probably reset by its watchdog',
+  isolatedAndReset: 'Node was isolated and reset',
   crashed: 'Node crashed',
   isolated: 'Node was isolated',
+  paused: 'Node was paused',
+  corosyncExited: 'Node left because Corosync exited',
   leftUnexpectedly: 'Node left unexpectedly',
-  shutDown: 'Node shut down',
   left: 'Node left',
 };
+
+const getDepartureLogMessage = (departure: NodeDepartureEvent): string =>
+  DEPARTURE_LOG_MESSAGES[explainAbsence(getAbsence(departure)).reason];
 
 function toLogEntry(
   event: ClusterEvent,
@@ -414,17 +406,14 @@ function toLogEntry(
       return [event.from ? 'Peer lost quorum' : 'Quorum lost', {}];
     case 'membership': {
       const [left, joined] = [joinNames(event.left), joinNames(event.joined)];
-      if (event.joined.length === 0)
-        return [DEPARTURE_LOG_MESSAGES[getDepartureKind(event)], { node: left }];
+      if (event.joined.length === 0 && event.left.length > 0)
+        return [getDepartureLogMessage(event), { node: left }];
       return event.left.length === 0
         ? ['Node joined', { node: joined }]
         : ['Membership changed', { left, joined }];
     }
     case 'loss':
-      return [
-        DEPARTURE_LOG_MESSAGES[getDepartureKind(event)],
-        { node: event.node.name },
-      ];
+      return [getDepartureLogMessage(event), { node: event.node.name }];
     case 'links':
       return [
         event.connected ? 'Link up' : 'Link down',
@@ -477,6 +466,18 @@ const isNode: Validator = (value) =>
   hasFields(value, { id: Number.isFinite, name: isString });
 const isNodeList = isListOf(isNode);
 
+const isOneOf = (...values: readonly unknown[]): Validator =>
+  optional((value) => values.includes(value));
+
+const EVIDENCE_FIELDS: FieldValidators = {
+  ownRecord: isOneOf('isolated', 'paused', 'corosyncExited', 'missing'),
+  failedLinks: optional(isNumberList),
+  approvedUntil: optional(isTimestampMs),
+  mode: isOneOf('standby', 'maintenance'),
+  configuration: isOneOf('configChanged', 'reloadRefused'),
+  fencedBy: optional(isString),
+  failedStop: optional(isString),
+};
 const COMMON_FIELDS: FieldValidators = {
   time: isTimestampMs,
   id: optional(isString),
@@ -487,6 +488,7 @@ const COMMON_FIELDS: FieldValidators = {
   until: optional(isTimestampMs),
   resource: optional(isString),
   resources: optional(isStringList),
+  evidence: optional((value) => hasFields(value, EVIDENCE_FIELDS)),
 };
 const RESOURCE_FIELDS: FieldValidators = {
   resource: isString,

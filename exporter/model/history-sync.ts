@@ -69,6 +69,10 @@ export interface WireMembershipRecord {
   readonly restarted?: boolean | undefined;
   /** The exporter was stopped cleanly during this ring. */
   readonly ended?: boolean | undefined;
+  /** Corosync was stopped cleanly during this ring. */
+  readonly stopped?: boolean | undefined;
+  /** Without quorum: the timeout of the node's armed watchdog, in seconds. */
+  readonly watchdog?: number | undefined;
   /** The members of the previous ring that are not in this one, by node ID. */
   readonly left?: Readonly<Record<number, WireNodeDeparture>> | undefined;
   /** The services that ran only on the recording node. */
@@ -84,6 +88,8 @@ export interface WireMembershipRecord {
 export interface WireNodeDeparture {
   /** Which program announced a clean shutdown, if any. */
   readonly goodbye?: 'corosync' | 'exporter' | undefined;
+  /** If the node held the reboot lock: for how many more milliseconds. */
+  readonly approved?: number | undefined;
   /** The services that ran only on the node that left. */
   readonly services?: readonly string[] | undefined;
 }
@@ -91,11 +97,12 @@ export interface WireNodeDeparture {
 /** Whether a value from a peer has the required fields of a membership record. */
 export function isWireMembershipRecord(value: unknown): value is WireMembershipRecord {
   const record = Object(value);
-  const { ring, former, by, corrected = 0 } = record;
+  const { ring, former, by, corrected = 0, watchdog = 0 } = record;
   const pressure = Object.values(Object(record.pressure));
   const departures = Object.values(Object(record.left)).map(Object);
   return (
-    isNumberList([ring, former, by, corrected, ...pressure]) &&
+    isNumberList([ring, former, by, corrected, watchdog, ...pressure]) &&
+    departures.every(({ approved = 0 }) => isDurationMs(approved)) &&
     isTimestampMs(record.from) &&
     isDurationMs(record.lasted) &&
     record.pressure !== null &&

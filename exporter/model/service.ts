@@ -18,6 +18,8 @@ export interface ResourceManagerState {
   readonly fencingDisabled?: boolean;
   /** One sentence on what the local watchdog does without quorum. */
   readonly watchdog?: string | undefined;
+  /** After how long without quorum the watchdog resets the local node. Undefined if it does not. */
+  readonly watchdogSeconds?: number | undefined;
 }
 
 /** A node that a resource manager can run services on. */

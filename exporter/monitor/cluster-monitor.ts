@@ -23,6 +23,7 @@ import type {
 } from '../health/state.ts';
 import { CleanShutdownDetector } from '../history/clean-shutdown.ts';
 import { CorosyncChangeDetector } from '../history/corosync-changes.ts';
+import { CorosyncExitDetector } from '../history/corosync-exit.ts';
 import { EventHistory } from '../history/history.ts';
 import type { HistoryStore } from '../history/store.ts';
 import type { CephDaemon } from '../model/ceph.ts';
@@ -95,6 +96,7 @@ export class ClusterMonitor {
   readonly #readers: readonly ComponentStatusReader[];
   readonly #history: EventHistory;
   readonly #shutdowns: CleanShutdownDetector;
+  readonly #exits: CorosyncExitDetector;
   readonly #peers: PeerExporterMessaging;
   readonly #alertTracker: AlertTracker;
   readonly #settings: HealthCheckSettings;
@@ -142,9 +144,12 @@ export class ClusterMonitor {
       store: options.historyStore,
       resolveNode,
     });
-    this.#shutdowns = new CleanShutdownDetector(this.#history, () =>
-      this.#corosync.readShutdownCount(),
+    this.#shutdowns = new CleanShutdownDetector(
+      this.#history,
+      () => this.#corosync.readShutdownCount(),
+      () => this.#peers.getState(true),
     );
+    this.#exits = new CorosyncExitDetector(options.corosync);
     this.#peers = new PeerExporterMessaging({
       session,
       resolveNode,
@@ -215,6 +220,8 @@ export class ClusterMonitor {
     const startedAt = performance.now();
     const { snapshot, errors } = await this.#corosync.read(this.#budget.corosyncWaitMs);
     const corosyncSeconds = (performance.now() - startedAt) / 1000;
+    if (await this.#exits.hasStoppedCleanly(snapshot))
+      guard.run('exit', () => this.#history.recordCorosyncStopped());
     this.#budget.measureWorkInThisTurn();
     const corosync = this.#addPeersAndHistory(snapshot);
     guard.run('heartbeat', () => {
@@ -266,6 +273,8 @@ export class ClusterMonitor {
       }),
     );
     guard.run('alerts', () => this.#history.recordAlerts(state.alerts));
+    if (state.quorum?.quorate)
+      guard.run('manager', () => this.#history.setResourceManager(state.manager));
     this.#errorLog.update(state.collectorErrors);
     return state;
   }

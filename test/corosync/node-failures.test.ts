@@ -161,7 +161,7 @@ test('a failure alert has a longer delay until a peer has sent its history', () 
   expect(getDelay({ 1: report, 3: report })).toBe(10);
 });
 
-test('the log of the previous boot is suggested only if the node is known to have rebooted', () => {
+test('the log of the boot that ended is suggested only if the node is known to have rebooted', () => {
   const node = { id: 2, name: 'node2' };
   const moves: NodeJoinLeaveStats[] = [
     { node, joins: 1, leaves: 1, lastFailureAt: 0, failureAgeSeconds: 1 },
@@ -175,8 +175,10 @@ test('the log of the previous boot is suggested only if the node is known to hav
       'CorosyncNodeVanished',
     )[0]?.command;
   };
-  expect(getCommand('earlier', true)).toContain('--boot=-1');
-  expect(getCommand('earlier')).toBe('journalctl -u corosync --since=-1h');
+  expect(getCommand('3b0a5d2e', true)).toBe(
+    "ssh node2 'journalctl -n 100 _BOOT_ID=$(journalctl -F _BOOT_ID | grep -e 3b0a5d2e)'   # the end of that boot",
+  );
+  expect(getCommand('3b0a5d2e')).toMatch(/^ping -c 3 node2 /);
   expect(getCommand(false)).toBe('ssh node2 journalctl -u corosync --since=-1h');
 });
 
@@ -186,6 +188,6 @@ test('the cause of a missing node says whether it left unexpectedly', () => {
   const getCause = (events: readonly (typeof failure)[]) =>
     findProblems(buildCluster({ absent: [2], events }), 'CorosyncNodeMissing')[0]
       ?.cause;
-  expect(getCause([failure])).toContain('without a clean shutdown');
+  expect(getCause([failure])).toContain('node2 left unexpectedly');
   expect(getCause([])).toContain('does not show how it left');
 });

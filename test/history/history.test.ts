@@ -87,7 +87,11 @@ test('crashes are exchanged with an exporter of version 0.5.0 in both directions
   const time = Date.now() - 40_000;
   const crash = { kind: 'loss', time, node, resources: [], died: true } as const;
   const { news } = exchange(history, { 3: { news: [crash] } }, 0);
-  expect(titles()).toEqual(['2 and 3 joined', '3 crashed', '2 crashed']);
+  expect(titles()).toEqual([
+    '2 and 3 joined',
+    '3 crashed or lost power',
+    '2 crashed or lost power',
+  ]);
   expect(exchange(history, {}, 0).news).toBeUndefined();
   expect(news).toContainEqual(
     expect.objectContaining({ id: 'loss a', kind: 'loss', died: true }),

@@ -609,13 +609,14 @@ export class SimulatedCluster {
 export const at = (clock: string, date = '2026-07-15') =>
   Date.parse(`${date}T${clock}Z`);
 
-/** Strips the tags, and the details that follow a headline. */
+/** Strips the tags and the details that follow a headline, and shortens the phrase for a crash. */
 const toHeadline = (html: string) =>
   html
     .replace(
-      /(kernel crash|Corosync was not shut down|for \d+ (s|min|h), without a reboot).*/,
+      /(no fencing or|Corosync was not shut down|for \d+ (s|min|h), without a reboot|the whole cluster was).*/,
       '',
     )
+    .replaceAll('crashed or lost power', 'crashed')
     .replace(/<[^>]+>/g, ' ')
     .replace(/\s+/g, ' ')
     .trim();

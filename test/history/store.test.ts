@@ -95,7 +95,12 @@ test('after an upgrade and a crash, the history has the old events and the crash
   exchange(history, { 2: buildSync([]) }, 0);
   const titles = history.timeline.map((event) => describeEvent(event)[0]);
   expect(titles).toHaveLength(13);
-  expect(titles).toEqual(expect.arrayContaining(['node1 crashed', 'node3 crashed']));
+  expect(titles).toEqual(
+    expect.arrayContaining([
+      'node1 crashed or lost power',
+      'node3 crashed or lost power',
+    ]),
+  );
   expect(history.timeline.find(({ time }) => time === 1_798_000_200_001)).toMatchObject(
     {
       died: true,

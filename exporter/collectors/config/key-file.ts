@@ -1,10 +1,8 @@
-import type { CorosyncFileAccess } from '../../corosync/client.ts';
+import { COROSYNC_PID_FILE, type CorosyncFileAccess } from '../../corosync/client.ts';
 import type { KeyFileStatus } from '../../corosync/config.ts';
 import type { CmapSettings } from '../../corosync/nodelist.ts';
 
 const DEFAULT_KEY_FILE = '/etc/corosync/authkey';
-/** Corosync writes this file once, when it starts. */
-const PID_FILE = '/run/corosync.pid';
 
 /**
  * Finds out whether the key file has changed since Corosync read it, at its start or at the
@@ -22,7 +20,7 @@ export async function readKeyFileStatus(
   if (isOff('totem.crypto_cipher') && isOff('totem.crypto_hash')) return undefined;
   const path = settings.get('totem.keyfile') ?? DEFAULT_KEY_FILE;
   const changedAt = await files.readChangeTime(path);
-  const readAt = Math.max(await files.readChangeTime(PID_FILE), reloadedAt);
+  const readAt = Math.max(await files.readChangeTime(COROSYNC_PID_FILE), reloadedAt);
   return {
     path,
     hasChanged: Number.isNaN(changedAt - readAt) ? undefined : changedAt > readAt,

@@ -37,6 +37,10 @@ export const pacemakerCollector: Collector<CorosyncStateWithPacemaker> = {
       ? assessServices(cluster.pacemaker.status, cluster).manager
       : { services: [], nodes: [] }),
     quorumLossEffect: describeQuorumLossEffect(cluster),
+    // With a device, sbd survives a loss of quorum.
+    watchdogSeconds: cluster.sbdTimeouts?.isDiskless
+      ? cluster.sbdTimeouts.watchdogSeconds
+      : undefined,
   }),
   listSubjects,
   reboot: pacemakerReboot,

@@ -14,7 +14,10 @@ import { ProxmoxHaStatusReader } from './reader.ts';
 import { proxmoxReboot } from './reboot-blocker.ts';
 import { summarizeHaGuestsAndNodes } from './services.ts';
 import type { CorosyncStateWithProxmox } from './state.ts';
-import { explainWhetherWatchdogResetsNode } from './watchdog.ts';
+import {
+  explainWhetherWatchdogResetsNode,
+  getArmedWatchdogSeconds,
+} from './watchdog.ts';
 
 /** Monitors Proxmox VE's HA manager and predicts the failover of its guests. */
 export const proxmoxCollector: Collector<CorosyncStateWithProxmox> = {
@@ -48,6 +51,7 @@ function describeServices(cluster: CorosyncStateWithProxmox): ResourceManagerSta
       ? summarizeHaGuestsAndNodes(state, collectQuorumAndPeerReports(cluster, state))
       : { services: [], nodes: [] }),
     watchdog: explainWhetherWatchdogResetsNode(lastState, cluster.localId),
+    watchdogSeconds: state && getArmedWatchdogSeconds(state, cluster.localId),
     ...(cluster.proxmox.isInstalled && {
       quorumLossEffect: describeQuorumLossEffect(lastState, cluster.localId),
       quorumWayOut: describeQuorumWayOut(cluster),

@@ -1,6 +1,17 @@
 import { pluralize } from '../../util/text.ts';
 import type { ProxmoxNode, ProxmoxState } from './state.ts';
 
+const WATCHDOG_SECONDS = 60;
+
+/** Returns after how long without quorum the watchdog resets the local node, if it is armed. */
+export function getArmedWatchdogSeconds(
+  { nodes }: ProxmoxState,
+  localId: number | undefined,
+): number | undefined {
+  const localNode = nodes.find(({ id }) => id === localId);
+  return localNode?.guestsUnderWatchdog === undefined ? undefined : WATCHDOG_SECONDS;
+}
+
 /**
  * Returns a sentence, without a final period, that tells the operator whether the watchdog
  * resets the local node when it loses quorum. A node without quorum cannot know whether its

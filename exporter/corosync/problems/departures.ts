@@ -1,38 +1,86 @@
-import { type ClusterEvent, hasCleanShutdownMarker } from '../../model/event.ts';
+import { type Absence, explainAbsence } from '../../model/absence.ts';
+import {
+  type ClusterEvent,
+  getAbsence,
+  getDepartedNode,
+  isNodeDeparture,
+} from '../../model/event.ts';
+import { wrapCommandInSshIfRemote } from '../../model/node.ts';
+import { sh } from '../../util/shell.ts';
 
-/** Finds the last join or departure of a node. `events` is ordered newest first. */
-const findLastMembershipEvent = (
+/** Returns the last absence of a node, even if it is over. `events` is ordered newest first. */
+export function findLastAbsence(
+  nodeId: number | undefined,
+  events: readonly ClusterEvent[],
+): Absence | undefined {
+  for (const event of events)
+    if (isNodeDeparture(event) && getDepartedNode(event).id === nodeId)
+      return getAbsence(event);
+  return undefined;
+}
+
+/** Returns the absence of a node that has not rejoined. */
+export function findOpenAbsence(
+  nodeId: number | undefined,
+  events: readonly ClusterEvent[],
+): Absence | undefined {
+  const absence = findLastAbsence(nodeId, events);
+  // Versions before 0.6.0 stored a return only as an event of its own.
+  const hasRejoined = ({ time }: Absence) =>
+    events.some(
+      (event) =>
+        event.kind === 'membership' &&
+        event.time > time &&
+        event.joined.some(({ id }) => id === nodeId),
+    );
+  return absence && absence.until === undefined && !hasRejoined(absence)
+    ? absence
+    : undefined;
+}
+
+/** Whether a node is away after a clean shutdown of its Corosync. */
+export const wasShutDownCleanly = (
   nodeId: number,
   events: readonly ClusterEvent[],
-): ClusterEvent | undefined =>
-  events.find((event) =>
-    event.kind === 'membership'
-      ? [...event.joined, ...event.left].some(({ id }) => id === nodeId)
-      : event.kind === 'loss' && event.node.id === nodeId,
-  );
+): boolean => findOpenAbsence(nodeId, events)?.kind === 'shutDown';
 
-/** Whether the last event about a node's membership is a clean shutdown of its Corosync. */
-export function wasShutDownCleanly(
+/** Whether a node is away after leaving without a clean shutdown. */
+export function hasLeftUnexpectedly(
   nodeId: number,
   events: readonly ClusterEvent[],
 ): boolean {
-  const last = findLastMembershipEvent(nodeId, events);
-  return last?.kind === 'membership' && hasCleanShutdownMarker(last);
+  const kind = findOpenAbsence(nodeId, events)?.kind;
+  return kind !== undefined && kind !== 'shutDown' && kind !== 'left';
 }
 
-/** Whether the last event about a node's membership is a departure without a clean shutdown. */
-export const hasLeftUnexpectedly = (
-  nodeId: number,
-  events: readonly ClusterEvent[],
-): boolean => findLastMembershipEvent(nodeId, events)?.kind === 'loss';
+/** Returns the explanation of an absence as the cause of a problem. */
+export function describeAbsence(absence: Absence): string {
+  const { phrase, detail } = explainAbsence(absence);
+  const time = new Date(absence.time).toISOString().slice(11, 16);
+  return `at ${time} UTC, ${absence.node.name} ${phrase}${detail ? ` (${detail})` : ''}`;
+}
 
-/** Says why a configured node is not a member, as far as the event history shows it. */
-export function explainWhyNodeIsOffline(
-  nodeId: number,
-  events: readonly ClusterEvent[],
+/** Returns a read-only command that shows more about an absence, for the node `localId`. */
+export function suggestCommandForAbsence(
+  absence: Absence,
+  localId: number | undefined,
 ): string {
-  if (wasShutDownCleanly(nodeId, events)) return 'Corosync was shut down cleanly there';
-  return hasLeftUnexpectedly(nodeId, events)
-    ? 'it left without a clean shutdown, as after a crash, fencing or a network failure'
-    : 'the history does not show how it left. Its Corosync may not have been started';
+  const { node, kind, until, bootId, failedStop } = absence;
+  // Only a node that is back can show whether it has rebooted.
+  const isBack = until !== undefined || kind === 'crashed' || kind === 'isolated';
+  const { reason, isPlanned } = explainAbsence(absence);
+  const runOnNode = (command: string) =>
+    wrapCommandInSshIfRemote(node, localId, command);
+  if (isPlanned) return runOnNode('systemctl status corosync');
+  if (reason === 'fencedAfterFailedStop' && !isBack)
+    return sh`journalctl -u pacemaker --since=-1h | grep -F -- ${failedStop}`;
+  if (reason === 'fenced')
+    return `${sh`stonith_admin --history ${node.name} --verbose`}   # shows who asked for it`;
+  if (!isBack && node.id !== localId)
+    return `${sh`ping -c 3 ${node.name}`}   # if it does not answer, look at its console`;
+  if (kind !== 'crashed' || bootId === undefined)
+    return runOnNode('journalctl -u corosync --since=-1h');
+  // The history has only the start of the boot ID.
+  const log = `journalctl -n 100 _BOOT_ID=$(journalctl -F _BOOT_ID | ${sh`grep -e ${bootId}`})`;
+  return `${runOnNode(node.id === localId ? log : sh`${log}`)}   # the end of that boot`;
 }

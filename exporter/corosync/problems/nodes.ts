@@ -1,16 +1,14 @@
+import type { Absence } from '../../model/absence.ts';
 import type { CheckDefinition } from '../../model/check.ts';
-import { getDepartureKind, isNodeFailure } from '../../model/event.ts';
+import { getAbsence, isNodeFailure } from '../../model/event.ts';
 import { isNodeReachable } from '../../model/link.ts';
-import {
-  getNodeMetricLabels,
-  type Node,
-  wrapCommandInSshIfRemote,
-} from '../../model/node.ts';
+import { getNodeMetricLabels } from '../../model/node.ts';
 import { createProblem, type Problem } from '../../model/problem.ts';
 import { sh } from '../../util/shell.ts';
 import { HOUR_SECONDS } from '../../util/time.ts';
 import type { FinderInputs } from '../check-inputs.ts';
 import { getFailureDetectionSeconds, listConfiguredNodes } from '../config.ts';
+import { describeAbsence, suggestCommandForAbsence } from './departures.ts';
 
 /**
  * The alert delay for a node failure while another exporter has yet to send its history, which
@@ -75,46 +73,23 @@ export function* findRecentNodeFailures(
       ageSeconds <= peerHistoryWaitSeconds + JOIN_TOLERANCE_SECONDS);
   for (const {
     node,
-    lastFailureAt = 0,
+    lastFailureAt,
     failureAgeSeconds = HOUR_SECONDS,
   } of membershipStats) {
     if (failureAgeSeconds >= HOUR_SECONDS) continue;
-    const time = new Date(lastFailureAt).toISOString().slice(11, 16);
+    const failure = state.events
+      .filter(isNodeFailure)
+      .find((each) => each.node.id === node.id && each.time === lastFailureAt);
+    const absence: Absence = failure
+      ? getAbsence(failure)
+      : { node, time: lastFailureAt ?? 0, kind: 'leftUnexpectedly' };
     const status = members.includes(node.id) ? '. It has rejoined' : '';
-    const { event, command } = explainFailure(state, node);
     yield createProblem(check, getNodeMetricLabels(node), {
-      cause: `${event} at ${time} UTC${status}`,
-      command,
+      cause: `${describeAbsence(absence)}${status}`,
+      command: suggestCommandForAbsence(absence, state.localId),
       forSeconds: awaitsPeers(failureAgeSeconds)
         ? PEER_HISTORY_WAIT_SECONDS
         : undefined,
     });
   }
-}
-
-/**
- * Returns the likely causes of a node's last failure, and a command to investigate it.
- * Whether the node has rebooted is known only after its exporter has reported again.
- */
-function explainFailure(
-  { events, localId }: FailureInputs,
-  node: Node,
-): { event: string; command: string } {
-  const failure = events.filter(isNodeFailure).find((each) => each.node.id === node.id);
-  const kind = failure && getDepartureKind(failure);
-  const corosyncLog = 'journalctl -u corosync --since=-1h';
-  if (kind === 'crashed')
-    return {
-      event: 'a crash, a reset or a power failure',
-      command: `${wrapCommandInSshIfRemote(node, localId, 'journalctl --boot=-1 --lines=100')}   # the end of its previous boot`,
-    };
-  if (kind === 'isolated')
-    return {
-      event: 'a network failure, a pause or an exit of Corosync, without a reboot,',
-      command: wrapCommandInSshIfRemote(node, localId, corosyncLog),
-    };
-  return {
-    event: 'a crash, a pause, fencing or a network failure',
-    command: corosyncLog,
-  };
 }

@@ -58,7 +58,7 @@ describe('the history section', () => {
       },
     ];
     expect(readHistory(events)).toMatch(
-      /03:08 node1 left unexpectedly web down for 26 s 03:08:07 Links 0 and 1 to node1 down 03:08:10 node1 left unexpectedly Corosync was not shut down cleanly on that node 03:08:31 node3 fenced node1 03:08:33 vip started .* node1 joined/,
+      /03:08 node1 left unexpectedly web down for 26 s 03:08:07 Links 0 and 1 to node1 down 03:08:10 node1 left unexpectedly Corosync was not shut down cleanly 03:08:31 node3 fenced node1 03:08:33 vip started .* node1 joined/,
     );
   });
 
@@ -79,7 +79,7 @@ describe('the history section', () => {
       { time: at('01:00:00'), kind: 'loss', node: node(2), resources: [], died: true },
     ];
     expect(readHistory(events)).toMatch(
-      /03:08 Corosync was not scheduled for 2.0 s 01:00 node2 crashed 01:00:00 node2 crashed .* 02:50:05 node2 joined/,
+      /03:08 Corosync was not scheduled for 2.0 s 01:00 node2 crashed or lost power 01:00:00 node2 crashed .* 02:50:05 node2 joined/,
     );
   });
 
@@ -137,7 +137,7 @@ describe('the history section', () => {
     expect(findExpanded(changes.slice(4))).toContain('node2 crashed');
   });
 
-  test('merges nodes that crash within two minutes into one line', () => {
+  test('merges nodes that crash within a minute into one line', () => {
     const crash = (clock: string, id: number): ClusterEvent => {
       return {
         time: at(clock),
@@ -155,7 +155,7 @@ describe('the history section', () => {
     );
     // Crashes further apart have their own lines, and the title names both.
     expect(readHistory([crash('01:05:00', 3), crash('01:00:00', 1)])).toMatch(
-      /01:00 node1 and node3 crashed one after another 01:00:00 node1 crashed .* 01:05:00 node3 crashed/,
+      /01:00 node1 and node3 crashed or lost power one after another 01:00:00 node1 crashed .* 01:05:00 node3 crashed/,
     );
   });
 

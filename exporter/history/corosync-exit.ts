@@ -1,0 +1,31 @@
+import { COROSYNC_PID_FILE, type CorosyncFileAccess } from '../corosync/client.ts';
+import type { CorosyncState } from '../corosync/state.ts';
+
+/**
+ * Tells whether the local Corosync was stopped cleanly, which no other node can witness if all
+ * stop together. Corosync removes its PID file as the last step of a clean exit, and leaves it
+ * behind otherwise.
+ */
+export class CorosyncExitDetector {
+  readonly #files: CorosyncFileAccess;
+  /** Whether the file was visible while Corosync ran. In a container, it may never be. */
+  #hadPidFile: boolean | undefined;
+
+  constructor(files: CorosyncFileAccess) {
+    this.#files = files;
+  }
+
+  /** Resolves to whether Corosync is down after a clean exit. Call it on every read. */
+  async hasStoppedCleanly({
+    up,
+    outage,
+  }: Pick<CorosyncState, 'up' | 'outage'>): Promise<boolean> {
+    if (up) this.#hadPidFile ??= await this.#hasPidFile();
+    if (up || outage !== 'stopped' || !this.#hadPidFile) return false;
+    return !(await this.#hasPidFile());
+  }
+
+  async #hasPidFile(): Promise<boolean> {
+    return !Number.isNaN(await this.#files.readChangeTime(COROSYNC_PID_FILE));
+  }
+}

@@ -1,0 +1,196 @@
+import { formatList, pluralize } from '../util/text.ts';
+import type { Node } from './node.ts';
+
+/** A period in which a node was not in the cluster, with all that is known about its start. */
+export interface Absence extends AbsenceEvidence {
+  readonly node: Node;
+  /** When the node left, in milliseconds since the epoch. */
+  readonly time: number;
+  /** When it rejoined. Undefined while it is away. */
+  readonly until?: number | undefined;
+  readonly kind: NodeDepartureKind;
+  /** The ID of the boot in which it left, if that is known. */
+  readonly bootId?: string | undefined;
+  /** The percentage of its last seconds in which tasks stalled, by what they waited for. */
+  readonly pressure?: Readonly<Record<string, number>> | undefined;
+}
+
+/**
+ * What the rings and boot IDs alone show about a departure.
+ *
+ * - `crashed`: it came back with a new boot ID, without a clean shutdown.
+ * - `isolated`: the cluster continued without it, and it came back in the same boot.
+ * - `leftUnexpectedly`: there was no clean shutdown, and the node is still offline or runs no
+ *   exporter.
+ * - `shutDown`: Corosync was stopped cleanly, with or without the rest of the node.
+ * - `left`: no quorate partition saw it leave, so it may or may not have failed.
+ */
+export type NodeDepartureKind =
+  | 'crashed'
+  | 'isolated'
+  | 'leftUnexpectedly'
+  | 'shutDown'
+  | 'left';
+
+/** Observations about an absence. Their keys and values appear in /api/v1/state. */
+export interface AbsenceEvidence {
+  /**
+   * What the node's own records show.
+   *
+   * - `isolated`: it ran on in a ring of its own.
+   * - `paused`: it left the old ring only when it came back.
+   * - `corosyncExited`: Corosync started anew in the same boot.
+   * - `missing`: its exporter did not run meanwhile.
+   */
+  readonly ownRecord?: 'isolated' | 'paused' | 'corosyncExited' | 'missing' | undefined;
+  /** The links that the isolated node saw fail. */
+  readonly failedLinks?: readonly number[] | undefined;
+  /** Its records end when its armed watchdog was due, because it had no quorum. */
+  readonly wasWatchdogDue?: boolean | undefined;
+  /** It held the reboot lock, which expired at this time. */
+  readonly approvedUntil?: number | undefined;
+  /** Pacemaker had been asked to shut down there. */
+  readonly wasShutdownRequested?: boolean | undefined;
+  /** No other node kept running. */
+  readonly wasClusterStopped?: boolean | undefined;
+  /** The mode in which the operator had put the node. */
+  readonly mode?: 'standby' | 'maintenance' | undefined;
+  /** What happened to corosync.conf shortly before. */
+  readonly configuration?: 'configChanged' | 'reloadRefused' | undefined;
+  /** The node that fenced it. */
+  readonly fencedBy?: string | undefined;
+  /** The fencing had finished before Corosync missed the node. */
+  readonly wasFencedAsMember?: boolean | undefined;
+  /** The resource whose stop had failed there before the fencing. */
+  readonly failedStop?: string | undefined;
+}
+
+/** Why a node was absent, as far as the evidence shows it. */
+export type AbsenceReason = keyof typeof PHRASES;
+
+/** The one explanation of an absence, which all outputs use. */
+export interface AbsenceExplanation {
+  readonly reason: AbsenceReason;
+  /** The operator wanted the node to leave, and it left cleanly. */
+  readonly isPlanned: boolean;
+  /** The words that follow the name of the node, such as "was fenced by node2". */
+  readonly phrase: string;
+  /** The same for several nodes. */
+  readonly pluralPhrase: string;
+  /** Further observations, as a clause without a final period. */
+  readonly detail: string | undefined;
+}
+
+/** The words that differ between the phrases for one node and for several. */
+interface PhraseWords extends AbsenceEvidence {
+  readonly was: string;
+  readonly its: string;
+}
+
+const PHRASES = {
+  approvedReboot: ({ was }) => `${was} shut down for a reboot`,
+  clusterStopped: ({ was }) => `${was} shut down`,
+  shutDown: ({ was }) => `${was} shut down`,
+  fencedAfterFailedStop: ({ was, fencedBy, failedStop }) =>
+    `${was} fenced by ${fencedBy} because ${failedStop} did not stop`,
+  fencedDuringShutdown: ({ was, its, fencedBy }) =>
+    `${was} fenced by ${fencedBy} during ${its} shutdown`,
+  isolatedAndFenced: ({ was, fencedBy }) =>
+    `${was} isolated, then fenced by ${fencedBy}`,
+  fenced: ({ was, fencedBy }) => `${was} fenced by ${fencedBy}`,
+  silentAndFenced: ({ was, fencedBy }) =>
+    `stopped responding and ${was} fenced by ${fencedBy}`,
+  watchdogReset: ({ was, its }) => `${was} probably reset by ${its} watchdog`,
+  isolatedAndReset: ({ was }) => `${was} isolated, then reset or lost power`,
+  crashed: () => 'crashed or lost power',
+  isolated: ({ was }) => `${was} isolated`,
+  paused: ({ was }) => `${was} paused`,
+  corosyncExited: () => 'left because Corosync exited',
+  leftUnexpectedly: () => 'left unexpectedly',
+  left: () => 'left',
+} satisfies Record<string, (words: PhraseWords) => string>;
+
+/** Explains why a node left the cluster. It says no more than the evidence shows. */
+export function explainAbsence(absence: Absence): AbsenceExplanation {
+  const reason = findReason(absence);
+  const details = [describeObservation(reason, absence), ...listCircumstances(absence)];
+  return {
+    reason,
+    isPlanned: ['approvedReboot', 'clusterStopped', 'shutDown'].includes(reason),
+    phrase: PHRASES[reason]({ ...absence, was: 'was', its: 'its' }),
+    pluralPhrase: PHRASES[reason]({ ...absence, was: 'were', its: 'their' }),
+    detail: details.filter(Boolean).join('; ') || undefined,
+  };
+}
+
+function findReason(absence: Absence): AbsenceReason {
+  const { kind, ownRecord } = absence;
+  if (absence.fencedBy !== undefined) {
+    // A node without quorum stops its resources, so a failed stop can be a consequence.
+    if (ownRecord === 'isolated') return 'isolatedAndFenced';
+    if (absence.failedStop !== undefined) return 'fencedAfterFailedStop';
+    if (kind === 'shutDown') return 'fencedDuringShutdown';
+    return absence.wasFencedAsMember ? 'fenced' : 'silentAndFenced';
+  }
+  if (kind === 'shutDown' || (kind === 'left' && absence.wasShutdownRequested)) {
+    if (absence.wasClusterStopped) return 'clusterStopped';
+    return absence.approvedUntil === undefined ? 'shutDown' : 'approvedReboot';
+  }
+  if (kind === 'crashed') {
+    if (absence.wasWatchdogDue) return 'watchdogReset';
+    return ownRecord === 'isolated' ? 'isolatedAndReset' : 'crashed';
+  }
+  if (kind !== 'isolated') return kind;
+  // Versions before 0.6.0 stored only their conclusion.
+  return ownRecord === 'missing' ? 'leftUnexpectedly' : (ownRecord ?? 'isolated');
+}
+
+function describeObservation(
+  reason: AbsenceReason,
+  { kind, approvedUntil = 0, failedLinks = [], pressure = {} }: Absence,
+): string | undefined {
+  const links =
+    failedLinks.length > 0
+      ? `${pluralize('link', failedLinks.length)} ${formatList(failedLinks.map(String))} failed`
+      : undefined;
+  switch (reason) {
+    case 'approvedReboot':
+      return `approved until ${new Date(approvedUntil).toISOString().slice(11, 16)} UTC`;
+    case 'clusterStopped':
+      return 'the whole cluster was stopped';
+    case 'watchdogReset':
+      return `after ${links ?? 'it lost quorum'}`;
+    case 'isolated':
+    case 'isolatedAndFenced':
+    case 'isolatedAndReset':
+      return `it could not reach the other nodes${links ? ` after ${links}` : ''}`;
+    case 'paused':
+      return 'it was not running, like a paused virtual machine';
+    case 'corosyncExited':
+      return 'Corosync was not shut down cleanly, and has been restarted';
+    case 'leftUnexpectedly':
+      return kind === 'isolated' ? undefined : 'Corosync was not shut down cleanly';
+    case 'crashed': {
+      const stalls = Object.entries(pressure).map(
+        ([resource, percent]) => `${percent} % of the time for ${resource}`,
+      );
+      const load = `. Possibly unrelated: tasks had waited ${formatList(stalls)}`;
+      return `no fencing or shutdown is recorded${stalls.length > 0 ? load : ''}`;
+    }
+    default:
+      return undefined;
+  }
+}
+
+const CONFIGURATION_CLAUSES = {
+  configChanged: 'corosync.conf had just been changed',
+  reloadRefused: 'a reload of corosync.conf had just been refused',
+};
+
+const listCircumstances = ({
+  mode,
+  configuration,
+}: Absence): (string | undefined)[] => [
+  mode && `it was in ${mode}`,
+  configuration && CONFIGURATION_CLAUSES[configuration],
+];
