@@ -18,6 +18,9 @@ def find_degraded_clones(search: CauseSearch, local_node: str) -> Iterator[Eleme
     transition = search.simulate_repairs(repairs) if local and repairs else []
     for resource in local:
         actions = [action for action in transition if action.subject == resource]
+        # The summary has one line per instance, and so omits the start of one that is promoted at once.
+        promotions = [each for each in actions if each.kind == 'Promote']
+        actions += [each._replace(kind='Start') for each in promotions if (each.node, resource) not in before.active]
         # The first promotion of a resource adds no redundancy.
         changes = [('Start', 'Stop'), ('Promote', 'Demote')] if before.serving_nodes[resource] else [('Start', 'Stop')]
         for gain, loss in changes:
