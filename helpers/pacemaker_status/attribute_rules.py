@@ -71,11 +71,21 @@ class AttributeRules:
 
     def is_mandatory(self, constraint: Element) -> bool:
         """Returns whether a node attribute can make a constraint forbid a node. Any negative score can be enough."""
-        return self.is_opt_in or constraint.tag == 'rsc_colocation' or any(
+        may_be_only_permission = self.is_opt_in and not self.is_allowed_everywhere(constraint.get('rsc', ''))
+        return may_be_only_permission or constraint.tag == 'rsc_colocation' or any(
             is_negative(rule.get('score', '')) or 'score-attribute' in rule.attrib
             or constraint.get('resource-discovery') == 'exclusive' and not self.transient.isdisjoint(list_attributes(rule))
             for rule in constraint.iterfind('rule')
         )
+
+    def is_allowed_everywhere(self, resource: str) -> bool:
+        """Returns whether constraints without a rule or a role permit every online node for a resource or its group."""
+        groups = self.root.iterfind(f'configuration/resources/group/primitive[@id="{resource}"]/..')
+        subjects = {resource, *(each.get('id') for each in groups)}
+        return self.placement.online_nodes <= {
+            each.get('node') for each in self.root.iterfind('configuration/constraints/rsc_location[@node]')
+            if each.get('rsc') in subjects and 'role' not in each.attrib and not is_negative(each.get('score', ''))
+        }
 
     def list_measuring_resources(self, attribute: str) -> Set[str]:
         """Returns the resources that write their node's connectivity to an attribute."""

@@ -6,7 +6,6 @@ every instance. helpers/README.md describes the resulting `proof` element.
 import re
 from contextlib import suppress
 from copy import deepcopy
-from functools import partial
 from time import time
 from typing import Callable, Dict, Iterator, List, Set, Tuple
 from xml.etree.ElementTree import Element, tostring
@@ -142,20 +141,29 @@ class RebootSimulation:
         A reboot may or may not clear a fault of the node. Its agents may write their attributes before the first
         transition, or only after the cluster has settled without them. Every combination has to be safe.
         """
-        def join(start: SimulatedCluster, values: Attributes) -> Tuple[SimulatedCluster, List[Operation]]:
-            future = deepcopy(start)
+        def join(future: SimulatedCluster, values: Attributes, executed: List[Operation]) -> None:
+            def react(operations: List[Operation]) -> None:
+                executed.extend(operations)
+                self.follow_promotions(future, operations)
+
             future.bring_online(self.node, values)
-            return future, future.settle(react=partial(self.follow_promotions, future))
+            future.settle(react=react)
 
         recovered = self.clear_faults(cluster, attributes)
         unwritten = {name: value for name, value in attributes.items() if not self.rules.affects_placement(name)}
         starts: List[Tuple[SimulatedCluster, List[Operation]]] = [(cluster, [])]
         if not attributes == recovered == unwritten:
-            starts.append(join(cluster, unwritten))
+            late = deepcopy(cluster)
+            early_operations: List[Operation] = []
+            # The agents end this state, so it need not be stable.
+            with suppress(NeverSettles):
+                join(late, unwritten, early_operations)
+            starts.append((late, early_operations))
         for start, earlier in starts:
             for values in [attributes] if recovered == attributes else [attributes, recovered]:
-                future, operations = join(start, values)
-                yield earlier + operations, future.read_placement()
+                future, operations = deepcopy(start), [*earlier]
+                join(future, values, operations)
+                yield operations, future.read_placement()
 
     def clear_faults(self, cluster: SimulatedCluster, attributes: Attributes) -> Attributes:
         """Returns the node's attributes without health warnings, and with the best promotion score for those it lacks."""

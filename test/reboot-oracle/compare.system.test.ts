@@ -85,6 +85,13 @@ const REFUSALS: Readonly<Record<string, readonly string[]>> = {
     'PacemakerRebootUnsafe/remainsDown,PacemakerRebootUnsafe/uncertain',
     'PacemakerRebootUnsafe/remainsDown,PacemakerRebootUnsafe/uncertain',
   ],
+  'failed-primary': ['', 'PacemakerResourceDown/unpromoted'],
+  'opt-in-preference': ['PacemakerFailoverNotReady,PacemakerFailoverNotReady', ''],
+  'restarts-until-promotion': [
+    '',
+    'PacemakerFailoverNotReady,PacemakerRebootUnsafe/hangs',
+    '',
+  ],
   'many-pinned': ['', ''],
   'not-interleaved': ['', ''],
   'pgsql-status-rule': [
