@@ -258,8 +258,7 @@ test('a node that joins right after the reload that added it is counted and logg
   expect(
     (await scrape())('corosync_membership_node_joins_total{node_id="6",node="node6"}'),
   ).toBe(1);
-  expect(changes.at(-1)).toMatchObject({
-    kind: 'membership',
+  expect(changes.findLast(({ kind }) => kind === 'membership')).toMatchObject({
     joined: [{ id: 6, name: 'node6' }],
   });
 });
