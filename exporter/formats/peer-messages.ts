@@ -53,6 +53,7 @@ interface WireReport extends WirePeerHistory {
   readonly links?: WireLinkQualityReport | undefined;
   readonly paced?: boolean | undefined;
   readonly steps?: number | undefined;
+  readonly ahead?: Readonly<Record<number, number>> | undefined;
 }
 
 interface WireFailoverBlocker {
@@ -171,6 +172,7 @@ function fromWireReport(message: unknown): NodeReportSharedWithPeers | undefined
     isStateDirWritable: message.canWrite,
     pendingChanges: message.unread,
     clockSteps: message.steps,
+    clockLeads: message.ahead,
     linkQuality: message.links && decodeLinkQualityReport(message.links),
     news: message.news?.filter(isClusterEvent),
     stays: message.stays?.filter(isWireMembershipRecord),
@@ -277,6 +279,7 @@ export const toWireReport = (report: NodeReportSharedWithPeers): WireReport => (
   links: report.linkQuality && encodeLinkQualityReport(report.linkQuality),
   paced: report.isPaced,
   steps: report.clockSteps,
+  ahead: report.clockLeads,
   clock: report.clock,
 });
 
@@ -331,6 +334,8 @@ const REPORT_VALIDATORS: Readonly<Record<keyof WireReport, Validator>> = {
   links: isWireLinkQualityReport,
   paced: isBoolean,
   steps: Number.isInteger,
+  ahead: (value) =>
+    value instanceof Object && Object.values(value).every(Number.isFinite),
   news: Array.isArray,
   stays: Array.isArray,
   clock: Number.isFinite,

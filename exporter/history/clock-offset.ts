@@ -9,6 +9,9 @@ export const CLOCK_SKEW_TOLERANCE_MS = 30_000;
 /** A smaller clock offset cannot be distinguished from the delay of an exporter's poll loop. */
 export const MIN_CORRECTED_CLOCK_OFFSET_MS = 3_000;
 
+/** No exporter notices a ring or a message later than this: its watchdog would have ended it. */
+export const MAX_NOTICE_DELAY_MS = 600_000;
+
 /** How many milliseconds each node's clock is ahead of the local one, by boot ID. */
 export type ClockOffsetMsByBootId = ReadonlyMap<string, number>;
 

@@ -14,10 +14,7 @@ import { CLOCK_SKEW_TOLERANCE_MS } from './clock-offset.ts';
 import { PeerClockOffsetEstimator } from './peer-clocks.ts';
 import type { HistoryStore } from './store.ts';
 
-/**
- * How far the send time of a peer's message must lag behind the local clock for the peer's
- * clock to be considered slow.
- */
+/** How far a peer's clock must be behind the local one to be considered slow. */
 const SLOW_CLOCK_LAG_MS = 2 * CLOCK_SKEW_TOLERANCE_MS;
 
 /**
@@ -31,8 +28,6 @@ export class ObservedEventRecorder {
   readonly #onEvent: (event: ClusterEvent) => void;
   /** When a resource manager last reported events. */
   #lastServiceReportAt = 0;
-  /** IDs of the nodes whose clocks are behind the local one. */
-  readonly #nodesWithSlowClock = new Set<number>();
   /**
    * The event arrays that have been imported already. A source without changes passes the
    * same array again, which is then skipped.
@@ -69,10 +64,13 @@ export class ObservedEventRecorder {
     const earliest = this.#lastServiceReportAt - CLOCK_SKEW_TOLERANCE_MS;
     const now = Date.now();
     this.#lastServiceReportAt = now;
+    const hasSlowClock = [...this.peerClocks.offsetsByBootId.values()].some(
+      (offsetMs) => offsetMs < -SLOW_CLOCK_LAG_MS,
+    );
     this.#import(events, (event) => {
       const isPlausible =
         event.time < now + CLOCK_SKEW_TOLERANCE_MS &&
-        (event.time > earliest || this.#nodesWithSlowClock.size === 0);
+        (event.time > earliest || !hasSlowClock);
       const offsetMs =
         'resource' in event
           ? this.peerClocks.getOffsetMs(clockNodeName ?? event.node)
@@ -105,8 +103,6 @@ export class ObservedEventRecorder {
       );
     }
     const lagMs = sentAt === undefined ? 0 : -this.peerClocks.getOffsetMs(name);
-    if (lagMs > SLOW_CLOCK_LAG_MS) this.#nodesWithSlowClock.add(id);
-    else this.#nodesWithSlowClock.delete(id);
     this.#import(message.events, (event) => {
       const isAccepted = isNodeFailure(event)
         ? isLegacyPeerReportingOwnFailure(event, id, message)
@@ -122,7 +118,8 @@ export class ObservedEventRecorder {
       // The peer's present clock error says nothing about an earlier boot.
       const isFromEarlierBoot =
         message.bootId && event.clock && event.clock !== message.bootId;
-      return isFromEarlierBoot
+      // Without a measured offset, the event keeps its clock, which the rings may yet convert.
+      return isFromEarlierBoot || (lagMs === 0 && event.clock)
         ? identified
         : { ...identified, time: event.time + lagMs, clock: bootId };
     });

@@ -361,7 +361,19 @@ export class EventHistory {
     // A current exporter sends its history later than its report.
     if (!history.isPaced) this.#waitForPeersUntil = 0;
     this.#membershipLog.merge(message.records ?? []);
-    this.#eventLog.merge(this.resolveNode(nodeId), message, now);
+    const peer = this.resolveNode(nodeId);
+    this.#eventLog.merge(peer, message, now);
+    // Only a report has the peer's measurement of the clocks.
+    if (history.isPaced)
+      this.#eventLog.peerClocks.setLocalLead(
+        peer.name,
+        history.clockLeads?.[this.#localNodeId ?? 0],
+      );
+  }
+
+  /** How many seconds the peers' clocks are ahead, by node ID. Undefined if none is. */
+  get clockLeads(): Readonly<Record<number, number>> | undefined {
+    return this.#eventLog.peerClocks.leadSecondsByNodeId;
   }
 
   /**

@@ -4,6 +4,7 @@ import { getMonotonicOrigin, MIN_STEP_MS } from './clock.ts';
 import {
   CLOCK_SKEW_TOLERANCE_MS,
   type ClockOffsetMsByBootId,
+  MAX_NOTICE_DELAY_MS,
   MIN_CORRECTED_CLOCK_OFFSET_MS,
 } from './clock-offset.ts';
 
@@ -25,26 +26,56 @@ interface Sample {
 }
 
 interface PeerClock {
+  readonly nodeId: number;
   readonly bootId: string | undefined;
   readonly samples: readonly Sample[];
-  readonly offsetMs: number;
+  /** The peer's clock is at least this far ahead. A late message lowers this bound. */
+  readonly minOffsetMs: number;
+  /** The peer's clock is at most this far ahead, according to its own measurement. */
+  readonly maxOffsetMs: number;
 }
 
-/** Estimates how far the peers' clocks are ahead, from the send times of their messages. */
+/** Returns the offset closest to zero that both bounds allow, or 0 if it is negligible. */
+function getProvenOffsetMs({ minOffsetMs, maxOffsetMs }: PeerClock): number {
+  const offsetMs = Math.max(minOffsetMs, Math.min(0, maxOffsetMs));
+  return Math.abs(offsetMs) >= MIN_CORRECTED_CLOCK_OFFSET_MS ? offsetMs : 0;
+}
+
+/**
+ * Measures the peers' clocks by a round trip. A message cannot arrive before it was sent, so
+ * its send time can prove that the sender's clock is ahead. A clock that seems behind may only
+ * be a late message, unless that peer reports that the local clock is ahead of its own.
+ */
 export class PeerClockOffsetEstimator {
   readonly #clocksByNodeName = new Map<string, PeerClock>();
+
+  /** How many seconds the peers' clocks are ahead, by node ID. Undefined if none is. */
+  get leadSecondsByNodeId(): Readonly<Record<number, number>> | undefined {
+    const leads = [...this.#clocksByNodeName.values()]
+      .filter((clock) => getProvenOffsetMs(clock) > 0)
+      .map(({ nodeId, minOffsetMs }) => [nodeId, Math.round(minOffsetMs / 1000)]);
+    return leads.length > 0 ? Object.fromEntries(leads) : undefined;
+  }
 
   /** The offsets, by the boot ID of each peer's last message. A negligible one is 0. */
   get offsetsByBootId(): ClockOffsetMsByBootId {
     const offsets = new Map<string, number>();
-    for (const { bootId, offsetMs } of this.#clocksByNodeName.values())
-      if (bootId) offsets.set(bootId, offsetMs);
+    for (const clock of this.#clocksByNodeName.values())
+      if (clock.bootId) offsets.set(clock.bootId, getProvenOffsetMs(clock));
     return offsets;
   }
 
   /** Returns how many milliseconds a node's clock is ahead, or 0 if that is negligible or unknown. */
   getOffsetMs(nodeName: string): number {
-    return this.#clocksByNodeName.get(nodeName)?.offsetMs ?? 0;
+    const clock = this.#clocksByNodeName.get(nodeName);
+    return clock ? getProvenOffsetMs(clock) : 0;
+  }
+
+  /** Notes how many seconds a peer reports the local clock to be ahead of its own, if at all. */
+  setLocalLead(nodeName: string, seconds = -Infinity): void {
+    const clock = this.#clocksByNodeName.get(nodeName);
+    if (clock)
+      this.#clocksByNodeName.set(nodeName, { ...clock, maxOffsetMs: -1000 * seconds });
   }
 
   /**
@@ -53,15 +84,15 @@ export class PeerClockOffsetEstimator {
    * the greatest recent offset is the best estimate.
    */
   addSample(
-    { name }: Node,
+    { id, name }: Node,
     { bootId, clockSteps: peerSteps }: Pick<ParsedPeerHistory, 'bootId' | 'clockSteps'>,
     offsetMs: number,
     receivedAt: number,
   ): void {
-    const previous = this.#clocksByNodeName.get(name);
-    const earlier = (previous?.bootId === bootId ? previous?.samples : undefined) ?? [];
+    const known = this.#clocksByNodeName.get(name);
+    const previous = known?.bootId === bootId ? known : undefined;
     const localOrigin = getMonotonicOrigin();
-    const samples = earlier
+    const samples = (previous?.samples ?? [])
       .filter(
         (sample) =>
           sample.receivedAt !== receivedAt &&
@@ -69,19 +100,25 @@ export class PeerClockOffsetEstimator {
           sample.peerSteps === peerSteps &&
           Math.abs(sample.localOrigin - localOrigin) < MIN_STEP_MS &&
           // A larger difference means that an older exporter's clock was stepped.
-          Math.abs(sample.offsetMs - offsetMs) < CLOCK_SKEW_TOLERANCE_MS,
+          (peerSteps !== undefined ||
+            Math.abs(sample.offsetMs - offsetMs) < CLOCK_SKEW_TOLERANCE_MS),
       )
       .concat({ offsetMs, receivedAt, peerSteps, localOrigin })
       .slice(-MAX_SAMPLES);
     const bestMs = Math.max(...samples.map((sample) => sample.offsetMs));
     // Keeping an estimate that has hardly changed saves deriving the events again.
-    const lastMs = previous?.offsetMs ?? 0;
+    const lastMs = previous?.minOffsetMs ?? 0;
     const stableMs = Math.abs(bestMs - lastMs) < 1_000 ? lastMs : Math.round(bestMs);
-    const isSignificant = Math.abs(stableMs) >= MIN_CORRECTED_CLOCK_OFFSET_MS;
     this.#clocksByNodeName.set(name, {
+      nodeId: id,
       bootId,
       samples,
-      offsetMs: isSignificant ? stableMs : 0,
+      minOffsetMs: stableMs,
+      // An older exporter reports no measurement of its own.
+      maxOffsetMs:
+        peerSteps === undefined && stableMs < -MAX_NOTICE_DELAY_MS
+          ? stableMs
+          : (previous?.maxOffsetMs ?? Infinity),
     });
   }
 }

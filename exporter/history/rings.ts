@@ -2,6 +2,7 @@ import { bootId } from './clock.ts';
 import {
   CLOCK_SKEW_TOLERANCE_MS,
   type ClockOffsetMsByBootId,
+  MAX_NOTICE_DELAY_MS,
   MIN_CORRECTED_CLOCK_OFFSET_MS,
 } from './clock-offset.ts';
 import { getRingId, type MembershipRecord } from './membership-record.ts';
@@ -65,6 +66,7 @@ export function reconstructRingsFromRecords(
 ): RingsWithClockOffsets {
   const recordsByRing = groupByRing(allRecords);
   const clockOffsets = new Map<string, number>();
+  const differencesByBootId = listDifferencesFromLocalClock(recordsByRing.values());
   // A peer without events sends no time. If the local clock is wrong, the other peers show it.
   const sortedOffsets = [...messageOffsets.values()].sort((a, b) => a - b);
   const typicalOffsetMs = sortedOffsets[Math.floor(sortedOffsets.length / 2)] ?? 0;
@@ -73,7 +75,16 @@ export function reconstructRingsFromRecords(
       if (record.startMissed) continue;
       const offsetMs = record.startedAt - localTime;
       const messageOffsetMs = messageOffsets.get(record.bootId) ?? typicalOffsetMs;
-      clockOffsets.set(record.bootId, confirmClockOffset(offsetMs, messageOffsetMs));
+      const agreeing = (differencesByBootId.get(record.bootId) ?? []).filter(
+        (each) => Math.abs(each - offsetMs) < MIN_CORRECTED_CLOCK_OFFSET_MS,
+      );
+      const isProven =
+        Math.abs(offsetMs) > MAX_NOTICE_DELAY_MS ||
+        (Math.abs(offsetMs) > CLOCK_SKEW_TOLERANCE_MS && agreeing.length > 1);
+      clockOffsets.set(
+        record.bootId,
+        isProven ? offsetMs : confirmClockOffset(offsetMs, messageOffsetMs),
+      );
     }
   };
   // Clocks that shared a ring with this boot can be compared with it directly.
@@ -117,12 +128,36 @@ const isLocalWitness = (record: MembershipRecord): boolean =>
   record.bootId === bootId && !record.startMissed;
 
 /**
- * Returns the part of the difference between two nodes' timestamps for one ring that is due to
- * their clocks. A few seconds can also mean that one exporter was slow to notice the ring, so
- * they count only as far as the offset of the peer's messages confirms them.
+ * Lists, by boot ID, how much later than this exporter each node dated the rings that both saw
+ * form. Rings in quick succession count once, because one delay affects them all.
+ */
+function listDifferencesFromLocalClock(
+  rings: Iterable<RingRecords>,
+): ReadonlyMap<string, readonly number[]> {
+  const differences = new Map<string, number[]>();
+  let previousTime = -Infinity;
+  for (const records of rings) {
+    const time = records.find(isLocalWitness)?.startedAt;
+    if (
+      time === undefined ||
+      Math.abs(time - previousTime) < 2 * MIN_CORRECTED_CLOCK_OFFSET_MS
+    )
+      continue;
+    previousTime = time;
+    for (const record of records.filter(({ startMissed }) => !startMissed)) {
+      const list = differences.get(record.bootId) ?? [];
+      list.push(record.startedAt - time);
+      differences.set(record.bootId, list);
+    }
+  }
+  return differences;
+}
+
+/**
+ * Returns the part of the difference between two nodes' timestamps for one ring that the round
+ * trip of their messages confirms. The rest can mean that one exporter noticed the ring late.
  */
 function confirmClockOffset(ringOffsetMs: number, messageOffsetMs: number): number {
-  if (Math.abs(ringOffsetMs) > CLOCK_SKEW_TOLERANCE_MS) return ringOffsetMs;
   const sign = Math.sign(ringOffsetMs);
   const confirmedMs = Math.min(sign * ringOffsetMs, sign * messageOffsetMs);
   return confirmedMs >= MIN_CORRECTED_CLOCK_OFFSET_MS ? sign * confirmedMs : 0;

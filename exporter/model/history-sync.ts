@@ -37,6 +37,11 @@ export interface ReceivedPeerHistory extends WirePeerHistory {
   readonly isPaced?: boolean | undefined;
   /** How often the sender's wall clock has been stepped. Exporters send it since version 0.8.0. */
   readonly clockSteps?: number | undefined;
+  /**
+   * How many seconds the clocks of other nodes are at least ahead of the sender's, by node ID.
+   * Undefined if none is.
+   */
+  readonly clockLeads?: Readonly<Record<number, number>> | undefined;
 }
 
 /** One node's record of one Corosync ring, as exporters send it to each other. */

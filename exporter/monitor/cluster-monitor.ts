@@ -386,6 +386,7 @@ export class ClusterMonitor {
       configHash: corosync.configuration?.hash,
       isStateDirWritable: corosync.isStateDirWritable,
       pendingChanges: corosync.pendingChanges,
+      clockLeads: this.#history.clockLeads,
     });
   }
 

@@ -175,7 +175,7 @@ export class PeerExporterMessaging {
 
   /**
    * Returns the history that the peers have sent since the last call. The current reports
-   * follow without history, because their send times show the peers' clocks.
+   * come first, without history, because their send times show the peers' clocks.
    */
   takeHistoryMessages(): readonly HistoryMessage[] {
     const messages = this.#receiver.takeHistoryMessages();
@@ -184,7 +184,7 @@ export class PeerExporterMessaging {
       nodeId,
       history: extend(report, { news: undefined, stays: report.stays && [] }),
     }));
-    return [...messages, ...clocks];
+    return [...clocks, ...messages];
   }
 
   /** Stores the local node's report, and sends the peers what they lack of it and the history. */

@@ -107,7 +107,7 @@ test('a report that version 0.7.0 has compressed completes its shortened one', a
   expect((await read()).peerReports[2]?.blockedResources).toBeUndefined();
 });
 
-test('a late message does not make the clock of its sender look slow, but a step does', async () => {
+test('a late message does not make the clock of its sender look slow, until the sender confirms it', async () => {
   const send = async (lagMs: number, steps: number) => {
     const clock = Date.now() - lagMs;
     const news = [
@@ -120,7 +120,10 @@ test('a late message does not make the clock of its sender look slow, but a step
   expect(await send(0, 0)).toBe(0);
   await pass(300);
   expect(await send(10_000, 0)).toBe(0);
-  expect(await send(11_000, 1)).toBeCloseTo(11_000, -3);
+  expect(await send(11_000, 1)).toBe(0);
+  const report = { quorate: true, paced: true, boot: 'b', steps: 1, ahead: { 1: 11 } };
+  corosync.deliver(2, JSON.stringify({ ...report, clock: Date.now() - 11_000 }));
+  expect(await send(11_100, 1)).toBeCloseTo(11_000, -3);
 });
 
 test('a node failure waits for the history of the peers, which may show a clean shutdown', async () => {

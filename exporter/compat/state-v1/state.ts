@@ -44,7 +44,13 @@ const listEventsV1 = (events: readonly ClusterEvent[]): readonly object[] =>
     .filter(({ kind }) => !KINDS_AFTER_V1.has(kind))
     .map((event) =>
       'resource' in event
-        ? { ...event, task: undefined, durationMs: undefined, call: undefined }
+        ? {
+            ...event,
+            task: undefined,
+            durationMs: undefined,
+            call: undefined,
+            service: undefined,
+          }
         : event,
     );
 
@@ -57,7 +63,8 @@ export function serializePeerReportsV1(
 ): object {
   return Object.fromEntries(
     Object.entries(reports).map(([nodeId, report]) => {
-      const { stays, dryRun, links, paced, steps, ...view } = toWireReport(report);
+      const { stays, dryRun, links, paced, steps, ahead, ...view } =
+        toWireReport(report);
       const news = view.news && listEventsV1(view.news);
       const hasOnlyNewKinds = news?.length === 0 && view.news?.length !== 0;
       return [nodeId, { ...view, news: hasOnlyNewKinds ? undefined : news }];
