@@ -7,10 +7,13 @@ import {
 } from '../model/event.ts';
 import type { HaService, HaServiceResource } from '../model/service.ts';
 import { groupByKeys } from '../util/group-by.ts';
+import { getBeginning } from './operation-times.ts';
+
+type ServiceWithParts = Pick<HaService, 'names' | 'parts'>;
 
 /** The cluster data from which service downtime is calculated. */
 export interface ServiceDowntimeInputs {
-  readonly services: readonly HaService[];
+  readonly services: readonly ServiceWithParts[];
   /** The whole event history, newest first. */
   readonly events: readonly ClusterEvent[];
   /** The current time, in milliseconds since the epoch. */
@@ -70,8 +73,10 @@ export class ServiceDowntimeCalculator {
   readonly #evictedUntilByResource = new Map<string, number>();
 
   constructor(inputs: ServiceDowntimeInputs) {
-    const { services, events } = inputs;
-    this.#inputs = inputs;
+    const { events } = inputs;
+    const services =
+      inputs.services.length > 0 ? inputs.services : listRecordedServices(events);
+    this.#inputs = { ...inputs, services };
     // Without a recovery event, a resource has other instances that keep serving.
     this.#serviceIndexesByResource = groupByKeys([...services.keys()], (index) =>
       (services[index]?.parts ?? [])
@@ -103,7 +108,7 @@ export class ServiceDowntimeCalculator {
       const {
         names: [serviceName = ''],
         parts,
-      } = this.#inputs.services[index] as HaService;
+      } = this.#inputs.services[index] as ServiceWithParts;
       const intervals = parts.flatMap((part) =>
         this.#findIntervals(part, eventsByResource.get(part.id) ?? []),
       );
@@ -129,7 +134,7 @@ export class ServiceDowntimeCalculator {
     if (part.recoveryEvent === undefined) return [];
     const { now, tokenTimeoutSeconds } = this.#inputs;
     const recoveries = (this.#eventsByResource.get(part.id) ?? []).filter(
-      ({ kind }) => kind === part.recoveryEvent,
+      ({ kind }) => kind === part.recoveryEvent || kind === 'available',
     );
     const evictedUntil = Math.max(
       ...[part.id, ''].map((key) => this.#evictedUntilByResource.get(key) ?? -Infinity),
@@ -143,7 +148,12 @@ export class ServiceDowntimeCalculator {
         (event) => isLostWithNode(event) || interruptsResource(event, part, recoveries),
       )
       .map((event): Interval => {
-        const start = event.time - (isLostWithNode(event) ? detectionMs : 0);
+        // A stop interrupts the service as soon as it begins, even if it then fails.
+        const isFailedStop =
+          event.kind === 'failed' && (event.task === 'stop' || event.task === 'demote');
+        const start = isFailedStop
+          ? getBeginning(event)
+          : event.time - (isLostWithNode(event) ? detectionMs : 0);
         // A node can be offline for longer than the incident lasts, so a later recovery
         // counts, unless an earlier one may have been evicted. After a loss of quorum it does
         // not: the same node restarts the resource when quorum returns, if it had stopped the
@@ -169,6 +179,28 @@ export class ServiceDowntimeCalculator {
         };
       });
   }
+}
+
+/**
+ * Returns the services that the history names, for when the resource manager does not respond.
+ * Whether they are down now is unknown.
+ */
+function listRecordedServices(events: readonly ClusterEvent[]): ServiceWithParts[] {
+  const recoveries = events.flatMap((event) =>
+    (event.kind === 'started' || event.kind === 'promoted') && event.service
+      ? { name: event.service, id: event.resource, recoveryEvent: event.kind }
+      : [],
+  );
+  return Array.from(
+    groupByKeys(recoveries, ({ name }) => [name]),
+    ([name, own]) => ({
+      names: [name],
+      parts: Array.from(
+        new Map(own.map(({ id, recoveryEvent }) => [id, recoveryEvent])),
+        ([id, recoveryEvent]) => ({ id, recoveryEvent, isUnavailable: false }),
+      ),
+    }),
+  );
 }
 
 function listAffectedResourceIds(event: ClusterEvent): readonly string[] {
@@ -242,10 +274,11 @@ function interruptsResource(
   // Before a clean shutdown, resources move to another node if they can.
   if (!('resource' in event))
     return event.kind !== 'membership' || servedOn(event.left[0]?.name);
-  // Stopping an unpromoted instance does not interrupt a promotable resource.
-  return event.kind === 'stopped'
-    ? recoveryEvent === 'started' || servedOn(event.node)
-    : event.kind === 'failed' || event.kind === 'demoted';
+  // An unpromoted instance that stops or fails does not interrupt a promotable resource.
+  const wasServing = recoveryEvent === 'started' || servedOn(event.node);
+  if (event.kind === 'stopped') return wasServing;
+  if (event.kind === 'failed') return wasServing || previous === undefined;
+  return event.kind === 'demoted' || event.kind === 'unavailable';
 }
 
 /** The total time that the intervals cover, counting overlaps once. */

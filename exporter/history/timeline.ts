@@ -8,6 +8,7 @@ import type { Node } from '../model/node.ts';
 import { mergeAlertPeriodsOfAllExporters } from './alert-periods.ts';
 import { CLOCK_SKEW_TOLERANCE_MS, convertEventToLocalClock } from './clock-offset.ts';
 import type { DerivedMembershipEvents } from './derive-events.ts';
+import { correctOperationTimes } from './operation-times.ts';
 import { dropRepeatedOperatorActions } from './operator-actions.ts';
 
 type ResourceEvent = Extract<ClusterEvent, { readonly resource: string }>;
@@ -22,7 +23,7 @@ export function buildTimeline(
   localNode: Node | undefined,
 ): readonly ClusterEvent[] {
   const derived = [...joins, ...quorumChanges];
-  const stored = storedEvents
+  const stored = correctOperationTimes(storedEvents)
     .map((event) =>
       convertEventToLocalClock(withObserver(event, localNode), clockOffsets),
     )
@@ -32,7 +33,9 @@ export function buildTimeline(
         !derived.some((other) => duplicatesDerivedEvent(event, other)),
     );
   const unique = mergeAlertPeriodsOfAllExporters(
-    dropRepeatedOperatorActions(dropRepeatedResourceEvents(stored)),
+    dropRepeatedOperatorActions(
+      dropRepeatedResourceEvents(stored, [...departures, ...quorumChanges]),
+    ),
   ).map((event) => dateFailoverAfterDeparture(event, departures));
   return sortNewestFirst([
     ...mergeStoredAndDerivedDepartures(unique, departures),
@@ -105,6 +108,7 @@ function duplicatesDerivedEvent(stored: ClusterEvent, derived: ClusterEvent): bo
  */
 function dropRepeatedResourceEvents(
   events: readonly ClusterEvent[],
+  nodeOutages: readonly ClusterEvent[],
 ): readonly ClusterEvent[] {
   const previousByResource = new Map<string, ResourceEvent>();
   return sortNewestFirst(events)
@@ -112,9 +116,33 @@ function dropRepeatedResourceEvents(
     .filter((event) => {
       if (!('resource' in event)) return true;
       const previous = previousByResource.get(event.resource);
+      if (isAlreadyKnown(event, previous, nodeOutages)) return false;
       previousByResource.set(event.resource, event);
       return !previous || !isSameOperation(previous, event);
     });
+}
+
+/** Whether an operation, or the loss of a node or of quorum, has dated an observed change. */
+function isAlreadyKnown(
+  event: ResourceEvent,
+  previous: ResourceEvent | undefined,
+  nodeOutages: readonly ClusterEvent[],
+): boolean {
+  const wasStarted = previous?.kind === 'started' || previous?.kind === 'promoted';
+  if (event.kind === 'available') return wasStarted && areSimultaneous(event, previous);
+  if (event.kind !== 'unavailable') return false;
+  if (
+    previous &&
+    ['stopped', 'demoted', 'failed', 'unavailable'].includes(previous.kind)
+  )
+    return true;
+  return nodeOutages.some(
+    (outage) =>
+      outage.time <= event.time &&
+      outage.time > (previous?.time ?? -Infinity) &&
+      'resources' in outage &&
+      outage.resources?.includes(event.resource),
+  );
 }
 
 function isSameOperation(a: ResourceEvent, b: ResourceEvent): boolean {

@@ -211,7 +211,7 @@ export function getEventImportance(event: ClusterEvent): number {
     case 'stopped':
       return 1.5;
     case 'operator':
-      return event.action === 'reloadRefused' ? 2 : 1.5;
+      return event.action === 'reloadRefused' ? 2 : 1.75;
     case 'pause':
       return 2;
     case 'failed':
@@ -296,7 +296,7 @@ function formatTitle(event: ClusterEvent): string {
     case 'stopped':
       return `${event.resource} ${event.kind} on ${event.node}`;
     case 'unavailable':
-      return `${event.resource} went down on ${event.node}`;
+      return `${event.resource} was found to be down`;
     case 'available':
       return `${event.resource} is running again on ${event.node}`;
     case 'operator':
@@ -494,6 +494,7 @@ const RESOURCE_FIELDS: FieldValidators = {
   resource: isString,
   node: isString,
   call: optional(Number.isFinite),
+  service: optional(isString),
 };
 const FENCING_FIELDS: FieldValidators = { by: isString, node: isString };
 

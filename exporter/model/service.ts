@@ -111,6 +111,8 @@ export type ResourceManagerEvent = { readonly time: number; readonly node: strin
   | {
       readonly kind: 'started' | 'promoted' | 'demoted' | 'stopped';
       readonly resource: string;
+      /** The service that needed this start or promotion to serve its clients. */
+      readonly service?: string | undefined;
       /** Pacemaker's number for the operation, which increases on each node. */
       readonly call?: number | undefined;
     }
@@ -148,7 +150,10 @@ export type ResourceManagerEvent = { readonly time: number; readonly node: strin
 /** A change of which the resource manager keeps no record. It is dated by the local clock. */
 export type ObservedChange =
   | OperatorEvent
-  /** A resource has stopped or begun to serve clients, and no operation says when. */
+  /**
+   * A resource is down although it should run, or serves clients again without a start. `node`
+   * is empty if the resource is on none.
+   */
   | {
       readonly kind: 'unavailable' | 'available';
       readonly time: number;

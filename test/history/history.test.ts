@@ -163,3 +163,23 @@ test('a failed stop just after a failed monitor is a separate event', () => {
   ]);
   expect(history.timeline).toHaveLength(2);
 });
+
+test('a failure is dated at its end, and operations within a second follow their call numbers', () => {
+  const history = new EventHistory();
+  const operation = { resource: 'web', node: 'node1' };
+  history.recordServiceEvents([
+    { ...operation, kind: 'stopped', time: 21_000, call: 8 },
+    {
+      ...operation,
+      kind: 'failed',
+      time: 1_000,
+      durationMs: 20_400,
+      call: 7,
+      reason: '',
+    },
+  ]);
+  expect(history.timeline).toMatchObject([
+    { kind: 'stopped', time: 21_401 },
+    { kind: 'failed', time: 21_400 },
+  ]);
+});

@@ -22,8 +22,9 @@ import {
   parseSimulatedObstacles,
 } from './parse/simulation.ts';
 import { addEventsMissingFromCrmMon } from './retained-events.ts';
+import { listEventsWithServiceNames } from './services.ts';
 import type { CorosyncStateWithPacemaker, PacemakerState } from './state.ts';
-import { listStatusChanges } from './status-changes.ts';
+import { StatusChangeDetector } from './status-changes.ts';
 
 /**
  * The age at which a status is stale. The helper checks Pacemaker's daemons every ten
@@ -56,8 +57,7 @@ export class PacemakerStatusReader
   readonly #predictFailover = memoizeLast(predictFailover);
   readonly #summarizeForHistory = memoizeLast(summarizeForHistory);
   #previousState: PacemakerState | undefined;
-  /** The state in the last report. After a gap, it is unknown when a change happened. */
-  #reportedState: PacemakerState | undefined;
+  readonly #changes = new StatusChangeDetector();
 
   /**
    * Creates a reader that gets the files of pacemaker-status through `readFile`.
@@ -80,9 +80,10 @@ export class PacemakerStatusReader
   async report(
     corosync: CorosyncState,
   ): Promise<ComponentStatusReadResult<CorosyncStateWithPacemaker>> {
-    const previous = this.#reportedState;
-    this.#reportedState = undefined;
-    if (!corosync.up) return { state: { pacemaker: UNKNOWN_COMPONENT } };
+    if (!corosync.up) {
+      this.#changes.update(undefined, corosync.time);
+      return { state: { pacemaker: UNKNOWN_COMPONENT } };
+    }
     const status = this.#readFile('status');
     const configuration = status && this.#readFile('configuration');
     const isTooLarge = status?.isTooLarge || configuration?.isTooLarge;
@@ -95,14 +96,8 @@ export class PacemakerStatusReader
       ? createReading(this.#readState(status, configuration?.text, corosync))
       : classifyDaemonWithoutStatus(PACEMAKER_DAEMON_IDENTIFIERS, corosync);
     const state = reading.status;
-    this.#reportedState = state;
-    const history = state && {
-      ...this.#summarizeForHistory(state),
-      changes:
-        previous && previous !== state
-          ? listStatusChanges(previous, state, Date.now())
-          : undefined,
-    };
+    const changes = this.#changes.update(state, Date.now());
+    const history = state && { ...this.#summarizeForHistory(state), changes };
     // During a membership change, Pacemaker reports stale data. Without the CPG groups, it
     // is unknown whether the controller that produced the status still runs.
     if (corosync.syncing || (status?.controllerPid && !corosync.groups))
@@ -226,7 +221,7 @@ function predictFailover(
 const summarizeForHistory = (
   state: PacemakerState,
 ): Pick<ComponentStatusReadResult<never>, 'events' | 'servicesByNode'> => ({
-  events: state.events,
+  events: listEventsWithServiceNames(state),
   servicesByNode: state.nodes
     .filter(({ online }) => online)
     .map(({ id, name }) => ({

@@ -15,6 +15,10 @@ export interface ResourcesOfService {
   readonly promoted: readonly string[];
 }
 
+/** Returns the name of the service that a resource belongs to. */
+export const getServiceName = ({ bundle, group, id }: PacemakerResource): string =>
+  bundle ?? group ?? id;
+
 /**
  * Groups Pacemaker's resources into services: one for each bundle, each group, and each
  * resource outside of those. Fence devices are left out.
@@ -24,7 +28,7 @@ export function groupResourcesIntoServices(
 ): ResourcesOfService[] {
   const groups = groupByKeys(
     state.resources.filter((resource) => !isFenceDevice(resource)),
-    ({ bundle, group, id }) => [bundle ?? group ?? id],
+    (resource) => [getServiceName(resource)],
   );
   return Array.from(groups, ([name, resources]) => {
     const active = resources.flatMap((resource) => resource.active);

@@ -2,13 +2,18 @@ import type {
   HaService,
   HaServiceResource,
   HaServiceStatus,
+  ResourceManagerEvent,
   ResourceManagerNode,
   ResourceManagerState,
 } from '../../model/service.ts';
 import { findResourceById } from './lookup.ts';
 import { getCompleteRebootSimulation } from './reboot-simulation.ts';
-import { isWantedButNotServing } from './resource-status.ts';
-import type { ResourcesOfService } from './service-groups.ts';
+import {
+  isFenceDevice,
+  isWantedButNotServing,
+  listInstancesServingClients,
+} from './resource-status.ts';
+import { getServiceName, type ResourcesOfService } from './service-groups.ts';
 import type { PacemakerServiceStatus, ServiceStatusKind } from './service-status.ts';
 import type { PacemakerNode, PacemakerResource, PacemakerState } from './state.ts';
 
@@ -128,10 +133,35 @@ function listDrbdResources(
   return [...reachable].flatMap(({ drbdResource }) => drbdResource ?? []);
 }
 
+const getRecoveryEvent = ({
+  clone,
+  promotable,
+}: PacemakerResource): HaServiceResource['recoveryEvent'] =>
+  promotable ? 'promoted' : clone ? undefined : 'started';
+
+/** Returns Pacemaker's events, with the service's name on those that end its downtime. */
+export const listEventsWithServiceNames = (
+  state: PacemakerState,
+): ResourceManagerEvent[] =>
+  state.events.map((event) => {
+    if (event.kind !== 'started' && event.kind !== 'promoted') return event;
+    const resource = findResourceById(state, event.resource);
+    return resource &&
+      !isFenceDevice(resource) &&
+      getRecoveryEvent(resource) === event.kind
+      ? { ...event, service: getServiceName(resource) }
+      : event;
+  });
+
 function describePart(resource: PacemakerResource): HaServiceResource {
-  const { id, clone, promotable } = resource;
-  const recoveryEvent = promotable ? 'promoted' : clone ? undefined : 'started';
-  return { id, isUnavailable: isWantedButNotServing(resource), recoveryEvent };
+  // crm_mon lists a failed instance as active until Pacemaker stops it, which may be never.
+  const serving = listInstancesServingClients(resource);
+  const hasFailed = serving.length > 0 && serving.every(({ failed }) => failed);
+  return {
+    id: resource.id,
+    isUnavailable: hasFailed || isWantedButNotServing(resource),
+    recoveryEvent: getRecoveryEvent(resource),
+  };
 }
 
 const describeNode = ({ id, name, standby }: PacemakerNode): ResourceManagerNode => ({

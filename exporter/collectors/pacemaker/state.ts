@@ -408,6 +408,8 @@ export interface FailCount {
   readonly count: number;
   /** The `migration-threshold`. 0 means no limit. */
   readonly threshold: number;
+  /** When the count last increased, in milliseconds since the epoch. */
+  readonly lastFailureAt?: number;
   /** A result such as `not installed`, after which Pacemaker does not retry on the node. */
   readonly hardError?: string | undefined;
 }

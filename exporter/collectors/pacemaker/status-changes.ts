@@ -1,25 +1,104 @@
 import { listModeChange, type OperatorEvent } from '../../model/operator-event.ts';
 import type { ObservedChange } from '../../model/service.ts';
-import { findNodeByName, findResourceById, listResourceEvents } from './lookup.ts';
-import { isFenceDevice, listInstancesServingClients } from './resource-status.ts';
+import { findNodeByName, listResourceEvents } from './lookup.ts';
+import {
+  isFenceDevice,
+  isResourceConfirmedDown,
+  listInstancesServingClients,
+} from './resource-status.ts';
 import type { PacemakerNode, PacemakerResource, PacemakerState } from './state.ts';
 
-/** Lists the changes between two consecutive statuses of which Pacemaker keeps no record. */
-export function listStatusChanges(
+/** crm_mon can report a change twenty seconds late. */
+const MAX_STATUS_DELAY_MS = 30_000;
+
+/** Finds the changes of which Pacemaker keeps no record, by comparing consecutive statuses. */
+export class StatusChangeDetector {
+  #previous: PacemakerState | undefined;
+  /** The IDs of the resources that have failed or were found to be down, and are not back. */
+  readonly #downIds = new Set<string>();
+
+  /** Takes the next status, or undefined for a gap, after which a change cannot be dated. */
+  update(state: PacemakerState | undefined, time: number): ObservedChange[] {
+    const previous = this.#previous;
+    this.#previous = state;
+    if (state === undefined || state === previous) return [];
+    const changes = state.resources.flatMap((resource) =>
+      this.#detectAvailabilityChange(resource, previous, state, time),
+    );
+    if (previous === undefined) return changes;
+    return [
+      ...listModeChange('maintenance', previous.maintenance, state.maintenance, {
+        time,
+      }),
+      ...state.nodes.flatMap((node) => {
+        const before = findNodeByName(previous, node.name);
+        return before ? listOperatorActions(before, node, time) : [];
+      }),
+      ...changes,
+    ];
+  }
+
+  #detectAvailabilityChange(
+    resource: PacemakerResource,
+    previous: PacemakerState | undefined,
+    state: PacemakerState,
+    time: number,
+  ): ObservedChange[] {
+    const { id, clone, promotable, disabledBy } = resource;
+    if (isFenceDevice(resource) || (clone && !promotable)) return [];
+    const instances = listInstancesServingClients(resource);
+    const node = instances.find(({ failed }) => !failed)?.node;
+    if (node !== undefined) {
+      const isBack =
+        this.#downIds.delete(id) && previous && !hasNewStart(id, previous, state);
+      return isBack ? [{ kind: 'available', time, resource: id, node }] : [];
+    }
+    if (this.#downIds.has(id)) return [];
+    const failedAt =
+      instances.length === 0 ? findUnlistedFailure(resource, state, time) : undefined;
+    // A failed instance has an event already. After a cleanup, a running resource looks stopped
+    // until it has been probed, so only the simulation can confirm that it is down.
+    const isDown =
+      failedAt !== undefined ||
+      (instances.length === 0 &&
+        !disabledBy &&
+        isResourceConfirmedDown(resource, state));
+    if (isDown || instances.length > 0) this.#downIds.add(id);
+    return isDown
+      ? [{ kind: 'unavailable', time: failedAt ?? time, resource: id, node: '' }]
+      : [];
+  }
+}
+
+/**
+ * Returns when a monitor has just found an unmanaged resource stopped. Pacemaker counts that as
+ * a failure, but does not list it.
+ */
+const findUnlistedFailure = (
+  { id, managed }: PacemakerResource,
+  { failures }: PacemakerState,
+  now: number,
+): number | undefined =>
+  managed
+    ? undefined
+    : failures.find(
+        ({ resource, lastFailureAt = 0 }) =>
+          resource === id &&
+          lastFailureAt <= now &&
+          now - lastFailureAt < MAX_STATUS_DELAY_MS,
+      )?.lastFailureAt;
+
+function hasNewStart(
+  id: string,
   previous: PacemakerState,
   state: PacemakerState,
-  time: number,
-): ObservedChange[] {
-  return [
-    ...listModeChange('maintenance', previous.maintenance, state.maintenance, { time }),
-    ...state.nodes.flatMap((node) => {
-      const before = findNodeByName(previous, node.name);
-      return before ? listOperatorActions(before, node, time) : [];
-    }),
-    ...state.resources.flatMap((resource) =>
-      listAvailabilityChange(resource, previous, state, time),
-    ),
-  ];
+): boolean {
+  const known = listResourceEvents(previous, id);
+  return listResourceEvents(state, id).some(
+    (event) =>
+      (event.kind === 'started' || event.kind === 'promoted') &&
+      !known.some(({ kind, time }) => kind === event.kind && time === event.time),
+  );
 }
 
 function listOperatorActions(
@@ -33,40 +112,10 @@ function listOperatorActions(
     actions.push({ kind: 'operator', action: 'shutdownRequested', ...details });
   // A mode that was set until the next reboot ends by itself when the node leaves.
   if (before.online !== after.online) return actions;
-  if (!before.standbyOnFail && !after.standbyOnFail)
+  // Pacemaker also shows a node in standby while it joins, and after `on-fail=standby`.
+  if (![before, after].some(({ pending, standbyOnFail }) => pending || standbyOnFail))
     actions.push(...listModeChange('standby', before.standby, after.standby, details));
   return actions.concat(
     listModeChange('maintenance', before.maintenance, after.maintenance, details),
   );
 }
-
-/**
- * Returns an event if a resource has stopped or begun to serve clients, and no operation says
- * when. That happens if a probe finds the change, or if a failed monitor succeeds again.
- */
-function listAvailabilityChange(
-  resource: PacemakerResource,
-  previous: PacemakerState,
-  state: PacemakerState,
-  time: number,
-): ObservedChange[] {
-  const { id, clone, promotable } = resource;
-  const before = findResourceById(previous, id);
-  if (!before || isFenceDevice(resource) || (clone && !promotable)) return [];
-  const [oldNode, newNode] = [findServingNode(before), findServingNode(resource)];
-  const node = newNode ?? oldNode;
-  if (node === undefined || (oldNode !== undefined && newNode !== undefined)) return [];
-  const kinds = newNode ? ['started', 'promoted'] : ['stopped', 'demoted', 'failed'];
-  const known = listResourceEvents(previous, id);
-  const hasNewOperation = listResourceEvents(state, id).some(
-    (event) =>
-      kinds.includes(event.kind) &&
-      !known.some(({ kind, time }) => kind === event.kind && time === event.time),
-  );
-  // The departure of a node dates the end of its resources.
-  if (hasNewOperation || !findNodeByName(state, node)?.online) return [];
-  return [{ kind: newNode ? 'available' : 'unavailable', time, resource: id, node }];
-}
-
-const findServingNode = (resource: PacemakerResource): string | undefined =>
-  listInstancesServingClients(resource).find(({ failed }) => !failed)?.node;

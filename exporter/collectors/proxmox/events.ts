@@ -68,7 +68,7 @@ function deriveEvent(
 ): ResourceManagerEvent | undefined {
   const { id: resource, node, state, failedNodes } = guest;
   if (guest.running && !(before.running && before.node === node))
-    return { kind: 'started', time, node, resource };
+    return { kind: 'started', time, node, resource, service: resource };
   const hasEnteredError = state === 'error' && before.state !== 'error';
   const hasFailedToStart = failedNodes.length > before.failedNodes.length;
   if (!hasEnteredError && !hasFailedToStart) return undefined;

@@ -5,7 +5,7 @@ import { scaleRuns } from '../../support/quick-run.ts';
 import { loadState, readRecordedXml } from './situation.ts';
 
 test('fail counts and bans are parsed', () => {
-  expect(loadState('failures').failures).toEqual([
+  expect(loadState('failures').failures).toMatchObject([
     { resource: 'vip', node: 'node2', count: 2, threshold: 3 },
     { resource: 'vip', node: 'node1', count: 3, threshold: 3 },
   ]);

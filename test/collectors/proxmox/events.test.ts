@@ -14,7 +14,7 @@ test('a start or a failed start between two snapshots becomes an event', () => {
     const { events } = reader.read([1, 2]) as ProxmoxState;
     return events.map(({ time: at, ...event }) => (at === 1000 * time ? event : at));
   };
-  const start = { kind: 'started', resource: 'vm:100' };
+  const start = { kind: 'started', resource: 'vm:100', service: 'vm:100' };
   expect(eventsAfter(started('node3'))).toEqual([]);
   expect(eventsAfter({ node: 'node3', state: 'fence' })).toEqual([]);
   expect(eventsAfter({ node: 'node1', state: 'started' })).toEqual([]);

@@ -141,7 +141,14 @@ export function listFailCounts(
     const hardError = history.operations.find(isHardError)?.rc_text ?? undefined;
     const key = `${resource} ${node}`;
     if (hardError || count > (failCounts.get(key)?.count ?? 0))
-      failCounts.set(key, { resource, node, count, threshold, hardError });
+      failCounts.set(key, {
+        resource,
+        node,
+        count,
+        threshold,
+        hardError,
+        lastFailureAt: history.lastFailureAt,
+      });
   }
   return [...failCounts.values()];
 }

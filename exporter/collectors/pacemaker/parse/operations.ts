@@ -29,6 +29,8 @@ export interface ResourceOperationHistory {
   readonly node: string;
   readonly failCount: number;
   readonly migrationThreshold: number;
+  /** When the fail count last increased, in milliseconds since the epoch; 0 if it never has. */
+  readonly lastFailureAt: number;
   /**
    * The operations that Pacemaker has recorded for the resource on the node, the oldest
    * first.
@@ -57,6 +59,7 @@ export const readResourceHistories = (
         node,
         failCount: Number(attributes['fail-count'] ?? 0),
         migrationThreshold: Number(attributes['migration-threshold'] ?? 0),
+        lastFailureAt: parseTime(attributes['last-failure']),
         operations: listChildren(element).map((operation) => operation.attributes),
       };
     });

@@ -1,0 +1,94 @@
+import { expect, test } from 'vitest';
+import type {
+  PacemakerNode,
+  PacemakerState,
+} from '../../exporter/collectors/pacemaker/state.ts';
+import { StatusChangeDetector } from '../../exporter/collectors/pacemaker/status-changes.ts';
+import { listStatusChanges as listProxmoxChanges } from '../../exporter/collectors/proxmox/events.ts';
+import { EventHistory } from '../../exporter/history/history.ts';
+import { readState, started, status } from '../collectors/proxmox/pve.ts';
+import {
+  buildPacemaker,
+  buildPacemakerNode,
+  buildResource,
+} from '../support/states.ts';
+import { exchange } from './builders.ts';
+
+/** Returns what the last of some consecutive statuses has changed. */
+function listPacemakerChanges(...states: PacemakerState[]) {
+  const detector = new StatusChangeDetector();
+  return states.map((state) => detector.update(state, 1)).at(-1);
+}
+
+test.each<[Partial<PacemakerNode>, Partial<PacemakerNode>, string[]]>([
+  [{}, { shutdown: true }, ['shutdownRequested']],
+  [{}, { standby: true }, ['standbyOn']],
+  [{ maintenance: true }, {}, ['maintenanceOff']],
+  [{}, { standby: true, standbyOnFail: true }, []],
+  [{ standby: true, pending: true }, {}, []],
+  [{ standby: true }, { online: false }, []],
+])(
+  'a Pacemaker node that changes from %j to %j yields %j',
+  (before, after, actions) => {
+    const build = (node: Partial<PacemakerNode>) =>
+      buildPacemaker([], { nodes: [buildPacemakerNode(1, node)] });
+    expect(listPacemakerChanges(build(before), build(after))).toMatchObject(
+      actions.map((action) => ({ action, node: 'node1' })),
+    );
+  },
+);
+
+test('a resource is recorded as down once the simulation has confirmed it, and as back', () => {
+  const running = buildPacemaker([buildResource('web', ['node1'])]);
+  const down = buildPacemaker([buildResource('web', [])]);
+  expect(listPacemakerChanges(running, { ...down, isSimulationPending: true })).toEqual(
+    [],
+  );
+  expect(listPacemakerChanges(down)).toMatchObject([{ kind: 'unavailable' }]);
+  expect(listPacemakerChanges(down, { ...down })).toEqual([]);
+  expect(listPacemakerChanges(down, running)).toMatchObject([{ kind: 'available' }]);
+});
+
+test('an unmanaged resource that has stopped is dated by its fail count', () => {
+  const failures = [
+    { resource: 'web', node: 'node1', count: 1, threshold: 0, lastFailureAt: -5_000 },
+  ];
+  const web = buildResource('web', [], { managed: false });
+  expect(
+    listPacemakerChanges(
+      buildPacemaker([web], { failures, isSimulationPending: true }),
+    ),
+  ).toMatchObject([{ kind: 'unavailable', time: -5_000 }]);
+});
+
+test('a resource that is found to be down is listed only if no operation says when', () => {
+  const history = new EventHistory();
+  history.recordServiceEvents([{ kind: 'stopped', time: 1, resource: 'a', node: 'n' }]);
+  for (const resource of ['a', 'b'])
+    history.record({ kind: 'unavailable', time: 90_000, resource, node: '' });
+  expect(history.timeline).toMatchObject([{ resource: 'b' }, { kind: 'stopped' }]);
+});
+
+test('maintenance mode and a guest that has exited are recorded in Proxmox VE', () => {
+  const before = readState(status({ 'vm:100': started('node1') }));
+  const node_status = { node1: 'online', node2: 'maintenance', node3: 'online' };
+  const after = readState(
+    status({ 'vm:100': started('node1', { running: undefined }) }, { node_status }),
+  );
+  expect(listProxmoxChanges(before, after, 1)).toMatchObject([
+    { action: 'maintenanceOn', node: 'node2' },
+    { kind: 'unavailable', resource: 'vm:100' },
+  ]);
+});
+
+test('an action that two exporters saw is listed once, and again if it is repeated', () => {
+  const [local, peer] = [new EventHistory(), new EventHistory()];
+  const event = { kind: 'operator', action: 'standbyOn', node: 'node1' } as const;
+  const now = Date.now();
+  for (const ageMs of [30_000, 10_000]) {
+    peer.record({ ...event, time: now - ageMs });
+    local.record({ ...event, time: now - ageMs + 2_000 });
+  }
+  exchange(local, { 2: exchange(peer) });
+  expect(local.timeline.map(({ time }) => now - time)).toEqual([10_000, 30_000]);
+});
