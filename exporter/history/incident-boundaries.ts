@@ -4,6 +4,7 @@ import {
   getEventImportance,
   isNodeDeparture,
 } from '../model/event.ts';
+import { countEventsOfFinishedWork } from './planned-work.ts';
 
 /** An incident ends after this long without an event. */
 const QUIET_PERIOD_MS = 10 * 60_000;
@@ -63,6 +64,14 @@ export function divideEventsIntoIncidents(
       };
       incidents.push(incident);
     }
+    if (incident.lastFailureAt === undefined && isFailure(event)) {
+      const work = incident.events.splice(
+        0,
+        countEventsOfFinishedWork(incident.events, event),
+      );
+      if (work.length > 0)
+        incidents.splice(incidents.indexOf(incident), 0, { ...incident, events: work });
+    }
     addEvent(incident, event);
     if (incident.openFaults.has(event)) incidentByOpenFault.set(event, incident);
   }
@@ -73,13 +82,19 @@ function addEvent(incident: GrowingIncident, event: ClusterEvent): void {
   const { events, openFaults, hasRecoveredByResource } = incident;
   events.push(event);
   incident.lastEventAt = event.time;
-  if (getEventImportance(event) >= FAILURE_IMPORTANCE)
-    incident.lastFailureAt = event.time;
+  if (isFailure(event)) incident.lastFailureAt = event.time;
   if (beginsLastingFault(event)) openFaults.add(event);
-  if (event.kind === 'failed') hasRecoveredByResource.set(event.resource, false);
-  if (event.kind === 'started' && hasRecoveredByResource.has(event.resource))
+  if (event.kind === 'failed' || event.kind === 'unavailable')
+    hasRecoveredByResource.set(event.resource, false);
+  if (
+    (event.kind === 'started' || event.kind === 'available') &&
+    hasRecoveredByResource.has(event.resource)
+  )
     hasRecoveredByResource.set(event.resource, true);
 }
+
+const isFailure = (event: ClusterEvent): boolean =>
+  getEventImportance(event) >= FAILURE_IMPORTANCE;
 
 const beginsLastingFault = (event: ClusterEvent): boolean =>
   isNodeDeparture(event) ||

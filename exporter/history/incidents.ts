@@ -94,6 +94,7 @@ const RESOURCE_TRANSITIONS: ReadonlySet<ClusterEvent['kind']> = new Set([
   'promoted',
   'stopped',
   'demoted',
+  'available',
 ]);
 
 /** What all incidents of one history have in common. */
@@ -168,7 +169,6 @@ function summarize(
     .concat(events.flatMap(describeEndOfAlert))
     .sort((a, b) => a.time - b.time);
   const ranked = collapseRepeats(entries).sort((a, b) => b.importance - a.importance);
-  const candidates = entries.length > MAX_KEY_ENTRIES ? ranked : entries;
   const { text, time, importance } = chooseTitle(
     ranked,
     events.filter((event) => rate(event) > 1),
@@ -198,7 +198,7 @@ function summarize(
     unmeasuredServiceNames,
     offlineNodeNames,
     entries,
-    keyEntries: candidates.slice(0, MAX_KEY_ENTRIES).sort((a, b) => a.time - b.time),
+    keyEntries: selectKeyEntries(entries),
   };
 }
 
@@ -212,7 +212,24 @@ function describeEndOfAlert(event: ClusterEvent): IncidentTimelineEntry | [] {
   };
 }
 
-/** Replaces entries that read the same with one entry that has a count. */
+/**
+ * Returns the most important entries, each at its own time. Every text gets a place before any
+ * is repeated, so that a flapping link does not hide the rest.
+ */
+function selectKeyEntries(
+  entries: readonly IncidentTimelineEntry[],
+): readonly IncidentTimelineEntry[] {
+  const selected = new Set(
+    [...groupByKeys(entries, ({ text }) => [text]).values()]
+      .flatMap((repeats) => repeats.map((entry, repeat) => ({ entry, repeat })))
+      .sort((a, b) => a.repeat - b.repeat || b.entry.importance - a.entry.importance)
+      .slice(0, MAX_KEY_ENTRIES)
+      .map(({ entry }) => entry),
+  );
+  return entries.filter((entry) => selected.has(entry));
+}
+
+/** Replaces entries that read the same with one that has a count, as a candidate for the title. */
 function collapseRepeats(
   entries: readonly IncidentTimelineEntry[],
 ): IncidentTimelineEntry[] {

@@ -109,9 +109,8 @@ export function describeSimilarEventGroup(
 }
 
 /**
- * Returns one line of text for a group of link events, which both ends of a link report. If
- * all the links have one end in common, that node is the likely cause, and the only one that
- * is named.
+ * Returns one line of text for a group of link events, which both ends of a link report. It
+ * names both ends, because a link event does not show which of them is at fault.
  */
 function describeLinkGroup(group: readonly ClusterEvent[], connected: boolean): string {
   const events = group.filter((event) => event.kind === 'links');
@@ -121,10 +120,11 @@ function describeLinkGroup(group: readonly ClusterEvent[], connected: boolean): 
   const names = [...new Set(pairs.flat())];
   const commonEnds = names.filter((name) => pairs.every((pair) => pair.includes(name)));
   const numbers = [...new Set(events.flatMap((event) => event.numbers))].sort();
+  const otherEnds = names.filter((name) => name !== commonEnds[0]);
   const location =
-    commonEnds.length === 1
-      ? `to ${commonEnds[0]}`
-      : `between ${formatAllNames(names)}`;
+    commonEnds.length === 1 && otherEnds.length > 0
+      ? `from ${commonEnds[0]} to ${formatAllNames(otherEnds)}`
+      : `${names.length > 1 ? 'between' : 'to'} ${formatAllNames(names)}`;
   return `${formatLinkNumbers(numbers)} ${location} ${connected ? 'up' : 'down'}`;
 }
 

@@ -137,3 +137,64 @@ test('an event whose text begins like the title does not replace the title', () 
   ]);
   expect(incident).toMatchObject({ title: 'node1 left', time: 5_000 });
 });
+
+const buildStop = (node: string, time: number): ClusterEvent => ({
+  time,
+  kind: 'stopped',
+  resource: 'web',
+  node,
+});
+
+test('a crash after a planned restart is an incident of its own, with its symptoms', () => {
+  const node = { id: 3, name: 'node3' };
+  const events: ClusterEvent[] = [
+    buildStop('node1', 10_000),
+    buildStart('node2', 15_000),
+    { ...buildDeparture(1, 20_000), ...CLEAN_SHUTDOWN_MARKER },
+    { time: 50_000, kind: 'membership', joined: [{ id: 1, name: 'node1' }], left: [] },
+    { time: 60_000, kind: 'links', node, others: [], numbers: [0], connected: false },
+    { time: 65_000, kind: 'loss', node, resources: [] },
+  ];
+  expect(
+    groupEventsIntoIncidents(
+      { time: 99_000, events: events.toReversed() },
+      { services: [buildService('web')] },
+    ),
+  ).toMatchObject([
+    { firstEventAt: 60_000, downtimes: [] },
+    { firstEventAt: 10_000, downtimes: [{ durationMs: 5_000 }] },
+  ]);
+});
+
+test('a failed stop stays with the standby that caused it, and is down from its beginning', () => {
+  const failure = {
+    kind: 'failed',
+    resource: 'web',
+    node: 'node1',
+    reason: '',
+  } as const;
+  const incident = buildIncident([
+    { time: 10_000, kind: 'operator', action: 'standbyOn', node: 'node1' },
+    { ...failure, time: 111_000, task: 'stop', durationMs: 100_000 },
+    buildStart('node2', 120_000),
+  ]);
+  expect(incident).toMatchObject({
+    firstEventAt: 10_000,
+    downtimes: [{ startedAt: 11_000, durationMs: 109_000 }],
+  });
+});
+
+test('the failure of an unpromoted instance is no downtime', () => {
+  const events: ClusterEvent[] = [
+    { time: 90_000, kind: 'promoted', resource: 'db', node: 'node2' },
+    { time: 10_000, kind: 'failed', resource: 'db', node: 'node2', reason: '' },
+    { time: 0, kind: 'promoted', resource: 'db', node: 'node1' },
+  ];
+  const parts = [
+    { id: 'db', recoveryEvent: 'promoted', isUnavailable: false },
+  ] as const;
+  const services = [{ ...buildService('db'), parts }];
+  expect(
+    groupEventsIntoIncidents({ time: 99_000, events }, { services }),
+  ).toMatchObject([{ downtimes: [] }]);
+});
