@@ -10,6 +10,11 @@ interface IntendedChange {
 /** Each entry needs a line in the changelog, and a test of the new behavior. */
 const intendedChanges: readonly IntendedChange[] = [
   {
+    reason: 'The history has format 3, in which resource events have further keys',
+    scenario: /./,
+    path: /^history\[header\]\.format$|^(history|report\.news)\[.*\]\.(call|service|task|durationMs)$/,
+  },
+  {
     reason: 'The history is sent only while another exporter can receive it',
     scenario:
       /^(\w+\/quorum lost|corosync\/(stopped|frozen|two nodes without fencing))$/,
