@@ -112,8 +112,10 @@ function listOperatorActions(
     actions.push({ kind: 'operator', action: 'shutdownRequested', ...details });
   // A mode that was set until the next reboot ends by itself when the node leaves.
   if (before.online !== after.online) return actions;
-  // Pacemaker also shows a node in standby while it joins, and after `on-fail=standby`.
-  if (![before, after].some(({ pending, standbyOnFail }) => pending || standbyOnFail))
+  // Pacemaker also shows a node in standby while it joins or leaves, and after `on-fail=standby`.
+  if (
+    ![before, after].some((node) => node.pending || node.shutdown || node.standbyOnFail)
+  )
     actions.push(...listModeChange('standby', before.standby, after.standby, details));
   return actions.concat(
     listModeChange('maintenance', before.maintenance, after.maintenance, details),
