@@ -115,6 +115,12 @@ const readTotalDowntimes = async (): Promise<number[]> =>
 async function expectMeasured(
   causeOutage: (now: number) => Promise<number>,
 ): Promise<void> {
+  // A node that has just returned knows its own absence only roughly, until its peers report.
+  const readSpread = async () => {
+    const each = await readTotalDowntimes();
+    return Math.max(...each) - Math.min(...each);
+  };
+  await expect.poll(readSpread, WAIT).toBeLessThanOrEqual(TOLERANCE_SECONDS);
   const totals = await readTotalDowntimes();
   const before = new Map([...runningIds].map((id, i) => [id, totals[i] ?? 0]));
   const seconds = (await causeOutage(Date.now())) / 1000;
