@@ -108,8 +108,8 @@ export class ObservedEventRecorder {
         ? isLegacyPeerReportingOwnFailure(event, id, message)
         : isEventSentToPeers(event);
       if (!isAccepted) return undefined;
-      // Pacemaker reports the same resource events on every node, so they have no observer.
-      const isClusterWide = 'resource' in event;
+      // Pacemaker reports the same operations and fencing on every node, so they have no observer.
+      const isClusterWide = 'resource' in event || event.kind === 'fenced';
       if (isClusterWide && !event.clock) return event;
       const attributed = isClusterWide
         ? event
@@ -176,6 +176,7 @@ export function isEventSentToPeers(event: ClusterEvent): boolean {
       return event.problem === 'frozen';
     case 'alert':
     case 'operator':
+    case 'fenced':
     case 'pause':
     case 'loss':
     case 'links':

@@ -104,16 +104,22 @@ function duplicatesDerivedEvent(stored: ClusterEvent, derived: ClusterEvent): bo
 /**
  * Removes repeated reports of the same resource operation, and keeps the first. Proxmox VE
  * provides no timestamps, so each exporter reports a guest's start with the time at which it
- * noticed it.
+ * noticed it. Each node's Pacemaker also dates a fencing for itself.
  */
 function dropRepeatedResourceEvents(
   events: readonly ClusterEvent[],
   nodeOutages: readonly ClusterEvent[],
 ): readonly ClusterEvent[] {
+  const lastFencingByNode = new Map<string, ClusterEvent>();
   const previousByResource = new Map<string, ResourceEvent>();
   return sortNewestFirst(events)
     .reverse()
     .filter((event) => {
+      if (event.kind === 'fenced') {
+        const previous = lastFencingByNode.get(event.node);
+        if (previous && areSimultaneous(previous, event)) return false;
+        lastFencingByNode.set(event.node, event);
+      }
       if (!('resource' in event)) return true;
       const previous = previousByResource.get(event.resource);
       if (isAlreadyKnown(event, previous, nodeOutages)) return false;

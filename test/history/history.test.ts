@@ -153,6 +153,16 @@ test('a start that two exporters noticed at different times appears once, and th
   );
 });
 
+test('a fencing reaches a peer, and appears once if both nodes have dated it', () => {
+  const [local, peer] = [new EventHistory(), new EventHistory()];
+  const fenced = { kind: 'fenced', node: 'node3', by: 'node1' } as const;
+  peer.recordServiceEvents([{ ...fenced, time: 1_000 }]);
+  exchange(local, { 2: exchange(peer) });
+  expect(local.timeline).toEqual([{ ...fenced, time: 1_000 }]);
+  local.recordServiceEvents([{ ...fenced, time: 2_000 }]);
+  expect(local.timeline).toHaveLength(1);
+});
+
 test('a failed stop just after a failed monitor is a separate event', () => {
   const history = new EventHistory();
   const failure = (reason: string, time: number) =>
