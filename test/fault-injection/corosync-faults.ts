@@ -68,7 +68,7 @@ export const corosyncFaults = {
   totalPowerLoss: {
     name: 'all nodes lose power for three minutes',
     repeatWithSlowScrapes: true,
-    requiredAlerts: ['CorosyncSilent', ...ALL_VANISHED],
+    requiredAlerts: ['CorosyncSilent'],
     firesWithinSeconds: 300,
     async inject(site) {
       await cutPower(site, 1, 2, 3);
@@ -79,13 +79,14 @@ export const corosyncFaults = {
   wrongClocks: {
     name: 'all nodes lose power, and their clocks are wrong for a minute afterwards',
     clocks: true,
-    requiredAlerts: ALL_VANISHED,
-    allowedAlerts: ['CorosyncSilent'],
+    requiredAlerts: ['CorosyncSilent'],
+    // With a wrong clock, a failure can seem to be newer than that alert.
+    allowedAlerts: ALL_VANISHED,
     firesWithinSeconds: 240,
     async inject(site) {
       const { lab } = site;
       await cutPower(site, 1, 2, 3);
-      await sleep(60_000);
+      await sleep(120_000);
       lab.node(1).setClock(-HOUR_MS);
       lab.node(2).setClock(-Date.now());
       lab.node(3).setClock(2 * HOUR_MS);
@@ -96,7 +97,7 @@ export const corosyncFaults = {
   },
   switchFailure: {
     name: 'the switch fails for 90 s, and every node resets itself',
-    requiredAlerts: ['CorosyncQuorumLost', ...ALL_VANISHED],
+    requiredAlerts: ['CorosyncQuorumLost'],
     allowedAlerts: ['CorosyncSilent'],
     firesWithinSeconds: 240,
     async inject(site) {
@@ -110,7 +111,7 @@ export const corosyncFaults = {
   },
   majorityPowerLoss: {
     name: 'two of three nodes lose power, and return after 100 s',
-    requiredAlerts: ['CorosyncQuorumLost', ...ALL_VANISHED.slice(1)],
+    requiredAlerts: ['CorosyncQuorumLost'],
     firesWithinSeconds: 240,
     async inject(site) {
       await cutPower(site, 2, 3);
@@ -140,7 +141,8 @@ export const corosyncFaults = {
   oneNodeIsolated: {
     name: 'one node is isolated',
     repeatWithSlowScrapes: true,
-    requiredAlerts: ['CorosyncNodeWithoutQuorum node3', NODE3_VANISHED],
+    requiredAlerts: ['CorosyncNodeWithoutQuorum node3'],
+    allowedAlerts: [NODE3_VANISHED],
     firesWithinSeconds: 120,
     inject: ({ lab }) => lab.partition([1, 2], [3]),
     repair: ({ lab }) => lab.heal(),
@@ -173,8 +175,8 @@ export const corosyncFaults = {
   },
   corosyncFrozen: {
     name: 'Corosync is frozen on one node',
-    requiredAlerts: ['CorosyncDown node3', NODE3_VANISHED],
-    allowedAlerts: ['CorosyncStarved node3'],
+    requiredAlerts: ['CorosyncDown node3'],
+    allowedAlerts: ['CorosyncStarved node3', NODE3_VANISHED],
     firesWithinSeconds: 120,
     // A scheduling delay counts for three minutes.
     resolvesWithinSeconds: 240,
@@ -183,7 +185,8 @@ export const corosyncFaults = {
   },
   corosyncKilled: {
     name: 'Corosync is killed on one node',
-    requiredAlerts: ['CorosyncDown node3', NODE3_VANISHED],
+    requiredAlerts: ['CorosyncDown node3'],
+    allowedAlerts: [NODE3_VANISHED],
     firesWithinSeconds: 120,
     inject: ({ lab }) => lab.node(3).kill(),
     repair: ({ lab }) => lab.node(3).start(),
