@@ -342,6 +342,7 @@ export const CorosyncExpectedVotesTooLow = defineCheck({
 /** Fails when the other members would lose quorum without a node. */
 export const CorosyncOneVoteFromQuorumLoss = defineCheck({
   id: 'CorosyncOneVoteFromQuorumLoss',
+  followsAbsenceOf: 'anyNode',
   severity: 'warning',
   pendingSeverity: 'info',
   forSeconds: 5 * MINUTE_SECONDS,
@@ -364,6 +365,7 @@ export const CorosyncOneVoteFromQuorumLoss = defineCheck({
 /** Fails when it cannot be determined whether the other members would keep quorum without a node. */
 export const CorosyncQuorumMarginUnknown = defineCheck({
   id: 'CorosyncQuorumMarginUnknown',
+  followsAbsenceOf: 'anyNode',
   severity: 'info',
   labels: ['node', 'node_id'],
   summary: 'Quorum without {node} is uncertain',
@@ -386,6 +388,7 @@ export const CorosyncQuorumMarginUnknown = defineCheck({
  */
 export const CorosyncRebootLockHeld = defineCheck({
   id: 'CorosyncRebootLockHeld',
+  followsAbsenceOf: 'node',
   severity: 'info',
   labels: ['node', 'node_id'],
   summary: '{node} holds the reboot lock',
@@ -442,6 +445,7 @@ export const CorosyncDuplicateNode = defineCheck({
 /** Fails when a node has left the cluster without a clean shutdown within the last hour. */
 export const CorosyncNodeVanished = defineCheck({
   id: 'CorosyncNodeVanished',
+  followsAbsenceOf: 'node',
   severity: 'warning',
   forSeconds: 10,
   labels: ['node', 'node_id'],

@@ -15,6 +15,8 @@ const FLAP_WINDOW_SECONDS = 90;
  * evaluated, or is inhibited by another one.
  */
 const MAX_HOLD_SECONDS = 300;
+/** The reboot lock expires on the monotonic clock, which can drift from its displayed time. */
+const DEFERRAL_TOLERANCE_MS = 5_000;
 
 /**
  * Tracks how long one problem has lasted, to decide when its alert fires. Times are in
@@ -32,6 +34,8 @@ interface Timer {
   readonly lastActiveAt: number;
   /** The check has passed since it last failed. */
   readonly isResolved: boolean;
+  /** The alert waits for the end of a planned absence. One that was firing before does not. */
+  readonly isDeferred: boolean;
 }
 
 /**
@@ -87,9 +91,12 @@ export class AlertTracker {
   ): ReadonlyMap<string, Timer> {
     const failing = new Map<string, Timer>();
     let byProblem: ReadonlyMap<string, Timer> | undefined;
-    const findInheritedStart = (problem: Problem): number | undefined => {
+    const findPredecessor = (problem: Problem): Timer | undefined => {
       byProblem ??= this.#mapActiveTimersByProblem();
-      const previous = byProblem.get(getProblemKey(problem));
+      return byProblem.get(getProblemKey(problem));
+    };
+    const findInheritedStart = (problem: Problem): number | undefined => {
+      const previous = findPredecessor(problem);
       if (previous === undefined) return this.#store?.findStartTime(problem);
       const continues =
         isFiring(previous) || previous.problem.forSeconds <= problem.forSeconds;
@@ -100,14 +107,18 @@ export class AlertTracker {
       const key = getTimerKey(problem);
       if (failing.has(key)) continue;
       const timer = this.#timers.get(key);
+      const previous = timer ?? findPredecessor(problem);
+      const start = timer ? getResumedStart(timer, now) : findInheritedStart(problem);
+      const restarts = previous && hasDeferralEndedEarly(previous, problem);
       failing.set(key, {
         problem,
-        firstFailedAt: timer
-          ? getResumedStart(timer, now)
-          : (findInheritedStart(problem) ?? now),
+        firstFailedAt: restarts ? now : (start ?? now),
         lastFailedAt: now,
         lastActiveAt: now,
         isResolved: false,
+        isDeferred:
+          problem.deferredUntil !== undefined &&
+          !(previous && !previous.isResolved && isFiring(previous)),
       });
     }
     for (const [key, timer] of failing) this.#timers.set(key, timer);
@@ -157,8 +168,24 @@ export class AlertTracker {
  * measured up to the last observed failure, so an alert cannot start firing while its check
  * cannot be evaluated or is inhibited.
  */
-const isFiring = ({ problem, firstFailedAt, lastFailedAt }: Timer): boolean =>
-  lastFailedAt - firstFailedAt >= problem.forSeconds;
+const isFiring = ({
+  problem,
+  firstFailedAt,
+  lastFailedAt,
+  isDeferred,
+}: Timer): boolean => !isDeferred && lastFailedAt - firstFailedAt >= problem.forSeconds;
+
+/**
+ * Whether a problem has outlived a planned absence that ended in time. It then gets its whole
+ * delay, as for the resynchronization of a replica after a reboot.
+ */
+const hasDeferralEndedEarly = (
+  { isDeferred, isResolved, problem: { deferredUntil = 0 } }: Timer,
+  problem: Problem,
+): boolean =>
+  isDeferred &&
+  problem.deferredUntil === undefined &&
+  (isResolved || Date.now() < deferredUntil - DEFERRAL_TOLERANCE_MS);
 
 /**
  * Returns the start time for an alert timer whose check is failing again. If the alert is

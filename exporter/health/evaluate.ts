@@ -5,6 +5,7 @@ import type { ResourceManagerState } from '../model/service.ts';
 import { findAlertLimitProblems } from './alert-limit.ts';
 import { exporterCheckInputs } from './check-inputs.ts';
 import * as exporterChecks from './checks.ts';
+import { attributeToAbsentNodes } from './consequences.ts';
 import {
   createIsInhibitedPredicate,
   extendAlertDelaysDuringPlannedWork,
@@ -72,7 +73,10 @@ export function evaluateChecks(state: ClusterSnapshot): HealthCheckResults {
   const override = (problem: Problem) =>
     applyAlertDelayOverrides(problem, state.settings.overrides);
   const reported = failing.filter((problem) => !isInhibited(problem));
-  const delayed = extendAlertDelaysDuringPlannedWork(reported, override).map(override);
+  const attributed = attributeToAbsentNodes(reported, state, manager);
+  const delayed = extendAlertDelaysDuringPlannedWork(attributed, override).map(
+    override,
+  );
   const problems = delayed.concat(findAlertLimitProblems(state, delayed).map(override));
   return {
     manager,

@@ -34,7 +34,9 @@ export function groupProblemsIntoMessages(
       ...problem,
       labels: { ...labels, [subjectLabel]: '' },
     });
-    return [check.id, summary, severity, cause].join('\0');
+    // Each past event has a next step of its own, such as the log of the failed node.
+    const command = check.reportsPastEvent && problem.command;
+    return [check.id, summary, severity, cause, command, !problem.causedBy].join('\0');
   });
   return Array.from(groups.values(), createMessage);
 }

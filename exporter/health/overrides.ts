@@ -45,7 +45,7 @@ export function applyAlertDelayOverrides(
     const { check, severity } = problem;
     const pending =
       severity === 'info' ? { ...check, pendingSeverity: severity } : check;
-    return { ...problem, check: pending, forSeconds };
+    return { ...problem, check: pending, forSeconds, deferredUntil: undefined };
   }
   const cause = problem.cause ? `${problem.cause} (${MUTED})` : MUTED;
   return { ...problem, forSeconds, severity: 'info', cause };

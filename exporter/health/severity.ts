@@ -4,7 +4,9 @@ import type { Problem } from '../model/problem.ts';
 const SEVERITY_ORDER: readonly Severity[] = ['critical', 'warning', 'unknown', 'info'];
 
 /** Sorts problems by severity, the worst first. The order within a severity is kept. */
-export const sortBySeverity = <T extends Problem>(problems: readonly T[]): T[] =>
+export const sortBySeverity = <T extends Pick<Problem, 'severity'>>(
+  problems: readonly T[],
+): T[] =>
   // concat() copies a large list much faster than flatMap().
   ([] as T[]).concat(
     ...SEVERITY_ORDER.map((severity) =>

@@ -51,6 +51,12 @@ export interface CheckDefinition<Label extends string = string> {
   readonly forSecondsDuringPlannedWork?: number;
   /** The check reports that a node is out of service, usually on purpose. */
   readonly isPlannedWork?: boolean;
+  /**
+   * The check fails as a consequence of an offline node: the one in its label `node`, or any.
+   * It is then shown under that node, and waits while the absence is planned. A check that
+   * reports the loss of quorum or of a service must not declare this.
+   */
+  readonly followsAbsenceOf?: 'node' | 'anyNode';
   /** The labels that identify the affected object, the most important one first. */
   readonly labels: readonly Label[];
   /**

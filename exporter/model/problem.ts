@@ -15,6 +15,13 @@ export interface Problem {
   /** How long the problem must last before its alert fires. Infinity: it never fires. */
   readonly forSeconds: number;
   /**
+   * The end of the planned absence of a node, in milliseconds since the epoch. While this is set,
+   * the alert does not start firing.
+   */
+  readonly deferredUntil?: number | undefined;
+  /** The problem that reports the offline node from which this one follows. */
+  readonly causedBy?: Problem | undefined;
+  /**
    * The observation that made the health check fail, as a clause without a final period. It
    * becomes a metric label, so it must not contain a value that changes with every scrape.
    */
@@ -64,6 +71,9 @@ export interface ProblemCauseCommandAndOptions
    */
   readonly forSeconds?: number | undefined;
 }
+
+/** The next step for a lack of votes. If a node is offline, its own next step replaces this one. */
+export const SHOW_VOTES_COMMAND = 'corosync-quorumtool -s';
 
 /** Creates a failing result of a check. */
 export function createProblem<Label extends string>(

@@ -26,6 +26,10 @@ export interface NodeOverview {
   readonly stateText: string;
   /** Why the node accepts no services, such as `standby`. */
   readonly note: string | undefined;
+  /** The node is Pacemaker's Designated Controller. */
+  readonly isDc: boolean;
+  /** Pacemaker waits for the node to be fenced. */
+  readonly isUnclean: boolean;
   /** The names of the services that are active there, except clones that run on every node. */
   readonly services: readonly string[];
   /** The node runs a service that cannot, or might not, fail over. */
@@ -54,6 +58,7 @@ export function listNodeOverviews(state: ClusterState): NodeOverview[] {
   const nodesAtRisk = new Set(services.map(({ status }) => status.node));
   return nodes.map(({ id, name }) => {
     const managed = managedNodes.find((node) => node.id === id);
+    const pacemakerNode = state.pacemaker.status?.nodes.find((node) => node.id === id);
     const nodeState = getNodeState(id, state);
     // A partition without quorum cannot tell whether the other nodes are running.
     const isUnreachable = nodeState === 'offline' && state.quorum?.quorate === false;
@@ -65,6 +70,8 @@ export function listNodeOverviews(state: ClusterState): NodeOverview[] {
       state: nodeState,
       stateText: isUnreachable ? 'unreachable' : STATE_TEXTS[nodeState],
       note: managed?.note,
+      isDc: pacemakerNode?.dc ?? false,
+      isUnclean: pacemakerNode?.unclean ?? false,
       services: (placements.get(managed?.name) ?? []).flatMap(({ names }) => names),
       isSinglePointOfFailure: managed !== undefined && nodesAtRisk.has(managed.name),
     };

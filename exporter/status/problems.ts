@@ -5,19 +5,26 @@ import type { ClusterState } from '../health/state.ts';
 import { getProblemKey, needsOperatorAction, type Problem } from '../model/problem.ts';
 import { removeSshToLocalNode } from './local-commands.ts';
 
+/** How long a consequence can begin before its node is offline, as while Pacemaker shuts down. */
+const MAX_LEAD_SECONDS = 120;
+
 /**
  * Lists everything that is wrong now, the most severe first, including informational
  * problems. A problem whose alert is firing has the severity of that alert.
  */
 export function listDisplayedProblems(state: ClusterState): readonly Problem[] {
-  const firing = new Map(
-    state.alerts
-      .filter((alert) => alert.state === 'firing')
-      .map((alert) => [getProblemKey(alert), alert.severity]),
-  );
+  const alerts = new Map(state.alerts.map((alert) => [getProblemKey(alert), alert]));
   const problems = state.problems.map((problem) => {
-    const severity = firing.get(getProblemKey(problem)) ?? problem.severity;
-    return severity === problem.severity ? problem : { ...problem, severity };
+    const alert = alerts.get(getProblemKey(problem));
+    const causeAlert = problem.causedBy && alerts.get(getProblemKey(problem.causedBy));
+    const precedesCause =
+      alert &&
+      causeAlert &&
+      alert.activeSeconds > causeAlert.activeSeconds + MAX_LEAD_SECONDS;
+    const displayed = precedesCause ? { ...problem, causedBy: undefined } : problem;
+    return alert?.state === 'firing'
+      ? { ...displayed, severity: alert.severity }
+      : displayed;
   });
   return sortBySeverity(listLikelyCausesFirst(problems));
 }

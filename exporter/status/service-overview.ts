@@ -1,4 +1,6 @@
+import { reportsAbsentNode } from '../health/consequences.ts';
 import type { ClusterState } from '../health/state.ts';
+import { SHOW_VOTES_COMMAND } from '../model/problem.ts';
 import {
   type FailoverReadiness,
   type HaService,
@@ -24,6 +26,8 @@ export interface ServiceOverview {
   readonly state: string;
   /** The column "Nodes", such as "node2 (promoted), node3". Empty if it is not active. */
   readonly location: string;
+  /** For a service that is not active: the node on which the history last saw it. */
+  readonly lastNode: string | undefined;
   /** The column "Failover". Undefined unless the service is running. */
   readonly failover:
     | { readonly readiness: FailoverReadiness; readonly text: string }
@@ -38,9 +42,16 @@ export interface ServiceOverview {
 export function listServiceOverviews(state: ClusterState): readonly ServiceOverview[] {
   const { services, ignoresQuorum } = state.manager;
   const lacksQuorum = state.quorum?.quorate === false && !ignoresQuorum;
+  const absentNode = state.problems.find(reportsAbsentNode);
+  const findLastNode = createLastNodeFinder(state);
   const overviews = sortServicesWorstFirst(
     lacksQuorum ? services.map(limitToPartition) : services,
-  ).map(toOverview);
+  ).map((service) => {
+    const overview = toOverview(service, findLastNode(service));
+    return absentNode && overview.command === SHOW_VOTES_COMMAND
+      ? { ...overview, command: absentNode.command }
+      : overview;
+  });
   return removeSshToLocalNode(overviews, state);
 }
 
@@ -60,7 +71,15 @@ export function mergeServicesWithSameStatus(
     const nodes = [...new Set(group.flatMap((each) => each.nodes))];
     const names = group.flatMap((each) => each.names);
     const location = formatList(nodes);
-    return { ...group[0], names, members: [], nodes, promoted: [], location };
+    return {
+      ...group[0],
+      names,
+      members: [],
+      nodes,
+      promoted: [],
+      location,
+      lastNode: undefined,
+    };
   });
 }
 
@@ -79,7 +98,23 @@ function limitToPartition(service: HaService): HaService {
   return { ...service, status };
 }
 
-function toOverview(service: HaService): ServiceOverview {
+function createLastNodeFinder({
+  events,
+}: ClusterState): (service: HaService) => string | undefined {
+  const lastNodes = new Map<string, string>();
+  for (const event of events)
+    if (
+      (event.kind === 'started' || event.kind === 'stopped') &&
+      !lastNodes.has(event.resource)
+    )
+      lastNodes.set(event.resource, event.node);
+  return ({ nodes, parts }) =>
+    nodes.length > 0
+      ? undefined
+      : parts.map(({ id }) => lastNodes.get(id)).find(Boolean);
+}
+
+function toOverview(service: HaService, lastNode: string | undefined): ServiceOverview {
   const { names, parts, nodes, promoted = [], status } = service;
   const members = parts.map(({ id }) => id);
   return {
@@ -90,6 +125,7 @@ function toOverview(service: HaService): ServiceOverview {
     level: status.level,
     state: status.failover ? 'running' : status.text,
     location: describeLocation(service),
+    lastNode,
     failover: status.failover && {
       readiness: status.failover,
       text: describeFailover(service),

@@ -1,26 +1,30 @@
 import { findNodesOutsidePartition } from '../corosync/membership.ts';
 import { countSpareVotes } from '../corosync/votequorum.ts';
+import { reportsAbsentNode } from '../health/consequences.ts';
 import {
   type GroupedProblemsMessage,
   groupProblemsIntoMessages,
 } from '../health/messages.ts';
 import type { ClusterState } from '../health/state.ts';
 import type { Severity } from '../model/check.ts';
-import type { Problem } from '../model/problem.ts';
+import { needsOperatorAction, type Problem } from '../model/problem.ts';
 import type { ResourceManagerState } from '../model/service.ts';
 import { pluralize } from '../util/text.ts';
+import { describeAbsentNodes, describeRecovery } from './recovery.ts';
 
 /** The headline and the problems at the top of the status page and of the `status` command. */
 export interface HealthSummary {
   readonly level: 'good' | 'warning' | 'bad';
-  /** The summary of the worst current problem, or "Quorate" if none needs action. */
+  /** The worst current problem, or what happened to an absent node, or "Quorate". */
   readonly title: string;
-  /** A few sentences on quorum and failover readiness. */
+  /** A few sentences on recovery, quorum and failover readiness. */
   readonly text: string;
   /** The most severe problem, which the title names. Omitted if no problem needs action. */
   readonly worst?: GroupedProblemsMessage;
   /** The remaining problems, the most severe first. */
   readonly otherProblems: readonly GroupedProblemsMessage[];
+  /** The problems that follow from an offline node. They are not in `otherProblems`. */
+  readonly consequences: readonly GroupedProblemsMessage[];
   /** The problems that report a recent event, such as a crash. They do not affect the title. */
   readonly pastProblems: readonly GroupedProblemsMessage[];
 }
@@ -43,7 +47,14 @@ export function summarizeHealth(
   const pastProblems = groupProblemsIntoMessages(
     problems.filter(({ check }) => check.reportsPastEvent),
   );
-  const [worst, ...others] = messages;
+  // A muted node must not hide the warnings that follow from it.
+  const hasCause = problems.some(
+    (each) => reportsAbsentNode(each) && needsOperatorAction(each),
+  );
+  const consequences = messages.filter(
+    ({ problems: [first] }) => hasCause && first?.causedBy,
+  );
+  const [worst, ...others] = messages.filter((each) => !consequences.includes(each));
   if (worst === undefined || worst.severity === 'info') {
     const sentences = [
       state.members &&
@@ -60,15 +71,31 @@ export function summarizeHealth(
       title: state.quorum ? 'Quorate' : 'Corosync is running',
       text: sentences.filter(Boolean).join(' '),
       otherProblems: messages,
+      consequences,
       pastProblems,
     };
   }
+  const absentNodes = describeAbsentNodes(state, problems);
+  const isAboutAbsence = worst.problems.some(reportsAbsentNode);
+  const hasOtherProblems = problems.some(
+    (each) =>
+      needsOperatorAction(each) &&
+      !each.causedBy &&
+      !reportsAbsentNode(each) &&
+      !each.check.reportsPastEvent,
+  );
+  const sentences = [
+    !isAboutAbsence && absentNodes && `${absentNodes}.`,
+    problems.some(reportsAbsentNode) && describeRecovery(state, hasOtherProblems),
+    describeQuorum(state),
+  ];
   return {
     level: LEVELS[worst.severity],
-    title: worst.title,
-    text: describeQuorum(state),
+    title: (isAboutAbsence && absentNodes) || worst.title,
+    text: sentences.filter(Boolean).join(' '),
     worst,
     otherProblems: others,
+    consequences,
     pastProblems,
   };
 }

@@ -27,6 +27,10 @@ export interface ClusterView {
   readonly linkHint: string | undefined;
   /** The services, the worst first. */
   readonly services: readonly ServiceOverview[];
+  /** The latest successful fencing in the history. `time` is in milliseconds since the epoch. */
+  readonly lastFencing:
+    | { readonly node: string; readonly by: string; readonly time: number }
+    | undefined;
   /** What the local watchdog does without quorum. */
   readonly watchdog: string | undefined;
 }
@@ -49,6 +53,9 @@ export function buildClusterView(
     linkFaults,
     linkHint: findSingleLinkHint(state),
     services: listServiceOverviews(state),
+    lastFencing: state.events.flatMap((event) =>
+      event.kind === 'fenced' ? event : [],
+    )[0],
     watchdog: state.manager.watchdog,
   };
 }

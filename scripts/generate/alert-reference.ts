@@ -96,6 +96,8 @@ function listFacts(variants: CheckVariants): readonly string[] {
     `**Severity:** ${describeSeverity(variants)}`,
     labels.length > 0 &&
       `**Labels:** ${labels.map((name) => `\`${name}\``).join(', ')}`,
+    check.followsAbsenceOf !== undefined &&
+      `**Consequence of:** ${linkToAlert('CorosyncNodeMissing')}${check.followsAbsenceOf === 'node' ? ' for the same node' : ''}`,
     inhibitors.length > 0 &&
       `**Inhibited by:** ${inhibitors.map(describeInhibitor).join(', ')}`,
   ].filter((fact) => fact !== false);

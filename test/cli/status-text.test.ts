@@ -127,13 +127,9 @@ describe('status', () => {
     );
     const facts = [
       health.summary,
-      ...checks.flatMap(({ id, summary, impact, cause, command }) => [
-        id,
-        summary,
-        impact,
-        cause,
-        command,
-      ]),
+      ...checks.flatMap(({ id, summary, impact, cause, command, causedBy }) =>
+        causedBy ? [id, summary] : [id, summary, impact, cause, command],
+      ),
       ...links.flatMap(({ stateText, measurementsText }) => [
         stateText,
         measurementsText,

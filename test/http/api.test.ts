@@ -5,6 +5,7 @@ import { buildCheckJsonV1 } from '../../exporter/cli/check/check.ts';
 import { readWebConfig } from '../../exporter/config/web-config.ts';
 import { createDemoCorosync } from '../../exporter/demo/scenario.ts';
 import { createDemoPacemakerReader } from '../../exporter/demo/simulated-pacemaker.ts';
+import { AlertTracker } from '../../exporter/health/alert-tracker.ts';
 import type { ClusterState } from '../../exporter/health/state.ts';
 import { serializeHistoryV1 } from '../../exporter/http/api/history-v1.ts';
 import { serializeStatusV1 } from '../../exporter/http/api/status-v1.ts';
@@ -69,7 +70,11 @@ const buildEventfulCluster = (): ClusterState =>
       ],
       {
         nodes: [1, 2, 3, 4, 5].map((id) =>
-          buildPacemakerNode(id, { standby: id === 4, online: id !== 3 }),
+          buildPacemakerNode(id, {
+            standby: id === 4,
+            online: id !== 3,
+            unclean: id === 3,
+          }),
         ),
       },
     ),
@@ -94,7 +99,14 @@ describe('docs/api.md describes exactly the keys and types', () => {
       mtuBytes: 1397,
     };
     const links = state.links?.map((link) => ({ ...link, quality }));
-    const status = serializeStatusV1(evaluate({ ...state, links }));
+    const events: ClusterEvent[] = [
+      { time: NOW, kind: 'fenced', node: 'node3', by: 'node1' },
+      { time: NOW, kind: 'stopped', node: 'node3', resource: 'mail' },
+      ...state.events,
+    ];
+    const evaluated = evaluate({ ...state, links, events });
+    const alerts = new AlertTracker().update({ ...evaluated, isUnknown: () => false });
+    const status = serializeStatusV1({ ...evaluated, alerts });
     expect(findSchemaViolations('Status', status)).toEqual([]);
     // This cluster has no past event, single link, watchdog or stopped exporter.
     expect(
@@ -130,7 +142,12 @@ describe('docs/api.md describes exactly the keys and types', () => {
     const failure = { cause: 'no socket', command: 'true' };
     const result = buildCheckJsonV1({ ...state, alerts }, undefined, false, failure);
     expect(findSchemaViolations('Check result', result)).toEqual([]);
-    expect(listKeysWithoutExample('Check result', result)).toEqual([]);
+    // No node is offline, and only a pending alert has yet to fire.
+    expect(
+      listKeysWithoutExample('Check result', result).filter(
+        (path) => !/causedBy|^(checks|unconfirmedChecks)\[\]\.firesAt/.test(path),
+      ),
+    ).toEqual([]);
     expect(result).toMatchObject({
       status: 'CRITICAL',
       exitStatus: 2,

@@ -125,9 +125,9 @@ export function buildCheckJsonV1(
     status: result.word,
     exitStatus: result.status,
     summary: headline,
-    checks: serializeFailingChecksV1(current, state.alerts),
-    unconfirmedChecks: serializeFailingChecksV1(held, state.alerts),
-    pendingChecks: serializeFailingChecksV1(pending, state.alerts),
+    checks: serializeFailingChecksV1(current, state),
+    unconfirmedChecks: serializeFailingChecksV1(held, state),
+    pendingChecks: serializeFailingChecksV1(pending, state),
     exporterUnreachable: serviceFailure && {
       cause: serviceFailure.cause,
       command: serviceFailure.command,

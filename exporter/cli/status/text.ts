@@ -8,6 +8,7 @@ import type {
   StatusJsonV1,
   StatusLevelJsonV1,
 } from '../../http/api/status-v1.ts';
+import { describeAlertProgress } from '../../status/alert-progress.ts';
 import { groupBy } from '../../util/group-by.ts';
 import { formatList, pluralize } from '../../util/text.ts';
 import { describeReportOrigin, formatDateAndTime } from '../report-origin.ts';
@@ -54,14 +55,25 @@ export function formatStatusText(
   options: StatusTextOptions,
 ): string {
   const status = escapeControlCharactersInJson(json);
-  const notes = status.checks.filter(({ severity }) => severity === 'info');
-  const failures = status.checks.filter(({ severity }) => severity !== 'info');
+  const hasCause = status.checks.some(
+    (check) => check.severity !== 'info' && listConsequences(check, status).length > 0,
+  );
+  const isOwnEntry = ({ causedBy }: FailingCheckJsonV1): boolean =>
+    options.listsAll || !hasCause || causedBy === undefined;
+  const checks = status.checks.filter(isOwnEntry);
+  const notes = checks.filter(({ severity }) => severity === 'info');
+  const failures = checks.filter(({ severity }) => severity !== 'info');
   const sections = [
     formatOverview(status, options),
     formatServices(status.services, options),
-    formatChecks('Failing checks', failures, options),
-    formatChecks('Within the last hour', status.pastChecks, options),
-    formatChecks('Notes', notes, options),
+    formatChecks('Failing checks', failures, status, options),
+    formatChecks(
+      'Within the last hour',
+      status.pastChecks.filter(isOwnEntry),
+      status,
+      options,
+    ),
+    formatChecks('Notes', notes, status, options),
     formatUnreachableExporter(status, options),
   ];
   return `${sections
@@ -70,11 +82,22 @@ export function formatStatusText(
     .join('\n\n')}\n`;
 }
 
+/** Lists the checks that follow from the offline nodes that a check reports. */
+const listConsequences = (
+  { id, subjects }: FailingCheckJsonV1,
+  { checks }: StatusJsonV1,
+): readonly FailingCheckJsonV1[] =>
+  checks.filter(
+    ({ causedBy }) =>
+      causedBy?.id === id && subjects.some(({ node }) => node === causedBy.node),
+  );
+
 function formatOverview(
   status: StatusJsonV1,
   options: StatusTextOptions,
 ): readonly string[] {
   const { level, summary, detail } = status.health;
+  const { lastFencing } = status;
   const fields: Readonly<Record<string, readonly (string | undefined)[]>> = {
     Cluster: [describeReportOrigin(status)],
     Health: [
@@ -83,6 +106,11 @@ function formatOverview(
     ],
     Quorum: [describeVotes(status.quorum, options)],
     Nodes: describeNodes(status.nodes, options),
+    DC: [status.nodes.find(({ dc }) => dc)?.name],
+    'Last fenced': [
+      lastFencing &&
+        `${lastFencing.node}, by ${lastFencing.by} at ${formatDateAndTime(lastFencing.time)}`,
+    ],
     Links: [
       ...status.links.map((link) => describeLink(link, options)),
       status.linkHint,
@@ -121,14 +149,16 @@ function describeNodes(
   nodes: readonly NodeJsonV1[],
   options: StatusTextOptions,
 ): readonly string[] {
-  const groups = groupBy(nodes, ({ stateText, note }) =>
-    note ? `${stateText} (${note})` : stateText,
-  );
+  const groups = groupBy(nodes, ({ stateText, note, unclean }) => {
+    const condition = unclean ? 'UNCLEAN' : note;
+    return condition ? `${stateText} (${condition})` : stateText;
+  });
   return Array.from(groups, ([text, group]) => {
     const [shown, hidden] = splitAtLimit(group, MAX_NODE_NAMES, options);
     const names = shown.map(({ name }) => name).join(', ');
-    const { state, note } = group[0];
-    const style = note && state === 'online' ? 'warning' : NODE_STYLES[state];
+    const { state, note, unclean } = group[0];
+    const style =
+      (note || unclean) && state === 'online' ? 'warning' : NODE_STYLES[state];
     const more = hidden.length > 0 ? ` and ${hidden.length} more` : '';
     return `${applyTextStyle(text, style, options)}: ${names}${more}`;
   });
@@ -176,12 +206,13 @@ function toServiceRow(
   group: readonly [ServiceJsonV1, ...ServiceJsonV1[]],
   options: StatusTextOptions,
 ): readonly string[] {
-  const [{ name, level, stateText, nodesText, failoverText }, ...others] = group;
+  const [{ name, level, stateText, nodesText, lastNode, failoverText }, ...others] =
+    group;
   const highlight = (text: string): string =>
     applyTextStyle(text, STYLES[level], options);
   const nodes =
     others.length === 0
-      ? nodesText
+      ? nodesText || (lastNode && `last on ${lastNode}`)
       : formatList([...new Set(group.flatMap((service) => service.nodes))].sort());
   return [
     others.length === 0 ? name : `${name} and ${others.length} more`,
@@ -194,6 +225,7 @@ function toServiceRow(
 function formatChecks(
   heading: string,
   checks: readonly FailingCheckJsonV1[],
+  status: StatusJsonV1,
   options: StatusTextOptions,
 ): readonly string[] {
   if (checks.length === 0) return [];
@@ -204,7 +236,7 @@ function formatChecks(
   );
   return [
     applyTextStyle(`${heading}:`, 'bold', options),
-    ...shown.flatMap((check) => formatCheck(check, options)),
+    ...shown.flatMap((check) => formatCheck(check, status, options)),
     ...(hidden.length > 0
       ? wrapWithHangingIndent(
           '  ',
@@ -228,20 +260,43 @@ function splitShownAndHiddenChecks(
 }
 
 function formatCheck(
-  { id, severity, alert, summary, impact, cause, command }: FailingCheckJsonV1,
+  check: FailingCheckJsonV1,
+  status: StatusJsonV1,
   options: StatusTextOptions,
 ): readonly string[] {
+  const { id, severity, summary, impact, cause, command } = check;
   const wrap = (prefix: string, text: string): readonly string[] =>
     wrapWithHangingIndent(prefix, text, options.columns);
   const label = applyTextStyle(severity.toUpperCase(), STYLES[severity], options);
-  const alertState = alert === 'none' ? '' : `, alert ${alert}`;
+  const consequences = listConsequences(check, status);
+  const [shown, hidden] = splitAtLimit(consequences, MAX_DETAILED_CHECKS, options);
   return [
-    ...wrap(`  ${label} `, `${summary} [${id}${alertState}]`),
+    ...wrap(`  ${label} `, `${summary} [${id}${describeAlert(check, status)}]`),
     ...wrap('    Impact:    ', impact),
     ...(cause ? wrap('    Cause:     ', `${cause}.`) : []),
     // A command is not wrapped, so that it can be copied.
     ...(command ? [`    Next step: ${command}`] : []),
+    ...(consequences.length > 0 ? ['    Consequences:'] : []),
+    ...shown.flatMap((each) => wrap('      - ', `${each.summary} [${each.id}]`)),
+    ...(hidden.length > 0
+      ? [`      and ${hidden.length} more. To list them, add --all.`]
+      : []),
   ];
+}
+
+function describeAlert(
+  { alert, since, firesAt = '' }: FailingCheckJsonV1,
+  { time }: StatusJsonV1,
+): string {
+  if (alert === 'none') return '';
+  // An exporter before 0.8.0 sends no times.
+  if (since === undefined) return `, alert ${alert}`;
+  const progress = {
+    state: alert,
+    since: Date.parse(since),
+    firesAt: Date.parse(firesAt),
+  };
+  return `, ${describeAlertProgress(progress, Date.parse(time))}`;
 }
 
 function formatUnreachableExporter(

@@ -82,6 +82,7 @@ export const DrbdBlocked = defineCheck({
 /** Fails when the local secondary could not become primary. */
 export const DrbdCannotPromote = defineCheck({
   id: 'DrbdCannotPromote',
+  followsAbsenceOf: 'node',
   severity: 'warning',
   forSeconds: 5 * MINUTE_SECONDS,
   labels: ['resource', 'node'],
@@ -99,6 +100,7 @@ export const DrbdCannotPromote = defineCheck({
  */
 export const DrbdQuorumAtRisk = defineCheck({
   id: 'DrbdQuorumAtRisk',
+  followsAbsenceOf: 'anyNode',
   severity: 'warning',
   pendingSeverity: 'info',
   forSeconds: HOUR_SECONDS,
@@ -134,6 +136,7 @@ export const DrbdSingleReplica = defineCheck({
 export const DrbdCopyOld = defineCheckVariants(
   {
     id: 'DrbdCopyOld',
+    followsAbsenceOf: 'node',
     severity: 'warning',
     forSeconds: 5 * MINUTE_SECONDS,
     labels: ['resource', 'volume', 'node'],

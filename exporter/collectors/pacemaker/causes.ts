@@ -1,3 +1,4 @@
+import { SHOW_VOTES_COMMAND } from '../../model/problem.ts';
 import { sh, wrapCommandInSsh } from '../../util/shell.ts';
 import { formatList, formatListWithIsOrAre } from '../../util/text.ts';
 
@@ -281,7 +282,7 @@ export function describeSingleObstacle(
     case 'quorum':
       return readOnly('Pacemaker has no quorum', SHOW_STATUS);
     case 'quorumAfterFailure':
-      return readOnly('the other nodes would lose quorum', 'corosync-quorumtool -s');
+      return readOnly('the other nodes would lose quorum', SHOW_VOTES_COMMAND);
     case 'locked':
       return readOnly(
         `shutdown-lock keeps the resource on ${name}, which was shut down`,

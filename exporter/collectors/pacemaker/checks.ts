@@ -113,6 +113,7 @@ export const PacemakerSbdDeviceDown = defineCheck({
 /** Fails when Corosync runs on the local node, but Pacemaker does not respond there. */
 export const PacemakerDown = defineCheck({
   id: 'PacemakerDown',
+  followsAbsenceOf: 'node',
   severity: 'warning',
   forSeconds: 5 * MINUTE_SECONDS,
   labels: ['node'],
@@ -404,6 +405,7 @@ export const PacemakerRebootWouldDuplicateResource = defineCheck({
 /** Fails when a clean shutdown of a node would stop a resource in the whole cluster. */
 export const PacemakerRebootWouldStopResource = defineCheck({
   id: 'PacemakerRebootWouldStopResource',
+  followsAbsenceOf: 'anyNode',
   severity: 'info',
   labels: ['resource', 'node'],
   summary: 'Rebooting {node} would stop {resource}',
@@ -440,6 +442,7 @@ export const PacemakerCloneNotInterleaved = defineCheck({
 export const PacemakerCloneDegraded = defineCheckVariants(
   {
     id: 'PacemakerCloneDegraded',
+    followsAbsenceOf: 'node',
     severity: 'warning',
     forSeconds: 5 * MINUTE_SECONDS,
     labels: ['resource', 'node'],
@@ -646,6 +649,7 @@ export const PacemakerResourceStarting = defineCheckVariants(
 /** Fails when a running resource would not start elsewhere if its node failed. */
 export const PacemakerFailoverNotReady = defineCheck({
   id: 'PacemakerFailoverNotReady',
+  followsAbsenceOf: 'anyNode',
   severity: 'warning',
   forSeconds: 15 * MINUTE_SECONDS,
   forSecondsDuringPlannedWork: 72 * HOUR_SECONDS,

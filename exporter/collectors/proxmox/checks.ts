@@ -91,6 +91,7 @@ export const ProxmoxHelperMissing = defineCheck({
 /** Fails when pmxcfs on the local node no longer synchronizes with the other nodes. */
 export const ProxmoxClusterFilesystemStale = defineCheck({
   id: 'ProxmoxClusterFilesystemStale',
+  followsAbsenceOf: 'node',
   severity: 'warning',
   forSeconds: 5 * MINUTE_SECONDS,
   isRecordedInHistory: true,
@@ -122,6 +123,7 @@ export const ProxmoxClusterFilesystemStale = defineCheck({
 export const ProxmoxHaDown = defineCheckVariants(
   {
     id: 'ProxmoxHaDown',
+    followsAbsenceOf: 'node',
     severity: 'warning',
     forSeconds: 5 * MINUTE_SECONDS,
     labels: ['node'],
@@ -172,6 +174,7 @@ export const ProxmoxHaDown = defineCheckVariants(
 /** Fails when HA is in use, and the failure of any node would lose quorum. */
 export const ProxmoxNoQuorumMargin = defineCheck({
   id: 'ProxmoxNoQuorumMargin',
+  followsAbsenceOf: 'anyNode',
   severity: 'warning',
   forSeconds: 5 * MINUTE_SECONDS,
   labels: [],
@@ -324,6 +327,7 @@ export const ProxmoxGuestDown = defineCheckVariants(
 /** Fails when a running HA guest would not start elsewhere if its node failed. */
 export const ProxmoxFailoverNotReady = defineCheck({
   id: 'ProxmoxFailoverNotReady',
+  followsAbsenceOf: 'anyNode',
   severity: 'warning',
   forSeconds: 15 * MINUTE_SECONDS,
   forSecondsDuringPlannedWork: 72 * HOUR_SECONDS,

@@ -1,3 +1,4 @@
+import { SHOW_VOTES_COMMAND } from '../../model/problem.ts';
 import { memoizeByIdentityAndDeepEquality } from '../../util/memoize.ts';
 import { formatReplicationStatusCommand } from './commands.ts';
 import type { QuorumAndPeerReportsByNode } from './failover-context.ts';
@@ -64,7 +65,7 @@ interface SimulationInputs
 const UNKNOWN_QUORUM: GuestRecoveryBlocker = {
   kind: 'unknown',
   cause: 'the vote counts do not show whether the remaining nodes would keep quorum',
-  command: 'corosync-quorumtool -s',
+  command: SHOW_VOTES_COMMAND,
 };
 
 const simulateEachNode = memoizeByIdentityAndDeepEquality(

@@ -6,6 +6,7 @@ import {
   createProblem,
   type Problem,
   type ProblemCauseCommandAndOptions,
+  SHOW_VOTES_COMMAND,
 } from '../../model/problem.ts';
 import type { ResourceManagerState } from '../../model/service.ts';
 import { sh } from '../../util/shell.ts';
@@ -24,8 +25,6 @@ import {
   type VoteCountState,
 } from '../votequorum.ts';
 import { wasShutDownCleanly } from './departures.ts';
-
-const SHOW_VOTES = 'corosync-quorumtool -s';
 
 /** Returns a phrase such as "2 votes are needed". */
 const formatNeededVotes = (count: number): string =>
@@ -55,7 +54,7 @@ export function* findLowExpectedVotes(
   check: CheckDefinition<never>,
 ): Iterable<Problem> {
   const report = (cause: string): Problem =>
-    createProblem(check, {}, { cause, command: SHOW_VOTES });
+    createProblem(check, {}, { cause, command: SHOW_VOTES_COMMAND });
   const describeShare = (needed: number | undefined) =>
     `quorum needs only ${needed} of ${countConfiguredVotes(state)} votes`;
   if (allowsTwoQuoratePartitions(state)) {
@@ -95,7 +94,7 @@ export function* findNodesNeededForQuorum(
       : (remaining ?? 0) + missingVotes >= votes.quorum;
     yield createProblem(check, getNodeMetricLabels(node), {
       cause: `${formatNeededVotes(votes.quorum)}, and ${remaining} would remain${qnetd}`,
-      command: SHOW_VOTES,
+      command: SHOW_VOTES_COMMAND,
       forSeconds: canHaveMargin ? undefined : Infinity,
       blocksRebootOf: canRunWithoutQuorum(state, manager) ? [] : [node.name],
       owners: [node.name],
@@ -119,7 +118,7 @@ export function* findNodesWithUnknownMargin(
     if (keepsQuorumWithoutNode(state, node.id) !== undefined) continue;
     yield createProblem(check, getNodeMetricLabels(node), {
       cause: explainUnknownMargin(state, node.id),
-      command: SHOW_VOTES,
+      command: SHOW_VOTES_COMMAND,
       blocksRebootOf: [node.name],
       owners: [node.name],
     });

@@ -1,4 +1,5 @@
 import { countSpareVotes } from '../../corosync/votequorum.ts';
+import { sortBySeverity } from '../../health/severity.ts';
 import type { ClusterState } from '../../health/state.ts';
 import type { Problem } from '../../model/problem.ts';
 import {
@@ -42,6 +43,10 @@ export interface StatusJsonV1 extends ReportOriginJsonV1 {
   /** The checks that report an event of the last hour. They do not affect `health`. */
   readonly pastChecks: readonly FailingCheckJsonV1[];
   readonly rebootLock: RebootLockJsonV1;
+  /** The latest successful fencing in the history. */
+  readonly lastFencing?:
+    | { readonly node: string; readonly by: string; readonly time: string }
+    | undefined;
   /** What the local watchdog does without quorum. */
   readonly watchdog?: string | undefined;
   /** Why the running exporter could not be asked, if the command read the cluster itself. */
@@ -69,6 +74,10 @@ export interface NodeJsonV1 {
   readonly stateText: string;
   /** Why the node accepts no services, such as `standby`. */
   readonly note?: string | undefined;
+  /** Set if the node is Pacemaker's Designated Controller. */
+  readonly dc?: true | undefined;
+  /** Set while Pacemaker waits for the node to be fenced. */
+  readonly unclean?: true | undefined;
 }
 
 /**
@@ -95,6 +104,8 @@ export interface ServiceJsonV1 {
   readonly nodes: readonly string[];
   readonly promotedNodes: readonly string[];
   readonly nodesText: string;
+  /** For a service that is not active: the node on which the history last saw it. */
+  readonly lastNode?: string | undefined;
   /** Omitted unless the service is running. */
   readonly failover?: 'ready' | 'notReady' | 'unknown' | 'pinned' | undefined;
   readonly failoverText?: string | undefined;
@@ -129,7 +140,9 @@ export function serializeStatusV1(
   problems?: readonly Problem[],
 ): StatusJsonV1 {
   const view = buildClusterView(state, problems);
-  const { level, title, text, worst, otherProblems, pastProblems } = view.summary;
+  const { level, title, text, worst, otherProblems, consequences, pastProblems } =
+    view.summary;
+  const { lastFencing } = view;
   return {
     ...serializeReportOriginV1(state),
     health: { level: PUBLIC_LEVELS[level], summary: title, detail: text || undefined },
@@ -139,11 +152,16 @@ export function serializeStatusV1(
     linkHint: view.linkHint,
     services: view.services.map(serializeService),
     checks: serializeFailingChecksV1(
-      worst ? [worst, ...otherProblems] : otherProblems,
-      state.alerts,
+      sortBySeverity([...(worst ? [worst] : []), ...otherProblems, ...consequences]),
+      state,
     ),
-    pastChecks: serializeFailingChecksV1(pastProblems, state.alerts),
+    pastChecks: serializeFailingChecksV1(pastProblems, state),
     rebootLock: serializeRebootLock(state),
+    lastFencing: lastFencing && {
+      node: lastFencing.node,
+      by: lastFencing.by,
+      time: formatRfc3339Time(lastFencing.time),
+    },
     watchdog: view.watchdog,
   };
 }
@@ -168,6 +186,8 @@ const serializeNode = (node: NodeOverview): NodeJsonV1 => ({
   state: node.state,
   stateText: node.stateText,
   note: node.note,
+  dc: node.isDc || undefined,
+  unclean: node.isUnclean || undefined,
 });
 
 const serializeLink = (link: LinkOverview): LinkJsonV1 => ({
@@ -188,6 +208,7 @@ const serializeService = (service: ServiceOverview): ServiceJsonV1 => ({
   nodes: service.nodes,
   promotedNodes: service.promoted,
   nodesText: service.location,
+  lastNode: service.lastNode,
   failover: service.failover?.readiness,
   failoverText: service.failover?.text,
   cause: service.reason,

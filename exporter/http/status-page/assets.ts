@@ -26,6 +26,8 @@ h2 { color: var(--muted); font-size: 1em; font-weight: 600 }
 #summary li { border-top: 1px solid var(--border); margin-top: 8px; padding-top: 8px }
 #summary h2 { color: var(--text); margin-top: 14px }
 #summary :is(small, summary) { color: var(--text) }
+.alert { font-size: .87em }
+.consequences { border-left: 2px solid var(--muted); margin-top: 10px; padding-left: 12px }
 .check-id { color: var(--text); font: .87em ui-monospace, monospace; overflow-wrap: anywhere }
 code { background: var(--card); border-radius: 6px; display: inline-block; font: .87em ui-monospace, monospace; padding: 2px 6px; user-select: all }
 small { color: var(--muted); display: block; font-size: .87em }

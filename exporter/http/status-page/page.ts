@@ -51,7 +51,7 @@ export function renderPage(
 <body>
 <main>
 ${renderHeader(clusterName, state)}
-${renderHealthSummary(summary)}
+${renderHealthSummary(summary, state)}
 <div id="cluster">${nodes.length > 0 && renderTopology(view)}</div>
 ${renderDetails(state, view)}
 <div>${services.length > 0 && renderServices(services)}</div>

@@ -1,4 +1,10 @@
+import { reportsAbsentNode } from '../../health/consequences.ts';
 import type { GroupedProblemsMessage } from '../../health/messages.ts';
+import type { ClusterState } from '../../health/state.ts';
+import {
+  createAlertProgressFinder,
+  describeAlertProgress,
+} from '../../status/alert-progress.ts';
 import type { HealthSummary } from '../../status/summary.ts';
 import { type Html, html } from './html.ts';
 
@@ -9,44 +15,64 @@ import { type Html, html } from './html.ts';
 const MAX_EXPANDED_PROBLEMS = 6;
 
 /** Renders the box at the top of the status page, with every problem and its next step. */
-export function renderHealthSummary({
-  level,
-  title,
-  text,
-  worst,
-  otherProblems,
-  pastProblems,
-}: HealthSummary): Html {
+export function renderHealthSummary(
+  {
+    level,
+    title,
+    text,
+    worst,
+    otherProblems,
+    consequences,
+    pastProblems,
+  }: HealthSummary,
+  state: ClusterState,
+): Html {
+  const findProgress = createAlertProgressFinder(state);
+  const renderAlert = ({ checkId, problems }: GroupedProblemsMessage): Html => {
+    const progress = findProgress(problems);
+    return html`${renderReferenceLink(checkId)}${progress && html` <span class="alert">${describeAlertProgress(progress, state.time)}</span>`}`;
+  };
+  const renderConsequences = ({ problems }: GroupedProblemsMessage): Html | false => {
+    const nodes = problems.filter(reportsAbsentNode).map(({ labels }) => labels.node);
+    const own = consequences.filter(({ problems: [first] }) =>
+      nodes.includes(first?.causedBy?.labels.node),
+    );
+    return (
+      own.length > 0 &&
+      html`<div class="consequences">Consequences:${own.map(renderConsequence)}</div>`
+    );
+  };
+  const renderProblem = (message: GroupedProblemsMessage): Html => {
+    const { title, impact, cause, command } = message;
+    return html`<li><b>${title}</b> ${renderAlert(message)}
+<small>${impact} ${cause && `Cause: ${cause}.`} ${command && html`Next step: <code>${command}</code>`}</small>${renderConsequences(message)}</li>`;
+  };
+  // For an absent node, the text says whether the cluster has recovered, which matters most.
+  const isAboutAbsence = worst?.problems.some(reportsAbsentNode) ?? false;
   const expanded = otherProblems.slice(0, MAX_EXPANDED_PROBLEMS);
   const collapsed = otherProblems.slice(MAX_EXPANDED_PROBLEMS);
+  // The failure of a node that is still offline is the cause of a current problem.
+  const past = pastProblems.filter(({ problems: [first] }) => !first?.causedBy);
   return html`<div id="summary" class="${level}" role="status"><h1>${title}</h1>
-${worst && renderWorstProblem(worst)}
-${text && html`<p>${text}</p>`}
+${isAboutAbsence && text && html`<p>${text}</p>`}
+${
+  worst &&
+  html`<p>${worst.title !== title && html`<b>${worst.title}</b> `}${renderAlert(worst)}</p>
+${renderExplanation(worst)}${renderConsequences(worst)}`
+}
+${!isAboutAbsence && text && html`<p>${text}</p>`}
 <ul>${expanded.map(renderProblem)}</ul>
 ${collapsed.length > 0 && html`<details id="more-problems"><summary>${collapsed.length} more</summary><ul>${collapsed.map(renderProblem)}</ul></details>`}
-${pastProblems.length > 0 && html`<h2>Within the last hour</h2><ul id="past-problems">${pastProblems.map(renderProblem)}</ul>`}</div>`;
+${past.length > 0 && html`<h2>Within the last hour</h2><ul id="past-problems">${past.map(renderProblem)}</ul>`}</div>`;
 }
 
-const renderWorstProblem = ({
-  checkId,
-  impact,
-  cause,
-  command,
-}: GroupedProblemsMessage): Html =>
-  html`<p>${renderReferenceLink(checkId)}</p>
-<p>${impact}</p>
+const renderExplanation = ({ impact, cause, command }: GroupedProblemsMessage): Html =>
+  html`<p>${impact}</p>
 ${cause && html`<p>Cause: ${cause}.</p>`}
 ${command && html`<p>Next step: <code>${command}</code></p>`}`;
 
-const renderProblem = ({
-  checkId,
-  title,
-  impact,
-  cause,
-  command,
-}: GroupedProblemsMessage): Html =>
-  html`<li><b>${title}</b> ${renderReferenceLink(checkId)}
-<small>${impact} ${cause && `Cause: ${cause}.`} ${command && html`Next step: <code>${command}</code>`}</small></li>`;
+const renderConsequence = ({ checkId, title, cause }: GroupedProblemsMessage): Html =>
+  html`<small>${title}${cause && `: ${cause}`}. ${renderReferenceLink(checkId)}</small>`;
 
 const renderReferenceLink = (checkId: string): Html =>
   html`<a class="check-id" href="docs/alerts#${checkId.toLowerCase()}">${checkId}</a>`;

@@ -1,0 +1,86 @@
+import { CorosyncDown, CorosyncNodeMissing } from '../corosync/checks.ts';
+import { findOpenAbsence } from '../corosync/problems/departures.ts';
+import { type Absence, explainAbsence } from '../model/absence.ts';
+import { type Problem, SHOW_VOTES_COMMAND } from '../model/problem.ts';
+import type { ResourceManagerState } from '../model/service.ts';
+import type { ClusterSnapshot } from './state.ts';
+
+/** How long the alerts wait after a clean stop of Corosync without an approved reboot. */
+const CLEAN_STOP_WAIT_MS = 300_000;
+
+/** Whether a problem says that a node is not in the cluster. */
+export const reportsAbsentNode = ({ check }: Problem): boolean =>
+  check.id === CorosyncNodeMissing.id ||
+  (check.id === CorosyncDown.unresponsive.id && check.variant === 'unresponsive');
+
+const getNodeId = (
+  { labels }: Problem,
+  { localId }: ClusterSnapshot,
+): number | undefined =>
+  labels.node_id === undefined ? localId : Number(labels.node_id);
+
+/** Finds the absence that a problem reports, if the history has recorded it. */
+export const findReportedAbsence = (
+  problem: Problem,
+  state: ClusterSnapshot,
+): Absence | undefined =>
+  reportsAbsentNode(problem)
+    ? findOpenAbsence(getNodeId(problem, state), state.events)
+    : undefined;
+
+/**
+ * Links the problems that follow from an absent node to the problem that reports it. While the
+ * absence is planned, it defers the alerts of both.
+ */
+export function attributeToAbsentNodes(
+  problems: readonly Problem[],
+  state: ClusterSnapshot,
+  manager: ResourceManagerState,
+): readonly Problem[] {
+  const causes = new Map<Problem, Problem>();
+  const causesByNodeName = new Map<string | undefined, Problem>();
+  for (const problem of problems.filter(reportsAbsentNode)) {
+    const cause = {
+      ...problem,
+      deferredUntil: findEndOfPlannedAbsence(problem, state),
+    };
+    const managed = manager.nodes.find(({ id }) => id === getNodeId(problem, state));
+    causes.set(problem, cause);
+    causesByNodeName.set(problem.labels.node, cause);
+    if (managed) causesByNodeName.set(managed.name, cause);
+  }
+  if (causes.size === 0) return problems;
+  // What all absent nodes cause together waits only as long as each of them does.
+  const [mostUrgent] = [...causes.values()].sort(
+    (a, b) => (a.deferredUntil ?? 0) - (b.deferredUntil ?? 0),
+  );
+  return problems.map((problem) => {
+    const { check, labels, command } = problem;
+    const scope = check.followsAbsenceOf;
+    const cause =
+      scope === 'anyNode' ? mostUrgent : scope && causesByNodeName.get(labels.node);
+    if (cause === undefined) return causes.get(problem) ?? problem;
+    return {
+      ...problem,
+      causedBy: cause,
+      deferredUntil: check.reportsPastEvent ? undefined : cause.deferredUntil,
+      command: command === SHOW_VOTES_COMMAND ? cause.command : command,
+    };
+  });
+}
+
+/** A stop of the whole cluster is planned too, but is a loss of all services, which never waits. */
+function findEndOfPlannedAbsence(
+  problem: Problem,
+  state: ClusterSnapshot,
+): number | undefined {
+  const absence = findReportedAbsence(problem, state);
+  if (absence === undefined) return undefined;
+  const { isPlanned, reason } = explainAbsence(absence);
+  if (!isPlanned || reason === 'clusterStopped') return undefined;
+  if (state.rebootLockHolder?.id === absence.node.id) return state.rebootLockExpiresAt;
+  const end = absence.time + CLEAN_STOP_WAIT_MS;
+  // A departure in the future comes from a wrong clock, and must not prolong the wait.
+  const isWaiting = Math.abs(state.time - absence.time) < CLEAN_STOP_WAIT_MS;
+  return isWaiting && reason === 'shutDown' ? end : undefined;
+}

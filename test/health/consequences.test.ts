@@ -1,0 +1,160 @@
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+import { formatStatusText } from '../../exporter/cli/status/text.ts';
+import { AlertTracker } from '../../exporter/health/alert-tracker.ts';
+import { evaluateChecks } from '../../exporter/health/evaluate.ts';
+import type { ClusterState } from '../../exporter/health/state.ts';
+import { serializeStatusV1 } from '../../exporter/http/api/status-v1.ts';
+import { renderPage } from '../../exporter/http/status-page/page.ts';
+import {
+  CLEAN_SHUTDOWN_MARKER,
+  type ClusterEvent,
+} from '../../exporter/model/event.ts';
+import { buildCluster, buildPacemaker, buildResource } from '../support/states.ts';
+
+const START = Date.UTC(2026, 0, 1, 12);
+const node3 = { id: 3, name: 'node3' };
+const shutdown: ClusterEvent = {
+  kind: 'membership',
+  time: START,
+  joined: [],
+  left: [node3],
+  ...CLEAN_SHUTDOWN_MARKER,
+};
+const failure: ClusterEvent = { kind: 'loss', time: START, node: node3, resources: [] };
+const LOCK = { rebootLockHolder: node3, rebootLockExpiresAt: START + 600_000 };
+const MISSING = 'CorosyncNodeMissing';
+const ONE_VOTE = 'CorosyncOneVoteFromQuorumLoss';
+
+let tracker: AlertTracker;
+beforeEach(() => {
+  vi.useFakeTimers({ toFake: ['performance', 'Date'], now: START });
+  tracker = new AlertTracker();
+});
+afterEach(() => void vi.useRealTimers());
+
+/** Evaluates a cluster once a minute, and returns its last state. */
+function run(
+  minutes: number,
+  options: Parameters<typeof buildCluster>[0],
+): ClusterState {
+  const snapshot = buildCluster(options);
+  for (let minute = 0; ; minute++) {
+    const state = { ...snapshot, time: Date.now() };
+    const results = evaluateChecks(state);
+    const alerts = tracker.update(results);
+    if (minute === minutes) return { ...state, problems: results.problems, alerts };
+    vi.advanceTimersByTime(60_000);
+  }
+}
+
+const listFiring = ({ alerts }: ClusterState): string[] =>
+  [
+    ...new Set(
+      alerts.filter(({ state }) => state === 'firing').map(({ check }) => check.id),
+    ),
+  ].sort();
+
+describe('a planned absence', () => {
+  const rebooting = { absent: [3], events: [shutdown], ...LOCK };
+
+  test('raises no alert until the reboot lock expires, and says when that is', () => {
+    const state = run(9, rebooting);
+    expect(listFiring(state)).toEqual([]);
+    expect(serializeStatusV1(state).checks[0]).toMatchObject({
+      id: MISSING,
+      since: '2026-01-01T12:00:00.000Z',
+      firesAt: '2026-01-01T12:10:00.000Z',
+    });
+    run(1, rebooting);
+    expect(listFiring(run(0, { absent: [3], events: [shutdown] }))).toEqual([
+      MISSING,
+      ONE_VOTE,
+    ]);
+  });
+
+  test('gives a problem its whole delay if it outlasts an early end of the lock', () => {
+    run(8, rebooting);
+    expect(listFiring(run(4, { absent: [3], events: [shutdown] }))).toEqual([]);
+    expect(listFiring(run(1, { absent: [3], events: [shutdown] }))).toContain(MISSING);
+  });
+
+  test('does not end an alert that is firing already', () => {
+    run(5, { absent: [3], events: [shutdown] });
+    expect(listFiring(run(1, rebooting))).toContain(MISSING);
+  });
+
+  test.each([
+    ['a failure of the lock holder', { events: [failure] }, MISSING],
+    ['a second offline node', { nodes: 5, absent: [3, 4] }, ONE_VOTE],
+    ['a loss of quorum', { absent: [2, 3] }, 'CorosyncNodeWithoutQuorum'],
+    [
+      'a loss of a service',
+      { pacemaker: buildPacemaker([buildResource('web', [])]) },
+      'PacemakerResourceDown',
+    ],
+  ])('does not defer %s', (_, options, id) => {
+    expect(listFiring(run(5, { ...rebooting, ...options }))).toContain(id);
+  });
+
+  test('defers CorosyncDown for five minutes after a clean stop', () => {
+    const stopped = { up: false, localId: 3, events: [shutdown] };
+    expect(listFiring(run(4, stopped))).toEqual([]);
+    expect(listFiring(run(1, stopped))).toEqual(['CorosyncDown']);
+  });
+});
+
+describe('after a node failure', () => {
+  const fenced: ClusterEvent = {
+    kind: 'fenced',
+    time: START,
+    node: 'node3',
+    by: 'node2',
+  };
+  const buildFailure = (nodes: readonly string[]) => ({
+    absent: [3],
+    events: [
+      fenced,
+      { kind: 'started', time: 0, resource: 'web', node: 'node3' } as const,
+      failure,
+    ],
+    pacemaker: buildPacemaker([buildResource('web', nodes)]),
+    notReady: { 1: ['web'] },
+  });
+
+  test('the page and status show one cause, with its consequences and one next step', () => {
+    const state = run(1, buildFailure(['node1']));
+    const json = serializeStatusV1(state);
+    expect(json.health.summary).toBe('node3 left unexpectedly');
+    expect(json.health.detail).toContain('The cluster has handled it');
+    expect(json.lastFencing).toMatchObject({ node: 'node3', by: 'node2' });
+    expect(json.checks.find(({ id }) => id === ONE_VOTE)).toMatchObject({
+      causedBy: { id: MISSING, node: 'node3' },
+      command: json.checks[0]?.command,
+    });
+    const text = formatStatusText(json, { columns: 200, listsAll: false } as never);
+    expect(text).toContain(
+      `[${MISSING}, since 12:00 UTC, alert pending, fires at 12:05 UTC]`,
+    );
+    expect(text).toMatch(/Consequences:\n +- web cannot fail over/);
+    expect(text.match(/Next step/g)).toHaveLength(1);
+    expect(renderPage(state)).toMatch(/class="consequences">.*web cannot fail over/);
+  });
+
+  test('a service that stays down is the headline, with its last node', () => {
+    const { health, services } = serializeStatusV1(run(1, buildFailure([])));
+    expect(health.summary).toBe('web is down');
+    expect(health.detail).toMatch(
+      /^node3 left unexpectedly\. Not available now: web\./,
+    );
+    expect(services[0]?.lastNode).toBe('node3');
+  });
+
+  test('a problem that is older than the failure is not its consequence', () => {
+    run(5, { ...buildFailure(['node1']), absent: [], events: [] });
+    const { checks } = serializeStatusV1(run(1, buildFailure(['node1'])));
+    expect(checks.find(({ id }) => id === 'PacemakerFailoverNotReady')).toHaveProperty(
+      'causedBy',
+      undefined,
+    );
+  });
+});
