@@ -31,11 +31,15 @@ const selectReportedFailures = (names: string, labels: string): string =>
 const toInstance = (series: string): string =>
   `label_replace(${series}, "instance", "$1", "node", "(.*)")`;
 
+const UNLESS_REBOOTING = `unless on (cluster, instance) ${toInstance('corosync_exporter_reboot_lock_expiry_timestamp_seconds')}`;
+
 /**
  * The clauses that are appended to the expressions of these alerts. The rules must follow the
  * quorum rules in their group, in this order, to see the results of the same evaluation.
  */
 export const ABSENCE_EXCLUSIONS: Readonly<Record<string, readonly string[]>> = {
+  // After a boot, the exporter learns from Corosync which node it is on, so it cannot wait itself.
+  CorosyncDown: [UNLESS_REBOOTING],
   CorosyncNodeMissing: [`unless on (cluster, node) ${selectJustEnded(NODE_OUTAGES)}`],
   CorosyncNodeVanished: [
     `unless on (cluster, node) ${selectReportedFailures(ABSENCES, 'cluster, node')}`,
@@ -43,7 +47,7 @@ export const ABSENCE_EXCLUSIONS: Readonly<Record<string, readonly string[]>> = {
   ],
   CorosyncOneVoteFromQuorumLoss: [`unless on (cluster) ${selectJustEnded(ABSENCES)}`],
   CorosyncExporterDown: [
-    `unless on (cluster, instance) ${toInstance('corosync_exporter_reboot_lock_expiry_timestamp_seconds')}`,
+    UNLESS_REBOOTING,
     `unless on (cluster, instance) ${toInstance(selectJustEnded('CorosyncNodeMissing'))}`,
     `unless on (cluster) ${selectJustEnded(CLUSTER_OUTAGES)}`,
   ],

@@ -68,6 +68,16 @@ const CASES: readonly (readonly [
       375: [],
     },
   ],
+  // The holder of the reboot lock has booted, but its Corosync has not started yet.
+  [
+    {
+      ...RESPONDING,
+      [firing('CorosyncDown', 'node3', 'node="this node"')]: 1,
+      [`corosync_exporter_reboot_lock_expiry_timestamp_seconds{cluster="lab",instance="node1",${NODE3}}`]:
+        during(0, 60),
+    },
+    { 45: [], 90: ['CorosyncDown'] },
+  ],
   // Only the holder of the reboot lock may be unreachable.
   ...['node3', 'node2'].map(
     (holder) =>
