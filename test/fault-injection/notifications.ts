@@ -50,7 +50,7 @@ function writeNotificationsReport(
       ? 'All requirements on this page were met.'
       : `**These requirements were missed:**\n\n${failures.map((each) => `- ${each.split('\n')[0]}`).join('\n')}`,
     '## Notifications per incident',
-    'An approved reboot must send no notification, without a silence. A fault may send three, including the all-clear, and no alert may be sent as firing after the recovery. Mocks of Slack, Telegram and a mail server count them until 170 s after the recovery. These clusters run Pacemaker, with a fence device that only reports success. The isolated node is not fenced.',
+    'An approved reboot must send no notification, without a silence. A fault may send three, including the all-clear, and no alert may be sent as firing after the recovery. Mocks of Slack, Telegram and a mail server count them until 170 s after the recovery. These clusters run Pacemaker. The reboot and the crash have a fence device that only reports success, and the others run without fencing.',
     table(INCIDENT_COLUMNS, getRows(incidentScenarios)),
     'Telegram received these messages:',
     ...getMeasurements(incidentScenarios).flatMap(({ row = [], messages = [] }) =>

@@ -23,6 +23,8 @@ interface Incident {
   readonly name: string;
   readonly seconds: number;
   readonly maxNotifications: number;
+  /** The lab's fence device resets no node, so it must not be used on one that is running. */
+  readonly hasFencing?: boolean;
   begin(site: ClusterStack): unknown;
   end(site: ClusterStack): unknown;
 }
@@ -57,8 +59,7 @@ const createIncidentScenario = (incident: Incident): Scenario<Measurement> =>
   createScenario(
     `incident: ${incident.name}, for ${incident.seconds} s`,
     incident.seconds + OBSERVATION_SECONDS,
-    // The lab's fence device stops no node, so an isolated node would be fenced in name only.
-    { pacemaker: true, ...(incident.begin !== isolate && { prepare: enableFencing }) },
+    { pacemaker: true, ...(incident.hasFencing && { prepare: enableFencing }) },
     async ({ site, alertmanager }) => {
       const { name, seconds, maxNotifications } = incident;
       await incident.begin(site);
@@ -99,15 +100,18 @@ const createIncidentScenario = (incident: Incident): Scenario<Measurement> =>
     },
   );
 
-const isolate = ({ lab }: ClusterStack): unknown => lab.partition([1, 2], [3]);
-
-const FAULTS: readonly Pick<Incident, 'name' | 'begin' | 'end'>[] = [
+const FAULTS: readonly Pick<Incident, 'name' | 'hasFencing' | 'begin' | 'end'>[] = [
   {
     name: 'a node crashes and is fenced',
+    hasFencing: true,
     begin: (site) => cutPower(site, 1),
     end: (site) => bootNodes(site, 1),
   },
-  { name: 'a node is isolated', begin: isolate, end: ({ lab }) => lab.heal() },
+  {
+    name: 'a node is isolated',
+    begin: ({ lab }) => lab.partition([1, 2], [3]),
+    end: ({ lab }) => lab.heal(),
+  },
   {
     name: 'two nodes lose power',
     begin: (site) => cutPower(site, 1, 3),
@@ -121,6 +125,7 @@ export const incidentScenarios: readonly Scenario<Measurement>[] = [
     name: 'an approved reboot',
     seconds: 480,
     maxNotifications: 0,
+    hasFencing: true,
     begin: shutDownWithApproval,
     end: (site) => bootNodes(site, 1),
   }),
