@@ -72,13 +72,16 @@ export function addEvidenceToDepartures(
       events ? collectEvidence(departure, events, departures) : {},
     );
   });
-  const stopTimes = explained
-    .filter((each) => isLastToStop(each, explained, nodes, eventsByNodeId))
+  const shutdowns = explained.filter(
+    (each) => explainAbsence(getAbsence(each)).isPlanned,
+  );
+  const stopTimes = shutdowns
+    .filter((each) => isLastToStop(each, shutdowns, nodes, eventsByNodeId))
     .map(({ time }) => time);
   const replacements = new Map<ClusterEvent | undefined, ClusterEvent>(
     explained.map((departure, i) => {
       const wasClusterStopped =
-        departure.kind === 'membership' &&
+        shutdowns.includes(departure) &&
         stopTimes.some(
           (time) =>
             isOpenAt(departure, time) && time - departure.time < SHUTDOWN_WINDOW_MS,
@@ -217,17 +220,16 @@ const findLastAction = <Action extends string>(
 const isShutdownRequest = (event: ClusterEvent): boolean =>
   event.kind === 'operator' && event.action === 'shutdownRequested';
 
-/** Whether a node was shut down, and no other node kept running. */
+/** Whether all other nodes had been shut down when a node was. */
 function isLastToStop(
   departure: NodeDepartureEvent,
-  departures: readonly NodeDepartureEvent[],
+  shutdowns: readonly NodeDepartureEvent[],
   nodes: readonly KnownNode[],
   eventsByNodeId: ReadonlyMap<number, NodeEvents>,
 ): boolean {
-  if (!explainAbsence(getAbsence(departure)).isPlanned) return false;
   const { time, until } = departure;
-  const isAbsent = (id: number) =>
-    departures.some((each) => getDepartedNode(each).id === id && isOpenAt(each, time));
+  const isShutDown = (id: number) =>
+    shutdowns.some((each) => getDepartedNode(each).id === id && isOpenAt(each, time));
   // While its Corosync is stopped, a node cannot learn that the others have followed.
   const isAboutToStop = (id: number) =>
     until === undefined &&
@@ -241,6 +243,6 @@ function isLastToStop(
     ({ id, since }) => since <= time && id !== getDepartedNode(departure).id,
   );
   return (
-    others.length > 0 && others.every(({ id }) => isAbsent(id) || isAboutToStop(id))
+    others.length > 0 && others.every(({ id }) => isShutDown(id) || isAboutToStop(id))
   );
 }

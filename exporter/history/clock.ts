@@ -1,14 +1,16 @@
 import { readFileSync } from 'node:fs';
 import { uptime } from 'node:os';
 
+/** The kernel's boot ID, in the form that `journalctl --boot` takes. */
+export const journalBootId = readFileSync('/proc/sys/kernel/random/boot_id', 'utf8')
+  .trim()
+  .replaceAll('-', '');
+
 /**
  * The first eight characters of the kernel's boot ID. Membership records that a node made in
  * an earlier boot are final: the node no longer updates them.
  */
-export const bootId = readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').slice(
-  0,
-  8,
-);
+export const bootId = journalBootId.slice(0, 8);
 
 /**
  * The uptime below which any step of the wall clock is taken as a correction, because a clock

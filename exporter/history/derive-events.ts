@@ -178,7 +178,11 @@ function findQuorumChanges(
     ringsBetween.some(createRingHasMemberPredicate(nodeId)),
   );
   const keptQuorum = (record: MembershipRecord) =>
-    !lostQuorum.includes(record) && nextRing?.bootIds.includes(record.bootId);
+    !lostQuorum.includes(record) &&
+    running.has(record.bootId) &&
+    nextRing?.records.some(
+      (next) => next.bootId === record.bootId && !next.corosyncRestarted,
+    );
   if (ringsBetween.length === 0 || ring.records.some(keptQuorum)) return [];
   const loss: ClusterEvent = {
     time: Math.min(...ringsBetween.map(({ startedAt }) => startedAt)),

@@ -1,7 +1,7 @@
 import { uptime } from 'node:os';
 import { serializeMembershipRecord } from '../formats/membership-record.ts';
 import type { JoinedRing } from '../model/ring.ts';
-import { bootId } from './clock.ts';
+import { bootId, journalBootId } from './clock.ts';
 import {
   extendRecordDurationToNow,
   isRecordedByLocalNode,
@@ -247,6 +247,7 @@ function createRecord(
     quorate: entry.quorate,
     nodeId,
     bootId,
+    journalBootId: previous ? undefined : journalBootId,
     startedAt: entry.startedAt,
     durationMs: 0,
     startMissed: entry.predatesConnection,

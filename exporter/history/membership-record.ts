@@ -21,6 +21,8 @@ export interface MembershipRecord {
   readonly nodeId: number;
   /** The kernel boot ID that the recording node had when it made this record. */
   readonly bootId: string;
+  /** The whole boot ID. Only the first record of a boot has it. */
+  readonly journalBootId?: string | undefined;
   /**
    * When the membership began, in milliseconds since the epoch on the clock of the node that
    * made this record.

@@ -51,13 +51,16 @@ export function readRecordsOfEndedBoot(
   const outside = ofBoot.filter(
     ({ ring }) => ring.index > (lastInCluster?.index ?? -1),
   );
-  if (!last || !lastInCluster || outside.length === 0) return {};
+  const journalBootId = ofBoot.find(({ record }) => record.journalBootId)?.record
+    .journalBootId;
+  if (!last || !lastInCluster || outside.length === 0) return { journalBootId };
   const outsideMs = outside.reduce((sum, { record }) => sum + record.durationMs, 0);
   const remainingMs = 1000 * (last.watchdogSeconds ?? Number.NaN) - outsideMs;
   const wasIsolated =
     !outside[0]?.record.corosyncRestarted &&
     didOthersRunOnWithout(last.nodeId, lastInCluster, rings);
   return {
+    journalBootId,
     ownRecord: wasIsolated ? 'isolated' : undefined,
     wasWatchdogDue: remainingMs <= WATCHDOG_LEAD_MS && remainingMs >= -WATCHDOG_LAG_MS,
   };

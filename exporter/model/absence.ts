@@ -9,8 +9,6 @@ export interface Absence extends AbsenceEvidence {
   /** When it rejoined. Undefined while it is away. */
   readonly until?: number | undefined;
   readonly kind: NodeDepartureKind;
-  /** The ID of the boot in which it left, if that is known. */
-  readonly bootId?: string | undefined;
   /** The percentage of its last seconds in which tasks stalled, by what they waited for. */
   readonly pressure?: Readonly<Record<string, number>> | undefined;
 }
@@ -47,6 +45,8 @@ export interface AbsenceEvidence {
   readonly failedLinks?: readonly number[] | undefined;
   /** Its records end when its armed watchdog was due, because it had no quorum. */
   readonly wasWatchdogDue?: boolean | undefined;
+  /** The boot that ended, as `journalctl --boot` takes it. */
+  readonly journalBootId?: string | undefined;
   /** It held the reboot lock, which expired at this time. */
   readonly approvedUntil?: number | undefined;
   /** Pacemaker had been asked to shut down there. */

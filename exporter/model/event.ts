@@ -182,14 +182,13 @@ export function getDepartureKind(departure: NodeDepartureEvent): NodeDepartureKi
 
 /** Returns the absence that begins with a departure, for `explainAbsence`. */
 export function getAbsence(departure: NodeDepartureEvent): Absence {
-  const { id, name, boot } = getDepartedNode(departure);
+  const { id, name } = getDepartedNode(departure);
   return {
     ...departure.evidence,
     node: { id, name },
     time: departure.time,
     until: departure.until,
     kind: getDepartureKind(departure),
-    bootId: boot || undefined,
     pressure: departure.kind === 'loss' ? departure.pressure : undefined,
   };
 }
@@ -475,6 +474,7 @@ const EVIDENCE_FIELDS: FieldValidators = {
   approvedUntil: optional(isTimestampMs),
   mode: isOneOf('standby', 'maintenance'),
   configuration: isOneOf('configChanged', 'reloadRefused'),
+  journalBootId: optional(isString),
   fencedBy: optional(isString),
   failedStop: optional(isString),
 };

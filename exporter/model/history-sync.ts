@@ -2,7 +2,6 @@ import {
   isBoolean,
   isDurationMs,
   isNumberList,
-  isString,
   isStringList,
   isTimestampMs,
 } from '../util/validate.ts';
@@ -56,6 +55,8 @@ export interface WireMembershipRecord {
   readonly by: number;
   /** The kernel boot ID of the node that recorded the ring. */
   readonly boot: string;
+  /** The whole boot ID, in the first record of a boot. */
+  readonly journal?: string | undefined;
   /** When the ring formed, in milliseconds since the epoch on that node's clock. */
   readonly from: number;
   /**
@@ -112,7 +113,7 @@ export function isWireMembershipRecord(value: unknown): value is WireMembershipR
     isDurationMs(record.lasted) &&
     record.pressure !== null &&
     isNumberList(record.members) &&
-    isString(record.boot) &&
+    isStringList([record.boot, record.journal ?? '']) &&
     isBoolean(record.quorate) &&
     [record, ...departures].every(({ services = [] }) => isStringList(services))
   );

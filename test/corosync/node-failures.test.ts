@@ -175,9 +175,7 @@ test('the log of the boot that ended is suggested only if the node is known to h
       'CorosyncNodeVanished',
     )[0]?.command;
   };
-  expect(getCommand('3b0a5d2e', true)).toBe(
-    "ssh node2 'journalctl -n 100 _BOOT_ID=$(journalctl -F _BOOT_ID | grep -e 3b0a5d2e)'   # the end of that boot",
-  );
+  expect(getCommand('3b0a5d2e', true)).toMatch(/^ssh node2 journalctl --list-boots /);
   expect(getCommand('3b0a5d2e')).toMatch(/^ping -c 3 node2 /);
   expect(getCommand(false)).toBe('ssh node2 journalctl -u corosync --since=-1h');
 });

@@ -227,8 +227,11 @@ test('each event is logged once although several peers report it', async () => {
   await cluster.run('settle');
   const lines = cluster
     .machine(1)
-    .log.filter((line) => /node2 (crashed|left unexpectedly)/.test(line));
-  expect(lines).toEqual(['node2 left unexpectedly', 'node2 crashed']);
+    .log.filter((line) => /node2 (was isolated, then|left unexpectedly)/.test(line));
+  expect(lines).toEqual([
+    'node2 left unexpectedly',
+    'node2 was isolated, then reset or lost power',
+  ]);
 });
 
 test('crashes hours apart are two incidents, also on a node that was offline during one', async () => {
@@ -273,7 +276,7 @@ test('nodes that saw an isolated node again share that with the nodes that did n
   for (const { id } of cluster.machines) {
     const { events } = await cluster.readState(id);
     expect(events.filter(isNodeFailure).map((loss) => describeEvent(loss)[0])).toEqual([
-      'node5 crashed',
+      'node5 was isolated, then reset or lost power',
       'node1 was isolated',
       'node5 was isolated',
     ]);
@@ -399,7 +402,9 @@ test('the downtime of a service does not change when the crashed node returns', 
 test('self-fencing after a switch failure is dated after the loss of quorum', async () => {
   const cluster = await SimulatedCluster.start();
   await cluster.run('01:00, partition 1 | 2 | 3, 1 min, crash 1 2 3, heal, boot 1 2 3');
-  expect(await getAgreedIncidents(cluster)).toEqual(['01:00 All 3 nodes crashed']);
+  expect(await getAgreedIncidents(cluster)).toEqual([
+    '01:00 All 3 nodes were isolated, then reset or lost power',
+  ]);
   const { events } = await cluster.readState(1);
   const quorumLoss = events.findLast(
     (event) => event.kind === 'quorum' && !event.quorate,
@@ -508,7 +513,7 @@ test('after a two-node split, the node that was reset is the one reported as fai
   ]);
   await cluster.run('heal, boot 2');
   expect(await getAgreedIncidents(cluster)).toEqual([
-    `03:00 node2 crashed ${downtime}`,
+    `03:00 node2 was isolated, then reset or lost power ${downtime}`,
   ]);
   expect(await cluster.getAlerts()).toEqual(['node2 at 03:00']);
 });
@@ -519,7 +524,7 @@ test('after a two-node split, a crash of the survivor hours later is a separate 
   await cluster.run('boot 1 2');
   expect(await getAgreedIncidents(cluster)).toEqual([
     '04:59 node1 crashed',
-    '01:00 node2 crashed',
+    '01:00 node2 was isolated, then reset or lost power',
   ]);
 });
 
@@ -532,7 +537,7 @@ test('a node that is reset hours after its isolation has an isolation and a late
   await cluster.heal();
   await cluster.boot(3);
   expect(await getAgreedIncidents(cluster)).toEqual([
-    '08:59 node3 crashed',
+    '08:59 node3 was isolated, then reset or lost power',
     '01:00 node3 was isolated',
   ]);
   expect(await cluster.getAlerts()).toEqual([]);
@@ -550,7 +555,7 @@ test('after a two-node split, the survivor can be shut down before the other nod
   await cluster.boot(1, 2);
   expect(await getAgreedIncidents(cluster)).toEqual([
     '08:00 node1 was shut down',
-    '01:00 node2 crashed',
+    '01:00 node2 was isolated, then reset or lost power',
   ]);
   expect(await cluster.getAlerts()).toEqual([]);
 });
@@ -585,7 +590,7 @@ test('one of two nodes that is reset an hour after a split has an isolation and 
   await cluster.heal();
   await cluster.boot(2);
   expect(await getAgreedIncidents(cluster)).toEqual([
-    '00:59 node2 crashed',
+    '00:59 node2 was isolated, then reset or lost power',
     '00:00 node2 was isolated',
   ]);
 });
@@ -612,9 +617,7 @@ test('a reboot of all nodes is a clean shutdown even if no exporter sees an anno
   for (const id of [1, 2, 3]) await cluster.stopExporter(id, 'stopped');
   await cluster.shutDown(1, 2, 3);
   await cluster.boot(1, 2, 3);
-  expect(await getAgreedIncidents(cluster)).toEqual([
-    '02:00 All 3 nodes were shut down',
-  ]);
+  expect(await getAgreedIncidents(cluster)).toEqual(['02:00 The cluster was stopped']);
   expect(await cluster.getAlerts()).toEqual([]);
 });
 
@@ -625,7 +628,7 @@ test('a reboot of all nodes counts as downtime, and a shutdown after a service h
   cluster.startResource('web', 2);
   await cluster.poll();
   expect(await getAgreedIncidents(cluster)).toEqual([
-    expect.stringMatching(/^02:00 All 3 nodes were shut down web down for \d\d s$/),
+    expect.stringMatching(/^02:00 The cluster was stopped web down for \d\d s$/),
   ]);
   await cluster.run('04:00');
   cluster.startResource('web', 3);
@@ -642,7 +645,7 @@ test('a shutdown of the whole cluster for 11 days is one incident', async () => 
   await cluster.advance(11 * days);
   await cluster.boot(1, 2, 3);
   expect(await getAgreedIncidents(cluster)).toEqual([
-    '15 Jul, 17:00 All 3 nodes were shut down',
+    '15 Jul, 17:00 The cluster was stopped',
   ]);
 });
 
@@ -676,7 +679,7 @@ test('a machine that was paused soon after its boot shows the same history as th
   cluster.now += 10 * minutes;
   await cluster.heal();
   expect(await getAgreedIncidents(cluster)).toEqual([
-    '02:40 node2 left unexpectedly, node3 was isolated node2 is still offline',
+    '02:40 node2 left unexpectedly, node3 was paused node2 is still offline',
     '02:25 node3 crashed',
   ]);
 });
@@ -742,7 +745,9 @@ test('a link event keeps its time although its observer reboots with a wrong clo
   await cluster.run('01:00, partition 1 2 | 3, link 1 3 1 0, poll, 1 min, crash 3');
   await cluster.run(`link 1 3 1 1, heal, setClock 3 ${2 * hours}, boot 3, 1 min`);
   await cluster.setClock(3);
-  expect(await getAgreedIncidents(cluster)).toEqual(['01:00 node3 crashed']);
+  expect(await getAgreedIncidents(cluster)).toEqual([
+    '01:00 node3 was isolated, then reset or lost power',
+  ]);
 });
 
 test('exporters that start hours late do not revive the alert for an old crash', async () => {
@@ -787,7 +792,7 @@ test('a Corosync restart on an isolated node that is then reset is reported as o
   const { events } = await cluster.readState(1);
   expect(
     events.filter(isNodeDeparture).map((event) => describeEvent(event)[0]),
-  ).toEqual(['node3 crashed']);
+  ).toEqual(['node3 was isolated, then reset or lost power']);
 });
 
 test('three shutdowns are titled as a loss of quorum if one node kept running', async () => {
@@ -805,7 +810,7 @@ test('a restarted exporter does not log the history again', async () => {
   expect(cluster.machine(1).log.filter((line) => line.includes('node3'))).toEqual([
     'node3 left unexpectedly',
     'node3 joined',
-    'node3 crashed',
+    'node3 crashed or lost power',
   ]);
 });
 
@@ -814,7 +819,7 @@ test('the details of a crash include the resource pressure before it', async () 
   cluster.machine(3).pressure = { memory: 93 };
   await cluster.run('01:00, crash 3, 1 min, boot 3');
   expect(await cluster.renderPage(1)).toContain(
-    'before that, tasks waited 93 % of the time for memory',
+    'Possibly unrelated: tasks had waited 93 % of the time for memory',
   );
 });
 

@@ -1,11 +1,11 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import type { NodeDepartureKind } from '../../exporter/model/absence.ts';
 import {
   describeEvent,
   getDepartedNode,
   getDepartureKind,
   isNodeDeparture,
   isNodeFailure,
-  type NodeDepartureKind,
 } from '../../exporter/model/event.ts';
 import {
   bootNodes,
@@ -63,7 +63,7 @@ test('a power failure of all nodes is reported on every node, also after an expo
   await bootNodes(site, 3);
   await waitUntilRingIsStored(lab, [1, 3], ALL);
   site.exporters[1] = new Exporter(lab, 2, createOptionsWithStateDir(lab, 2));
-  await expectIncidentOnEveryPage(/^All 3 nodes crashed$/);
+  await expectIncidentOnEveryPage(/^All 3 nodes crashed or lost power$/);
   for (const nodeid of ALL) {
     const { value } = await getExporter(nodeid).scrape();
     for (const id of ALL)
@@ -98,11 +98,13 @@ test('self-fencing after a switch failure is listed after the link failures and 
   await cutPower(site, ...ALL);
   lab.heal();
   await bootNodes(site, ...ALL);
-  await expectIncidentOnEveryPage(/^All 3 nodes crashed/);
+  await expectIncidentOnEveryPage(
+    /^All 3 nodes were isolated, then reset or lost power/,
+  );
   for (const id of ALL) {
     const titles = (await readEventTitles(id)).join('; ');
-    expect(titles).toMatch(/Links? [^;]* down; .*crashed/);
-    expect(titles).toMatch(/Quorum lost; .*crashed/);
+    expect(titles).toMatch(/Links? [^;]* down; .*then reset/);
+    expect(titles).toMatch(/Quorum lost; .*then reset/);
   }
 });
 
@@ -159,7 +161,7 @@ test('stopping Corosync on one node after another is not reported as a failure',
   for (const id of ALL) {
     await expect
       .poll(() => readReboots(id))
-      .toEqual({ shutDown: [1, 2], crashed: [], left: [3] });
+      .toEqual({ shutDown: ALL, crashed: [], left: [] });
     expect((await readEventTitles(id)).join()).not.toMatch(/unexpectedly|isolated/);
   }
 });

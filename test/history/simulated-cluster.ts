@@ -104,6 +104,13 @@ class ClusteredCorosync extends SimulatedCorosync {
     super.deliver(nodeid, message);
   }
 
+  /** Corosync has removed its PID file, as it does on a clean exit. */
+  hasExitedCleanly = false;
+
+  override async readChangeTime() {
+    return this.hasExitedCleanly ? Number.NaN : 0;
+  }
+
   override async cpg() {
     const connection = await super.cpg();
     const dispatch = () => {
@@ -184,6 +191,11 @@ export class SimulatedCluster {
    * An exporter that starts while this is empty has no Pacemaker collector.
    */
   readonly services = new Map<string, readonly Operation[]>();
+  /** The timeout of the watchdog that resets a node without quorum, if there is one. */
+  watchdogSeconds: number | undefined;
+  /** The elements of crm_mon's lists of failures and of fencing actions. */
+  #failures = '';
+  #fencings = '';
   /** The true time. */
   now: number;
   #ring = 8n;
@@ -363,6 +375,22 @@ export class SimulatedCluster {
     this.#recordOperation(name, 'stop', id);
   }
 
+  /** Lets the stop of a resource time out. */
+  async failStop(name: string, id: number): Promise<void> {
+    this.#failures = `<failure op_key="${name}_stop_0" task="stop" node="node${id}" status="Timed Out" last-rc-change="${this.#formatClock(id)}"/>`;
+    await this.poll(1);
+  }
+
+  /** Lets Pacemaker report a successful fencing, after which it forgets the failures. */
+  recordFencing(id: number, executorId: number): void {
+    this.#failures = '';
+    this.#fencings += `<fence_event action="reboot" status="success" target="node${id}" delegate="node${executorId}" completed="${this.#formatClock(executorId)}"/>`;
+  }
+
+  #formatClock(id: number): string {
+    return new Date(this.now + this.machine(id).clockErrorMs).toISOString();
+  }
+
   /** Pacemaker keeps only the last stop and the last start. */
   #recordOperation(name: string, task: Operation['task'], id: number): void {
     const before = this.services.get(name)?.filter((each) => each.task !== task) ?? [];
@@ -388,7 +416,7 @@ export class SimulatedCluster {
       ),
     );
     const text = `<pacemaker-result><summary><cluster_options stonith-enabled="true" no-quorum-policy="stop" maintenance-mode="false"/></summary>
-<nodes>${nodes.join('')}</nodes><resources>${resources.join('')}</resources><node_history>${history.join('')}</node_history></pacemaker-result>`;
+<nodes>${nodes.join('')}</nodes><resources>${resources.join('')}</resources><node_history>${history.join('')}</node_history><failures>${this.#failures}</failures><fence_history>${this.#fencings}</fence_history></pacemaker-result>`;
     return { text, ageMs: 0 };
   }
 
@@ -408,7 +436,23 @@ export class SimulatedCluster {
       historyStore: machine.store,
       readers:
         this.services.size > 0
-          ? [new PacemakerStatusReader(() => this.#crmMonOutput)]
+          ? [
+              new PacemakerStatusReader(
+                () => this.#crmMonOutput,
+                undefined,
+                undefined,
+                () =>
+                  this.watchdogSeconds === undefined
+                    ? {}
+                    : {
+                        sbdTimeouts: {
+                          isDiskless: true,
+                          watchdogSeconds: this.watchdogSeconds,
+                          startDelaySeconds: undefined,
+                        },
+                      },
+              ),
+            ]
           : [],
       onEvent: (change) => machine.log.push(describeEvent(change)[0]),
     });
@@ -455,12 +499,12 @@ export class SimulatedCluster {
   /** Stops Corosync cleanly. The machine and its exporter keep running. */
   async stopCorosync(id: number): Promise<void> {
     this.#announceShutdown(id);
-    await this.killCorosync(id);
+    await this.killCorosync(id, true);
   }
 
-  async killCorosync(id: number): Promise<void> {
+  async killCorosync(id: number, hasExitedCleanly = false): Promise<void> {
     const { corosync } = this.machine(id);
-    if (corosync) corosync.condition = 'stopped';
+    if (corosync) Object.assign(corosync, { condition: 'stopped', hasExitedCleanly });
     this.machine(id).partitionId = -id;
     this.#formRings();
     await this.poll(2);
@@ -470,7 +514,11 @@ export class SimulatedCluster {
     const machine = this.machine(id);
     machine.partitionId = partitionId;
     machine.corosync?.setShutdownCount(0);
-    if (machine.corosync) machine.corosync.condition = 'running';
+    if (machine.corosync)
+      Object.assign(machine.corosync, {
+        condition: 'running',
+        hasExitedCleanly: false,
+      });
     // Corosync starts in a ring of its own.
     this.#ring += 4n;
     machine.corosync?.enter([id], this.#ring);
@@ -484,6 +532,30 @@ export class SimulatedCluster {
     this.now += FAILURE_DETECTION_MS;
     this.#formRings();
     await this.poll(2);
+  }
+
+  /** Freezes a whole machine until `meanwhile` has finished. */
+  async pause(id: number, meanwhile: () => Promise<void>): Promise<void> {
+    const machine = this.machine(id);
+    const { corosync, monitor, store } = machine;
+    await this.crash(id);
+    await meanwhile();
+    Object.assign(machine, { isOn: true, corosync, monitor, store });
+    this.#ring += 4n;
+    corosync?.enter([id], this.#ring);
+    this.#formRings();
+    await this.poll();
+  }
+
+  /** Gives an exporter no CPU time for a while, so that it reads its messages late. */
+  async suspendExporter(id: number, durationMs: number): Promise<void> {
+    const machine = this.machine(id);
+    const { monitor } = machine;
+    machine.monitor = undefined;
+    this.now += durationMs / 2;
+    await this.poll(1);
+    this.now += durationMs / 2;
+    machine.monitor = monitor;
   }
 
   /** Shuts nodes down cleanly: first the exporter, then Corosync, which announces it. */
@@ -613,7 +685,7 @@ export const at = (clock: string, date = '2026-07-15') =>
 const toHeadline = (html: string) =>
   html
     .replace(
-      /(no fencing or|Corosync was not shut down|for \d+ (s|min|h), without a reboot|the whole cluster was).*/,
+      /(no fencing or|it could not reach|Corosync was not shut down|for \d+ (s|min|h), without a reboot|the whole cluster was).*/,
       '',
     )
     .replaceAll('crashed or lost power', 'crashed')

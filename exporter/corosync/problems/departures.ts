@@ -65,7 +65,7 @@ export function suggestCommandForAbsence(
   absence: Absence,
   localId: number | undefined,
 ): string {
-  const { node, kind, until, bootId, failedStop } = absence;
+  const { node, kind, until, journalBootId, failedStop } = absence;
   // Only a node that is back can show whether it has rebooted.
   const isBack = until !== undefined || kind === 'crashed' || kind === 'isolated';
   const { reason, isPlanned } = explainAbsence(absence);
@@ -73,14 +73,13 @@ export function suggestCommandForAbsence(
     wrapCommandInSshIfRemote(node, localId, command);
   if (isPlanned) return runOnNode('systemctl status corosync');
   if (reason === 'fencedAfterFailedStop' && !isBack)
-    return sh`journalctl -u pacemaker --since=-1h | grep -F -- ${failedStop}`;
+    return sh`journalctl -u pacemaker --since=-1h --grep=${failedStop}`;
   if (reason === 'fenced')
     return `${sh`stonith_admin --history ${node.name} --verbose`}   # shows who asked for it`;
   if (!isBack && node.id !== localId)
     return `${sh`ping -c 3 ${node.name}`}   # if it does not answer, look at its console`;
-  if (kind !== 'crashed' || bootId === undefined)
-    return runOnNode('journalctl -u corosync --since=-1h');
-  // The history has only the start of the boot ID.
-  const log = `journalctl -n 100 _BOOT_ID=$(journalctl -F _BOOT_ID | ${sh`grep -e ${bootId}`})`;
-  return `${runOnNode(node.id === localId ? log : sh`${log}`)}   # the end of that boot`;
+  if (kind !== 'crashed') return runOnNode('journalctl -u corosync --since=-1h');
+  return journalBootId === undefined
+    ? `${runOnNode('journalctl --list-boots')}   # find the boot that ended then`
+    : `${runOnNode(sh`journalctl --boot=${journalBootId} --lines=100`)}   # the end of that boot`;
 }

@@ -27,6 +27,23 @@ const intendedChanges: readonly IntendedChange[] = [
     path: /^metrics\.corosync_health_check_info\{.*check="CorosyncNodeWithoutQuorum"/,
   },
   {
+    reason: 'The cause and the next step for an absent node follow from the evidence',
+    scenario:
+      /^(corosync\/(node |two nodes|overrides)|proxmox\/node is fenced|upgrade\/)/,
+    path: /^metrics\.corosync_health_check_info\{.*check="CorosyncNode(Missing|Vanished)"/,
+  },
+  {
+    reason:
+      'An exit of Corosync is dated when it happened, and not at the last heartbeat',
+    scenario: /^corosync\/restarted$/,
+    path: /^state\.changes\[[23]\]\./,
+  },
+  {
+    reason: 'Departures and membership records carry further evidence',
+    scenario: /./,
+    path: /^(history|report\.stays|state\.changes)\[.*\.(journal|evidence|watchdog|approved)$/,
+  },
+  {
     reason: 'The success of the health checks and of the history is exported too',
     scenario: /./,
     path: /^metrics\.corosync_exporter_collector_success\{collector="(health|history)"\}$/,
