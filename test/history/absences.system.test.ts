@@ -1,0 +1,210 @@
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { describe, test } from 'vitest';
+import {
+  bootNodes,
+  type ClusterStack,
+  type ClusterStackOptions,
+  cutPower,
+  startClusterStack,
+} from '../lab/cluster-stack.ts';
+import type { Exporter } from '../lab/exporter.ts';
+import { Lab } from '../lab/lab.ts';
+import { runMayRebootOnNode } from '../lab/may-reboot.ts';
+import { pollUntil } from '../lab/processes.ts';
+import { readHistoryFile, readIncidentTitles } from './lab-history.ts';
+
+// Each way in which a node can go away, on a real cluster. RUNS repeats them.
+
+const ALL = [1, 2, 3];
+
+interface Scenario {
+  readonly stack?: ClusterStackOptions;
+  run(site: ClusterStack): Promise<void>;
+  /** The title of the last incident on every node. */
+  readonly title: RegExp;
+}
+
+async function waitFor(what: string, isSo: () => boolean | Promise<boolean>) {
+  if (!(await pollUntil(isSo, 150_000, 250)))
+    throw new Error(`Never happened: ${what}`);
+}
+
+const getExporter = (site: ClusterStack, id: number) =>
+  site.exporters[id - 1] as Exporter;
+
+const waitForMetric = (site: ClusterStack, id: number, pattern: RegExp) =>
+  waitFor(`${pattern}`, async () =>
+    pattern.test((await getExporter(site, id).scrape()).body),
+  );
+
+const waitUntilStored = ({ lab }: ClusterStack, id: number, text: string) =>
+  waitFor(text, () => readHistoryFile(lab, id).includes(text));
+
+const createResource = (xml: string) =>
+  `cibadmin --create --scope resources --xml-text '${xml}'`;
+const pair = (name: string, value: string) =>
+  `<instance_attributes id="${name}s"><nvpair id="${name}" name="${name}" value="${value}"/></instance_attributes>`;
+
+async function enableFencing(site: ClusterStack): Promise<void> {
+  await site.run(
+    2,
+    createResource(
+      `<primitive id="device" class="stonith" type="fence_legacy">${pair('pcmk_host_list', 'node3')}</primitive>`,
+    ),
+    'crm_attribute --name stonith-enabled --update true',
+  );
+  await waitForMetric(site, 1, /^pacemaker_resource_running\{resource="device".* 1$/m);
+}
+
+/** Cuts the power of node3 when the fence device is called. */
+async function fenceNode3(site: ClusterStack): Promise<void> {
+  await waitFor('fencing', () => existsSync(join(site.lab.sharedMemory, 'fencing')));
+  await sleep(1_000);
+  await cutPower(site, 3);
+}
+
+async function bootNode3AfterFencing(site: ClusterStack): Promise<void> {
+  await waitUntilStored(site, 1, '"kind":"fenced"');
+  await site.lab.waitForMembership(1, [1, 2]);
+  site.lab.heal();
+  await bootNodes(site, 3);
+}
+
+const scenarios: Record<string, Scenario> = {
+  'an approved reboot': {
+    async run(site) {
+      const { lab } = site;
+      await waitFor('an approval', async () =>
+        (await runMayRebootOnNode(lab, 3, '--accept-unknown')).startsWith('0 '),
+      );
+      await getExporter(site, 3).stop('SIGTERM');
+      await lab.node(3).stop();
+      await bootNodes(site, 3);
+    },
+    title: /^node3 was shut down for a reboot$/,
+  },
+  'a stop of the cluster': {
+    stack: { pacemaker: true },
+    async run({ lab, pacemakers }) {
+      await Promise.all(pacemakers.map((each) => each.stop()));
+      await Promise.all(lab.nodes.map((node) => node.stop()));
+      for (const id of ALL)
+        await waitFor('the stop', () =>
+          readHistoryFile(lab, id).includes('"stopped":true'),
+        );
+      await Promise.all(lab.nodes.map((node) => node.start()));
+    },
+    title: /^The cluster was stopped$/,
+  },
+  'an isolation with fencing': {
+    stack: { pacemaker: true },
+    async run(site) {
+      await enableFencing(site);
+      site.lab.partition([1, 2], [3]);
+      await fenceNode3(site);
+      await bootNode3AfterFencing(site);
+    },
+    title: /^node3 was isolated, then fenced by node[12]$/,
+  },
+  'a failed stop with fencing': {
+    stack: { pacemaker: true },
+    async run(site) {
+      await enableFencing(site);
+      // Its stop fails, so it must not start on another node before it has its constraint.
+      const stopped =
+        '<meta_attributes id="meta"><nvpair id="role" name="target-role" value="Stopped"/></meta_attributes>';
+      const stop =
+        '<operations><op id="stop" name="stop" interval="0" timeout="1s"/></operations>';
+      await site.run(
+        2,
+        createResource(
+          `<primitive id="fs" class="ocf" provider="pacemaker" type="Dummy">${pair('op_sleep', '3')}${stopped}${stop}</primitive>`,
+        ),
+        'crm_resource --resource fs --move --node node3',
+        'crm_resource --resource fs --meta --set-parameter target-role --parameter-value Started',
+      );
+      await waitUntilStored(site, 1, '"kind":"started","resource":"fs"');
+      await site.run(2, 'crm_standby --node node3 --update on');
+      await fenceNode3(site);
+      await bootNode3AfterFencing(site);
+    },
+    title: /^node3 was fenced by node[12] because fs did not stop$/,
+  },
+  'a crash with fencing': {
+    stack: { pacemaker: true },
+    async run(site) {
+      await enableFencing(site);
+      await cutPower(site, 3);
+      await bootNode3AfterFencing(site);
+    },
+    title: /^node3 stopped responding and was fenced by node[12]$/,
+  },
+  'a switch failure with armed watchdogs': {
+    stack: { proxmox: true },
+    async run(site) {
+      for (const id of ALL) await waitForMetric(site, id, /^proxmox_\w+\{.*vm:101/m);
+      site.lab.partition([1], [2], [3]);
+      await sleep(60_000);
+      await cutPower(site, ...ALL);
+      site.lab.heal();
+      await bootNodes(site, ...ALL);
+    },
+    title: /^All 3 nodes were probably reset by their watchdog$/,
+  },
+  'a crash': {
+    async run(site) {
+      await cutPower(site, 3);
+      await site.lab.waitForMembership(1, [1, 2]);
+      await bootNodes(site, 3);
+    },
+    title: /^node3 crashed or lost power$/,
+  },
+  'a pause': {
+    async run(site) {
+      const { lab } = site;
+      getExporter(site, 3).process.kill('SIGSTOP');
+      lab.node(3).freeze();
+      await lab.waitForMembership(1, [1, 2]);
+      await sleep(20_000);
+      lab.node(3).thaw();
+      getExporter(site, 3).process.kill('SIGCONT');
+    },
+    title: /^node3 was paused$/,
+  },
+  'a power failure of all nodes with armed watchdogs': {
+    stack: { proxmox: true },
+    async run(site) {
+      for (const id of ALL) await waitForMetric(site, id, /^proxmox_\w+\{.*vm:101/m);
+      await cutPower(site, ...ALL);
+      await bootNodes(site, ...ALL);
+    },
+    title: /^All 3 nodes crashed or lost power$/,
+  },
+};
+
+describe.concurrent('every node explains', {
+  repeats: Number(process.env.RUNS ?? 1) - 1,
+}, () => {
+  test.for(Object.entries(scenarios))(
+    '%s',
+    async ([, { stack, run, title }], { expect }) => {
+      const lab = await Lab.up({ nodes: 3 });
+      try {
+        const site = await startClusterStack(lab, stack);
+        for (const id of ALL) await waitUntilStored(site, id, '"members":[1,2,3]');
+        await run(site);
+        for (const id of ALL)
+          await expect
+            .poll(async () => (await readIncidentTitles(getExporter(site, id)))[0], {
+              interval: 2_000,
+              timeout: 150_000,
+            })
+            .toMatch(title);
+      } finally {
+        await lab.down();
+      }
+    },
+  );
+});
