@@ -147,7 +147,7 @@ async function expectListedOnce(line: string): Promise<void> {
       .length;
   await expect
     .poll(async () => (await readHistories()).map(count), {
-      timeout: 60_000,
+      ...WAIT,
       interval: 1_000,
       message: line,
     })

@@ -46,6 +46,12 @@ test('a resource is recorded as down once the simulation has confirmed it, and a
   );
   expect(listPacemakerChanges(down)).toMatchObject([{ kind: 'unavailable' }]);
   expect(listPacemakerChanges(down, { ...down })).toEqual([]);
+  const events = [
+    { kind: 'started', time: 0, resource: 'web', node: 'node1' },
+  ] as const;
+  expect(listPacemakerChanges(down, { ...down, events })).toMatchObject([
+    { kind: 'unavailable' },
+  ]);
   expect(listPacemakerChanges(down, running)).toMatchObject([{ kind: 'available' }]);
 });
 

@@ -1,6 +1,10 @@
 import { listModeChange, type OperatorEvent } from '../../model/operator-event.ts';
 import type { ObservedChange } from '../../model/service.ts';
-import { findNodeByName, listResourceEvents } from './lookup.ts';
+import {
+  findLastStartOrFailure,
+  findNodeByName,
+  listResourceEvents,
+} from './lookup.ts';
 import {
   isFenceDevice,
   isResourceConfirmedDown,
@@ -53,6 +57,8 @@ export class StatusChangeDetector {
         this.#downIds.delete(id) && previous && !hasNewStart(id, previous, state);
       return isBack ? [{ kind: 'available', time, resource: id, node }] : [];
     }
+    // It can have run between two statuses.
+    if (previous && hasNewStart(id, previous, state)) this.#downIds.delete(id);
     if (this.#downIds.has(id)) return [];
     const failedAt =
       instances.length === 0 ? findUnlistedFailure(resource, state, time) : undefined;
@@ -74,19 +80,21 @@ export class StatusChangeDetector {
  * Returns when a monitor has just found an unmanaged resource stopped. Pacemaker counts that as
  * a failure, but does not list it.
  */
-const findUnlistedFailure = (
+function findUnlistedFailure(
   { id, managed }: PacemakerResource,
-  { failures }: PacemakerState,
+  state: PacemakerState,
   now: number,
-): number | undefined =>
-  managed
-    ? undefined
-    : failures.find(
-        ({ resource, lastFailureAt = 0 }) =>
-          resource === id &&
-          lastFailureAt <= now &&
-          now - lastFailureAt < MAX_STATUS_DELAY_MS,
-      )?.lastFailureAt;
+): number | undefined {
+  if (managed) return undefined;
+  const since = Math.max(
+    now - MAX_STATUS_DELAY_MS,
+    findLastStartOrFailure(state, id)?.time ?? -Infinity,
+  );
+  return state.failures.find(
+    ({ resource, lastFailureAt = 0 }) =>
+      resource === id && lastFailureAt > since && lastFailureAt <= now,
+  )?.lastFailureAt;
+}
 
 function hasNewStart(
   id: string,
