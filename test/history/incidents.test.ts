@@ -1,5 +1,9 @@
+import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
+import { parseHistoryFile } from '../../exporter/formats/history-file.ts';
+import { EventHistory } from '../../exporter/history/history.ts';
 import { groupEventsIntoIncidents } from '../../exporter/history/incidents.ts';
+import { HistoryStore } from '../../exporter/history/store.ts';
 import {
   CLEAN_SHUTDOWN_MARKER,
   type ClusterEvent,
@@ -197,4 +201,30 @@ test('the failure of an unpromoted instance is no downtime', () => {
   expect(
     groupEventsIntoIncidents({ time: 99_000, events }, { services }),
   ).toMatchObject([{ downtimes: [] }]);
+});
+
+test('a file of version 0.7.0 is read completely, and keeps its downtime', () => {
+  // Written on a real cluster: a move, a failed monitor, and a crash with fencing.
+  const text = readFileSync('test/history/released-0.7.0', 'utf8');
+  const file = parseHistoryFile(text, '');
+  expect(file.damagedLineCount).toBe(0);
+  expect(1 + file.events.length + file.records.length).toBe(
+    text.trim().split('\n').length,
+  );
+  const resolveNode = (id: number) => ({ id, name: `node${id}` });
+  const { timeline: events } = new EventHistory({
+    store: new HistoryStore(file),
+    resolveNode,
+  });
+  const configuration = { nodes: [], tokenTimeoutSeconds: 3.65 };
+  const incidents = groupEventsIntoIncidents(
+    { time: 0, events, configuration },
+    { services: [buildService('web')] },
+  );
+  // Pacemaker's log has 18.1 s for the two failures, and 6.0 s for the move.
+  expect(
+    incidents.map(({ downtimes }) =>
+      Math.round((downtimes[0]?.durationMs ?? 0) / 1000),
+    ),
+  ).toEqual([17, 6]);
 });

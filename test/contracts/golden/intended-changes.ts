@@ -10,6 +10,17 @@ interface IntendedChange {
 /** Each entry needs a line in the changelog, and a test of the new behavior. */
 const intendedChanges: readonly IntendedChange[] = [
   {
+    reason: 'A failure is dated at its end, and operations follow their call numbers',
+    scenario:
+      /^pacemaker\/(on broken DRBD|stopped|failed|blocked with short delays|edited)$/,
+    path: /^state\.changes\[\d+\]\.(time|kind|resource|node|reason)$/,
+  },
+  {
+    reason: 'Fencing events are sent to peers',
+    scenario: /^pacemaker\/edited$/,
+    path: /^state\.views\.1\.news\[1[234]\]/,
+  },
+  {
     reason: 'The history has format 3, in which resource events have further keys',
     scenario: /./,
     path: /^history\[header\]\.format$|^(history|report\.news)\[.*\]\.(call|service|task|durationMs)$/,
