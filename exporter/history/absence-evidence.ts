@@ -7,6 +7,7 @@ import {
   type NodeDepartureEvent,
 } from '../model/event.ts';
 import { groupBy } from '../util/group-by.ts';
+import { MIN_CORRECTED_CLOCK_OFFSET_MS } from './clock-offset.ts';
 
 /** A node of the cluster, for matching the events that identify nodes by name. */
 export interface KnownNode {
@@ -19,8 +20,8 @@ export interface KnownNode {
 
 /** The longest time that Corosync needs to miss a node, and a fence device to report success. */
 const FENCING_WINDOW_MS = 120_000;
-/** Pacemaker truncates its times to whole seconds. */
-const TRUNCATION_MS = 1_000;
+/** Pacemaker truncates its times to whole seconds, and a small clock offset is not corrected. */
+const FENCING_TIME_ERROR_MS = 1_000 + MIN_CORRECTED_CLOCK_OFFSET_MS;
 /** How long a shutdown can take, or a failed stop can wait for the fencing. */
 const SHUTDOWN_WINDOW_MS = 600_000;
 /** How long before a departure a change of links or of corosync.conf is worth mentioning. */
@@ -130,7 +131,7 @@ function collectEvidence(
   const fencing = findFencing(departure, events, allDepartures);
   return {
     fencedBy: fencing?.by,
-    wasFencedAsMember: fencing && fencing.time + TRUNCATION_MS < time,
+    wasFencedAsMember: fencing && fencing.time + FENCING_TIME_ERROR_MS < time,
     failedStop:
       fencing &&
       findFailedStop(

@@ -2,6 +2,7 @@ import { isLegacyPeerReportingOwnFailure } from '../compat/departures.ts';
 import { getEventId } from '../formats/event-id.ts';
 import type { ParsedPeerHistory } from '../formats/history-message.ts';
 import {
+  type AlertPeriodEvent,
   type ClusterEvent,
   isNodeDeparture,
   isNodeFailure,
@@ -71,20 +72,20 @@ export class ObservedEventRecorder {
       const isPlausible =
         event.time < now + CLOCK_SKEW_TOLERANCE_MS &&
         (event.time > earliest || !hasSlowClock);
-      const offsetMs =
-        'resource' in event
-          ? this.peerClocks.getOffsetMs(clockNodeName ?? event.node)
-          : 0;
+      const datedBy = 'by' in event ? event.by : 'resource' in event && event.node;
+      const offsetMs = datedBy
+        ? this.peerClocks.getOffsetMs(clockNodeName ?? datedBy)
+        : 0;
       // The clock may have been right when an earlier event happened.
       const isNewAndDrifted =
         earliest > 0 &&
         event.time > earliest &&
         Math.abs(offsetMs) <= CLOCK_SKEW_TOLERANCE_MS;
       const time = isPlausible ? event.time - (isNewAndDrifted ? offsetMs : 0) : now;
-      const matchesLocalClock = time === now || (earliest > 0 && time > earliest);
-      return matchesLocalClock
-        ? { ...event, id: getEventId(event), time, clock: bootId }
-        : event;
+      // Only an event that has happened since the previous report is known to be dated right.
+      if (earliest > 0 && time > earliest)
+        return { ...event, id: getEventId(event), time, clock: bootId };
+      return isPlausible ? event : { ...event, id: getEventId(event), time };
     });
   }
 
@@ -103,26 +104,30 @@ export class ObservedEventRecorder {
       );
     }
     const lagMs = sentAt === undefined ? 0 : -this.peerClocks.getOffsetMs(name);
-    this.#import(message.events, (event) => {
-      const isAccepted = isNodeFailure(event)
-        ? isLegacyPeerReportingOwnFailure(event, id, message)
-        : isEventSentToPeers(event);
-      if (!isAccepted) return undefined;
-      // Pacemaker reports the same operations and fencing on every node, so they have no observer.
-      const isClusterWide = 'resource' in event || event.kind === 'fenced';
-      if (isClusterWide && !event.clock) return event;
-      const attributed = isClusterWide
-        ? event
-        : { ...event, from: { id, name, time: event.time } };
-      const identified = { ...attributed, id: getEventId(attributed) };
-      // The peer's present clock error says nothing about an earlier boot.
-      const isFromEarlierBoot =
-        message.bootId && event.clock && event.clock !== message.bootId;
-      // Without a measured offset, the event keeps its clock, which the rings may yet convert.
-      return isFromEarlierBoot || (lagMs === 0 && event.clock)
-        ? identified
-        : { ...identified, time: event.time + lagMs, clock: bootId };
-    });
+    this.#import(
+      message.events,
+      (event) => {
+        const isAccepted = isNodeFailure(event)
+          ? isLegacyPeerReportingOwnFailure(event, id, message)
+          : isEventSentToPeers(event);
+        if (!isAccepted) return undefined;
+        // Pacemaker reports the same operations and fencing on every node, so they have no observer.
+        const isClusterWide = 'resource' in event || event.kind === 'fenced';
+        if (isClusterWide && !event.clock) return event;
+        const attributed = isClusterWide
+          ? event
+          : { ...event, from: { id, name, time: event.time } };
+        const identified = { ...attributed, id: getEventId(attributed) };
+        // The peer's present clock error says nothing about an earlier boot.
+        const isFromEarlierBoot =
+          message.bootId && event.clock && event.clock !== message.bootId;
+        // Without a measured offset, the event keeps its clock, which the rings may yet convert.
+        return isFromEarlierBoot || (lagMs === 0 && event.clock)
+          ? identified
+          : { ...identified, time: event.time + lagMs, clock: bootId };
+      },
+      (event) => this.#update(event),
+    );
   }
 
   /**
@@ -132,13 +137,14 @@ export class ObservedEventRecorder {
   #import<Source>(
     list: readonly Source[],
     convert: (source: Source) => ClusterEvent | undefined,
+    onKnown?: (event: ClusterEvent) => void,
   ): void {
     if (this.#importedLists.has(list)) return;
     this.#importedLists.add(list);
     const events = list.flatMap((source) => convert(source) ?? []);
     for (const event of events.sort((a, b) => a.time - b.time)) {
       if (!this.#store.markSeen(event)) {
-        this.#updateAlert(event);
+        onKnown?.(event);
         continue;
       }
       if (event.time > this.#store.since && isLoggedOnImport(event))
@@ -147,12 +153,20 @@ export class ObservedEventRecorder {
     }
   }
 
-  /** Updates a peer's alert, which the peer sends again with its duration when it has ended. */
-  #updateAlert(event: ClusterEvent): void {
-    if (event.kind !== 'alert') return;
+  /** Updates a known event from a peer's version of it. */
+  #update(event: ClusterEvent): void {
     const stored = this.#store.findEvent(getEventId(event));
-    const { durationMs, summary } = event;
-    if (stored?.kind !== 'alert') return;
+    // A node that was away finds events in Pacemaker's list, dated by a clock that it does not know.
+    if (stored && !stored.clock && event.clock) this.#store.putEvent(event);
+    // A peer sends an alert again with its duration when it has ended.
+    else if (event.kind === 'alert' && stored?.kind === 'alert')
+      this.#updateAlert(stored, event);
+  }
+
+  #updateAlert(
+    stored: AlertPeriodEvent,
+    { durationMs, summary }: AlertPeriodEvent,
+  ): void {
     if (stored.durationMs !== durationMs || stored.summary !== summary)
       this.#store.putEvent({ ...stored, durationMs, summary });
   }

@@ -49,6 +49,8 @@ export interface NodeOutage {
    * recorded before the outage.
    */
   readonly pressure?: StallPercentByResource | undefined;
+  /** How long the node ran outside the cluster before its boot ended, by its own uptime. */
+  readonly outsideMs?: number | undefined;
   /** What the membership records show about the cause. */
   readonly evidence: AbsenceEvidence;
 }
@@ -303,6 +305,14 @@ function classifyRestart(
     before.record.corosyncStopped ||
     signals.includes('corosync') ||
     (before.record.exitedForShutdown && (!witnessRing || signals.length > 0));
+  const { outsideMs, ...evidence } =
+    hasRebooted && !wasShutDown
+      ? readRecordsOfEndedBoot(
+          recorded.slice(0, recorded.indexOf(after)),
+          rings,
+          primaryRings,
+        )
+      : {};
   const { lastSeenAt } =
     earlierRings.filter(createRingHasMemberPredicate(nodeId)).at(-1) ?? before.ring;
   return {
@@ -319,16 +329,8 @@ function classifyRestart(
     firstPositionWithout: witnessRing?.position,
     resources,
     pressure,
-    evidence: {
-      approvedUntil,
-      ...(hasRebooted &&
-        !wasShutDown &&
-        readRecordsOfEndedBoot(
-          recorded.slice(0, recorded.indexOf(after)),
-          rings,
-          primaryRings,
-        )),
-    },
+    outsideMs,
+    evidence: { approvedUntil, ...evidence },
   };
 }
 
@@ -401,7 +403,8 @@ function mergeOutages(
  * node went down before the absence was detected, or shortly afterwards.
  */
 const coincide = (gap: NodeOutage, restart: NodeOutage): boolean =>
-  restart.startedAt - gap.detectedAt < SAME_OUTAGE_WINDOW_MS;
+  Math.min(restart.startedAt - gap.detectedAt, restart.outsideMs ?? Infinity) <
+  SAME_OUTAGE_WINDOW_MS;
 
 /**
  * Whether a restart of Corosync fully explains a node's absence from the cluster (`gap`), and

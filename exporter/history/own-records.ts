@@ -36,13 +36,13 @@ export function readRecordsOfReturnedNode(
 
 /**
  * Returns what the last records of a boot show about its end. `recorded` are the node's records
- * up to that end.
+ * up to that end. `outsideMs` is how long it ran on after leaving the cluster.
  */
 export function readRecordsOfEndedBoot(
   recorded: readonly RingWithNodeRecord[],
   rings: readonly ReconstructedRing[],
   primaryRings: readonly ReconstructedRing[],
-): AbsenceEvidence {
+): AbsenceEvidence & { readonly outsideMs?: number } {
   const last = recorded.at(-1)?.record;
   const ofBoot = recorded.filter(({ record }) => record.bootId === last?.bootId);
   const lastInCluster = ofBoot
@@ -61,6 +61,7 @@ export function readRecordsOfEndedBoot(
     didOthersRunOnWithout(last.nodeId, lastInCluster, rings);
   return {
     journalBootId,
+    outsideMs,
     ownRecord: wasIsolated ? 'isolated' : undefined,
     wasWatchdogDue: remainingMs <= WATCHDOG_LEAD_MS && remainingMs >= -WATCHDOG_LAG_MS,
   };

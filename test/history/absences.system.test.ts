@@ -112,7 +112,7 @@ const scenarios: Record<string, Scenario> = {
     stack: { pacemaker: true },
     async run(site) {
       await enableFencing(site);
-      // Its stop fails, so it must not start on another node before it has its constraint.
+      // Its stop fails, so it must not start on another node before it has its constraints.
       const stopped =
         '<meta_attributes id="meta"><nvpair id="role" name="target-role" value="Stopped"/></meta_attributes>';
       const stop =
@@ -122,7 +122,8 @@ const scenarios: Record<string, Scenario> = {
         createResource(
           `<primitive id="fs" class="ocf" provider="pacemaker" type="Dummy">${pair('op_sleep', '3')}${stopped}${stop}</primitive>`,
         ),
-        'crm_resource --resource fs --move --node node3',
+        'crm_resource --resource fs --ban --node node1',
+        'crm_resource --resource fs --ban --node node2',
         'crm_resource --resource fs --meta --set-parameter target-role --parameter-value Started',
       );
       await waitUntilStored(site, 1, '"kind":"started","resource":"fs"');
@@ -144,7 +145,8 @@ const scenarios: Record<string, Scenario> = {
   'a switch failure with armed watchdogs': {
     stack: { proxmox: true },
     async run(site) {
-      for (const id of ALL) await waitForMetric(site, id, /^proxmox_\w+\{.*vm:101/m);
+      for (const id of ALL)
+        await waitForMetric(site, id, /^proxmox_ha_guest_running\{.* 1$/m);
       site.lab.partition([1], [2], [3]);
       await sleep(60_000);
       await cutPower(site, ...ALL);
@@ -176,7 +178,8 @@ const scenarios: Record<string, Scenario> = {
   'a power failure of all nodes with armed watchdogs': {
     stack: { proxmox: true },
     async run(site) {
-      for (const id of ALL) await waitForMetric(site, id, /^proxmox_\w+\{.*vm:101/m);
+      for (const id of ALL)
+        await waitForMetric(site, id, /^proxmox_ha_guest_running\{.* 1$/m);
       await cutPower(site, ...ALL);
       await bootNodes(site, ...ALL);
     },
