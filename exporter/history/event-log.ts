@@ -188,9 +188,11 @@ export function isEventSentToPeers(event: ClusterEvent): boolean {
       return !event.quorate;
     case 'down':
       return event.problem === 'frozen';
+    case 'fenced':
+      // A copy from Pacemaker's list would count as delivered, and keep a witness from sending.
+      return event.clock !== undefined;
     case 'alert':
     case 'operator':
-    case 'fenced':
     case 'pause':
     case 'loss':
     case 'links':

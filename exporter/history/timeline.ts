@@ -5,8 +5,13 @@ import {
   type NodeDepartureEvent,
 } from '../model/event.ts';
 import type { Node } from '../model/node.ts';
+import { groupByKeys } from '../util/group-by.ts';
 import { mergeAlertPeriodsOfAllExporters } from './alert-periods.ts';
-import { CLOCK_SKEW_TOLERANCE_MS, convertEventToLocalClock } from './clock-offset.ts';
+import {
+  CLOCK_SKEW_TOLERANCE_MS,
+  convertEventToLocalClock,
+  MIN_CORRECTED_CLOCK_OFFSET_MS,
+} from './clock-offset.ts';
 import type { DerivedMembershipEvents } from './derive-events.ts';
 import { correctOperationTimes } from './operation-times.ts';
 import { dropRepeatedOperatorActions } from './operator-actions.ts';
@@ -110,6 +115,15 @@ function dropRepeatedResourceEvents(
   events: readonly ClusterEvent[],
   nodeOutages: readonly ClusterEvent[],
 ): readonly ClusterEvent[] {
+  const stopsByResource = groupByKeys(events, (event) =>
+    event.kind === 'stopped' ? [event.resource] : [],
+  );
+  // A stop that had to be dated on arrival can seem to follow a peer's observation of it.
+  const precedesItsStop = ({ kind, resource, time }: ResourceEvent) =>
+    kind === 'unavailable' &&
+    stopsByResource
+      .get(resource)
+      ?.some((stop) => Math.abs(stop.time - time) < MIN_CORRECTED_CLOCK_OFFSET_MS);
   const lastFencingByNode = new Map<string, ClusterEvent>();
   const previousByResource = new Map<string, ResourceEvent>();
   return sortNewestFirst(events)
@@ -122,7 +136,8 @@ function dropRepeatedResourceEvents(
       }
       if (!('resource' in event)) return true;
       const previous = previousByResource.get(event.resource);
-      if (isAlreadyKnown(event, previous, nodeOutages)) return false;
+      if (isAlreadyKnown(event, previous, nodeOutages) || precedesItsStop(event))
+        return false;
       previousByResource.set(event.resource, event);
       return !previous || !isSameOperation(previous, event);
     });

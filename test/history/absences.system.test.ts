@@ -205,6 +205,9 @@ describe.concurrent('every node explains', {
               timeout: 150_000,
             })
             .toMatch(title);
+      } catch (error) {
+        for (const id of ALL) console.log(readHistoryFile(lab, id));
+        throw error;
       } finally {
         await lab.down();
       }

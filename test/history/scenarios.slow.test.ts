@@ -176,7 +176,7 @@ test('the history stays correct after a lost file, a restored backup and a clone
   await cluster.boot(4);
   expect(await getAgreedIncidents(cluster)).toEqual([
     '08:00 node4 was shut down',
-    '05:00 node2 crashed',
+    '05:00 node2 crashed or lost power',
     '02:00 node3 crashed',
     '15 Jul, 01:00 node1 crashed',
   ]);
@@ -270,7 +270,7 @@ test('repeated isolations are counted, and kept apart from a later crash', async
 test('nodes that saw an isolated node again share that with the nodes that did not', async () => {
   const cluster = await SimulatedCluster.start(5);
   await cluster.run(
-    '1 min, partition 5 | 1 2 3 4, 1 min, partition 1 5 | 2 3 4, 1 min',
+    '1 min, partition 5 | 1 2 3 4, 1 min, partition 1 5 | 2 3 4, 2 min',
   );
   await cluster.run('crash 5, 1 min, heal, boot 5');
   for (const { id } of cluster.machines) {
@@ -766,10 +766,8 @@ test('stopping Corosync on one node after another, without reboots, raises no al
   await cluster.run(
     'restartCorosync 1, restartCorosync 2, 2 min, restartCorosync 3, 1 min',
   );
-  // No node was left to receive the shutdown announcement of node3.
-  expect(await getAgreedIncidents(cluster)).toEqual([
-    '01:00 node3 left, node1 and node2 were shut down',
-  ]);
+  // No node was left to receive the announcement of node3, which saw its own clean exit.
+  expect(await getAgreedIncidents(cluster)).toEqual(['01:00 The cluster was stopped']);
   expect(await cluster.getAlerts()).toEqual([]);
 });
 
@@ -836,7 +834,9 @@ test('a failure that causes the loss of quorum keeps its time when quorum return
   expect(await cluster.getAlerts()).toEqual(['node3 at 02:01']);
   await cluster.run('boot 3');
   for (const id of [1, 2, 3])
-    expect((await getDepartures(cluster, id))[0]).toBe('02:01 node3 crashed');
+    expect((await getDepartures(cluster, id))[0]).toBe(
+      '02:01 node3 crashed or lost power',
+    );
 });
 
 test('a shutdown that causes the loss of quorum keeps its time when quorum returns', async () => {
@@ -892,9 +892,9 @@ test('after a power failure, a node that drops out again before its exporter sta
   await cluster.run('08:01, partition 1 3 | 2, heal, startExporter 2, poll');
   for (const id of [1, 2, 3])
     expect((await getDepartures(cluster, id)).sort()).toEqual([
-      '02:59 node1 crashed',
-      '02:59 node2 crashed',
-      '02:59 node3 crashed',
+      '02:59 node1 crashed or lost power',
+      '02:59 node2 crashed or lost power',
+      '02:59 node3 crashed or lost power',
       '08:01 node2 left unexpectedly',
     ]);
 });
@@ -907,7 +907,7 @@ test('a reboot that no exporter saw is not dated at a ring of the new boot', asy
   for (const id of [1, 2, 3])
     expect(await getDepartures(cluster, id)).toEqual([
       '05:00 node3 was shut down',
-      '03:00 node2 crashed',
+      '03:00 node2 crashed or lost power',
     ]);
 });
 
@@ -961,7 +961,9 @@ test('a node that does not return after all nodes were isolated is reported a mi
   await cluster.run('15 s');
   expect(await cluster.getAlerts()).toEqual(['node3 at 01:00']);
   await cluster.run('boot 3');
-  expect(await getDepartures(cluster, 1)).toEqual(['01:00 node3 crashed']);
+  expect(await getDepartures(cluster, 1)).toEqual([
+    '01:00 node3 was isolated, then reset or lost power',
+  ]);
 });
 
 test('the title of a failure that takes the quorum with it says so', async () => {
