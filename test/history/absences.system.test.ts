@@ -129,6 +129,12 @@ const scenarios: Record<string, Scenario> = {
       await waitUntilStored(site, 1, '"kind":"started","resource":"fs"');
       await site.run(2, 'crm_standby --node node3 --update on');
       await fenceNode3(site);
+      // Otherwise its stop fails again after the boot.
+      await waitUntilStored(site, 1, '"kind":"fenced"');
+      await site.run(
+        2,
+        'crm_resource --resource fs --set-parameter op_sleep --parameter-value 0',
+      );
       await bootNode3AfterFencing(site);
     },
     title: /^node3 was fenced by node[12] because fs did not stop$/,
