@@ -153,13 +153,16 @@ test('a start that two exporters noticed at different times appears once, and th
   );
 });
 
-test('a fencing reaches a peer, and appears once if both nodes have dated it', () => {
+test('a witnessed fencing reaches a peer, and appears once if both nodes have dated it', () => {
   const [local, peer] = [new EventHistory(), new EventHistory()];
   const fenced = { kind: 'fenced', node: 'node3', by: 'node1' } as const;
-  peer.recordServiceEvents([{ ...fenced, time: 1_000 }]);
+  const old = { ...fenced, node: 'node2', time: 1_000 };
+  const time = Date.now();
+  peer.recordServiceEvents([old]);
+  peer.recordServiceEvents([old, { ...fenced, time }]);
   exchange(local, { 2: exchange(peer) });
-  expect(local.timeline).toEqual([{ ...fenced, time: 1_000 }]);
-  local.recordServiceEvents([{ ...fenced, time: 2_000 }]);
+  expect(local.timeline).toMatchObject([{ ...fenced, time }]);
+  local.recordServiceEvents([{ ...fenced, time: time + 1_000 }]);
   expect(local.timeline).toHaveLength(1);
 });
 
