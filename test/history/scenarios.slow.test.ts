@@ -176,7 +176,7 @@ test('the history stays correct after a lost file, a restored backup and a clone
   await cluster.boot(4);
   expect(await getAgreedIncidents(cluster)).toEqual([
     '08:00 node4 was shut down',
-    '05:00 node2 crashed or lost power',
+    '05:00 node2 crashed',
     '02:00 node3 crashed',
     '15 Jul, 01:00 node1 crashed',
   ]);
@@ -916,7 +916,7 @@ test('the crash of a node whose exporter is stopped is dated by peers that have 
   await cluster.run('01:00, stopExporter 2, 02:00, shutDown 1 3, boot 1 3');
   await cluster.run('05:00, crash 2, boot 2');
   expect(await getDepartures(cluster, 1)).toEqual([
-    '05:00 node2 crashed',
+    '05:00 node2 crashed or lost power',
     '02:00 node3 was shut down',
     '02:00 node1 was shut down',
   ]);
