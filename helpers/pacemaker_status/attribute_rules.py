@@ -59,6 +59,17 @@ class AttributeRules:
                     for resource in self.list_active_resources(constraint):
                         yield Dependency(resource, name, self.is_mandatory(constraint))
 
+    def find_remeasured(self, disturbed: Set[str]) -> Iterator[Dependency]:
+        """Yields the active resources with a constraint on a measurement that may be taken anew, on any node.
+
+        `disturbed` has the resources that stop on another node, or start where they did not run. If the agent of a
+        measurement is not known, it can be that of any clone.
+        """
+        for constraint in self.root.iterfind('configuration/constraints/*'):
+            for name in sorted(self.measured & list_attributes(constraint)):
+                if not disturbed.isdisjoint(self.list_measuring_resources(name) or self.placement.cloned):
+                    yield from (Dependency(each, name, False) for each in self.list_active_resources(constraint))
+
     def list_assumptions(self) -> Iterator[Element]:
         """Yields the node attributes and the dates that any rule depends on."""
         names = {name for each in self.root.iterfind('configuration') for name in list_attributes(each)}

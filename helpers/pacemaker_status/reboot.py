@@ -186,7 +186,11 @@ class RebootSimulation:
         not_returned = {resource for node, resource in before.active - returned.active if node == self.node}
         stops = [each for each in operations if each.name == 'stop' and each.node not in self.after_failure.lost_nodes]
         stopped_elsewhere = {before.resolve_resource(each.instance) for each in stops}
-        return [*self.rules.find_dependencies(local, changed, stopped_elsewhere, not_returned.isdisjoint(before.cloned))]
+        gained = {resource for _, resource in returned.active - before.active}
+        return [
+            *self.rules.find_dependencies(local, changed, stopped_elsewhere, not_returned.isdisjoint(before.cloned)),
+            *self.rules.find_remeasured(stopped_elsewhere | gained),
+        ]
 
     def find_lost(self, placement: ResourcePlacement) -> List[str]:
         """Returns the services that are serving now, but not in a simulated placement."""

@@ -168,6 +168,7 @@ test('the approval lists what the timing of the agents can move, and nothing els
   const results = await compare(
     'test/reboot-oracle/cases/address-follows-replica.xml',
     'test/reboot-oracle/cases/depends-on-role.xml',
+    'test/reboot-oracle/cases/ping-returns.xml',
   );
   const listServices = (name: string, node: string) =>
     results.find((result) => result.case === name && result.node === node)?.services;
@@ -176,6 +177,11 @@ test('the approval lists what the timing of the agents can move, and nothing els
     name: 'read-ip',
     effect: 'restarts',
     node: 'node1',
+  });
+  // The reboot clears the failure of ping, whose measurement then makes node2 eligible.
+  expect(listServices('ping-returns', 'node2')).toContainEqual({
+    name: 'ers',
+    effect: 'mayMove',
   });
   expect(listServices('depends-on-role', 'node1')).toEqual([
     { name: 'db', effect: 'moves', node: 'node2' },
