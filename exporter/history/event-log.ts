@@ -83,7 +83,8 @@ export class ObservedEventRecorder {
         Math.abs(offsetMs) <= CLOCK_SKEW_TOLERANCE_MS;
       const time = isPlausible ? event.time - (isNewAndDrifted ? offsetMs : 0) : now;
       // Only an event that has happened since the previous report is known to be dated right.
-      if (earliest > 0 && time > earliest)
+      // A duplicate is dated by this exporter.
+      if ((earliest > 0 && time > earliest) || event.kind === 'duplicate')
         return { ...event, id: getEventId(event), time, clock: bootId };
       return isPlausible ? event : { ...event, id: getEventId(event), time };
     });
