@@ -328,7 +328,9 @@ test('one blocked clone instance does not make the other instances count as fail
   cluster.settle('--op-inject=fs_monitor_10000@node2=7');
   expect(cluster.getStatus('fs')).toMatchObject({
     ...expectedStatus('blocked'),
-    reason: expect.stringMatching(/^fs failed on node2 \(/),
+    reason: expect.stringMatching(
+      /^on-fail=block forbids a recovery after fs failed on node2 \(/,
+    ),
   });
 });
 
@@ -338,7 +340,9 @@ test('an unmanaged resource is reported as failed or down, not as moving', () =>
   cluster.settle('--op-inject=vip_monitor_10000@node1=1');
   expect(cluster.getStatus('vip')).toMatchObject({
     ...expectedStatus('failed'),
-    reason: expect.stringMatching(/^vip failed on node1 \(/),
+    reason: expect.stringMatching(
+      /^node1 is in maintenance, and vip failed on node1 \(/,
+    ),
   });
   const defaults = { 'is-managed': 'false' };
   expect(

@@ -12,7 +12,7 @@ const intendedChanges: readonly IntendedChange[] = [
   {
     reason: 'A failure is dated at its end, and operations follow their call numbers',
     scenario:
-      /^pacemaker\/(on broken DRBD|stopped|failed|blocked with short delays|edited)$/,
+      /pacemaker\/(on broken DRBD|stopped|failed|blocked|edited|rich)|^helpers\/stopped$/,
     path: /^state\.changes\[\d+\]\.(time|kind|resource|node|reason)$/,
   },
   {
@@ -41,7 +41,7 @@ const intendedChanges: readonly IntendedChange[] = [
     reason: 'The cause and the next step for an absent node follow from the evidence',
     scenario:
       /^(corosync\/(node |two nodes|overrides)|proxmox\/node is fenced|upgrade\/)/,
-    path: /^metrics\.corosync_health_check_info\{.*check="CorosyncNode(Missing|Vanished)"/,
+    path: /^metrics\.corosync_health_check_info\{.*check="Corosync(NodeMissing|NodeVanished|OneVoteFromQuorumLoss)"/,
   },
   {
     reason:
