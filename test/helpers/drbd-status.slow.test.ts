@@ -233,6 +233,8 @@ test('reports DRBD as unresponsive if the output is old, and as unmonitored if i
   expect(runCheckNow(buildCluster({ drbd: 'silent' })).output).toContain(
     'Next step: timeout 5 drbdsetup status',
   );
+  // An iteration that began before the change could still write the file.
+  await stopDrbdHelper();
   rmSync(helperOutputFile);
   expect(readClusterState().drbd.noStatusReason).toBe('unwatched');
   expect(runCheckNow(buildCluster({ drbd: 'unwatched' })).output).toContain(
