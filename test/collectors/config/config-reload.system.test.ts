@@ -130,7 +130,7 @@ const panels: string[] = [];
 for (const name of ['cluster', 'clusters']) {
   JSON.parse(readFileSync(`dashboards/corosync-${name}.json`, 'utf8'), (key, value) => {
     const mayBeEmpty =
-      /min_over_time|_errors_total|qdevice|last_transition|last_loss|ALERTS|pacemaker|< 1$/.test(
+      /min_over_time|_errors_total|qdevice|last_transition|last_loss|ALERTS|pacemaker|< 1$|^-\(sum\(absent/.test(
         value,
       );
     if (key === 'expr' && !mayBeEmpty) {
