@@ -180,7 +180,7 @@ test('the approval lists what the timing of the agents can move, and nothing els
   });
   // The reboot clears the failure of ping, whose measurement then makes node2 eligible.
   expect(listServices('ping-returns', 'node2')).toContainEqual({
-    name: 'ers',
+    name: 'g-ers',
     effect: 'mayMove',
   });
   expect(listServices('depends-on-role', 'node1')).toEqual([
