@@ -172,6 +172,7 @@ const scenarios: Record<string, Scenario> = {
   'a pause': {
     async run(site) {
       const { lab } = site;
+      await waitUntilStored(site, 1, '"by":3');
       getExporter(site, 3).process.kill('SIGSTOP');
       lab.node(3).freeze();
       await lab.waitForMembership(1, [1, 2]);
@@ -200,8 +201,10 @@ describe.concurrent('every node explains', {
     '%s',
     async ([, { stack, run, title }], { expect }) => {
       const lab = await Lab.up({ nodes: 3 });
+      let exporters: Exporter[] = [];
       try {
         const site = await startClusterStack(lab, stack);
+        exporters = site.exporters;
         for (const id of ALL) await waitUntilStored(site, id, '"members":[1,2,3]');
         await run(site);
         for (const id of ALL)
@@ -213,6 +216,8 @@ describe.concurrent('every node explains', {
             .toMatch(title);
       } catch (error) {
         for (const id of ALL) console.log(readHistoryFile(lab, id));
+        for (const { process, logLines } of exporters)
+          console.log(process.exitCode, process.signalCode, logLines);
         throw error;
       } finally {
         await lab.down();
