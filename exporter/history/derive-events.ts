@@ -24,6 +24,8 @@ export interface DerivedMembershipEvents {
   readonly joins: readonly ClusterEvent[];
   readonly quorumChanges: readonly ClusterEvent[];
   readonly clockOffsets: ClockOffsetMsByBootId;
+  /** When each ring formed, by its ID. */
+  readonly ringStartsById: ReadonlyMap<string, number>;
   /** The local time at which the result can change even if the records do not. */
   readonly validUntil: number;
 }
@@ -61,6 +63,7 @@ export function deriveMembershipEvents(
       findQuorumChanges(ring, primaryRings[i + 1], rings),
     ),
     clockOffsets,
+    ringStartsById: new Map(rings.map(({ id, startedAt }) => [id, startedAt])),
     validUntil: now < graceEndsAt ? graceEndsAt : Infinity,
   };
 }

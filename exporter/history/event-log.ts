@@ -7,11 +7,13 @@ import {
   isNodeDeparture,
   isNodeFailure,
   MIN_AGE_OF_PAST_EVENT_MS,
+  type RingTime,
 } from '../model/event.ts';
 import type { Node } from '../model/node.ts';
 import type { ResourceManagerEvent } from '../model/service.ts';
 import { bootId } from './clock.ts';
 import { CLOCK_SKEW_TOLERANCE_MS } from './clock-offset.ts';
+import { getRingId } from './membership-record.ts';
 import { PeerClockOffsetEstimator } from './peer-clocks.ts';
 import type { HistoryStore } from './store.ts';
 
@@ -84,10 +86,26 @@ export class ObservedEventRecorder {
       const time = isPlausible ? event.time - (isNewAndDrifted ? offsetMs : 0) : now;
       // Only an event that has happened since the previous report is known to be dated right.
       // A duplicate is dated by this exporter.
-      if ((earliest > 0 && time > earliest) || event.kind === 'duplicate')
-        return { ...event, id: getEventId(event), time, clock: bootId };
+      if ((earliest > 0 && time > earliest) || event.kind === 'duplicate') {
+        const seen = event.kind === 'fenced' && this.#toRingTime(time);
+        return {
+          ...event,
+          id: getEventId(event),
+          time,
+          clock: bootId,
+          ...(seen && { seen }),
+        };
+      }
       return isPlausible ? event : { ...event, id: getEventId(event), time };
     });
+  }
+
+  /** Places a time in the current ring, unless the exporter has missed its start. */
+  #toRingTime(time: number): RingTime | undefined {
+    const record = this.#store.currentRecord;
+    if (!record || record.startMissed) return undefined;
+    const afterMs = Math.max(1, Math.round(time - record.startedAt));
+    return { ring: getRingId(record), afterMs };
   }
 
   /** Records the new events in a peer's message. `now` is the time on the local clock. */
@@ -158,7 +176,7 @@ export class ObservedEventRecorder {
   #update(event: ClusterEvent): void {
     const stored = this.#store.findEvent(getEventId(event));
     // A node that was away finds events in Pacemaker's list, dated by a clock that it does not know.
-    if (stored && !stored.clock && event.clock) this.#store.putEvent(event);
+    if (stored && isDatedBetter(event, stored)) this.#store.putEvent(event);
     // A peer sends an alert again with its duration when it has ended.
     else if (event.kind === 'alert' && stored?.kind === 'alert')
       this.#updateAlert(stored, event);
@@ -171,6 +189,15 @@ export class ObservedEventRecorder {
     if (stored.durationMs !== durationMs || stored.summary !== summary)
       this.#store.putEvent({ ...stored, durationMs, summary });
   }
+}
+
+/** Whether one version of an event comes from a closer witness than another. */
+function isDatedBetter(event: ClusterEvent, other: ClusterEvent): boolean {
+  const getPosition = ({ seen }: ClusterEvent) =>
+    seen ? Number.parseFloat(seen.ring) : Infinity;
+  return other.clock
+    ? getPosition(event) < getPosition(other)
+    : event.clock !== undefined;
 }
 
 /** Whether an event from a peer or a resource manager is logged when it is first stored. */

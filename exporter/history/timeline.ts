@@ -23,14 +23,22 @@ type ResourceEvent = Extract<ClusterEvent, { readonly resource: string }>;
  * directly recorded events. The list has no duplicates, and is ordered newest first.
  */
 export function buildTimeline(
-  { departures, joins, quorumChanges, clockOffsets }: DerivedMembershipEvents,
+  {
+    departures,
+    joins,
+    quorumChanges,
+    clockOffsets,
+    ringStartsById,
+  }: DerivedMembershipEvents,
   storedEvents: readonly ClusterEvent[],
   localNode: Node | undefined,
 ): readonly ClusterEvent[] {
   const derived = [...joins, ...quorumChanges];
   const stored = correctOperationTimes(storedEvents)
-    .map((event) =>
-      convertEventToLocalClock(withObserver(event, localNode), clockOffsets),
+    .map(
+      (event) =>
+        dateByRing(event, ringStartsById) ??
+        convertEventToLocalClock(withObserver(event, localNode), clockOffsets),
     )
     .filter(
       (event) =>
@@ -54,6 +62,20 @@ export function buildTimeline(
  */
 export const sortNewestFirst = (events: readonly ClusterEvent[]): ClusterEvent[] =>
   [...events].reverse().sort((a, b) => b.time - a.time);
+
+/**
+ * Dates a fencing from the start of the ring in which it was seen. Departures are dated by
+ * rings too, so no wrong clock can move it to another absence.
+ */
+function dateByRing(
+  event: ClusterEvent,
+  ringStartsById: ReadonlyMap<string, number>,
+): ClusterEvent | undefined {
+  if (!event.seen) return undefined;
+  const startedAt = ringStartsById.get(event.seen.ring);
+  if (startedAt === undefined) return undefined;
+  return { ...event, time: startedAt + event.seen.afterMs };
+}
 
 /**
  * Sets the local node as the observer (`from`) of a link or scheduling delay event that has

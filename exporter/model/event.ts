@@ -42,9 +42,17 @@ export type ClusterEvent = (
   readonly from?: (Node & { readonly time: number }) | undefined;
   /** For a departure, the number of the first ring without the node. For API clients. */
   readonly ring?: number | undefined;
+  /** For a fencing, when it was seen, in terms that need no clock. */
+  readonly seen?: RingTime | undefined;
   /** For a departure, the observations that explain it. */
   readonly evidence?: AbsenceEvidence | undefined;
 };
+
+/** A moment, as the ID of a Corosync ring, such as "12/1", and the time since it formed. */
+export interface RingTime {
+  readonly ring: string;
+  readonly afterMs: number;
+}
 
 type CorosyncEvent =
   /** The local Corosync started to respond. */
@@ -488,6 +496,9 @@ const COMMON_FIELDS: FieldValidators = {
   until: optional(isTimestampMs),
   resource: optional(isString),
   resources: optional(isStringList),
+  seen: optional((value) =>
+    hasFields(value, { ring: isString, afterMs: isDurationMs }),
+  ),
   evidence: optional((value) => hasFields(value, EVIDENCE_FIELDS)),
 };
 const RESOURCE_FIELDS: FieldValidators = {

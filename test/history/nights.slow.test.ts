@@ -209,6 +209,32 @@ async function gradeNight({ clockErrorsMs, incidents }: Night): Promise<string[]
   return grades;
 }
 
+// Each was once explained wrongly. An incident is its name, node, delay in minutes and duration.
+test.for([
+  [[0, -20, 0], 'crashWithFencing 4 120 180', 'powerFailure 11 20 30'],
+  [[0, -20, 2, 2], 'crashWithFencing 9 120 2400', 'switchFailure 1 3 180 late'],
+  [[0, -3600, -20], 'powerFailure 10 120 30', 'failedStop 3 120 30'],
+  [[0, 0, -20, 300], 'crashWithFencing 1 3 30', 'powerFailure 4 3 180'],
+  [[0, 300, 0], 'failedStop 10 20 30 late', 'powerFailure 2 20 180'],
+] as const)(
+  'with clocks that are off by %j s, a fencing stays with its absence',
+  async ([clockErrors, ...incidents]) => {
+    const grades = await gradeNight({
+      clockErrorsMs: clockErrors.map((error) => error * seconds),
+      incidents: incidents
+        .map((text) => text.split(' '))
+        .map(([name = '', node, delay, duration, late]) => ({
+          name,
+          node: Number(node),
+          delayMs: Number(delay) * minutes,
+          durationMs: Number(duration) * seconds,
+          hasLateMessages: late !== undefined,
+        })),
+    } as Night);
+    expect(grades.filter((grade) => grade.includes('says'))).toEqual([]);
+  },
+);
+
 test('in random nights, no node gives a wrong cause, and nine in ten are specific', async () => {
   const numRuns = Number(process.env.NIGHTS ?? 20);
   const counts = { specific: 0, vague: 0 };
