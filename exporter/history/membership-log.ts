@@ -56,8 +56,8 @@ export class MembershipLog {
   readonly #store: HistoryStore;
   /** When the next heartbeat is due, on the monotonic clock. */
   #nextHeartbeatAt = 0;
-  /** Corosync has exited, so the current record must not grow any more. */
-  #hasCorosyncExited = false;
+  /** When Corosync was last found to have exited. The current record must not grow then. */
+  #corosyncDownAt: number | undefined;
   /**
    * Tests whether a membership record is among those deleted from the local history, so that
    * it is ignored if a peer still sends it.
@@ -108,8 +108,15 @@ export class MembershipLog {
 
   /** Closes the record of the local node's previous membership, and opens the next one. */
   append(localNodeId: number, entry: MembershipChange): void {
-    this.#hasCorosyncExited = false;
     const previous = this.#store.currentRecord;
+    const precedesExit =
+      !entry.predatesConnection &&
+      entry.startedAt <= (this.#corosyncDownAt ?? -Infinity);
+    if (previous && precedesExit) {
+      this.#appendAfterExit(createRecord(localNodeId, entry, previous), previous);
+      return;
+    }
+    this.#corosyncDownAt = undefined;
     // If the exporter missed the start of this ring, the end of the last one is unknown.
     if (previous && !entry.predatesConnection)
       this.#store.putRecord({
@@ -134,6 +141,19 @@ export class MembershipLog {
   }
 
   /**
+   * Adds a ring that Corosync had begun just before it exited, as happens when all nodes are
+   * stopped together. It ended when and how the previous record says.
+   */
+  #appendAfterExit(record: MembershipRecord, previous: MembershipRecord): void {
+    const { startedAt, durationMs, corosyncStopped } = previous;
+    this.#store.putRecord({
+      ...record,
+      durationMs: Math.max(0, startedAt + durationMs - record.startedAt),
+      corosyncStopped,
+    });
+  }
+
+  /**
    * Updates the duration of the local node's current membership record, to show that the node
    * is still running. It does so only if the heartbeat interval has elapsed or the local
    * resources have changed.
@@ -141,7 +161,7 @@ export class MembershipLog {
   recordHeartbeat(): void {
     const record = this.#store.currentRecord;
     // Heartbeats must not pile up while the disk hangs.
-    if (!record || this.#hasCorosyncExited || this.#store.pendingWrite) return;
+    if (!record || this.#corosyncDownAt || this.#store.pendingWrite) return;
     const services = this.servicesByNode.get(record.nodeId) ?? [];
     const isUnchanged = services.join() === (record.services ?? []).join();
     // How long the node survives tells a reset by its watchdog from a loss of power.
@@ -171,19 +191,19 @@ export class MembershipLog {
    */
   extendCurrentRecord(): void {
     const record = this.#store.currentRecord;
-    if (record && !this.#hasCorosyncExited)
+    if (record && !this.#corosyncDownAt)
       this.#store.putHeartbeat(extendRecordDurationToNow(record));
   }
 
   /** Stops the heartbeats until the next ring, which is recorded shortly after Corosync is back. */
   noteCorosyncExited(): void {
     this.extendCurrentRecord();
-    this.#hasCorosyncExited = true;
+    this.#corosyncDownAt = Date.now();
   }
 
   /** Marks the current record as ended by a clean stop of Corosync. */
   noteCorosyncStopped(): void {
-    this.#hasCorosyncExited = true;
+    this.#corosyncDownAt = Date.now();
     const record = this.#store.currentRecord;
     if (!record || record.corosyncStopped) return;
     // Peers accept a new version of a record only if it has grown.

@@ -131,7 +131,7 @@ export function findNodeOutages(
 function findStop({ nodeId, rings, recorded }: OutageInputs): readonly NodeOutage[] {
   const last = recorded.at(-1);
   const lastSeen = rings.filter(createRingHasMemberPredicate(nodeId)).at(-1);
-  if (!last?.record.corosyncStopped || last.ring !== lastSeen) return [];
+  if (!last || !lastSeen || !wasStoppedIn(lastSeen, last)) return [];
   const { witnessRing, resources, approvedUntil } = collectEvidence(
     nodeId,
     last.ring,
@@ -153,6 +153,17 @@ function findStop({ nodeId, rings, recorded }: OutageInputs): readonly NodeOutag
     },
   ];
 }
+
+/**
+ * Whether a record shows a clean stop of Corosync during a ring. Corosync can exit before the
+ * exporter has read its last rings, so the record can be that of an earlier one.
+ */
+const wasStoppedIn = (
+  lastRing: ReconstructedRing,
+  { ring, record }: RingWithNodeRecord,
+): boolean =>
+  record.corosyncStopped === true &&
+  (ring === lastRing || lastRing.startedAt <= ring.startedAt + record.durationMs);
 
 function findGaps(
   nodeId: number,
@@ -214,8 +225,7 @@ function classifyGap(gap: Gap, inputs: OutageInputs): NodeOutage | undefined {
     evidence: { approvedUntil },
   };
   const last = earlier.at(-1);
-  if (last?.ring === lastRing && last.record.corosyncStopped)
-    return { ...outage, kind: 'shutDown' };
+  if (last && wasStoppedIn(lastRing, last)) return { ...outage, kind: 'shutDown' };
   // If the node did not reboot, the exit of its exporter does not prove a shutdown.
   if (isBackInSameBoot ? signals.includes('corosync') : signals.length > 0)
     return { ...outage, kind: 'shutDown' };

@@ -1,5 +1,10 @@
-import { expect, test } from 'vitest';
+import { afterEach, expect, test, vi } from 'vitest';
 import { CorosyncExitDetector } from '../../exporter/history/corosync-exit.ts';
+import { EventHistory } from '../../exporter/history/history.ts';
+import { describeEvent, isNodeDeparture } from '../../exporter/model/event.ts';
+import { buildEntry, buildPeerRecord, buildSync, exchange } from './builders.ts';
+
+afterEach(() => vi.useRealTimers());
 
 const never = new Promise<number>(() => {});
 
@@ -21,3 +26,37 @@ test.each([
     );
   },
 );
+
+const listDepartures = (history: EventHistory) =>
+  history.timeline.filter(isNodeDeparture).map((event) => describeEvent(event)[0]);
+
+test('a stop during a membership change is clean, although that ring is recorded later', () => {
+  const history = new EventHistory();
+  history.setLocalNodeId(2);
+  history.recordMembership(buildEntry(8, [1, 2, 3]));
+  const unfinished = { ...buildEntry(12, [2, 3]), quorate: false };
+  history.record({ time: Date.now(), kind: 'down', problem: 'stopped' });
+  history.recordCorosyncStopped();
+  vi.setSystemTime(Date.now() + 600_000);
+  history.recordMembership(unfinished);
+  const restart = { predatesConnection: true, followsRestart: true };
+  history.recordMembership({ ...buildEntry(16, [1, 2, 3]), ...restart });
+  expect(listDepartures(history)).toContain('2 was shut down');
+});
+
+test('a stop is clean, although the exporter has missed the last ring before it', () => {
+  const history = new EventHistory();
+  history.setLocalNodeId(1);
+  const stopped = { durationMs: 2_000, corosyncStopped: true };
+  const record = { ...buildPeerRecord(4, 8, [1, 2, 3, 4, 5], 'b'), ...stopped };
+  for (const [i, members] of [
+    [1, 2, 3, 4, 5],
+    [1, 2, 3, 4],
+    [1, 2, 3],
+  ].entries()) {
+    history.recordMembership(buildEntry(8 + 4 * i, members));
+    vi.setSystemTime(Date.now() + 1_500);
+  }
+  exchange(history, { 2: buildSync([record]) });
+  expect(listDepartures(history)).toEqual(['4 was shut down', '5 left unexpectedly']);
+});
