@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { dropIncomingPackets } from '../../test/lab/link-faults.ts';
 import { type EnduranceCluster, listOtherNodes, NODE_IDS } from './cluster.ts';
 
 /** A fault of the endurance test. */
@@ -57,6 +58,14 @@ export const NODE_FAULTS: readonly Fault[] = [
       lab.setLink(node, 1, 'down');
       await sleep(5_000);
       lab.setLink(node, 1, 'up');
+    },
+  },
+  {
+    name: 'A node loses 10 % of its packets on the active link for 40 seconds',
+    async run({ lab }, nodeid) {
+      const repair = await dropIncomingPackets(lab, { nodeid, link: 0 }, 10);
+      await sleep(40_000);
+      await repair();
     },
   },
   {
