@@ -58,6 +58,11 @@ export class Prometheus {
     return this.#listAlertNames('last_over_time(ALERTS{alertstate="firing"}[1d])');
   }
 
+  /** Lists the series of the exporters' last scrapes, each as its name and its labels. */
+  listSeries(): Labels[] {
+    return this.query('{__name__=~"(corosync|pacemaker)_.+"}');
+  }
+
   /** Lists the rules that failed at their last evaluation, or that have not been evaluated yet. */
   listUnhealthyRules(): string[] {
     return this.#get<{ groups: { rules: { name: string; health: string }[] }[] }>(

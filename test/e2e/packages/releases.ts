@@ -6,6 +6,7 @@ const COMMITS = {
   firstPackaged: '51881ca',
   '0.5.0': '8864284',
   '0.6.0': '7b4678c',
+  '0.7.0': '964c8a6e',
 } as const;
 
 /** A version from which operators upgrade to this one. */

@@ -1,4 +1,5 @@
 import { deepStrictEqual, strictEqual } from 'node:assert/strict';
+import type { Labels } from '../../lab/prometheus.ts';
 import {
   type Cluster,
   crashCorosync,
@@ -23,6 +24,7 @@ import { assertMatch, step } from './steps.ts';
 import type { Suite } from './systems.ts';
 
 const SETTINGS_FILE = '/etc/corosync-exporter/exporter.yml';
+const CHANGING_LABELS = ['version', 'summary', 'cause', 'command'];
 
 /** The alerts that describe the cluster correctly, by name and subject. All others are false. */
 interface CorrectAlerts {
@@ -67,8 +69,13 @@ const ALERTS_OF_0_6_0 = [
   'CorosyncProblem node2 vanished',
 ];
 
+const ALERTS_OF_0_7_0: CorrectAlerts = {
+  fired: ['CorosyncNodeVanished node2', 'PacemakerFencingDisabled'],
+  pending: [],
+};
+
 // The correct alerts are those for the earlier failure of node2, and for the disabled fencing.
-const RELEASES: Readonly<Record<'0.5.0' | '0.6.0', Expectations>> = {
+const RELEASES: Readonly<Record<'0.5.0' | '0.6.0' | '0.7.0', Expectations>> = {
   '0.5.0': {
     settings: COMMON_SETTINGS,
     effects: COMMON_EFFECTS,
@@ -104,6 +111,18 @@ const RELEASES: Readonly<Record<'0.5.0' | '0.6.0', Expectations>> = {
     },
     crashAlert: 'CorosyncProblem Corosync on node2 does not answer',
   },
+  '0.7.0': {
+    settings: `${COMMON_SETTINGS}checks:
+  PacemakerFencingDisabled: 1s
+`,
+    effects: [
+      ...COMMON_EFFECTS,
+      /^corosync_health_check\{check="PacemakerFencingDisabled",state="firing"/m,
+    ],
+    earlierAlerts: ALERTS_OF_0_7_0,
+    currentAlerts: ALERTS_OF_0_7_0,
+    crashAlert: 'CorosyncDown node2',
+  },
 };
 
 /** Upgrades a running cluster one node at a time, and then tests the new version on it. */
@@ -132,6 +151,7 @@ export async function testRollingUpgrade(
     const currentRules = new Prometheus(one, 9091, '.');
     const servers = [earlierRules, currentRules];
     await waitForEvaluations(servers);
+    const earlierSeries = currentRules.listSeries();
     const histories = cluster.map((node) => ({ node, events: readEvents(node) }));
 
     for (const [index, node] of cluster.entries()) {
@@ -160,6 +180,9 @@ export async function testRollingUpgrade(
       assertFired(earlierRules, expected.earlierAlerts);
       assertFired(currentRules, expected.currentAlerts);
     });
+    await step(`all ${earlierSeries.length} series continue`, () =>
+      assertSeriesContinue(earlierSeries, currentRules.listSeries()),
+    );
     // These alerts have their delay in the exporter, so Prometheus does not list them as pending.
     await step('only the correct health checks fail', () => {
       const checks = currentRules.query('count by (check) (corosync_health_check)');
@@ -210,6 +233,22 @@ function assertSettingsApply(
     const metrics = node.get('/metrics');
     for (const effect of effects) assertMatch(metrics, effect);
   }
+}
+
+/** Throws unless each earlier series still exists. Texts and versions in labels may differ. */
+function assertSeriesContinue(
+  earlier: readonly Labels[],
+  current: readonly Labels[],
+): void {
+  const identify = (labels: Labels) =>
+    JSON.stringify(
+      Object.entries(labels).filter(([name]) => !CHANGING_LABELS.includes(name)),
+    );
+  const remaining = new Set(current.map(identify));
+  deepStrictEqual(
+    earlier.map(identify).filter((series) => !remaining.has(series)),
+    [],
+  );
 }
 
 function assertFired(server: Prometheus, { fired }: CorrectAlerts): void {
