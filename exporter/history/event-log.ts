@@ -104,6 +104,9 @@ export class ObservedEventRecorder {
   #toRingTime(time: number): RingTime | undefined {
     const record = this.#store.currentRecord;
     if (!record || record.startMissed) return undefined;
+    // A node that has joined gets Pacemaker's list of the fencings that it did not witness.
+    const hasLostMembers = Object.keys(record.departures ?? {}).length > 0;
+    if (time < record.startedAt && !hasLostMembers) return undefined;
     const afterMs = Math.max(1, Math.round(time - record.startedAt));
     return { ring: getRingId(record), afterMs };
   }

@@ -93,13 +93,17 @@ export function toWireHistory(items: readonly HistoryItem[]): WirePeerHistory {
   return { stays: items.filter(isRecord), news: news.length > 0 ? news : undefined };
 }
 
-/** Identifies one version of an item. A record grows, an alert ends, a departure is explained. */
+/**
+ * Identifies one version of an item. A record grows, an alert ends, a departure is explained,
+ * and a fencing is seen in different rings.
+ */
 const getItemKey = memoizeByObjectIdentity((item: HistoryItem): string => {
   if (isRecord(item)) {
     const { ring, former, by, boot, lasted, corrected } = item;
     return `${ring}/${former} ${by} ${boot} ${lasted} ${corrected}`;
   }
   if (isNodeDeparture(item)) return `${getEventId(item)} ${getDepartureKind(item)}`;
-  const version = item.kind === 'alert' ? `${item.durationMs} ${item.summary}` : '';
+  const version =
+    item.kind === 'alert' ? `${item.durationMs} ${item.summary}` : item.seen?.ring;
   return `${getEventId(item)} ${version}`;
 });

@@ -2,6 +2,7 @@ import { expect, test, vi } from 'vitest';
 import { EventHistory } from '../../exporter/history/history.ts';
 import type { ClusterEvent } from '../../exporter/model/event.ts';
 import { describeEvent, logEvent } from '../../exporter/model/event.ts';
+import { HistoryDeliveries } from '../../exporter/peers/history-deliveries.ts';
 import { log } from '../../exporter/util/log.ts';
 import { buildEntry, buildPeerRecord, buildSync, exchange } from './builders.ts';
 
@@ -195,4 +196,27 @@ test('a failure is dated at its end, and operations within a second follow their
     { kind: 'stopped', time: 21_401 },
     { kind: 'failed', time: 21_400 },
   ]);
+});
+
+test('a node that has just joined does not claim an earlier fencing for its own ring', () => {
+  const history = new EventHistory();
+  history.setLocalNodeId(3);
+  history.recordMembership(buildEntry(26, [1, 2, 3]));
+  const time = Date.now() - 5_000;
+  const started = { time, kind: 'started', resource: 'web', node: '1' } as const;
+  history.recordServiceEvents([started]);
+  history.recordServiceEvents([started, { time, kind: 'fenced', node: '3', by: '2' }]);
+  expect(history.timeline.find(({ kind }) => kind === 'fenced')?.time).toBe(time);
+});
+
+test("a witness sends its version of a fencing, although a later node's has been delivered", () => {
+  const fencing = { time: 1, kind: 'fenced', node: '3', by: '2', clock: 'a' } as const;
+  const seenIn = (ring: string) => ({
+    news: [{ ...fencing, seen: { ring, afterMs: 1 } }],
+  });
+  const peers = new Map([[3, { boot: 'b' }]]);
+  const deliveries = new HistoryDeliveries();
+  deliveries.record(seenIn('26/1'), peers);
+  expect(deliveries.listUndelivered(seenIn('26/1'), peers)).toEqual([]);
+  expect(deliveries.listUndelivered(seenIn('17/1'), peers)).toHaveLength(1);
 });
