@@ -71,17 +71,26 @@ async function measurePhases(
   );
   const earlier =
     baseline && (await runPhase(describeBaseline(baseline, timing.withPeers)));
-  // The phase without exporters lies between the two that are compared, to limit drift.
   const competitor = await runPhase(
     describeHaClusterExporter(hasPacemaker, timing.other),
   );
-  const withoutExporters = await measureWithoutExporters(lab, timing);
+  // An idle Corosync's CPU time drifts by as much as the exporter adds, so it is measured on
+  // both sides of the exporter's phase.
+  const before = await measureWithoutExporters(lab, timing);
   const current = describeCurrentExporter('corosync-exporter', [], timing.withPeers);
-  // These helpers keep running for the standby, which comes last as it changes the cluster.
+  const own = await runPhase(current);
+  const after = await measureWithoutExporters(lab, timing);
+  // The standby comes last, as it changes the cluster.
   await startHelpersFor(current);
-  const own = await measure(current);
   const standbyCpuMs = hasPacemaker
     ? await measureStandby(lab, timing.standbySeconds)
     : undefined;
-  return { withoutExporters, own, metricsOnly, competitor, earlier, standbyCpuMs };
+  return {
+    withoutExporters: [before, after],
+    own,
+    metricsOnly,
+    competitor,
+    earlier,
+    standbyCpuMs,
+  };
 }

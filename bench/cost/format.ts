@@ -3,7 +3,8 @@ import type { Measurement, Usage } from './phase.ts';
 
 /** The results of all phases on one cluster. */
 export interface ClusterResult {
-  readonly withoutExporters: Usage;
+  /** Before and after the phase of this exporter. */
+  readonly withoutExporters: readonly [Usage, Usage];
   readonly own: Measurement;
   readonly metricsOnly: Measurement;
   readonly competitor: Measurement;
@@ -20,14 +21,16 @@ export function formatClusterResult(result: ClusterResult): string[] {
   const { withoutExporters, own, metricsOnly, competitor, earlier, standbyCpuMs } =
     result;
   const columns = [own, metricsOnly, competitor, ...(earlier ? [earlier] : [])];
+  const [before, after] = withoutExporters;
+  const getBaseline = (key: keyof Usage): number => (before[key] + after[key]) / 2;
   const getAddedCpuMs = ({ usage }: Measurement): number =>
-    usage.corosyncCpuMs - withoutExporters.corosyncCpuMs;
+    usage.corosyncCpuMs - getBaseline('corosyncCpuMs');
   const getTotalCpuMs = (column: Measurement): number =>
     getAddedCpuMs(column) + column.usage.exporterCpuMs + column.usage.helperCpuMs;
 
   const clusterRow = (label: string, key: keyof Usage, digits = 1): string[] => [
     label,
-    withoutExporters[key].toFixed(digits),
+    getBaseline(key).toFixed(digits),
     ...columns.map(({ usage }) => usage[key].toFixed(digits)),
   ];
   const exporterRow = (
@@ -45,6 +48,7 @@ export function formatClusterResult(result: ClusterResult): string[] {
       : [exporterRow('pacemaker-status: CPU (ms)', ({ usage }) => usage.helperCpuMs)];
   const rows = [
     clusterRow('Corosync: CPU (ms)', 'corosyncCpuMs'),
+    clusterRow('Corosync: CPU of the main thread (ms)', 'corosyncMainThreadCpuMs'),
     exporterRow('Corosync: added CPU (ms)', getAddedCpuMs),
     clusterRow('Corosync: token rotations', 'tokenRotations'),
     clusterRow('Corosync: bytes sent', 'sentBytes', 0),
@@ -72,6 +76,7 @@ export function formatClusterResult(result: ClusterResult): string[] {
       ['per node and 15 s', 'no exporters', ...columns.map(({ name }) => name)],
       rows,
     ),
+    `Without exporters, Corosync used ${before.corosyncCpuMs.toFixed(1)} ms before the phase of corosync-exporter, and ${after.corosyncCpuMs.toFixed(1)} ms after it.`,
     ...(standbyCpuMs === undefined
       ? []
       : [

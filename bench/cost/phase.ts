@@ -19,6 +19,8 @@ import type { Timing } from './part.ts';
 export interface Usage {
   /** CPU time of all threads of the Corosync daemon, including those of knet. */
   readonly corosyncCpuMs: number;
+  /** That of the thread that serves clients and runs Totem. */
+  readonly corosyncMainThreadCpuMs: number;
   readonly tokenRotations: number;
   readonly sentBytes: number;
   /** CPU time of the exporter, and of the commands that it has run. */
@@ -96,6 +98,9 @@ async function measureUsage(
 ): Promise<Usage> {
   const readTotals = (): Omit<Usage, 'tokenRotations'> => ({
     corosyncCpuMs: sum(lab.nodes.map(({ pid }) => readProcessCpuMs(pid as number))),
+    corosyncMainThreadCpuMs: sum(
+      lab.nodes.map(({ pid = 0 }) => readThreadCpuMs(pid, pid)),
+    ),
     sentBytes: readSentBytes(lab),
     exporterCpuMs: readTotalCpuMs(exporterPids),
     mainThreadCpuMs: sum(exporterPids.map((pid) => readThreadCpuMs(pid, pid))),
@@ -117,6 +122,7 @@ async function measureUsage(
     (after[key] - before[key]) / lab.nodes.length / intervals;
   return {
     corosyncCpuMs: average('corosyncCpuMs'),
+    corosyncMainThreadCpuMs: average('corosyncMainThreadCpuMs'),
     tokenRotations: (tokensAfter - tokensBefore) / intervals,
     sentBytes: average('sentBytes'),
     exporterCpuMs: average('exporterCpuMs'),
