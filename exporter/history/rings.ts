@@ -78,9 +78,13 @@ export function reconstructRingsFromRecords(
       const agreeing = (differencesByBootId.get(record.bootId) ?? []).filter(
         (each) => Math.abs(each - offsetMs) < MIN_CORRECTED_CLOCK_OFFSET_MS,
       );
+      // A clock that this boot has never met can no longer be tested, so one ring must do.
+      const isUntestable =
+        !messageOffsets.has(record.bootId) && !differencesByBootId.has(record.bootId);
       const isProven =
         Math.abs(offsetMs) > MAX_NOTICE_DELAY_MS ||
-        (Math.abs(offsetMs) > CLOCK_SKEW_TOLERANCE_MS && agreeing.length > 1);
+        (Math.abs(offsetMs) > CLOCK_SKEW_TOLERANCE_MS &&
+          (isUntestable || agreeing.length > 1));
       clockOffsets.set(
         record.bootId,
         isProven ? offsetMs : confirmClockOffset(offsetMs, messageOffsetMs),

@@ -216,8 +216,9 @@ test.for([
   [[0, -3600, -20], 'powerFailure 10 120 30', 'failedStop 3 120 30'],
   [[0, 0, -20, 300], 'crashWithFencing 1 3 30', 'powerFailure 4 3 180'],
   [[0, 300, 0], 'failedStop 10 20 30 late', 'powerFailure 2 20 180'],
+  [[300, 0, 0, 0], 'powerFailure 0 3 30 late', 'approvedReboot 11 3 30'],
 ] as const)(
-  'with clocks that are off by %j s, a fencing stays with its absence',
+  'with clocks that are off by %j s, each absence keeps its cause and its order',
   async ([clockErrors, ...incidents]) => {
     const grades = await gradeNight({
       clockErrorsMs: clockErrors.map((error) => error * seconds),
