@@ -174,6 +174,9 @@ function isAlreadyKnown(
   const wasStarted = previous?.kind === 'started' || previous?.kind === 'promoted';
   if (event.kind === 'available') return wasStarted && areSimultaneous(event, previous);
   if (event.kind !== 'unavailable') return false;
+  // The status is older than its observation, and Pacemaker truncates the time of a start.
+  if (wasStarted && event.time - previous.time < MIN_CORRECTED_CLOCK_OFFSET_MS)
+    return true;
   if (
     previous &&
     ['stopped', 'demoted', 'failed', 'unavailable'].includes(previous.kind)

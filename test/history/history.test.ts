@@ -220,3 +220,12 @@ test("a witness sends its version of a fencing, although a later node's has been
   expect(deliveries.listUndelivered(seenIn('26/1'), peers)).toEqual([]);
   expect(deliveries.listUndelivered(seenIn('17/1'), peers)).toHaveLength(1);
 });
+
+test('a status from just before a start does not say that the resource went down after it', () => {
+  const history = new EventHistory();
+  const resource = { resource: 'fs', node: '1' };
+  history.recordServiceEvents([{ time: 51_000, kind: 'started', ...resource }]);
+  history.record({ time: 51_600, kind: 'unavailable', ...resource });
+  history.record({ time: 90_000, kind: 'unavailable', ...resource });
+  expect(history.timeline.map(({ time }) => time)).toEqual([90_000, 51_000]);
+});
