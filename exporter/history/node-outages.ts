@@ -255,6 +255,18 @@ function findRingThatConfirmsFailure(
   { nodeId, rings, primaryRings, now }: OutageInputs,
 ): ReconstructedRing | undefined {
   if (!firstRingWithout.quorate) return undefined;
+  // After a stop of the cluster, the first nodes to start only miss those that start later.
+  const wereOthersStopped = rings
+    .slice(lastRing.index, firstRingWithout.index)
+    .some(({ startedAt, records }) =>
+      records.some(
+        ({ nodeId, corosyncStopped, durationMs }) =>
+          corosyncStopped &&
+          firstRingWithout.members.includes(nodeId) &&
+          startedAt + durationMs < firstRingWithout.startedAt,
+      ),
+    );
+  if (wereOthersStopped) return undefined;
   const laterRings = rings.slice(
     lastRing.index + 1,
     rejoinRing && rejoinRing.index + 1,

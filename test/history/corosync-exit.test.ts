@@ -60,3 +60,14 @@ test('a stop is clean, although the exporter has missed the last ring before it'
   exchange(history, { 2: buildSync([record]) });
   expect(listDepartures(history)).toEqual(['4 was shut down', '5 left unexpectedly']);
 });
+
+test('a node that is started last after a stop of the cluster has not failed', () => {
+  const history = new EventHistory();
+  history.setLocalNodeId(1);
+  history.recordMembership(buildEntry(8, [1, 2, 3]));
+  history.recordCorosyncStopped();
+  vi.setSystemTime(Date.now() + 60_000);
+  const restart = { predatesConnection: true, followsRestart: true };
+  history.recordMembership({ ...buildEntry(12, [1, 2]), ...restart });
+  expect(listDepartures(history)).toEqual(['3 left', '1 was shut down']);
+});
