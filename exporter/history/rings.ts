@@ -230,8 +230,13 @@ function estimateStart(
     const time = record.startedAt - (clockOffsets.get(record.bootId) ?? 0);
     return time > getPreviousEnd(record) - CLOCK_SKEW_TOLERANCE_MS ? time : [];
   });
-  const times = plausible.length > 0 ? plausible : sources.map(getPreviousEnd);
-  times.sort((a, b) => a - b);
   // If no exporter saw the ring form, the one that started first is closest.
-  return times[witnesses.length > 0 ? Math.floor((times.length - 1) / 2) : 0] as number;
+  const select = (times: number[]) =>
+    times.sort((a, b) => a - b)[
+      witnesses.length > 0 ? Math.floor((times.length - 1) / 2) : 0
+    ] ?? -Infinity;
+  const time = select(plausible);
+  // A node that was off for long makes its own slow clock look plausible, but not to the others.
+  const previousEnd = select(sources.map(getPreviousEnd));
+  return time > previousEnd - CLOCK_SKEW_TOLERANCE_MS ? time : previousEnd;
 }

@@ -217,6 +217,7 @@ test.for([
   [[0, 0, -20, 300], 'crashWithFencing 1 3 30', 'powerFailure 4 3 180'],
   [[0, 300, 0], 'failedStop 10 20 30 late', 'powerFailure 2 20 180'],
   [[300, 0, 0, 0], 'powerFailure 0 3 30 late', 'approvedReboot 11 3 30'],
+  [[300, 0, 300], 'switchFailure 4 120 30 late', 'failedStop 7 3 180 late'],
 ] as const)(
   'with clocks that are off by %j s, each absence keeps its cause and its order',
   async ([clockErrors, ...incidents]) => {
