@@ -8,7 +8,7 @@
 //
 //   --release 0.7.0    Measures an earlier release, and only prints the results.
 //   --runs 3           The number of runs of loss and loss-pacemaker.
-//   --loss-seconds 75  The duration of the packet loss.
+//   --loss-seconds 300 The duration of the packet loss.
 //   --idle-minutes 60  The duration of idle. mixed takes the same, but at most five minutes.
 import { parseArgs } from 'node:util';
 import { buildRelease, isRelease } from '../test/lab/releases.ts';
@@ -34,7 +34,7 @@ const { values, positionals } = parseArgs({
   options: {
     release: { type: 'string', default: 'current' },
     runs: { type: 'string', default: '3' },
-    'loss-seconds': { type: 'string', default: '75' },
+    'loss-seconds': { type: 'string', default: '300' },
     'idle-minutes': { type: 'string', default: '60' },
   },
   allowPositionals: true,

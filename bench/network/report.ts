@@ -12,7 +12,7 @@ const LIMITS = `## Limits
 - All nodes share one machine. The network has no latency, and loses packets independently of each other, not in bursts.
 - A fragment is not attributed to its sender, so those of Corosync's own messages are counted too.
 - Only knet over UDP and IPv4 is measured.
-- Packet loss is random, and causes a membership change in some runs. That changes the traffic more than a quiet exporter does, above all with Pacemaker.
+- Packet loss is random, and causes a membership change in some runs. That changes the traffic more than a quiet exporter does, above all with Pacemaker. In six runs of 75 s without Pacemaker, the ratio ranged from 0.82 to 1.64. The highest had four changes with exporters, and one without.
 - A rate per hour from a shorter period is extrapolated.
 - The [benchmark](benchmark.md) has the CPU time that the exporters cause in a healthy Corosync.`;
 
