@@ -25,6 +25,8 @@ import type { Suite } from './systems.ts';
 
 const SETTINGS_FILE = '/etc/corosync-exporter/exporter.yml';
 const CHANGING_LABELS = ['version', 'summary', 'cause', 'command'];
+/** These series exist only after an event, so any restart of the exporter ends them. */
+const SERIES_OF_ONE_PROCESS = /_errors_total"|_last_transition_timestamp_seconds"/;
 
 /** The alerts that describe the cluster correctly, by name and subject. All others are false. */
 interface CorrectAlerts {
@@ -246,7 +248,11 @@ function assertSeriesContinue(
     );
   const remaining = new Set(current.map(identify));
   deepStrictEqual(
-    earlier.map(identify).filter((series) => !remaining.has(series)),
+    earlier
+      .map(identify)
+      .filter(
+        (series) => !remaining.has(series) && !SERIES_OF_ONE_PROCESS.test(series),
+      ),
     [],
   );
 }
