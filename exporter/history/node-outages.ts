@@ -42,6 +42,8 @@ export interface NodeOutage {
   readonly firstPositionWithout: FractionalRingSequence | undefined;
   /** When the outage became known, which can be hours after it started. */
   readonly detectedAt: number;
+  /** The partition that kept quorum saw the node leave. */
+  readonly wasSeenByPrimary?: boolean | undefined;
   /** Resources that ran only on the node. */
   readonly resources: readonly string[];
   /**
@@ -207,7 +209,7 @@ function classifyGap(gap: Gap, inputs: OutageInputs): NodeOutage | undefined {
   const bootId = isBootUnrecorded ? undefined : earlier.at(-1)?.record.bootId;
   const isBackInSameBoot =
     rejoinRing !== undefined && later.some(({ record }) => record.bootId === bootId);
-  const { signals, resources, approvedUntil } = collectEvidence(
+  const { witnessRing, signals, resources, approvedUntil } = collectEvidence(
     nodeId,
     lastRing,
     rings.slice(0, rejoinRing?.index),
@@ -221,6 +223,7 @@ function classifyGap(gap: Gap, inputs: OutageInputs): NodeOutage | undefined {
     startedAt: departureRing.startedAt,
     detectedAt: firstRingWithout.startedAt,
     firstPositionWithout: departureRing.position,
+    wasSeenByPrimary: firstRingWithout.quorate && witnessRing === firstRingWithout,
     resources,
     evidence: { approvedUntil },
   };
@@ -436,7 +439,8 @@ const coincide = (gap: NodeOutage, restart: NodeOutage): boolean =>
 const supersedesGap = (restart: NodeOutage, gap: NodeOutage): boolean =>
   restart.rejoinRing === gap.rejoinRing &&
   restart.startedAt < gap.detectedAt &&
-  (restart.kind === 'shutDown' || restart.firstPositionWithout === undefined);
+  (restart.kind === 'shutDown' ||
+    (restart.firstPositionWithout === undefined && !gap.wasSeenByPrimary));
 
 function mergeGapWithReboot(
   gap: NodeOutage,

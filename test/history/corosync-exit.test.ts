@@ -71,3 +71,18 @@ test('a node that is started last after a stop of the cluster has not failed', (
   history.recordMembership({ ...buildEntry(12, [1, 2]), ...restart });
   expect(listDepartures(history)).toEqual(['3 left', '1 was shut down']);
 });
+
+test('a Corosync that is killed has failed, although it is back before the others miss it', () => {
+  const history = new EventHistory();
+  history.setLocalNodeId(1);
+  history.recordMembership(buildEntry(8, [1, 2, 3]));
+  const records = [buildPeerRecord(3, 8, [1, 2, 3], 'b')];
+  vi.setSystemTime(Date.now() + 60_000);
+  const restart = { quorate: false, corosyncRestarted: true, startMissed: true };
+  records.push({ ...buildPeerRecord(3, 12, [3], 'b'), ...restart });
+  vi.setSystemTime(Date.now() + 2_000);
+  history.recordMembership({ ...buildEntry(15, [1, 2]), departures: { 3: {} } });
+  history.recordMembership(buildEntry(16, [1, 2, 3]));
+  exchange(history, { 3: buildSync(records) });
+  expect(listDepartures(history)).toEqual(['3 left because Corosync exited']);
+});
