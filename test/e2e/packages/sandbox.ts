@@ -103,6 +103,10 @@ export async function testCommands(cluster: Cluster): Promise<void> {
     assertMatch(mayReboot(two), /Pacemaker did not respond in time.*status 1/s),
   );
   one.sh('systemctl kill --signal=CONT corosync-exporter-pacemaker');
+  // CorosyncDown does not fire for a node that holds the lock.
+  await step('the lock is released', () =>
+    two.sh('corosync-exporter may-reboot --release'),
+  );
 }
 
 /** At SIGTERM, the exporter asks systemd whether the whole node is shutting down. */
