@@ -52,6 +52,11 @@ def limit_prediction(cpu_seconds: int) -> None:
     lower_limit(RLIMIT_CPU, cpu_seconds, cpu_seconds + KILL_DELAY_CPU_SECONDS)
 
 
+def stop_interrupting() -> None:
+    """Lets a prediction report the limit that it has reached. The kernel repeats its signal, and still kills it later."""
+    signal.signal(signal.SIGXCPU, signal.SIG_IGN)
+
+
 def get_cpu_limit_seconds() -> int:
     """Returns the CPU time that limit_prediction() has given to this process, or 0 if it has not been applied."""
     # The kernel raises the soft limit with each SIGXCPU.

@@ -10,7 +10,7 @@ from xml.etree.ElementTree import Element, fromstring, tostring
 from .legacy import create_legacy_reboot_element
 from .limits import (
     MAX_PREDICTION_CIB_MIB, MAX_PREDICTION_CPU_SECONDS, MAX_PREDICTION_PROCESS_MIB, MAX_REQUEST_CPU_SECONDS, MIB,
-    LimitExceeded, limit_prediction,
+    LimitExceeded, limit_prediction, stop_interrupting,
 )
 from .reboot import RebootSimulation
 from .search import CauseSearch
@@ -190,6 +190,7 @@ def publish_requested_proof(status: StatusPublisher) -> None:
         _, current, after_failure = prepare_searches(status, node)
         return publish(RebootSimulation(current, after_failure).prove(report_progress=publish))
     except LimitExceeded as error:
+        stop_interrupting()
         result = {'state': 'limit', 'kind': error.kind, 'maximum': str(error.maximum)}
     except MemoryError:
         result = {'state': 'limit', 'kind': 'memory', 'maximum': str(MAX_PREDICTION_PROCESS_MIB)}
