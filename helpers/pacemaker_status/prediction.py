@@ -151,6 +151,7 @@ def publish_prediction_within_limits(status: StatusPublisher) -> None:
     try:
         return publish_prediction(status)
     except LimitExceeded as error:
+        stop_interrupting()
         kind, maximum = error.kind, error.maximum
     except MemoryError:
         kind, maximum = 'memory', MAX_PREDICTION_PROCESS_MIB
