@@ -66,7 +66,7 @@ export const listLinkQualityFaults: (
   const members = findMemberNodes(state);
   const reports = members.flatMap(({ id }) => state.peerReports[id]?.linkQuality ?? []);
   const maxLatencySeconds = getLinkLatencyLimit(state)?.seconds ?? Infinity;
-  return listLinksToExamine(reports).flatMap((link) => {
+  return listLinksToExamine(reports, maxLatencySeconds).flatMap((link) => {
     const pairs = listReportedPairs(state, link);
     const criteria = defineCriteria(maxLatencySeconds, getLargestMtuBytes(state, link));
     return (['unstable', 'slow', 'smallMtu'] as const).flatMap((kind) => {
@@ -120,11 +120,17 @@ const defineCriteria = (
 };
 
 /** Lists the link numbers that can have a fault. A healthy cluster has none. */
-function listLinksToExamine(reports: readonly LinkQualityPeerReport[]): number[] {
+function listLinksToExamine(
+  reports: readonly LinkQualityPeerReport[],
+  maxLatencySeconds: number,
+): number[] {
+  // Any reported MTU can be the small one. A single lost or late ping confirms nothing.
+  const criteria = Object.values(defineCriteria(maxLatencySeconds, Infinity));
   const links = new Set<number>();
   const firstMtuBytesByLink = new Map<string, number>();
   for (const { conspicuousLinks, largestMtuBytesByLink } of reports) {
-    for (const { link } of conspicuousLinks) links.add(link);
+    for (const end of conspicuousLinks)
+      if (criteria.some(({ isConfirmed }) => isConfirmed(end))) links.add(end.link);
     for (const [link, mtuBytes] of Object.entries(largestMtuBytesByLink)) {
       if (!firstMtuBytesByLink.has(link)) firstMtuBytesByLink.set(link, mtuBytes);
       if (firstMtuBytesByLink.get(link) !== mtuBytes) links.add(Number(link));
