@@ -35,17 +35,16 @@ export async function readLinkCounters(
   stats: CmapStatsReader,
   links: readonly LinkToRead[],
 ): Promise<readonly (KnetLinkCounters | undefined)[]> {
-  const mtus = await stats.getManyTracked(links.map(({ keys }) => keys.mtu));
   const batch: string[] = [];
   for (const { keys, hasLatencyChanged } of links) {
-    batch.push(keys.rx_pong_packets, keys.tx_ping_packets);
+    batch.push(keys.mtu, keys.rx_pong_packets, keys.tx_ping_packets);
     if (hasLatencyChanged) batch.push(keys.latency_samples);
   }
   const values = await stats.getMany(batch);
   let next = 0;
   const results: (KnetLinkCounters | undefined)[] = [];
   for (const { keys, lastCounters: last, hasLatencyChanged } of links) {
-    const mtuBytes = Number(mtus[results.length]);
+    const mtuBytes = Number(values[next++]);
     const pongs = Number(values[next++]);
     const pings = Number(values[next++]);
     const samples = Number(hasLatencyChanged ? values[next++] : last?.latencySamples);

@@ -131,7 +131,7 @@ test('a node behind a lossy link is critical only after it has been unresponsive
   expect(await readSeverity()).toBe('critical');
 });
 
-test('a link without losses or a change of latency costs three calls to Corosync per reading', async () => {
+test('a link without losses or a change of latency costs four calls to Corosync per reading', async () => {
   await ping(10, 0);
   const get = vi.spyOn(corosync.statistics, 'get');
   const prefix = 'stats.knet.node2.link0.';
@@ -142,7 +142,7 @@ test('a link without losses or a change of latency costs three calls to Corosync
     .filter(([key]) => key.startsWith(prefix))
     .map(([key]) => key.slice(prefix.length));
   expect(new Set(keys)).toEqual(
-    new Set(['latency_ave', 'rx_pong_packets', 'tx_ping_packets']),
+    new Set(['latency_ave', 'mtu', 'rx_pong_packets', 'tx_ping_packets']),
   );
 });
 
