@@ -11,34 +11,42 @@ interface AlertTexts {
 /** The annotation `cause` ends after the last whole sentence within this length. */
 const MAX_CAUSE_LENGTH = 240;
 
+/** Which series of `corosync_health_check_info` explain an alert. */
+export interface CheckInfoSelector {
+  readonly matchers: string;
+  /** The labels whose values must be those of the alert. */
+  readonly labels: readonly string[];
+  /** For an alert that outlasts its nodes: how long their last series count if none is current. */
+  readonly memory?: string | undefined;
+}
+
 /**
  * Returns a template that prints `found` for the series with a check's cause and next step. They
  * are in a separate series, so that a new cause does not create a new alert.
  */
 function queryCheckInfo(
-  matchers: string,
-  labels: readonly string[],
+  { matchers, labels, memory }: CheckInfoSelector,
   found: string,
   otherwise = '',
 ): string {
   const equal = labels.map((name) => `${name}=%q`).join(', ');
   const values = labels.map((name) => `$labels.${name}`).join(' ');
+  const series = `corosync_health_check_info{${matchers}, ${equal}}`;
+  const query = memory
+    ? `"${series} or on () last_over_time(${series}[${memory}])" ${values} ${values}`
+    : `"${series}" ${values}`;
   return [
-    `{{- with query (printf "corosync_health_check_info{${matchers}, ${equal}}" ${values}) }}`,
+    `{{- with query (printf ${query}) }}`,
     '{{- with . | sortByLabel "instance" | first }}',
     found,
     `{{- end }}${otherwise && `{{ else }}${otherwise}`}{{ end }}`,
   ].join('\n');
 }
 
-/** Returns the template for the annotation `cause`, from the checks that `matchers` select. */
-export const createShortCauseTemplate = (
-  matchers: string,
-  labels: readonly string[],
-): string =>
+/** Returns the template for the annotation `cause`, from the selected checks. */
+export const createShortCauseTemplate = (selector: CheckInfoSelector): string =>
   queryCheckInfo(
-    matchers,
-    labels,
+    selector,
     `{{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,${MAX_CAUSE_LENGTH}}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}`,
   );
 
@@ -47,21 +55,20 @@ export function annotateFromCheck(
   { alert, summary, impact }: AlertTexts,
   checkId: string,
   labels: readonly string[],
+  memory?: string,
 ): Rule['annotations'] {
-  const matchers = `check='${checkId}', state='firing'`;
+  const selector = { matchers: `check='${checkId}', state='firing'`, labels, memory };
   return {
     summary,
     description: `${impact}\n${queryCheckInfo(
-      matchers,
-      labels,
+      selector,
       '{{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}',
       ' Next step: corosync-exporter check',
     )}`,
-    cause: createShortCauseTemplate(matchers, labels),
+    cause: createShortCauseTemplate(selector),
     impact,
     next_step: queryCheckInfo(
-      matchers,
-      labels,
+      selector,
       '{{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}',
       'corosync-exporter check',
     ),

@@ -107,6 +107,7 @@ export const quorumRules: readonly Rule[] = [
       },
       NO_QUORUM.id,
       ['cluster'],
+      MEMORY,
     ),
   },
   {
@@ -194,7 +195,10 @@ export const reachabilityRules: readonly Rule[] = [
         },
         'on any node: corosync-quorumtool -s',
       ),
-      cause: createShortCauseTemplate("check='CorosyncDown'", ['cluster']),
+      cause: createShortCauseTemplate({
+        matchers: "check='CorosyncDown'",
+        labels: ['cluster'],
+      }),
     },
   },
   {

@@ -224,3 +224,47 @@ test('each alert that exists only in Prometheus has a case', () => {
     expect.arrayContaining([...PROMETHEUS_ONLY_ALERTS]),
   );
 });
+
+test('CorosyncQuorumLost has the latest cause, also after the nodes have reset themselves', () => {
+  const explained = (cause: string): Node =>
+    inquorateWith({
+      ...EVALUATES,
+      [CHECK]: 1,
+      [`corosync_health_check_info{check="${ISOLATED}",state="firing",cause="${cause}",command="ping"}`]: 1,
+    });
+  const changed = until(30, explained('a'), explained('b'));
+  const reset = until(60, explained('a'), poweredOff);
+  const series = {
+    ...buildSeries({ name: 'changed', nodes: [changed, changed, changed], alerts: {} }),
+    ...buildSeries({ name: 'reset', nodes: [reset, reset, reset], alerts: {} }),
+  };
+  const { impact, runbook_url } =
+    RULES.find(({ alert }) => alert === LOST)?.annotations ?? {};
+  const exp_alerts = Object.entries({ changed: 'b', reset: 'a' }).map(
+    ([cluster, cause]) => ({
+      exp_labels: {
+        cluster,
+        about: cluster,
+        severity: 'critical',
+        component: 'corosync',
+        problem: 'has no quorum',
+      },
+      exp_annotations: {
+        summary: `${cluster}: quorum lost`,
+        description: `${impact} Cause: ${cause}. Next step, on node1: ping`,
+        cause: `${cause}.`,
+        impact,
+        next_step: 'on node1: ping',
+        runbook_url,
+      },
+    }),
+  );
+  testRules([writeRules([LOST])], 15, [
+    {
+      ...simulateScrapes(series, 15, END_SECONDS),
+      alert_rule_test: [
+        { alertname: LOST, eval_time: `${FAULT_AT + 120}s`, exp_alerts },
+      ],
+    },
+  ]);
+});
