@@ -295,8 +295,8 @@ export const corosyncFaults = {
     name: 'one node loses a tenth of its incoming packets',
     requiredAlerts: ['CorosyncNetworkTrouble'],
     firesWithinSeconds: 240,
-    // A lost packet counts for three minutes.
-    resolvesWithinSeconds: 240,
+    // An unstable link clears after five times the mean gap between its losses.
+    resolvesWithinSeconds: 420,
     inject: ({ run }) =>
       run(3, dropPackets('input', 'udp dport 5405-5412 numgen random mod 100 < 10')),
     repair: ({ run }) => run(3, STOP_DROPPING_PACKETS),

@@ -34,9 +34,21 @@ interface Outcome {
   readonly failures: readonly string[];
 }
 
-/** CorosyncNodeVanished reports a past event, so it fires for an hour despite the repair. */
+/** CorosyncNodeVanished reports a past event, so it can fire for an hour despite the repair. */
 const outlastsRepair = (alert: string): boolean =>
   matchesAlertName(alert, 'CorosyncNodeVanished');
+
+/** The alerts that report an absence, and so end CorosyncNodeVanished in Prometheus. */
+const ABSENCE_ALERTS: readonly string[] = [
+  'CorosyncQuorumLost',
+  'CorosyncSilent',
+  'CorosyncDown',
+  'CorosyncNodeWithoutQuorum',
+  'CorosyncNodeMissing',
+];
+
+const wasAbsenceReported = ({ recorder }: MonitoredCluster): boolean =>
+  ABSENCE_ALERTS.some((alert) => recorder.findFirstFiredAtMs(alert) !== undefined);
 
 function createCase(fault: Fault, hasSlowScrapes: boolean): FaultCase {
   // A scrape and an evaluation can each be a minute away.
@@ -77,10 +89,13 @@ function findUnexpectedAlerts(
 /** Verifies that `check`, over all nodes, names the same checks as the firing alerts. */
 async function compareWithCheckCommand(
   { intervalSeconds }: FaultCase,
-  { site, recorder }: MonitoredCluster,
+  cluster: MonitoredCluster,
 ): Promise<readonly string[]> {
+  const { site, recorder } = cluster;
+  const isCompared = (id: string): boolean =>
+    !(outlastsRepair(id) && wasAbsenceReported(cluster));
   const formatIds = (ids: readonly string[]): string =>
-    [...new Set(ids)].sort().join(', ') || 'nothing';
+    [...new Set(ids)].filter(isCompared).sort().join(', ') || 'nothing';
   let inCheck = '';
   let inPrometheus = '';
   const agree = async (): Promise<boolean> => {
@@ -136,6 +151,7 @@ async function testFault(
     [...recorder.firstFiredAtMs.keys()].filter(
       (alert) =>
         outlastsRepair(alert) &&
+        !wasAbsenceReported(cluster) &&
         !recorder.isFiring(alert) &&
         fault.requiredAlerts.some((each) => matchesAlertName(alert, each)),
     );
@@ -213,8 +229,8 @@ function writeAlertsReport(
   });
   writeReport('alerts', 'Alerts under real faults', [
     '`npm run test:faults` injects each fault into a real cluster of its own. A real Prometheus evaluates the shipped rules, with intervals of 15 seconds unless the table says otherwise. [Notifications](notifications.md) covers the delivery through Alertmanager.',
-    'The test fails if a required alert is late or does not resolve, or if any other alert fires, including the fallback `CorosyncProblem`. `corosync-exporter check` must name the same checks as Prometheus. Each alert from a health check must have a summary, an impact, a cause, a next step and a runbook link.',
-    'Firing times count from the injection. Resolution times count from the end of the repair, and exclude `CorosyncNodeVanished`, which fires for an hour. Where a fault lists settings, they are the [overrides](../alerting.md#overrides) in its exporter.yml. All other checks have their default delays.',
+    'The test fails if a required alert is late or does not resolve, or if any other alert fires, including the fallback `CorosyncProblem`. `corosync-exporter check` must name the same checks as Prometheus, apart from a `CorosyncNodeVanished` that [another alert has replaced](../alerting.md). Each alert from a health check must have a summary, an impact, a cause, a next step and a runbook link.',
+    'Firing times count from the injection. Resolution times count from the end of the repair, and exclude `CorosyncNodeVanished`, which can fire for an hour. Where a fault lists settings, they are the [overrides](../alerting.md#overrides) in its exporter.yml. All other checks have their default delays.',
     'sbd, the HA manager of Proxmox VE and /etc/pve are simulated: small programs produce what the exporter reads from them.',
     table(['fault', 'alerts, and when they fired', 'resolved after'], rows),
   ]);
