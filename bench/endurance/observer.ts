@@ -14,7 +14,7 @@ interface MessageSample {
 
 /** Scrapes every node throughout the test, also the one that a fault affects. */
 export class ClusterObserver {
-  /** The duration of each scrape that was answered. */
+  /** The duration of each scrape, until its response or its failure. */
   readonly durationsMs: number[] = [];
   /** A description of each scrape that contradicted Corosync. */
   readonly staleValues: string[] = [];
@@ -51,8 +51,11 @@ export class ClusterObserver {
     try {
       const ringCount = readLoggedRings(lab, id).count;
       const before = await lab.readMembership(id);
-      const scrape = await exporter.scrape();
-      this.durationsMs.push(scrape.durationMs);
+      const startedAt = performance.now();
+      const scrape = await exporter.scrape().catch(() => undefined);
+      // An exporter that a fault has ended fails at once, and one that hangs does not.
+      this.durationsMs.push(scrape?.durationMs ?? performance.now() - startedAt);
+      if (scrape === undefined) return;
       this.#countMessages(exporter, scrape);
       const after = await lab.readMembership(id);
       const hasChanged =
@@ -74,7 +77,7 @@ export class ClusterObserver {
           );
       }
     } catch {
-      // The fault has ended the exporter or its node.
+      // The fault has ended the node.
     }
   }
 
