@@ -60,14 +60,19 @@ export function describeAbsence(absence: Absence): string {
   return `at ${time} UTC, ${absence.node.name} ${phrase}${detail ? ` (${detail})` : ''}`;
 }
 
-/** Returns a read-only command that shows more about an absence, for the node `localId`. */
+/**
+ * Returns a read-only command that shows more about an absence, for the node `localId`. A node
+ * can be a member again before its history has arrived and has ended the absence.
+ */
 export function suggestCommandForAbsence(
   absence: Absence,
   localId: number | undefined,
+  isMember = false,
 ): string {
   const { node, kind, until, journalBootId, failedStop } = absence;
   // Only a node that is back can show whether it has rebooted.
-  const isBack = until !== undefined || kind === 'crashed' || kind === 'isolated';
+  const isBack =
+    isMember || until !== undefined || kind === 'crashed' || kind === 'isolated';
   const { reason, isPlanned } = explainAbsence(absence);
   const runOnNode = (command: string) =>
     wrapCommandInSshIfRemote(node, localId, command);

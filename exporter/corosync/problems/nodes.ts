@@ -83,10 +83,11 @@ export function* findRecentNodeFailures(
     const absence: Absence = failure
       ? getAbsence(failure)
       : { node, time: lastFailureAt ?? 0, kind: 'leftUnexpectedly' };
-    const status = members.includes(node.id) ? '. It has rejoined' : '';
+    const isMember = members.includes(node.id);
+    const status = isMember ? '. It has rejoined' : '';
     yield createProblem(check, getNodeMetricLabels(node), {
       cause: `${describeAbsence(absence)}${status}`,
-      command: suggestCommandForAbsence(absence, state.localId),
+      command: suggestCommandForAbsence(absence, state.localId, isMember),
       forSeconds: awaitsPeers(failureAgeSeconds)
         ? PEER_HISTORY_WAIT_SECONDS
         : undefined,
