@@ -166,17 +166,18 @@ test('the log of the boot that ended is suggested only if the node is known to h
   const moves: NodeJoinLeaveStats[] = [
     { node, joins: 1, leaves: 1, lastFailureAt: 0, failureAgeSeconds: 1 },
   ];
-  const getCommand = (boot: string | false, died = false) => {
+  const getCommand = (boot: string | false, died = false, absent: number[] = []) => {
     const changes = [
       { kind: 'loss', time: 0, node: { ...node, boot }, died, resources: [] } as const,
     ];
     return findProblems(
-      buildCluster({ membershipStats: moves, events: changes }),
+      buildCluster({ membershipStats: moves, events: changes, absent }),
       'CorosyncNodeVanished',
     )[0]?.command;
   };
   expect(getCommand('3b0a5d2e', true)).toMatch(/^ssh node2 journalctl --list-boots /);
-  expect(getCommand('3b0a5d2e')).toMatch(/^ping -c 3 node2 /);
+  expect(getCommand('3b0a5d2e', false, [2])).toMatch(/^ping -c 3 node2 /);
+  expect(getCommand('3b0a5d2e')).toBe('ssh node2 journalctl -u corosync --since=-1h');
   expect(getCommand(false)).toBe('ssh node2 journalctl -u corosync --since=-1h');
 });
 
