@@ -13,7 +13,7 @@ function parse({ status, output }: Reply): readonly string[] | null {
   return JSON.parse(execFileSync('python3', args, { input: output, encoding: 'utf8' }));
 }
 
-test.each(['2.0.5', '2.1.5', '3.0.0'])(
+test.each(['2.0.5', '2.1.5', '2.1.7', '3.0.0'])(
   'the helper finds exactly the errors in the recorded replies of crm_verify %s',
   (version) => {
     const replies: Record<string, Reply> = JSON.parse(
@@ -29,18 +29,6 @@ test.each(['2.0.5', '2.1.5', '3.0.0'])(
     });
   },
 );
-
-// These replies are not recorded. They follow the source of that release.
-test('the summary of crm_verify 2.1.7 decides whether its lines are errors', () => {
-  const parseWithSummary = (summary: string) =>
-    parse({ status: 78, output: `Ignoring x\ncrm_verify: ${summary}\n` });
-  expect(parseWithSummary('Errors found during check: config not valid')).toEqual([
-    'Ignoring x',
-  ]);
-  expect(
-    parseWithSummary('Warnings found during check: config may not be valid'),
-  ).toEqual([]);
-});
 
 test.each([
   { status: 78, output: '' },
