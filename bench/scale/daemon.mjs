@@ -73,13 +73,20 @@ async function redirectCurrentVersion() {
   const { PacemakerStatusReader } = await load('collectors/pacemaker/reader');
   const { ProxmoxHaStatusReader } = await load('collectors/proxmox/reader');
   const { DrbdStatusReader } = await load('collectors/drbd/reader');
+  // In 0.7.0, a probe for the kernel module precedes the callback.
+  const moduleProbe = existsSync(join(main, '../reboot')) ? [] : [undefined];
   const factories = {
     pacemaker: ({ onChange }) =>
       new PacemakerStatusReader(createStatusFileReader(runDirectory, onChange)),
     proxmox: ({ onChange }) =>
       new ProxmoxHaStatusReader(join(runDirectory, 'proxmox'), onChange),
     drbd: ({ onChange }) =>
-      new DrbdStatusReader(join(runDirectory, 'drbd'), procDrbd, onChange),
+      new DrbdStatusReader(
+        join(runDirectory, 'drbd'),
+        procDrbd,
+        ...moduleProbe,
+        onChange,
+      ),
   };
   for (const collector of (await load('collectors/index')).collectors)
     if (collector.name in factories) collector.createReader = factories[collector.name];

@@ -53,11 +53,17 @@ export async function simulatePacemakerNode(
 
 async function measurePrediction(
   run: ScaleScenarioRun,
-  { helper }: SimulatedPacemakerNode,
+  { helper, read }: SimulatedPacemakerNode,
 ): Promise<void> {
   const { cpuSeconds, peakMemoryMb } = await helper.publishPrediction('node1');
   run.record('prediction (CPU s, peak MB)', `${cpuSeconds}, ${peakMemoryMb}`);
   run.record('runs of crm_simulate', helper.listSimulations().length);
+  if (!read('reasons.xml').includes('state="deferred"')) return;
+  const proof = await helper.publishRequestedProof();
+  run.record(
+    'simulated reboot, on request (CPU s, peak MB)',
+    `${proof.cpuSeconds}, ${proof.peakMemoryMb}`,
+  );
 }
 
 /** Records the start of the answer of `check` or `may-reboot`. */
