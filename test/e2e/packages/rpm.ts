@@ -19,6 +19,9 @@ const LIBRARIES = [
 const STUBS: Readonly<Record<string, string>> = {
   bash: '/bin/sh',
   corosynclib: LIBRARIES.map((library) => `${library}()(64bit)`).join(' '),
+  // The versions of RHEL 8, the oldest supported distribution.
+  libc: 'glibc = 2.28',
+  libstdcxx: 'libstdc++.so.6(GLIBCXX_3.4.25)(64bit)',
   python3: '/usr/bin/python3',
   systemd: '/usr/bin/systemctl',
   nodejs16: 'nodejs(engine) = 16.20.2 /usr/bin/node',
