@@ -12,11 +12,19 @@ const TRUNCATION_MS = 1_000;
 export function correctOperationTimes(
   storedEvents: readonly ClusterEvent[],
 ): readonly ClusterEvent[] {
-  const events = storedEvents.map((event) =>
-    event.kind === 'failed' && event.durationMs
-      ? { ...event, time: event.time + event.durationMs }
-      : event,
+  return orderOperationsByCall(
+    storedEvents.map((event) =>
+      event.kind === 'failed' && event.durationMs
+        ? { ...event, time: event.time + event.durationMs }
+        : event,
+    ),
   );
+}
+
+/** Dates each operation after those that its node has run before it within a second. */
+export function orderOperationsByCall(
+  events: readonly ClusterEvent[],
+): readonly ClusterEvent[] {
   const operationsByNode = groupByKeys(events, (event) =>
     'call' in event && event.call ? [event.node] : [],
   );

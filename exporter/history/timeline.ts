@@ -13,7 +13,7 @@ import {
   MIN_CORRECTED_CLOCK_OFFSET_MS,
 } from './clock-offset.ts';
 import type { DerivedMembershipEvents } from './derive-events.ts';
-import { correctOperationTimes } from './operation-times.ts';
+import { correctOperationTimes, orderOperationsByCall } from './operation-times.ts';
 import { dropRepeatedOperatorActions } from './operator-actions.ts';
 
 type ResourceEvent = Extract<ClusterEvent, { readonly resource: string }>;
@@ -49,9 +49,13 @@ export function buildTimeline(
     dropRepeatedOperatorActions(
       dropRepeatedResourceEvents(stored, [...departures, ...quorumChanges]),
     ),
-  ).map((event) => dateFailoverAfterDeparture(event, departures));
+  );
+  const fencings = unique.filter(({ kind }) => kind === 'fenced');
+  const ordered = orderOperationsByCall(
+    unique.map((event) => dateFailoverAfterItsCause(event, departures, fencings)),
+  );
   return sortNewestFirst([
-    ...mergeStoredAndDerivedDepartures(unique, departures),
+    ...mergeStoredAndDerivedDepartures(ordered, departures),
     ...derived,
   ]);
 }
@@ -89,23 +93,33 @@ function withObserver(event: ClusterEvent, localNode: Node | undefined): Cluster
 }
 
 /**
- * Dates the start or promotion of a resource after the departure of the node that ran it, if
- * both happened within a second. Pacemaker truncates its times to whole seconds, and without
- * fencing it recovers a resource that quickly.
+ * Dates the start or promotion of a resource after the departure of the node that ran it, and
+ * after a fencing, if they happened within a second. Pacemaker truncates its times to whole
+ * seconds, and recovers a resource that quickly.
  */
-function dateFailoverAfterDeparture(
+function dateFailoverAfterItsCause(
   event: ClusterEvent,
   departures: readonly NodeDepartureEvent[],
+  fencings: readonly ClusterEvent[],
 ): ClusterEvent {
   if (event.kind !== 'started' && event.kind !== 'promoted') return event;
-  const cause = departures.find(
-    (departure) =>
-      departure.time >= event.time &&
-      departure.time < event.time + 1000 &&
-      getDepartedNode(departure).name !== event.node &&
-      departure.resources?.includes(event.resource),
-  );
-  return cause ? { ...event, time: cause.time + 1 } : event;
+  const isInSameSecond = ({ time }: ClusterEvent): boolean =>
+    time >= event.time && time < event.time + 1000;
+  const causeTimes = [
+    departures.find(
+      (departure) =>
+        isInSameSecond(departure) &&
+        getDepartedNode(departure).name !== event.node &&
+        departure.resources?.includes(event.resource),
+    ),
+    fencings.find(
+      (fencing) =>
+        isInSameSecond(fencing) && 'node' in fencing && fencing.node !== event.node,
+    ),
+  ].flatMap((cause) => cause?.time ?? []);
+  return causeTimes.length > 0
+    ? { ...event, time: Math.max(...causeTimes) + 1 }
+    : event;
 }
 
 const areSimultaneous = (a: ClusterEvent, b: ClusterEvent): boolean =>

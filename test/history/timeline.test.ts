@@ -23,3 +23,31 @@ test.each([
   const [newest] = buildTimeline(derived, [{ kind: 'started', resource, node, time }]);
   expect(newest.kind).toBe(isNewest ? 'started' : 'loss');
 });
+
+test.each([
+  ['in the same second', 10_500],
+  ['earlier', 4_000],
+])('a group starts in order after the fencing of a node that left %s', (_, time) => {
+  const derived = {
+    departures: [{ ...departure, time, resources: ['fs'] }],
+    joins: [],
+    quorumChanges: [],
+    clockOffsets: new Map(),
+  };
+  const starts = ['fs', 'postgres', 'vip'].map((resource, index) => ({
+    kind: 'started',
+    resource,
+    node: 'node2',
+    time: 10_000,
+    call: 20 + index,
+  }));
+  const fencing = { kind: 'fenced', node: 'node1', by: 'node2', time: 10_600 };
+  const timeline = buildTimeline(derived, [...starts, fencing]);
+  expect(timeline.map(({ kind, resource }) => resource ?? kind).reverse()).toEqual([
+    'loss',
+    'fenced',
+    'fs',
+    'postgres',
+    'vip',
+  ]);
+});
