@@ -102,7 +102,7 @@ export interface ResourceObstacle {
    */
   readonly effects?: string | undefined;
   /** The `on-fail` policy of the failed operation, if it forbids a recovery. */
-  readonly onFail?: 'block' | 'stop' | undefined;
+  readonly onFail?: 'block' | 'fence' | 'stop' | undefined;
   /** The resource in `name` is the connection to a Pacemaker remote node. */
   readonly isRemoteConnection?: boolean;
   /** The resource in `name` is unmanaged through `maintenance=true`, not `is-managed`. */
@@ -450,8 +450,10 @@ function describeFailure(
     };
   }
   const [node] = nodes;
+  // Without fencing, Pacemaker treats `fence` as `stop`.
+  const policy = onFail === 'fence' ? 'fence without fencing' : onFail;
   return {
-    text: `${onFail ? `on-fail=${onFail} forbids a recovery after ` : ''}${name} ${verb} ${evidence}`,
+    text: `${policy ? `on-fail=${policy} forbids a recovery after ` : ''}${name} ${verb} ${evidence}`,
     firstStep: node === undefined ? SHOW_LOG : wrapCommandInSsh(node, SHOW_LOG),
   };
 }

@@ -136,7 +136,11 @@ function addWhatForbidsRecovery(
     return add({ kind: 'maintenance', nodes: inMaintenance });
   const task = findCurrentFailure(resource, state)?.task;
   const onFail = task && state.source?.cib.findOnFail(resource.id, task);
-  return onFail === 'block' || onFail === 'stop' ? { ...failure, onFail } : failure;
+  const forbidsRecovery =
+    onFail === 'block' ||
+    onFail === 'stop' ||
+    (onFail === 'fence' && !state.fencingEnabled);
+  return forbidsRecovery ? { ...failure, onFail } : failure;
 }
 
 /**

@@ -11,6 +11,7 @@ function explain({
   groupMeta = '',
   onFail = 'restart',
   maintenance = false,
+  fencingEnabled = true,
 }) {
   const status = readRecordedXml('healthy-status')
     .replace(
@@ -28,6 +29,7 @@ function explain({
   const node = `${vip.active[0]?.node}`;
   const state: PacemakerState = {
     ...parsed,
+    fencingEnabled,
     events: [
       {
         time: 1,
@@ -59,6 +61,11 @@ test.each([
   ],
   ['on-fail=block forbids a recovery after ', { onFail: 'block' }],
   ['on-fail=stop forbids a recovery after ', { onFail: 'stop' }],
+  ['', { onFail: 'fence' }],
+  [
+    'on-fail=fence without fencing forbids a recovery after ',
+    { onFail: 'fence', fencingEnabled: false },
+  ],
 ])('the cause of a failed resource begins with "%s"', (prefix, options) => {
   expect(explain(options).replace(/ on node\d.*/, '')).toBe(`${prefix}vip failed`);
 });
