@@ -1,5 +1,6 @@
 import { expect, test, vi } from 'vitest';
 import type { NodeJoinLeaveStats } from '../../exporter/corosync/membership.ts';
+import { suggestCommandForAbsence } from '../../exporter/corosync/problems/departures.ts';
 import { createDemoCorosync } from '../../exporter/demo/scenario.ts';
 import type { SimulatedCorosync } from '../../exporter/demo/simulated-corosync.ts';
 import { createDemoPacemakerReader } from '../../exporter/demo/simulated-pacemaker.ts';
@@ -179,6 +180,22 @@ test('the log of the boot that ended is suggested only if the node is known to h
   expect(getCommand('3b0a5d2e', false, [2])).toMatch(/^ping -c 3 node2 /);
   expect(getCommand('3b0a5d2e')).toBe('ssh node2 journalctl -u corosync --since=-1h');
   expect(getCommand(false)).toBe('ssh node2 journalctl -u corosync --since=-1h');
+});
+
+test('the next step after a failed stop shows that stop, also when the node is back', () => {
+  const absence = {
+    node: { id: 2, name: 'node2' },
+    kind: 'leftUnexpectedly',
+    time: 0,
+    fencedBy: 'node1',
+    failedStop: 'fs',
+  } as const;
+  const showStop = 'journalctl -u pacemaker --since=-1h --grep=fs';
+  expect(suggestCommandForAbsence(absence, 1)).toBe(showStop);
+  expect(suggestCommandForAbsence(absence, 1, true)).toBe(`ssh node2 ${showStop}`);
+  expect(
+    suggestCommandForAbsence({ ...absence, kind: 'crashed', journalBootId: 'ab' }, 1),
+  ).toMatch(/^ssh node2 journalctl --boot=ab /);
 });
 
 test('the cause of a missing node says whether it left unexpectedly', () => {

@@ -77,8 +77,11 @@ export function suggestCommandForAbsence(
   const runOnNode = (command: string) =>
     wrapCommandInSshIfRemote(node, localId, command);
   if (isPlanned) return runOnNode('systemctl status corosync');
-  if (reason === 'fencedAfterFailedStop' && !isBack)
-    return sh`journalctl -u pacemaker --since=-1h --grep=${failedStop}`;
+  // After a reboot, the end of the earlier boot shows the failed stop.
+  if (reason === 'fencedAfterFailedStop' && kind !== 'crashed') {
+    const command = sh`journalctl -u pacemaker --since=-1h --grep=${failedStop}`;
+    return isBack ? runOnNode(command) : command;
+  }
   if (reason === 'fenced')
     return `${sh`stonith_admin --history ${node.name} --verbose`}   # shows who asked for it`;
   if (!isBack && node.id !== localId)
