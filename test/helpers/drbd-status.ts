@@ -9,7 +9,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, afterEach, expect } from 'vitest';
+import { afterAll, afterEach, expect, vi } from 'vitest';
 import type { ClusterState } from '../../exporter/health/state.ts';
 import {
   helperOutputFile,
@@ -19,6 +19,7 @@ import {
 import { tempDir } from '../support/temp-dir.ts';
 import { FAST_LOOP_ARGUMENTS } from './fast-loop.ts';
 
+const TIMEOUT_MS = 20_000;
 const bin = join(tempDir, 'bin');
 /** The state file of drbd-status. */
 export const stateFile = join(tempDir, 'drbd-state');
@@ -85,9 +86,12 @@ export async function waitForNextState(
   for (const _ of [1, 2]) {
     rmSync(helperOutputFile, { force: true });
     await expect
-      .poll(() => existsSync(helperOutputFile), { timeout: 20_000 })
+      .poll(() => existsSync(helperOutputFile), { timeout: TIMEOUT_MS })
       .toBe(true);
   }
-  await expect.poll(() => typeof readClusterState(options).drbd.status).toBe('object');
-  return readClusterState(options);
+  // A read that overlaps a write finds no status, so the read that succeeded is the result.
+  return vi.waitUntil(() => {
+    const state = readClusterState(options);
+    return state.drbd.status !== undefined && state;
+  }, TIMEOUT_MS);
 }
