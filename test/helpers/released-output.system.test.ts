@@ -2,6 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { expect, test } from 'vitest';
+import { isPacemaker20 } from '../lab/pacemaker-release.ts';
 import { tempDir } from '../support/temp-dir.ts';
 
 // The files named "expected-*" were written by pacemaker-status 0.6.0, with Pacemaker
@@ -13,7 +14,8 @@ const script = resolve('test/helpers/run_pacemaker_step.py');
 const runStep = (...args: string[]): string =>
   execFileSync('python3', [script, ...args], { cwd, env, encoding: 'utf8' });
 
-test.each([
+// Pacemaker 2.0 does not know the schema of the recorded CIB.
+test.skipIf(isPacemaker20).each([
   ['configuration.xml', () => runStep('configuration')],
   ['reasons.xml', () => runStep('explain') + runStep('stops', 'node1')],
   ['losses.xml', () => runStep('explain', 'node1')],

@@ -363,8 +363,10 @@ test('a resource whose probes and stops fail on all nodes is not a duplicate', (
   expect(cluster.readState().resources[0]?.active).toEqual([]);
   expect(cluster.getStatus('odd')).toMatchObject({
     ...expectedStatus('blocked'),
-    // Which failure is the latest depends on when the second changes.
-    reason: expect.stringMatching(/^odd failed on node[12] \((monitor|stop): not conf/),
+    // Which failure is the latest depends on when the second changes. Pacemaker 3 capitalizes.
+    reason: expect.stringMatching(
+      /^odd failed on node[12] \((monitor|stop): [Nn]ot conf/,
+    ),
   });
 });
 
