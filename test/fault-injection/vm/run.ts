@@ -235,5 +235,5 @@ const module = queryNode('exec', 1, 'cat /sys/module/drbd/version');
 writeReport('kernels', 'Real kernels', [
   `\`npm run test:kernels\` installs the package in three virtual machines with Debian 12, Linux ${kernel}, Pacemaker, and sbd with the watchdog \`softdog\`. The service \`db\` depends on the DRBD resource \`data\`, which DRBD ${module} replicates between node1 and node2.`,
   table(['scenario', 'source', 'output'], rows),
-  'The CPUs are emulated, so the times say nothing about real nodes. Not tested here: DRBD 9, a hardware watchdog, sbd with a shared disk, and a disk that loses its write cache.',
+  'The CPUs are emulated, so the times say nothing about real nodes. The clocks fall behind by minutes and catch up at each boot, which lengthens a downtime that spans one. Not tested here: DRBD 9, a hardware watchdog, sbd with a shared disk, and a disk that loses its write cache.',
 ]);
