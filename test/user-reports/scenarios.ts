@@ -97,7 +97,9 @@ export const userReportScenarios: Readonly<Record<string, UserReportScenario>> =
     source: 'https://github.com/corosync/corosync/issues/701',
     usesHa: false,
     configure: (text) => text.replace('version: 2', '$&\n  config_version: 1'),
-    tolerated: /^CorosyncOneVoteFromQuorumLoss|^CorosyncNodeVanished node3/,
+    // Before its Corosync exits, node3 is briefly alone. If that is seen, the check is held.
+    tolerated:
+      /^CorosyncOneVoteFromQuorumLoss|^Corosync(NodeVanished|NodeWithoutQuorum) node3/,
     async play(site, expectChecks) {
       await shutDown(site, 3);
       for (const nodeid of [1, 2])
