@@ -190,7 +190,8 @@ const runOnCulprit = (
 
 /**
  * Finds the members that the network keeps cutting off. The history must show that the node
- * left and rejoined without a reboot, and its own exporter that Corosync kept running.
+ * left unexpectedly, and its own report that Corosync kept running. The history cannot show
+ * that in time, because the node sends its records only on a calm network.
  */
 export function* findNodesDroppingOut(
   state: FinderInputs<
@@ -205,7 +206,7 @@ export function* findNodesDroppingOut(
     const agesSeconds = state.events
       .filter(isNodeFailure)
       .filter(
-        (each) => each.node.id === node.id && getDepartureKind(each) === 'isolated',
+        (each) => each.node.id === node.id && getDepartureKind(each) !== 'crashed',
       )
       .map(({ time, until = time }) => (state.time - until) / 1000);
     if (!isFaultStillRecurring(agesSeconds, MIN_DROP_OUTS)) continue;

@@ -235,26 +235,30 @@ test('a node drops out because of the network only if its own exporter and the h
   const build = (
     networkIsolationCount: number,
     agesSeconds: number[],
-    boot: false | string = false,
+    { boot = false, died = false }: { boot?: false | string; died?: boolean } = {},
   ) => {
     const events = agesSeconds.map(
       (age): ClusterEvent => ({
         kind: 'loss',
         time: buildCluster().time - 1000 * age,
         node: { id: 3, name: 'node3', boot },
+        died,
         resources: [],
       }),
     );
     return buildMeasuredCluster(() => false, { networkIsolationCount, events });
   };
-  expect(listSummaries(build(2, [10, 50]))).toEqual([
-    'The network keeps cutting off node3',
-  ]);
-  expect(listBlockedNodes(build(2, [10, 50]))).toEqual(['node1', 'node2']);
+  // The node's own history shows that it kept its boot, but arrives only on a calm network.
+  const withoutItsHistory = { boot: 'a1' };
+  for (const state of [build(2, [10, 50]), build(2, [10, 50], withoutItsHistory)]) {
+    expect(listSummaries(state)).toEqual(['The network keeps cutting off node3']);
+    expect(listBlockedNodes(state)).toEqual(['node1', 'node2']);
+  }
   for (const state of [
     build(0, [10, 50]),
+    build(0, [10, 50], withoutItsHistory),
     build(2, [10]),
-    build(2, [10, 50], 'a1'),
+    build(2, [10, 50], { boot: 'a1', died: true }),
     build(2, [300, 340]),
   ])
     expect(listSummaries(state)).toEqual([]);
