@@ -48,6 +48,8 @@ interface Expectations {
   readonly currentAlerts: CorrectAlerts;
   /** The alert of that release for a crash of Corosync on node2. */
   readonly crashAlert: string;
+  /** The labels whose values a later release has corrected. */
+  readonly correctedLabels?: readonly string[];
 }
 
 const COMMON_SETTINGS = `web:
@@ -90,6 +92,8 @@ const RELEASES: Readonly<Record<'0.5.0' | '0.6.0' | '0.7.0', Expectations>> = {
       pending: ['CorosyncExporterOld node2'],
     },
     crashAlert: 'CorosyncDown node2',
+    // 0.5.0 reports `none` if corosync.conf does not set them.
+    correctedLabels: ['crypto_cipher', 'crypto_hash'],
   },
   '0.6.0': {
     settings: `${COMMON_SETTINGS}problems:
@@ -183,7 +187,7 @@ export async function testRollingUpgrade(
       assertFired(currentRules, expected.currentAlerts);
     });
     await step(`all ${earlierSeries.length} series continue`, () =>
-      assertSeriesContinue(earlierSeries, currentRules.listSeries()),
+      assertSeriesContinue(earlierSeries, currentRules.listSeries(), expected),
     );
     // These alerts have their delay in the exporter, so Prometheus does not list them as pending.
     await step('only the correct health checks fail', () => {
@@ -241,11 +245,11 @@ function assertSettingsApply(
 function assertSeriesContinue(
   earlier: readonly Labels[],
   current: readonly Labels[],
+  { correctedLabels = [] }: Expectations,
 ): void {
+  const ignored = [...CHANGING_LABELS, ...correctedLabels];
   const identify = (labels: Labels) =>
-    JSON.stringify(
-      Object.entries(labels).filter(([name]) => !CHANGING_LABELS.includes(name)),
-    );
+    JSON.stringify(Object.entries(labels).filter(([name]) => !ignored.includes(name)));
   const remaining = new Set(current.map(identify));
   deepStrictEqual(
     earlier
