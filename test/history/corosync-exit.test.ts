@@ -1,9 +1,11 @@
-import { afterEach, expect, test, vi } from 'vitest';
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { CorosyncExitDetector } from '../../exporter/history/corosync-exit.ts';
 import { EventHistory } from '../../exporter/history/history.ts';
 import { describeEvent, isNodeDeparture } from '../../exporter/model/event.ts';
 import { buildEntry, buildPeerRecord, buildSync, exchange } from './builders.ts';
 
+// Both clocks advance together. A step of the wall clock alone can count as a correction.
+beforeEach(() => void vi.useFakeTimers({ toFake: ['Date', 'performance'] }));
 afterEach(() => vi.useRealTimers());
 
 const never = new Promise<number>(() => {});
@@ -37,7 +39,7 @@ test('a stop during a membership change is clean, although that ring is recorded
   const unfinished = { ...buildEntry(12, [2, 3]), quorate: false };
   history.record({ time: Date.now(), kind: 'down', problem: 'stopped' });
   history.recordCorosyncStopped();
-  vi.setSystemTime(Date.now() + 600_000);
+  vi.advanceTimersByTime(600_000);
   history.recordMembership(unfinished);
   const restart = { predatesConnection: true, followsRestart: true };
   history.recordMembership({ ...buildEntry(16, [1, 2, 3]), ...restart });
@@ -55,7 +57,7 @@ test('a stop is clean, although the exporter has missed the last ring before it'
     [1, 2, 3],
   ].entries()) {
     history.recordMembership(buildEntry(8 + 4 * i, members));
-    vi.setSystemTime(Date.now() + 1_500);
+    vi.advanceTimersByTime(1_500);
   }
   exchange(history, { 2: buildSync([record]) });
   expect(listDepartures(history)).toEqual(['4 was shut down', '5 left unexpectedly']);
@@ -66,7 +68,7 @@ test('a node that is started last after a stop of the cluster has not failed', (
   history.setLocalNodeId(1);
   history.recordMembership(buildEntry(8, [1, 2, 3]));
   history.recordCorosyncStopped();
-  vi.setSystemTime(Date.now() + 60_000);
+  vi.advanceTimersByTime(60_000);
   const restart = { predatesConnection: true, followsRestart: true };
   history.recordMembership({ ...buildEntry(12, [1, 2]), ...restart });
   expect(listDepartures(history)).toEqual(['3 left', '1 was shut down']);
@@ -77,10 +79,10 @@ test('a Corosync that is killed has failed, although it is back before the other
   history.setLocalNodeId(1);
   history.recordMembership(buildEntry(8, [1, 2, 3]));
   const records = [buildPeerRecord(3, 8, [1, 2, 3], 'b')];
-  vi.setSystemTime(Date.now() + 60_000);
+  vi.advanceTimersByTime(60_000);
   const restart = { quorate: false, corosyncRestarted: true, startMissed: true };
   records.push({ ...buildPeerRecord(3, 12, [3], 'b'), ...restart });
-  vi.setSystemTime(Date.now() + 2_000);
+  vi.advanceTimersByTime(2_000);
   history.recordMembership({ ...buildEntry(15, [1, 2]), departures: { 3: {} } });
   history.recordMembership(buildEntry(16, [1, 2, 3]));
   exchange(history, { 3: buildSync(records) });
