@@ -7,7 +7,6 @@ output files.
 """
 import os
 import shutil
-import signal
 import sys
 from contextlib import suppress
 from select import select
@@ -21,6 +20,7 @@ from .prediction import Predictor
 from .refresh import RefreshSocket
 from .sbd_config import SbdTimeoutPublisher
 from .status import StatusPublisher
+from .stop_signals import catch_stop_signals
 from .system import EXPECTED_ERRORS, output_path, publish_file
 
 # Iterations of the main loop can be milliseconds apart, which is too short to see that a daemon has been scheduled.
@@ -39,6 +39,7 @@ class MainLoop:
         self.refresh = RefreshSocket()
         self.predictor = Predictor(self.status)
         self.liveness_content = ''
+        self.stop_descriptor = catch_stop_signals()
 
     def run(self) -> None:
         """Runs until a signal or an unexpected error ends the process."""
@@ -88,9 +89,11 @@ class MainLoop:
         self.liveness_content = content
 
     def handle_next_event(self) -> None:
-        """Waits for a refresh request or for output of crm_mon, at most until the next prediction is due."""
-        descriptors = self.crm_mon.get_descriptors() + self.refresh.get_descriptors()
+        """Waits for a signal, a refresh request or output of crm_mon, at most until the next prediction is due."""
+        descriptors = [self.stop_descriptor, *self.crm_mon.get_descriptors(), *self.refresh.get_descriptors()]
         readable = select(descriptors, [], [], self.predictor.get_idle_seconds())[0]
+        if self.stop_descriptor in readable:
+            sys.exit()
         self.crm_mon.reap_launcher()
         if self.refresh.listener.fileno() in readable:
             if self.refresh.accept():
@@ -134,8 +137,6 @@ def main(output_directory: str = '/run/corosync-exporter') -> None:
     # An earlier run may have left errors of another configuration.
     publish_file('verification.xml', b'')
     remove_legacy_files()
-    for signal_number in (signal.SIGTERM, signal.SIGINT, signal.SIGHUP):
-        signal.signal(signal_number, lambda *_: sys.exit())
     MainLoop().run()
 
 

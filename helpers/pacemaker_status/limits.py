@@ -1,7 +1,10 @@
 """Limits on the CPU time and the memory of the helper and its tools. The kernel enforces them."""
 import signal
+import subprocess
 from contextlib import suppress
 from resource import RLIMIT_CORE, RLIMIT_CPU, RLIMIT_DATA, getrlimit, prlimit
+from types import FrameType
+from typing import Optional
 
 MIB = 1 << 20
 # For each process, including crm_mon. Pacemaker's tools need about 40 times the size of the CIB.
@@ -44,8 +47,10 @@ def limit_memory(mib: int) -> None:
 
 def limit_prediction(cpu_seconds: int) -> None:
     """Applies the limits of a prediction to this process. run_tool() passes the remaining CPU time on to each tool."""
-    def interrupt(*_: object) -> None:
-        raise LimitExceeded('cpuTime')
+    def interrupt(_: int, frame: Optional[FrameType]) -> None:
+        # In the module subprocess, an exception could leave a lock held. The kernel repeats the signal after a second.
+        if frame is None or frame.f_globals is not vars(subprocess):
+            raise LimitExceeded('cpuTime')
 
     limit_memory(MAX_PREDICTION_PROCESS_MIB)
     signal.signal(signal.SIGXCPU, interrupt)

@@ -15,6 +15,7 @@ from .limits import (
 from .reboot import RebootSimulation
 from .search import CauseSearch
 from .status import SETTLE_SECONDS, StatusPublisher
+from .stop_signals import release_stop_signals
 from .system import EXPECTED_ERRORS, kill_process_group, output_path, publish_file, run_tool
 from .verify import publish_verification_if_changed
 
@@ -136,6 +137,7 @@ class Predictor:
             return
         exit_status = 1
         try:
+            release_stop_signals()
             publish(self.status)
             exit_status = 0
         except Exception as error:

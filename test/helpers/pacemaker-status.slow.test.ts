@@ -24,6 +24,7 @@ vi.setConfig({ testTimeout: 120_000, hookTimeout: 60_000 });
 
 // These tests run the built pacemaker-status with fake Pacemaker tools that print files.
 // A tool fails once if the file TOOL.fails is empty, and always if that has any content.
+// It sends one SIGTERM to its parent if the pattern in TOOL.signals matches that PID.
 const fakeTools = {
   // Like crm_mon 3.0.2, it rejects --pid-file. It reports when it starts, and after each
   // change unless the file "late" exists.
@@ -69,7 +70,8 @@ beforeAll(() => {
   for (const name of ['bin', 'output']) mkdirSync(join(tempDir, name));
   for (const [name, text] of Object.entries(fakeTools)) {
     const fail = `[ ! -e ${name}.fails ] || { [ -s ${name}.fails ] || rm ${name}.fails; exit 124; }`;
-    const script = `#!/bin/bash\ncd ${tempDir}\n${fail}\n${text}\n`;
+    const signal = `[[ ! -e ${name}.signals || $PPID != $(<${name}.signals) ]] || { kill $PPID; rm ${name}.signals; sleep 0.5; }`;
+    const script = `#!/bin/bash\ncd ${tempDir}\n${fail}\n${signal}\n${text}\n`;
     writeFileSync(join(tempDir, 'bin', name), script, { mode: 0o755 });
   }
   // The helper finds Pacemaker's daemons by their process names.
@@ -77,7 +79,8 @@ beforeAll(() => {
   execFileSync('node', ['helpers/build.mjs', join(tempDir, 'bin')]);
   const script = readFileSync(join(tempDir, 'bin/pacemaker-status'), 'utf8')
     .replace(/\/(run|etc\/\w+)(?=\/sbd)/g, tempDir)
-    .replace('SETTLE_TIMEOUT_SECONDS = 60', 'SETTLE_TIMEOUT_SECONDS = 3');
+    .replace('SETTLE_TIMEOUT_SECONDS = 60', 'SETTLE_TIMEOUT_SECONDS = 3')
+    .replace('FAILURE_PENALTY_TOKENS = 300', 'FAILURE_PENALTY_TOKENS = 30');
   writeFileSync(join(tempDir, 'bin/pacemaker-status'), script, { mode: 0o755 });
 });
 const startHelper = () =>
@@ -214,7 +217,11 @@ test.each([
     } finally {
       rmSync(failure);
     }
-    await expect.poll(askAndCheck, PATIENTLY).toBe(true);
+    // Each further request would discard a provisional prediction.
+    await expect
+      .poll(() => requestPacemakerStatusRefresh(outputDirectory), PATIENTLY)
+      .toBe(true);
+    await expect.poll(isPublished, PATIENTLY).toBe(true);
   },
 );
 
@@ -324,6 +331,31 @@ test('removes the prediction file of version 0.5 at startup', async () => {
   await expect
     .poll(() => existsSync(join(outputDirectory, 'failover.xml')))
     .toBe(false);
+});
+
+test('finishes its current step before a signal ends it', async () => {
+  await expect.poll(hasPrediction, PATIENTLY).toBe(true);
+  const ended = once(helper, 'exit');
+  changeConfiguration('last');
+  write('cibadmin.signals', `${helper.pid}`);
+  write('status.xml', laterStatus);
+  const result = await ended;
+  const configuration = read('configuration.xml');
+  helper = startHelper();
+  expect(result).toEqual([0, null]);
+  expect(configuration).toContain('last');
+});
+
+test('keeps running if a signal ends a prediction', async () => {
+  await expect.poll(hasPrediction, PATIENTLY).toBe(true);
+  write('crm_node.signals', '*');
+  changeConfiguration('changed');
+  write('status.xml', laterStatus);
+  await expect
+    .poll(() => existsSync(join(tempDir, 'crm_node.signals')), PATIENTLY)
+    .toBe(false);
+  await expect.poll(hasPrediction, PATIENTLY).toBe(true);
+  expect(await requestPacemakerStatusRefresh(outputDirectory)).toBe(true);
 });
 
 test('ignores the empty report that crm_mon 2.0 writes before it exits', async () => {
