@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Exporter, Scrape } from '../../test/lab/exporter.ts';
 import { readLoggedRings } from '../../test/lab/traffic.ts';
@@ -5,6 +6,10 @@ import { type EnduranceCluster, NODE_IDS } from './cluster.ts';
 
 const PAUSE_MS = 2_000;
 const SENT_MESSAGES = /^corosync_exporter_sent_messages_total\{.*\} (\d+)$/gm;
+const EVIDENCE_LOG_LINES = 30;
+/** A read that took longer than its scrape had begun before it, for another caller. */
+const EVIDENCE_SERIES =
+  /^corosync_(?:membership_members|quorum_quorate|exporter_collector_duration_seconds)\b.*/gm;
 
 /** How many messages an exporter had sent at a time. */
 interface MessageSample {
@@ -71,14 +76,25 @@ export class ClusterObserver {
       };
       for (const [series, value] of Object.entries(expected)) {
         const actual = scrape.value(series);
-        if (actual !== undefined && actual !== value)
-          this.staleValues.push(
-            `At ${new Date().toISOString()}, node${id} reported ${series} ${actual} instead of ${value ?? 'nothing'}.`,
-          );
+        if (actual === undefined || actual === value) continue;
+        const description = `At ${new Date().toISOString()}, node${id} reported ${series} ${actual} instead of ${value ?? 'nothing'}.`;
+        this.staleValues.push(description);
+        console.log(description);
+        await this.#printEvidence(id, scrape);
       }
     } catch {
       // The fault has ended the node.
     }
+  }
+
+  /** Prints what is needed to explain a stale value, because the lab's logs end with it. */
+  async #printEvidence(id: number, stale: Scrape): Promise<void> {
+    const log = readFileSync(this.#cluster.lab.node(id).logFile, 'utf8');
+    console.log(log.split('\n').slice(-EVIDENCE_LOG_LINES).join('\n'));
+    const print = (name: string, { durationMs, body }: Scrape): void =>
+      console.log(`${name} took ${durationMs} ms:`, body.match(EVIDENCE_SERIES));
+    print('The stale scrape', stale);
+    print('The next scrape', await this.#cluster.getExporter(id).scrape());
   }
 
   #countMessages(exporter: Exporter, { body }: Scrape): void {
