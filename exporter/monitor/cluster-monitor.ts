@@ -106,7 +106,8 @@ export class ClusterMonitor {
   readonly #corosyncGuard = this.#createGuard('corosync');
   readonly #historyGuard = this.#createGuard('history');
   readonly #budget = new ScrapeTimeBudget();
-  #latestRunningRead: Promise<ClusterState> | undefined;
+  /** The running read that began after Corosync's last change of membership or quorum. */
+  #shareableRead: Promise<ClusterState> | undefined;
   #metricErrors: Readonly<Record<string, string>> = {};
 
   constructor(options: MonitorOptions) {
@@ -167,7 +168,12 @@ export class ClusterMonitor {
       },
       resolveNode,
     });
+    const stopSharingRead = (): void => {
+      this.#shareableRead = undefined;
+    };
     session.subscribe({
+      onQuorumEvent: stopSharingRead,
+      onQuorumDisconnected: stopSharingRead,
       onPeerGroupEvent: (event) => {
         if (event.kind === 'confchg') this.#shutdowns.handleGroupChange(event);
       },
@@ -186,13 +192,16 @@ export class ClusterMonitor {
   }
 
   /**
-   * Returns the current cluster state. Concurrent callers share one read, unless `mustStartNow`
-   * asks for one that reflects everything up to this call. A collector that throws loses only
-   * its own part. An exception in a probe rejects the read, because it is then unknown whether
-   * Corosync is up.
+   * Returns the current cluster state. Concurrent callers get the same promise, unless the
+   * members or the quorum have changed in between, or `mustStartNow` asks for a read that reflects
+   * everything up to this call. A collector that throws loses only its own part. An exception in a
+   * probe rejects the read, because it is then unknown whether Corosync is up.
    */
   read({ mustStartNow = false } = {}): Promise<ClusterState> {
-    return (!mustStartNow && this.#latestRunningRead) || this.#startRead();
+    if (mustStartNow) return this.#startRead();
+    // A change can still be queued, because the poll loop pauses and reads too.
+    if (this.#shareableRead) this.#session.drain();
+    return this.#shareableRead ?? this.#startRead();
   }
 
   /** Reads the cluster between scrapes, after a helper has published new data. */
@@ -208,9 +217,9 @@ export class ClusterMonitor {
         throw error;
       })
       .finally(() => {
-        if (this.#latestRunningRead === read) this.#latestRunningRead = undefined;
+        if (this.#shareableRead === read) this.#shareableRead = undefined;
       });
-    this.#latestRunningRead = read;
+    this.#shareableRead = read;
     return read;
   }
 

@@ -190,10 +190,36 @@ test('a denied connection is retried twice a minute, and logged once', async () 
 });
 
 test('concurrent scrapes share one read', async () => {
-  const drains = 'corosync_dispatches_total{library="cpg"}';
-  const before = Number((await scrape())(drains));
-  await Promise.all(Array.from({ length: 8 }, scrape));
-  expect((await scrape())(drains)).toBe(before + 2);
+  const report = vi.fn(() => ({}));
+  const readers = [{ name: 'pacemaker', report }];
+  const expose = createScraper(
+    new ClusterMonitor({ corosync, joinsGroups: false, readers }),
+  );
+  await whileTimePasses(Promise.all(Array.from({ length: 8 }, expose)));
+  expect(report).toHaveBeenCalledOnce();
+});
+
+test.each([
+  ['a change of membership', () => corosync.join([1, 2, 3]), 1, 3],
+  ['the exit of Corosync', () => (corosync.condition = 'stopped'), 0, undefined],
+])('a scrape does not share a read from before %s', async (_, change, up, members) => {
+  const report = vi.fn(() => new Promise((resolve) => setTimeout(resolve, 500, {})));
+  const readers = [{ name: 'pacemaker', report }];
+  const expose = createScraper(
+    new ClusterMonitor({ corosync, joinsGroups: false, readers }),
+  );
+  await scrape(expose);
+  report.mockClear();
+  const earlier = expose();
+  await pass(0.2);
+  change();
+  const later = Array.from({ length: 8 }, expose);
+  const value = await scrape(expose);
+  expect(value('corosync_up')).toBe(up);
+  expect(value('corosync_membership_members')).toBe(members);
+  expect(await earlier).toMatch(/^corosync_membership_members 5$/m);
+  expect(new Set(await Promise.all(later)).size).toBe(1);
+  expect(report).toHaveBeenCalledTimes(2);
 });
 
 test('if shared memory runs out for one connection, the others work and the outage is reported', async () => {
