@@ -11,8 +11,10 @@ export interface Fault extends ClusterStackOptions {
   readonly name: string;
   /** The alerts that must fire. If none is required, none may fire. */
   readonly requiredAlerts: readonly string[];
-  /** Further alerts that may fire, usually after the repair. */
+  /** Further alerts that may fire at any time. */
   readonly allowedAlerts?: readonly string[];
+  /** Further alerts that may fire, but not before the repair. */
+  readonly allowedAfterRepair?: readonly string[];
   /** The limit from the injection until the required alerts fire. The default is 60. */
   readonly firesWithinSeconds?: number;
   /** The limit from the repair until the alerts have resolved. The default is 90. */

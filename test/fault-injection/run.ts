@@ -75,15 +75,22 @@ function findMissingAlerts(
 
 /** Lists the alerts that have fired without reason. CorosyncProblem is always one of them. */
 function findUnexpectedAlerts(
-  { requiredAlerts, allowedAlerts = [] }: Fault,
+  { requiredAlerts, allowedAlerts = [], allowedAfterRepair = [] }: Fault,
   { recorder }: MonitoredCluster,
+  repairedAtMs: number,
 ): readonly string[] {
-  const expected = [...requiredAlerts, ...allowedAlerts];
-  return [...recorder.firstFiredAtMs.keys()].filter(
-    (alert) =>
-      !expected.some((each) => matchesAlertName(alert, each)) &&
-      !(requiredAlerts.length > 0 && outlastsRepair(alert)),
-  );
+  const listExpected = (atMs: number): readonly string[] => [
+    ...requiredAlerts,
+    ...allowedAlerts,
+    ...(atMs > repairedAtMs ? allowedAfterRepair : []),
+  ];
+  return [...recorder.firstFiredAtMs]
+    .filter(
+      ([alert, atMs]) =>
+        !listExpected(atMs).some((each) => matchesAlertName(alert, each)) &&
+        !(requiredAlerts.length > 0 && outlastsRepair(alert)),
+    )
+    .map(([alert]) => alert);
 }
 
 /** Verifies that `check`, over all nodes, names the same checks as the firing alerts. */
@@ -161,7 +168,9 @@ async function testFault(
     ...findMissingAlerts(fault, cluster, deadlineMs).map(
       (alert) => `${alert} did not fire within ${fault.firesWithinSeconds} s`,
     ),
-    ...findUnexpectedAlerts(fault, cluster).map((alert) => `${alert} was not expected`),
+    ...findUnexpectedAlerts(fault, cluster, repairedAtMs).map(
+      (alert) => `${alert} was not expected`,
+    ),
     ...disagreements,
     ...new Set(recorder.alerts.flatMap(findTextDefects)),
     ...unresolved.map(
