@@ -2,7 +2,7 @@
 // about how a node left, as events. This file translates in both directions.
 
 import type { ParsedPeerHistory } from '../formats/history-message.ts';
-import type { DerivedMembershipEvents } from '../history/derive-events.ts';
+import type { DerivedMembershipEvents } from '../history/explaining/derive-events.ts';
 import {
   type ClusterEvent,
   getDepartedNode,

@@ -1,5 +1,5 @@
 import { createCheckDefiners } from '../model/check-finder.ts';
-import { COROSYNC_UNREACHABLE_DESCRIPTIONS } from '../model/event.ts';
+import { COROSYNC_UNREACHABLE_DESCRIPTIONS } from '../model/corosync-unreachable.ts';
 import { getNodeMetricLabels, wrapCommandInSshIfRemote } from '../model/node.ts';
 import { createProblem } from '../model/problem.ts';
 import { sh } from '../util/shell.ts';

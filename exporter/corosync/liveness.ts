@@ -1,4 +1,5 @@
-import type { ClusterEvent, CorosyncUnreachableReason } from '../model/event.ts';
+import type { CorosyncUnreachableReason } from '../model/corosync-unreachable.ts';
+import type { ClusterEvent } from '../model/event.ts';
 
 /**
  * Receives an event when Corosync starts or stops responding. `isInitialUp` is true if

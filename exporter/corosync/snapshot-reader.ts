@@ -1,5 +1,6 @@
 import { CsError, VotequorumFlag, type VotequorumInfo } from '../../src/index.ts';
-import type { ClusterEvent, CorosyncUnreachableReason } from '../model/event.ts';
+import type { CorosyncUnreachableReason } from '../model/corosync-unreachable.ts';
+import type { ClusterEvent } from '../model/event.ts';
 import type { Node } from '../model/node.ts';
 import type { DuplicateNodeIdState, PeerExportersState } from '../model/peers.ts';
 import type { JoinedRing } from '../model/ring.ts';

@@ -1,10 +1,7 @@
 // The IDs of events, which earlier releases have fixed. Do not reword anything here.
 
-import {
-  type ClusterEvent,
-  type CorosyncUnreachableReason,
-  hasCleanShutdownMarker,
-} from '../model/event.ts';
+import type { CorosyncUnreachableReason } from '../model/corosync-unreachable.ts';
+import { type ClusterEvent, hasCleanShutdownMarker } from '../model/event.ts';
 
 /**
  * Returns the ID by which events are deduplicated. It is the same on every exporter that

@@ -2,7 +2,8 @@
 
 import { convertV1HeartbeatToMembershipRecord } from '../compat/history-file-1.ts';
 import type { MembershipRecord } from '../history/membership-record.ts';
-import { type ClusterEvent, isClusterEvent, isKnownEventKind } from '../model/event.ts';
+import type { ClusterEvent } from '../model/event.ts';
+import { isClusterEvent, isKnownEventKind } from '../model/event-validation.ts';
 import { isTimestampMs, parseJsonObject } from '../util/validate.ts';
 import {
   parseMembershipRecord,

@@ -2,7 +2,7 @@
 // docs/formats/peer-messages.md describes them.
 
 import { createHash } from 'node:crypto';
-import { isClusterEvent } from '../model/event.ts';
+import { isClusterEvent } from '../model/event-validation.ts';
 import {
   isWireMembershipRecord,
   type ReceivedPeerHistory,

@@ -14,19 +14,19 @@ import type { Node } from '../model/node.ts';
 import type { Alert } from '../model/problem.ts';
 import type { ResourceManagerEvent, ResourceManagerState } from '../model/service.ts';
 import { memoizeLast } from '../util/memoize.ts';
-import { addEvidenceToDepartures } from './absence-evidence.ts';
-import { AlertPeriodRecorder } from './alert-periods.ts';
 import { bootId } from './clock.ts';
+import { addEvidenceToDepartures } from './explaining/absence-evidence.ts';
 import {
   type DerivedMembershipEvents,
   deriveMembershipEvents,
-} from './derive-events.ts';
-import { isEventSentToPeers, ObservedEventRecorder } from './event-log.ts';
-import { type MembershipChange, MembershipLog } from './membership-log.ts';
+} from './explaining/derive-events.ts';
+import { buildTimeline, sortNewestFirst } from './explaining/timeline.ts';
 import type { MembershipRecord } from './membership-record.ts';
+import { AlertPeriodRecorder } from './recording/alert-periods.ts';
+import { isEventSentToPeers, ObservedEventRecorder } from './recording/event-log.ts';
+import { type MembershipChange, MembershipLog } from './recording/membership-log.ts';
 import { getRingSequence } from './ring-position.ts';
-import { HistoryStore } from './store.ts';
-import { buildTimeline, sortNewestFirst } from './timeline.ts';
+import { HistoryStore } from './storing/store.ts';
 
 /** Above this number of membership records, the oldest quarter is pruned. */
 const MAX_RECORDS = 1_000;

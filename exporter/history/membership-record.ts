@@ -1,6 +1,6 @@
 import { uptime } from 'node:os';
 import type { ShutdownAnnouncer } from '../model/event.ts';
-import type { StallPercentByResource } from './psi.ts';
+import type { StallPercentByResource } from './recording/psi.ts';
 import type { FractionalRingSequence } from './ring-position.ts';
 
 /**

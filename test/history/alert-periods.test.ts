@@ -1,8 +1,8 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { formatHistoryFile } from '../../exporter/formats/history-file.ts';
 import { EventHistory } from '../../exporter/history/history.ts';
-import { groupEventsIntoIncidents } from '../../exporter/history/incidents.ts';
-import { HistoryStore } from '../../exporter/history/store.ts';
+import { groupEventsIntoIncidents } from '../../exporter/history/incidents/incidents.ts';
+import { HistoryStore } from '../../exporter/history/storing/store.ts';
 import type { CheckDefinition } from '../../exporter/model/check.ts';
 import { type Alert, createProblem } from '../../exporter/model/problem.ts';
 import { exchange } from './builders.ts';

@@ -1,7 +1,7 @@
 import { serializePeerHistory } from '../../exporter/formats/history-message.ts';
 import type { EventHistory } from '../../exporter/history/history.ts';
-import type { MembershipChange } from '../../exporter/history/membership-log.ts';
 import type { MembershipRecord } from '../../exporter/history/membership-record.ts';
+import type { MembershipChange } from '../../exporter/history/recording/membership-log.ts';
 import type {
   ReceivedPeerHistory,
   WirePeerHistory,

@@ -1,7 +1,8 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { CorosyncExitDetector } from '../../exporter/history/corosync-exit.ts';
 import { EventHistory } from '../../exporter/history/history.ts';
-import { describeEvent, isNodeDeparture } from '../../exporter/model/event.ts';
+import { CorosyncExitDetector } from '../../exporter/history/recording/corosync-exit.ts';
+import { isNodeDeparture } from '../../exporter/model/event.ts';
+import { describeEvent } from '../../exporter/model/event-text.ts';
 import { buildEntry, buildPeerRecord, buildSync, exchange } from './builders.ts';
 
 // Both clocks advance together. A step of the wall clock alone can count as a correction.

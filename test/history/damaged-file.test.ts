@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterEach, expect, test, vi } from 'vitest';
 import { EventHistory } from '../../exporter/history/history.ts';
-import { HistoryStore } from '../../exporter/history/store.ts';
+import { HistoryStore } from '../../exporter/history/storing/store.ts';
 import { renderPage } from '../../exporter/http/status-page/page.ts';
 import { log } from '../../exporter/util/log.ts';
 import { scaleRuns } from '../support/quick-run.ts';

@@ -3,9 +3,9 @@ import { getEventId } from '../../exporter/formats/event-id.ts';
 import {
   CLEAN_SHUTDOWN_MARKER,
   type ClusterEvent,
-  isClusterEvent,
-  logEvent,
 } from '../../exporter/model/event.ts';
+import { logEvent } from '../../exporter/model/event-logging.ts';
+import { isClusterEvent } from '../../exporter/model/event-validation.ts';
 import { log } from '../../exporter/util/log.ts';
 import { RELEASED_EVENT_IDS } from './released-event-ids.ts';
 

@@ -4,7 +4,7 @@ import { SimulatedCluster } from './simulated-cluster.ts';
 
 // These must be loaded after the simulated cluster has installed its mocks.
 const { EventHistory } = await import('../../exporter/history/history.ts');
-const { HistoryStore } = await import('../../exporter/history/store.ts');
+const { HistoryStore } = await import('../../exporter/history/storing/store.ts');
 
 vi.setConfig({ testTimeout: 600_000 });
 afterEach(() => {

@@ -1,7 +1,7 @@
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { describeEvent } from '../../exporter/model/event.ts';
+import { describeEvent } from '../../exporter/model/event-text.ts';
 import { Exporter } from '../lab/exporter.ts';
 import { Lab } from '../lab/lab.ts';
 import { Pacemaker } from '../lab/pacemaker.ts';

@@ -1,7 +1,8 @@
 import { expect, test, vi } from 'vitest';
 import { EventHistory } from '../../exporter/history/history.ts';
 import type { ClusterEvent } from '../../exporter/model/event.ts';
-import { describeEvent, logEvent } from '../../exporter/model/event.ts';
+import { logEvent } from '../../exporter/model/event-logging.ts';
+import { describeEvent } from '../../exporter/model/event-text.ts';
 import { HistoryDeliveries } from '../../exporter/peers/history-deliveries.ts';
 import { log } from '../../exporter/util/log.ts';
 import { buildEntry, buildPeerRecord, buildSync, exchange } from './builders.ts';

@@ -2,8 +2,8 @@ import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { parseHistoryFile } from '../../exporter/formats/history-file.ts';
 import { EventHistory } from '../../exporter/history/history.ts';
-import { groupEventsIntoIncidents } from '../../exporter/history/incidents.ts';
-import { HistoryStore } from '../../exporter/history/store.ts';
+import { groupEventsIntoIncidents } from '../../exporter/history/incidents/incidents.ts';
+import { HistoryStore } from '../../exporter/history/storing/store.ts';
 import {
   CLEAN_SHUTDOWN_MARKER,
   type ClusterEvent,

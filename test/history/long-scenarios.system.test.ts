@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { describeEvent, isNodeFailure } from '../../exporter/model/event.ts';
+import { isNodeFailure } from '../../exporter/model/event.ts';
+import { describeEvent } from '../../exporter/model/event-text.ts';
 import {
   bootNodes,
   type ClusterStack,

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { bootId } from '../../exporter/history/clock.ts';
+import { reconstructRingsFromRecords } from '../../exporter/history/explaining/rings.ts';
 import { EventHistory } from '../../exporter/history/history.ts';
-import { reconstructRingsFromRecords } from '../../exporter/history/rings.ts';
 import { buildPeerRecord } from './builders.ts';
 
 test.each([

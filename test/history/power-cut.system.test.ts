@@ -11,7 +11,7 @@ import { join } from 'node:path';
 import koffi from 'koffi';
 import { afterAll, expect, test } from 'vitest';
 import { EventHistory } from '../../exporter/history/history.ts';
-import { HistoryStore } from '../../exporter/history/store.ts';
+import { HistoryStore } from '../../exporter/history/storing/store.ts';
 import { tempDir } from '../support/temp-dir.ts';
 
 // Shuts down a loop-mounted file system without flushing it. As in a power failure, all

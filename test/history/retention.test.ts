@@ -1,8 +1,8 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { formatHistoryFile } from '../../exporter/formats/history-file.ts';
 import { EventHistory } from '../../exporter/history/history.ts';
-import { groupEventsIntoIncidents } from '../../exporter/history/incidents.ts';
-import { HistoryStore } from '../../exporter/history/store.ts';
+import { groupEventsIntoIncidents } from '../../exporter/history/incidents/incidents.ts';
+import { HistoryStore } from '../../exporter/history/storing/store.ts';
 import type { HaService } from '../../exporter/model/service.ts';
 import { slowTest } from '../support/quick-run.ts';
 import { buildEntry, exchange } from './builders.ts';

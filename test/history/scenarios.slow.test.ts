@@ -2,11 +2,8 @@ import { cpSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, test, vi } from 'vitest';
 import { serializeHistoryV1 } from '../../exporter/http/api/history-v1.ts';
-import {
-  describeEvent,
-  isNodeDeparture,
-  isNodeFailure,
-} from '../../exporter/model/event.ts';
+import { isNodeDeparture, isNodeFailure } from '../../exporter/model/event.ts';
+import { describeEvent } from '../../exporter/model/event-text.ts';
 import {
   at,
   days,

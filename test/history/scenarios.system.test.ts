@@ -1,12 +1,12 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import type { NodeDepartureKind } from '../../exporter/model/absence.ts';
 import {
-  describeEvent,
   getDepartedNode,
   getDepartureKind,
   isNodeDeparture,
   isNodeFailure,
 } from '../../exporter/model/event.ts';
+import { describeEvent } from '../../exporter/model/event-text.ts';
 import {
   bootNodes,
   type ClusterStack,

@@ -11,10 +11,10 @@ import {
 } from '../../exporter/demo/scenario.ts';
 import { SimulatedCorosync } from '../../exporter/demo/simulated-corosync.ts';
 import type { ClusterState } from '../../exporter/health/state.ts';
-import type { StallPercentByResource } from '../../exporter/history/psi.ts';
-import { HistoryStore } from '../../exporter/history/store.ts';
+import type { StallPercentByResource } from '../../exporter/history/recording/psi.ts';
+import { HistoryStore } from '../../exporter/history/storing/store.ts';
 import { renderPage } from '../../exporter/http/status-page/page.ts';
-import { describeEvent } from '../../exporter/model/event.ts';
+import { describeEvent } from '../../exporter/model/event-text.ts';
 import { ClusterMonitor } from '../../exporter/monitor/cluster-monitor.ts';
 import {
   type CpgEvent,
@@ -39,7 +39,7 @@ vi.mock('../../exporter/history/clock.ts', async (original) => {
     },
   };
 });
-vi.mock('../../exporter/history/psi.ts', () => ({
+vi.mock('../../exporter/history/recording/psi.ts', () => ({
   readPressureStallPercentages: () => activeMachine.pressure,
 }));
 vi.mock('node:os', async (original) => ({

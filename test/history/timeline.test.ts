@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { buildTimeline } from '../../exporter/history/timeline.ts';
+import { buildTimeline } from '../../exporter/history/explaining/timeline.ts';
 
 const departure = {
   kind: 'loss',

@@ -7,7 +7,7 @@ import type { ClusterState } from '../../health/state.ts';
 import {
   COROSYNC_UNREACHABLE_DESCRIPTIONS,
   type CorosyncUnreachableReason,
-} from '../../model/event.ts';
+} from '../../model/corosync-unreachable.ts';
 import { listCurrentProblems } from '../../status/problems.ts';
 
 /** The name of the exporter's systemd unit, user and group. */

@@ -1,5 +1,8 @@
 import type { ClusterState } from '../../health/state.ts';
-import { groupEventsIntoIncidents, type Incident } from '../../history/incidents.ts';
+import {
+  groupEventsIntoIncidents,
+  type Incident,
+} from '../../history/incidents/incidents.ts';
 import {
   formatRfc3339Time,
   type ReportOriginJsonV1,

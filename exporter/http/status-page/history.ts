@@ -1,13 +1,16 @@
 import type { ClusterState } from '../../health/state.ts';
-import { MAX_NAMED_SERVICES, type ServiceDowntime } from '../../history/downtime.ts';
+import {
+  MAX_NAMED_SERVICES,
+  type ServiceDowntime,
+} from '../../history/incidents/downtime.ts';
 import {
   findWorstIncident,
   groupEventsIntoIncidents,
   type Incident,
   type IncidentTimelineEntry,
-} from '../../history/incidents.ts';
+} from '../../history/incidents/incidents.ts';
 import { getStatusIfAvailable } from '../../model/component.ts';
-import { formatDuration } from '../../model/event.ts';
+import { formatDuration } from '../../model/event-text.ts';
 import { type Html, html } from './html.ts';
 
 const MAX_INCIDENTS = 10;

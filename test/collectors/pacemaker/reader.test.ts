@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { PacemakerStatusReader } from '../../../exporter/collectors/pacemaker/reader.ts';
 import { createDemoCorosync } from '../../../exporter/demo/scenario.ts';
 import { createReading, NOT_INSTALLED } from '../../../exporter/model/component.ts';
-import { describeEvent } from '../../../exporter/model/event.ts';
+import { describeEvent } from '../../../exporter/model/event-text.ts';
 import { ClusterMonitor } from '../../../exporter/monitor/cluster-monitor.ts';
 import { buildCluster } from '../../support/states.ts';
 import { createHelperOutput, readRecordedXml } from './situation.ts';

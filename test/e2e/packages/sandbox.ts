@@ -1,7 +1,7 @@
 // Tests the features that depend on what the hardened systemd units allow.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { HistoryStore } from '../../../exporter/history/store.ts';
+import { HistoryStore } from '../../../exporter/history/storing/store.ts';
 import { type Cluster, exchangesReports } from './cluster.ts';
 import type { Machine } from './machine.ts';
 import { assertMatch, step } from './steps.ts';

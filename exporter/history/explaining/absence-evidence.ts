@@ -1,0 +1,249 @@
+import { type AbsenceEvidence, explainAbsence } from '../../model/absence.ts';
+import {
+  type ClusterEvent,
+  getAbsence,
+  getDepartedNode,
+  isNodeDeparture,
+  type NodeDepartureEvent,
+} from '../../model/event.ts';
+import { groupBy } from '../../util/group-by.ts';
+import { MIN_CORRECTED_CLOCK_OFFSET_MS } from '../exchanging/clock-offset.ts';
+
+/** A node of the cluster, for matching the events that identify nodes by name. */
+export interface KnownNode {
+  readonly id: number;
+  /** Its name in Corosync, and the one in the resource manager. */
+  readonly names: readonly string[];
+  /** When it was first seen as a member. */
+  readonly since: number;
+}
+
+/** The longest time that Corosync needs to miss a node, and a fence device to report success. */
+const FENCING_WINDOW_MS = 120_000;
+/** Pacemaker truncates its times to whole seconds, and a small clock offset is not corrected. */
+const FENCING_TIME_ERROR_MS = 1_000 + MIN_CORRECTED_CLOCK_OFFSET_MS;
+/** How long a shutdown can take, or a failed stop can wait for the fencing. */
+const SHUTDOWN_WINDOW_MS = 600_000;
+/** How long before a departure a change of links or of corosync.conf is worth mentioning. */
+const RECENT_MS = 120_000;
+/** How much later than a departure an exporter can notice something that preceded it. */
+const NOTICE_DELAY_MS = 10_000;
+
+/** The events about one node, and those about the whole cluster. Each list is newest first. */
+interface NodeEvents {
+  readonly departures: readonly NodeDepartureEvent[];
+  readonly others: readonly ClusterEvent[];
+}
+
+/**
+ * Adds to each departure what the other events show about it: fencing, failed stops, failed
+ * links and the operator's actions. `timeline` is ordered newest first.
+ */
+export function addEvidenceToDepartures(
+  timeline: readonly ClusterEvent[],
+  nodes: readonly KnownNode[],
+): readonly ClusterEvent[] {
+  const departures = timeline.filter(isNodeDeparture);
+  const departuresById = groupBy(departures, (each) => getDepartedNode(each).id);
+  const eventsByNodeId = new Map(
+    nodes.map((node): [number, NodeEvents] => [
+      node.id,
+      {
+        departures: departuresById.get(node.id) ?? [],
+        others: timeline.filter((event) => isEvidenceAbout(node, event)),
+      },
+    ]),
+  );
+  const addTo = (
+    departure: NodeDepartureEvent,
+    evidence: AbsenceEvidence,
+  ): NodeDepartureEvent => {
+    const entries = Object.entries({ ...departure.evidence, ...evidence }).filter(
+      ([, value]) => value !== undefined && value !== false,
+    );
+    return {
+      ...departure,
+      evidence: entries.length > 0 ? Object.fromEntries(entries) : undefined,
+    };
+  };
+  const explained = departures.map((departure) => {
+    const events = eventsByNodeId.get(getDepartedNode(departure).id);
+    return addTo(
+      departure,
+      events ? collectEvidence(departure, events, departures) : {},
+    );
+  });
+  const shutdowns = explained.filter(
+    (each) => explainAbsence(getAbsence(each)).isPlanned,
+  );
+  const stopTimes = shutdowns
+    .filter((each) => isLastToStop(each, shutdowns, nodes, eventsByNodeId))
+    .map(({ time }) => time);
+  const replacements = new Map<ClusterEvent | undefined, ClusterEvent>(
+    explained.map((departure, i) => {
+      const wasClusterStopped =
+        shutdowns.includes(departure) &&
+        stopTimes.some(
+          (time) =>
+            isOpenAt(departure, time) && time - departure.time < SHUTDOWN_WINDOW_MS,
+        );
+      return [departures[i], addTo(departure, { wasClusterStopped })];
+    }),
+  );
+  return timeline.map((event) => replacements.get(event) ?? event);
+}
+
+function isEvidenceAbout({ id, names }: KnownNode, event: ClusterEvent): boolean {
+  switch (event.kind) {
+    case 'links':
+      return event.from?.id === id;
+    case 'operator':
+      return event.node === undefined || names.includes(event.node);
+    case 'fenced':
+    case 'failed':
+    case 'started':
+    case 'stopped':
+      return names.includes(event.node);
+    default:
+      return false;
+  }
+}
+
+const isOpenAt = (
+  { time, until = Infinity }: NodeDepartureEvent,
+  moment: number,
+): boolean => time <= moment && moment < until;
+
+function collectEvidence(
+  departure: NodeDepartureEvent,
+  events: NodeEvents,
+  allDepartures: readonly NodeDepartureEvent[],
+): AbsenceEvidence {
+  const { time, until = Infinity } = departure;
+  // What happened before the node last joined belongs to an earlier absence.
+  const previous = events.departures[events.departures.indexOf(departure) + 1];
+  const joinedAt = Math.min(previous?.until ?? -Infinity, time - RECENT_MS);
+  const earlier = events.others.filter(
+    (event) => event.time < Math.min(time + NOTICE_DELAY_MS, until),
+  );
+  const listRecent = (windowMs: number) =>
+    earlier.filter((event) => event.time > Math.max(time - windowMs, joinedAt));
+  const fencing = findFencing(departure, events, allDepartures);
+  return {
+    fencedBy: fencing?.by,
+    wasFencedAsMember: fencing && fencing.time + FENCING_TIME_ERROR_MS < time,
+    failedStop:
+      fencing &&
+      findFailedStop(
+        listRecent(SHUTDOWN_WINDOW_MS).filter(
+          (event) => event.time > (previous?.time ?? -Infinity),
+        ),
+      ),
+    failedLinks:
+      departure.evidence?.ownRecord === 'isolated'
+        ? listFailedLinks(listRecent(RECENT_MS))
+        : undefined,
+    wasShutdownRequested:
+      departure.kind === 'membership' &&
+      listRecent(SHUTDOWN_WINDOW_MS).some(
+        (event) =>
+          isShutdownRequest(event) && event.time > (previous?.time ?? -Infinity),
+      ),
+    mode: (['maintenance', 'standby'] as const).find(
+      (mode) => findLastAction(earlier, [`${mode}On`, `${mode}Off`]) === `${mode}On`,
+    ),
+    configuration: findLastAction(listRecent(RECENT_MS), [
+      'reloadRefused',
+      'configChanged',
+    ]),
+  };
+}
+
+/**
+ * Returns the first fencing that belongs to a departure. A fencing belongs to the absence in
+ * which it finished. If the node was a member then, it belongs to the one that followed.
+ */
+function findFencing(
+  departure: NodeDepartureEvent,
+  { departures, others }: NodeEvents,
+  allDepartures: readonly NodeDepartureEvent[],
+): { readonly by: string; readonly time: number } | undefined {
+  return others
+    .flatMap((event) => (event.kind === 'fenced' ? [event] : []))
+    .filter(({ time, by }) => {
+      const owner =
+        departures.find((each) => isOpenAt(each, time)) ??
+        departures.filter((each) => each.time > time).at(-1);
+      if (owner !== departure) return false;
+      if (Math.abs(time - departure.time) < FENCING_WINDOW_MS) return true;
+      // A cluster that starts fences the nodes which it has not seen, however they had left.
+      const hasExecutorRestarted = allDepartures.some(
+        (each) =>
+          getDepartedNode(each).name === by &&
+          each.time < time &&
+          (each.until ?? Infinity) > departure.time,
+      );
+      return (
+        time > departure.time && departure.kind === 'loss' && !hasExecutorRestarted
+      );
+    })
+    .at(-1);
+}
+
+/** Returns the resource whose last operation is a failed stop. */
+function findFailedStop(events: readonly ClusterEvent[]): string | undefined {
+  const operations = events.filter((event) => 'resource' in event);
+  const lastOperations = [...groupBy(operations, ({ resource }) => resource).values()];
+  // Events of earlier releases have no `task`, but the reason has always begun with it.
+  return lastOperations
+    .map(([last]) => last)
+    .filter((last) => last?.kind === 'failed' && last.reason.startsWith('stop:'))
+    .at(-1)?.resource;
+}
+
+function listFailedLinks(events: readonly ClusterEvent[]): number[] | undefined {
+  const numbers = events.flatMap((event) =>
+    event.kind === 'links' && !event.connected ? event.numbers : [],
+  );
+  return numbers.length > 0 ? [...new Set(numbers)].sort() : undefined;
+}
+
+const findLastAction = <Action extends string>(
+  events: readonly ClusterEvent[],
+  actions: readonly Action[],
+): Action | undefined =>
+  events
+    .flatMap((event) =>
+      event.kind === 'operator' ? actions.filter((each) => each === event.action) : [],
+    )
+    .at(0);
+
+const isShutdownRequest = (event: ClusterEvent): boolean =>
+  event.kind === 'operator' && event.action === 'shutdownRequested';
+
+/** Whether all other nodes had been shut down when a node was. */
+function isLastToStop(
+  departure: NodeDepartureEvent,
+  shutdowns: readonly NodeDepartureEvent[],
+  nodes: readonly KnownNode[],
+  eventsByNodeId: ReadonlyMap<number, NodeEvents>,
+): boolean {
+  const { time, until } = departure;
+  const isShutDown = (id: number) =>
+    shutdowns.some((each) => getDepartedNode(each).id === id && isOpenAt(each, time));
+  // While its Corosync is stopped, a node cannot learn that the others have followed.
+  const isAboutToStop = (id: number) =>
+    until === undefined &&
+    departure.ring === undefined &&
+    eventsByNodeId
+      .get(id)
+      ?.others.some(
+        (event) => isShutdownRequest(event) && time - event.time < SHUTDOWN_WINDOW_MS,
+      );
+  const others = nodes.filter(
+    ({ id, since }) => since <= time && id !== getDepartedNode(departure).id,
+  );
+  return (
+    others.length > 0 && others.every(({ id }) => isShutDown(id) || isAboutToStop(id))
+  );
+}

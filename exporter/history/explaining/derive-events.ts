@@ -1,0 +1,199 @@
+import {
+  CLEAN_SHUTDOWN_MARKER,
+  type ClusterEvent,
+  type NodeDepartureEvent,
+} from '../../model/event.ts';
+import type { Node } from '../../model/node.ts';
+import type { ClockOffsetMsByBootId } from '../exchanging/clock-offset.ts';
+import type { MembershipRecord } from '../membership-record.ts';
+import { REJOIN_AFTER_SPLIT_GRACE_MS } from './cluster-split.ts';
+import { findNodeOutages, type NodeOutage } from './node-outages.ts';
+import {
+  createRingHasMemberPredicate,
+  type ReconstructedRing,
+  reconstructRingsFromRecords,
+  ringsShareABootId,
+  ringsShareAMember,
+} from './rings.ts';
+
+/** The node and quorum events that follow from the membership records, in local time. */
+export interface DerivedMembershipEvents {
+  readonly departures: readonly NodeDepartureEvent[];
+  /** When each node was first seen as a member, by its ID. */
+  readonly firstSeenAtByNodeId: ReadonlyMap<number, number>;
+  readonly joins: readonly ClusterEvent[];
+  readonly quorumChanges: readonly ClusterEvent[];
+  readonly clockOffsets: ClockOffsetMsByBootId;
+  /** When each ring formed, by its ID. */
+  readonly ringStartsById: ReadonlyMap<string, number>;
+  /** The local time at which the result can change even if the records do not. */
+  readonly validUntil: number;
+}
+
+/**
+ * Works out from membership records when nodes left and joined, and when quorum was lost.
+ * The result does not depend on the order in which the records arrived.
+ */
+export function deriveMembershipEvents(
+  records: readonly MembershipRecord[],
+  resolveNode: (id: number) => Node,
+  now: number,
+  messageOffsets: ClockOffsetMsByBootId,
+): DerivedMembershipEvents {
+  const { rings, clockOffsets } = reconstructRingsFromRecords(records, messageOffsets);
+  const primaryRings = findPrimaryRings(rings);
+  const nodeIds = new Set(rings.flatMap(({ members }) => members));
+  const outages = [...nodeIds].flatMap((id) =>
+    findNodeOutages(id, rings, primaryRings, now),
+  );
+  const graceEndsAt =
+    (primaryRings.at(-1)?.startedAt ?? -Infinity) + REJOIN_AFTER_SPLIT_GRACE_MS;
+  return {
+    departures: outages.map((outage) =>
+      toDeparture(outage, resolveNode(outage.nodeId)),
+    ),
+    firstSeenAtByNodeId: new Map(
+      [...nodeIds].map((id) => [
+        id,
+        rings.find(createRingHasMemberPredicate(id))?.startedAt ?? 0,
+      ]),
+    ),
+    joins: findJoins(primaryRings, outages, resolveNode),
+    quorumChanges: primaryRings.flatMap((ring, i) =>
+      findQuorumChanges(ring, primaryRings[i + 1], rings),
+    ),
+    clockOffsets,
+    ringStartsById: new Map(rings.map(({ id, startedAt }) => [id, startedAt])),
+    validUntil: now < graceEndsAt ? graceEndsAt : Infinity,
+  };
+}
+
+/**
+ * Returns the rings of the primary partition: the side that had quorum. Two majorities
+ * always share a node, but with `two_node` both sides of a split are quorate. The primary
+ * side is then the one that lasted until the sides merged again.
+ */
+function findPrimaryRings(
+  rings: readonly ReconstructedRing[],
+): readonly ReconstructedRing[] {
+  const survivedUntil = (side: ReconstructedRing, other: ReconstructedRing) => {
+    const merged = rings
+      .slice(Math.max(side.index, other.index) + 1)
+      .find((ring) => ringsShareAMember(ring, side) && ringsShareAMember(ring, other));
+    return merged && ringsShareABootId(side, merged)
+      ? Number.MAX_VALUE
+      : side.lastSeenAt;
+  };
+  const prevailsOver = (side: ReconstructedRing, other: ReconstructedRing) => {
+    const overlapInTime =
+      side.startedAt <= other.lastSeenAt && other.startedAt <= side.lastSeenAt;
+    if (!overlapInTime || ringsShareAMember(side, other)) return false;
+    const lead = survivedUntil(side, other) - survivedUntil(other, side);
+    // If both sides lasted, the earlier ring wins.
+    return lead === 0 ? side.index < other.index : lead > 0;
+  };
+  const quorate = rings.filter((ring) => ring.quorate);
+  return quorate.filter((ring) => !quorate.some((other) => prevailsOver(other, ring)));
+}
+
+/** The released values of the key `why` in /api/v1/state. */
+const WHY_BY_OWN_RECORD = {
+  isolated: 'it could not reach the other nodes',
+  paused: 'it was not running, like a paused virtual machine',
+  corosyncExited: 'Corosync exited and was restarted',
+  missing: undefined,
+};
+
+function toDeparture(outage: NodeOutage, { id, name }: Node): NodeDepartureEvent {
+  const { kind } = outage;
+  const node = { id, name, boot: kind !== 'isolated' && outage.bootId };
+  const common = {
+    // Event IDs are stored and sent to peers, so this text must not change.
+    id: `${id} after ${outage.lastRing.id}`,
+    time: outage.startedAt,
+    ring: outage.firstPositionWithout,
+    until: outage.rejoinRing?.startedAt,
+    resources: outage.resources,
+    evidence: outage.evidence,
+  };
+  if (kind === 'left' || kind === 'shutDown') {
+    const marker = kind === 'shutDown' ? CLEAN_SHUTDOWN_MARKER : {};
+    return { ...common, kind: 'membership', joined: [], left: [node], ...marker };
+  }
+  return {
+    ...common,
+    kind: 'loss',
+    node,
+    noticed: outage.detectedAt,
+    died: kind === 'crashed',
+    pressure: outage.pressure,
+    why:
+      kind === 'isolated'
+        ? WHY_BY_OWN_RECORD[outage.evidence.ownRecord ?? 'missing']
+        : undefined,
+  };
+}
+
+/**
+ * Returns the events in which nodes joined the primary (quorate) partition. A node joins when
+ * it returns from an outage, or first appears after the history began.
+ */
+function findJoins(
+  primaryRings: readonly ReconstructedRing[],
+  outages: readonly NodeOutage[],
+  resolveNode: (id: number) => Node,
+): readonly ClusterEvent[] {
+  return primaryRings.flatMap((ring, i): ClusterEvent | [] => {
+    const isNew = (id: number) =>
+      i > 0 && ring === primaryRings.find(createRingHasMemberPredicate(id));
+    const isBack = (id: number) =>
+      outages.some(({ nodeId, rejoinRing }) => nodeId === id && rejoinRing === ring);
+    const ids = ring.members.filter((id) => isNew(id) || isBack(id));
+    if (ids.length === 0) return [];
+    return {
+      id: `${ids} in ${ring.id}`,
+      time: ring.startedAt,
+      kind: 'membership',
+      joined: ids.map((id) => resolveNode(id)),
+      left: [],
+    };
+  });
+}
+
+/**
+ * Returns the events for the loss and return of quorum between two consecutive rings of the
+ * primary (quorate) partition. Quorum was lost if no node went directly from the first ring
+ * to the second.
+ */
+function findQuorumChanges(
+  ring: ReconstructedRing,
+  nextRing: ReconstructedRing | undefined,
+  rings: readonly ReconstructedRing[],
+): readonly ClusterEvent[] {
+  // A Corosync that starts again has no quorum yet, but has not lost it.
+  const running = new Set(ring.bootIds);
+  const ringsBetween = rings.slice(ring.index + 1, nextRing?.index).filter((other) => {
+    for (const { bootId, corosyncRestarted } of other.records)
+      if (corosyncRestarted) running.delete(bootId);
+    return other.bootIds.some((id) => running.has(id));
+  });
+  const lostQuorum = ring.records.filter(({ nodeId }) =>
+    ringsBetween.some(createRingHasMemberPredicate(nodeId)),
+  );
+  const keptQuorum = (record: MembershipRecord) =>
+    !lostQuorum.includes(record) &&
+    running.has(record.bootId) &&
+    nextRing?.records.some(
+      (next) => next.bootId === record.bootId && !next.corosyncRestarted,
+    );
+  if (ringsBetween.length === 0 || ring.records.some(keptQuorum)) return [];
+  const loss: ClusterEvent = {
+    time: Math.min(...ringsBetween.map(({ startedAt }) => startedAt)),
+    kind: 'quorum',
+    quorate: false,
+    resources: lostQuorum.flatMap(({ services = [] }) => services),
+  };
+  return nextRing
+    ? [loss, { time: nextRing.startedAt, kind: 'quorum', quorate: true }]
+    : [loss];
+}

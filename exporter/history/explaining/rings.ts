@@ -1,0 +1,242 @@
+import { bootId } from '../clock.ts';
+import {
+  CLOCK_SKEW_TOLERANCE_MS,
+  type ClockOffsetMsByBootId,
+  MAX_NOTICE_DELAY_MS,
+  MIN_CORRECTED_CLOCK_OFFSET_MS,
+} from '../exchanging/clock-offset.ts';
+import { getRingId, type MembershipRecord } from '../membership-record.ts';
+import type { FractionalRingSequence } from '../ring-position.ts';
+
+/** One Corosync membership, combined from the records of all nodes that recorded it. */
+export interface ReconstructedRing {
+  /**
+   * The ID of the ring: its sequence number, with a fraction for quorum changes, and the node
+   * ID of its representative, such as "12/1".
+   */
+  readonly id: string;
+  readonly position: FractionalRingSequence;
+  /** Its index in the ordered list of all known rings. */
+  readonly index: number;
+  readonly members: readonly number[];
+  readonly quorate: boolean;
+  /** When the ring formed, on the local clock. */
+  readonly startedAt: number;
+  /** The last time that any member recorded being in this ring, on the local clock. */
+  readonly lastSeenAt: number;
+  readonly records: readonly MembershipRecord[];
+  /** Boot IDs of the nodes that recorded this ring. */
+  readonly bootIds: readonly string[];
+}
+
+/** All known rings in order, and the clock offsets that were used to date them. */
+export interface RingsWithClockOffsets {
+  readonly rings: readonly ReconstructedRing[];
+  readonly clockOffsets: ClockOffsetMsByBootId;
+}
+
+type RingRecords = [MembershipRecord, ...MembershipRecord[]];
+
+/** Returns a predicate that matches the rings of which a node is a member. */
+export const createRingHasMemberPredicate =
+  (nodeId: number) =>
+  (ring: ReconstructedRing): boolean =>
+    ring.members.includes(nodeId);
+
+/** Whether some node recorded both rings without rebooting in between. */
+export const ringsShareABootId = (
+  a: ReconstructedRing,
+  b: ReconstructedRing,
+): boolean => a.bootIds.some((id) => b.bootIds.includes(id));
+
+/** Whether some node is a member of both rings. */
+export const ringsShareAMember = (
+  a: ReconstructedRing,
+  b: ReconstructedRing,
+): boolean => a.members.some((id) => b.members.includes(id));
+
+/**
+ * Combines membership records into rings, ordered and dated by the local clock. All members
+ * see a ring form at the same moment, so their records also reveal their clock offsets.
+ * `messageOffsets` are the offsets that the send times of peer messages show.
+ */
+export function reconstructRingsFromRecords(
+  allRecords: readonly MembershipRecord[],
+  messageOffsets: ClockOffsetMsByBootId,
+): RingsWithClockOffsets {
+  const recordsByRing = groupByRing(allRecords);
+  const clockOffsets = new Map<string, number>();
+  const differencesByBootId = listDifferencesFromLocalClock(recordsByRing.values());
+  // A peer without events sends no time. If the local clock is wrong, the other peers show it.
+  const sortedOffsets = [...messageOffsets.values()].sort((a, b) => a - b);
+  const typicalOffsetMs = sortedOffsets[Math.floor(sortedOffsets.length / 2)] ?? 0;
+  const measureOffsets = (records: readonly MembershipRecord[], localTime: number) => {
+    for (const record of records) {
+      if (record.startMissed) continue;
+      const offsetMs = record.startedAt - localTime;
+      const messageOffsetMs = messageOffsets.get(record.bootId) ?? typicalOffsetMs;
+      const agreeing = (differencesByBootId.get(record.bootId) ?? []).filter(
+        (each) => Math.abs(each - offsetMs) < MIN_CORRECTED_CLOCK_OFFSET_MS,
+      );
+      // A clock that this boot has never met can no longer be tested, so one ring must do.
+      const isUntestable =
+        !messageOffsets.has(record.bootId) && !differencesByBootId.has(record.bootId);
+      const isProven =
+        Math.abs(offsetMs) > MAX_NOTICE_DELAY_MS ||
+        (Math.abs(offsetMs) > CLOCK_SKEW_TOLERANCE_MS &&
+          (isUntestable || agreeing.length > 1));
+      clockOffsets.set(
+        record.bootId,
+        isProven ? offsetMs : confirmClockOffset(offsetMs, messageOffsetMs),
+      );
+    }
+  };
+  // Clocks that shared a ring with this boot can be compared with it directly.
+  for (const records of recordsByRing.values()) {
+    const local = records.find(isLocalWitness);
+    if (local) measureOffsets(records, local.startedAt);
+  }
+
+  const previousEndByNode = new Map<number, number>();
+  const rings = Array.from(recordsByRing, ([id, records], index): ReconstructedRing => {
+    // A small offset is drift, so it differs from ring to ring.
+    const local = records.find(isLocalWitness);
+    const hasDrifted = (record: MembershipRecord) =>
+      [
+        clockOffsets.get(record.bootId) ?? 0,
+        record.startedAt - (local?.startedAt ?? 0),
+      ].every((offsetMs) => Math.abs(offsetMs) <= CLOCK_SKEW_TOLERANCE_MS);
+    if (local) measureOffsets(records.filter(hasDrifted), local.startedAt);
+    const startedAt = estimateStart(records, clockOffsets, previousEndByNode);
+    const unmeasured = records.filter((record) => !clockOffsets.has(record.bootId));
+    measureOffsets(unmeasured, startedAt);
+    for (const { nodeId, durationMs } of records)
+      previousEndByNode.set(nodeId, startedAt + durationMs);
+    return {
+      id,
+      position: records[0].position,
+      index,
+      members: records[0].members,
+      quorate: records.some(({ quorate }) => quorate),
+      startedAt,
+      lastSeenAt: startedAt + Math.max(...records.map(({ durationMs }) => durationMs)),
+      records,
+      bootIds: records.map((record) => record.bootId),
+    };
+  });
+  return { rings, clockOffsets };
+}
+
+/** Whether a record says that this exporter saw the ring form, in this boot. */
+const isLocalWitness = (record: MembershipRecord): boolean =>
+  record.bootId === bootId && !record.startMissed;
+
+/**
+ * Lists, by boot ID, how much later than this exporter each node dated the rings that both saw
+ * form. Rings in quick succession count once, because one delay affects them all.
+ */
+function listDifferencesFromLocalClock(
+  rings: Iterable<RingRecords>,
+): ReadonlyMap<string, readonly number[]> {
+  const differences = new Map<string, number[]>();
+  let previousTime = -Infinity;
+  for (const records of rings) {
+    const time = records.find(isLocalWitness)?.startedAt;
+    if (
+      time === undefined ||
+      Math.abs(time - previousTime) < 2 * MIN_CORRECTED_CLOCK_OFFSET_MS
+    )
+      continue;
+    previousTime = time;
+    for (const record of records.filter(({ startMissed }) => !startMissed)) {
+      const list = differences.get(record.bootId) ?? [];
+      list.push(record.startedAt - time);
+      differences.set(record.bootId, list);
+    }
+  }
+  return differences;
+}
+
+/**
+ * Returns the part of the difference between two nodes' timestamps for one ring that the round
+ * trip of their messages confirms. The rest can mean that one exporter noticed the ring late.
+ */
+function confirmClockOffset(ringOffsetMs: number, messageOffsetMs: number): number {
+  const sign = Math.sign(ringOffsetMs);
+  const confirmedMs = Math.min(sign * ringOffsetMs, sign * messageOffsetMs);
+  return confirmedMs >= MIN_CORRECTED_CLOCK_OFFSET_MS ? sign * confirmedMs : 0;
+}
+
+/** Groups records by ring ID. The rings are in order, and their records sorted by node. */
+function groupByRing(
+  records: readonly MembershipRecord[],
+): ReadonlyMap<string, RingRecords> {
+  const sorted = records
+    .filter((record) => !hasResetSequence(record, records))
+    .sort(
+      (a, b) =>
+        a.position - b.position ||
+        a.representative - b.representative ||
+        a.nodeId - b.nodeId,
+    );
+  const groups = new Map<string, RingRecords>();
+  for (const record of sorted) {
+    const group = groups.get(getRingId(record));
+    if (group) group.push(record);
+    else groups.set(getRingId(record), [record]);
+  }
+  return groups;
+}
+
+/**
+ * Whether a record is of a single-node ring whose Corosync had lost its state directory, and
+ * so numbered its rings from the start until it met the other nodes. Such a ring must be
+ * ignored, because it would sort before the node's earlier boots and look like a boot that
+ * ended long ago.
+ */
+function hasResetSequence(
+  record: MembershipRecord,
+  allRecords: readonly MembershipRecord[],
+): boolean {
+  // Position 0 is a heartbeat that was converted from format 1.
+  if (record.members.length > 1 || record.position === 0) return false;
+  const higher = allRecords.filter(
+    ({ nodeId, position }) => nodeId === record.nodeId && position > record.position,
+  );
+  const sameBoot = higher.filter((other) => other.bootId === record.bootId);
+  const lastPositionOfBoot =
+    record.bootId === bootId
+      ? Infinity
+      : Math.max(...sameBoot.map(({ position }) => position));
+  return higher.some(
+    (other) => other.bootId !== record.bootId && other.position < lastPositionOfBoot,
+  );
+}
+
+/**
+ * Estimates when a ring formed. It takes the median, so that one wrong clock among several
+ * has no effect, and ignores a clock that is behind the end of its node's previous ring.
+ */
+function estimateStart(
+  records: readonly MembershipRecord[],
+  clockOffsets: ClockOffsetMsByBootId,
+  previousEndByNode: ReadonlyMap<number, number>,
+): number {
+  const witnesses = records.filter(({ startMissed }) => !startMissed);
+  const sources = witnesses.length > 0 ? witnesses : records;
+  const getPreviousEnd = ({ nodeId }: MembershipRecord) =>
+    previousEndByNode.get(nodeId) ?? 0;
+  const plausible = sources.flatMap((record) => {
+    const time = record.startedAt - (clockOffsets.get(record.bootId) ?? 0);
+    return time > getPreviousEnd(record) - CLOCK_SKEW_TOLERANCE_MS ? time : [];
+  });
+  // If no exporter saw the ring form, the one that started first is closest.
+  const select = (times: number[]) =>
+    times.sort((a, b) => a - b)[
+      witnesses.length > 0 ? Math.floor((times.length - 1) / 2) : 0
+    ] ?? -Infinity;
+  const time = select(plausible);
+  // A node that was off for long makes its own slow clock look plausible, but not to the others.
+  const previousEnd = select(sources.map(getPreviousEnd));
+  return time > previousEnd - CLOCK_SKEW_TOLERANCE_MS ? time : previousEnd;
+}

@@ -1,0 +1,293 @@
+import {
+  type ClusterEvent,
+  getDepartedNode,
+  getDepartureKind,
+  isNodeDeparture,
+} from '../../model/event.ts';
+import { formatDuration } from '../../model/event-text.ts';
+import type { HaService, HaServiceResource } from '../../model/service.ts';
+import { groupByKeys } from '../../util/group-by.ts';
+import { getBeginning } from '../explaining/operation-times.ts';
+
+type ServiceWithParts = Pick<HaService, 'names' | 'parts'>;
+
+/** The cluster data from which service downtime is calculated. */
+export interface ServiceDowntimeInputs {
+  readonly services: readonly ServiceWithParts[];
+  /** The whole event history, newest first. */
+  readonly events: readonly ClusterEvent[];
+  /** The current time, in milliseconds since the epoch. */
+  readonly now: number;
+  /** Corosync's token timeout; 0 if it is unknown. */
+  readonly tokenTimeoutSeconds: number;
+}
+
+/** How long one service was down because of one incident. */
+export interface ServiceDowntime {
+  readonly serviceName: string;
+  /** When the service first went down, in milliseconds since the epoch. */
+  readonly startedAt: number;
+  /** The total time for which it was down. It may have recovered in between. */
+  readonly durationMs: number;
+  /** The service has not recovered, so `durationMs` reaches to the present. */
+  readonly isStillDown: boolean;
+}
+
+interface Interval {
+  readonly start: number;
+  readonly end: number;
+  /** If the end is unknown, `end` equals `start`. Only a crash proves that there was downtime. */
+  readonly ending: 'recovered' | 'stillDown' | 'unknown' | 'unknownAfterCrash';
+}
+
+/**
+ * The shortest service downtime that is reported. A service with less downtime is treated as
+ * having kept running.
+ */
+const MIN_DOWNTIME_MS = 1_000;
+/**
+ * The most services that a downtime summary lists by name. If more were down, it gives only
+ * their number.
+ */
+export const MAX_NAMED_SERVICES = 3;
+/**
+ * The milliseconds that Corosync needs to detect a failed node, per second of token timeout.
+ * It waits for the token timeout plus the consensus timeout, which is 1.2 times as long.
+ */
+const DETECTION_MS_PER_TOKEN_SECOND = 2_200;
+
+/** The services that were down because of one incident. */
+export interface IncidentServiceDowntimes {
+  readonly downtimes: readonly ServiceDowntime[];
+  /** The services that went down with a crashed node, but whose restart is not known. */
+  readonly unmeasuredServiceNames: readonly string[];
+}
+
+/** Calculates from one event history how long services were down in each incident. */
+export class ServiceDowntimeCalculator {
+  readonly #inputs: ServiceDowntimeInputs;
+  /** The services that each resource is essential for, by their index in the inputs. */
+  readonly #serviceIndexesByResource: ReadonlyMap<string, readonly number[]>;
+  readonly #eventsByResource: ReadonlyMap<string, readonly ClusterEvent[]>;
+  /** The time up to which events were evicted, by resource. The empty key stands for any. */
+  readonly #evictedUntilByResource = new Map<string, number>();
+
+  constructor(inputs: ServiceDowntimeInputs) {
+    const { events } = inputs;
+    const services =
+      inputs.services.length > 0 ? inputs.services : listRecordedServices(events);
+    this.#inputs = { ...inputs, services };
+    // Without a recovery event, a resource has other instances that keep serving.
+    this.#serviceIndexesByResource = groupByKeys([...services.keys()], (index) =>
+      (services[index]?.parts ?? [])
+        .filter((part) => part.recoveryEvent)
+        .map(({ id }) => id),
+    );
+    this.#eventsByResource = groupByKeys(events, (event) =>
+      'resource' in event ? [event.resource] : [],
+    );
+    for (const event of events)
+      if (event.kind === 'evicted')
+        this.#evictedUntilByResource.set(event.resourceId ?? '', event.time);
+  }
+
+  /** Whether a service is down while this resource is. */
+  canInterruptService(resourceId: string): boolean {
+    return this.#serviceIndexesByResource.has(resourceId);
+  }
+
+  /** Lists the services that were down because of the events of an incident. */
+  measure(incident: readonly ClusterEvent[]): IncidentServiceDowntimes {
+    const eventsByResource = groupByKeys(incident, listAffectedResourceIds);
+    const indexes = [...eventsByResource.keys()].flatMap(
+      (id) => this.#serviceIndexesByResource.get(id) ?? [],
+    );
+    const downtimes: ServiceDowntime[] = [];
+    const unmeasuredServiceNames: string[] = [];
+    for (const index of [...new Set(indexes)].sort((a, b) => a - b)) {
+      const {
+        names: [serviceName = ''],
+        parts,
+      } = this.#inputs.services[index] as ServiceWithParts;
+      const intervals = parts.flatMap((part) =>
+        this.#findIntervals(part, eventsByResource.get(part.id) ?? []),
+      );
+      const durationMs = measureUnionMs(intervals);
+      if (durationMs >= MIN_DOWNTIME_MS)
+        downtimes.push({
+          serviceName,
+          startedAt: Math.min(...intervals.map(({ start }) => start)),
+          durationMs,
+          isStillDown: intervals.some(({ ending }) => ending === 'stillDown'),
+        });
+      else if (intervals.some(({ ending }) => ending === 'unknownAfterCrash'))
+        unmeasuredServiceNames.push(serviceName);
+    }
+    return { downtimes, unmeasuredServiceNames };
+  }
+
+  /** Returns the periods in which a resource was down, given its events in one incident. */
+  #findIntervals(
+    part: HaServiceResource,
+    incidentEvents: readonly ClusterEvent[],
+  ): readonly Interval[] {
+    if (part.recoveryEvent === undefined) return [];
+    const { now, tokenTimeoutSeconds } = this.#inputs;
+    const recoveries = (this.#eventsByResource.get(part.id) ?? []).filter(
+      ({ kind }) => kind === part.recoveryEvent || kind === 'available',
+    );
+    const evictedUntil = Math.max(
+      ...[part.id, ''].map((key) => this.#evictedUntilByResource.get(key) ?? -Infinity),
+    );
+    const detectionMs = DETECTION_MS_PER_TOKEN_SECOND * tokenTimeoutSeconds;
+    const isLostWithNode = (event: ClusterEvent) =>
+      event.kind === 'loss' ||
+      hasFailedOverFromMissingNode(event, recoveries, detectionMs);
+    return incidentEvents
+      .filter(
+        (event) => isLostWithNode(event) || interruptsResource(event, part, recoveries),
+      )
+      .map((event): Interval => {
+        // A stop interrupts the service as soon as it begins, even if it then fails.
+        const isFailedStop =
+          event.kind === 'failed' && (event.task === 'stop' || event.task === 'demote');
+        const start = isFailedStop
+          ? getBeginning(event)
+          : event.time - (isLostWithNode(event) ? detectionMs : 0);
+        // A node can be offline for longer than the incident lasts, so a later recovery
+        // counts, unless an earlier one may have been evicted. After a loss of quorum it does
+        // not: the same node restarts the resource when quorum returns, if it had stopped the
+        // resource at all.
+        const isComplete = event.time > evictedUntil;
+        const mayEndLater = event.kind !== 'quorum' && isComplete;
+        const firstRecovery = recoveries
+          .filter(
+            (recovery) =>
+              recovery.time >= start &&
+              (mayEndLater || incidentEvents.includes(recovery)),
+          )
+          .at(-1);
+        if (firstRecovery)
+          return { start, end: firstRecovery.time, ending: 'recovered' };
+        if (part.isUnavailable && isComplete)
+          return { start, end: now, ending: 'stillDown' };
+        const hasCrashed = event.kind === 'loss' && event.died;
+        return {
+          start,
+          end: start,
+          ending: hasCrashed ? 'unknownAfterCrash' : 'unknown',
+        };
+      });
+  }
+}
+
+/**
+ * Returns the services that the history names, for when the resource manager does not respond.
+ * Whether they are down now is unknown.
+ */
+function listRecordedServices(events: readonly ClusterEvent[]): ServiceWithParts[] {
+  const recoveries = events.flatMap((event) =>
+    (event.kind === 'started' || event.kind === 'promoted') && event.service
+      ? { name: event.service, id: event.resource, recoveryEvent: event.kind }
+      : [],
+  );
+  return Array.from(
+    groupByKeys(recoveries, ({ name }) => [name]),
+    ([name, own]) => ({
+      names: [name],
+      parts: Array.from(
+        new Map(own.map(({ id, recoveryEvent }) => [id, recoveryEvent])),
+        ([id, recoveryEvent]) => ({ id, recoveryEvent, isUnavailable: false }),
+      ),
+    }),
+  );
+}
+
+function listAffectedResourceIds(event: ClusterEvent): readonly string[] {
+  if ('resource' in event) return [event.resource];
+  return ('resources' in event ? event.resources : undefined) ?? [];
+}
+
+/**
+ * Summarizes how long services were down, such as "web down for 25 s". Returns an empty
+ * string if no service was affected.
+ */
+export function describeServiceDowntimes(
+  downtimes: readonly ServiceDowntime[],
+  unmeasuredCount: number,
+): string {
+  const count = downtimes.length + unmeasuredCount;
+  if (count > MAX_NAMED_SERVICES) {
+    if (downtimes.length === 0) return `${count} services down`;
+    const longest = formatDuration(
+      Math.max(...downtimes.map(({ durationMs }) => durationMs)),
+    );
+    const measured = unmeasuredCount > 0 ? `, ${downtimes.length} of them` : '';
+    return `${count} services down${measured} for up to ${longest}`;
+  }
+  return downtimes
+    .map(
+      ({ serviceName, durationMs }) =>
+        `${serviceName} down for ${formatDuration(durationMs)}`,
+    )
+    .join(', ');
+}
+
+/**
+ * Whether a node left for an unknown reason, and another node took over its resource while it
+ * was missing. The resource was then down as after a node failure, whether the node or the
+ * network was at fault. `recoveries` are the events in which the resource began to serve,
+ * newest first.
+ */
+function hasFailedOverFromMissingNode(
+  event: ClusterEvent,
+  recoveries: readonly ClusterEvent[],
+  detectionMs: number,
+): boolean {
+  if (!isNodeDeparture(event) || getDepartureKind(event) !== 'left') return false;
+  // Without a ring, no other node saw the departure, so Corosync did not wait for a timeout.
+  if (event.ring === undefined) return false;
+  // Pacemaker truncates times to whole seconds, so a quick failover can precede the departure.
+  const recovery = recoveries
+    .filter(({ time }) => time >= event.time - detectionMs)
+    .at(-1);
+  return (
+    recovery !== undefined &&
+    recovery.time < (event.until ?? Infinity) &&
+    'node' in recovery &&
+    recovery.node !== getDepartedNode(event).name
+  );
+}
+
+/**
+ * Whether an event that names a resource made it stop serving clients. `recoveries` are the
+ * events in which the resource began to serve, newest first.
+ */
+function interruptsResource(
+  event: ClusterEvent,
+  { recoveryEvent }: HaServiceResource,
+  recoveries: readonly ClusterEvent[],
+): boolean {
+  const previous = recoveries.find(({ time }) => time <= event.time);
+  const servedOn = (nodeName: string | undefined) =>
+    previous !== undefined && 'node' in previous && previous.node === nodeName;
+  // Before a clean shutdown, resources move to another node if they can.
+  if (!('resource' in event))
+    return event.kind !== 'membership' || servedOn(event.left[0]?.name);
+  // An unpromoted instance that stops or fails does not interrupt a promotable resource.
+  const wasServing = recoveryEvent === 'started' || servedOn(event.node);
+  if (event.kind === 'stopped') return wasServing;
+  if (event.kind === 'failed') return wasServing || previous === undefined;
+  return event.kind === 'demoted' || event.kind === 'unavailable';
+}
+
+/** The total time that the intervals cover, counting overlaps once. */
+function measureUnionMs(intervals: readonly Interval[]): number {
+  let totalMs = 0;
+  let coveredUntil = 0;
+  for (const { start, end } of [...intervals].sort((a, b) => a.start - b.start)) {
+    totalMs += Math.max(0, end - Math.max(start, coveredUntil));
+    coveredUntil = Math.max(coveredUntil, end);
+  }
+  return totalMs;
+}

@@ -1,0 +1,143 @@
+import { explainAbsence, type NodeDepartureKind } from '../../model/absence.ts';
+import {
+  type ClusterEvent,
+  getAbsence,
+  getDepartedNode,
+  getDepartureKind,
+  getEventImportance,
+  isNodeDeparture,
+  isNodeFailure,
+  type NodeDepartureEvent,
+} from '../../model/event.ts';
+import { describeEvent } from '../../model/event-text.ts';
+import { groupBy } from '../../util/group-by.ts';
+import {
+  describeSimilarEventGroup,
+  groupSimilarEvents,
+  type SimilarEventGroup,
+} from './similar-events.ts';
+
+/** The order in which a title lists the ways in which nodes left. */
+const TITLE_ORDER: readonly NodeDepartureKind[] = [
+  'crashed',
+  'left',
+  'leftUnexpectedly',
+  'isolated',
+  'shutDown',
+];
+
+/**
+ * Returns the part of an incident's title that names every node that left, with the worst that
+ * happened to it, such as "node2 crashed, node3 was isolated".
+ */
+export function describeNodeDeparturesForTitle(
+  events: readonly ClusterEvent[],
+  clusterSize: number | undefined,
+): string {
+  return groupTitleDepartures(events)
+    .map((group) => {
+      if (group.every(isPartOfClusterStop)) return 'The cluster was stopped';
+      // "All nodes" is reserved for nodes that were offline at the same time.
+      const size = wereAllNodesOfflineAtOnce(group, clusterSize)
+        ? clusterSize
+        : undefined;
+      const text = describeSimilarEventGroup(group as SimilarEventGroup, size);
+      return groupSimilarEvents(group).length === 1
+        ? text
+        : `${text} one after another`;
+    })
+    .join(', ');
+}
+
+/**
+ * Returns the key of the departures that an incident's title names. It is undefined if no
+ * single entry can stand for them, because the nodes left in different ways or one after another.
+ */
+export function findTitleDepartureKey(
+  events: readonly ClusterEvent[],
+): string | undefined {
+  const [group, ...others] = groupTitleDepartures(events).flatMap(groupSimilarEvents);
+  return group && others.length === 0 && !group.every(isPartOfClusterStop)
+    ? getDepartureKey(group)
+    : undefined;
+}
+
+const isPartOfClusterStop = (event: ClusterEvent): boolean =>
+  isNodeDeparture(event) &&
+  explainAbsence(getAbsence(event)).reason === 'clusterStopped';
+
+const getPhrase = (departure: NodeDepartureEvent): string =>
+  explainAbsence(getAbsence(departure)).phrase;
+
+/**
+ * Returns a key that is equal for groups in which the same nodes left in the same way, or
+ * undefined for a group of other events.
+ */
+export function getDepartureKey(group: readonly ClusterEvent[]): string | undefined {
+  if (!group.every(isNodeDeparture)) return undefined;
+  return group
+    .map((departure) => `${getDepartedNode(departure).id} ${getPhrase(departure)}`)
+    .sort()
+    .join();
+}
+
+/** Returns the worst departure of each node that a title names, in groups with one explanation. */
+function groupTitleDepartures(
+  events: readonly ClusterEvent[],
+): readonly NodeDepartureEvent[][] {
+  const departures = events
+    .filter(isNodeDeparture)
+    .sort((a, b) => getEventImportance(a) - getEventImportance(b));
+  // If any node failed, the title omits the nodes that were shut down.
+  const hasFailure = isNodeFailure(departures.at(-1));
+  const worstByNode = new Map(
+    departures
+      .filter((departure) => isNodeFailure(departure) === hasFailure)
+      .map((departure) => [getDepartedNode(departure).id, departure]),
+  );
+  const rank = (departure: NodeDepartureEvent) =>
+    TITLE_ORDER.indexOf(getDepartureKind(departure));
+  const worst = [...worstByNode.values()].sort(
+    (a, b) => rank(a) - rank(b) || a.time - b.time,
+  );
+  return Array.from(groupBy(worst, getPhrase).values(), (group) =>
+    [...group].sort((a, b) => a.time - b.time),
+  );
+}
+
+/**
+ * Returns the facts that an incident's title must state besides its cause: the loss of
+ * quorum, failed fencing, and a resource that was active twice. `titleEvent` is the event that
+ * the title names already. The loss of quorum goes without saying if all nodes failed.
+ */
+export function listGraveConsequencesForTitle(
+  events: readonly ClusterEvent[],
+  titleEvent: ClusterEvent | undefined,
+  haveAllNodesFailed: boolean,
+): readonly string[] {
+  const quorumLoss = events.find(
+    (event) => event.kind === 'quorum' && !event.quorate && !event.from,
+  );
+  return [
+    haveAllNodesFailed ? undefined : quorumLoss,
+    events.find(({ kind }) => kind === 'fencingFailed'),
+    events.find(({ kind }) => kind === 'duplicate'),
+  ].flatMap((event) => {
+    if (!event || event.kind === titleEvent?.kind) return [];
+    return event === quorumLoss ? 'quorum lost' : describeEvent(event)[0];
+  });
+}
+
+/** Whether these departures left the cluster without any node at some moment. */
+export function wereAllNodesOfflineAtOnce(
+  departures: readonly NodeDepartureEvent[],
+  clusterSize: number | undefined,
+): boolean {
+  const countOfflineAt = (moment: number) =>
+    new Set(
+      departures
+        .filter(({ time, until = Infinity }) => time <= moment && moment < until)
+        .map((departure) => getDepartedNode(departure).id),
+    ).size;
+  return departures.some(({ time }) => countOfflineAt(time) === clusterSize);
+}

@@ -1,0 +1,295 @@
+import {
+  type ClusterEvent,
+  getDepartedNode,
+  getEventImportance,
+  isNodeDeparture,
+  isNodeFailure,
+} from '../../model/event.ts';
+import { describeEvent } from '../../model/event-text.ts';
+import type { Node } from '../../model/node.ts';
+import type { HaService } from '../../model/service.ts';
+import { groupByKeys } from '../../util/group-by.ts';
+import { formatListWithIsOrAre } from '../../util/text.ts';
+import {
+  describeServiceDowntimes,
+  type ServiceDowntime,
+  ServiceDowntimeCalculator,
+} from './downtime.ts';
+import { divideEventsIntoIncidents } from './incident-boundaries.ts';
+import {
+  describeNodeDeparturesForTitle,
+  findTitleDepartureKey,
+  getDepartureKey,
+  listGraveConsequencesForTitle,
+  wereAllNodesOfflineAtOnce,
+} from './incident-title.ts';
+import { describeSimilarEventGroup, groupSimilarEvents } from './similar-events.ts';
+
+/** A group of related events: a failure, its consequences and the recovery. */
+export interface Incident {
+  /** Describes the most important event. */
+  readonly title: string;
+  /** When the event in the title happened. */
+  readonly time: number;
+  /** How the status page highlights the incident; empty for not at all. */
+  readonly level: 'bad' | 'warning' | '';
+  /** The impact, such as "web down for 25 s, node2 is still offline". May be empty. */
+  readonly impact: string;
+  /** When the first event happened. */
+  readonly firstEventAt: number;
+  /** When the last event so far happened. */
+  readonly lastEventAt: number;
+  /** Every service that was down because of the incident. */
+  readonly downtimes: readonly ServiceDowntime[];
+  /**
+   * The services that went down with a crashed node, but whose restart is not in this node's
+   * history, so that their downtime is unknown.
+   */
+  readonly unmeasuredServiceNames: readonly string[];
+  /** The nodes that left in this incident and have not rejoined. */
+  readonly offlineNodeNames: readonly string[];
+  /** The complete list of events, oldest first. */
+  readonly entries: readonly IncidentTimelineEntry[];
+  /** A short form of `entries`: its most important entries, oldest first. */
+  readonly keyEntries: readonly IncidentTimelineEntry[];
+  /**
+   * How serious the incident's most important event is, from 0 (routine) to 7 (a node
+   * crashed). See `getEventImportance`.
+   */
+  readonly importance: number;
+}
+
+/** One line in the event list of an incident. It may summarize several similar events. */
+export interface IncidentTimelineEntry {
+  readonly time: number;
+  readonly text: string;
+  readonly detail: string | undefined;
+  readonly importance: number;
+  /** If the entry is about nodes that left: which ones, and how. See `getDepartureKey`. */
+  readonly departureKey?: string | undefined;
+}
+
+/** The part of the cluster state from which incidents are built. */
+export interface ClusterStateForIncidents {
+  /** The current time, in milliseconds since the epoch. */
+  readonly time: number;
+  /** The event history, newest first. */
+  readonly events: readonly ClusterEvent[];
+  /** IDs of the current members; undefined if they are unknown. */
+  readonly members?: readonly number[] | undefined;
+  readonly configuration?:
+    | {
+        readonly nodes: readonly Node[];
+        readonly tokenTimeoutSeconds?: number | undefined;
+      }
+    | undefined;
+}
+
+const DAY_MS = 24 * 3_600_000;
+const MAX_KEY_ENTRIES = 12;
+
+/** Events in which a resource starts or stops serving without a failure. */
+const RESOURCE_TRANSITIONS: ReadonlySet<ClusterEvent['kind']> = new Set([
+  'started',
+  'promoted',
+  'stopped',
+  'demoted',
+  'available',
+]);
+
+/** What all incidents of one history have in common. */
+interface SummaryContext {
+  readonly clusterSize: number | undefined;
+  readonly downtimeCalculator: ServiceDowntimeCalculator;
+  /** The last departure of each node that is offline now, with the node's name. */
+  readonly offlineNodeNameByDeparture: ReadonlyMap<ClusterEvent, string>;
+}
+
+/** Groups the event history into incidents, newest first. */
+export function groupEventsIntoIncidents(
+  input: ClusterStateForIncidents,
+  { services }: { readonly services: readonly HaService[] },
+): readonly Incident[] {
+  const downtimeCalculator = new ServiceDowntimeCalculator({
+    services,
+    events: input.events,
+    now: input.time,
+    tokenTimeoutSeconds: input.configuration?.tokenTimeoutSeconds ?? 0,
+  });
+  // Resource starts and stops matter only if they interrupt a service: when one instance of a
+  // clone moves, the others keep serving, and a fence device works without being started.
+  const isRelevant = (event: ClusterEvent) =>
+    !RESOURCE_TRANSITIONS.has(event.kind) ||
+    ('resource' in event && downtimeCalculator.canInterruptService(event.resource));
+  const context: SummaryContext = {
+    clusterSize: input.configuration?.nodes.length,
+    downtimeCalculator,
+    offlineNodeNameByDeparture: findDeparturesOfOfflineNodes(input),
+  };
+  return divideEventsIntoIncidents(input.events.filter(isRelevant).reverse())
+    .map((events) => summarize(events, context))
+    .reverse();
+}
+
+/**
+ * Returns the most important incident of the last 24 hours, or of the whole history if
+ * there was none in that time. Of equally important incidents, the newest wins.
+ */
+export function findWorstIncident(
+  incidents: readonly Incident[],
+  now: number,
+): Incident | undefined {
+  const recent = incidents.filter(({ time }) => now - time < DAY_MS);
+  const candidates = recent.length > 0 ? recent : incidents;
+  const highest = Math.max(...candidates.map(({ importance }) => importance));
+  return candidates.find(({ importance }) => importance === highest);
+}
+
+function summarize(
+  events: readonly ClusterEvent[],
+  { clusterSize, downtimeCalculator, offlineNodeNameByDeparture }: SummaryContext,
+): Incident {
+  // A cluster that was shut down completely does not need quorum.
+  const shutdowns = events
+    .filter(isNodeDeparture)
+    .filter((each) => !isNodeFailure(each));
+  const ignoresQuorum = wereAllNodesOfflineAtOnce(shutdowns, clusterSize);
+  const rate = (event: ClusterEvent) =>
+    ignoresQuorum && event.kind === 'quorum' ? 1 : getEventImportance(event);
+  const entries = groupSimilarEvents(events)
+    .map(
+      (group): IncidentTimelineEntry => ({
+        time: group[0].time,
+        text: describeSimilarEventGroup(group, clusterSize),
+        detail: describeEvent(group[0])[1],
+        importance: rate(group[0]),
+        departureKey: getDepartureKey(group),
+      }),
+    )
+    .concat(events.flatMap(describeEndOfAlert))
+    .sort((a, b) => a.time - b.time);
+  const ranked = collapseRepeats(entries).sort((a, b) => b.importance - a.importance);
+  const { text, time, importance } = chooseTitle(
+    ranked,
+    events.filter((event) => rate(event) > 1),
+    clusterSize,
+  );
+  const { downtimes, unmeasuredServiceNames } = downtimeCalculator.measure(events);
+  const offlineNodeNames = [...offlineNodeNameByDeparture]
+    .filter(([departure]) => events.includes(departure))
+    .map(([, name]) => name);
+  const offline =
+    offlineNodeNames.length > 0 &&
+    `${formatListWithIsOrAre(offlineNodeNames)} still offline`;
+  return {
+    title: text,
+    time,
+    importance,
+    level: importance > 3 ? 'bad' : importance === 3 ? 'warning' : '',
+    impact: [
+      describeServiceDowntimes(downtimes, unmeasuredServiceNames.length),
+      offline,
+    ]
+      .filter(Boolean)
+      .join(', '),
+    firstEventAt: events[0]?.time ?? time,
+    lastEventAt: Math.max(events.at(-1)?.time ?? time, entries.at(-1)?.time ?? time),
+    downtimes,
+    unmeasuredServiceNames,
+    offlineNodeNames,
+    entries,
+    keyEntries: selectKeyEntries(entries),
+  };
+}
+
+function describeEndOfAlert(event: ClusterEvent): IncidentTimelineEntry | [] {
+  if (event.kind !== 'alert' || event.durationMs === undefined) return [];
+  return {
+    time: event.time + event.durationMs,
+    text: `Resolved: ${event.summary}`,
+    detail: undefined,
+    importance: 1,
+  };
+}
+
+/**
+ * Returns the most important entries, each at its own time. Every text gets a place before any
+ * is repeated, so that a flapping link does not hide the rest.
+ */
+function selectKeyEntries(
+  entries: readonly IncidentTimelineEntry[],
+): readonly IncidentTimelineEntry[] {
+  const selected = new Set(
+    [...groupByKeys(entries, ({ text }) => [text]).values()]
+      .flatMap((repeats) => repeats.map((entry, repeat) => ({ entry, repeat })))
+      .sort((a, b) => a.repeat - b.repeat || b.entry.importance - a.entry.importance)
+      .slice(0, MAX_KEY_ENTRIES)
+      .map(({ entry }) => entry),
+  );
+  return entries.filter((entry) => selected.has(entry));
+}
+
+/** Replaces entries that read the same with one that has a count, as a candidate for the title. */
+function collapseRepeats(
+  entries: readonly IncidentTimelineEntry[],
+): IncidentTimelineEntry[] {
+  return Array.from(
+    groupByKeys(entries, ({ text }) => [text]),
+    ([text, repeats]) => {
+      const first = repeats[0] as IncidentTimelineEntry;
+      if (repeats.length === 1) return first;
+      const last = repeats.at(-1) as IncidentTimelineEntry;
+      const until = new Date(last.time).toISOString().slice(11, 16);
+      return { ...first, text: `${text}, ${repeats.length} times until ${until}` };
+    },
+  );
+}
+
+/**
+ * Chooses the title of an incident: its most important entry, followed by the gravest
+ * consequences. If that entry is about a node that left, the title names every such node.
+ */
+function chooseTitle(
+  rankedEntries: readonly IncidentTimelineEntry[],
+  events: readonly ClusterEvent[],
+  clusterSize: number | undefined,
+): IncidentTimelineEntry {
+  const worst = rankedEntries[0] as IncidentTimelineEntry;
+  const worstEvents = events.filter(
+    (event) => getEventImportance(event) === worst.importance,
+  );
+  const [titleEvent] = worstEvents;
+  const failures = events.filter(isNodeFailure);
+  // A node failure is named even if the loss of quorum that it caused is more important.
+  const namesNodes = failures.length > 0 || worstEvents.some(isNodeDeparture);
+  const cause = namesNodes
+    ? describeNodeDeparturesForTitle(events, clusterSize)
+    : worst.text;
+  // An entry about the same departures as the title has the right time and the count.
+  const titleKey = namesNodes ? findTitleDepartureKey(events) : undefined;
+  const titleEntry =
+    titleKey === undefined
+      ? undefined
+      : rankedEntries.find(({ departureKey }) => departureKey === titleKey);
+  const { text, time } = titleEntry ?? { time: worst.time, text: cause };
+  const consequences = listGraveConsequencesForTitle(
+    events,
+    namesNodes ? undefined : titleEvent,
+    wereAllNodesOfflineAtOnce(failures, clusterSize),
+  );
+  return { ...worst, time, text: [text, ...consequences].join(', ') };
+}
+
+function findDeparturesOfOfflineNodes({
+  members,
+  configuration,
+  events,
+}: ClusterStateForIncidents): ReadonlyMap<ClusterEvent, string> {
+  const departures = events.filter(isNodeDeparture);
+  const namesByDeparture = new Map<ClusterEvent, string>();
+  for (const { id, name } of configuration?.nodes ?? []) {
+    const last = departures.find((departure) => getDepartedNode(departure).id === id);
+    if (last && members?.includes(id) === false) namesByDeparture.set(last, name);
+  }
+  return namesByDeparture;
+}

@@ -1,0 +1,173 @@
+import { getEventId } from '../../formats/event-id.ts';
+import type { AlertPeriodEvent, ClusterEvent } from '../../model/event.ts';
+import { type Alert, formatProblemSummary } from '../../model/problem.ts';
+import { bootId } from '../clock.ts';
+import type { HistoryStore } from '../storing/store.ts';
+
+/** How long an alert must be gone for its period to end, so that flapping is one period. */
+const FLAP_WINDOW_MS = 90_000;
+/** The most simultaneous alerts of one check that get an event each. The rest share one. */
+const MAX_NAMED_ALERTS_PER_CHECK = 3;
+/** The longest time between two exporters' events for which they describe the same period. */
+const SAME_PERIOD_WINDOW_MS = 300_000;
+
+interface OpenPeriod {
+  readonly eventId: string;
+  readonly checkId: string;
+  /** When the alert was first found to be gone, on the monotonic clock. */
+  goneSince?: number | undefined;
+  /** Whether this process has seen the alert, as opposed to only loading its event. */
+  wasSeen?: boolean;
+}
+
+/** Records in the history when the alerts of checks with `isRecordedInHistory` were active. */
+export class AlertPeriodRecorder {
+  readonly #store: HistoryStore;
+  readonly #onEvent: (event: ClusterEvent) => void;
+  readonly #openPeriodsByKey = new Map<string, OpenPeriod>();
+
+  /** Creates a recorder that continues the periods which were open when the exporter stopped. */
+  constructor(store: HistoryStore, onEvent: (event: ClusterEvent) => void) {
+    this.#store = store;
+    this.#onEvent = onEvent;
+    for (const event of store.events)
+      if (event.kind === 'alert' && !event.from && event.durationMs === undefined)
+        this.#openPeriodsByKey.set(event.key, {
+          eventId: getEventId(event),
+          checkId: event.check,
+        });
+  }
+
+  /** Opens and closes periods. `alerts` are all pending and firing alerts of this exporter. */
+  update(alerts: readonly Alert[], localNodeId: number | undefined): void {
+    const activeKeys = new Set<string>();
+    const unnamedByCheck = new Map<string, Alert[]>();
+    for (const alert of alerts) {
+      const { check, labels, state } = alert;
+      if (!check.isRecordedInHistory) continue;
+      const scope = check.perInstance ? [localNodeId] : [];
+      const key = JSON.stringify([check.id, ...Object.values(labels), ...scope]);
+      // After a restart of the exporter, an alert that has fired can be pending again.
+      if (this.#openPeriodsByKey.has(key)) activeKeys.add(key);
+      else if (state !== 'firing') activeKeys.add(check.id);
+      else if (this.#hasRoomForNamedAlert(check.id)) {
+        this.#open(key, alert, formatProblemSummary(alert));
+        activeKeys.add(key);
+      } else {
+        const unnamed = unnamedByCheck.get(check.id) ?? [];
+        unnamed.push(alert);
+        unnamedByCheck.set(check.id, unnamed);
+      }
+    }
+    for (const [checkId, unnamed] of unnamedByCheck) {
+      activeKeys.add(checkId);
+      const [first] = unnamed;
+      if (!first || this.#openPeriodsByKey.has(checkId)) continue;
+      const others =
+        unnamed.length > 1 ? `, and ${unnamed.length - 1} more like it` : '';
+      this.#open(checkId, first, `${formatProblemSummary(first)}${others}`);
+    }
+    this.#closePeriodsExcept(activeKeys);
+  }
+
+  #hasRoomForNamedAlert(checkId: string): boolean {
+    const open = [...this.#openPeriodsByKey.values()].filter(
+      (each) => each.checkId === checkId,
+    );
+    return (
+      open.length < MAX_NAMED_ALERTS_PER_CHECK && !this.#openPeriodsByKey.has(checkId)
+    );
+  }
+
+  #open(key: string, { check, cause, activeSeconds }: Alert, summary: string): void {
+    const event: AlertPeriodEvent = {
+      // The start can be that of an earlier period, if its timer has survived.
+      id: `alert ${key} ${Date.now()} ${bootId}`,
+      time: Math.round(Date.now() - 1000 * activeSeconds),
+      clock: bootId,
+      kind: 'alert',
+      check: check.id,
+      key,
+      severity: check.severity === 'critical' ? 'critical' : 'warning',
+      summary,
+      cause,
+    };
+    this.#openPeriodsByKey.set(key, { eventId: getEventId(event), checkId: check.id });
+    this.#store.putEvent(event);
+    this.#onEvent(event);
+  }
+
+  #closePeriodsExcept(activeKeys: ReadonlySet<string>): void {
+    for (const [key, period] of this.#openPeriodsByKey) {
+      period.goneSince = activeKeys.has(key)
+        ? undefined
+        : (period.goneSince ?? performance.now());
+      period.wasSeen ||= activeKeys.has(key);
+      const goneForMs = performance.now() - (period.goneSince ?? Infinity);
+      if (goneForMs < FLAP_WINDOW_MS) continue;
+      this.#openPeriodsByKey.delete(key);
+      const event = this.#store.findEvent(period.eventId);
+      if (event?.kind !== 'alert') continue;
+      const goneAt = Date.now() - goneForMs;
+      // An alert that was gone after a reboot is only known to have lasted until the reboot.
+      const endedAt =
+        period.wasSeen || event.clock === bootId
+          ? goneAt
+          : Math.min(goneAt, this.#previousBootEndedAt);
+      const ended = {
+        ...event,
+        durationMs: Math.max(0, Math.round(endedAt - event.time)),
+      };
+      this.#store.putEvent(ended);
+      this.#onEvent(ended);
+    }
+  }
+
+  get #previousBootEndedAt(): number {
+    const last = this.#store.localRecords
+      .filter((record) => record.bootId !== bootId)
+      .at(-1);
+    return last ? last.startedAt + last.durationMs : Infinity;
+  }
+}
+
+/**
+ * Merges the events in which several exporters have recorded the same period of an alert.
+ * `events` must be ordered oldest first.
+ */
+export function mergeAlertPeriodsOfAllExporters(
+  events: readonly ClusterEvent[],
+): readonly ClusterEvent[] {
+  const merged: ClusterEvent[] = [];
+  const lastByKey = new Map<
+    string,
+    { index: number; observers: Set<number | undefined> }
+  >();
+  for (const event of events) {
+    const last = event.kind === 'alert' ? lastByKey.get(event.key) : undefined;
+    const first = last && merged[last.index];
+    if (
+      last &&
+      event.kind === 'alert' &&
+      first?.kind === 'alert' &&
+      event.time - first.time < SAME_PERIOD_WINDOW_MS &&
+      !last.observers.has(event.from?.id)
+    ) {
+      last.observers.add(event.from?.id);
+      if (event.durationMs === undefined) continue;
+      const durationMs = Math.max(
+        first.durationMs ?? 0,
+        event.time + event.durationMs - first.time,
+      );
+      merged[last.index] = { ...first, durationMs };
+      continue;
+    }
+    if (event.kind === 'alert')
+      lastByKey.set(event.key, {
+        index: merged.length,
+        observers: new Set([event.from?.id]),
+      });
+    merged.push(event);
+  }
+  return merged;
+}

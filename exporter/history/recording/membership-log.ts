@@ -1,0 +1,289 @@
+import { uptime } from 'node:os';
+import { serializeMembershipRecord } from '../../formats/membership-record.ts';
+import type { JoinedRing } from '../../model/ring.ts';
+import { bootId, journalBootId } from '../clock.ts';
+import { WATCHDOG_LAG_MS } from '../explaining/own-records.ts';
+import {
+  extendRecordDurationToNow,
+  isRecordedByLocalNode,
+  type MembershipRecord,
+  type NodeDepartureObservation,
+} from '../membership-record.ts';
+import {
+  advanceRingSequenceForQuorumChange,
+  getRingSequence,
+} from '../ring-position.ts';
+import type { HistoryStore } from '../storing/store.ts';
+import { readPressureStallPercentages } from './psi.ts';
+
+/**
+ * The size up to which older records, and those of other nodes, are added to the records that
+ * are shared with the other exporters.
+ */
+const MAX_SHARED_BYTES = 8_192;
+/**
+ * The size above which a record is sent without its lists of resources, so that the guests of
+ * one large node cannot displace all records.
+ */
+const MAX_SHARED_RECORD_BYTES = 2_048;
+const HEARTBEAT_INTERVAL_MS = 44_000;
+const WATCHDOG_HEARTBEAT_INTERVAL_MS = 10_000;
+
+/**
+ * A Corosync ring that the local node has entered, with what it observed about the nodes that
+ * left, such as whether they announced a shutdown.
+ */
+export interface MembershipChange extends JoinedRing {
+  /** The members of the previous ring that are missing from this one, by node ID. */
+  readonly departures?: Readonly<Record<number, NodeDepartureObservation>> | undefined;
+  /**
+   * How many shutdown announcements (`corosync-cfgtool -H`) the local Corosync has received
+   * since it started.
+   */
+  readonly shutdownCount?: number | undefined;
+}
+
+/** Records the memberships of the local node, and merges the records of its peers. */
+export class MembershipLog {
+  /**
+   * The resources that ran only on a node when it was last known to be online, by node ID.
+   * The resource manager can notice a failure before Corosync does, and then lists nothing
+   * on that node.
+   */
+  readonly servicesByNode = new Map<number, readonly string[]>();
+  /** The timeout of the watchdog that was armed when the local node last had quorum. */
+  watchdogSeconds: number | undefined;
+  readonly #store: HistoryStore;
+  /** When the next heartbeat is due, on the monotonic clock. */
+  #nextHeartbeatAt = 0;
+  /** When Corosync was last found to have exited. The current record must not grow then. */
+  #corosyncDownAt: number | undefined;
+  /**
+   * Tests whether a membership record is among those deleted from the local history, so that
+   * it is ignored if a peer still sends it.
+   */
+  #isPruned: (record: MembershipRecord) => boolean = () => false;
+
+  constructor(store: HistoryStore) {
+    this.#store = store;
+  }
+
+  /**
+   * Returns the records that the peers should have. Local records come first, newest first,
+   * and include all that lasted until `since`. If there is room, other nodes' records follow,
+   * in case a node has lost its disk.
+   */
+  getRecordsToShare(since: number): readonly MembershipRecord[] {
+    const { records, localRecords } = this.#store;
+    const received = records.filter((record) => !isRecordedByLocalNode(record));
+    const selected: MembershipRecord[] = [];
+    let bytes = 0;
+    for (const record of [...received, ...localRecords].reverse()) {
+      let shared = this.#toSharedRecord(record);
+      if (measureBytes(shared) > MAX_SHARED_RECORD_BYTES)
+        shared = omitResourceLists(shared);
+      bytes += measureBytes(shared);
+      const isRecent =
+        isRecordedByLocalNode(record) && record.startedAt + record.durationMs >= since;
+      if (bytes >= MAX_SHARED_BYTES && !isRecent) break;
+      selected.push(shared);
+    }
+    return selected;
+  }
+
+  #toSharedRecord(record: MembershipRecord): MembershipRecord {
+    const shared = {
+      ...record,
+      startUptimeSeconds: undefined,
+      shutdownCount: undefined,
+    };
+    const isCurrent =
+      record.bootId === bootId &&
+      record.startedAt === this.#store.currentRecord?.startedAt;
+    // Without the fields that a heartbeat updates, a heartbeat causes no new message.
+    return isCurrent
+      ? { ...shared, durationMs: 0, services: undefined, pressure: undefined }
+      : shared;
+  }
+
+  /** Closes the record of the local node's previous membership, and opens the next one. */
+  append(localNodeId: number, entry: MembershipChange): void {
+    const previous = this.#store.currentRecord;
+    const precedesExit =
+      !entry.predatesConnection &&
+      entry.startedAt <= (this.#corosyncDownAt ?? -Infinity);
+    if (previous && precedesExit) {
+      this.#appendAfterExit(createRecord(localNodeId, entry, previous), previous);
+      return;
+    }
+    this.#corosyncDownAt = undefined;
+    // If the exporter missed the start of this ring, the end of the last one is unknown.
+    if (previous && !entry.predatesConnection)
+      this.#store.putRecord({
+        ...extendRecordDurationToNow(previous),
+        services: this.servicesByNode.get(localNodeId),
+      });
+    const record = {
+      ...createRecord(localNodeId, entry, previous),
+      watchdogSeconds: entry.quorate ? undefined : this.watchdogSeconds,
+    };
+    // The record exists if the exporter was restarted during this membership.
+    const existing = this.#store.findStoredRecord(record);
+    this.#store.putRecord(
+      existing
+        ? {
+            ...extendRecordDurationToNow(existing),
+            shutdownCount: entry.shutdownCount,
+            exitedForShutdown: undefined,
+          }
+        : record,
+    );
+  }
+
+  /**
+   * Adds a ring that Corosync had begun just before it exited, as happens when all nodes are
+   * stopped together. It ended when and how the previous record says.
+   */
+  #appendAfterExit(record: MembershipRecord, previous: MembershipRecord): void {
+    const { startedAt, durationMs, corosyncStopped } = previous;
+    this.#store.putRecord({
+      ...record,
+      durationMs: Math.max(0, startedAt + durationMs - record.startedAt),
+      corosyncStopped,
+    });
+  }
+
+  /**
+   * Updates the duration of the local node's current membership record, to show that the node
+   * is still running. It does so only if the heartbeat interval has elapsed or the local
+   * resources have changed.
+   */
+  recordHeartbeat(): void {
+    const record = this.#store.currentRecord;
+    // Heartbeats must not pile up while the disk hangs.
+    if (!record || this.#corosyncDownAt || this.#store.pendingWrite) return;
+    const services = this.servicesByNode.get(record.nodeId) ?? [];
+    const isUnchanged = services.join() === (record.services ?? []).join();
+    // How long the node survives tells a reset by its watchdog from a loss of power.
+    const isWatchdogRunning =
+      record.watchdogSeconds !== undefined &&
+      record.durationMs <= 1000 * record.watchdogSeconds + WATCHDOG_LAG_MS;
+    const isDue = isWatchdogRunning
+      ? extendRecordDurationToNow(record).durationMs - record.durationMs >=
+        WATCHDOG_HEARTBEAT_INTERVAL_MS
+      : performance.now() >= this.#nextHeartbeatAt;
+    if (isUnchanged && !isDue) return;
+    const pressure = readPressureStallPercentages();
+    // A node under pressure may fail soon, so it writes heartbeats twice as often.
+    const isUnderPressure = Object.keys(pressure).length > 0;
+    this.#nextHeartbeatAt =
+      performance.now() + HEARTBEAT_INTERVAL_MS / (isUnderPressure ? 2 : 1);
+    this.#store.putHeartbeat({
+      ...extendRecordDurationToNow(record),
+      services,
+      pressure,
+    });
+  }
+
+  /**
+   * Extends the local node's current membership record to the present. A crash that no peer
+   * sees is dated at the end of that record, which must not precede the node's own events.
+   */
+  extendCurrentRecord(): void {
+    const record = this.#store.currentRecord;
+    if (record && !this.#corosyncDownAt)
+      this.#store.putHeartbeat(extendRecordDurationToNow(record));
+  }
+
+  /** Stops the heartbeats until the next ring, which is recorded shortly after Corosync is back. */
+  noteCorosyncExited(): void {
+    this.extendCurrentRecord();
+    this.#corosyncDownAt = Date.now();
+  }
+
+  /** Marks the current record as ended by a clean stop of Corosync. */
+  noteCorosyncStopped(): void {
+    this.#corosyncDownAt = Date.now();
+    const record = this.#store.currentRecord;
+    if (!record || record.corosyncStopped) return;
+    // Peers accept a new version of a record only if it has grown.
+    const durationMs = record.durationMs + 1;
+    this.#store.putRecord({ ...record, durationMs, corosyncStopped: true });
+  }
+
+  /**
+   * Merges records from a peer. Every exporter keeps all records, and the newer version of
+   * a record always wins, so the result does not depend on the sender or the order.
+   */
+  merge(records: readonly MembershipRecord[]): void {
+    for (const record of records) {
+      if (record.bootId === bootId || this.#isPruned(record)) continue;
+      if (isNewerVersion(record, this.#store.findStoredRecord(record)))
+        this.#store.putRecord({ ...record, startUptimeSeconds: undefined });
+    }
+  }
+
+  /** Deletes the matching records, and from now on ignores such records from peers. */
+  prune(isPruned: (record: MembershipRecord) => boolean): void {
+    this.#isPruned = isPruned;
+    this.#store.deleteRecords(isPruned);
+  }
+}
+
+const measureBytes = (record: MembershipRecord): number =>
+  JSON.stringify(serializeMembershipRecord(record)).length;
+
+const omitResourceLists = (record: MembershipRecord): MembershipRecord => ({
+  ...record,
+  services: undefined,
+  departures:
+    record.departures &&
+    Object.fromEntries(
+      Object.entries(record.departures).map(([id, departure]) => [
+        id,
+        { ...departure, services: undefined },
+      ]),
+    ),
+});
+
+function createRecord(
+  nodeId: number,
+  entry: MembershipChange,
+  previous: MembershipRecord | undefined,
+): MembershipRecord {
+  let position = entry.sequence;
+  const isSameRing =
+    previous?.representative === entry.representative &&
+    getRingSequence(previous.position) === entry.sequence;
+  if (isSameRing)
+    position =
+      previous.quorate === entry.quorate
+        ? previous.position
+        : advanceRingSequenceForQuorumChange(previous.position);
+  return {
+    position,
+    representative: entry.representative,
+    members: entry.members,
+    quorate: entry.quorate,
+    nodeId,
+    bootId,
+    journalBootId: previous ? undefined : journalBootId,
+    startedAt: entry.startedAt,
+    durationMs: 0,
+    startMissed: entry.predatesConnection,
+    corosyncRestarted: entry.followsRestart,
+    departures: entry.departures,
+    startUptimeSeconds: uptime() - (Date.now() - entry.startedAt) / 1000,
+    shutdownCount: entry.shutdownCount,
+  };
+}
+
+function isNewerVersion(
+  record: MembershipRecord,
+  stored: MembershipRecord | undefined,
+): boolean {
+  const extraCorrections =
+    (record.clockCorrections ?? 0) - (stored?.clockCorrections ?? 0);
+  if (extraCorrections !== 0) return extraCorrections > 0;
+  return record.durationMs > (stored?.durationMs ?? -1);
+}

@@ -1,0 +1,231 @@
+import { getEventId } from '../../formats/event-id.ts';
+import {
+  formatEventLine,
+  formatHistoryFile,
+  formatMembershipRecordLine,
+  HISTORY_FILE_NAME,
+  type HistoryFileContents,
+  parseHistoryFile,
+} from '../../formats/history-file.ts';
+import type { ClusterEvent } from '../../model/event.ts';
+import { bootId, ClockStepDetector } from '../clock.ts';
+import {
+  extendRecordDurationToNow,
+  getMembershipRecordKey,
+  isRecordedByLocalNode,
+  type MembershipRecord,
+} from '../membership-record.ts';
+import { DurableAppendOnlyFile } from './journal.ts';
+import { loadHistoryFile } from './load-file.ts';
+import { SizeLimitedEventCollection } from './retained-events.ts';
+import { isSystemRunningPerSystemd } from './system-state.ts';
+
+/**
+ * The most event IDs that are remembered to detect duplicates. IDs are kept longer than their
+ * events, because Pacemaker reports the same events again and again.
+ */
+const MAX_SEEN_IDS = 30_000;
+
+/**
+ * Holds the events and membership records that this exporter has observed or received, and
+ * persists them in the history file so that they survive a restart.
+ */
+export class HistoryStore {
+  /** When the history began, in milliseconds since the epoch. */
+  readonly since: number;
+  #events = new SizeLimitedEventCollection();
+  readonly #records = new Map<string, MembershipRecord>();
+  /**
+   * The IDs of the events seen so far, for detecting duplicates, from the least to the most
+   * recently seen.
+   */
+  readonly #seenIds = new Set<string>();
+  readonly #journal: DurableAppendOnlyFile | undefined;
+  readonly #clockSteps: ClockStepDetector;
+  #currentRecordKey = '';
+  #eventsVersion = 0;
+  #recordsVersion = 0;
+
+  /**
+   * Creates a store from a history file, given as text or parsed. Changes are written to
+   * `path`; without it, nothing is persisted.
+   */
+  constructor(file: string | HistoryFileContents = '', path?: string) {
+    const {
+      since = Date.now(),
+      events,
+      records,
+    } = typeof file === 'string' ? parseHistoryFile(file, bootId) : file;
+    this.since = since;
+    for (const event of events) this.putEvent(event);
+    for (const record of records) this.putRecord(record);
+    const previous = this.localRecords
+      .filter((record) => record.bootId !== bootId)
+      .at(-1);
+    this.#clockSteps = new ClockStepDetector(
+      previous && previous.startedAt + previous.durationMs,
+    );
+    if (path)
+      this.#journal = new DurableAppendOnlyFile(path, () => formatHistoryFile(this));
+  }
+
+  /**
+   * Loads the history file from the exporter's state directory. If the file exists but cannot
+   * be read, it is left untouched, and new events are kept in memory only.
+   */
+  static async open(directory: string): Promise<HistoryStore> {
+    const path = `${directory}/${HISTORY_FILE_NAME}`;
+    const contents = await loadHistoryFile(path);
+    return contents ? new HistoryStore(contents, path) : new HistoryStore();
+  }
+
+  /**
+   * The stored events, such as link failures and resource operations, in the order of
+   * arrival. Events that are derived from the current membership records are not included.
+   */
+  get events(): readonly ClusterEvent[] {
+    return this.#events.list();
+  }
+
+  /** The membership records of all nodes. */
+  get records(): readonly MembershipRecord[] {
+    return [...this.#records.values()];
+  }
+
+  /** The membership records that this node made itself. */
+  get localRecords(): readonly MembershipRecord[] {
+    return this.records.filter(isRecordedByLocalNode);
+  }
+
+  /** This node's latest membership record in this boot. */
+  get currentRecord(): MembershipRecord | undefined {
+    return this.#records.get(this.#currentRecordKey);
+  }
+
+  /** A cache key that increases when an event is stored. */
+  get eventsVersion(): number {
+    return this.#eventsVersion;
+  }
+
+  /**
+   * A counter for cache invalidation that increases when the membership records change. The
+   * periodic update of the current record by `putHeartbeat` does not increase it.
+   */
+  get recordsVersion(): number {
+    return this.#recordsVersion;
+  }
+
+  /** Resolves when all changes have been written; undefined if no write is in progress. */
+  get pendingWrite(): Promise<void> | undefined {
+    return this.#journal?.pendingWrite;
+  }
+
+  /** Marks an event as seen. Returns false if it was seen before, even if since evicted. */
+  markSeen(event: ClusterEvent): boolean {
+    const id = getEventId(event);
+    const wasSeen = this.#seenIds.delete(id);
+    this.#seenIds.add(id);
+    if (this.#seenIds.size > MAX_SEEN_IDS)
+      for (const oldId of [...this.#seenIds].slice(0, MAX_SEEN_IDS / 10))
+        this.#seenIds.delete(oldId);
+    return !wasSeen;
+  }
+
+  /**
+   * Stores an event, replacing any with the same ID. If possible, a link event is merged into
+   * the previous link event that the same node observed.
+   */
+  putEvent(event: ClusterEvent): void {
+    this.markSeen(event);
+    this.#events.put(event);
+    this.#journal?.append(formatEventLine(event));
+    this.#eventsVersion += 1;
+  }
+
+  /** Returns the stored event with an ID, if there is one. */
+  findEvent(id: string): ClusterEvent | undefined {
+    return this.#events.find(id);
+  }
+
+  /** Returns the stored version of a membership record, if there is one. */
+  findStoredRecord(record: MembershipRecord): MembershipRecord | undefined {
+    return this.#records.get(getMembershipRecordKey(record));
+  }
+
+  /** Stores a membership record, replacing any earlier version of it. */
+  putRecord(record: MembershipRecord): void {
+    this.putHeartbeat(record);
+    this.#recordsVersion += 1;
+  }
+
+  /**
+   * Stores the periodic update of a membership record. Unlike `putRecord`, it does not cause
+   * node departures and joins to be derived from the records again.
+   */
+  putHeartbeat(record: MembershipRecord): void {
+    const key = getMembershipRecordKey(record);
+    this.#records.set(key, record);
+    if (record.bootId === bootId) this.#currentRecordKey = key;
+    this.#journal?.append(formatMembershipRecordLine(record));
+  }
+
+  /** Deletes the membership records that match a condition. */
+  deleteRecords(shouldDelete: (record: MembershipRecord) => boolean): void {
+    for (const [key, record] of this.#records)
+      if (shouldDelete(record)) this.#records.delete(key);
+    this.#rewrite();
+  }
+
+  /** Discards the history if another node wrote it, as happens when a disk is cloned. */
+  discardIfForeign(localNodeId: number): void {
+    if (this.localRecords.every(({ nodeId }) => nodeId === localNodeId)) return;
+    this.#events = new SizeLimitedEventCollection();
+    this.#seenIds.clear();
+    this.#records.clear();
+    this.#rewrite();
+  }
+
+  /** If the wall clock was corrected, shifts the timestamps that it produced in this boot. */
+  applyClockCorrection(): void {
+    const correction = this.#clockSteps.detectCorrection();
+    if (!correction) return;
+    const { stepMs, since } = correction;
+    this.#events.replaceEach((event) =>
+      event.clock === bootId && event.time >= since
+        ? { ...event, time: event.time + stepMs }
+        : event,
+    );
+    for (const record of this.localRecords) {
+      if (record.bootId !== bootId || record.startedAt < since) continue;
+      this.putRecord({
+        ...record,
+        startedAt: record.startedAt + stepMs,
+        clockCorrections: (record.clockCorrections ?? 0) + 1,
+      });
+    }
+    this.#rewrite();
+  }
+
+  /**
+   * Records that the exporter is exiting, and whether the whole node may be shutting down.
+   * Resolves when that is on disk.
+   */
+  async recordExit(
+    nodeKeepsRunning: Promise<boolean> = isSystemRunningPerSystemd(),
+  ): Promise<void> {
+    const mayBeShuttingDown = !(await nodeKeepsRunning);
+    const record = this.currentRecord;
+    if (record && !record.corosyncStopped)
+      this.putRecord({
+        ...extendRecordDurationToNow(record),
+        exitedForShutdown: mayBeShuttingDown,
+      });
+    await this.pendingWrite;
+  }
+
+  #rewrite(): void {
+    this.#journal?.scheduleRewrite();
+    this.#eventsVersion += 1;
+    this.#recordsVersion += 1;
+  }
+}

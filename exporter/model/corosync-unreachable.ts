@@ -1,0 +1,66 @@
+/**
+ * Why the exporter cannot reach the local Corosync.
+ *
+ * - `stopped`: nothing accepts connections.
+ * - `refused`: Corosync denies access to this user.
+ * - `frozen`: a request timed out.
+ * - `isolated`: Corosync's shared memory is not visible, as in a container.
+ * - `full`: no shared memory is left.
+ */
+export type CorosyncUnreachableReason =
+  | 'stopped'
+  | 'refused'
+  | 'frozen'
+  | 'isolated'
+  | 'full';
+
+/** What the operator is shown when the exporter cannot reach Corosync. */
+export interface CorosyncUnreachableDescription {
+  readonly title: string;
+  /** The cause and its impact. */
+  readonly explanation: string;
+  /** The command to run next. */
+  readonly command: string;
+  /** Only the exporter's access is affected, so Corosync itself may be healthy. */
+  readonly corosyncMayBeHealthy: boolean;
+}
+
+/** Title, explanation and suggested command for each reason why Corosync is unreachable. */
+export const COROSYNC_UNREACHABLE_DESCRIPTIONS: Readonly<
+  Record<CorosyncUnreachableReason, CorosyncUnreachableDescription>
+> = {
+  stopped: {
+    title: 'Cannot connect to Corosync',
+    explanation: 'Corosync is stopped, so the node is not a cluster member',
+    command: 'systemctl status corosync',
+    corosyncMayBeHealthy: false,
+  },
+  refused: {
+    title: 'Corosync denies access to the exporter',
+    explanation:
+      "Corosync denies access to the exporter's user. Corosync itself may be healthy",
+    command: 'corosync-exporter doctor',
+    corosyncMayBeHealthy: true,
+  },
+  frozen: {
+    title: 'Corosync is not responding',
+    explanation:
+      'Corosync is frozen or gets no CPU time, so the node is not a cluster member',
+    command: 'corosync-exporter doctor',
+    corosyncMayBeHealthy: false,
+  },
+  isolated: {
+    title: 'Cannot access the shared memory of Corosync',
+    explanation:
+      "the exporter cannot access Corosync's shared memory. Corosync itself may be healthy",
+    command: 'corosync-exporter doctor   # in a container, use --ipc=host',
+    corosyncMayBeHealthy: true,
+  },
+  full: {
+    title: 'No shared memory is left to connect to Corosync',
+    explanation:
+      'no shared memory is left for the exporter. Corosync itself may be healthy',
+    command: 'df -h /dev/shm',
+    corosyncMayBeHealthy: true,
+  },
+};

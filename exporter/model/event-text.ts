@@ -1,0 +1,105 @@
+import { formatList, pluralize } from '../util/text.ts';
+import { explainAbsence } from './absence.ts';
+import { COROSYNC_UNREACHABLE_DESCRIPTIONS } from './corosync-unreachable.ts';
+import { type ClusterEvent, getAbsence, isNodeDeparture } from './event.ts';
+import type { Node } from './node.ts';
+import { describeOperatorEvent } from './operator-event.ts';
+
+/** Puts an event into words for the status page: a one-line title, and perhaps details. */
+export const describeEvent = (
+  event: ClusterEvent,
+): readonly [title: string, detail: string | undefined] => [
+  formatTitle(event),
+  formatDetail(event),
+];
+
+function formatTitle(event: ClusterEvent): string {
+  const { from } = event;
+  switch (event.kind) {
+    case 'up':
+      return 'Corosync is responding';
+    case 'down':
+      return from
+        ? `Corosync on ${from.name} was not responding`
+        : COROSYNC_UNREACHABLE_DESCRIPTIONS[event.problem].title;
+    case 'quorum':
+      if (event.quorate) return 'Quorum gained';
+      return from ? `${from.name} lost quorum` : 'Quorum lost';
+    case 'membership': {
+      const joined = `${formatNames(event.joined)} joined`;
+      if (event.left.length === 0) return joined;
+      const { phrase, pluralPhrase } = explainAbsence(getAbsence(event));
+      const left = `${formatNames(event.left)} ${event.left.length > 1 ? pluralPhrase : phrase}`;
+      return event.joined.length === 0 ? left : `${left}, ${joined}`;
+    }
+    case 'loss':
+      return `${event.node.name} ${explainAbsence(getAbsence(event)).phrase}`;
+    case 'links': {
+      const nodes = formatNames([event.node, ...event.others]);
+      return `${formatLinkNumbers(event.numbers)} to ${nodes} ${event.connected ? 'up' : 'down'}`;
+    }
+    case 'device':
+      return `Quorum device ${event.votes ? 'started' : 'stopped'} voting`;
+    case 'pause': {
+      const subject = from ? `Corosync on ${from.name}` : 'Corosync';
+      return `${subject} was not scheduled for ${event.seconds.toFixed(1)} s`;
+    }
+    case 'duplicate':
+      return `${event.resource} ran on ${event.node} and ${event.other} at the same time`;
+    case 'fenced':
+      return `${event.by} fenced ${event.node}`;
+    case 'fencingFailed':
+      return `${event.by} could not fence ${event.node}`;
+    case 'failed':
+    case 'started':
+    case 'promoted':
+    case 'demoted':
+    case 'stopped':
+      return `${event.resource} ${event.kind} on ${event.node}`;
+    case 'unavailable':
+      return `${event.resource} was found to be down`;
+    case 'available':
+      return `${event.resource} is running again on ${event.node}`;
+    case 'operator':
+      return describeOperatorEvent(event);
+    case 'note':
+      return event.text;
+    case 'alert':
+      return event.summary;
+    case 'evicted':
+      return `Earlier events of ${event.resourceId ?? 'some resources'} were removed from the full history`;
+  }
+}
+
+function formatDetail(event: ClusterEvent): string | undefined {
+  if (event.kind === 'failed') return event.reason;
+  if (event.kind === 'note') return event.detail;
+  if (event.kind === 'alert') {
+    const { check, durationMs, cause } = event;
+    const duration =
+      durationMs === undefined ? '' : ` for ${formatDuration(durationMs)}`;
+    return `alert ${check}${duration}${cause ? `: ${cause}` : ''}`;
+  }
+  if (!isNodeDeparture(event)) return undefined;
+  const absence = getAbsence(event);
+  const { detail } = explainAbsence(absence);
+  const { kind, time, until } = absence;
+  if (kind !== 'isolated' || until === undefined) return detail;
+  return `for ${formatDuration(until - time)}, without a reboot${detail ? `: ${detail}` : ''}`;
+}
+
+const formatNames = (nodes: readonly Node[]): string =>
+  formatList(nodes.map(({ name }) => name));
+
+/** Formats knet link numbers as "Link 0" or "Links 0 and 1". */
+export const formatLinkNumbers = (numbers: readonly number[]): string =>
+  `${pluralize('Link', numbers.length)} ${formatList(numbers.map(String))}`;
+
+/** Formats a duration as "25 s", "3 min" or "5 h", rounded to one unit. */
+export function formatDuration(milliseconds: number): string {
+  const seconds = Math.round(milliseconds / 1000);
+  if (seconds < 120) return `${seconds} s`;
+  return seconds < 7200
+    ? `${Math.round(seconds / 60)} min`
+    : `${Math.round(seconds / 3600)} h`;
+}

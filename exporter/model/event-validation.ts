@@ -1,0 +1,137 @@
+import {
+  isBoolean,
+  isDurationMs,
+  isListOf,
+  isNumberList,
+  isString,
+  isStringList,
+  isTimestampMs,
+  type Validator,
+} from '../util/validate.ts';
+import { COROSYNC_UNREACHABLE_DESCRIPTIONS } from './corosync-unreachable.ts';
+import type { ClusterEvent } from './event.ts';
+
+type FieldValidators = Readonly<Record<string, Validator>>;
+
+const optional =
+  (isValid: Validator): Validator =>
+  (value) =>
+    value === undefined || isValid(value);
+
+const hasFields = (value: unknown, fields: FieldValidators): boolean =>
+  Object.entries(fields).every(([key, isValid]) => isValid(Object(value)[key]));
+
+const isNode: Validator = (value) =>
+  hasFields(value, { id: Number.isFinite, name: isString });
+const isNodeList = isListOf(isNode);
+
+const isOneOf = (...values: readonly unknown[]): Validator =>
+  optional((value) => values.includes(value));
+
+const EVIDENCE_FIELDS: FieldValidators = {
+  ownRecord: isOneOf('isolated', 'paused', 'corosyncExited', 'missing'),
+  failedLinks: optional(isNumberList),
+  approvedUntil: optional(isTimestampMs),
+  mode: isOneOf('standby', 'maintenance'),
+  configuration: isOneOf('configChanged', 'reloadRefused'),
+  journalBootId: optional(isString),
+  fencedBy: optional(isString),
+  failedStop: optional(isString),
+};
+const COMMON_FIELDS: FieldValidators = {
+  time: isTimestampMs,
+  id: optional(isString),
+  clock: optional(isString),
+  from: optional(
+    (value) => isNode(value) && hasFields(value, { time: optional(isTimestampMs) }),
+  ),
+  until: optional(isTimestampMs),
+  resource: optional(isString),
+  resources: optional(isStringList),
+  seen: optional((value) =>
+    hasFields(value, { ring: isString, afterMs: isDurationMs }),
+  ),
+  evidence: optional((value) => hasFields(value, EVIDENCE_FIELDS)),
+};
+const RESOURCE_FIELDS: FieldValidators = {
+  resource: isString,
+  node: isString,
+  call: optional(Number.isFinite),
+  service: optional(isString),
+};
+const FENCING_FIELDS: FieldValidators = { by: isString, node: isString };
+
+const FIELDS_BY_KIND: Readonly<Record<ClusterEvent['kind'], FieldValidators>> = {
+  up: {},
+  down: {
+    problem: (value) =>
+      typeof value === 'string' &&
+      Object.hasOwn(COROSYNC_UNREACHABLE_DESCRIPTIONS, value),
+  },
+  quorum: { quorate: isBoolean },
+  membership: { joined: isNodeList, left: isNodeList },
+  loss: {
+    node: isNode,
+    died: optional(isBoolean),
+    pressure: optional(
+      (value) => value instanceof Object && isNumberList(Object.values(value)),
+    ),
+    noticed: optional(isTimestampMs),
+    why: optional(isString),
+  },
+  links: {
+    node: isNode,
+    others: isNodeList,
+    numbers: isNumberList,
+    connected: isBoolean,
+  },
+  device: { votes: isBoolean },
+  pause: { seconds: Number.isFinite },
+  failed: {
+    ...RESOURCE_FIELDS,
+    reason: isString,
+    task: optional(isString),
+    durationMs: optional(isDurationMs),
+  },
+  duplicate: { ...RESOURCE_FIELDS, other: isString },
+  started: RESOURCE_FIELDS,
+  promoted: RESOURCE_FIELDS,
+  demoted: RESOURCE_FIELDS,
+  stopped: RESOURCE_FIELDS,
+  unavailable: RESOURCE_FIELDS,
+  available: RESOURCE_FIELDS,
+  operator: {
+    action: isString,
+    node: optional(isString),
+    value: optional(Number.isFinite),
+  },
+  fenced: FENCING_FIELDS,
+  fencingFailed: FENCING_FIELDS,
+  note: { text: isString, importance: Number.isFinite, detail: optional(isString) },
+  alert: {
+    check: isString,
+    key: isString,
+    severity: (value) => value === 'critical' || value === 'warning',
+    summary: isString,
+    cause: optional(isString),
+    durationMs: optional(isDurationMs),
+  },
+  evicted: { resourceId: optional(isString) },
+};
+
+/** Whether a value is the `kind` of an event that this version knows. */
+export const isKnownEventKind = (kind: unknown): kind is ClusterEvent['kind'] =>
+  typeof kind === 'string' && Object.hasOwn(FIELDS_BY_KIND, kind);
+
+/**
+ * Whether a value from the history file or from a peer is a well-formed event of a kind
+ * that this version knows. Later versions may add kinds and keys.
+ */
+export function isClusterEvent(value: unknown): value is ClusterEvent {
+  const { kind } = Object(value);
+  return (
+    isKnownEventKind(kind) &&
+    hasFields(value, COMMON_FIELDS) &&
+    hasFields(value, FIELDS_BY_KIND[kind])
+  );
+}
