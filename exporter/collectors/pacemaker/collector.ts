@@ -1,10 +1,9 @@
-import { listCheckDefinitionsInModule } from '../../model/check.ts';
 import type { Collector } from '../collector.ts';
 import { listSubjectsOfComponent } from '../component-checks.ts';
 import { detectDaemon } from '../daemon.ts';
 import { assessServices } from './assessment.ts';
 import { pacemakerCheckInputs } from './check-inputs.ts';
-import * as checks from './checks.ts';
+import { pacemakerChecks } from './checks.ts';
 import { PACEMAKER_DAEMON_IDENTIFIERS } from './daemon.ts';
 import {
   createSettingsReportReader,
@@ -22,7 +21,7 @@ import type { CorosyncStateWithPacemaker } from './state.ts';
 export const pacemakerCollector: Collector<CorosyncStateWithPacemaker> = {
   name: 'pacemaker',
   metrics: pacemakerMetrics,
-  checks: listCheckDefinitionsInModule(checks),
+  checks: pacemakerChecks,
   checkInputs: pacemakerCheckInputs,
   createReader: ({ attributes, onChange }) =>
     new PacemakerStatusReader(

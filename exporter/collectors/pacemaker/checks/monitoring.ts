@@ -1,0 +1,85 @@
+import { NO_STABLE_QUORUM_INHIBITORS } from '../../../corosync/inhibitors.ts';
+import { createProblem } from '../../../model/problem.ts';
+import { MINUTE_SECONDS } from '../../../util/time.ts';
+import {
+  CorosyncExporterEmptySelection,
+  CorosyncExporterHelperMissing,
+  CorosyncExporterHelperOutdated,
+} from '../../common-checks.ts';
+import { findMissingStatusHelper } from '../../daemon.ts';
+import { createOutdatedStatusHelperProblem } from '../../helper-problems.ts';
+import { PACEMAKER_DAEMON_IDENTIFIERS } from '../daemon.ts';
+import { defineCheck } from './define.ts';
+
+/** Fails when Corosync runs on the local node, but Pacemaker does not respond there. */
+export const PacemakerDown = defineCheck({
+  id: 'PacemakerDown',
+  followsAbsenceOf: 'node',
+  severity: 'warning',
+  forSeconds: 5 * MINUTE_SECONDS,
+  labels: ['node'],
+  summary: 'Pacemaker on {node} is not responding',
+  impact: 'The node cannot run or take over resources.',
+  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+  perInstance: true,
+  blocksRebootOf: 'all',
+  rebootRefusal: { kind: 'unknown', permanent: false },
+  legacy: ['Pacemaker on {node}', 'does not answer'],
+  needs: ['isResponding', 'localNodeName'],
+  find: function* ({ isResponding, localNodeName }, check) {
+    if (isResponding) return;
+    const { service, helper } = PACEMAKER_DAEMON_IDENTIFIERS;
+    yield createProblem(
+      check,
+      { node: localNodeName },
+      {
+        cause:
+          'there is no current status, so Pacemaker or its helper is stopped, starting or frozen',
+        command: `systemctl status ${service} ${helper}`,
+      },
+    );
+  },
+});
+
+/** Fails when Pacemaker runs, but its helper publishes nothing. */
+export const PacemakerHelperMissing = defineCheck({
+  ...CorosyncExporterHelperMissing,
+  needs: ['hasHelper', 'localNodeName'],
+  uses: ['groups', 'configuration', 'localId'],
+  find: (inputs, check) =>
+    findMissingStatusHelper(PACEMAKER_DAEMON_IDENTIFIERS, inputs, check),
+});
+
+/** Fails when pacemaker-status is from an older release than the exporter. */
+export const PacemakerHelperOutdated = defineCheck({
+  ...CorosyncExporterHelperOutdated,
+  needs: ['status', 'localNodeName'],
+  find: ({ status, localNodeName }, check) =>
+    status.isHelperOutdated
+      ? [
+          createOutdatedStatusHelperProblem(
+            'pacemaker-status',
+            PACEMAKER_DAEMON_IDENTIFIERS.helper,
+            localNodeName,
+            check,
+          ),
+        ]
+      : [],
+});
+
+/** Fails when `pacemaker.attributes` selects no node attribute and no cluster option. */
+export const PacemakerAttributeSelectionEmpty = defineCheck({
+  ...CorosyncExporterEmptySelection,
+  needs: ['attributeSelection', 'status'],
+  *find({ status }, check) {
+    if (status.attributes.length > 0 || status.clusterAttributes?.length) return;
+    yield createProblem(
+      check,
+      { setting: 'pacemaker.attributes' },
+      {
+        cause: 'the regular expression matches no name',
+        command: 'crm_mon --one-shot --show-node-attributes',
+      },
+    );
+  },
+});

@@ -1,0 +1,146 @@
+import { NO_STABLE_QUORUM_INHIBITORS } from '../../../corosync/inhibitors.ts';
+import { HOUR_SECONDS, MINUTE_SECONDS } from '../../../util/time.ts';
+import { findMaintenanceProblems } from '../problems/maintenance.ts';
+import {
+  findJoiningNodeProblems,
+  findMissingDc,
+  findNodeShutdownProblems,
+  findRemovedNodes,
+  findUncleanNodes,
+} from '../problems/nodes.ts';
+import { defineCheck, defineCheckVariants } from './define.ts';
+
+/** Fails when Pacemaker is waiting for a node to be fenced, or to finish joining. */
+export const PacemakerNodeUnclean = defineCheckVariants(
+  {
+    id: 'PacemakerNodeUnclean',
+    severity: 'critical',
+    forSeconds: 2 * MINUTE_SECONDS,
+    labels: ['node'],
+    impact: 'Pacemaker does not recover the resources that might still run on {node}.',
+    inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+    blocksRebootOf: 'all',
+    rebootRefusal: { kind: 'harmful', permanent: false },
+    needs: ['status', 'removedNodes'],
+    needsToResolve: ['groups'],
+    find: ({ status, removedNodes, groups }, check) => [
+      ...findJoiningNodeProblems(status, { groups }, check.joining),
+      ...findUncleanNodes(status, removedNodes, check),
+    ],
+  },
+  {
+    unfenced: {
+      summary: '{node} is unclean and has not been fenced',
+      legacy: ['{node}', 'is not fenced'],
+    },
+    unconfirmed: {
+      summary: '{node} is unclean, and fencing is disabled',
+      legacy: ['{node}', 'has not finished joining'],
+    },
+    joining: {
+      pendingSeverity: 'info',
+      summary: '{node} has not finished joining',
+      impact: 'Pacemaker starts nothing on {node}, and recovers nothing from it.',
+      blocksRebootOf: 'others',
+      legacy: ['{node}', 'has not finished joining'],
+    },
+  },
+);
+
+/** Fails when Pacemaker still lists a node that was removed from corosync.conf. */
+export const PacemakerStaleNode = defineCheck({
+  id: 'PacemakerStaleNode',
+  severity: 'warning',
+  forSeconds: 5 * MINUTE_SECONDS,
+  labels: ['node'],
+  summary: 'Pacemaker still lists the removed node {node}',
+  impact: 'Pacemaker may try to fence it before it starts resources.',
+  isLikelyCause: true,
+  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+  legacy: ['{node}', 'is still listed by Pacemaker'],
+  needs: ['status', 'removedNodes', 'configuration'],
+  find: ({ status, removedNodes }, check) =>
+    findRemovedNodes(status, removedNodes, check),
+});
+
+/** Fails when the partition has no Designated Controller. */
+export const PacemakerNoDc = defineCheck({
+  id: 'PacemakerNoDc',
+  severity: 'warning',
+  forSeconds: 5 * MINUTE_SECONDS,
+  isRecordedInHistory: true,
+  labels: [],
+  summary: 'Pacemaker has no Designated Controller',
+  impact: 'Running resources continue, but none is started or recovered.',
+  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+  // Equal to 'all' without a `node` label, but /api/v1/state has published this value.
+  blocksRebootOf: 'others',
+  rebootRefusal: { kind: 'harmful', permanent: false },
+  legacy: ['Pacemaker', 'recovers nothing'],
+  needs: ['status'],
+  find: ({ status }, check) => findMissingDc(status, check),
+});
+
+/** Fails when a node, a resource or the cluster is in standby, in maintenance or unmanaged. */
+export const PacemakerUnattended = defineCheckVariants(
+  {
+    id: 'PacemakerUnattended',
+    severity: 'warning',
+    pendingSeverity: 'info',
+    forSeconds: 4 * HOUR_SECONDS,
+    labels: ['node'],
+    impact: 'Pacemaker does not recover the affected resources after a failure.',
+    inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+    rebootRefusal: { kind: 'harmful', permanent: false },
+    needs: ['status'],
+    find: ({ status }, check) => findMaintenanceProblems(status, check),
+  },
+  {
+    standby: {
+      isPlannedWork: true,
+      summary: '{node} is in standby',
+      impact: 'The node runs no resources, and cannot take over any.',
+      blocksRebootOf: 'others',
+      legacy: ['{node}', 'is in standby'],
+    },
+    maintenance: {
+      isPlannedWork: true,
+      summary: '{node} is in maintenance',
+      impact: 'Pacemaker does not monitor or recover the resources on {node}.',
+      blocksRebootOf: 'others',
+      legacy: ['{node}', 'is in maintenance'],
+    },
+    cluster: {
+      isPlannedWork: true,
+      labels: [],
+      summary: 'The cluster is in maintenance mode',
+      impact: 'Pacemaker does not monitor or recover any resource.',
+      legacy: ['Pacemaker', 'is in maintenance mode'],
+    },
+    unmanaged: {
+      labels: ['resource'],
+      summary: '{resource} is unmanaged',
+      impact: 'Pacemaker does not recover {resource} after a failure.',
+    },
+  },
+);
+
+/**
+ * Health check that fails while Pacemaker is shutting down on a node. Its alert fires only if
+ * the shutdown does not finish within the alert delay.
+ */
+export const PacemakerNodeShuttingDown = defineCheck({
+  id: 'PacemakerNodeShuttingDown',
+  severity: 'warning',
+  pendingSeverity: 'info',
+  forSeconds: 15 * MINUTE_SECONDS,
+  labels: ['node'],
+  summary: 'Pacemaker on {node} is still shutting down',
+  impact: 'The node cannot reboot until its resources have stopped.',
+  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+  blocksRebootOf: 'others',
+  rebootRefusal: { kind: 'harmful', permanent: false },
+  legacy: ['{node}', 'is shutting down'],
+  needs: ['status'],
+  find: ({ status }, check) => findNodeShutdownProblems(status, check),
+});

@@ -1,0 +1,121 @@
+import { NO_STABLE_QUORUM_INHIBITORS } from '../../../corosync/inhibitors.ts';
+import { MINUTE_SECONDS } from '../../../util/time.ts';
+import {
+  findMultipleActiveProblems,
+  findRepeatedFailures,
+  findResourcesWithoutMonitor,
+} from '../problems/resources.ts';
+import { findCrmVerifyErrors } from '../problems/settings.ts';
+import { defineCheck, defineCheckVariants } from './define.ts';
+
+/** Fails when a resource has failed at least twice on a node, most recently within the last hour. */
+export const PacemakerResourceFailing = defineCheck({
+  id: 'PacemakerResourceFailing',
+  severity: 'warning',
+  forSeconds: 0,
+  labels: ['resource', 'node'],
+  summary: '{resource} keeps failing on {node}',
+  impact:
+    'Each failure interrupts {resource}. If it has a migration-threshold, Pacemaker then moves it off {node}.',
+  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+  legacy: ['{resource} on {node}', 'keeps failing'],
+  needs: ['status', 'time'],
+  find: ({ status, time }, check) => findRepeatedFailures(status, time, check),
+});
+
+/** Fails when crm_verify, Pacemaker's own check of the configuration, reports errors. */
+export const PacemakerConfigInvalid = defineCheck({
+  id: 'PacemakerConfigInvalid',
+  severity: 'warning',
+  forSeconds: 15 * MINUTE_SECONDS,
+  labels: [],
+  summary: "Pacemaker's configuration has errors",
+  impact:
+    'Pacemaker ignores the invalid parts or uses defaults, so it may not act as intended after a failure.',
+  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+  // crm_verify runs after the simulation, so its errors may be those of an earlier CIB.
+  needs: ['simulation', 'crmVerifyErrors'],
+  find: ({ crmVerifyErrors }, check) => findCrmVerifyErrors(crmVerifyErrors, check),
+});
+
+/** Fails when a resource is active or promoted on more nodes than allowed. */
+export const PacemakerResourceDuplicate = defineCheckVariants(
+  {
+    id: 'PacemakerResourceDuplicate',
+    severity: 'critical',
+    forSeconds: 2 * MINUTE_SECONDS,
+    labels: ['resource'],
+    concernsService: true,
+    impact: 'The instances can write to the same data and corrupt it.',
+    inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+    // Equal to 'all' without a `node` label, but /api/v1/state has published this value.
+    blocksRebootOf: 'others',
+    rebootRefusal: { kind: 'harmful', permanent: false },
+    needs: ['assessment'],
+    find: ({ assessment }, check) => findMultipleActiveProblems(assessment, check),
+  },
+  {
+    active: {
+      summary: '{resource} is running on several nodes',
+      legacy: ['{resource}', 'runs twice'],
+    },
+    promoted: {
+      summary: '{resource} is promoted on several nodes',
+      legacy: ['{resource}', 'is promoted twice'],
+    },
+  },
+);
+
+/** Fails when a clone that depends on another clone is not interleaved. */
+export const PacemakerCloneNotInterleaved = defineCheck({
+  id: 'PacemakerCloneNotInterleaved',
+  severity: 'info',
+  labels: ['resource'],
+  summary: 'The clone of {resource} is not interleaved',
+  impact: 'It restarts on all nodes whenever one node rejoins.',
+  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+  legacy: ['{resource}', 'restarts on all nodes when a node comes back'],
+  needs: ['riskProblems'],
+  needsToResolve: ['simulation'],
+  find: ({ riskProblems }) => riskProblems,
+});
+
+/** Fails when one instance of a clone is stopped or cannot be promoted, while the others work. */
+export const PacemakerCloneDegraded = defineCheckVariants(
+  {
+    id: 'PacemakerCloneDegraded',
+    followsAbsenceOf: 'node',
+    severity: 'warning',
+    forSeconds: 5 * MINUTE_SECONDS,
+    labels: ['resource', 'node'],
+    impact: 'The other instances continue, with less redundancy.',
+    inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+    needs: ['riskProblems'],
+    needsToResolve: ['simulation'],
+    find: ({ riskProblems }) => riskProblems,
+  },
+  {
+    stopped: {
+      summary: '{resource} is not running on {node}',
+      legacy: ['{resource}', 'is missing on a node'],
+    },
+    unpromoted: {
+      summary: '{resource} is not promoted on {node}',
+      legacy: ['{resource}', 'is not promoted on a node'],
+    },
+  },
+);
+
+/** Fails when a resource has no recurring monitor operation. */
+export const PacemakerMonitorMissing = defineCheck({
+  id: 'PacemakerMonitorMissing',
+  severity: 'info',
+  labels: ['resource'],
+  summary: '{resource} has no recurring monitor',
+  impact: 'Pacemaker does not notice if it crashes.',
+  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+  legacy: ['{resource}', 'has no recurring monitor'],
+  // The first monitor runs a moment after the start.
+  needs: ['status', 'simulation'],
+  find: ({ status }, check) => findResourcesWithoutMonitor(status, check),
+});

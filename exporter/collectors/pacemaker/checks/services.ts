@@ -1,0 +1,122 @@
+import { NO_STABLE_QUORUM_INHIBITORS } from '../../../corosync/inhibitors.ts';
+import { HOUR_SECONDS, MINUTE_SECONDS } from '../../../util/time.ts';
+import { defineCheck, defineCheckVariants } from './define.ts';
+
+/** Fails when a resource that should be running is stopped, blocked or failed. */
+export const PacemakerResourceDown = defineCheckVariants(
+  {
+    id: 'PacemakerResourceDown',
+    severity: 'critical',
+    forSeconds: 2 * MINUTE_SECONDS,
+    labels: ['resource'],
+    concernsService: true,
+    impact: 'Clients cannot use {resource}.',
+    inhibitedBy: [
+      ...NO_STABLE_QUORUM_INHIBITORS,
+      { id: 'PacemakerResourceStarting', equal: 'resource' },
+    ],
+    rebootRefusal: { kind: 'harmful', permanent: false },
+    needs: ['serviceProblems'],
+    // An old helper cannot tell a resource that is down from one that was disabled. The
+    // simulation is not needed: a running resource passes, and a stopped one is reported as
+    // moving meanwhile, which suppresses this check for that resource alone.
+    needsToResolve: ['currentHelper'],
+    find: ({ serviceProblems }) => serviceProblems,
+  },
+  {
+    stopped: {
+      summary: '{resource} is down',
+      legacy: ['{resource}', 'is down'],
+    },
+    blocked: {
+      summary: '{resource} is blocked',
+      impact: 'Pacemaker cannot stop {resource}, so it does not recover it.',
+      legacy: ['{resource}', 'is blocked'],
+    },
+    failed: {
+      summary: '{resource} has failed',
+      legacy: ['{resource}', 'is failing'],
+    },
+    partial: {
+      summary: '{resource} is only partly running',
+      impact: 'Clients cannot use the members of {resource} that are stopped.',
+      legacy: ['{resource}', 'is incomplete'],
+    },
+    unpromoted: {
+      summary: '{resource} has no promoted instance',
+      impact: 'Clients that need the primary of {resource} cannot use it.',
+      legacy: ['{resource}', 'is not promoted'],
+    },
+  },
+);
+
+/**
+ * Health check that fails while a resource is starting or moving. Its alert fires only if
+ * that does not finish within the alert delay.
+ */
+export const PacemakerResourceStarting = defineCheckVariants(
+  {
+    id: 'PacemakerResourceStarting',
+    severity: 'critical',
+    pendingSeverity: 'warning',
+    forSeconds: 15 * MINUTE_SECONDS,
+    labels: ['resource'],
+    concernsService: true,
+    impact: 'Clients cannot use {resource} until it has started.',
+    inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+    blocksRebootOf: 'all',
+    rebootRefusal: { kind: 'harmful', permanent: false },
+    needs: ['serviceProblems'],
+    find: ({ serviceProblems }) => serviceProblems,
+  },
+  {
+    starting: {
+      summary: '{resource} is still starting',
+      legacy: ['{resource}', 'is starting'],
+    },
+    moving: {
+      summary: '{resource} is still moving',
+      legacy: ['{resource}', 'is moving'],
+    },
+  },
+);
+
+/** Fails when a running resource would not start elsewhere if its node failed. */
+export const PacemakerFailoverNotReady = defineCheck({
+  id: 'PacemakerFailoverNotReady',
+  followsAbsenceOf: 'anyNode',
+  severity: 'warning',
+  forSeconds: 15 * MINUTE_SECONDS,
+  forSecondsDuringPlannedWork: 72 * HOUR_SECONDS,
+  labels: ['resource', 'node'],
+  concernsService: true,
+  summary: '{resource} cannot fail over',
+  impact: 'The resource would stay down if {node} failed.',
+  inhibitedBy: [
+    ...NO_STABLE_QUORUM_INHIBITORS,
+    { id: 'PacemakerFailoverUnknown', equal: 'resource' },
+  ],
+  rebootRefusal: { kind: 'harmful', permanent: true },
+  legacy: ['{resource}', 'cannot fail over'],
+  needs: ['serviceProblems'],
+  needsToResolve: ['simulation', 'localPrediction'],
+  find: ({ serviceProblems }) => serviceProblems,
+});
+
+/** Fails when the exporter cannot determine whether a resource could fail over. */
+export const PacemakerFailoverUnknown = defineCheck({
+  id: 'PacemakerFailoverUnknown',
+  severity: 'unknown',
+  pendingSeverity: 'info',
+  forSeconds: HOUR_SECONDS,
+  labels: ['resource'],
+  concernsService: true,
+  summary: 'Failover of {resource} is uncertain',
+  impact:
+    'The resource might stay down if its node failed, and a reboot of that node is refused.',
+  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+  rebootRefusal: { kind: 'unknown', permanent: false },
+  legacy: ['{resource}', 'might not fail over'],
+  needs: ['serviceProblems'],
+  find: ({ serviceProblems }) => serviceProblems,
+});
