@@ -1,8 +1,6 @@
-import type { CheckInputReaders, CheckInputs } from '../../corosync/check-inputs.ts';
+import type { CheckInputReaders } from '../../corosync/check-inputs.ts';
 import { type CheckInput, NOT_APPLICABLE } from '../../model/check-finder.ts';
-import type { Problem } from '../../model/problem.ts';
 import {
-  type ComponentCheckInputs,
   createComponentCheckInputs,
   deriveFromStatus,
   memoizeFinder,
@@ -12,36 +10,14 @@ import {
   listRemovedNodes,
   type ServiceAssessment,
 } from './assessment.ts';
+import type { DerivedInputs } from './checks/define.ts';
 import {
   createServiceBlocksRebootPredicate,
   findRebootProblems,
 } from './problems/reboot.ts';
 import { findServiceProblems } from './problems/services.ts';
 import { findRebootRiskAndCloneProblems } from './problems/simulated-risks.ts';
-import type { CorosyncStateWithPacemaker, PacemakerState } from './state.ts';
-
-interface DerivedInputs extends ComponentCheckInputs<PacemakerState> {
-  /** pacemaker-status has simulated the current status. */
-  readonly simulation: CheckInput<true>;
-  /** pacemaker-status is not older than the exporter. */
-  readonly currentHelper: CheckInput<true>;
-  /** The helper publishes the failover prediction a moment after its other results. */
-  readonly localPrediction: CheckInput<readonly string[]>;
-  /** The setting `pacemaker.attributes` is set. */
-  readonly attributeSelection: CheckInput<true>;
-  readonly removedNodes: CheckInput<readonly string[]>;
-  readonly assessment: CheckInput<ServiceAssessment>;
-  /** The status of a service decides which one of several checks it fails. */
-  readonly serviceProblems: CheckInput<readonly Problem[]>;
-  /** The kind of a risk that the helper has found decides which check fails. */
-  readonly riskProblems: CheckInput<readonly Problem[]>;
-  /** What the reboot of the local node would break, unless another problem says so. */
-  readonly rebootProblems: CheckInput<readonly Problem[]>;
-}
-
-/** The inputs that a Pacemaker check can declare. */
-export type PacemakerCheckInputs = CheckInputs<CorosyncStateWithPacemaker> &
-  DerivedInputs;
+import type { CorosyncStateWithPacemaker } from './state.ts';
 
 const listServiceProblems = memoizeFinder(
   ({ state, services, predictions }: ServiceAssessment) =>

@@ -1,7 +1,7 @@
 import { createProblem, type Problem } from '../../../model/problem.ts';
 import { sh } from '../../../util/shell.ts';
 import { explainObstacleWithNextStep } from '../causes.ts';
-import * as checks from '../checks.ts';
+import * as checks from '../checks/reboot.ts';
 import { listResourcesOnNode } from '../failover.ts';
 import type { FailoverPredictionsByNodeId } from '../failover-status.ts';
 import { findFencingObstacle, listFenceDevices } from '../fencing.ts';

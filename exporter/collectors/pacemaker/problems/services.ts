@@ -1,6 +1,6 @@
 import { createProblem, type Problem } from '../../../model/problem.ts';
 import { HOUR_SECONDS } from '../../../util/time.ts';
-import * as checks from '../checks.ts';
+import * as checks from '../checks/services.ts';
 import { isUnmanaged } from '../resource-status.ts';
 import { listNodesServingClients } from '../service-groups.ts';
 import type { ServiceWithStatus } from '../services.ts';

@@ -1,7 +1,7 @@
 import { createProblem, type Problem } from '../../../model/problem.ts';
 import { sh } from '../../../util/shell.ts';
 import { explainObstacleWithNextStep } from '../causes.ts';
-import * as checks from '../checks.ts';
+import * as checks from '../checks/resources.ts';
 import { findLastFailure, findResourceById } from '../lookup.ts';
 import {
   getCompleteRebootSimulation,
