@@ -5,6 +5,9 @@
 # With true, the exporter joins no CPG group, writes no file, and serves no status page, JSON API or reboot lock.
 #metrics-only: false
 
+# With true, the exporter also serves the ha_cluster_* metrics of ha_cluster_exporter, including all node attributes.
+#ha-cluster-metrics: false
+
 #web:
 #  listen-address: :15405
 #  telemetry-path: /metrics

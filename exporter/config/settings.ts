@@ -25,6 +25,7 @@ export interface SettingValues {
   readonly 'dispatch.interval': number;
   readonly 'cpg.join': boolean;
   readonly 'metrics-only': boolean;
+  readonly 'ha-cluster-metrics': boolean;
   readonly 'collector.pacemaker': boolean;
   readonly 'collector.proxmox': boolean;
   readonly 'collector.drbd': boolean;
@@ -102,6 +103,11 @@ export const settings: {
   'metrics-only': {
     default: 'false',
     help: 'Join no CPG group, write no file, and serve no status page, JSON API or reboot lock',
+    parse: parseBoolean,
+  },
+  'ha-cluster-metrics': {
+    default: 'false',
+    help: 'Also expose the metrics of ha_cluster_exporter, including all node attributes',
     parse: parseBoolean,
   },
   'collector.pacemaker': {
