@@ -1,9 +1,12 @@
 import type { Node } from '../model/node.ts';
+import type { OfflineNode } from './offline-node.ts';
 
 /** The part of a snapshot that holds Corosync's running configuration. */
 export interface CorosyncConfigState {
   /** The ID of the local node. It is kept while Corosync is down. */
   readonly localId?: number | undefined;
+  /** The local node, while Corosync does not respond. */
+  readonly offlineNode?: OfflineNode | undefined;
   /** The last configuration that was read. It is kept while Corosync is down. */
   readonly configuration?: RunningCorosyncConfig | undefined;
   /**

@@ -21,6 +21,7 @@ import type {
 } from './detail-reader.ts';
 import { CorosyncLivenessTracker } from './liveness.ts';
 import { MembershipTracker } from './membership.ts';
+import type { OfflineNodeReader } from './offline-node.ts';
 import type { CorosyncSession, CorosyncSessionListener } from './session.ts';
 import type { CorosyncState } from './state.ts';
 import { readStatsMatchingPattern } from './stats.ts';
@@ -83,6 +84,7 @@ export interface CorosyncChangeListener {
 export interface CorosyncSnapshotReaderOptions {
   readonly session: CorosyncSession;
   readonly files: CorosyncFileAccess;
+  readonly readOfflineNode?: OfflineNodeReader | undefined;
   readonly listener: CorosyncChangeListener;
   /** The reads that the collectors add to each snapshot. */
   readonly detailReaders: readonly CorosyncDetailReaderFactory[];
@@ -231,7 +233,10 @@ export class CorosyncSnapshotReader {
       if ('error' in result) errors.push(result.error);
       else Object.assign(details, result.details);
     }
-    return { snapshot: this.#buildSnapshot(response, syncing, details), errors };
+    const snapshot = this.#buildSnapshot(response, syncing, details);
+    if (snapshot.up || !this.#options.readOfflineNode) return { snapshot, errors };
+    const offlineNode = await this.#options.readOfflineNode(this.#localId);
+    return { snapshot: { ...snapshot, offlineNode }, errors };
   }
 
   /** False from an exception in a quorum event until the next event of the same kind. */
