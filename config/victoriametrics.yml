@@ -5,7 +5,7 @@ global:
   scrape_interval: 15s
 
 scrape_configs:
-  - job_name: corosync # the rules depend on this name
+  - job_name: corosync # under this name, a target that has never answered raises an alert too
     # List every node once, with its name in corosync.conf as "instance". Give each cluster a unique name.
     static_configs:
       - { targets: ['node1:15405'], labels: { cluster: production, instance: node1 } }

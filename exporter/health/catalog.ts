@@ -41,7 +41,9 @@ export const PROMETHEUS_ONLY_ALERTS = [
   'CorosyncSilent',
   'CorosyncNoTargets',
   'CorosyncSplitBrain',
+  'CorosyncClusterLabelAmbiguous',
   'CorosyncExporterDown',
+  'CorosyncAlertUnconfirmed',
   'CorosyncExporterOld',
   'CorosyncProblem',
 ] as const;

@@ -8,6 +8,9 @@ interface AlertTexts {
   readonly impact: string;
 }
 
+/** The start of every summary. The targets of a single cluster need no label `cluster`. */
+export const CLUSTER_PREFIX = '{{ with $labels.cluster }}{{ . }}: {{ end }}';
+
 /** The annotation `cause` ends after the last whole sentence within this length. */
 const MAX_CAUSE_LENGTH = 240;
 

@@ -2,7 +2,7 @@ import type { ComponentHealthChecks } from '../../exporter/health/catalog.ts';
 import { getPrometheusAlertSeverity } from '../../exporter/health/severity.ts';
 import type { CheckDefinition } from '../../exporter/model/check.ts';
 import { fillTemplate } from '../../exporter/util/text.ts';
-import { annotateFromCheck } from './annotations.ts';
+import { annotateFromCheck, CLUSTER_PREFIX } from './annotations.ts';
 import { type Rule, selectRecent } from './rule.ts';
 
 /** The definitions that share one check ID, and so one alert. */
@@ -66,7 +66,7 @@ export function createCheckRule(component: string, variants: CheckVariants): Rul
     annotations: annotateFromCheck(
       {
         alert: check.id,
-        summary: `{{ $labels.cluster }}: ${selectByVariant(variants, 'summary')}`,
+        summary: `${CLUSTER_PREFIX}${selectByVariant(variants, 'summary')}`,
         impact: selectByVariant(variants, 'impact'),
       },
       check.id,

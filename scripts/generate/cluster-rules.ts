@@ -1,12 +1,22 @@
-import { CorosyncNodeWithoutQuorum } from '../../exporter/corosync/checks.ts';
+import {
+  CorosyncNodeWithoutQuorum,
+  CorosyncSyncStuck,
+} from '../../exporter/corosync/checks.ts';
 import { CorosyncExporterCollectorFailed } from '../../exporter/health/checks.ts';
 import { fillTemplate } from '../../exporter/util/text.ts';
 import {
   annotate,
   annotateFromCheck,
+  CLUSTER_PREFIX,
   createShortCauseTemplate,
 } from './annotations.ts';
 import { dedent, nest, type Rule } from './rule.ts';
+import {
+  DEFAULT_JOB_TARGETS,
+  FAILED_TARGETS,
+  RECENT_TARGETS,
+  selectAmbiguousClusters,
+} from './target-rules.ts';
 
 // The alerts that no exporter can raise alone, because only Prometheus sees all nodes.
 // docs/design/alert-evaluation.md explains the design, and test/alert-timelines tests it.
@@ -20,7 +30,7 @@ import { dedent, nest, type Rule } from './rule.ts';
 // in a healthy cluster too.
 
 const NO_QUORUM = CorosyncNodeWithoutQuorum;
-const UP = 'up{job="corosync"}';
+const QUORUM_LOSSES = 'corosync_quorum_transitions_total{to="inquorate"}';
 
 /** How long a node's last report is remembered: two scrapes a minute apart, and some slack. */
 const MEMORY = '160s';
@@ -34,7 +44,7 @@ const GRACE = '47s';
 const MAX_SCRAPE_AGE = '65s';
 
 /** Nodes whose Corosync responded in the latest scrape. */
-const RESPONDING_NODES = `corosync_up == 1 and last_over_time(${UP}[${MAX_SCRAPE_AGE}]) == 1`;
+const RESPONDING_NODES = `corosync_up == 1 and last_over_time(up[${MAX_SCRAPE_AGE}]) == 1`;
 
 /**
  * Nodes that were quorate within the longest scrape interval. This is cheaper than QUORATE_NODES,
@@ -47,7 +57,10 @@ const QUORATE_NODES = dedent(`
   last_over_time(corosync_quorum_quorate[${GRACE}]) == 1
   or last_over_time(corosync_quorum_quorate[${MEMORY}]) == 1
     and last_over_time(corosync_up[${MEMORY}]) == 1
-    and (${UP} == 1 or idelta(${UP}[${MEMORY}]) < 0)`);
+    and (up == 1 or idelta(up[${MEMORY}]) < 0)`);
+
+/** Once one of its nodes is among these, all nodes of a cluster have had their first scrape. */
+const NODES_SCRAPED_TWICE = `count_over_time(up[130s]) > 1 and last_over_time(corosync_up[${MEMORY}])`;
 
 /** Nodes that last reported no quorum. */
 const INQUORATE_NODES = `last_over_time(corosync_quorum_quorate[${MEMORY}]) == 0`;
@@ -94,14 +107,14 @@ export const quorumRules: readonly Rule[] = [
       `group by (cluster) ${nest(
         `${INQUORATE_NODES}\nand on (cluster, instance) ${nest(OVERDUE_NODES)}`,
       )}`,
-      `and on (cluster) count_over_time(${UP}[130s]) > 1`,
+      `and on (cluster) (${NODES_SCRAPED_TWICE})`,
       `unless on (cluster) ${nest(QUORATE_NODES)}`,
     ].join('\n'),
     labels: { ...noQuorumLabels, about: '{{ $labels.cluster }}' },
     annotations: annotateFromCheck(
       {
         alert: 'CorosyncQuorumLost',
-        summary: '{{ $labels.cluster }}: quorum lost',
+        summary: `${CLUSTER_PREFIX}quorum lost`,
         impact:
           'No reachable node has quorum. Services that need quorum are stopped or blocked.',
       },
@@ -116,7 +129,7 @@ export const quorumRules: readonly Rule[] = [
     alert: NO_QUORUM.id,
     expr: [
       `max without (check, state) ${nest(OVERDUE_NODES)}`,
-      `and on (cluster, instance) (${INQUORATE_NODES} and corosync_up == 1 and ${UP} == 1)`,
+      `and on (cluster, instance) (${INQUORATE_NODES} and corosync_up == 1 and up == 1)`,
       `and on (cluster, instance) ${nest(NODES_OUTSIDE_QUORUM)}`,
     ].join('\n'),
     labels: {
@@ -127,7 +140,7 @@ export const quorumRules: readonly Rule[] = [
     annotations: annotateFromCheck(
       {
         alert: NO_QUORUM.id,
-        summary: `{{ $labels.cluster }}: ${fillTemplate(NO_QUORUM.summary, () => NODE_NAME)}`,
+        summary: `${CLUSTER_PREFIX}${fillTemplate(NO_QUORUM.summary, () => NODE_NAME)}`,
         impact: `The rest of the cluster has quorum. ${fillTemplate(NO_QUORUM.impact, () => NODE_NAME)}`,
       },
       NO_QUORUM.id,
@@ -136,18 +149,18 @@ export const quorumRules: readonly Rule[] = [
   },
   {
     comment:
-      'While quorum flaps, the latest scrape of some node can always fall between two outages. The counter misses none.',
+      'While quorum flaps, the latest scrape of some node can always fall between two outages. The counter misses none.\nAfter a gap in the scrapes, the increase() of VictoriaMetrics would count from zero.',
     alert: 'CorosyncQuorumFlapping',
     expr: dedent(`
       min by (cluster) (
-        increase(corosync_quorum_transitions_total{to="inquorate"}[5m])
-        and on (cluster, instance) (corosync_up == 1 and ${UP} == 1)
+        ${QUORUM_LOSSES} - min_over_time(${QUORUM_LOSSES}[5m])
+        and on (cluster, instance) (corosync_up == 1 and up == 1)
       ) >= 3`),
     labels: { severity: 'critical', component: 'corosync' },
     annotations: annotate(
       {
         alert: 'CorosyncQuorumFlapping',
-        summary: '{{ $labels.cluster }}: quorum is flapping',
+        summary: `${CLUSTER_PREFIX}quorum is flapping`,
         impact:
           'Every responding node has lost quorum at least three times in five minutes. Services that need quorum are interrupted each time.',
       },
@@ -156,14 +169,40 @@ export const quorumRules: readonly Rule[] = [
   },
 ];
 
+/** Fires for each healthy cluster that meets what CorosyncQuorumLost needs from the labels. */
+export const testRule = {
+  alert: 'Test',
+  expr: [
+    `count by (cluster) ${nest(`${nest(QUORATE_NODES)}\nand ${NODES_SCRAPED_TWICE}`)}`,
+    `unless on (cluster) ${selectAmbiguousClusters()}`,
+  ].join('\n'),
+  for: '10s',
+  annotations: {
+    summary: `${CLUSTER_PREFIX}test, the quorum alert sees {{ $value }} nodes`,
+  },
+} as const;
+
 /**
  * The clusters that are expected to respond. Each evaluation reads its ranges in full, and a whole
  * day would cost about a millisecond per cluster. The first and the last hour of the day give the
- * same result, unless Prometheus has a longer gap between them.
+ * same result, unless Prometheus has a longer gap between them. A standalone node is no cluster,
+ * also while it reboots.
  */
 const KNOWN_CLUSTERS = dedent(`
-  group by (cluster) (last_over_time(${UP}[1h]))
-  or group by (cluster) (last_over_time(${UP}[1h] offset 23h))`);
+  group by (cluster) (
+    (
+      ${RECENT_TARGETS}
+      or last_over_time(corosync_up[1h] offset 23h)
+      or ${FAILED_TARGETS}
+      or ${DEFAULT_JOB_TARGETS}
+    )
+    unless on (cluster, instance) (last_over_time(corosync_standalone[15m]) unless max_over_time(corosync_up[15m]) == 1)
+  )`);
+
+/** Silent clusters whose first nodes are back without quorum, before the alert about that fires. */
+const STARTING_CLUSTERS = dedent(`
+  group by (cluster) (ALERTS{alertname="CorosyncSilent", alertstate="firing"})
+  and on (cluster) corosync_health_check{check=~"${NO_QUORUM.id}|${CorosyncSyncStuck.id}", state="pending"}`);
 
 /**
  * What the quorate nodes say about each node: 0 from one that misses it, and 1 from the node
@@ -173,7 +212,7 @@ const QUORATE_VIEWS = dedent(`
   (
     corosync_membership_member == 0
     or corosync_node_info{local="true"}
-      unless on (cluster, instance) idelta(corosync_quorum_transitions_total{to="inquorate"}[${MEMORY}]) > 0
+      unless on (cluster, instance) idelta(${QUORUM_LOSSES}[${MEMORY}]) > 0
   )
   and on (cluster, instance) ${RECENTLY_QUORATE_NODES}`);
 
@@ -181,16 +220,16 @@ const QUORATE_VIEWS = dedent(`
 export const reachabilityRules: readonly Rule[] = [
   {
     comment:
-      'Service discovery can drop the targets of a dead cluster, so a cluster is remembered for a day.',
+      'Service discovery can drop the targets of a dead cluster, so a cluster is remembered for a day.\nIf the first node returns without quorum, the alert lasts until CorosyncQuorumLost takes over.',
     alert: 'CorosyncSilent',
-    expr: `${nest(KNOWN_CLUSTERS)}\nunless on (cluster) (${RESPONDING_NODES})`,
+    expr: `${KNOWN_CLUSTERS}\nunless on (cluster) (${RESPONDING_NODES})\nor ${nest(STARTING_CLUSTERS)}`,
     for: '45s',
     labels: { severity: 'critical', component: 'corosync' },
     annotations: {
       ...annotate(
         {
           alert: 'CorosyncSilent',
-          summary: '{{ $labels.cluster }}: no node is responding',
+          summary: `${CLUSTER_PREFIX}no node is responding`,
           impact: 'No node reports a working Corosync, so assume that quorum is lost.',
         },
         'on any node: corosync-quorumtool -s',
@@ -200,23 +239,6 @@ export const reachabilityRules: readonly Rule[] = [
         labels: ['cluster'],
       }),
     },
-  },
-  {
-    comment:
-      'A Prometheus that has just started needs up to a minute for its first scrape.',
-    alert: 'CorosyncNoTargets',
-    expr: 'absent_over_time(up{job="corosync"}[2m])',
-    for: '90s',
-    labels: { severity: 'critical', component: 'exporter' },
-    annotations: annotate(
-      {
-        alert: 'CorosyncNoTargets',
-        summary: 'Prometheus has no Corosync targets',
-        impact:
-          'No cluster is monitored. All nodes were down when Prometheus started, or its configuration is wrong.',
-      },
-      'open Status > Targets in Prometheus.',
-    ),
   },
   {
     comment:
@@ -230,7 +252,7 @@ export const reachabilityRules: readonly Rule[] = [
     annotations: annotate(
       {
         alert: 'CorosyncSplitBrain',
-        summary: '{{ $labels.cluster }}: split brain',
+        summary: `${CLUSTER_PREFIX}split brain`,
         impact:
           'Two partitions have quorum at the same time, and both can write to the same data.',
       },
@@ -238,25 +260,3 @@ export const reachabilityRules: readonly Rule[] = [
     ),
   },
 ];
-
-/** The alert about an exporter that Prometheus cannot scrape. */
-export const exporterDownRule: Rule = {
-  alert: 'CorosyncExporterDown',
-  expr: `${UP} == 0`,
-  for: '5m',
-  // With `node`, Alertmanager can inhibit this alert while the node is reported as offline.
-  labels: {
-    severity: 'warning',
-    component: 'exporter',
-    node: '{{ $labels.instance }}',
-  },
-  annotations: annotate(
-    {
-      alert: 'CorosyncExporterDown',
-      summary: '{{ $labels.cluster }}: cannot scrape {{ $labels.instance }}',
-      impact:
-        'The node is not monitored. It is down or unreachable, or its exporter is not running.',
-    },
-    'on {{ $labels.instance }}: systemctl status corosync-exporter',
-  ),
-};

@@ -4,13 +4,18 @@ import { renderPhraseIndex } from './legacy-phrase-index.ts';
 import { renderManPage } from './man-page.ts';
 import { renderMetricReference } from './metric-reference.ts';
 import { renderNotificationTemplate } from './notification-template.ts';
-import { renderPrometheusRule, renderRuleFile } from './rule-files.ts';
+import {
+  renderPrometheusRule,
+  renderRuleFile,
+  renderTestRuleFile,
+} from './rule-files.ts';
 
 /** The files that are generated from the declarations of checks, metrics and commands, by their path. */
 export const generatedFiles: Readonly<Record<string, () => string>> = {
   'config/alerts.yml': renderRuleFile,
   'config/corosync.tmpl': renderNotificationTemplate,
   'config/prometheus-rule.yml': renderPrometheusRule,
+  'config/test-alert.yml': renderTestRuleFile,
   'docs/alerts.md': renderAlertReference,
   'docs/metrics.md': renderMetricReference,
   'docs/problems.md': renderPhraseIndex,

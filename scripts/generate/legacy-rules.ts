@@ -1,6 +1,7 @@
 import { allChecks } from '../../exporter/health/catalog.ts';
 import { getAlertReferenceUrl } from '../../exporter/health/reference-url.ts';
 import { DOCS_URL } from '../../exporter/util/version.ts';
+import { CLUSTER_PREFIX } from './annotations.ts';
 import { dedent, type Rule, selectRecent } from './rule.ts';
 
 // The alerts for exporters whose release differs from that of the rule file.
@@ -10,7 +11,7 @@ const knownIds = [...new Set(allChecks.map(({ id }) => id))].sort().join('|');
 
 /** Returns the annotations of CorosyncProblem. `metric` tells which nodes report it. */
 const annotateProblem = (metric: string): Rule['annotations'] => ({
-  summary: '{{ $labels.cluster }}: {{ $labels.about }} {{ $labels.problem }}',
+  summary: `${CLUSTER_PREFIX}{{ $labels.about }} {{ $labels.problem }}`,
   description: dedent(`
     For the cause and the next step, run "corosync-exporter check" on
     {{- range query (printf "${metric}{cluster=%q, about=%q, problem=%q}" $labels.cluster $labels.about $labels.problem) | sortByLabel "instance" }} {{ .Labels.instance }}
@@ -54,8 +55,7 @@ export const oldExporterRules: readonly Rule[] = [
     for: '5m',
     labels: { severity: 'warning', component: 'exporter' },
     annotations: {
-      summary:
-        '{{ $labels.cluster }}: the exporter on {{ $labels.instance }} is too old',
+      summary: `${CLUSTER_PREFIX}the exporter on {{ $labels.instance }} is too old`,
       description:
         'With version {{ $labels.version }}, these rules report only quorum loss and critical problems of this node, and no warnings. Next step: upgrade the exporter.',
       runbook_url: getAlertReferenceUrl('CorosyncExporterOld'),

@@ -14,14 +14,17 @@ const printForSlack: Print = (expression) =>
 const MAX_DETAILED_ALERTS = 3;
 /** The most firing alerts, and the most resolved ones, that a notification names. */
 const MAX_LISTED_ALERTS = 10;
-/** The `group_interval` of alertmanager.yml. Any earlier change has been sent already. */
-const GROUP_INTERVAL_SECONDS = 60;
+/** A change this long before the last one has been sent, with a `group_interval` of up to a minute. */
+const RECENT_CHANGE_SECONDS = 60;
 
-/** Finds the last change of the group, and the alert that it concerns. */
+/**
+ * Finds the time of the group's last change, and the alert for the title. That is a resolved one
+ * only if none is firing, so that a handover does not read as a recovery.
+ */
 const FIND_LAST_CHANGE = dedent(`
-  {{- $last := index .Alerts 0 }}{{ $time := $last.StartsAt }}
+  {{- $last := index (or .Alerts.Firing .Alerts) 0 }}{{ $time := $last.StartsAt }}
   {{- range .Alerts.Firing }}{{ if .StartsAt.After $time }}{{ $last = . }}{{ $time = .StartsAt }}{{ end }}{{ end }}
-  {{- range .Alerts.Resolved }}{{ if .EndsAt.After $time }}{{ $last = . }}{{ $time = .EndsAt }}{{ end }}{{ end }}`);
+  {{- range .Alerts.Resolved }}{{ if .EndsAt.After $time }}{{ if not $.Alerts.Firing }}{{ $last = . }}{{ end }}{{ $time = .EndsAt }}{{ end }}{{ end }}`);
 
 const printSummary = (print: Print, alert = ''): string =>
   print(`or ${alert}.Annotations.summary ${alert}.Labels.alertname`);
@@ -38,7 +41,6 @@ const defineTitle = (name: string, print: Print): string => `{{ define "${name}"
 ${FIND_LAST_CHANGE}
 {{- if eq $last.Status "resolved" -}}
 [RESOLVED] {{ with $last.Labels.cluster }}${print('.')}: {{ end }}${printEnd(print, '$last')}
-{{- with .Alerts.Firing }} ({{ len . }} still firing){{ end }}
 {{- else -}}
 [${print('or $last.Labels.severity "firing" | toUpper')}] ${printSummary(print, '$last')}
 {{- if gt (len .Alerts.Firing) 1 }} (1 of {{ len .Alerts.Firing }} alerts){{ end }}
@@ -71,8 +73,8 @@ Also firing: ${printSummary(print)}
 Alertmanager lists all {{ len .Alerts.Firing }} alerts.{{ end }}
 {{- /* Prometheus repeats a resolved alert for 15 minutes, so the old ones are left out. */}}
 {{- range $i, $_ := .Alerts.Resolved }}
-{{- if and (lt $i ${MAX_LISTED_ALERTS}) (ne .Fingerprint $last.Fingerprint) (lt ($time.Sub .EndsAt).Seconds ${GROUP_INTERVAL_SECONDS}.0) }}
-Resolved: ${printEnd(print)}.
+{{- if and (lt $i ${MAX_LISTED_ALERTS}) (ne .Fingerprint $last.Fingerprint) (lt ($time.Sub .EndsAt).Seconds ${RECENT_CHANGE_SECONDS}.0) }}
+${printEnd(print)}.
 {{- end }}{{ end }}
 {{- end }}
 

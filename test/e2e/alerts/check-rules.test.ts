@@ -185,6 +185,7 @@ slowTest(
       ...NODE1_ISOLATED,
       [`up{${target('dead')}}`]: 0,
       [`up{${target('inquorate')}}`]: 1,
+      [`corosync_up{${target('inquorate')}}`]: 1,
       [`corosync_quorum_quorate{${target('inquorate')}}`]: 0,
       [`up{${target('split')}}`]: 1,
       [`corosync_up{${target('split')}}`]: 1,
@@ -259,7 +260,11 @@ async function listCases(): Promise<Readonly<Record<string, Case>>> {
       { PacemakerResourceDown: 1 },
     ],
     'an exporter of 0.6.0 resolves it 90 seconds after a current one': [
-      { ...peerOf060, ...override(HEALTH, (second) => (second < 630 ? 1 : 'stale')) },
+      {
+        ...peerOf060,
+        ...current,
+        ...override(HEALTH, (second) => (second < 630 ? 1 : 'stale')),
+      },
       {},
     ],
     'only an exporter of 0.5.0 reports a critical problem': [

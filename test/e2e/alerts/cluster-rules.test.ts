@@ -66,6 +66,21 @@ const poweredOff: Node = () => UNREACHABLE;
 const crashed: Node = () => COROSYNC_DOWN;
 const unscraped: Node = () => undefined;
 const forced: Node = (_, id) => quorate(id, [id]);
+const healthyWith =
+  (series: string): Node =>
+  (_, id) => ({ ...quorate(id), [series]: 1 });
+const booted: Node = inquorateWith({
+  ...EVALUATES,
+  [CHECK.replace('firing', 'pending')]: 1,
+});
+const blockedReplica = healthyWith(
+  'corosync_health_check{check="DrbdBlocked",state="firing",about="r0",problem="is blocked"}',
+);
+const renamed: Node = () => ({
+  up: 1,
+  corosync_up: 1,
+  'corosync_node_info{node_id="1",node="new",local="true"}': 1,
+});
 const flapping: Node = (second, id) => ({
   ...quorate(id),
   [LOSSES]: Math.floor(second / 40),
@@ -81,6 +96,7 @@ interface Case {
   /** The seconds after the fault at which each alert first and last fires. No other may fire. */
   readonly alerts: Readonly<Record<string, readonly [first: number, last?: number]>>;
   readonly intervalSeconds?: number;
+  readonly job?: string;
   /** Prometheus restarts as the fault begins, so the series that end then get no staleness marker. */
   readonly restarts?: boolean;
 }
@@ -112,12 +128,19 @@ const CASES: readonly Case[] = [
   { name: 'two partitions are quorate', nodes: [forced, majority, majority], alerts: { CorosyncSplitBrain: [105] } },
   { name: 'all nodes lose power', nodes: [poweredOff, poweredOff, poweredOff], alerts: { CorosyncSilent: [60], CorosyncExporterDown: [315] } },
   { name: 'all nodes lose power during a restart', nodes: [poweredOff, poweredOff, poweredOff], restarts: true, alerts: { CorosyncSilent: [60], CorosyncExporterDown: [315] } },
-  { name: 'all targets vanish', nodes: [unscraped, unscraped, unscraped], alerts: { CorosyncSilent: [120], CorosyncNoTargets: [210] } },
+  { name: 'all targets vanish', nodes: [unscraped, unscraped, unscraped], job: 'corosync', alerts: { CorosyncSilent: [120], CorosyncNoTargets: [210] } },
+  { name: 'one node returns from a power loss of all', nodes: [until(120, poweredOff, until(150, booted, inquorate)), poweredOff, poweredOff], alerts: { CorosyncSilent: [60, 150], [LOST]: [165], CorosyncExporterDown: [315] } },
+  { name: 'an isolated node is reset', nodes: [until(60, inquorate, until(330, poweredOff, healthy)), majority, majority].map((node) => until(330, node, healthy)), alerts: { [ISOLATED]: [30, 60], CorosyncAlertUnconfirmed: [75, 330] } },
+  { name: 'the only reporter of a fault stops answering', nodes: [until(60, blockedReplica, poweredOff), healthy, healthy], alerts: { CorosyncAlertUnconfirmed: [75], CorosyncExporterDown: [375] } },
+  { name: 'one of two reporters of a fault stops answering', nodes: [until(180, blockedReplica, poweredOff), blockedReplica, healthy], alerts: {} },
+  { name: 'a node reboots some minutes after its fault has ended', nodes: [until(30, blockedReplica, until(180, healthy, poweredOff)), healthy, healthy], alerts: {} },
+  { name: 'a node is renamed during a restart', nodes: [renamed, healthy, healthy], restarts: true, alerts: {} },
+  { name: 'two nodes claim one ID', nodes: [healthy, renamed, healthy], alerts: { CorosyncClusterLabelAmbiguous: [375] } },
   { name: 'an exporter is too old', nodes: [(_, id) => ({ ...quorate(id), 'corosync_exporter_build_info{version="0.5.0"}': 1 }), healthy, healthy], alerts: { CorosyncExporterOld: [315] } },
   { name: 'an exporter of 0.6.0 reports a problem', nodes: [(_, id) => ({ ...quorate(id), 'corosync_exporter_build_info{version="0.6.0"}': 1, 'corosync_exporter_alert{about="web",problem="is down"}': 0 }), healthy, healthy], alerts: { CorosyncProblem: [15] } },
 ];
 
-function buildSeries({ name: cluster, nodes, restarts }: Case): Series {
+function buildSeries({ name: cluster, nodes, restarts, job = 'ha' }: Case): Series {
   const series = nodes.flatMap((node, index) => {
     const id = index + 1;
     const scrape = (second: number): Scrape =>
@@ -127,7 +150,7 @@ function buildSeries({ name: cluster, nodes, restarts }: Case): Series {
         Object.keys(scrape(15 * i) ?? {}),
       ).flat(),
     );
-    const target = `{job="corosync",cluster="${cluster}",instance="node${id}"`;
+    const target = `{job="${job}",cluster="${cluster}",instance="node${id}"`;
     return Array.from(names, (name) => [
       name.includes('{') ? name.replace('{', `${target},`) : `${name}${target}}`,
       (second: number) => {

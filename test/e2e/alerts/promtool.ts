@@ -18,6 +18,7 @@ export const slowTest = vitestTest.skipIf(!hasPromtool || IS_QUICK_RUN);
 interface Rule {
   /** Undefined in a recording rule. */
   readonly alert?: string;
+  readonly expr: string;
   readonly labels?: Readonly<Record<string, string>>;
   readonly annotations: Readonly<Record<string, string>>;
 }
@@ -83,9 +84,13 @@ export const simulateScrapes = (
   }),
 });
 
-/** Converts the body of /metrics into constant series of one node of the cluster "lab". */
-export function parseExposition(text: string, instance: string): Series {
-  const target = `job="corosync",cluster="lab",instance="${instance}"`;
+/** Converts the body of /metrics into constant series of one target. */
+export function parseExposition(
+  text: string,
+  instance: string,
+  labels = 'job="corosync",cluster="lab"',
+): Series {
+  const target = `${labels},instance="${instance}"`;
   const lines = `up 1\n${text}`.matchAll(/^(\w+)(?:\{(.*)\})? (\S+)$/gm);
   return Object.fromEntries(
     Array.from(lines, ([, name, labels, value]) => [

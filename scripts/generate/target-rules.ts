@@ -1,0 +1,140 @@
+import { annotate, CLUSTER_PREFIX } from './annotations.ts';
+import { dedent, nest, type Rule } from './rule.ts';
+
+// The alerts about Prometheus' targets. A target is ours if it has served `corosync_up`. The name
+// of the job identifies only a target that has never answered.
+//
+// Reading a long range is expensive, so an alert that must outlast its range remembers its
+// target through its own series in ALERTS. That can only prolong an alert.
+
+const TARGET = 'cluster, job, instance';
+const EXPORTER_DOWN = 'CorosyncExporterDown';
+const UNCONFIRMED = 'CorosyncAlertUnconfirmed';
+
+/** The targets of the job in the shipped prometheus.yml. */
+export const DEFAULT_JOB_TARGETS = 'up{job="corosync"}';
+/** The targets that have answered within the last hour. */
+export const RECENT_TARGETS = 'last_over_time(corosync_up[1h])';
+/** Our targets that do not answer, however long ago they last did. */
+export const FAILED_TARGETS = `last_over_time(ALERTS{alertname="${EXPORTER_DOWN}"}[1h])`;
+
+/** One series for each of our targets, with its `node`. An unknown node gets the name of the host. */
+const TARGET_NODES = dedent(`
+  topk by (${TARGET}) (1,
+    last_over_time(corosync_node_info{local="true"}[1h])
+    or on (${TARGET}) ${FAILED_TARGETS}
+    or on (${TARGET}) label_replace(
+      group by (${TARGET}) (${RECENT_TARGETS} or ${DEFAULT_JOB_TARGETS}),
+      "node", "$1", "instance", "(.*?)(:[0-9]+)?"
+    )
+  )`);
+
+/**
+ * Selects the values of `cluster` that cover several clusters. `matchers` is empty or ends in a
+ * comma. The hash tells two nodes of the same name from one node that is scraped twice.
+ */
+export function selectAmbiguousClusters(matchers = ''): string {
+  const nodes = `corosync_node_info{${matchers}local="true"}`;
+  const filter = matchers && `{${matchers}}`;
+  return dedent(`
+    group by (cluster) (
+      count by (cluster) (group by (cluster, cluster_name) (corosync_cluster_info${filter})) > 1
+      or count by (cluster, node_id) (
+        count_values by (cluster, node_id, node) ("hash",
+          ${nodes} * ignoring (node_id, node, local) group_left corosync_config_hash${filter}
+          or ${nodes}
+        )
+      ) > 1
+    )`);
+}
+
+/** The alerts about missing, mislabeled and unreachable targets. */
+export const targetRules: readonly Rule[] = [
+  {
+    comment:
+      'A Prometheus that has just started needs up to a minute for its first scrape.',
+    alert: 'CorosyncNoTargets',
+    expr: `absent_over_time(${DEFAULT_JOB_TARGETS}[2m])\nunless on () (last_over_time(up[2m]) and ${RECENT_TARGETS})`,
+    for: '90s',
+    labels: { severity: 'critical', component: 'exporter' },
+    annotations: annotate(
+      {
+        alert: 'CorosyncNoTargets',
+        summary: 'Prometheus has no Corosync targets',
+        impact:
+          'No cluster is monitored. All nodes were down when Prometheus started, or its configuration is wrong.',
+      },
+      'open Status > Targets in Prometheus.',
+    ),
+  },
+  {
+    comment: 'The old series of a renamed node can stay visible for five minutes.',
+    alert: 'CorosyncClusterLabelAmbiguous',
+    expr: selectAmbiguousClusters(),
+    for: '6m',
+    labels: { severity: 'critical', component: 'exporter' },
+    annotations: annotate(
+      {
+        alert: 'CorosyncClusterLabelAmbiguous',
+        summary:
+          '{{ with $labels.cluster }}{{ . }}: several clusters share this label{{ else }}Several clusters lack the label cluster{{ end }}',
+        impact:
+          'CorosyncQuorumLost cannot fire while any of these clusters has quorum.',
+      },
+      'give the targets of each cluster their own label cluster in prometheus.yml.',
+    ),
+  },
+  {
+    comment:
+      'With the label node, Alertmanager can inhibit this alert while the node is reported as offline.',
+    alert: EXPORTER_DOWN,
+    expr: [
+      `(up == 0) * on (${TARGET}) group_left (node) ${TARGET_NODES}`,
+      'unless on (cluster, node) corosync_exporter_reboot_lock_expiry_timestamp_seconds',
+      'unless on (cluster, node) (corosync_node_usually_off unless on (cluster, node) corosync_membership_member == 1)',
+    ].join('\n'),
+    for: '5m',
+    labels: { severity: 'warning', component: 'exporter' },
+    annotations: annotate(
+      {
+        alert: EXPORTER_DOWN,
+        summary: `${CLUSTER_PREFIX}cannot scrape {{ $labels.instance }}`,
+        impact:
+          'The node is not monitored. It is down or unreachable, or its exporter is not running.',
+      },
+      'on {{ $labels.instance }}: systemctl status corosync-exporter',
+    ),
+  },
+];
+
+/**
+ * Creates the rule that takes over when the alert of one of these checks ends because its only
+ * reporter has stopped answering. Prometheus evaluates its groups at different times, so only a
+ * rule in the same group leaves no gap. It lasts until CorosyncExporterDown fires, which takes up
+ * to 15 minutes under the reboot lock.
+ */
+export function createHandoverRule(group: string, checkIds: readonly string[]): Rule {
+  const firing = 'corosync_health_check{state="firing"}';
+  return {
+    comment:
+      'Takes over from the alerts of this group when the exporter that reported them stops answering.',
+    alert: UNCONFIRMED,
+    expr: `group by (${TARGET}, check) ${nest(
+      dedent(`
+        last_over_time(corosync_health_check{check=~"${checkIds.join('|')}", state="firing"}[20m])
+        and on (${TARGET}, check) (last_over_time(${firing}[130s]) or ALERTS{alertname="${UNCONFIRMED}"})
+        unless on (${TARGET}) corosync_up
+        unless on (cluster, about, problem) ${firing}`),
+    )}`,
+    labels: { severity: 'warning', component: 'exporter', rule_group: group },
+    annotations: annotate(
+      {
+        alert: UNCONFIRMED,
+        summary: `${CLUSTER_PREFIX}{{ $labels.instance }} stopped responding after {{ $labels.check }}`,
+        impact:
+          'That alert has ended, but the fault may continue. The node is down or unreachable, or its exporter is not running.',
+      },
+      'on another node: corosync-exporter status',
+    ),
+  };
+}
