@@ -1,4 +1,5 @@
 import * as checks from '../exporter/collectors/links/checks.ts';
+import { selectAmbiguousClusters } from '../scripts/generate/target-rules.ts';
 import { createDashboard } from './dashboard.ts';
 import { countLinksDown } from './links.ts';
 import {
@@ -10,7 +11,7 @@ import {
   spareVoteThresholds,
   yesNoMappings,
 } from './panel.ts';
-import { createNextStepTable, createProblemTable } from './problems.ts';
+import { createProblemTable } from './problems.ts';
 
 const nodes = {
   queries: {
@@ -58,11 +59,18 @@ export const clusterDashboard = createDashboard(
     createPanel({
       type: 'stat',
       title: 'Quorum',
-      description: 'Whether any reachable node has quorum.',
-      queries: { quorate: `max(${selectInCluster('corosync_quorum_quorate')})` },
+      description:
+        'Whether any reachable node has quorum. That is unknown if several clusters share the label cluster.',
+      queries: {
+        quorate: `2 * group(${selectAmbiguousClusters('cluster="$cluster",')}) or max(${selectInCluster('corosync_quorum_quorate')})`,
+      },
       width: 4,
       height: 3,
-      mappings: { 1: ['quorate', NEUTRAL_COLOR], 0: ['LOST', 'red'] },
+      mappings: {
+        1: ['quorate', NEUTRAL_COLOR],
+        0: ['LOST', 'red'],
+        2: ['several clusters', 'red'],
+      },
     }),
     createPanel({
       type: 'stat',
@@ -148,7 +156,6 @@ export const clusterDashboard = createDashboard(
       width: 16,
     }),
     createProblemTable('cluster="$cluster",'),
-    createNextStepTable('cluster="$cluster",'),
     createPanel({
       type: 'timeseries',
       title: 'Link latency',

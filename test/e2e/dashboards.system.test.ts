@@ -199,8 +199,17 @@ test('a problem is one row with its start, cause and next step, however many nod
       value: 0,
     },
   ];
-  for (const title of ['Problems', 'Next steps'])
-    expectPanel(title, input, rows, '12m');
+  expectPanel('Problems', input, rows, '12m');
+});
+
+test('the quorum panel does not say quorate if two clusters share the label', () => {
+  const series = ['berlin', 'munich'].flatMap((name, quorate) =>
+    toInputSeries(
+      `corosync_cluster_info{cluster_name="${name}"} 1\ncorosync_quorum_quorate ${quorate}`,
+      name,
+    ),
+  );
+  expectPanel('Quorum', series, [{ value: 2 }]);
 });
 
 test('the first row of the cluster dashboard shows a lost quorum, the offline nodes and their links', async () => {
