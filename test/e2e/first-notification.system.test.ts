@@ -1,4 +1,4 @@
-import { readFileSync, writeFileSync } from 'node:fs';
+import { copyFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { findTextDefects } from '../fault-injection/alert-text.ts';
@@ -28,13 +28,14 @@ async function waitForDelivery(alert: string): Promise<DeliveredAlert> {
 
 test('the test alert of the installation guide reaches the receiver', async () => {
   await expect.poll(() => prometheus.query('corosync_up == 1')).toHaveLength(3);
-  const guide = readFileSync('docs/install.md', 'utf8');
-  const [, rules = ''] = /alerts-test.yml <<'END'\n(.*?) {4}END/s.exec(guide) ?? [];
-  writeFileSync(join(prometheus.configDirectory, 'alerts-test.yml'), rules);
+  copyFileSync(
+    'config/test-alert.yml',
+    join(prometheus.configDirectory, 'alerts-test.yml'),
+  );
   prometheus.process.kill('SIGHUP');
 
   const { annotations } = await waitForDelivery('Test');
-  expect(annotations.summary).toBe('test: 3 nodes are up');
+  expect(annotations.summary).toBe('production: test, the quorum alert sees 3 nodes');
 });
 
 test('an isolated node is notified as CorosyncNodeWithoutQuorum, not as a loss of quorum', async () => {
@@ -67,6 +68,7 @@ test('a loss of quorum is notified with its cause and a next step, and then reso
   );
   expect(findTextDefects(alert)).toEqual([]);
 
+  alertmanager.allowAllClear();
   lab.heal();
   await expect.poll(() => prometheus.firing()).not.toContain('CorosyncQuorumLost');
 });

@@ -84,9 +84,29 @@ test('each receiver gets the summary, cause, impact and next step, with markup a
   expect(mail?.html).toContain('diff &lt;(a) b');
 });
 
+test('a critical alert that hands over to an inhibited warning sends no all-clear', async () => {
+  const warning = {
+    labels: {
+      alertname: 'CorosyncNodeVanished',
+      severity: 'warning',
+      cluster: 'reset',
+    },
+    annotations: { summary: 'reset: node2 left' },
+    startsAt: minutesAgo(10),
+  };
+  await post([createAlert('reset', 'web')]);
+  await waitForMessage('telegram', 'reset: web is down');
+  await post([warning, createAlert('reset', 'web', { endsAt: minutesAgo(0) })]);
+
+  expect((await waitForMessage('telegram', 'for web ended'))?.text).toMatch(
+    /^\[WARNING\] reset: node2 left\n/,
+  );
+});
+
 test('the all-clear names neither the fault nor an alert that has resolved long before', async () => {
   await post([createAlert('ended', 'web')]);
   await waitForMessage('telegram', 'ended: web is down');
+  alertmanager.allowAllClear();
   await post([
     createAlert('ended', 'web', { endsAt: minutesAgo(0) }),
     createAlert('ended', 'vip', { endsAt: minutesAgo(0.5) }),
@@ -94,7 +114,7 @@ test('the all-clear names neither the fault nor an alert that has resolved long 
   ]);
 
   expect((await waitForMessage('telegram', '[RESOLVED]'))?.text).toMatch(
-    /^\[RESOLVED\] ended: PacemakerResourceDown for web ended at \S+ UTC\nIt had fired since .* UTC\.\nResolved: PacemakerResourceDown for vip ended at \S+ UTC\.$/,
+    /^\[RESOLVED\] ended: PacemakerResourceDown for web ended at \S+ UTC\nIt had fired since .* UTC\.\nPacemakerResourceDown for vip ended at \S+ UTC\.$/,
   );
   expect(await waitForMessage('slack', '[RESOLVED]')).toMatchObject({ color: 'good' });
   await waitForMessage('mail', '[RESOLVED]');

@@ -1,21 +1,13 @@
 import { readFileSync } from 'node:fs';
+import { PROMETHEUS_ONLY_ALERTS } from '../../exporter/health/catalog.ts';
 import { type Alert, formatAlertName } from '../lab/prometheus.ts';
-
-/** The alerts that only Prometheus evaluates. No health check supplies a cause for them. */
-const PROMETHEUS_ONLY_ALERTS: ReadonlySet<string> = new Set([
-  'CorosyncQuorumFlapping',
-  'CorosyncSilent',
-  'CorosyncNoTargets',
-  'CorosyncSplitBrain',
-  'CorosyncExporterDown',
-  'CorosyncExporterOld',
-  'CorosyncProblem',
-]);
 
 /** Returns the ID of the health check that raises an alert, or undefined if there is none. */
 export function findCheckId(alertname: string): string | undefined {
   if (alertname === 'CorosyncQuorumLost') return 'CorosyncNodeWithoutQuorum';
-  return PROMETHEUS_ONLY_ALERTS.has(alertname) ? undefined : alertname;
+  return PROMETHEUS_ONLY_ALERTS.some((name) => name === alertname)
+    ? undefined
+    : alertname;
 }
 
 /** Lists what is missing from the text of an alert that a health check has raised. */

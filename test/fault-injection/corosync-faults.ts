@@ -13,7 +13,6 @@ const HOUR_MS = 3_600_000;
 const QUORUM_DELAY_MS = 20_000;
 
 const NODE3_VANISHED = 'CorosyncNodeVanished node3';
-const ALL_VANISHED = [1, 2, 3].map((nodeid) => `CorosyncNodeVanished node${nodeid}`);
 /** When a split into three heals, two nodes can have quorum a second before the third. */
 const LATE_TO_REJOIN = 'CorosyncNodeWithoutQuorum';
 
@@ -82,8 +81,6 @@ export const corosyncFaults = {
     name: 'all nodes lose power, and their clocks are wrong for a minute afterwards',
     clocks: true,
     requiredAlerts: ['CorosyncSilent'],
-    // With a wrong clock, a failure can seem to be newer than that alert.
-    allowedAlerts: ALL_VANISHED,
     firesWithinSeconds: 240,
     async inject(site) {
       const { lab } = site;
@@ -100,7 +97,7 @@ export const corosyncFaults = {
   switchFailure: {
     name: 'the switch fails for 90 s, and every node resets itself',
     requiredAlerts: ['CorosyncQuorumLost'],
-    allowedAlerts: ['CorosyncSilent'],
+    allowedAlerts: ['CorosyncSilent', 'CorosyncAlertUnconfirmed'],
     firesWithinSeconds: 240,
     async inject(site) {
       site.lab.partition([1], [2], [3]);
@@ -124,6 +121,7 @@ export const corosyncFaults = {
   crashAndExporterRestart: {
     name: 'a node crashes, and all exporters are restarted afterwards',
     requiredAlerts: [NODE3_VANISHED],
+    allowedAlerts: ['CorosyncAlertUnconfirmed'],
     firesWithinSeconds: 240,
     async inject(site) {
       await cutPower(site, 3);

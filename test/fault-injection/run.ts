@@ -1,8 +1,7 @@
 // npm run test:faults -- [PATTERN] [--parallel N]
 // Injects faults into real clusters, and verifies the alerts of a real Prometheus with the
-// shipped rules. A run of all faults writes docs/reports/alerts.md.
+// shipped rules.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { table, writeReport } from '../../bench/report.ts';
 import { pollUntil } from '../lab/processes.ts';
 import { formatAlertName, matchesAlertName } from '../lab/prometheus.ts';
 import { findCheckId, findTextDefects, formatAlertText } from './alert-text.ts';
@@ -34,21 +33,9 @@ interface Outcome {
   readonly failures: readonly string[];
 }
 
-/** CorosyncNodeVanished reports a past event, so it can fire for an hour despite the repair. */
+/** CorosyncNodeVanished reports a past event, so it lasts for some minutes after the repair. */
 const outlastsRepair = (alert: string): boolean =>
   matchesAlertName(alert, 'CorosyncNodeVanished');
-
-/** The alerts that report an absence, and so end CorosyncNodeVanished in Prometheus. */
-const ABSENCE_ALERTS: readonly string[] = [
-  'CorosyncQuorumLost',
-  'CorosyncSilent',
-  'CorosyncDown',
-  'CorosyncNodeWithoutQuorum',
-  'CorosyncNodeMissing',
-];
-
-const wasAbsenceReported = ({ recorder }: MonitoredCluster): boolean =>
-  ABSENCE_ALERTS.some((alert) => recorder.findFirstFiredAtMs(alert) !== undefined);
 
 function createCase(fault: Fault, hasSlowScrapes: boolean): FaultCase {
   // A scrape and an evaluation can each be a minute away.
@@ -99,10 +86,8 @@ async function compareWithCheckCommand(
   cluster: MonitoredCluster,
 ): Promise<readonly string[]> {
   const { site, recorder } = cluster;
-  const isCompared = (id: string): boolean =>
-    !(outlastsRepair(id) && wasAbsenceReported(cluster));
   const formatIds = (ids: readonly string[]): string =>
-    [...new Set(ids)].filter(isCompared).sort().join(', ') || 'nothing';
+    [...new Set(ids)].sort().join(', ') || 'nothing';
   let inCheck = '';
   let inPrometheus = '';
   const agree = async (): Promise<boolean> => {
@@ -158,7 +143,6 @@ async function testFault(
     [...recorder.firstFiredAtMs.keys()].filter(
       (alert) =>
         outlastsRepair(alert) &&
-        !wasAbsenceReported(cluster) &&
         !recorder.isFiring(alert) &&
         fault.requiredAlerts.some((each) => matchesAlertName(alert, each)),
     );
@@ -213,38 +197,6 @@ function printOutcome(
   console.log(`${[name, ...lines].join('\n').replaceAll('\n', '\n  ')}\n`);
 }
 
-function writeAlertsReport(
-  cases: readonly FaultCase[],
-  outcomes: ReadonlyMap<string, Outcome | Error>,
-): void {
-  const rows = cases.map(({ name, overrides = {} }) => {
-    const outcome = outcomes.get(name) as Outcome | Error;
-    const settings = Object.entries(overrides).map(
-      ([key, value]) => `<br>\`${key}: ${value}\``,
-    );
-    const fault = name + settings.join('');
-    if (outcome instanceof Error)
-      return [fault, `**failed:** ${outcome.message.split('\n')[0]}`, ''];
-    const lines = [
-      ...formatFiringTimes(outcome),
-      ...outcome.failures.map((failure) => `**failed:** ${failure}`),
-    ];
-    const hasFired = outcome.firedAfterSeconds.size > 0;
-    return [
-      fault,
-      lines.join('<br>') || 'none',
-      hasFired ? `${outcome.resolvedAfterSeconds} s` : '',
-    ];
-  });
-  writeReport('alerts', 'Alerts under real faults', [
-    '`npm run test:faults` injects each fault into a real cluster of its own. A real Prometheus evaluates the shipped rules, with intervals of 15 seconds unless the table says otherwise. [Notifications](notifications.md) covers the delivery through Alertmanager.',
-    'The test fails if a required alert is late or does not resolve, or if any other alert fires, including the fallback `CorosyncProblem`. `corosync-exporter check` must name the same checks as Prometheus, apart from a `CorosyncNodeVanished` that [another alert has replaced](../alerting.md). Each alert from a health check must have a summary, an impact, a cause, a next step and a runbook link.',
-    'Firing times count from the injection. Resolution times count from the end of the repair, and exclude `CorosyncNodeVanished`, which can fire for an hour. Where a fault lists settings, they are the [overrides](../alerting.md#overrides) in its exporter.yml. All other checks have their default delays.',
-    'sbd, the HA manager of Proxmox VE and /etc/pve are simulated: small programs produce what the exporter reads from them.',
-    table(['fault', 'alerts, and when they fired', 'resolved after'], rows),
-  ]);
-}
-
 const faults: readonly Fault[] = [
   corosyncFaults,
   pacemakerFaults,
@@ -264,7 +216,6 @@ const outcomes = await runScenarios(
   })),
   parseRunOptions(),
 );
-if (outcomes.size === cases.length) writeAlertsReport(cases, outcomes);
 exitWithSummary(
   [...outcomes].flatMap(([name, outcome]) =>
     (outcome instanceof Error ? [outcome.message] : outcome.failures).map(

@@ -23,6 +23,9 @@ export interface ReceivedMessage {
   readonly fields: Readonly<Record<string, string>>;
 }
 
+const readsAsAllClear = ({ fields }: ReceivedMessage): boolean =>
+  fields.status === 'resolved' || /^\[RESOLVED/.test(fields.text ?? '');
+
 const HTTP_PORT = 9099;
 const SMTP_PORT = 9025;
 
@@ -46,15 +49,18 @@ function createMockReceivers(configText: string): object {
 
 /**
  * A real Alertmanager for a lab's Prometheus, with the configuration that a release ships.
- * Its receivers are mocks that record the notifications.
+ * Its receivers are mocks that record the notifications. With the current configuration, a message
+ * that reads as an all-clear fails the test, unless `allowAllClear` has been called.
  */
 export class Alertmanager {
   /** The alerts of all notifications to the webhook so far, in the order of their arrival. */
   readonly delivered: DeliveredAlert[] = [];
   /** What the other receivers have got. Releases before 0.8.0 have none. */
   readonly messages: ReceivedMessage[] = [];
+  #allowsAllClear: boolean;
 
   constructor(lab: Lab, release: Release = 'current') {
+    this.#allowsAllClear = release !== 'current';
     const mocks = lab.spawnOutside(
       'python3',
       ['test/lab/receivers.py', `${HTTP_PORT}`, `${SMTP_PORT}`],
@@ -62,6 +68,8 @@ export class Alertmanager {
     );
     createInterface(mocks.stdout as Readable).on('line', (line) => {
       const message = { ...JSON.parse(line), receivedAtMs: Date.now() };
+      if (!this.#allowsAllClear && readsAsAllClear(message))
+        lab.reportFailure(`An all-clear was sent while the fault lasted: ${line}`);
       if (message.receiver !== 'webhook') this.messages.push(message);
       else
         for (const alert of message.fields.alerts)
@@ -81,6 +89,11 @@ export class Alertmanager {
       '--cluster.listen-address=',
     ];
     lab.spawnOutside('prometheus-alertmanager', flags, { stdio: 'ignore' });
+  }
+
+  /** Declares that the fault is being repaired. */
+  allowAllClear(): void {
+    this.#allowsAllClear = true;
   }
 
   /** Lists the messages of one receiver, in the order of their arrival. */

@@ -56,6 +56,7 @@ export class Lab {
   readonly nodes: readonly CorosyncNode[];
   readonly #state: LabState;
   readonly #children = new Set<ChildProcess>();
+  readonly #failures: string[] = [];
 
   private constructor(state: LabState) {
     this.#state = state;
@@ -226,11 +227,17 @@ export class Lab {
     detachLab(this.#state);
   }
 
+  /** Notes a failure that was seen in the background. `down` throws it. */
+  reportFailure(message: string): void {
+    this.#failures.push(message);
+  }
+
   /** Kills the lab's processes, and removes its network and files. It can be called twice. */
   async down(): Promise<void> {
     removeLab(this.#state);
     // Waits for Node.js to reap the killed children.
     await pollUntil(() => this.#children.size === 0, 2000);
+    if (this.#failures.length > 0) throw new Error(this.#failures.splice(0).join('\n'));
   }
 
   #track(child: ChildProcess): ChildProcess {

@@ -6,6 +6,7 @@ import { Alertmanager, type DeliveredAlert } from '../../lab/alertmanager.ts';
 import { Exporter } from '../../lab/exporter.ts';
 import { Lab } from '../../lab/lab.ts';
 import { collectOutput, PIPED_SPAWN_OPTIONS } from '../../lab/processes.ts';
+import { readRules } from '../alerts/promtool.ts';
 
 const ADDRESS = '127.0.0.1:8428';
 
@@ -44,6 +45,49 @@ async function listTargets(): Promise<string[]> {
 test('VictoriaMetrics accepts the shipped configuration, and scrapes each node once', async () => {
   await expect.poll(listTargets).toEqual(['node1 up', 'node2 up', 'node3 up']);
   expect(errorLog).not.toContain('duplicate');
+});
+
+async function post(path: string, body: string): Promise<string> {
+  const args = ['-s', '--data-binary', body, `http://${ADDRESS}/api/v1/${path}`];
+  return (await collectOutput(lab.spawnOutside('curl', args))).stdout;
+}
+
+test('old losses of quorum do not count as flapping after a gap in the scrapes', async () => {
+  // Older than any range of the rules, so that the next test does not see this cluster.
+  const resumedAt = Math.floor(Date.now() / 1000) - 3 * 86_400;
+  const lines = [];
+  for (let second = -1800; second <= 120; second += 15)
+    if (second < -1200 || second >= 0)
+      for (const [cluster, losses] of [
+        ['calm', 3],
+        ['flapping', 3 + Math.max(0, second / 15)],
+      ])
+        for (const sample of [
+          `up{cluster="${cluster}"} 1`,
+          `corosync_up{cluster="${cluster}"} 1`,
+          `corosync_quorum_transitions_total{cluster="${cluster}",to="inquorate"} ${losses}`,
+        ])
+          lines.push(`${sample} ${1000 * (resumedAt + second)}`);
+  await post('import/prometheus', lines.join('\n'));
+  const listClusters = async (query: string) => {
+    const parameters = new URLSearchParams({
+      query,
+      time: `${resumedAt + 90}`,
+      step: '5m',
+      nocache: '1',
+    });
+    return JSON.parse(await post('query', `${parameters}`)).data.result.map(
+      ({ metric }) => metric.cluster,
+    );
+  };
+  await expect
+    .poll(() => listClusters('{cluster=~"calm|flapping"}'), { interval: 1_000 })
+    .toHaveLength(6);
+
+  const firing = [];
+  for (const { alert, expr } of readRules('config/alerts.yml'))
+    for (const cluster of await listClusters(expr)) firing.push(`${alert} ${cluster}`);
+  expect(firing).toEqual(['CorosyncQuorumFlapping flapping']);
 });
 
 test('vmalert notifies a loss of quorum with the shipped rules', async () => {

@@ -1,5 +1,5 @@
 // npm run test:links -- [SCENARIO...]: tests the checks of link quality on real clusters.
-// Up to three scenarios run at a time, and each prints a row for docs/reports/links.md.
+// Up to three scenarios run at a time, and each prints its result.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { badNetworkScenarios } from './bad-networks.ts';
 import { healthyNetworkScenarios } from './healthy-networks.ts';

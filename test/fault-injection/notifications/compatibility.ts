@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type Alert, formatAlertName } from '../../lab/prometheus.ts';
+import type { Alert } from '../../lab/prometheus.ts';
 import type { Release } from '../../lab/releases.ts';
 import { corosyncFaults } from '../corosync-faults.ts';
 import type { Fault } from '../fault.ts';
@@ -15,17 +15,6 @@ import {
   waitForDelivery,
   waitForResolution,
 } from './scenario.ts';
-
-/** The headings for the rows of the compatibility scenarios. */
-export const COMPATIBILITY_COLUMNS = [
-  'rules',
-  'exporters',
-  'fault',
-  'alert',
-  'delivered after',
-  'resolved after',
-  'other alerts',
-];
 
 /** A combination of releases, and the one alert name under which each fault must arrive. */
 interface Combination {
@@ -94,6 +83,12 @@ const COMBINATIONS: readonly Combination[] = [
     resourceAlert: 'PacemakerResourceDown web',
   },
   {
+    rules: '0.8.0',
+    exporters: onAllNodes('current'),
+    quorumAlert: 'CorosyncQuorumLost',
+    resourceAlert: 'PacemakerResourceDown web',
+  },
+  {
     rules: 'current',
     exporters: onAllNodes('0.5.0'),
     quorumAlert: 'CorosyncQuorumLost',
@@ -142,7 +137,7 @@ async function measureCompatibility(
   alert: string,
 ): Promise<Measurement> {
   const { site, recorder } = cluster;
-  const { rules, exporters } = combination;
+  const { exporters } = combination;
   const injectedAtMs = Date.now();
   await fault.inject(site);
   const delivery = await waitForDelivery(cluster, alert, slowestRuleSeconds + 120);
@@ -150,6 +145,7 @@ async function measureCompatibility(
   if (exporters.includes('0.5.0'))
     await sleep(Math.max(0, injectedAtMs + 1000 * slowestRuleSeconds - Date.now()));
 
+  cluster.alertmanager.allowAllClear();
   await fault.repair?.(site);
   const repairedAtMs = Date.now();
   const resolvedAtMs = await waitForResolution(cluster, alert, 240);
@@ -166,15 +162,7 @@ async function measureCompatibility(
   );
   const others = recorder.alerts.filter((each) => !reportsFault(each));
   return {
-    row: [
-      rules,
-      describeExporters(combination),
-      fault.name,
-      alert,
-      formatSeconds(measureSeconds(injectedAtMs, delivery?.receivedAtMs)),
-      formatSeconds(measureSeconds(repairedAtMs, resolvedAtMs)),
-      [...new Set(others.map(formatAlertName))].sort().join('<br>') || 'none',
-    ],
+    result: `${alert} was delivered after ${formatSeconds(measureSeconds(injectedAtMs, delivery?.receivedAtMs))}, and resolved after ${formatSeconds(measureSeconds(repairedAtMs, resolvedAtMs))}`,
     failures: [
       ...listFailures({
         [`${alert} was not delivered`]: delivery !== undefined,

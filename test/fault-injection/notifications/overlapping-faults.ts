@@ -20,15 +20,6 @@ const QUORUM_LOST = 'CorosyncQuorumLost';
 const NODE_WITHOUT_QUORUM = 'CorosyncNodeWithoutQuorum';
 const FAILING_HEALTH_CHECKS = new URL('failing-health-checks.mjs', import.meta.url);
 
-/** The headings for the rows of the scenarios with overlapping faults. */
-export const OVERLAPPING_FAULT_COLUMNS = [
-  'situation',
-  'alert',
-  'delivered after',
-  'afterwards',
-  'must not fire',
-];
-
 /** A fault of the cluster that coincides with one of its monitoring. */
 interface OverlappingFault {
   readonly situation: string;
@@ -62,8 +53,7 @@ const FAULTS: readonly OverlappingFault[] = [
   {
     situation: 'Corosync dies on two nodes while Prometheus restarts',
     alert: QUORUM_LOST,
-    // CorosyncDown can come first, and Alertmanager then waits for its group_interval.
-    deliveredWithinSeconds: 135,
+    deliveredWithinSeconds: 90,
     forbiddenAlerts: [NODE_WITHOUT_QUORUM, 'CorosyncSplitBrain'],
     inject: (cluster) => cluster.prometheus.restart(() => killCorosync(cluster, 2, 3)),
     watchedSeconds: 30,
@@ -99,7 +89,7 @@ const FAULTS: readonly OverlappingFault[] = [
     deliveredWithinSeconds: 100,
     forbiddenAlerts: [],
     inject: ({ site }) => cutPower(site, 1, 2, 3),
-    afterDelivery: ({ prometheus }) => prometheus.removeTargets(),
+    afterDelivery: ({ prometheus }) => prometheus.setScrapeConfigs([]),
     watchedSeconds: 120,
   },
   {
@@ -133,8 +123,7 @@ const FAULTS: readonly OverlappingFault[] = [
       },
     },
     alert: QUORUM_LOST,
-    // CorosyncExporterCollectorFailed comes first.
-    deliveredWithinSeconds: 135,
+    deliveredWithinSeconds: 90,
     forbiddenAlerts: [NODE_WITHOUT_QUORUM],
     async inject({ site, recorder }) {
       const hasFailed = () => recorder.isFiring('CorosyncExporterCollectorFailed');
@@ -146,7 +135,7 @@ const FAULTS: readonly OverlappingFault[] = [
   },
 ];
 
-/** Follows an alert after its delivery. Returns the text for the report, and whether it is right. */
+/** Follows an alert after its delivery. Returns what it did, and whether it is right. */
 async function watchAlert(
   cluster: NotifyingCluster,
   fault: OverlappingFault,
@@ -161,6 +150,7 @@ async function watchAlert(
     const text = watchedSeconds > 0 ? `keeps firing for ${watchedSeconds} s` : '';
     return { text: wasInterrupted ? 'resolves' : text, isRight: !wasInterrupted };
   }
+  cluster.alertmanager.allowAllClear();
   await fault.afterDelivery?.(cluster);
   const resolvedAtMs = await waitForResolution(cluster, alert, 330);
   const seconds = measureSeconds(cluster.prometheus.startedAtMs, resolvedAtMs);
@@ -175,7 +165,7 @@ async function measureOverlappingFault(
   cluster: NotifyingCluster,
   fault: OverlappingFault,
 ): Promise<Measurement> {
-  const { situation, alert, deliveredWithinSeconds, forbiddenAlerts } = fault;
+  const { alert, deliveredWithinSeconds, forbiddenAlerts } = fault;
   await fault.inject(cluster);
   const injectedAtMs = Date.now();
   const delivery = await waitForDelivery(cluster, alert, deliveredWithinSeconds + 60);
@@ -185,13 +175,7 @@ async function measureOverlappingFault(
     forbiddenAlerts.some((forbidden) => matchesAlertName(name, forbidden)),
   );
   return {
-    row: [
-      situation,
-      alert,
-      formatSeconds(delivered),
-      afterwards.text,
-      forbiddenAlerts.join('<br>'),
-    ],
+    result: `${alert} was delivered after ${formatSeconds(delivered)}; ${afterwards.text}`,
     failures: listFailures({
       [`${alert} was not delivered within ${deliveredWithinSeconds} s`]:
         delivered <= deliveredWithinSeconds,

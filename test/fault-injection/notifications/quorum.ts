@@ -19,21 +19,11 @@ const NODE_WITHOUT_QUORUM = 'CorosyncNodeWithoutQuorum';
 const INTERVAL_MS = 15_000;
 
 /** The required times for CorosyncQuorumLost, in seconds. */
-export const QUORUM_LIMIT_SECONDS = {
+const QUORUM_LIMIT_SECONDS = {
   firing: 65,
   delivery: 75,
   resolution: 35,
 } as const;
-
-/** The headings for the rows of the quorum scenarios. */
-export const QUORUM_COLUMNS = [
-  'fault, after a scrape of node1',
-  'alert',
-  'firing after',
-  'delivered after',
-  'resolved after',
-  '`check` when quorum returned',
-];
 
 /** Sleeps until `phaseSeconds` after a scrape of node1. */
 async function waitForScrapePhase(
@@ -48,13 +38,11 @@ async function waitForScrapePhase(
 
 /** A fault that costs one node its quorum. */
 interface QuorumFault {
-  readonly description: string;
   readonly phaseSeconds: number;
   /** The node that stays up without quorum. */
   readonly nodeid: number;
   readonly alert: string;
   readonly forbiddenAlert: string;
-  readonly isQuoted: boolean;
   inject(): unknown;
   repair(): unknown;
 }
@@ -64,7 +52,7 @@ async function measureQuorumFault(
   fault: QuorumFault,
 ): Promise<Measurement> {
   const { site, recorder } = cluster;
-  const { description, phaseSeconds, nodeid, alert, forbiddenAlert } = fault;
+  const { phaseSeconds, nodeid, alert, forbiddenAlert } = fault;
   const namesQuorum = (output: string): boolean =>
     parseFiringCheckIds(output).includes(NODE_WITHOUT_QUORUM);
 
@@ -74,6 +62,7 @@ async function measureQuorumFault(
   const delivery = await waitForDelivery(cluster, alert, 150);
   const duringFault = await runCheckCommand(site, nodeid);
 
+  cluster.alertmanager.allowAllClear();
   // Quorum returns with the second vote, while the repair may still be running.
   const [, { returnedAtMs, afterReturn }] = await Promise.all([
     fault.repair(),
@@ -99,14 +88,7 @@ async function measureQuorumFault(
     !namesQuorum(afterReturn.stdout);
   const limits = QUORUM_LIMIT_SECONDS;
   return {
-    row: [
-      `${description}, ${phaseSeconds} s`,
-      alert,
-      ...[firing, delivered, resolved].map(formatSeconds),
-      isCheckRight ? 'no quorum alert' : 'wrong',
-    ],
-    ...(fault.isQuoted &&
-      delivery && { quote: { fault: description, alert: delivery } }),
+    result: `${alert} fired after ${formatSeconds(firing)}, was delivered after ${formatSeconds(delivered)}, and resolved after ${formatSeconds(resolved)}`,
     failures: [
       ...listFailures({
         [`${alert} was not delivered`]: delivery !== undefined,
@@ -143,12 +125,10 @@ const createPowerLossScenario = (phaseSeconds: number): Scenario<Measurement> =>
     { pacemaker: true },
     (cluster) =>
       measureQuorumFault(cluster, {
-        description: 'two of three nodes lose power',
         phaseSeconds,
         nodeid: 1,
         alert: QUORUM_LOST,
         forbiddenAlert: NODE_WITHOUT_QUORUM,
-        isQuoted: phaseSeconds === 0,
         inject: () => cutPower(cluster.site, 2, 3),
         async repair() {
           await assertScrapesTimeOut(cluster);
@@ -162,12 +142,10 @@ export const quorumScenarios: readonly Scenario<Measurement>[] = [
   ...[0, 3, 6, 9, 12].map(createPowerLossScenario),
   createScenario('quorum: one node is isolated', 180, { pacemaker: true }, (cluster) =>
     measureQuorumFault(cluster, {
-      description: 'one node is isolated',
       phaseSeconds: 0,
       nodeid: 3,
       alert: `${NODE_WITHOUT_QUORUM} node3`,
       forbiddenAlert: QUORUM_LOST,
-      isQuoted: true,
       inject: () => cluster.site.lab.partition([1, 2], [3]),
       repair: () => cluster.site.lab.heal(),
     }),

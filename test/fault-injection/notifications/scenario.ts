@@ -1,7 +1,6 @@
 import { Alertmanager, type DeliveredAlert } from '../../lab/alertmanager.ts';
 import type { ClusterStack } from '../../lab/cluster-stack.ts';
 import { pollUntil } from '../../lab/processes.ts';
-import { formatAlertText } from '../alert-text.ts';
 import {
   type ClusterSetup,
   type MonitoredCluster,
@@ -12,12 +11,8 @@ import type { Scenario } from '../scheduler.ts';
 
 /** What a notification scenario has measured. */
 export interface Measurement {
-  /** The cells of its row in the report, if its section has a table. */
-  readonly row?: readonly string[];
-  /** A delivered alert that the report quotes, with a description of the fault. */
-  readonly quote?: { readonly fault: string; readonly alert: DeliveredAlert };
-  /** The texts that Telegram has received. */
-  readonly messages?: readonly string[];
+  /** The measured times, as text. */
+  readonly result?: string;
   /** The requirements that were missed. */
   readonly failures: readonly string[];
 }
@@ -41,13 +36,18 @@ export function createScenario(
       return setup.prepare?.(site);
     };
     return withMonitoredCluster({ ...setup, prepare }, async (cluster) => {
+      const startedAtMs = Date.now();
       const measurement = await measure({ ...cluster, alertmanager });
-      const { row = [], failures } = measurement;
+      const { result, failures } = measurement;
       const lines = [
         name,
-        row.join(' | '),
-        ...(measurement.messages ??
-          new Set(alertmanager.delivered.map(formatAlertText))),
+        result,
+        ...alertmanager
+          .listMessages('telegram')
+          .map(
+            ({ receivedAtMs, fields }) =>
+              `${formatSeconds(measureSeconds(startedAtMs, receivedAtMs))}: ${fields.text}`,
+          ),
         ...failures.map((failure) => `FAILED ${failure}`),
         failures.length > 0 ? `logs: ${saveLogs(cluster.site)}` : '',
       ];
@@ -85,7 +85,7 @@ export async function waitForResolution(
 export const measureSeconds = (startMs: number, endMs: number | undefined): number =>
   ((endMs ?? Infinity) - startMs) / 1000;
 
-/** Formats a measured duration for the report, rounded up. */
+/** Formats a measured duration, rounded up. */
 export const formatSeconds = (seconds: number): string =>
   seconds === Infinity ? 'never' : `${Math.ceil(seconds)} s`;
 

@@ -1,11 +1,11 @@
-// Runs the package on real kernels, with DRBD, a watchdog and a power cut, and writes
-// docs/reports/kernels.md: npm run test:kernels
+// Runs the package on real kernels, with DRBD, a watchdog and a power cut:
+// npm run test:kernels
 import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { table, writeReport } from '../../../bench/report.ts';
+import { table } from '../../../bench/report.ts';
 import { version } from '../../../exporter/util/version.ts';
 
 /** An emulated node needs minutes to start its services. */
@@ -232,8 +232,6 @@ await testWatchdog();
 await testPowerCut();
 const kernel = queryNode('exec', 1, 'uname -r');
 const module = queryNode('exec', 1, 'cat /sys/module/drbd/version');
-writeReport('kernels', 'Real kernels', [
-  `\`npm run test:kernels\` installs the package in three virtual machines with Debian 12, Linux ${kernel}, Pacemaker, and sbd with the watchdog \`softdog\`. The service \`db\` depends on the DRBD resource \`data\`, which DRBD ${module} replicates between node1 and node2.`,
-  table(['scenario', 'source', 'output'], rows),
-  'The CPUs are emulated, so the times say nothing about real nodes. The clocks fall behind by minutes and catch up at each boot, which lengthens a downtime that spans one. Not tested here: DRBD 9, a hardware watchdog, sbd with a shared disk, and a disk that loses its write cache.',
-]);
+console.log(
+  `Linux ${kernel}, DRBD ${module}\n${table(['scenario', 'source', 'output'], rows)}`,
+);
