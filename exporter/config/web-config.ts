@@ -107,7 +107,8 @@ function readUsers(settings: ReadonlyMap<string, YamlSetting>): WebConfig['users
 function readHeaders(settings: ReadonlyMap<string, YamlSetting>): WebConfig['headers'] {
   const headers = new Map<string, string>();
   for (const [name, { value, error }] of settings) {
-    if (value === undefined) continue;
+    // Node.js decides on keep-alive from the request.
+    if (value === undefined || name.toLowerCase() === 'connection') continue;
     try {
       validateHeaderName(name);
       validateHeaderValue(name, `${value}`);

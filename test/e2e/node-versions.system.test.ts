@@ -1,6 +1,7 @@
 import { execFileSync } from 'node:child_process';
-import { join } from 'node:path';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { writeFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { EXPORTER_PATH, Exporter, isUp } from '../lab/exporter.ts';
 import { Lab } from '../lab/lab.ts';
 import { tempDir } from '../support/temp-dir.ts';
@@ -27,8 +28,11 @@ beforeAll(async () => {
 });
 afterAll(() => lab?.down());
 
+const getSearchPath = (version: string): string =>
+  `${join(tempDir, 'node_modules', `node-${version}`, 'bin')}:${process.env.PATH}`;
+
 test.each(versions)('the exporter runs on Node.js %s', async (version) => {
-  const PATH = `${join(tempDir, 'node_modules', `node-${version}`, 'bin')}:${process.env.PATH}`;
+  const PATH = getSearchPath(version);
   const exporter = new Exporter(lab, 1, { env: { ...process.env, PATH } });
   const { body } = await exporter.scrapeUntil(isUp);
   expect(body).toContain(`node_version="${version}"`);
@@ -37,4 +41,83 @@ test.each(versions)('the exporter runs on Node.js %s', async (version) => {
     .poll(() => lab.exec(1, 'env', [`PATH=${PATH}`, EXPORTER_PATH, 'status']))
     .toMatchObject({ code: 0, stdout: expect.stringMatching(/^Quorum: +quorate/m) });
   await exporter.stop('SIGTERM');
+});
+
+const certificate = (name: string): string => resolve('test/http/certificates', name);
+const identify = (name: string): string[] => [
+  '--cert',
+  certificate(`${name}.pem`),
+  '--key',
+  certificate(`${name}.key`),
+];
+const TLS = `tls_server_config:
+  cert_file: ${certificate('server.pem')}
+  key_file: ${certificate('server.key')}
+`;
+
+describe.each(versions)('the web server on Node.js %s', (version) => {
+  /** Runs curl on the node, and returns the headers and bodies of the responses. */
+  async function curl(...args: string[]): Promise<string> {
+    const options = ['-si', '--max-time', '30', '--cacert', certificate('ca.pem')];
+    return (await lab.exec(1, 'curl', [...options, ...args])).stdout;
+  }
+
+  /** Starts the built exporter with a web configuration, and returns its URL. */
+  async function serve(webConfig: string): Promise<string> {
+    const file = join(tempDir, 'web.yml');
+    writeFileSync(file, webConfig);
+    const exporter = new Exporter(
+      lab,
+      1,
+      { env: { ...process.env, PATH: getSearchPath(version) } },
+      ['sh', '-c', `exec "$0" --web.config.file=${file}`],
+    );
+    onTestFinished(async () => void (await exporter.stop('SIGKILL')));
+    await expect.poll(() => exporter.logLines.join()).toContain('Listening');
+    return `${webConfig ? 'https' : 'http'}://localhost:15405`;
+  }
+
+  test.each([
+    ['HTTP', ''],
+    ['HTTPS', TLS],
+  ])('serves all routes on one %s connection', async (_, webConfig) => {
+    const url = await serve(webConfig);
+    await expect.poll(() => curl(`${url}/-/ready`)).toContain('Ready');
+    const paths = [
+      '/metrics',
+      '/',
+      '/http_sd',
+      '/api/v1/state',
+      '/api/v1/status',
+      '/api/v1/history',
+      '/docs/alerts',
+      '/-/healthy',
+    ];
+    const output = await curl(
+      '--write-out',
+      '\nstatus=%{http_code} connects=%{num_connects}\n',
+      ...paths.map((path) => url + path),
+    );
+    expect(output.match(/^status=.*/gm)).toEqual(
+      paths.map((_, i) => `status=200 connects=${i === 0 ? 1 : 0}`),
+    );
+    expect(output.match(/^Date: /gm)).toHaveLength(paths.length);
+    expect(await curl('--head', `${url}/metrics`)).toMatch(/^HTTP\/1.1 200/);
+    expect(await curl(`${url}/unknown`)).toMatch(/^HTTP\/1.1 404/);
+    expect(await curl('--data', 'a', `${url}/metrics`)).toMatch(
+      /^HTTP\/1.1 405.*Connection: close/s,
+    );
+  });
+
+  test('requires the client certificate and the password', async () => {
+    const url = await serve(`${TLS}  client_ca_file: ${certificate('ca.pem')}
+  client_auth_type: RequireAndVerifyClientCert
+basic_auth_users:
+  me: $2y$04$pIbO6vplLUa3eh01D8dwrOMqyhRkYK9NaCXcG4/JR.p5ut24QS6Cu
+`);
+    const client = identify('client');
+    expect(await curl(url, '--user', 'me:secret', ...client)).toMatch(/^HTTP\/1.1 200/);
+    expect(await curl(url, '--user', 'me:wrong', ...client)).toMatch(/^HTTP\/1.1 401/);
+    expect(await curl(url, '--user', 'me:secret')).toBe('');
+  });
 });
