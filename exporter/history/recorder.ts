@@ -1,0 +1,194 @@
+import type { CpgEvent } from '../../src/index.ts';
+import type { CorosyncFileAccess } from '../corosync/client.ts';
+import type {
+  CorosyncChangeListener,
+  LocalCorosyncSnapshot,
+} from '../corosync/snapshot-reader.ts';
+import type { CorosyncState } from '../corosync/state.ts';
+import type { ClusterEvent } from '../model/event.ts';
+import type { ReceivedPeerHistory, WirePeerHistory } from '../model/history-sync.ts';
+import type { RebootLockState } from '../model/peers.ts';
+import type { Alert } from '../model/problem.ts';
+import type {
+  ObservedChange,
+  ResourceManagerEvent,
+  ResourceManagerState,
+} from '../model/service.ts';
+import { NamedStepExceptionGuard } from '../util/exception-guard.ts';
+import { EventHistory, type EventHistoryOptions } from './history.ts';
+import { CleanShutdownDetector } from './recording/clean-shutdown.ts';
+import { CorosyncChangeDetector } from './recording/corosync-changes.ts';
+import { CorosyncExitDetector } from './recording/corosync-exit.ts';
+
+/** The sources of a `HistoryRecorder`. */
+export interface HistoryRecorderOptions extends EventHistoryOptions {
+  readonly files: CorosyncFileAccess;
+  /** Whether the exporter is in the CPG group of its peers. */
+  readonly joinsGroups: boolean;
+  readonly readShutdownCount: () => Promise<number | undefined>;
+  readonly getRebootLock: () => RebootLockState;
+  readonly onError: (error: unknown) => void;
+}
+
+/** The part of a collector's report that the history records. */
+interface ComponentObservations {
+  readonly events?: readonly ResourceManagerEvent[] | undefined;
+  readonly changes?: readonly ObservedChange[] | undefined;
+  readonly eventClockNodeName?: string | undefined;
+  readonly servicesByNode?: readonly {
+    readonly id?: number | undefined;
+    readonly services: readonly string[];
+  }[];
+}
+
+interface EvaluatedState extends CorosyncState {
+  readonly alerts: readonly Alert[];
+  readonly manager: ResourceManagerState;
+}
+
+/**
+ * The monitor's interface to the event history, with one method for each stage of a read. No
+ * method throws, so the cluster is still monitored if the history fails.
+ */
+export class HistoryRecorder {
+  /** Receives the changes of Corosync, both during and between reads. */
+  readonly listener: CorosyncChangeListener;
+  readonly #history: EventHistory;
+  readonly #guard: NamedStepExceptionGuard;
+  readonly #shutdowns: CleanShutdownDetector;
+  readonly #exits: CorosyncExitDetector;
+  readonly #corosyncChanges = new CorosyncChangeDetector();
+  readonly #joinsGroups: boolean;
+
+  constructor(options: HistoryRecorderOptions) {
+    const history = new EventHistory(options);
+    const guard = new NamedStepExceptionGuard(options.onError);
+    this.#history = history;
+    this.#guard = guard;
+    this.#joinsGroups = options.joinsGroups;
+    this.#shutdowns = new CleanShutdownDetector(
+      history,
+      options.readShutdownCount,
+      options.getRebootLock,
+    );
+    this.#exits = new CorosyncExitDetector(options.files);
+    this.listener = {
+      onEvent: (event) => guard.run('event', () => history.record(event)),
+      onLivenessChange: (event, isStart) =>
+        guard.run('event', () => this.#recordLiveness(event, isStart)),
+      // Only logged, because the history derives quorum events from the rings.
+      onQuorumChange: (event) => guard.run('event', () => history.report(event)),
+      onRings: (rings) => this.#shutdowns.enter(rings),
+    };
+  }
+
+  /** All retained events, newest first. */
+  get events(): readonly ClusterEvent[] {
+    return this.#guard.run('timeline', () => this.#history.timeline) ?? [];
+  }
+
+  /** The last exception of each step that is failing. */
+  get errors(): readonly unknown[] {
+    return this.#guard.errors;
+  }
+
+  /** Notes which exporters have joined or left their CPG group. */
+  handleGroupEvent(event: CpgEvent): void {
+    if (event.kind === 'confchg') this.#shutdowns.handleGroupChange(event);
+  }
+
+  /** If Corosync is down, finds out whether it has exited cleanly. */
+  async detectCleanStop(snapshot: LocalCorosyncSnapshot): Promise<void> {
+    if (await this.#exits.hasStoppedCleanly(snapshot))
+      this.#guard.run('exit', () => this.#history.recordCorosyncStopped());
+  }
+
+  /** Records a snapshot of Corosync, and returns what the history adds to it. */
+  recordCorosync(
+    snapshot: LocalCorosyncSnapshot,
+  ): Pick<CorosyncState, 'membershipStats' | 'historyStartedAt' | 'events'> {
+    const [history, guard] = [this.#history, this.#guard];
+    guard.run('clock', () => history.applyClockCorrection());
+    if (!snapshot.syncing)
+      guard.run('derived events', () => history.reportDerivedEvents());
+    const { events } = this;
+    const membershipStats = snapshot.membershipStats.map(({ node, joins, leaves }) => ({
+      node,
+      joins,
+      leaves,
+      ...guard.run('failures', () => history.getFailureStats(node.id, events)),
+      // Outside the CPG group, a clean shutdown of another node can look like a failure.
+      ...(!this.#joinsGroups && { failures: undefined }),
+      ...(!this.#joinsGroups &&
+        node.id !== snapshot.localId && {
+          lastFailureAt: undefined,
+          failureAgeSeconds: undefined,
+        }),
+    }));
+    guard.run('heartbeat', () => {
+      if (snapshot.localId !== undefined) history.setLocalNodeId(snapshot.localId);
+      if (snapshot.up) history.recordHeartbeat();
+    });
+    return { membershipStats, historyStartedAt: history.since, events };
+  }
+
+  /** Records the operator's changes to Corosync, and what the collectors have observed. */
+  recordComponents(
+    corosync: CorosyncState,
+    reports: readonly ComponentObservations[],
+  ): void {
+    const history = this.#history;
+    this.#guard.run('operator', () => {
+      for (const event of this.#corosyncChanges.update(corosync)) history.record(event);
+    });
+    this.#guard.run('services', () => {
+      for (const report of reports) {
+        for (const { id, services } of report.servicesByNode ?? [])
+          if (id !== undefined) history.setNodeServices(id, services);
+        history.recordServiceEvents(report.events ?? [], report.eventClockNodeName);
+        for (const change of report.changes ?? []) history.record(change);
+      }
+    });
+  }
+
+  /** Merges the peers' messages, and returns what the peers should be sent. */
+  exchange(
+    messages: Iterable<{
+      readonly nodeId: number;
+      readonly history: ReceivedPeerHistory;
+    }>,
+    hasLegacyPeer: boolean,
+    now: number,
+  ): {
+    readonly shared: WirePeerHistory;
+    readonly clockLeads: Readonly<Record<number, number>> | undefined;
+  } {
+    const shared = this.#guard.run('exchange', () => {
+      for (const { nodeId, history } of messages)
+        this.#history.receive(nodeId, history, now);
+      this.#history.reportDerivedEvents();
+      return this.#history.getSharedHistory(hasLegacyPeer);
+    });
+    return { shared: shared ?? {}, clockLeads: this.#history.clockLeads };
+  }
+
+  /** Records the alerts and the state of the resource manager. */
+  recordEvaluation({ alerts, manager, quorum }: EvaluatedState): void {
+    this.#guard.run('alerts', () => this.#history.recordAlerts(alerts));
+    if (quorum?.quorate)
+      this.#guard.run('manager', () => this.#history.setResourceManager(manager));
+  }
+
+  /**
+   * Records in the event history that Corosync has started or stopped responding. The first
+   * response after the exporter starts (`isStart`) is only logged, unless the history last
+   * recorded Corosync as down.
+   */
+  #recordLiveness(event: ClusterEvent, isStart: boolean): void {
+    const last = this.#history.timeline.find(
+      ({ kind }) => kind === 'up' || kind === 'down',
+    );
+    if (isStart && last?.kind !== 'down') this.#history.report(event);
+    else this.#history.record(event);
+  }
+}
