@@ -63,7 +63,7 @@ ${renderExplanation(worst)}${renderConsequences(worst)}`
 ${!isAboutAbsence && text && html`<p>${text}</p>`}
 <ul>${expanded.map(renderProblem)}</ul>
 ${collapsed.length > 0 && html`<details id="more-problems"><summary>${collapsed.length} more</summary><ul>${collapsed.map(renderProblem)}</ul></details>`}
-${past.length > 0 && html`<h2>Within the last hour</h2><ul id="past-problems">${past.map(renderProblem)}</ul>`}</div>`;
+${past.length > 0 && html`<h2>Recent failures</h2><ul id="past-problems">${past.map(renderProblem)}</ul>`}</div>`;
 }
 
 const renderExplanation = ({ impact, cause, command }: GroupedProblemsMessage): Html =>

@@ -73,7 +73,7 @@ describe('problems', () => {
     const { title, level, summary } = readPage(buildCluster({ membershipStats }));
     expect([title, level]).toEqual(['Quorate', 'good']);
     expect(summary).toMatch(
-      /All nodes are online.* Within the last hour node3 left .* It has rejoined. Next step: ssh node3 journalctl/,
+      /All nodes are online.* Recent failures node3 left .* It has rejoined. Next step: ssh node3 journalctl/,
     );
     const pacemaker = buildPacemaker(web, { bans });
     expect(
