@@ -9,13 +9,12 @@ import {
   COROSYNC_UNAVAILABLE_INHIBITORS,
   NO_STABLE_QUORUM_INHIBITORS,
 } from './inhibitors.ts';
-import { findNodesOutsidePartition } from './membership.ts';
+import { findCorosyncDown } from './problems/corosync-down.ts';
 import {
-  describeAbsence,
-  findOpenAbsence,
-  suggestCommandForAbsence,
-} from './problems/departures.ts';
-import { findRecentNodeFailures, findUnresponsiveMembers } from './problems/nodes.ts';
+  findMissingNodes,
+  findRecentNodeFailures,
+  findUnresponsiveMembers,
+} from './problems/nodes.ts';
 import { findQuorumLoss } from './problems/quorum-loss.ts';
 import {
   explainMissingQdeviceVote,
@@ -36,27 +35,15 @@ export const CorosyncDown = defineCheckVariants(
     forSeconds: 20,
     labels: ['node'],
     impact:
-      'The node takes no part in the cluster. If it runs Pacemaker or HA guests, they stop, and it may be fenced.',
+      'The node takes no part in the cluster, and may be fenced. Its services are no longer managed.',
+    isHeldWhilePending: ['CorosyncSyncStuck', 'CorosyncNodeWithoutQuorum'],
     perInstance: true,
     isLikelyCause: true,
     blocksRebootOf: 'all',
     rebootRefusal: { kind: 'harmful', permanent: false },
-    needs: ['up', 'localNodeName'],
-    uses: ['outage', 'localId', 'events'],
-    *find(
-      { up, outage = 'stopped', localNodeName: node, localId, events = [] },
-      { inaccessible, unresponsive },
-    ) {
-      if (up) return;
-      const { explanation, command, corosyncMayBeHealthy } =
-        COROSYNC_UNREACHABLE_DESCRIPTIONS[outage];
-      const absence =
-        outage === 'stopped' ? findOpenAbsence(localId, events) : undefined;
-      const cause =
-        absence?.kind === 'shutDown' ? describeAbsence(absence) : explanation;
-      const check = corosyncMayBeHealthy ? inaccessible : unresponsive;
-      yield createProblem(check, { node }, { cause, command });
-    },
+    needs: ['up', 'localNodeName', 'manager', 'events'],
+    uses: ['outage', 'localId', 'offlineNode'],
+    find: findCorosyncDown,
   },
   {
     unresponsive: {
@@ -134,14 +121,14 @@ export const CorosyncNodeWithoutQuorum = defineCheck({
   forSeconds: 20,
   labels: ['node'],
   summary: '{node} has no quorum',
-  impact: 'Services that need quorum are stopped or blocked on {node}.',
+  impact: '{node} cannot start or recover services that need quorum.',
   inhibitedBy: [...COROSYNC_UNAVAILABLE_INHIBITORS, 'CorosyncNodeNotConfigured'],
   perInstance: true,
   isLikelyCause: true,
   blocksRebootOf: 'all',
   rebootRefusal: { kind: 'harmful', permanent: false },
   legacy: ['{node}', 'has no quorum'],
-  needs: ['quorum', 'events', 'manager'],
+  needs: ['quorum', 'events', 'manager', 'localNodeName'],
   uses: [
     'configuration',
     'localId',
@@ -196,6 +183,7 @@ export const CorosyncSplitBrainRisk = defineCheck({
   legacy: ['{node}', 'might run the same services'],
   needs: ['configuration', 'members', 'events', 'manager'],
   needsToResolve: ['votes'],
+  uses: ['localId'],
   find: findSplitBrainRisks,
 });
 
@@ -276,6 +264,7 @@ export const CorosyncNodeMissing = defineCheck({
   id: 'CorosyncNodeMissing',
   severity: 'warning',
   forSeconds: 5 * MINUTE_SECONDS,
+  takesOverFrom: 'CorosyncNodeWithoutQuorum',
   isPlannedWork: true,
   labels: ['node', 'node_id'],
   summary: '{node} is offline',
@@ -291,18 +280,7 @@ export const CorosyncNodeMissing = defineCheck({
   legacy: ['{node}', 'is missing'],
   needs: ['configuration', 'members', 'events'],
   uses: ['localId'],
-  find: (state, check) =>
-    findNodesOutsidePartition(state).map((node) => {
-      const absence = findOpenAbsence(node.id, state.events);
-      return createProblem(check, getNodeMetricLabels(node), {
-        cause: absence
-          ? describeAbsence(absence)
-          : 'the history does not show how it left. Its Corosync may not have been started',
-        command: absence
-          ? suggestCommandForAbsence(absence, state.localId)
-          : sh`ping -c 3 ${node.name}`,
-      });
-    }),
+  find: findMissingNodes,
 });
 
 /** Fails when a quorum device is configured, but does not vote for the local node. */
@@ -349,7 +327,7 @@ export const CorosyncOneVoteFromQuorumLoss = defineCheck({
   labels: ['node', 'node_id'],
   summary: 'Losing {node} would lose quorum',
   impact:
-    'If {node} fails or reboots, services that need quorum are stopped or blocked on all nodes.',
+    'If {node} fails or reboots, the other nodes lose quorum, and Pacemaker or HA can stop the services that they manage.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   rebootRefusal: {
     kind: 'harmful',
@@ -442,7 +420,7 @@ export const CorosyncDuplicateNode = defineCheck({
   },
 });
 
-/** Fails when a node has left the cluster without a clean shutdown within the last hour. */
+/** Fails when a node has left the cluster without a clean shutdown, until shortly after its return. */
 export const CorosyncNodeVanished = defineCheck({
   id: 'CorosyncNodeVanished',
   followsAbsenceOf: 'node',
@@ -454,7 +432,7 @@ export const CorosyncNodeVanished = defineCheck({
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   reportsPastEvent: true,
   legacy: ['{node}', 'vanished'],
-  needs: ['membershipStats', 'events', 'peerReports'],
-  uses: ['members', 'localId', 'peerHistoryWaitSeconds'],
+  needs: ['membershipStats', 'events', 'peerReports', 'time'],
+  uses: ['configuration', 'members', 'localId', 'peerHistoryWaitSeconds'],
   find: findRecentNodeFailures,
 });

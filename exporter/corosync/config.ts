@@ -157,9 +157,10 @@ export const findLocalNode = ({
 }: LocalNodeState): ConfiguredNode | undefined =>
   configuration?.nodes.find(({ id }) => id === localId);
 
-/** Returns the name of the local node, or "this node" if the name is unknown. */
-export const getLocalNodeName = (state: LocalNodeState): string =>
-  findLocalNode(state)?.name ?? 'this node';
+/** Returns the name of the local node, or "this node" until the configuration has been read. */
+export const getLocalNodeName = (
+  state: LocalNodeState & Pick<CorosyncConfigState, 'offlineNode'>,
+): string => findLocalNode(state)?.name ?? state.offlineNode?.name ?? 'this node';
 
 /** Lists the nodes in corosync.conf, without members that were removed from the file. */
 export const listConfiguredNodes = ({

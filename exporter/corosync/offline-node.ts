@@ -21,5 +21,5 @@ export interface OfflineNode {
   readonly ranUnobservedAt?: number | undefined;
 }
 
-/** Reads the files of the local node. `localId` is its ID, if Corosync has ever reported it. */
-export type OfflineNodeReader = (localId: number | undefined) => Promise<OfflineNode>;
+/** Reads the files of the local node. */
+export type OfflineNodeReader = () => Promise<OfflineNode>;

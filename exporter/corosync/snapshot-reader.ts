@@ -235,7 +235,7 @@ export class CorosyncSnapshotReader {
     }
     const snapshot = this.#buildSnapshot(response, syncing, details);
     if (snapshot.up || !this.#options.readOfflineNode) return { snapshot, errors };
-    const offlineNode = await this.#options.readOfflineNode(this.#localId);
+    const offlineNode = await this.#options.readOfflineNode();
     return { snapshot: { ...snapshot, offlineNode }, errors };
   }
 

@@ -38,3 +38,17 @@ export function decodeLockFile(
     .filter(({ remainingMs }) => remainingMs > 0);
   return { claims, releasedIds: state.releasedIds };
 }
+
+/**
+ * Returns how long the local node's own claim had left when the file was written, if the node has
+ * rebooted since.
+ */
+export function decodeOwnRemainingMs(
+  text: string,
+  currentBootId: string,
+): number | undefined {
+  const state = decodeLockGroupMessage(text);
+  const { bootId } = parseJsonObject(text);
+  if (state?.kind !== 'handover' || bootId === currentBootId) return undefined;
+  return state.claims.filter((claim) => claim.bootId === bootId).at(-1)?.remainingMs;
+}

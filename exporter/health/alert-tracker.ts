@@ -36,6 +36,8 @@ interface Timer {
   readonly isResolved: boolean;
   /** The alert waits for the end of a planned absence. One that was firing before does not. */
   readonly isDeferred: boolean;
+  /** The alert continues one that was firing, so it fires whatever its delay is now. */
+  readonly skipsDelay: boolean;
 }
 
 /**
@@ -107,22 +109,36 @@ export class AlertTracker {
       const key = getTimerKey(problem);
       if (failing.has(key)) continue;
       const timer = this.#timers.get(key);
-      const previous = timer ?? findPredecessor(problem);
+      const previous =
+        timer?.isResolved === false ? timer : (findPredecessor(problem) ?? timer);
       const start = timer ? getResumedStart(timer, now) : findInheritedStart(problem);
       const restarts = previous && hasDeferralEndedEarly(previous, problem);
+      const wasFiring =
+        previous !== undefined && !previous.isResolved && isFiring(previous);
       failing.set(key, {
         problem,
         firstFailedAt: restarts ? now : (start ?? now),
         lastFailedAt: now,
         lastActiveAt: now,
         isResolved: false,
-        isDeferred:
-          problem.deferredUntil !== undefined &&
-          !(previous && !previous.isResolved && isFiring(previous)),
+        isDeferred: problem.deferredUntil !== undefined && !wasFiring,
+        skipsDelay: wasFiring || this.#takesOver(problem),
       });
     }
     for (const [key, timer] of failing) this.#timers.set(key, timer);
     return failing;
+  }
+
+  /** Whether a problem with its default delay replaces an alert that has been firing until now. */
+  #takesOver({ check, forSeconds }: Problem): boolean {
+    if (check.takesOverFrom === undefined || forSeconds !== check.forSeconds)
+      return false;
+    return [...this.#timers.values()].some(
+      (timer) =>
+        timer.problem.check.id === check.takesOverFrom &&
+        !timer.isResolved &&
+        isFiring(timer),
+    );
   }
 
   #mapActiveTimersByProblem(): ReadonlyMap<string, Timer> {
@@ -149,7 +165,9 @@ export class AlertTracker {
       failingKeys ??= new Set(
         Array.from(failing.values(), (each) => getProblemKey(each.problem)),
       );
-      const isHeld = !failingKeys.has(getProblemKey(problem)) && isUnknown(problem);
+      const isHeld =
+        !failingKeys.has(getProblemKey(problem)) &&
+        (isUnknown(problem) || awaitsSuccessor(timer, failing));
       if (problem.check.ignoresFlapping && !(isHeld && isFiring(timer))) {
         this.#timers.delete(key);
       } else if (isHeld) {
@@ -173,7 +191,18 @@ const isFiring = ({
   firstFailedAt,
   lastFailedAt,
   isDeferred,
-}: Timer): boolean => !isDeferred && lastFailedAt - firstFailedAt >= problem.forSeconds;
+  skipsDelay,
+}: Timer): boolean =>
+  !isDeferred && (skipsDelay || lastFailedAt - firstFailedAt >= problem.forSeconds);
+
+/** Whether the end of a firing alert would leave a gap before the alert that follows it. */
+function awaitsSuccessor(timer: Timer, failing: ReadonlyMap<string, Timer>): boolean {
+  const ids = timer.problem.check.isHeldWhilePending;
+  if (ids === undefined || !isFiring(timer)) return false;
+  return [...failing.values()].some(
+    (each) => ids.includes(each.problem.check.id) && !isFiring(each),
+  );
+}
 
 /**
  * Whether a problem has outlived a planned absence that ended in time. It then gets its whole

@@ -1,5 +1,6 @@
 import { CorosyncDown, CorosyncNodeMissing } from '../corosync/checks.ts';
-import { findOpenAbsence } from '../corosync/problems/departures.ts';
+import type { OfflineNode } from '../corosync/offline-node.ts';
+import { findOpenAbsence, isFailedStart } from '../corosync/problems/departures.ts';
 import { type Absence, explainAbsence } from '../model/absence.ts';
 import { type Problem, SHOW_VOTES_COMMAND } from '../model/problem.ts';
 import type { ResourceManagerState } from '../model/service.ts';
@@ -15,18 +16,25 @@ export const reportsAbsentNode = ({ check }: Problem): boolean =>
 
 const getNodeId = (
   { labels }: Problem,
-  { localId }: ClusterSnapshot,
+  { localId, offlineNode }: ClusterSnapshot,
 ): number | undefined =>
-  labels.node_id === undefined ? localId : Number(labels.node_id);
+  labels.node_id === undefined ? (localId ?? offlineNode?.id) : Number(labels.node_id);
 
-/** Finds the absence that a problem reports, if the history has recorded it. */
-export const findReportedAbsence = (
+/** Finds the absence that a problem reports, unless a failed start or a boot has followed it. */
+export function findReportedAbsence(
   problem: Problem,
   state: ClusterSnapshot,
-): Absence | undefined =>
-  reportsAbsentNode(problem)
-    ? findOpenAbsence(getNodeId(problem, state), state.events)
-    : undefined;
+): Absence | undefined {
+  const { offlineNode, events } = state;
+  if (
+    !reportsAbsentNode(problem) ||
+    offlineNode?.hasRebooted ||
+    offlineNode?.ranUnobservedAt
+  )
+    return undefined;
+  const absence = findOpenAbsence(getNodeId(problem, state), events);
+  return absence && !isFailedStart(absence, events) ? absence : undefined;
+}
 
 /**
  * Links the problems that follow from an absent node to the problem that reports it. While the
@@ -74,13 +82,29 @@ function findEndOfPlannedAbsence(
   problem: Problem,
   state: ClusterSnapshot,
 ): number | undefined {
+  if (state.outage === 'frozen') return undefined;
+  if (state.offlineNode?.hasRebooted)
+    return findEndOfOwnReboot(state.offlineNode, state.time);
   const absence = findReportedAbsence(problem, state);
-  if (absence === undefined) return undefined;
-  const { isPlanned, reason } = explainAbsence(absence);
-  if (!isPlanned || reason === 'clusterStopped') return undefined;
+  if (!absence || !explainAbsence(absence).isPlanned || absence.wasClusterStopped)
+    return undefined;
   if (state.rebootLockHolder?.id === absence.node.id) return state.rebootLockExpiresAt;
-  const end = absence.time + CLEAN_STOP_WAIT_MS;
-  // A departure in the future comes from a wrong clock, and must not prolong the wait.
-  const isWaiting = Math.abs(state.time - absence.time) < CLEAN_STOP_WAIT_MS;
-  return isWaiting && reason === 'shutDown' ? end : undefined;
+  return absence.approvedUntil === undefined
+    ? findEndOfWait(absence.time, state.time)
+    : undefined;
 }
+
+/** After a clean shutdown and a boot, the operator may still have to start the cluster. */
+function findEndOfOwnReboot(node: OfflineNode, now: number): number | undefined {
+  const { shutDownAt, approvedUntil = 0, ranUnobservedAt, lacksConfigFile } = node;
+  if (shutDownAt === undefined || ranUnobservedAt || lacksConfigFile) return undefined;
+  return shutDownAt <= now && now < approvedUntil
+    ? approvedUntil
+    : findEndOfWait(shutDownAt, now);
+}
+
+/** A stop in the future comes from a wrong clock, and must not prolong the wait. */
+const findEndOfWait = (stoppedAt: number, now: number): number | undefined =>
+  Math.abs(now - stoppedAt) < CLEAN_STOP_WAIT_MS
+    ? stoppedAt + CLEAN_STOP_WAIT_MS
+    : undefined;

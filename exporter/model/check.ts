@@ -49,6 +49,10 @@ export interface CheckDefinition<Label extends string = string> {
    * a check with `isPlannedWork` is failing.
    */
   readonly forSecondsDuringPlannedWork?: number;
+  /** The checks that can follow this one. Its firing alert does not end while one of them is pending. */
+  readonly isHeldWhilePending?: readonly string[];
+  /** A check that hides this one. When its firing alert ends, this one skips its default delay. */
+  readonly takesOverFrom?: string;
   /** The check reports that a node is out of service, usually on purpose. */
   readonly isPlannedWork?: boolean;
   /**
@@ -77,7 +81,7 @@ export interface CheckDefinition<Label extends string = string> {
   readonly inhibitedBy?: readonly InhibitingCheckReference[];
   /**
    * The check reports a recent event, and keeps failing for a while after it. Such a problem
-   * is never the headline of the status page, which describes the present.
+   * is listed apart, and is the headline only if no current problem is as severe.
    */
   readonly reportsPastEvent?: boolean;
   /**

@@ -22,8 +22,6 @@ export function describeAbsentNodes(
   if (absent.length === 0 || explained.length < absent.length) return undefined;
   // The history cannot explain a Corosync that has failed here, or that never started.
   if (!state.up && !explained.every(({ isPlanned }) => isPlanned)) return undefined;
-  if (explained.every(({ reason }) => reason === 'clusterStopped'))
-    return 'The cluster was stopped';
   return Array.from(groupBy(explained, ({ phrase }) => phrase).values(), (group) => {
     const [{ phrase, pluralPhrase }] = group;
     const names = formatList(group.map(({ name }) => name));

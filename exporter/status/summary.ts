@@ -25,7 +25,7 @@ export interface HealthSummary {
   readonly otherProblems: readonly GroupedProblemsMessage[];
   /** The problems that follow from an offline node. They are not in `otherProblems`. */
   readonly consequences: readonly GroupedProblemsMessage[];
-  /** The problems that report a recent event, such as a crash. They do not affect the title. */
+  /** The problems that report a recent event, such as a crash. */
   readonly pastProblems: readonly GroupedProblemsMessage[];
 }
 
@@ -38,6 +38,18 @@ const LEVELS: Readonly<Record<Severity, HealthSummary['level']>> = {
 
 /** Summarizes the current problems and the quorum in a headline and a few sentences. */
 export function summarizeHealth(
+  state: ClusterState,
+  problems: readonly Problem[],
+): HealthSummary {
+  const summary = summarizePresent(state, problems);
+  const [past] = summary.pastProblems;
+  if (past === undefined || past.severity === 'info') return summary;
+  const level = LEVELS[past.severity];
+  const isWorse = summary.level !== 'bad' && summary.level !== level;
+  return isWorse ? { ...summary, level, title: past.title } : summary;
+}
+
+function summarizePresent(
   state: ClusterState,
   problems: readonly Problem[],
 ): HealthSummary {

@@ -217,3 +217,18 @@ test.each<[string, Parameters<typeof buildCluster>[0]]>([
 ])('%s is not accompanied by problems that only follow from it', (checkId, options) => {
   expect(listCheckIds(buildCluster(options))).toEqual([checkId]);
 });
+
+test('a clean stop from before the restart of this node no longer explains a missing node', () => {
+  const stop = (id: number, time: number) =>
+    ({
+      kind: 'membership',
+      time,
+      joined: [],
+      left: [{ id, name: `node${id}` }],
+      ...CLEAN_SHUTDOWN_MARKER,
+    }) as const;
+  const suggest = (...events: ClusterEvent[]) =>
+    explain(buildCluster({ absent: [2, 3], events })).command;
+  expect(suggest(stop(2, 2000), stop(1, 1000))).toContain('systemctl start');
+  expect(suggest(stop(1, 3000), stop(2, 2000))).toMatch(/^ping /);
+});

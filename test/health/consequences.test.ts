@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { formatStatusText } from '../../exporter/cli/status/text.ts';
+import type { OfflineNode } from '../../exporter/corosync/offline-node.ts';
 import { AlertTracker } from '../../exporter/health/alert-tracker.ts';
 import { evaluateChecks } from '../../exporter/health/evaluate.ts';
 import type { ClusterState } from '../../exporter/health/state.ts';
@@ -23,6 +24,7 @@ const shutdown: ClusterEvent = {
 const failure: ClusterEvent = { kind: 'loss', time: START, node: node3, resources: [] };
 const LOCK = { rebootLockHolder: node3, rebootLockExpiresAt: START + 600_000 };
 const MISSING = 'CorosyncNodeMissing';
+const VANISHED = 'CorosyncNodeVanished';
 const ONE_VOTE = 'CorosyncOneVoteFromQuorumLoss';
 
 let tracker: AlertTracker;
@@ -101,6 +103,94 @@ describe('a planned absence', () => {
     expect(listFiring(run(4, stopped))).toEqual([]);
     expect(listFiring(run(1, stopped))).toEqual(['CorosyncDown']);
   });
+});
+
+describe('a node that has booted without Corosync', () => {
+  const booted = (evidence: Partial<OfflineNode>) => ({
+    up: false,
+    localId: undefined,
+    configuration: undefined,
+    offlineNode: { ...node3, hasRebooted: true, ...evidence },
+  });
+  const approved = { shutDownAt: START, approvedUntil: START + 600_000 };
+
+  test.each([
+    ['a plain reboot', 5, { shutDownAt: START }],
+    ['an approved reboot', 10, approved],
+    ['a crash under the lock', 1, { ...approved, shutDownAt: undefined }],
+    ['a failed start under the lock', 1, { ...approved, ranUnobservedAt: START }],
+    ['the loss of corosync.conf', 1, { ...approved, lacksConfigFile: true }],
+  ])('after %s, raises CorosyncDown in minute %i', (_, minutes, evidence) => {
+    expect(listFiring(run(minutes - 1, booted(evidence)))).toEqual([]);
+    expect(listFiring(run(1, booted(evidence)))).toEqual(['CorosyncDown']);
+  });
+
+  test('has its name, and says how to start the cluster', () => {
+    const { node, health, checks } = serializeStatusV1(
+      run(0, { ...booted({}), events: [shutdown] }),
+    );
+    expect([node, health.summary]).toEqual([
+      'node3',
+      'Corosync on node3 is not responding',
+    ]);
+    expect(checks[0]?.command).toMatch(/^systemctl start /);
+  });
+});
+
+test.each([
+  ['crashes', []],
+  [
+    'exits right after joining',
+    [shutdown, { ...shutdown, time: START - 60_000, until: START - 500 }],
+  ],
+])('a Corosync that %s under the lock is a fault that does not wait', (_, events) => {
+  expect(listFiring(run(1, { up: false, localId: 3, events, ...LOCK }))).toEqual([
+    'CorosyncDown',
+  ]);
+});
+
+describe('no gap between alerts', () => {
+  test('CorosyncDown lasts until the lack of quorum fires, and then a missing node fires at once', () => {
+    run(1, { up: false });
+    expect(listFiring(run(0, { syncing: true }))).toEqual(['CorosyncDown']);
+    expect(listFiring(run(0, { absent: [2, 3] }))).toEqual(['CorosyncDown']);
+    expect(listFiring(run(1, { absent: [2, 3] }))).toEqual([
+      'CorosyncNodeWithoutQuorum',
+    ]);
+    expect(listFiring(run(0, { absent: [3] }))).toEqual([MISSING]);
+    expect(listFiring(run(1, { absent: [3] }))).toEqual([MISSING]);
+    expect(listFiring(run(0, {}))).toEqual([]);
+  });
+
+  test.each([1, 90])(
+    'a node that was gone for %i min is reported until a poller has seen its return',
+    (minutes) => {
+      const failedAgo = (ageMinutes: number) => ({
+        membershipStats: [
+          {
+            node: node3,
+            joins: 0,
+            leaves: 1,
+            lastFailureAt: START,
+            failureAgeSeconds: 60 * ageMinutes,
+          },
+        ],
+      });
+      const away = { absent: [3], events: [failure], ...failedAgo(minutes) };
+      expect(listFiring(run(minutes, away))).toContain(VANISHED);
+      // Without the reports of its peers, a new failure would get a longer delay.
+      const back = { events: [{ ...failure, until: Date.now() }], peerReports: {} };
+      const state = run(0, { ...back, ...failedAgo(minutes) });
+      expect(listFiring(state)).toEqual([VANISHED]);
+      const { health, pastChecks } = serializeStatusV1(state);
+      expect(health.level).toBe('warning');
+      expect(pastChecks[0]?.cause).toMatch(/^node3 is back\. /);
+      expect(listFiring(run(6, { ...back, ...failedAgo(minutes + 6) }))).toEqual([
+        VANISHED,
+      ]);
+      expect(listFiring(run(1, { ...back, ...failedAgo(minutes + 7) }))).toEqual([]);
+    },
+  );
 });
 
 describe('after a node failure', () => {

@@ -68,7 +68,7 @@ export function formatStatusText(
     formatServices(status.services, options),
     formatChecks('Failing checks', failures, status, options),
     formatChecks(
-      'Within the last hour',
+      'Recent failures',
       status.pastChecks.filter(isOwnEntry),
       status,
       options,

@@ -1,5 +1,5 @@
 import { readdirSync, readFileSync } from 'node:fs';
-import { isIPv4 } from 'node:net';
+import { isIPv4, isIPv6 } from 'node:net';
 import { endianness } from 'node:os';
 import type { KernelNetworkFiles } from '../../corosync/client.ts';
 import { normalizeAddress } from '../../corosync/udp-sockets.ts';
@@ -39,6 +39,23 @@ export function findInterfaceOfLocalAddress(
       : listIpv6Interfaces(files, address),
   );
   return names.size === 1 ? [...names][0] : undefined;
+}
+
+/** Whether an interface has an IP address. Undefined for a host name, or without /proc. */
+export function hasLocalAddress(
+  files: KernelNetworkFiles,
+  address: string,
+): boolean | undefined {
+  const table = files.readFile(
+    `/proc/self/net/${isIPv6(address) ? 'if_inet6' : 'fib_trie'}`,
+  );
+  if (table === '') return undefined;
+  if (isIPv6(address)) return listIpv6Interfaces(files, address).length > 0;
+  if (!isIPv4(address)) return undefined;
+  // Each leaf of the trie is an address, followed by its routes.
+  return table
+    .split('|-- ')
+    .some((leaf) => leaf.startsWith(`${address}\n`) && leaf.includes('/32 host LOCAL'));
 }
 
 /** /proc does not list IPv4 addresses by interface, but it has the route to each local subnet. */

@@ -51,7 +51,7 @@ function describeServices(cluster: CorosyncStateWithProxmox): ResourceManagerSta
       ? summarizeHaGuestsAndNodes(state, collectQuorumAndPeerReports(cluster, state))
       : { services: [], nodes: [] }),
     watchdog: explainWhetherWatchdogResetsNode(lastState, cluster.localId),
-    watchdogSeconds: state && getArmedWatchdogSeconds(state, cluster.localId),
+    watchdogSeconds: lastState && getArmedWatchdogSeconds(lastState, cluster.localId),
     ...(cluster.proxmox.isInstalled && {
       quorumLossEffect: describeQuorumLossEffect(lastState, cluster.localId),
       quorumWayOut: describeQuorumWayOut(cluster),

@@ -27,7 +27,7 @@ export function explainWhetherWatchdogResetsNode(
   if (count !== undefined) {
     const load =
       count > 0 ? `${count} HA ${pluralize('guest', count)}` : 'an active LRM';
-    return `This node runs ${load}, and its watchdog resets it after 60 s without quorum or /etc/pve`;
+    return `${localNode.name} runs ${load}, and its watchdog resets it after 60 s without quorum or /etc/pve`;
   }
   // The HA manager renews a lock in /etc/pve, and that write waits for Corosync indefinitely.
   const hasManagerWatchdog =

@@ -7,3 +7,6 @@ export const COROSYNC_CONF_PATH = '/etc/corosync/corosync.conf';
 /** Returns a command that compares the local corosync.conf with that of another node. */
 export const formatConfigDiffCommand = ({ name }: Node): string =>
   `diff ${COROSYNC_CONF_PATH} <(${wrapCommandInSsh(name, `cat ${COROSYNC_CONF_PATH}`)})`;
+
+/** Shows why Corosync has exited. */
+export const SHOW_COROSYNC_LOG = 'journalctl -u corosync -n 30';

@@ -7,6 +7,10 @@ import {
 } from '../../model/event.ts';
 import { wrapCommandInSshIfRemote } from '../../model/node.ts';
 import { sh } from '../../util/shell.ts';
+import type { CorosyncState } from '../state.ts';
+
+/** Corosync exits within this time of joining if its corosync.conf is older than the cluster's. */
+const FAILED_START_MS = 10_000;
 
 /** Returns the last absence of a node, even if it is over. `events` is ordered newest first. */
 export function findLastAbsence(
@@ -25,24 +29,51 @@ export function findOpenAbsence(
   events: readonly ClusterEvent[],
 ): Absence | undefined {
   const absence = findLastAbsence(nodeId, events);
-  // Versions before 0.6.0 stored a return only as an event of its own.
-  const hasRejoined = ({ time }: Absence) =>
-    events.some(
+  return absence && findRejoinTime(absence, events) === undefined ? absence : undefined;
+}
+
+/** Returns when an absence ended. Versions before 0.6.0 stored that only as an event of its own. */
+export const findRejoinTime = (
+  { node, time, until }: Absence,
+  events: readonly ClusterEvent[],
+): number | undefined =>
+  until ??
+  events
+    .filter(
       (event) =>
         event.kind === 'membership' &&
         event.time > time &&
-        event.joined.some(({ id }) => id === nodeId),
-    );
-  return absence && absence.until === undefined && !hasRejoined(absence)
-    ? absence
-    : undefined;
+        event.joined.some(({ id }) => id === node.id),
+    )
+    .at(-1)?.time;
+
+/** Whether Corosync stopped right after it joined. It exits cleanly then, although no one asked it to. */
+export function isFailedStart(
+  absence: Absence,
+  events: readonly ClusterEvent[],
+): boolean {
+  const earlier = events.filter(({ time }) => time < absence.time);
+  const previous = findLastAbsence(absence.node.id, earlier);
+  const joinedAt = previous && findRejoinTime(previous, events);
+  return (
+    absence.kind === 'shutDown' &&
+    joinedAt !== undefined &&
+    absence.time - joinedAt < FAILED_START_MS
+  );
 }
 
-/** Whether a node is away after a clean shutdown of its Corosync. */
-export const wasShutDownCleanly = (
+/**
+ * Whether a node is away after a clean shutdown of its Corosync. That evidence expires when the
+ * local node leaves too, because it cannot know whether the other one has started meanwhile.
+ */
+export function wasShutDownCleanly(
   nodeId: number,
-  events: readonly ClusterEvent[],
-): boolean => findOpenAbsence(nodeId, events)?.kind === 'shutDown';
+  { events, localId }: Pick<CorosyncState, 'events' | 'localId'>,
+): boolean {
+  const absence = findOpenAbsence(nodeId, events);
+  const ownDepartureAt = findLastAbsence(localId, events)?.time ?? -Infinity;
+  return absence?.kind === 'shutDown' && absence.time > ownDepartureAt;
+}
 
 /** Whether a node is away after leaving without a clean shutdown. */
 export function hasLeftUnexpectedly(
@@ -53,11 +84,14 @@ export function hasLeftUnexpectedly(
   return kind !== undefined && kind !== 'shutDown' && kind !== 'left';
 }
 
+/** Formats milliseconds since the epoch like "03:12 UTC". */
+export const formatUtcTime = (time: number): string =>
+  `${new Date(time).toISOString().slice(11, 16)} UTC`;
+
 /** Returns the explanation of an absence as the cause of a problem. */
 export function describeAbsence(absence: Absence): string {
   const { phrase, detail } = explainAbsence(absence);
-  const time = new Date(absence.time).toISOString().slice(11, 16);
-  return `at ${time} UTC, ${absence.node.name} ${phrase}${detail ? ` (${detail})` : ''}`;
+  return `at ${formatUtcTime(absence.time)}, ${absence.node.name} ${phrase}${detail ? ` (${detail})` : ''}`;
 }
 
 /**

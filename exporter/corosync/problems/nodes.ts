@@ -2,13 +2,31 @@ import type { Absence } from '../../model/absence.ts';
 import type { CheckDefinition } from '../../model/check.ts';
 import { getAbsence, isNodeFailure } from '../../model/event.ts';
 import { isNodeReachable } from '../../model/link.ts';
-import { getNodeMetricLabels } from '../../model/node.ts';
-import { createProblem, type Problem } from '../../model/problem.ts';
+import {
+  getNodeMetricLabels,
+  type Node,
+  wrapCommandInSshIfRemote,
+} from '../../model/node.ts';
+import {
+  createProblem,
+  type Problem,
+  type ProblemCauseCommandAndOptions,
+} from '../../model/problem.ts';
 import { sh } from '../../util/shell.ts';
-import { HOUR_SECONDS } from '../../util/time.ts';
+import { MINUTE_SECONDS } from '../../util/time.ts';
 import type { FinderInputs } from '../check-inputs.ts';
 import { getFailureDetectionSeconds, listConfiguredNodes } from '../config.ts';
-import { describeAbsence, suggestCommandForAbsence } from './departures.ts';
+import { findNodesOutsidePartition } from '../membership.ts';
+import { SHOW_COROSYNC_LOG } from './commands.ts';
+import {
+  describeAbsence,
+  findOpenAbsence,
+  findRejoinTime,
+  formatUtcTime,
+  hasLeftUnexpectedly,
+  isFailedStart,
+  suggestCommandForAbsence,
+} from './departures.ts';
 
 /**
  * The alert delay for a node failure while another exporter has yet to send its history, which
@@ -18,6 +36,11 @@ import { describeAbsence, suggestCommandForAbsence } from './departures.ts';
 const PEER_HISTORY_WAIT_SECONDS = 90;
 /** A ring is recorded this long before its CPG events are handled, at most. */
 const JOIN_TOLERANCE_SECONDS = 5;
+/**
+ * How long a failure is reported after the node's return. A poller with an interval of five
+ * minutes sees the alert even if it has waited for the peers first.
+ */
+const AFTER_RETURN_SECONDS = 7 * MINUTE_SECONDS;
 
 /**
  * Finds members that no local link reaches. Corosync removes them only after its timeouts,
@@ -53,12 +76,48 @@ export function* findUnresponsiveMembers(
   }
 }
 
-type FailureInputs = FinderInputs<
-  'membershipStats' | 'events' | 'peerReports',
-  'members' | 'localId' | 'peerHistoryWaitSeconds'
+type MissingNodeInputs = FinderInputs<
+  'configuration' | 'members' | 'events',
+  'localId'
 >;
 
-/** Finds nodes that have left unexpectedly within the last hour, even if they are back. */
+/** Finds the configured nodes that are not members. */
+export const findMissingNodes = (
+  state: MissingNodeInputs,
+  check: CheckDefinition<'node' | 'node_id'>,
+): readonly Problem[] =>
+  findNodesOutsidePartition(state).map((node) =>
+    createProblem(check, getNodeMetricLabels(node), explainMissingNode(node, state)),
+  );
+
+function explainMissingNode(
+  node: Node,
+  { events, localId }: MissingNodeInputs,
+): ProblemCauseCommandAndOptions {
+  const absence = findOpenAbsence(node.id, events);
+  if (absence === undefined)
+    return {
+      cause:
+        'the history does not show how it left. Its Corosync may not have been started',
+      command: sh`ping -c 3 ${node.name}`,
+    };
+  if (isFailedStart(absence, events))
+    return {
+      cause: `at ${formatUtcTime(absence.time)}, Corosync on ${node.name} stopped right after it had joined`,
+      command: `${wrapCommandInSshIfRemote(node, localId, SHOW_COROSYNC_LOG)}   # shows why, such as an outdated config_version`,
+    };
+  return {
+    cause: describeAbsence(absence),
+    command: suggestCommandForAbsence(absence, localId),
+  };
+}
+
+type FailureInputs = FinderInputs<
+  'membershipStats' | 'events' | 'peerReports' | 'time',
+  'configuration' | 'members' | 'localId' | 'peerHistoryWaitSeconds'
+>;
+
+/** Finds nodes that have left unexpectedly and are still away, or have just returned. */
 export function* findRecentNodeFailures(
   state: FailureInputs,
   check: CheckDefinition<'node' | 'node_id'>,
@@ -71,12 +130,8 @@ export function* findRecentNodeFailures(
     isAlone ||
     (peerHistoryWaitSeconds !== undefined &&
       ageSeconds <= peerHistoryWaitSeconds + JOIN_TOLERANCE_SECONDS);
-  for (const {
-    node,
-    lastFailureAt,
-    failureAgeSeconds = HOUR_SECONDS,
-  } of membershipStats) {
-    if (failureAgeSeconds >= HOUR_SECONDS) continue;
+  for (const { node, lastFailureAt, failureAgeSeconds } of membershipStats) {
+    if (failureAgeSeconds === undefined) continue;
     const failure = state.events
       .filter(isNodeFailure)
       .find((each) => each.node.id === node.id && each.time === lastFailureAt);
@@ -84,9 +139,16 @@ export function* findRecentNodeFailures(
       ? getAbsence(failure)
       : { node, time: lastFailureAt ?? 0, kind: 'leftUnexpectedly' };
     const isMember = members.includes(node.id);
-    const status = isMember ? '. It has rejoined' : '';
+    const isAway =
+      !isMember &&
+      hasLeftUnexpectedly(node.id, state.events) &&
+      listConfiguredNodes(state).some(({ id }) => id === node.id);
+    const rejoinedAt = findRejoinTime(absence, state.events) ?? -Infinity;
+    // A crash that no node saw is detected only after the return.
+    const ageSeconds = Math.min(failureAgeSeconds, (state.time - rejoinedAt) / 1000);
+    if (!isAway && ageSeconds >= AFTER_RETURN_SECONDS) continue;
     yield createProblem(check, getNodeMetricLabels(node), {
-      cause: `${describeAbsence(absence)}${status}`,
+      cause: `${isMember ? `${node.name} is back. Earlier, ` : ''}${describeAbsence(absence)}`,
       command: suggestCommandForAbsence(absence, state.localId, isMember),
       forSeconds: awaitsPeers(failureAgeSeconds)
         ? PEER_HISTORY_WAIT_SECONDS

@@ -5,16 +5,16 @@ import { createProblem, type Problem } from '../../model/problem.ts';
 import { sh, wrapCommandInSsh } from '../../util/shell.ts';
 import { formatList, formatListWithIsOrAre, pluralize } from '../../util/text.ts';
 import type { FinderInputs } from '../check-inputs.ts';
-import { type ConfiguredNode, getLocalNodeName } from '../config.ts';
+import type { ConfiguredNode } from '../config.ts';
 import { PACEMAKER_CONTROLLER_GROUP } from '../cpg-groups.ts';
 import { findMemberNodes, findNodesOutsidePartition } from '../membership.ts';
 import { lacksQdeviceVote } from '../votequorum.ts';
-import { formatConfigDiffCommand } from './commands.ts';
+import { formatConfigDiffCommand, SHOW_COROSYNC_LOG } from './commands.ts';
 import { wasShutDownCleanly } from './departures.ts';
 import { explainMissingQdeviceVote } from './votes.ts';
 
 type Inputs = FinderInputs<
-  'quorum' | 'events' | 'manager',
+  'quorum' | 'events' | 'manager' | 'localNodeName',
   | 'configuration'
   | 'localId'
   | 'members'
@@ -72,24 +72,26 @@ export function* findQuorumLoss(
 ): Iterable<Problem> {
   if (state.quorum.quorate) return;
   const all = findNodesOutsidePartition(state);
-  const shutDown = all.filter(({ id }) => wasShutDownCleanly(id, state.events));
+  const shutDown = all.filter(({ id }) => wasShutDownCleanly(id, state));
   const unexplained = all.filter((node) => !shutDown.includes(node));
   const missing = { all, shutDown, unexplained };
   const { evidence, command } = diagnose(state, missing);
+  const { watchdog, watchdogSeconds } = state.manager;
   const sentences = [
     // A notification shows only the start of the cause.
+    watchdogSeconds && watchdog,
     describeMissingVoters(state, missing),
     describeVotes(state),
     state.configuration?.waitingForAll &&
-      `wait_for_all withholds quorum until ${getLocalNodeName(state)} has seen all nodes, or joins a quorate partition`,
+      `wait_for_all withholds quorum until ${state.localNodeName} has seen all nodes, or joins a quorate partition`,
     evidence,
     state.manager.quorumLossEffect,
-    state.manager.watchdog,
+    !watchdogSeconds && watchdog,
     state.manager.quorumWayOut,
   ];
   yield createProblem(
     check,
-    { node: getLocalNodeName(state) },
+    { node: state.localNodeName },
     { cause: sentences.filter(Boolean).join('. '), command },
   );
 }
@@ -101,7 +103,7 @@ function describeVotes(state: Inputs): string {
     return 'The votes are unknown, because votequorum does not report them';
   const { totalVotes, nodeExpectedVotes, quorum } = votes;
   const expected = `${nodeExpectedVotes} ${pluralize('vote', nodeExpectedVotes)}`;
-  return `The partition of ${getLocalNodeName(state)} has ${totalVotes} of ${expected}, and quorum needs ${quorum}`;
+  return `The partition of ${state.localNodeName} has ${totalVotes} of ${expected}, and quorum needs ${quorum}`;
 }
 
 function describeMissingVoters(
@@ -152,14 +154,14 @@ function diagnoseConfigChange(
   const unapplied = select(state.pendingChanges);
   if (unapplied.length > 0) {
     return {
-      evidence: `corosync.conf on ${getLocalNodeName(state)} has unapplied changes to ${formatList(unapplied)}, which the other nodes may already use`,
+      evidence: `corosync.conf on ${state.localNodeName} has unapplied changes to ${formatList(unapplied)}, which the other nodes may already use`,
       command: `${diff}   # if Corosync there has started with the same file: ${restart}`,
     };
   }
   const applied = select(state.configuration?.keysChangedSinceLastContact);
   if (applied.length === 0) return undefined;
   return {
-    evidence: `${getLocalNodeName(state)} has changed ${formatList(applied)} since it last reached another node`,
+    evidence: `${state.localNodeName} has changed ${formatList(applied)} since it last reached another node`,
     command: `${diff}   # if Corosync there still runs with the old settings, undo the change here, then: ${restart}`,
   };
 }
@@ -177,7 +179,7 @@ function diagnoseConnectedNonMember(
   if (connected.length === 0) return undefined;
   return {
     evidence: `${formatListWithIsOrAre(connected.map(({ name }) => name))} connected, but not in the membership`,
-    command: 'journalctl -u corosync -n 30',
+    command: SHOW_COROSYNC_LOG,
   };
 }
 
@@ -209,7 +211,7 @@ function diagnoseOwnInterfaces(
   const [first] = downInterfaces;
   if (first === undefined || all.length === 0) return undefined;
   return {
-    evidence: `${getLocalNodeName(state)} has no carrier on ${formatList(downInterfaces)}`,
+    evidence: `${state.localNodeName} has no carrier on ${formatList(downInterfaces)}`,
     command: sh`ip link show ${first}   # check that it is enabled, then its cable, and the switch or node at the other end`,
   };
 }
@@ -237,7 +239,7 @@ function diagnoseUnreachableNodes(
   // The name of a node can belong to another network than the one that Corosync uses.
   const ping = sh`ping -c 3 ${first.links[0]?.address ?? first.name}`;
   const command = `${ping}   # if ${sh`${first.name}`} replies, check its Corosync and firewall. If not, check its power and network`;
-  const localName = getLocalNodeName(state);
+  const localName = state.localNodeName;
   const others = findMemberNodes(state).filter(({ id }) => id !== state.localId);
   if (others.length > 0) {
     return {

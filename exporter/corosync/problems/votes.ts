@@ -154,16 +154,19 @@ function explainUnknownMargin(state: VoteCountState, nodeId: number): string {
  * they do not need it for quorum and will not be fenced.
  */
 export function* findSplitBrainRisks(
-  state: FinderInputs<'configuration' | 'members' | 'events' | 'manager', 'votes'>,
+  state: FinderInputs<
+    'configuration' | 'members' | 'events' | 'manager',
+    'votes' | 'localId'
+  >,
   check: CheckDefinition<'node' | 'node_id'>,
 ): Iterable<Problem> {
   const { fencingDisabled, ignoresQuorum, watchdog, services } = state.manager;
   // A watchdog fences a node only if that node has lost quorum.
   const reliesOnWatchdog = Boolean(watchdog) && services.length > 0;
   if (!fencingDisabled && !reliesOnWatchdog) return;
-  const { votes, events } = state;
+  const { votes } = state;
   const unreachable = findNodesOutsidePartition(state).filter(
-    ({ id }) => !wasShutDownCleanly(id, events),
+    ({ id }) => !wasShutDownCleanly(id, state),
   );
   const theirVotes = unreachable.reduce((sum, node) => sum + node.votes, 0);
   const canBeQuorate =

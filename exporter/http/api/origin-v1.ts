@@ -15,7 +15,7 @@ export interface ReportOriginJsonV1 {
 /** Returns the cluster name, the reporting node and the time of a snapshot, for the JSON API. */
 export const serializeReportOriginV1 = (state: ClusterState): ReportOriginJsonV1 => ({
   cluster: state.configuration?.clusterName || undefined,
-  node: findLocalNode(state)?.name,
+  node: (findLocalNode(state) ?? state.offlineNode)?.name,
   time: formatRfc3339Time(state.time),
   simulated: state.simulated,
 });

@@ -1,10 +1,11 @@
-import { readFileSync } from 'node:fs';
+import { readFileSync, statSync } from 'node:fs';
 import { rename, writeFile } from 'node:fs/promises';
 import { uptime } from 'node:os';
 import { join } from 'node:path';
 import {
   type BootIdAndUptime,
   decodeLockFile,
+  decodeOwnRemainingMs,
   encodeLockFile,
 } from '../../formats/lock-file.ts';
 import type { ActiveAndReleasedLockClaims } from '../../formats/lock-messages.ts';
@@ -12,6 +13,11 @@ import { log } from '../../util/log.ts';
 
 /** Keeps what an exporter knows about the reboot lock across its restarts. */
 export interface RebootLockStore {
+  /**
+   * After `load()`: when the lock that this node held before its reboot expires, in milliseconds
+   * since the epoch. It only defers alerts.
+   */
+  readonly approvedUntil?: number | undefined;
   /** Returns the state that was saved before the restart, without the time that has passed. */
   load(): ActiveAndReleasedLockClaims | undefined;
   /** Saves the state that `getState` returns when the write begins. It never rejects. */
@@ -23,6 +29,7 @@ export interface RebootLockStore {
  * docs/formats/reboot-lock-file.md describes.
  */
 export class RebootLockFileStore implements RebootLockStore {
+  approvedUntil: number | undefined;
   readonly #file: string;
   readonly #bootId: string;
   /** The last write that was requested. A disk can hang, so only one runs at a time. */
@@ -37,7 +44,11 @@ export class RebootLockFileStore implements RebootLockStore {
 
   load(): ActiveAndReleasedLockClaims | undefined {
     try {
-      return decodeLockFile(readFileSync(this.#file, 'utf8'), this.#readNow());
+      const text = readFileSync(this.#file, 'utf8');
+      const remainingMs = decodeOwnRemainingMs(text, this.#bootId);
+      if (remainingMs !== undefined)
+        this.approvedUntil = statSync(this.#file).mtimeMs + remainingMs;
+      return decodeLockFile(text, this.#readNow());
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'ENOENT')
         log.warn('Cannot read the reboot lock; only other exporters can restore it', {

@@ -2,6 +2,7 @@ import { rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { getLinkLatencyLimit } from '../../../exporter/collectors/links/quality/limits.ts';
 import { ProxmoxHaStatusReader } from '../../../exporter/collectors/proxmox/reader.ts';
+import { listProblems } from '../../support/evaluate.ts';
 import { buildCluster } from '../../support/states.ts';
 import { file, formatHelperOutput, status, THREE_GUESTS } from './pve.ts';
 
@@ -59,4 +60,17 @@ test("without quorum and CPG groups, only the helper's file shows that Proxmox V
     noStatusReason: 'outdated',
   });
   expect(getLinkLatencyLimit(read())).toBeUndefined();
+});
+
+test.each([
+  ['quorum', { absent: [2, 3, 4, 5, 6, 7, 8, 9, 10] }],
+  ['Corosync', { up: false, quorum: undefined }],
+])('without %s, the coming reset is the first sentence of the cause', (_, fault) => {
+  const options = { nodes: 16, name: (id: number) => `${'long'.repeat(15)}${id}` };
+  const reader = new ProxmoxHaStatusReader(file);
+  writeFileSync(file, complete);
+  reader.report(buildCluster(options));
+  const cluster = buildCluster({ ...options, ...fault });
+  const [problem] = listProblems({ ...cluster, ...reader.report(cluster).state });
+  expect(problem?.cause?.split('. ')[0]).toContain('its watchdog resets it');
 });

@@ -20,7 +20,7 @@ function describeAfterQuorumLoss(
 
 test('an active LRM or the HA manager arms the watchdog', () => {
   expect(describeAfterQuorumLoss({})).toBe(
-    'This node runs 2 HA guests, and its watchdog resets it after 60 s without quorum or /etc/pve',
+    'node1 runs 2 HA guests, and its watchdog resets it after 60 s without quorum or /etc/pve',
   );
   expect(describeAfterQuorumLoss(IDLE_LRM)).toBe(
     'This node runs the HA manager, and its watchdog resets it if Corosync hangs for 60 s',

@@ -1,0 +1,68 @@
+import type { CheckDefinition } from '../../model/check.ts';
+import { COROSYNC_UNREACHABLE_DESCRIPTIONS } from '../../model/corosync-unreachable.ts';
+import { createProblem, type Problem } from '../../model/problem.ts';
+import type { FinderInputs } from '../check-inputs.ts';
+import { COROSYNC_CONF_PATH, SHOW_COROSYNC_LOG } from './commands.ts';
+import {
+  describeAbsence,
+  findOpenAbsence,
+  formatUtcTime,
+  isFailedStart,
+} from './departures.ts';
+
+type Inputs = FinderInputs<
+  'up' | 'localNodeName' | 'manager' | 'events',
+  'outage' | 'localId' | 'offlineNode'
+>;
+
+/** Reports a local Corosync that does not respond, with what the node knows about the reason. */
+export function* findCorosyncDown(
+  state: Inputs,
+  check: Readonly<Record<'inaccessible' | 'unresponsive', CheckDefinition<'node'>>>,
+): Iterable<Problem> {
+  const { up, outage = 'stopped', localNodeName: node, manager } = state;
+  if (up) return;
+  const general = COROSYNC_UNREACHABLE_DESCRIPTIONS[outage];
+  const { explanation, command } =
+    (outage === 'stopped' && explainStop(state)) || general;
+  const reset =
+    !general.corosyncMayBeHealthy && manager.watchdogSeconds && manager.watchdog;
+  yield createProblem(
+    general.corosyncMayBeHealthy ? check.inaccessible : check.unresponsive,
+    { node },
+    { cause: reset ? `${reset}. ${explanation}` : explanation, command },
+  );
+}
+
+function explainStop({
+  offlineNode,
+  localId,
+  localNodeName,
+  events,
+  manager,
+}: Inputs): { readonly explanation: string; readonly command: string } | undefined {
+  if (offlineNode?.lacksConfigFile && offlineNode.wasMember)
+    return {
+      explanation: `Corosync is stopped, and the exporter finds no ${COROSYNC_CONF_PATH}, although ${localNodeName} has been in a cluster`,
+      command: 'systemctl status corosync',
+    };
+  const absence = findOpenAbsence(localId ?? offlineNode?.id, events);
+  const ranAt =
+    offlineNode?.ranUnobservedAt ??
+    (absence && isFailedStart(absence, events) ? absence.time : undefined);
+  if (ranAt !== undefined)
+    return {
+      explanation: `Corosync was running at ${formatUtcTime(ranAt)}, and has exited`,
+      command: `${SHOW_COROSYNC_LOG}   # shows why, such as an outdated config_version`,
+    };
+  if (offlineNode?.hasRebooted)
+    return {
+      explanation: `${localNodeName} has booted, and Corosync is not running. It may not be enabled at boot`,
+      command:
+        manager.startCommand ??
+        'systemctl start corosync   # services can move to this node',
+    };
+  return absence?.kind === 'shutDown'
+    ? { explanation: describeAbsence(absence), command: 'systemctl status corosync' }
+    : undefined;
+}
