@@ -41,6 +41,8 @@ export interface AbsenceEvidence {
    * - `missing`: its exporter did not run meanwhile.
    */
   readonly ownRecord?: 'isolated' | 'paused' | 'corosyncExited' | 'missing' | undefined;
+  /** When the records of an isolated node end, because it was then reset. */
+  readonly ranUntil?: number | undefined;
   /** The links that the isolated node saw fail. */
   readonly failedLinks?: readonly number[] | undefined;
   /** Its records end when its armed watchdog was due, because it had no quorum. */
@@ -51,6 +53,8 @@ export interface AbsenceEvidence {
   readonly approvedUntil?: number | undefined;
   /** Pacemaker had been asked to shut down there. */
   readonly wasShutdownRequested?: boolean | undefined;
+  /** When its Corosync was first seen to run again, with or without quorum. */
+  readonly restartedAt?: number | undefined;
   /** No other node kept running. */
   readonly wasClusterStopped?: boolean | undefined;
   /** The mode in which the operator had put the node. */
@@ -71,54 +75,67 @@ export type AbsenceReason = keyof typeof PHRASES;
 /** The one explanation of an absence, which all outputs use. */
 export interface AbsenceExplanation {
   readonly reason: AbsenceReason;
-  /** The operator wanted the node to leave, and it left cleanly. */
+  /** Corosync stopped cleanly, and the node was not fenced. */
   readonly isPlanned: boolean;
   /** The words that follow the name of the node, such as "was fenced by node2". */
   readonly phrase: string;
   /** The same for several nodes. */
   readonly pluralPhrase: string;
+  /** Says it of `count` nodes, such as "node1 and node3 were fenced by node2". */
+  readonly describe: (nodes: string, count?: number) => string;
   /** Further observations, as a clause without a final period. */
   readonly detail: string | undefined;
 }
 
 /** The words that differ between the phrases for one node and for several. */
 interface PhraseWords extends AbsenceEvidence {
+  readonly nodes: string;
   readonly was: string;
   readonly its: string;
 }
 
 const PHRASES = {
-  approvedReboot: ({ was }) => `${was} shut down for a reboot`,
-  clusterStopped: ({ was }) => `${was} shut down`,
-  shutDown: ({ was }) => `${was} shut down`,
-  fencedAfterFailedStop: ({ was, fencedBy, failedStop }) =>
-    `${was} fenced by ${fencedBy} because ${failedStop} did not stop`,
-  fencedDuringShutdown: ({ was, its, fencedBy }) =>
-    `${was} fenced by ${fencedBy} during ${its} shutdown`,
-  isolatedAndFenced: ({ was, fencedBy }) =>
-    `${was} isolated, then fenced by ${fencedBy}`,
-  fenced: ({ was, fencedBy }) => `${was} fenced by ${fencedBy}`,
-  silentAndFenced: ({ was, fencedBy }) =>
-    `stopped responding and ${was} fenced by ${fencedBy}`,
-  watchdogReset: ({ was, its }) => `${was} probably reset by ${its} watchdog`,
-  isolatedAndReset: ({ was }) => `${was} isolated, then reset or lost power`,
-  crashed: () => 'crashed or lost power',
-  isolated: ({ was }) => `${was} isolated`,
-  paused: ({ was }) => `${was} paused`,
-  corosyncExited: () => 'left because Corosync exited',
-  leftUnexpectedly: () => 'left unexpectedly',
-  left: () => 'left',
+  approvedReboot: ({ nodes, was }) => `${nodes} ${was} shut down for a reboot`,
+  clusterStopped: ({ nodes, was }) => `${nodes} ${was} shut down`,
+  shutDown: ({ nodes, was }) => `${nodes} ${was} shut down`,
+  fencedAfterFailedStop: ({ nodes, was, fencedBy, failedStop }) =>
+    `${nodes} ${was} fenced by ${fencedBy} because ${failedStop} did not stop`,
+  fencedDuringShutdown: ({ nodes, was, its, fencedBy }) =>
+    `${nodes} ${was} fenced by ${fencedBy} during ${its} shutdown`,
+  isolatedAndFenced: ({ nodes, was, fencedBy }) =>
+    `${nodes} ${was} isolated, then fenced by ${fencedBy}`,
+  fenced: ({ nodes, was, fencedBy }) => `${nodes} ${was} fenced by ${fencedBy}`,
+  silentAndFenced: ({ nodes, was, fencedBy }) =>
+    `${nodes} stopped responding and ${was} fenced by ${fencedBy}`,
+  watchdogReset: ({ nodes, was, its }) =>
+    `${nodes} ${was} probably reset by ${its} watchdog`,
+  isolatedAndReset: ({ nodes, was }) =>
+    `${nodes} ${was} isolated, then reset or lost power`,
+  crashed: ({ nodes }) => `${nodes} crashed or lost power`,
+  isolated: ({ nodes, was }) => `${nodes} ${was} isolated`,
+  paused: ({ nodes, was }) => `${nodes} ${was} paused`,
+  corosyncExited: ({ nodes }) => `${nodes} left because Corosync exited`,
+  leftUnexpectedly: ({ nodes }) => `${nodes} left unexpectedly`,
+  left: ({ nodes }) => `${nodes} left`,
 } satisfies Record<string, (words: PhraseWords) => string>;
 
 /** Explains why a node left the cluster. It says no more than the evidence shows. */
 export function explainAbsence(absence: Absence): AbsenceExplanation {
   const reason = findReason(absence);
   const details = [describeObservation(reason, absence), ...listCircumstances(absence)];
+  const describe = (nodes: string, count = 1): string =>
+    PHRASES[reason]({
+      ...absence,
+      nodes,
+      was: count > 1 ? 'were' : 'was',
+      its: count > 1 ? 'their' : 'its',
+    });
   return {
     reason,
     isPlanned: ['approvedReboot', 'clusterStopped', 'shutDown'].includes(reason),
-    phrase: PHRASES[reason]({ ...absence, was: 'was', its: 'its' }),
-    pluralPhrase: PHRASES[reason]({ ...absence, was: 'were', its: 'their' }),
+    phrase: describe('').trim(),
+    pluralPhrase: describe('', 2).trim(),
+    describe,
     detail: details.filter(Boolean).join('; ') || undefined,
   };
 }
@@ -155,7 +172,7 @@ function describeObservation(
       : undefined;
   switch (reason) {
     case 'approvedReboot':
-      return `approved until ${new Date(approvedUntil).toISOString().slice(11, 16)} UTC`;
+      return `approved until ${formatClock(approvedUntil)}`;
     case 'clusterStopped':
       return 'the whole cluster was stopped';
     case 'watchdogReset':
@@ -182,15 +199,20 @@ function describeObservation(
   }
 }
 
+const formatClock = (time: number): string =>
+  `${new Date(time).toISOString().slice(11, 16)} UTC`;
+
 const CONFIGURATION_CLAUSES = {
   configChanged: 'corosync.conf had just been changed',
   reloadRefused: 'a reload of corosync.conf had just been refused',
 };
 
 const listCircumstances = ({
+  ranUntil,
   mode,
   configuration,
 }: Absence): (string | undefined)[] => [
+  ranUntil === undefined ? undefined : `its records end at ${formatClock(ranUntil)}`,
   mode && `it was in ${mode}`,
   configuration && CONFIGURATION_CLAUSES[configuration],
 ];

@@ -28,12 +28,12 @@ function formatTitle(event: ClusterEvent): string {
     case 'membership': {
       const joined = `${formatNames(event.joined)} joined`;
       if (event.left.length === 0) return joined;
-      const { phrase, pluralPhrase } = explainAbsence(getAbsence(event));
-      const left = `${formatNames(event.left)} ${event.left.length > 1 ? pluralPhrase : phrase}`;
+      const { describe } = explainAbsence(getAbsence(event));
+      const left = describe(formatNames(event.left), event.left.length);
       return event.joined.length === 0 ? left : `${left}, ${joined}`;
     }
     case 'loss':
-      return `${event.node.name} ${explainAbsence(getAbsence(event)).phrase}`;
+      return explainAbsence(getAbsence(event)).describe(event.node.name);
     case 'links': {
       const nodes = formatNames([event.node, ...event.others]);
       return `${formatLinkNumbers(event.numbers)} to ${nodes} ${event.connected ? 'up' : 'down'}`;

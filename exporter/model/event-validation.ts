@@ -31,6 +31,8 @@ const isOneOf = (...values: readonly unknown[]): Validator =>
 const EVIDENCE_FIELDS: FieldValidators = {
   ownRecord: isOneOf('isolated', 'paused', 'corosyncExited', 'missing'),
   failedLinks: optional(isNumberList),
+  restartedAt: optional(isTimestampMs),
+  ranUntil: optional(isTimestampMs),
   approvedUntil: optional(isTimestampMs),
   mode: isOneOf('standby', 'maintenance'),
   configuration: isOneOf('configChanged', 'reloadRefused'),

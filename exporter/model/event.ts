@@ -170,6 +170,10 @@ export function getDepartureKind(departure: NodeDepartureEvent): NodeDepartureKi
   return departure.died ? 'crashed' : 'leftUnexpectedly';
 }
 
+/** Returns when a node that left was known to run Corosync again, or Infinity. */
+export const getReturnTime = ({ evidence, until }: NodeDepartureEvent): number =>
+  evidence?.restartedAt ?? until ?? Infinity;
+
 /** Returns the absence that begins with a departure, for `explainAbsence`. */
 export function getAbsence(departure: NodeDepartureEvent): Absence {
   const { id, name } = getDepartedNode(departure);

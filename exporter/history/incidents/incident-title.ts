@@ -5,6 +5,7 @@ import {
   getDepartedNode,
   getDepartureKind,
   getEventImportance,
+  getReturnTime,
   isNodeDeparture,
   isNodeFailure,
   type NodeDepartureEvent,
@@ -67,7 +68,7 @@ const isPartOfClusterStop = (event: ClusterEvent): boolean =>
   explainAbsence(getAbsence(event)).reason === 'clusterStopped';
 
 const getPhrase = (departure: NodeDepartureEvent): string =>
-  explainAbsence(getAbsence(departure)).phrase;
+  explainAbsence(getAbsence(departure)).describe('');
 
 /**
  * Returns a key that is equal for groups in which the same nodes left in the same way, or
@@ -136,7 +137,7 @@ export function wereAllNodesOfflineAtOnce(
   const countOfflineAt = (moment: number) =>
     new Set(
       departures
-        .filter(({ time, until = Infinity }) => time <= moment && moment < until)
+        .filter((each) => each.time <= moment && moment < getReturnTime(each))
         .map((departure) => getDepartedNode(departure).id),
     ).size;
   return departures.some(({ time }) => countOfflineAt(time) === clusterSize);

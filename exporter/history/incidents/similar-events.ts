@@ -4,6 +4,7 @@ import {
   getAbsence,
   getDepartedNode,
   getDepartureKind,
+  getReturnTime,
   isNodeDeparture,
 } from '../../model/event.ts';
 import { describeEvent, formatLinkNumbers } from '../../model/event-text.ts';
@@ -81,11 +82,11 @@ function canShareEntry(earlier: ClusterEvent, event: ClusterEvent): boolean {
     isNodeDeparture(event) &&
     delayMs <
       (areWitnessedFailures ? WITNESSED_FAILURE_WINDOW_MS : DEPARTURE_WINDOW_MS) &&
-    explainAbsence(getAbsence(earlier)).phrase ===
-      explainAbsence(getAbsence(event)).phrase &&
+    explainAbsence(getAbsence(earlier)).describe('') ===
+      explainAbsence(getAbsence(event)).describe('') &&
     getDepartedNode(earlier).id !== getDepartedNode(event).id &&
-    // In a rolling reboot, each node leaves after the previous one has rejoined.
-    event.time < (earlier.until ?? Infinity)
+    // In a rolling reboot, each node leaves after the previous one is back.
+    event.time < getReturnTime(earlier)
   );
 }
 
@@ -100,11 +101,13 @@ export function describeSimilarEventGroup(
   const [first] = group;
   if (first.kind === 'links') return describeLinkGroup(group, first.connected);
   if (group.length === 1 || !isNodeDeparture(first)) return describeEvent(first)[0];
-  const phrase = explainAbsence(getAbsence(first)).pluralPhrase;
-  if (group.length === clusterSize)
-    return `${clusterSize === 2 ? 'Both' : `All ${clusterSize}`} nodes ${phrase}`;
+  const { describe } = explainAbsence(getAbsence(first));
+  if (group.length === clusterSize) {
+    const nodes = clusterSize === 2 ? 'both nodes' : `all ${clusterSize} nodes`;
+    return describe(nodes, group.length).replace(/^./, (first) => first.toUpperCase());
+  }
   const names = group.filter(isNodeDeparture).map((each) => getDepartedNode(each).name);
-  return `${formatAllNames(names)} ${phrase}`;
+  return describe(formatAllNames(names), group.length);
 }
 
 /**
