@@ -8,6 +8,10 @@
 # With true, the exporter also serves the ha_cluster_* metrics of ha_cluster_exporter, including all node attributes.
 #ha-cluster-metrics: false
 
+# Example: nodes that are switched off most of the time, such as a cold spare, by their names in corosync.conf.
+# Their absence raises no alert and blocks no reboot. Use the same line on all nodes.
+#usually-off: [node3]
+
 #web:
 #  listen-address: :15405
 #  telemetry-path: /metrics

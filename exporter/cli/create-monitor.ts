@@ -22,6 +22,7 @@ export async function createClusterMonitor(
     settings: {
       overrides: config.overrides,
       selectsAttributes: config['pacemaker.attributes'] !== undefined,
+      usuallyOff: config['usually-off'],
       disabledCollectors,
       isMetricsOnly: config['metrics-only'],
     },

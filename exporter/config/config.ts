@@ -127,6 +127,7 @@ function parseSetting(
     if (first === undefined) throw error('write at least one address');
     return { [key]: first, listenAddresses };
   }
+  if (key === 'usually-off') return { [key]: parse(key, [value].flat().join()) };
   if (typeof value !== 'string')
     throw error('write one value, in quotes if it starts with [');
   return { [key]: parse(key, value) };

@@ -26,6 +26,8 @@ export interface SettingValues {
   readonly 'cpg.join': boolean;
   readonly 'metrics-only': boolean;
   readonly 'ha-cluster-metrics': boolean;
+  /** The names of the nodes that are switched off most of the time. */
+  readonly 'usually-off': readonly string[] | undefined;
   readonly 'collector.pacemaker': boolean;
   readonly 'collector.proxmox': boolean;
   readonly 'collector.drbd': boolean;
@@ -109,6 +111,11 @@ export const settings: {
     default: 'false',
     help: 'Also expose the metrics of ha_cluster_exporter, including all node attributes',
     parse: parseBoolean,
+  },
+  'usually-off': {
+    placeholder: 'NODES',
+    help: 'Nodes whose absence raises no alert and blocks no reboot, separated by commas',
+    parse: (text) => text.split(/[\s,]+/).filter(Boolean),
   },
   'collector.pacemaker': {
     default: 'true',

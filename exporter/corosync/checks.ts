@@ -36,6 +36,7 @@ export const CorosyncDown = defineCheckVariants(
     labels: ['node'],
     impact:
       'The node takes no part in the cluster, and may be fenced. Its services are no longer managed.',
+    inhibitedBy: ['ProxmoxStandalone'],
     isHeldWhilePending: ['CorosyncSyncStuck', 'CorosyncNodeWithoutQuorum'],
     perInstance: true,
     isLikelyCause: true,

@@ -8,7 +8,7 @@ import type { AlertDelayOverride, CheckResultSelector } from './overrides.ts';
 import type { ClusterSnapshot } from './state.ts';
 
 interface DerivedInputs {
-  /** The keys under `checks` in exporter.yml that name something that does not exist. */
+  /** The entries of `checks` and `usually-off` in exporter.yml that name something that does not exist. */
   readonly unusedOverrideKeys: CheckInput<readonly string[]>;
 }
 
@@ -17,8 +17,17 @@ export type ExporterCheckInputs = CheckInputs<ClusterSnapshot> & DerivedInputs;
 
 /** Derives the inputs of the exporter's own checks from a snapshot. */
 export const exporterCheckInputs: CheckInputReaders<ClusterSnapshot, DerivedInputs> = {
-  unusedOverrideKeys: listUnusedOverrideKeys,
+  unusedOverrideKeys: (state, manager) =>
+    listUnusedOverrideKeys(state, manager)?.concat(listUnknownUsuallyOffNodes(state)),
 };
+
+const listUnknownUsuallyOffNodes = ({
+  settings,
+  configuration,
+}: ClusterSnapshot): readonly string[] =>
+  (settings.usuallyOff ?? [])
+    .filter((name) => configuration?.nodes.every((node) => node.name !== name))
+    .map((name) => `usually-off: ${name}`);
 
 /** The label values of the exporter's own checks that belong to no collector. */
 const FIXED_SUBJECTS: readonly string[] = ['peer report', 'number of alerts'];

@@ -15,6 +15,7 @@ import { getCombinedResourceManagerState } from './resource-managers.ts';
 import { type CheckSource, runChecks, type UnknownCheck } from './run-checks.ts';
 import { sortBySeverity } from './severity.ts';
 import type { ClusterSnapshot } from './state.ts';
+import { acceptUsuallyOffNodes, dropOldFailuresOfMutedNodes } from './usually-off.ts';
 
 /** The outcome of running all health checks on one snapshot. */
 export interface HealthCheckResults {
@@ -74,8 +75,14 @@ export function evaluateChecks(state: ClusterSnapshot): HealthCheckResults {
     applyAlertDelayOverrides(problem, state.settings.overrides);
   const reported = failing.filter((problem) => !isInhibited(problem));
   const attributed = attributeToAbsentNodes(reported, state, manager);
-  const delayed = extendAlertDelaysDuringPlannedWork(attributed, override).map(
+  const overridden = extendAlertDelaysDuringPlannedWork(
+    attributed,
     override,
+    state.settings.usuallyOff,
+  ).map(override);
+  const delayed = dropOldFailuresOfMutedNodes(
+    acceptUsuallyOffNodes(overridden, state),
+    state,
   );
   const problems = delayed.concat(findAlertLimitProblems(state, delayed).map(override));
   return {

@@ -26,15 +26,18 @@ export function createIsInhibitedPredicate(
 /**
  * Lengthens the alert delay of failover checks while a node is out of service, such as in
  * standby, because a lack of failover targets is expected then. A node for which exporter.yml
- * mutes the out-of-service check is taken to be out permanently, and lengthens no delay.
+ * mutes the out-of-service check, or that is usually off, lengthens no delay.
  */
 export function extendAlertDelaysDuringPlannedWork(
   problems: readonly Problem[],
   applyOverrides: (problem: Problem) => Problem,
+  usuallyOff: readonly string[] = [],
 ): readonly Problem[] {
   const hasPlannedWork = problems.some(
     (problem) =>
-      problem.check.isPlannedWork && applyOverrides(problem).forSeconds !== Infinity,
+      problem.check.isPlannedWork &&
+      !usuallyOff.includes(problem.labels.node ?? '') &&
+      applyOverrides(problem).forSeconds !== Infinity,
   );
   if (!hasPlannedWork) return problems;
   return problems.map((problem) => {

@@ -38,6 +38,8 @@ export interface HealthCheckSettings {
   readonly selectsAttributes?: boolean;
   /** The names of the collectors that are turned off, as with `--no-collector.drbd`. */
   readonly disabledCollectors?: readonly string[];
+  /** The setting `usually-off`. */
+  readonly usuallyOff?: readonly string[] | undefined;
   /** The setting `metrics-only`. */
   readonly isMetricsOnly?: boolean;
 }

@@ -80,7 +80,7 @@ function summarizePresent(
     ];
     return {
       level: 'good',
-      title: state.quorum ? 'Quorate' : 'Corosync is running',
+      title: describeQuietState(state),
       text: sentences.filter(Boolean).join(' '),
       otherProblems: messages,
       consequences,
@@ -110,6 +110,12 @@ function summarizePresent(
     consequences,
     pastProblems,
   };
+}
+
+function describeQuietState({ quorum, up, isStandalone }: ClusterState): string {
+  if (quorum) return quorum.quorate ? 'Quorate' : 'No quorum';
+  if (isStandalone) return 'Not in a cluster';
+  return up ? 'Corosync is running' : 'Corosync is not responding';
 }
 
 /** Says how many votes the cluster can lose. Empty without quorum, which is a problem of its own. */

@@ -10,6 +10,7 @@ import {
   CLEAN_SHUTDOWN_MARKER,
   type ClusterEvent,
 } from '../../exporter/model/event.ts';
+import { findBlockingProblems } from '../../exporter/reboot/failing-checks.ts';
 import { buildCluster, buildPacemaker, buildResource } from '../support/states.ts';
 
 const START = Date.UTC(2026, 0, 1, 12);
@@ -246,5 +247,52 @@ describe('after a node failure', () => {
       'causedBy',
       undefined,
     );
+  });
+});
+
+describe('a node that is usually off', () => {
+  const spare = { absent: [3], settings: { overrides: [], usuallyOff: ['node3'] } };
+  const listBlockers = (state: ClusterState) =>
+    findBlockingProblems(['node1'], state).map(({ check }) => check.id);
+
+  test.each([
+    [3, [ONE_VOTE]],
+    [5, []],
+  ])(
+    'of %i raises nothing, and blocks only a reboot that loses quorum',
+    (nodes, blockers) => {
+      const state = run(20, { ...spare, nodes });
+      expect([listFiring(state), listBlockers(state)]).toEqual([[], blockers]);
+    },
+  );
+
+  test('hides neither a second offline node nor a service that cannot fail over', () => {
+    expect(listFiring(run(5, { ...spare, nodes: 5, absent: [3, 4] }))).toEqual([
+      MISSING,
+      ONE_VOTE,
+    ]);
+    const pacemaker = buildPacemaker([buildResource('web', ['node1'])]);
+    expect(
+      listFiring(run(20, { ...spare, pacemaker, notReady: { 1: ['web'] } })),
+    ).toEqual(['PacemakerFailoverNotReady']);
+  });
+
+  test.each([
+    [60, [VANISHED]],
+    [3600, []],
+  ])('is reported for an hour after a crash (%i s)', (failureAgeSeconds, firing) => {
+    const membershipStats = [
+      { node: node3, joins: 0, leaves: 1, lastFailureAt: START, failureAgeSeconds },
+    ];
+    expect(
+      listFiring(run(1, { ...spare, events: [failure], membershipStats })),
+    ).toEqual(firing);
+  });
+
+  test('is pointed out if its name is misspelled', () => {
+    const { problems } = run(0, { settings: { overrides: [], usuallyOff: ['Node3'] } });
+    expect(problems.map(({ labels }) => labels)).toEqual([
+      { setting: 'usually-off: Node3' },
+    ]);
   });
 });

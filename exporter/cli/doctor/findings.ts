@@ -32,6 +32,13 @@ const FAILING_CHECK_IDS: ReadonlySet<string> = new Set([
 
 /** Lists what `doctor` reports about a snapshot: access to each component, and its problems. */
 export function diagnoseCluster(state: ClusterState): readonly DoctorTestResult[] {
+  if (state.isStandalone)
+    return [
+      {
+        level: 'note',
+        text: 'This Proxmox VE node is not in a cluster, so Corosync does not run',
+      },
+    ];
   const failedCalls = listFailedCalls(state);
   if (state.outage !== undefined) {
     const details = [

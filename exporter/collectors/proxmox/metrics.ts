@@ -21,6 +21,12 @@ import type {
 /** The metrics of the Proxmox VE HA manager and of the guests on the local node. */
 export const proxmoxMetrics: readonly MetricDefinition<CorosyncStateWithProxmox>[] = [
   {
+    name: 'corosync_standalone',
+    type: 'gauge',
+    help: '1 on a Proxmox VE node that has never been in a cluster, else absent.',
+    read: ({ isStandalone }) => isStandalone || undefined,
+  },
+  {
     name: 'proxmox_ha_up',
     type: 'gauge',
     help: '1 if the HA status in /etc/pve can be read on this node, else 0.',

@@ -71,6 +71,8 @@ export class ProxmoxHaStatusReader
   #lastState: ProxmoxState | undefined;
   /** Whether Proxmox VE is installed, from the last read that could tell. */
   #isInstalled: boolean | undefined;
+  /** Whether /etc/pve/.members named no cluster when it could last be read. */
+  #hasNoCluster = false;
   #parseGuests = createHaGuestListParser();
   /**
    * Parses the configuration part of the status file, and reuses the result while that text
@@ -115,6 +117,7 @@ export class ProxmoxHaStatusReader
       proxmox: reading,
       lastProxmox: this.last,
       interruptedGuestIds,
+      isStandalone: this.#isStandalone(cluster),
       isPveUnmounted: EMPTY_MEMBERS_SECTION.test(failedOutput),
       pveReadError: UNREADABLE_SECTION.exec(failedOutput)?.[1],
     };
@@ -189,6 +192,17 @@ export class ProxmoxHaStatusReader
       const { code } = error as NodeJS.ErrnoException;
       return code === 'ENOENT' || code === 'EACCES' ? this.#forgetState() : 'silent';
     }
+  }
+
+  /** A member that has lost its corosync.conf must not count, so all sources have to agree. */
+  #isStandalone({ offlineNode, outage, localId }: CorosyncState): boolean {
+    if (outage !== 'stopped' || localId !== undefined) return false;
+    if (!offlineNode?.lacksConfigFile || offlineNode.wasMember) return false;
+    this.#readWithoutEvents([]);
+    const members = splitOutputIntoPveFiles(this.#text).get('.members');
+    if (members?.includes('"nodename"'))
+      this.#hasNoCluster = !/"cluster"\s*:/.test(members);
+    return this.#hasNoCluster;
   }
 
   #forgetState(): 'absent' {

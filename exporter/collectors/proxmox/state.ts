@@ -14,6 +14,8 @@ export interface CorosyncStateWithProxmox extends CorosyncState {
   readonly interruptedGuestIds?: readonly string[] | undefined;
   /** /etc/pve is not mounted on this node, because pve-cluster is not running. */
   readonly isPveUnmounted?: boolean | undefined;
+  /** The node runs Proxmox VE, and has never been in a cluster. */
+  readonly isStandalone?: boolean;
   /** The path of a file that the helper has repeatedly failed to read, and the reason. */
   readonly pveReadError?: string | undefined;
 }

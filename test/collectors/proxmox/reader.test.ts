@@ -74,3 +74,27 @@ test.each([
   const [problem] = listProblems({ ...cluster, ...reader.report(cluster).state });
   expect(problem?.cause?.split('. ')[0]).toContain('its watchdog resets it');
 });
+
+test.each([
+  ['has never been in a cluster', {}, {}, 'ProxmoxStandalone'],
+  ['was a member', { wasMember: true }, {}, 'CorosyncDown'],
+  ['runs pmxcfs in local mode', { lacksConfigFile: false }, {}, 'CorosyncDown'],
+  ['has a cluster in /etc/pve', {}, { cluster: { quorate: 0 } }, 'CorosyncDown'],
+])('a node without Corosync that %s has one problem', (_, evidence, members, id) => {
+  writeFileSync(
+    file,
+    `1\n==> .members\n${JSON.stringify({ nodename: 'cluster', ...members })}\n==> 1`,
+  );
+  const offlineNode = { name: 'cluster', lacksConfigFile: true, ...evidence };
+  const cluster = buildCluster({
+    up: false,
+    outage: 'stopped',
+    quorum: undefined,
+    localId: undefined,
+    offlineNode,
+  });
+  const { state } = new ProxmoxHaStatusReader(file).report(cluster);
+  expect(listProblems({ ...cluster, ...state }).map(({ check }) => check.id)).toEqual([
+    id,
+  ]);
+});

@@ -1,0 +1,77 @@
+import {
+  CorosyncNodeMissing,
+  CorosyncNodeVanished,
+  CorosyncSplitBrainRisk,
+} from '../corosync/checks.ts';
+import { findOpenAbsence } from '../corosync/problems/departures.ts';
+import type { Problem } from '../model/problem.ts';
+import { HOUR_SECONDS } from '../util/time.ts';
+import type { ClusterSnapshot } from './state.ts';
+
+/**
+ * Applies the setting `usually-off`. The absence of such a node blocks no reboot, and neither it
+ * nor its consequences raise an alert. The consequences still block the reboots that they make unsafe.
+ */
+export function acceptUsuallyOffNodes(
+  problems: readonly Problem[],
+  state: ClusterSnapshot,
+): readonly Problem[] {
+  const { usuallyOff = [] } = state.settings;
+  if (usuallyOff.length === 0) return problems;
+  const missing = problems.filter(({ check }) => check.id === CorosyncNodeMissing.id);
+  const isAccepted = ({ check, labels }: Problem): boolean =>
+    check.id === CorosyncNodeMissing.id && usuallyOff.includes(labels.node ?? '');
+  const isConsequence = ({ check, labels, causedBy }: Problem): boolean => {
+    // The clean shutdown of such a node remains evidence after a restart of the local one.
+    if (check.id === CorosyncSplitBrainRisk.id)
+      return (
+        usuallyOff.includes(labels.node ?? '') &&
+        findOpenAbsence(Number(labels.node_id), state.events)?.kind === 'shutDown'
+      );
+    if (!causedBy || !isAccepted(causedBy) || check.reportsPastEvent) return false;
+    if (check.followsAbsenceOf === 'node') return true;
+    // While a second node runs, a service that cannot move there has a problem of its own.
+    const isAboutService = 'resource' in labels || 'guest' in labels;
+    return (
+      missing.every(isAccepted) && (!isAboutService || state.members?.length === 1)
+    );
+  };
+  return problems.map((problem) => {
+    if (isAccepted(problem))
+      return {
+        ...mute(problem),
+        cause: 'the setting usually-off lists it',
+        blocksRebootOf: [],
+      };
+    return isConsequence(problem) ? mute(problem) : problem;
+  });
+}
+
+const mute = (problem: Problem): Problem => ({
+  ...problem,
+  forSeconds: Infinity,
+  severity: 'info',
+});
+
+/** Drops the failure of a node after an hour if its absence is muted, because it may never return. */
+export function dropOldFailuresOfMutedNodes(
+  problems: readonly Problem[],
+  { membershipStats }: ClusterSnapshot,
+): readonly Problem[] {
+  const isOld = (name: string | undefined): boolean =>
+    membershipStats.some(
+      ({ node, failureAgeSeconds = 0 }) =>
+        node.name === name && failureAgeSeconds >= HOUR_SECONDS,
+    );
+  const isMuted = (name: string | undefined): boolean =>
+    problems.some(
+      ({ check, labels, forSeconds }) =>
+        check.id === CorosyncNodeMissing.id &&
+        labels.node === name &&
+        forSeconds === Infinity,
+    );
+  return problems.filter(
+    ({ check, labels: { node } }) =>
+      !(check.id === CorosyncNodeVanished.id && isOld(node) && isMuted(node)),
+  );
+}
