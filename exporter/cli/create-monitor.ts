@@ -6,6 +6,7 @@ import { type ExporterConfig, listDisabledCollectors } from '../config/config.ts
 import type { ClusterState } from '../health/state.ts';
 import { ClusterMonitor, type MonitorOptions } from '../monitor/cluster-monitor.ts';
 import { nativeCorosyncClient } from '../monitor/native-client.ts';
+import { createOfflineNodeReader } from '../monitor/offline-node-reader.ts';
 import { listLocalCephDaemons } from '../reboot/ceph/daemons.ts';
 
 /** Creates the monitor for the local cluster, or for the simulated cluster of `--demo`. */
@@ -32,6 +33,10 @@ export async function createClusterMonitor(
   checkLibraries();
   const monitor: ClusterMonitor = new ClusterMonitor({
     corosync: nativeCorosyncClient,
+    readOfflineNode: createOfflineNodeReader({
+      getLastRecord: () => options.historyStore?.localRecords.at(-1),
+      getApprovedUntil: () => options.lockStore?.approvedUntil,
+    }),
     listCephDaemons: listLocalCephDaemons,
     readers: createComponentStatusReaders(
       {
