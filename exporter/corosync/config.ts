@@ -32,6 +32,15 @@ export interface CorosyncConfigState {
    * has not read.
    */
   readonly areQdeviceSettingsUnknown?: boolean | undefined;
+  /** The links whose address in corosync.conf is not the one that the local Corosync uses. */
+  readonly changedAddresses?: readonly ChangedAddress[] | undefined;
+}
+
+/** An address of a node that differs between the running Corosync and corosync.conf. */
+export interface ChangedAddress {
+  readonly node: string;
+  readonly running: string;
+  readonly configured: string;
 }
 
 /** The file with the key that encrypts and signs Corosync's traffic. */
