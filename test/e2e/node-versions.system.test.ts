@@ -102,6 +102,9 @@ describe.each(versions)('the web server on Node.js %s', (version) => {
       paths.map((_, i) => `status=200 connects=${i === 0 ? 1 : 0}`),
     );
     expect(output.match(/^Date: /gm)).toHaveLength(paths.length);
+    expect(await curl('--compressed', `${url}/metrics`)).toMatch(
+      /Content-Encoding: gzip.*^corosync_up /ms,
+    );
     expect(await curl('--head', `${url}/metrics`)).toMatch(/^HTTP\/1.1 200/);
     expect(await curl(`${url}/unknown`)).toMatch(/^HTTP\/1.1 404/);
     expect(await curl('--data', 'a', `${url}/metrics`)).toMatch(

@@ -194,13 +194,32 @@ test('/metrics uses the Prometheus text format', async () => {
   expect(await response.text()).toMatch(/^corosync_up 1$/m);
 });
 
+test.each([
+  ['gzip', 'gzip'],
+  ['deflate, GZIP;q=0.5', 'gzip'],
+  ['gzip;q=0', null],
+  ['zstd', null],
+  ['', null],
+])('Accept-Encoding %j gives the encoding %s', async (accepted, encoding) => {
+  const url = `http://127.0.0.1:${await serve()}`;
+  for (const path of ['/metrics', '/', '/api/v1/state', '/api/v1/status']) {
+    const response = await fetch(url + path, {
+      headers: { 'Accept-Encoding': accepted },
+    });
+    expect(response.headers.get('content-encoding'), path).toBe(encoding);
+    expect(response.headers.get('vary')).toBe('Accept-Encoding');
+    expect(await response.text()).toContain('node5');
+  }
+});
+
 test('large metrics with multibyte characters arrive complete', async () => {
   const corosync = createDemoCorosync();
   const name = 'ö'.repeat(20_000);
   corosync.configure({ 'nodelist.node.1.name': name });
   const url = `http://127.0.0.1:${await serve('', corosync)}/metrics`;
-  for (const _ of ['formatted', 'cached']) {
-    const text = await (await fetch(url)).text();
+  for (const encoding of ['identity', 'gzip']) {
+    const headers = { 'Accept-Encoding': encoding };
+    const text = await (await fetch(url, { headers })).text();
     expect(text).toContain(`corosync_membership_member{node_id="2",node="${name}"} 1`);
     const metrics = text.split('\n\n');
     expect(Math.max(...metrics.map(({ length }) => length))).toBeGreaterThan(16_384);

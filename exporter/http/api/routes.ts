@@ -2,6 +2,7 @@ import type { RequestHandler } from 'express';
 import { parseDurationMs } from '../../config/duration.ts';
 import type { ClusterState } from '../../health/state.ts';
 import { memoizeLast } from '../../util/memoize.ts';
+import { sendCompressible } from '../compression.ts';
 import { serializeHistoryV1 } from './history-v1.ts';
 import { serializeStatusV1 } from './status-v1.ts';
 
@@ -11,7 +12,8 @@ type ShareResponse = (format: (state: ClusterState) => string) => () => Promise<
 /** Creates the handler of /api/v1/status, which returns the JSON of the `status` command. */
 export function createStatusJsonHandler(share: ShareResponse): RequestHandler {
   const readBody = share((state) => JSON.stringify(serializeStatusV1(state)));
-  return async (_, response) => void response.type('json').send(await readBody());
+  return async (_, response) =>
+    sendCompressible(response.type('json'), await readBody());
 }
 
 /** Creates the handler of /api/v1/history, which returns the JSON of the `history` command. */
@@ -23,6 +25,6 @@ export function createHistoryJsonHandler(share: ShareResponse): RequestHandler {
     const maxAgeMs = since === undefined ? undefined : parseDurationMs(`${since}`);
     if (maxAgeMs !== undefined && !Number.isFinite(maxAgeMs))
       return void response.status(400).send('Write one duration, such as ?since=24h\n');
-    response.type('json').send(await getBodyReader(maxAgeMs)());
+    sendCompressible(response.type('json'), await getBodyReader(maxAgeMs)());
   };
 }
