@@ -1,12 +1,9 @@
 import { readFile, stat } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
-import {
-  createSecureContext,
-  type SecureContextOptions,
-  type SecureVersion,
-} from 'node:tls';
+import { createSecureContext, type SecureContextOptions } from 'node:tls';
 import { withDeadline } from '../util/deadline.ts';
 import { log } from '../util/log.ts';
+import { parseChoices, parseTlsProtocolOptions } from './tls-protocol.ts';
 import type { YamlSetting } from './yaml.ts';
 
 /** How long a connection waits for the check for a renewed certificate, if the disk hangs. */
@@ -14,7 +11,8 @@ const RELOAD_TIMEOUT_MS = 500;
 
 /** The TLS settings of the web server. */
 export interface TlsConfig {
-  readonly requireClientCertificate: boolean;
+  /** Undefined if clients are not asked for a certificate. */
+  readonly clientPolicy: ClientCertificatePolicy | undefined;
   /** The certificate, the key and the client CA, as they were at the start. */
   readonly initialOptions: SecureContextOptions;
   /**
@@ -23,6 +21,30 @@ export interface TlsConfig {
    */
   readCurrentOptions(): Promise<SecureContextOptions>;
 }
+
+/** The conditions that the certificate of a client must meet. */
+export interface ClientCertificatePolicy {
+  readonly isRequired: boolean;
+  /** Whether a certificate must come from the client CA. */
+  readonly isVerified: boolean;
+  /** If set, a certificate needs one of these subject alternative names. */
+  readonly allowedSans?: readonly string[];
+}
+
+/** Whether a policy admits only clients with a certificate from the client CA. */
+export const requiresVerifiedClient = (
+  policy: ClientCertificatePolicy | undefined,
+): boolean => policy?.isRequired === true && policy.isVerified;
+
+const CLIENT_AUTH_TYPES: Readonly<Record<string, ClientCertificatePolicy | undefined>> =
+  {
+    RequireAndVerifyClientCert: { isRequired: true, isVerified: true },
+    VerifyClientCertIfGiven: { isRequired: false, isVerified: true },
+    RequireAnyClientCert: { isRequired: true, isVerified: false },
+    RequireClientCert: { isRequired: true, isVerified: false },
+    RequestClientCert: { isRequired: false, isVerified: false },
+    NoClientCert: undefined,
+  };
 
 type Settings = ReadonlyMap<string, YamlSetting>;
 
@@ -37,18 +59,22 @@ export async function readTlsConfig(
   const settings = new Map([...all].filter(([, { value }]) => value));
   const [first] = settings.values();
   if (first === undefined) return undefined;
-  const [cert, key] = [settings.get('cert_file'), settings.get('key_file')];
+  // As in exporter-toolkit, a file takes precedence over inline text.
+  const [cert, key, ca] = ['cert', 'key', 'client_ca'].map(
+    (name) => settings.get(`${name}_file`) ?? settings.get(name),
+  );
   if (!cert || !key) throw first.error('TLS needs both cert_file and key_file');
-  const ca = settings.get('client_ca_file');
-  const requireClientCertificate = parseClientAuth(settings, first);
-  const minVersion = parseMinVersion(settings);
+  const clientPolicy = parseClientPolicy(settings, ca);
+  const protocolOptions = parseTlsProtocolOptions(settings);
 
   const resolvePath = ({ value }: YamlSetting) => resolve(dirname(file), `${value}`);
   const read = (setting: YamlSetting, pemLabel: string) =>
-    readPem(resolvePath(setting), pemLabel, setting);
+    namesFile(setting)
+      ? readPem(resolvePath(setting), pemLabel, setting)
+      : getInlinePem(pemLabel, setting);
   const load = async (): Promise<SecureContextOptions> => {
     const options = {
-      minVersion,
+      ...protocolOptions,
       cert: await read(cert, 'CERTIFICATE'),
       key: await read(key, 'PRIVATE KEY'),
       ...(ca && { ca: await read(ca, 'CERTIFICATE') }),
@@ -60,15 +86,15 @@ export async function readTlsConfig(
     }
     return options;
   };
-  const files = [cert, key, ...(ca ? [ca] : [])].map(resolvePath);
-  return { requireClientCertificate, ...(await loadAndTrack(files, load)) };
+  const files = [cert, key, ...(ca ? [ca] : [])].filter(namesFile).map(resolvePath);
+  return { clientPolicy, ...(await loadAndTrack(files, load)) };
 }
 
 /** Calls `load` now, and again on request if one of the files has changed. */
 async function loadAndTrack(
   files: readonly string[],
   load: () => Promise<SecureContextOptions>,
-): Promise<Omit<TlsConfig, 'requireClientCertificate'>> {
+): Promise<Omit<TlsConfig, 'clientPolicy'>> {
   let loadedVersion = await readChangeTimes(files);
   let options = await load();
   const reloadIfChanged = withDeadline(RELOAD_TIMEOUT_MS, async () => {
@@ -102,27 +128,33 @@ async function readChangeTimes(files: readonly string[]): Promise<string> {
   return times.join();
 }
 
-function parseMinVersion(settings: Settings): SecureVersion {
-  const setting = settings.get('min_version');
-  if (setting === undefined || setting.value === 'TLS12') return 'TLSv1.2';
-  if (setting.value === 'TLS13') return 'TLSv1.3';
-  throw setting.error('write TLS12 or TLS13');
+/** Parses the settings for client certificates. Throws a ConfigError if they are inconsistent. */
+function parseClientPolicy(
+  settings: Settings,
+  ca: YamlSetting | undefined,
+): ClientCertificatePolicy | undefined {
+  const type = settings.get('client_auth_type');
+  const [policy] = parseChoices(type, CLIENT_AUTH_TYPES);
+  const remedy =
+    'set both client_ca_file and client_auth_type: RequireAndVerifyClientCert';
+  if (ca && !policy) throw ca.error(`${remedy}, or neither`);
+  if (type && !ca && requiresVerifiedClient(policy))
+    throw type.error(`${remedy}, or neither`);
+
+  const sans = settings.get('client_allowed_sans');
+  if (sans?.value === undefined) return policy;
+  if (!ca || !policy?.isVerified)
+    throw sans.error(`${remedy}. Otherwise, a client can claim any name`);
+  if (sans.value.length === 0) throw sans.error('write at least one name');
+  return { ...policy, isRequired: true, allowedSans: [sans.value].flat() };
 }
 
-/**
- * Returns whether the TLS settings require a client certificate, and throws a ConfigError if
- * they are inconsistent. The error points to `first`, the section's first setting, if no more
- * specific setting exists.
- */
-function parseClientAuth(settings: Settings, first: YamlSetting): boolean {
-  const type = settings.get('client_auth_type');
-  const isRequired = type?.value === 'RequireAndVerifyClientCert';
-  if (type && !isRequired && type.value !== 'NoClientCert')
-    throw type.error('write RequireAndVerifyClientCert or NoClientCert');
-  const ca = settings.get('client_ca_file');
-  if (isRequired === Boolean(ca)) return isRequired;
-  throw (ca ?? type ?? first).error(
-    'set both client_ca_file and client_auth_type: RequireAndVerifyClientCert, or neither',
+const namesFile = ({ key }: YamlSetting): boolean => key.endsWith('_file');
+
+function getInlinePem(pemLabel: string, { key, value, error }: YamlSetting): string {
+  if (`${value}`.includes(`${pemLabel}-----\n`)) return `${value}`;
+  throw error(
+    `write |, and below it, indented, a ${pemLabel} in PEM format. For a path, use ${key}_file`,
   );
 }
 

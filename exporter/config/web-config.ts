@@ -1,6 +1,7 @@
 import { validateHeaderName, validateHeaderValue } from 'node:http';
 import { hasBcrypt } from '../../src/crypt.ts';
-import { readTlsConfig, type TlsConfig } from './tls-config.ts';
+import { parseDurationMs } from './duration.ts';
+import { readTlsConfig, requiresVerifiedClient, type TlsConfig } from './tls-config.ts';
 import type { YamlSetting } from './yaml.ts';
 
 /** The TLS settings, users and response headers from a file in exporter-toolkit's format. */
@@ -9,8 +10,21 @@ export interface WebConfig {
   /** The bcrypt hash of each user's password, by user name. */
   readonly users: ReadonlyMap<string, string>;
   readonly headers: ReadonlyMap<string, string>;
+  readonly rateLimit?: RateLimit | undefined;
 }
 
+/** Allows one request per interval on average, and `burst` requests at once. */
+export interface RateLimit {
+  readonly intervalMs: number;
+  readonly burst: number;
+}
+
+/** The keys of `web.config.file` whose value is a list. */
+const LIST_KEYS = [
+  'tls_server_config.client_allowed_sans',
+  'tls_server_config.cipher_suites',
+  'tls_server_config.curve_preferences',
+];
 /**
  * The keys that the exporter supports in `web.config.file`. NAME stands for any user or
  * header name.
@@ -19,22 +33,19 @@ const SUPPORTED_KEYS = [
   'tls_server_config.cert_file',
   'tls_server_config.key_file',
   'tls_server_config.client_ca_file',
+  'tls_server_config.cert',
+  'tls_server_config.key',
+  'tls_server_config.client_ca',
   'tls_server_config.client_auth_type',
   'tls_server_config.min_version',
+  'tls_server_config.max_version',
+  'tls_server_config.prefer_server_cipher_suites',
+  ...LIST_KEYS,
   'basic_auth_users.NAME',
   'http_server_config.headers.NAME',
   'http_server_config.http2',
-];
-/**
- * The keys of exporter-toolkit's web configuration that this exporter does not support, and
- * that the operator can remove without weakening access control.
- */
-const REMOVABLE_KEYS = [
-  'rate_limit',
-  'tls_server_config.cipher_suites',
-  'tls_server_config.curve_preferences',
-  'tls_server_config.max_version',
-  'tls_server_config.prefer_server_cipher_suites',
+  'rate_limit.interval',
+  'rate_limit.burst',
 ];
 const BCRYPT_HASH = /^\$2[aby]\$\d\d\$[./\w]{53}$/;
 
@@ -47,24 +58,25 @@ export async function readWebConfig(file: string | undefined): Promise<WebConfig
     tls: await readTlsConfig(file, selectSection('tls_server_config.', settings)),
     users: readUsers(selectSection('basic_auth_users.', settings)),
     headers: readHeaders(selectSection('http_server_config.headers.', settings)),
+    rateLimit: readRateLimit(selectSection('rate_limit.', settings)),
   };
 }
 
 /**
  * Validates one key of `web.config.file`, and throws a ConfigError if it is unsupported or
- * its value is a list. Returns true for a supported setting, and false for an empty section.
+ * has the wrong type. Returns true for a supported setting, and false for an empty section.
  */
 function validateSetting({ key, value, error }: YamlSetting): boolean {
-  const isSection = [...SUPPORTED_KEYS, 'rate_limit.'].some((name) =>
-    name.startsWith(`${key}.`),
-  );
+  const isSection = SUPPORTED_KEYS.some((name) => name.startsWith(`${key}.`));
   if (isSection && value === undefined) return false;
   const isName = SUPPORTED_KEYS.some(
     (name) =>
       key === name || (name.endsWith('NAME') && key.startsWith(name.slice(0, -4))),
   );
   if (!isName) throw error(explainUnsupportedKey(key, value));
-  if (typeof value === 'object') throw error('write one value, not a list');
+  const isList = LIST_KEYS.includes(key);
+  if (typeof value === 'string' && isList) throw error('write a list, as in [a, b]');
+  if (typeof value === 'object' && !isList) throw error('write one value, not a list');
   return true;
 }
 
@@ -72,8 +84,6 @@ function validateSetting({ key, value, error }: YamlSetting): boolean {
 function explainUnsupportedKey(key: string, value: YamlSetting['value']): string {
   if (/basic_?auth|user|password/i.test(key) || /\$2[aby]\$/.test(`${value}`))
     return 'write "basic_auth_users:", and below it, indented, NAME: HASH, with a space after the colon';
-  if (REMOVABLE_KEYS.some((name) => `${key}.`.startsWith(`${name}.`)))
-    return 'this exporter does not support it. Remove the line';
   const full = SUPPORTED_KEYS.find((name) => name.endsWith(`.${key}`));
   if (full) return `indent it below ${full.replace(/\..*/, '')}`;
   return `unknown setting. Use one of ${SUPPORTED_KEYS.join(', ')}`;
@@ -115,16 +125,40 @@ function readHeaders(settings: ReadonlyMap<string, YamlSetting>): WebConfig['hea
     } catch {
       throw error('write a valid HTTP header, in ASCII');
     }
+    const remedy = explainInvalidHeader(name.toLowerCase(), `${value}`.toLowerCase());
+    if (remedy) throw error(remedy);
     headers.set(name, `${value}`);
   }
   return headers;
+}
+
+/** Returns the remedy for a header that would corrupt responses, or that has no valid value. */
+function explainInvalidHeader(name: string, value: string): string | undefined {
+  if (/^(content-(type|length|encoding)|transfer-encoding)$/.test(name))
+    return 'the exporter sets this header itself. Remove the line';
+  if (name === 'x-content-type-options' && value !== 'nosniff') return 'write nosniff';
+  if (name === 'x-frame-options' && !/^(deny|sameorigin|allow-from .+)$/.test(value))
+    return 'write deny or sameorigin';
+  return undefined;
+}
+
+function readRateLimit(
+  settings: ReadonlyMap<string, YamlSetting>,
+): RateLimit | undefined {
+  const [interval, burst] = [settings.get('interval'), settings.get('burst')];
+  if (burst && !/^\d+$/.test(`${burst.value ?? 0}`))
+    throw burst.error('write a number of requests, such as 20');
+  const intervalMs = parseDurationMs(`${interval?.value ?? 0}`);
+  if (interval && !Number.isFinite(intervalMs))
+    throw interval.error('write a duration, such as 1s');
+  return intervalMs > 0 ? { intervalMs, burst: Number(burst?.value ?? 0) } : undefined;
 }
 
 /** Describes the protocol and the required credentials, such as "HTTPS, with a password". */
 export function describeTlsAndAuthentication({ tls, users }: WebConfig): string {
   const credentials = [
     users.size > 0 && 'a password',
-    tls?.requireClientCertificate && 'a client certificate',
+    requiresVerifiedClient(tls?.clientPolicy) && 'a client certificate',
   ];
   const access = credentials.filter(Boolean).join(' and ');
   return `${tls ? 'HTTPS' : 'HTTP'}, ${access ? `with ${access}` : 'without authentication'}`;

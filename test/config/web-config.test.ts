@@ -1,6 +1,14 @@
 import { copyFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { assert, asyncProperty, constantFrom, record, string } from 'fast-check';
+import {
+  array,
+  assert,
+  asyncProperty,
+  constantFrom,
+  oneof,
+  record,
+  string,
+} from 'fast-check';
 import { expect, test } from 'vitest';
 import { ConfigError } from '../../exporter/config/config-error.ts';
 import {
@@ -20,6 +28,7 @@ const hash = `$2y$10$${'a'.repeat(53)}`;
 const addUsers =
   'write "basic_auth_users:", and below it, indented, NAME: HASH, with a space after the colon';
 const tls = 'tls_server_config:\n  cert_file: server.pem\n  key_file: server.key\n';
+const mutualTls = `${tls}  client_ca_file: ca.pem\n  client_auth_type: RequireAndVerifyClientCert\n`;
 
 test('empty sections and values are ignored', async () => {
   const file = join(tempDir, 'web.yml');
@@ -38,6 +47,7 @@ test('empty sections and values are ignored', async () => {
 test.each([
   ['', 'HTTP, without authentication'],
   [`basic_auth_users:\n  me: ${hash}\n`, 'HTTP, with a password'],
+  [`${tls}  client_auth_type: RequireAnyClientCert`, 'HTTPS, without authentication'],
   [`${tls}  client_auth_type: NoClientCert`, 'HTTPS, without authentication'],
   [
     `${tls}  client_ca_file: ca.pem\n  client_auth_type: RequireAndVerifyClientCert`,
@@ -55,9 +65,22 @@ test.each([
 
 test.each([
   [
-    'rate_limit:\n  burst: 5',
-    ':2: rate_limit.burst: this exporter does not support it. Remove the line',
+    'rate_limit:\n  burst: many',
+    ':2: rate_limit.burst: write a number of requests, such as 20',
   ],
+  ['rate_limit:\n  interval: 5', /^:2: rate_limit.interval: write a duration/],
+  ['http_server_config.headers.Content-Encoding: br', /sets this header itself/],
+  ['http_server_config.headers.X-Frame-Options: never', /write deny or sameorigin/],
+  ['http_server_config.headers.X-Content-Type-Options: 1', /write nosniff/],
+  [`${tls}  client_allowed_sans: [a]`, /^:4: .*client_allowed_sans: set both/],
+  [
+    `${mutualTls.replace('AndVerify', 'Any')}  client_allowed_sans: [a]`,
+    /^:6: .*client_allowed_sans: set both/,
+  ],
+  [`${mutualTls}  client_allowed_sans: []`, /^:6: .*write at least one name/],
+  [`${mutualTls}  client_allowed_sans: ""`, /^:6: .*write a list/],
+  [`${tls}  min_version: TLS13\n  max_version: TLS12`, /^:5: .*write TLS13/],
+  [tls.replace('key_file', 'key'), /^:3: .*use tls_server_config.key_file$/],
   [
     'http_server_config:\n  headers:\n    X Frame: deny',
     ':3: http_server_config.headers.X Frame: write a valid HTTP header, in ASCII',
@@ -82,8 +105,8 @@ test.each([
     ':2: tls_server_config.cert_file: TLS needs both cert_file and key_file',
   ],
   [
-    `${tls}  client_auth_type: RequestClientCert`,
-    ':4: tls_server_config.client_auth_type: write RequireAndVerifyClientCert or NoClientCert',
+    `${tls}  client_auth_type: Require`,
+    /^:4: .*client_auth_type: "Require" is not supported. Write one of RequireAndVerify/,
   ],
   [
     `${tls}  client_ca_file: ca.pem`,
@@ -91,11 +114,11 @@ test.each([
   ],
   [
     `${tls}  cipher_suites: [RC4]`,
-    ':4: tls_server_config.cipher_suites: this exporter does not support it. Remove the line',
+    /^:4: .*cipher_suites: "RC4" is not supported. Write one of TLS_/,
   ],
   [
-    `${tls}  min_version: TLS10`,
-    ':4: tls_server_config.min_version: write TLS12 or TLS13',
+    `${tls}  max_version: TLS11`,
+    ':4: tls_server_config.max_version: "TLS11" is not supported. Write one of TLS12, TLS13',
   ],
   [
     'tls_server_config:\n  min_version: TLS13',
@@ -159,6 +182,35 @@ test('a malformed user entry never results in a server without authentication', 
         expect(result.users.size).toBe(1);
       }
     }),
+    { seed: 1, numRuns: scaleRuns(200) },
+  );
+});
+
+test('any value of a TLS setting is accepted, or refused in one line that names it', async () => {
+  const file = join(tempDir, 'web.yml');
+  const keys = constantFrom(
+    'client_allowed_sans',
+    'cipher_suites',
+    'curve_preferences',
+    'max_version',
+  );
+  const word = oneof(
+    constantFrom('X25519', 'TLS12', 'TLS_AES_128_GCM_SHA256', 'constructor', 'a\nb'),
+    string(),
+  );
+  await assert(
+    asyncProperty(
+      keys,
+      oneof(word, array(word, { maxLength: 3 })),
+      async (key, value) => {
+        writeFileSync(file, `${mutualTls}  ${key}: ${JSON.stringify(value)}\n`);
+        const result = await readWebConfig(file).catch((error) => error);
+        if (result instanceof Error)
+          expect(result.message).toMatch(new RegExp(`^\\S+:6: \\S+${key}: .+$`));
+        else if (key === 'client_allowed_sans')
+          expect(result.tls.clientPolicy.allowedSans).toEqual(value);
+      },
+    ),
     { seed: 1, numRuns: scaleRuns(200) },
   );
 });

@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { EXPORTER_PATH, Exporter, isUp } from '../lab/exporter.ts';
@@ -112,8 +112,12 @@ describe.each(versions)('the web server on Node.js %s', (version) => {
     );
   });
 
-  test('requires the client certificate and the password', async () => {
-    const url = await serve(`${TLS}  client_ca_file: ${certificate('ca.pem')}
+  test('requires an allowed client certificate and the password', async () => {
+    const authorities = ['ca.pem', 'self-signed.pem'].map((name) =>
+      readFileSync(certificate(name)),
+    );
+    const url = await serve(`${TLS}  client_ca: ${JSON.stringify(authorities.join(''))}
+  client_allowed_sans: [localhost]
   client_auth_type: RequireAndVerifyClientCert
 basic_auth_users:
   me: $2y$04$pIbO6vplLUa3eh01D8dwrOMqyhRkYK9NaCXcG4/JR.p5ut24QS6Cu
@@ -122,5 +126,30 @@ basic_auth_users:
     expect(await curl(url, '--user', 'me:secret', ...client)).toMatch(/^HTTP\/1.1 200/);
     expect(await curl(url, '--user', 'me:wrong', ...client)).toMatch(/^HTTP\/1.1 401/);
     expect(await curl(url, '--user', 'me:secret')).toBe('');
+    expect(await curl(url, '--user', 'me:secret', ...identify('self-signed'))).toBe('');
+  });
+
+  test.each([
+    { setting: 'max_version: TLS12', accepted: ['--tlsv1.2'], rejected: '--tlsv1.3' },
+    {
+      setting: 'curve_preferences: [CurveP384]',
+      accepted: ['--curves P-384'],
+      rejected: '--curves X25519:P-256',
+    },
+    {
+      setting: 'cipher_suites: [TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384]',
+      accepted: ['--tls-max 1.2', '--tlsv1.3'],
+      rejected: '--tls-max 1.2 --ciphers ECDHE-RSA-AES128-GCM-SHA256',
+    },
+    {
+      setting: 'cipher_suites: [TLS_AES_256_GCM_SHA384]',
+      accepted: ['--tlsv1.3'],
+      rejected: '--tls-max 1.2',
+    },
+  ])('enforces $setting', async ({ setting, accepted, rejected }) => {
+    const url = `${await serve(`${TLS}  ${setting}`)}/-/healthy`;
+    for (const flags of accepted)
+      expect(await curl(url, ...flags.split(' '))).toContain('Healthy');
+    expect(await curl(url, ...rejected.split(' '))).toBe('');
   });
 });

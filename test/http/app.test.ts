@@ -36,7 +36,7 @@ vi.mock('node:fs/promises', async (importOriginal) => {
 });
 
 const certificate = (name: string) => new URL(`certificates/${name}`, import.meta.url);
-for (const name of ['server.pem', 'server.key', 'ca.pem'])
+for (const name of ['server.pem', 'server.key', 'ca.pem', 'self-signed.pem'])
   copyFileSync(certificate(name), join(tempDir, name));
 
 const servers: Server[] = [];
@@ -337,6 +337,19 @@ describe('with users', () => {
   );
 });
 
+test('rate_limit allows a burst, and then one request per interval', async () => {
+  const url = `http://127.0.0.1:${await serve('rate_limit: { interval: 1h, burst: 2 }')}`;
+  const startMs = performance.now();
+  const clock = vi.spyOn(performance, 'now');
+  const statuses: number[] = [];
+  for (const hours of [5, 5, 5, 6.5, 6.5]) {
+    clock.mockReturnValue(startMs + hours * 3_600_000);
+    statuses.push((await fetch(`${url}/-/healthy`)).status);
+  }
+  clock.mockRestore();
+  expect(statuses).toEqual([200, 200, 429, 200, 429]);
+});
+
 test('pipelined requests get at most one response', async () => {
   const socket = connect(await serve(), '127.0.0.1');
   socket.write('GET /metrics HTTP/1.1\r\nHost: a\r\n\r\n'.repeat(2_000));
@@ -468,6 +481,64 @@ describe('with TLS', () => {
     ]);
     await expect(get(await port('ca.pem'))).rejects.toThrow();
     await expect(get(await port('server.pem'), 'client')).rejects.toThrow();
+  });
+
+  /** Whether a client gets a response. Otherwise, its request must not reach a route. */
+  async function isAdmitted(settings: string, client?: string): Promise<boolean> {
+    const port = await serve(tls + settings);
+    const onRequest = vi.fn();
+    servers.at(-1)?.on('request', onRequest);
+    const response = await get(port, client).catch(() => undefined);
+    expect(onRequest).toHaveBeenCalledTimes(response ? 1 : 0);
+    return response !== undefined;
+  }
+
+  test.each([
+    ['RequestClientCert', true, true],
+    ['RequireAnyClientCert', false, true],
+    ['VerifyClientCertIfGiven', true, false],
+  ])(
+    '%s admits no certificate: %s, and a self-signed one: %s',
+    async (type, admitsNone, admitsSelfSigned) => {
+      const settings = `  client_ca_file: ca.pem\n  client_auth_type: ${type}\n`;
+      expect(await isAdmitted(settings, 'client')).toBe(true);
+      expect(await isAdmitted(settings)).toBe(admitsNone);
+      expect(await isAdmitted(settings, 'self-signed')).toBe(admitsSelfSigned);
+    },
+  );
+
+  // To list the names: openssl x509 -in self-signed.pem -noout -ext subjectAltName
+  test.each([
+    ['prometheus.example.org', true],
+    ['ops@example.org', true],
+    ['192.0.2.1', true],
+    ['2001:db8::1', true],
+    ['spiffe://example.org/a, DNS:embedded, b', true],
+    ['embedded', false],
+    ['example.org', false],
+    ['a.wildcard.example.org', false],
+    ['192.0.2.10', false],
+    ['self-signed', false],
+    ['fe80::1%eth0', false],
+  ])('client_allowed_sans with %j admits the client: %s', async (name, expected) => {
+    const settings = `  client_ca_file: self-signed.pem\n  client_auth_type: VerifyClientCertIfGiven\n  client_allowed_sans: [localhost, "${name}"]\n`;
+    expect(await isAdmitted(settings, 'self-signed')).toBe(expected);
+    expect(await isAdmitted(settings)).toBe(false);
+    // This certificate names localhost, but is from another CA.
+    expect(await isAdmitted(settings, 'client')).toBe(false);
+  });
+
+  test('the certificate, the key and the client CA can be inline', async () => {
+    const inline = (name: string): string =>
+      `|\n${readFileSync(certificate(name), 'utf8').replace(/^/gm, '    ')}`;
+    const text = `tls_server_config:
+  cert: ${inline('renewed.pem')}
+  key: ${inline('renewed.key')}
+  client_ca: ${inline('ca.pem')}
+  client_auth_type: RequireAndVerifyClientCert`;
+    const port = await serve(text.replaceAll('\n', '\r\n'));
+    expect(await get(port, 'client')).toEqual(['renewed', 200, 'Healthy\n']);
+    await expect(get(port, 'self-signed')).rejects.toThrow();
   });
 
   test('service discovery tells Prometheus to use https', async () => {

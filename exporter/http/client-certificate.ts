@@ -1,0 +1,28 @@
+import { X509Certificate } from 'node:crypto';
+import { isIP } from 'node:net';
+import type { PeerCertificate, TLSSocket } from 'node:tls';
+import type { ClientCertificatePolicy } from '../config/tls-config.ts';
+
+/** Whether the client of a completed TLS handshake may send requests. */
+export function isClientAllowed(
+  socket: TLSSocket,
+  { isRequired, isVerified, allowedSans }: ClientCertificatePolicy,
+): boolean {
+  // This is an empty object without a certificate, and null after a disconnect.
+  const certificate: PeerCertificate | null = socket.getPeerCertificate();
+  if (!certificate?.raw) return !isRequired;
+  if (isVerified && !socket.authorized) return false;
+  return allowedSans?.some((name) => hasSan(certificate, name)) ?? true;
+}
+
+/** Whether a certificate has exactly this subject alternative name. Wildcards are text. */
+function hasSan({ raw, subjectaltname = '' }: PeerCertificate, name: string): boolean {
+  // An IPv6 address has several spellings. checkIP() throws if it has a zone.
+  if (isIP(name) && !name.includes('%') && new X509Certificate(raw).checkIP(name))
+    return true;
+  // Node.js writes a name with special characters as a JSON string, and escapes its commas.
+  return subjectaltname.split(', ').some((entry) => {
+    const [, text] = /^(?:DNS|email|URI):(.+)$/.exec(entry) ?? [];
+    return name === (text?.startsWith('"') ? JSON.parse(text) : text);
+  });
+}
