@@ -1,4 +1,5 @@
 import { readdirSync } from 'node:fs';
+import { getHeapStatistics } from 'node:v8';
 import { listEnabledCollectors } from '../collectors/index.ts';
 import type { ClusterState } from '../health/state.ts';
 import type { MetricDefinition } from '../model/metric.ts';
@@ -40,6 +41,18 @@ export const processMetrics: readonly MetricDefinition<ClusterState>[] = [
       Object.entries(collectorSeconds)
         .filter(([name]) => !settings.disabledCollectors?.includes(name))
         .map(([collector, seconds]) => [{ collector }, seconds]),
+  },
+  {
+    name: 'nodejs_heap_size_total_bytes',
+    type: 'gauge',
+    help: 'Size of the JavaScript heap of the exporter, in bytes.',
+    read: () => getHeapStatistics().total_heap_size,
+  },
+  {
+    name: 'nodejs_heap_size_used_bytes',
+    type: 'gauge',
+    help: 'Used part of the JavaScript heap of the exporter, in bytes.',
+    read: () => getHeapStatistics().used_heap_size,
   },
   {
     name: 'process_cpu_seconds_total',

@@ -57,7 +57,7 @@ test('the metrics of --demo match demo.prom, and have values', async () => {
   }
   const text = (await expose())
     .replace(
-      /^((?:process_\w+|\w+_sent_bytes_total|\w+_(?:timestamp|age|duration)_seconds)(?:\{.*\})?) .*$/gm,
+      /^((?:process_\w+|nodejs_\w+|\w+_sent_bytes_total|\w+_(?:timestamp|age|duration)_seconds)(?:\{.*\})?) .*$/gm,
       '$1 0',
     )
     .replace(/(version|node_version)="[^"]+"/g, '$1="0"')

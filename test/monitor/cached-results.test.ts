@@ -82,7 +82,7 @@ function copy<T>(value: T): T {
 /** Returns a scraper with caches of its own, which omits the metrics that are not in a snapshot. */
 function createScraperFor(read: ScrapedClusterMonitor['read']): () => Promise<string> {
   const scrape = createMetricsScrapeFunction({ read, recordMetricErrors: () => {} });
-  return async () => (await scrape()).join('').replace(/^process_.*/gm, '');
+  return async () => (await scrape()).join('').replace(/^(process|nodejs)_.*/gm, '');
 }
 
 slowTest(

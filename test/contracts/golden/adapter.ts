@@ -43,7 +43,7 @@ export async function* formatWithAndWithoutCache(): AsyncGenerator<[string, stri
   let state: unknown;
   const createScraper = () => {
     const scrape = format({ read: async () => state, recordMetricErrors: () => {} });
-    return async () => (await scrape()).join('').replace(/^process_.*/gm, '');
+    return async () => (await scrape()).join('').replace(/^(process|nodejs)_.*/gm, '');
   };
   const scrapeWithCache = createScraper();
   const step = Math.ceil(states.length / 8);

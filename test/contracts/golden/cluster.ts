@@ -202,7 +202,7 @@ function parseExposition(text: string): Pick<Output, 'types' | 'metrics'> {
     // The versions and the resource usage of the process differ in every run.
     if (name === 'corosync_exporter_build_info')
       return [`${name}{${pairs.map((pair) => pair.replace(/".*/, '"*"'))}}`, value];
-    const isVariable = name.startsWith('process_');
+    const isVariable = /^(process|nodejs)_/.test(name);
     return [pairs.length > 0 ? `${name}{${pairs}}` : name, isVariable ? '*' : value];
   });
   return { types: Object.fromEntries(types), metrics: Object.fromEntries(metrics) };
