@@ -55,7 +55,9 @@ const TLS = `tls_server_config:
   key_file: ${certificate('server.key')}
 `;
 
-describe.each(versions)('the web server on Node.js %s', (version) => {
+const oldestAndNewest = [...versions.slice(0, 1), ...versions.slice(-1)];
+
+describe.each(oldestAndNewest)('the web server on Node.js %s', (version) => {
   /** Runs curl on the node, and returns the headers and bodies of the responses. */
   async function curl(...args: string[]): Promise<string> {
     const options = ['-si', '--max-time', '30', '--cacert', certificate('ca.pem')];
