@@ -10,7 +10,7 @@ import {
   listRemovedNodes,
   type ServiceAssessment,
 } from './assessment.ts';
-import type { DerivedInputs } from './checks/define.ts';
+import type { DerivedInputs } from './checks/inputs.ts';
 import {
   createServiceBlocksRebootPredicate,
   findRebootProblems,

@@ -1,9 +1,13 @@
 import { NO_STABLE_QUORUM_INHIBITORS } from '../../../corosync/inhibitors.ts';
+import { createCheckDefiners } from '../../../model/check-finder.ts';
 import { createProblem } from '../../../model/problem.ts';
 import { HOUR_SECONDS, MINUTE_SECONDS } from '../../../util/time.ts';
 import { findFenceRace, findUnavailableFenceDevices } from '../problems/fencing.ts';
 import { findShortFencingTimeouts } from '../problems/settings.ts';
-import { defineCheck, defineCheckVariants } from './define.ts';
+import type { PacemakerCheckInputs } from './inputs.ts';
+
+const { defineCheck, defineCheckVariants } =
+  createCheckDefiners<PacemakerCheckInputs>();
 
 /** Fails when a two-node cluster has neither a fencing delay nor a tie-breaker. */
 export const PacemakerFenceRace = defineCheck({

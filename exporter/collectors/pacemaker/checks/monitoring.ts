@@ -1,4 +1,5 @@
 import { NO_STABLE_QUORUM_INHIBITORS } from '../../../corosync/inhibitors.ts';
+import { createCheckDefiners } from '../../../model/check-finder.ts';
 import { createProblem } from '../../../model/problem.ts';
 import { MINUTE_SECONDS } from '../../../util/time.ts';
 import {
@@ -9,7 +10,9 @@ import {
 import { findMissingStatusHelper } from '../../daemon.ts';
 import { createOutdatedStatusHelperProblem } from '../../helper-problems.ts';
 import { PACEMAKER_DAEMON_IDENTIFIERS } from '../daemon.ts';
-import { defineCheck } from './define.ts';
+import type { PacemakerCheckInputs } from './inputs.ts';
+
+const { defineCheck } = createCheckDefiners<PacemakerCheckInputs>();
 
 /** Fails when Corosync runs on the local node, but Pacemaker does not respond there. */
 export const PacemakerDown = defineCheck({

@@ -1,4 +1,5 @@
 import { NO_STABLE_QUORUM_INHIBITORS } from '../../../corosync/inhibitors.ts';
+import { createCheckDefiners } from '../../../model/check-finder.ts';
 import { HOUR_SECONDS, MINUTE_SECONDS } from '../../../util/time.ts';
 import { findMaintenanceProblems } from '../problems/maintenance.ts';
 import {
@@ -8,7 +9,10 @@ import {
   findRemovedNodes,
   findUncleanNodes,
 } from '../problems/nodes.ts';
-import { defineCheck, defineCheckVariants } from './define.ts';
+import type { PacemakerCheckInputs } from './inputs.ts';
+
+const { defineCheck, defineCheckVariants } =
+  createCheckDefiners<PacemakerCheckInputs>();
 
 /** Fails when Pacemaker is waiting for a node to be fenced, or to finish joining. */
 export const PacemakerNodeUnclean = defineCheckVariants(

@@ -1,5 +1,9 @@
 import { NO_STABLE_QUORUM_INHIBITORS } from '../../../corosync/inhibitors.ts';
-import { defineCheck, defineCheckVariants } from './define.ts';
+import { createCheckDefiners } from '../../../model/check-finder.ts';
+import type { PacemakerCheckInputs } from './inputs.ts';
+
+const { defineCheck, defineCheckVariants } =
+  createCheckDefiners<PacemakerCheckInputs>();
 
 /** Fails when a reboot of a node in maintenance would start one of its resources a second time. */
 export const PacemakerRebootWouldDuplicateResource = defineCheck({

@@ -1,4 +1,5 @@
 import { NO_STABLE_QUORUM_INHIBITORS } from '../../../corosync/inhibitors.ts';
+import { createCheckDefiners } from '../../../model/check-finder.ts';
 import { MINUTE_SECONDS } from '../../../util/time.ts';
 import {
   findMultipleActiveProblems,
@@ -6,7 +7,10 @@ import {
   findResourcesWithoutMonitor,
 } from '../problems/resources.ts';
 import { findCrmVerifyErrors } from '../problems/settings.ts';
-import { defineCheck, defineCheckVariants } from './define.ts';
+import type { PacemakerCheckInputs } from './inputs.ts';
+
+const { defineCheck, defineCheckVariants } =
+  createCheckDefiners<PacemakerCheckInputs>();
 
 /** Fails when a resource has failed at least twice on a node, most recently within the last hour. */
 export const PacemakerResourceFailing = defineCheck({

@@ -2,6 +2,7 @@ import {
   COROSYNC_UNAVAILABLE_INHIBITORS,
   NO_STABLE_QUORUM_INHIBITORS,
 } from '../../../corosync/inhibitors.ts';
+import { createCheckDefiners } from '../../../model/check-finder.ts';
 import { MINUTE_SECONDS } from '../../../util/time.ts';
 import {
   canSbdFence,
@@ -9,7 +10,10 @@ import {
   findNodesWithoutSbd,
 } from '../problems/sbd.ts';
 import { findSbdTimeoutConflict } from '../problems/settings.ts';
-import { defineCheck, defineCheckVariants } from './define.ts';
+import type { PacemakerCheckInputs } from './inputs.ts';
+
+const { defineCheck, defineCheckVariants } =
+  createCheckDefiners<PacemakerCheckInputs>();
 
 /** Fails when sbd has stopped on a node that still runs Pacemaker. */
 export const PacemakerSbdDown = defineCheck({

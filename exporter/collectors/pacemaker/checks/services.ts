@@ -1,6 +1,10 @@
 import { NO_STABLE_QUORUM_INHIBITORS } from '../../../corosync/inhibitors.ts';
+import { createCheckDefiners } from '../../../model/check-finder.ts';
 import { HOUR_SECONDS, MINUTE_SECONDS } from '../../../util/time.ts';
-import { defineCheck, defineCheckVariants } from './define.ts';
+import type { PacemakerCheckInputs } from './inputs.ts';
+
+const { defineCheck, defineCheckVariants } =
+  createCheckDefiners<PacemakerCheckInputs>();
 
 /** Fails when a resource that should be running is stopped, blocked or failed. */
 export const PacemakerResourceDown = defineCheckVariants(

@@ -1,5 +1,5 @@
 import type { CheckInputs } from '../../../corosync/check-inputs.ts';
-import { type CheckInput, createCheckDefiners } from '../../../model/check-finder.ts';
+import type { CheckInput } from '../../../model/check-finder.ts';
 import type { Problem } from '../../../model/problem.ts';
 import type { ComponentCheckInputs } from '../../component-checks.ts';
 import type { ServiceAssessment } from '../assessment.ts';
@@ -25,7 +25,6 @@ export interface DerivedInputs extends ComponentCheckInputs<PacemakerState> {
   readonly rebootProblems: CheckInput<readonly Problem[]>;
 }
 
-/** The functions that declare a Pacemaker check. */
-export const { defineCheck, defineCheckVariants } = createCheckDefiners<
-  CheckInputs<CorosyncStateWithPacemaker> & DerivedInputs
->();
+/** The inputs that a Pacemaker check can declare. */
+export type PacemakerCheckInputs = CheckInputs<CorosyncStateWithPacemaker> &
+  DerivedInputs;
