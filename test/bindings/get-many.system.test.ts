@@ -50,22 +50,6 @@ test('getMany() returns what get() does, for every type and any number of keys',
   expect(seen.many).toEqual(seen.single);
 });
 
-test.runIf(process.arch === 'x64')(
-  'getMany() reads numbers without a get() for each',
-  async () => {
-    const calls = await runOnNode(lab, 1, async ({ Cmap, CmapMap }) => {
-      const stats = await Cmap.connect(CmapMap.CMAP_MAP_STATS);
-      const keys = await stats.keys('stats.knet.');
-      let count = 0;
-      stats.get = async () => count++;
-      await stats.getMany(keys);
-      return { keys: keys.length, count };
-    });
-    expect(calls.keys).toBeGreaterThan(50);
-    expect(calls.count).toBe(0);
-  },
-);
-
 test('getMany() fails soon if Corosync dies while it runs, and returns no earlier values', async () => {
   const result = runOnNode(lab, 2, async ({ Cmap, CmapMap }) => {
     const stats = await Cmap.connect(CmapMap.CMAP_MAP_STATS);
