@@ -1,3 +1,4 @@
+import { setImmediate } from 'node:timers/promises';
 import koffi from 'koffi';
 import { CorosyncError, CsError } from './cs-error.ts';
 import {
@@ -10,6 +11,7 @@ import {
   type Wide,
 } from './ffi.ts';
 import { shutdownSocket } from './libc.ts';
+import { interruptSharedPoll, joinSharedPoll } from './shared-poll.ts';
 import { type Dispatched, DispatchMode } from './types.ts';
 
 declare const brand: unique symbol;
@@ -59,8 +61,6 @@ export abstract class Connection<Event> {
   readonly #callbacks: Callbacks<Event>;
   #dispatching = false;
   #closed = false;
-  /** C cannot call back any more. */
-  #finalized = false;
 
   constructor(calls: ServiceCalls, handle: Handle, callbacks: Callbacks<Event>) {
     this.#calls = calls;
@@ -73,48 +73,38 @@ export abstract class Connection<Event> {
     mode: typeof CS_DISPATCH_ALL | typeof CS_DISPATCH_ONE_NONBLOCKING,
   ): Dispatched<Event> {
     if (!directModes.includes(mode)) return invalidMode;
-    const events: Event[] = [];
-    this.#beginDispatch((event) => events.push(event));
-    try {
-      const code = this.#calls.dispatch.direct(this.handle, mode);
-      return { code, events };
-    } finally {
-      this.#endOfDispatch();
-    }
+    this.#assertNotDispatching();
+    return this.#dispatchNow(mode);
   }
 
   /**
-   * Waits for callbacks on a thread of Node's pool, until one came or, with
-   * CS_DISPATCH_BLOCKING, until the connection ends. endDispatch() ends it earlier.
-   * With `onEvent`, events go there as they come, and the promise resolves without
-   * them. An exception in `onEvent` ends the dispatch, and the promise rejects with it.
-   * process.exit() hangs in `onEvent`: call endDispatch() first, and exit when the
-   * promise has resolved.
+   * Waits for callbacks until one came or, with CS_DISPATCH_BLOCKING, until the connection
+   * ends. endDispatch() and close() end it earlier. With `onEvent`, events go there as they
+   * come, and the promise resolves without them. An exception in `onEvent` ends the
+   * dispatch, and the promise rejects with it.
    */
   async dispatchWaiting(
     mode: typeof CS_DISPATCH_ONE | typeof CS_DISPATCH_BLOCKING,
     onEvent?: (event: Event) => void,
   ): Promise<Dispatched<Event>> {
     if (!waitingModes.includes(mode)) return invalidMode;
+    this.#assertNotDispatching();
     const events: Event[] = [];
-    this.#beginDispatch((event) => {
-      if (onEvent === undefined) return events.push(event);
-      try {
-        onEvent(event);
-      } catch (error) {
-        if (mode === CS_DISPATCH_BLOCKING && !this.#closed) this.endDispatch();
-        throw error;
-      }
-    });
-    // Node waits for its thread pool before it exits.
-    const end = () => this.#closed || this.endDispatch();
-    process.once('exit', end);
+    if (this.#closed) return { code: CsError.CS_ERR_BAD_HANDLE, events };
+    const deliver = onEvent ?? ((event: Event) => events.push(event));
+    this.#dispatching = true;
     try {
-      const code = await this.#calls.dispatch.code(this.handle, mode);
-      return { code, events };
+      for (;;) {
+        const { code, events: next } = await this.#dispatchNext();
+        for (const event of next) deliver(event);
+        if (code !== CsError.CS_OK || mode === CS_DISPATCH_ONE) return { code, events };
+      }
+    } catch (error) {
+      // Corosync would queue the further events without a limit.
+      if (mode === CS_DISPATCH_BLOCKING && !this.#closed) this.endDispatch();
+      throw error;
     } finally {
-      process.off('exit', end);
-      this.#endOfDispatch();
+      this.#dispatching = false;
     }
   }
 
@@ -124,6 +114,7 @@ export abstract class Connection<Event> {
    */
   endDispatch(): void {
     shutdownSocket(this.fdGet());
+    if (this.#dispatching) interruptSharedPoll();
   }
 
   /**
@@ -157,22 +148,36 @@ export abstract class Connection<Event> {
     this.#closed = true;
     if (this.#dispatching) this.endDispatch();
     const code = await this.#calls.finalize.code(this.handle);
-    this.#finalized = true;
-    if (!this.#dispatching) this.#callbacks.release();
+    this.#callbacks.release();
     return code;
   }
 
-  #beginDispatch(sink: (event: Event) => void): void {
+  #assertNotDispatching(): void {
     if (this.#dispatching)
       throw new Error('A dispatch is already waiting on this connection');
-    this.#dispatching = true;
-    this.#callbacks.sink = sink;
   }
 
-  #endOfDispatch(): void {
-    this.#dispatching = false;
-    if (this.#finalized) this.#callbacks.release();
+  /**
+   * Does what CS_DISPATCH_ONE does, but waits outside the library. There, each connection
+   * would occupy a thread, whose callbacks deadlock with process.exit().
+   */
+  async #dispatchNext(): Promise<Dispatched<Event>> {
+    // A flood of events must not starve the event loop.
+    await setImmediate();
+    while (!this.#closed) {
+      const result = this.#dispatchNow(CS_DISPATCH_ONE_NONBLOCKING);
+      if (result.code !== CsError.CS_ERR_TRY_AGAIN) return result;
+      await joinSharedPoll(this.fdGet());
+    }
+    return { code: CsError.CS_ERR_LIBRARY, events: [] };
+  }
+
+  #dispatchNow(mode: number): Dispatched<Event> {
+    const events: Event[] = [];
+    this.#callbacks.sink = (event) => events.push(event);
+    const code = this.#calls.dispatch.direct(this.handle, mode);
     this.#callbacks.rethrow();
+    return { code, events };
   }
 }
 

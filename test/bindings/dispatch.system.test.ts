@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { CsError } from '../../src/index.ts';
 import { Lab } from '../lab/lab.ts';
-import { runOnNode } from '../lab/run-on-node.ts';
+import { runOnNode, waitUntilReady } from '../lab/run-on-node.ts';
 
 const { CS_OK, CS_ERR_LIBRARY, CS_ERR_TRY_AGAIN, CS_ERR_INVALID_PARAM } = CsError;
 
@@ -151,11 +151,91 @@ describe.each(['Quorum', 'Cpg'] as const)('%s', (service) => {
   );
 });
 
-test('a blocking dispatch does not keep the process from exiting', async () => {
-  const task = runOnNode(lab, 1, async ({ Quorum }) => {
-    void (await Quorum.connect()).dispatchWaiting(3);
-    setTimeout(() => process.exit(3), 100);
-    await new Promise(() => {});
+test('16 blocking dispatches get their events in order, beside file access and requests', async () => {
+  const seen = await runOnNode(lab, 1, async ({ Cpg }) => {
+    const { readFile } = process.getBuiltinModule('node:fs/promises');
+    const members = [];
+    for (let i = 0; i < 16; i += 1) {
+      const cpg = await Cpg.connect();
+      await cpg.join(`many-${i}`);
+      const received: (number | undefined)[] = [];
+      const ended = cpg.dispatchWaiting(3, (event) => {
+        if (event.kind === 'deliver') received.push(event.message[0]);
+      });
+      members.push({ cpg, received, ended });
+    }
+    for (let i = 0; i < 20; i += 1)
+      for (const { cpg } of members) await cpg.mcastJoined(Uint8Array.of(i));
+    do await readFile('/etc/hosts');
+    while (members.some(({ received }) => received.length < 20));
+    const results = [];
+    const startedAt = performance.now();
+    for (const { cpg, received, ended } of members) {
+      await cpg.close();
+      results.push({ received, code: (await ended).code });
+    }
+    return { results, closeMs: (performance.now() - startedAt) / members.length };
   });
+  const received = [...Array(20).keys()];
+  expect(seen.results).toEqual(Array(16).fill({ received, code: CS_ERR_LIBRARY }));
+  expect(seen.closeMs).toBeLessThan(500);
+});
+
+test('a dispatch that begins while another is waiting gets its event at once', async () => {
+  const fastestMs = await runOnNode(lab, 1, async ({ Quorum }) => {
+    const [idle, active] = [await Quorum.connect(), await Quorum.connect()];
+    const pause = () => new Promise((resolve) => setTimeout(resolve, 20));
+    void idle.dispatchWaiting(3);
+    const durationsMs = [];
+    for (let i = 0; i < 5; i += 1) {
+      await pause();
+      const startedAt = performance.now();
+      await Promise.all([
+        active.dispatchWaiting(1),
+        pause().then(() => active.trackstart(1)),
+      ]);
+      durationsMs.push(performance.now() - startedAt);
+      active.dispatch(2);
+    }
+    await idle.close();
+    return Math.min(...durationsMs);
+  });
+  expect(fastestMs).toBeLessThan(500);
+});
+
+test.each([
+  'while no event is due',
+  'while an event is due',
+  'in the listener',
+] as const)('process.exit() ends a blocking dispatch %s', async (when) => {
+  const task = runOnNode(
+    lab,
+    1,
+    async ({ Quorum }, when) => {
+      const quorum = await Quorum.connect();
+      const ended = quorum.dispatchWaiting(3, () => process.exit(3));
+      await new Promise((resolve) => setTimeout(resolve, 100));
+      if (when !== 'while no event is due') void quorum.trackstart(2);
+      if (when === 'in the listener') return ended;
+      // The event arrives while the main thread is busy.
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 300);
+      process.exit(3);
+    },
+    when,
+  );
   await expect(task).rejects.toThrow('exit status 3');
+});
+
+test('a waiting dispatch of each service returns CS_ERR_LIBRARY when Corosync dies', async () => {
+  const codes = runOnNode(lab, 1, async ({ Quorum, Cpg, Cmap, Votequorum }) => {
+    const dispatches = [];
+    for (const service of [Quorum, Cpg, Cmap, Votequorum])
+      for (const mode of [1, 3] as const)
+        dispatches.push((await service.connect()).dispatchWaiting(mode));
+    ready();
+    return (await Promise.all(dispatches)).map(({ code }) => code);
+  });
+  await waitUntilReady(lab, 1);
+  await lab.node(1).kill();
+  expect(await codes).toEqual(Array(8).fill(CS_ERR_LIBRARY));
 });

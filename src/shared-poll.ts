@@ -1,0 +1,46 @@
+// All waiting dispatches share one poll(2), so that they need only one thread of Node's pool.
+import { closeSync, writeSync } from 'node:fs';
+import { setImmediate } from 'node:timers/promises';
+import { createEventFd, pollReadable } from './libc.ts';
+
+/** Frees the thread where no `exit` event does, as in a worker that is terminated. */
+const TIMEOUT_MS = 1_000;
+
+const descriptors = new Set<number>();
+let currentPoll: Promise<void> | undefined;
+/** An eventfd(2), which ends the current poll when it is written to. */
+let interruptFd: number | undefined;
+let isPolling = false;
+
+/** Waits until a descriptor is readable. It can resolve earlier, so call it in a loop. */
+export function joinSharedPoll(fd: number): Promise<void> {
+  interruptFd ??= createEventFd();
+  // A poll that has started does not watch this descriptor.
+  if (isPolling) interruptSharedPoll();
+  descriptors.add(fd);
+  currentPoll ??= poll(interruptFd);
+  return currentPoll;
+}
+
+/** Resolves every pending `joinSharedPoll()`. */
+export function interruptSharedPoll(): void {
+  if (interruptFd !== undefined) writeSync(interruptFd, BigUint64Array.of(1n));
+}
+
+async function poll(eventFd: number): Promise<void> {
+  // The other dispatches that the last poll has woken join first.
+  await setImmediate();
+  // Node waits for its thread pool before it exits.
+  process.once('exit', interruptSharedPoll);
+  isPolling = true;
+  try {
+    await pollReadable([eventFd, ...descriptors], TIMEOUT_MS);
+  } finally {
+    process.off('exit', interruptSharedPoll);
+    closeSync(eventFd);
+    interruptFd = undefined;
+    isPolling = false;
+    currentPoll = undefined;
+    descriptors.clear();
+  }
+}
