@@ -6,7 +6,6 @@ import {
   Exporter,
   isUp,
 } from '../lab/exporter.ts';
-import { recordFaultReportRow } from '../lab/fault-report.ts';
 import { Lab } from '../lab/lab.ts';
 
 let lab: Lab;
@@ -154,11 +153,6 @@ test('without the libraries the exporter exits with status 2 and says what to in
   expect({ code, stdout }).toEqual({ code: 2, stdout: '' });
   expect(stderr.trim().split('\n').at(-1)).toBe(
     'corosync-exporter: libquorum.so.5 is missing. Install libquorum5 (Debian, Ubuntu, SUSE) or corosynclib (RHEL, Fedora).',
-  );
-  recordFaultReportRow(
-    'the libraries are missing',
-    'one line that names the package to install',
-    'exit status 2, no restart',
   );
 });
 

@@ -1,7 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { EXPORTER_PATH, Exporter, isUp, type Scrape } from '../lab/exporter.ts';
-import { formatElapsedSeconds, recordFaultReportRow } from '../lab/fault-report.ts';
 import { Lab } from '../lab/lab.ts';
 import { addQdevice, startQdevice, startQnetd } from '../lab/qdevice.ts';
 
@@ -61,7 +60,7 @@ test('during a stalled membership change, Corosync is up and idle, votes are cur
     scrape.value('corosync_sync_in_progress') === 1 &&
     scrape.value(total) === 2 &&
     scrape.durationMs < 500;
-  const { durationMs, body } = await exporter.scrapeUntil(isStalled);
+  const { body } = await exporter.scrapeUntil(isStalled);
   expect(body).not.toMatch(
     /^corosync_(membership_members?|link_connected|cpg_group_members)[ {]/m,
   );
@@ -80,16 +79,10 @@ test('during a stalled membership change, Corosync is up and idle, votes are cur
   );
 
   qdevice.kill('SIGCONT');
-  const released = performance.now();
   await exporter.scrapeUntil(
     ({ value }) =>
       value('corosync_membership_members') === 1 &&
       value('corosync_sync_in_progress') === 0,
   );
   await expect.poll(() => flags).toEqual(['false', 'true', 'false']);
-  recordFaultReportRow(
-    'a quorum device holds a membership change',
-    `corosync_sync_in_progress 1, votes live; a scrape took ${Math.round(durationMs)} ms`,
-    `complete after ${formatElapsedSeconds(released)}`,
-  );
 });

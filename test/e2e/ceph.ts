@@ -1,10 +1,8 @@
 // npm run test:ceph: reboots the nodes of a real Ceph cluster in turn, under write load, as
 // fast as may-reboot allows. Release 0.6.0, which does not ask Ceph, is the control. The
-// argument `current` or `0.6.0` selects one of the two runs, and writes no report.
+// argument `current` or `0.6.0` selects one of the two runs.
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { table, writeReport } from '../../bench/report.ts';
 import { LabCeph } from '../lab/ceph.ts';
 import { CephLoad, type CephLoadResult } from '../lab/ceph-load.ts';
 import { createOptionsWithStateDir, Exporter } from '../lab/exporter.ts';
@@ -147,7 +145,7 @@ async function verifyRefusals(cluster: Cluster): Promise<void> {
   ceph.signal('osd.3', 'SIGCONT');
 }
 
-async function run(release: Release): Promise<RunResult> {
+async function run(release: Release): Promise<void> {
   buildRelease(release);
   const lab = await Lab.up({ nodes: 3 });
   try {
@@ -172,52 +170,15 @@ async function run(release: Release): Promise<RunResult> {
     } else {
       assert(result.unavailableGroups > 0, 'the test passes without the Ceph check');
     }
-    return result;
   } finally {
     await lab.down();
   }
 }
 
-function report(results: readonly RunResult[], version: string): void {
-  const formatSeconds = (seconds: number): string => `${seconds.toFixed(1)} s`;
-  const row = (title: string, format: (result: RunResult) => string | number) => [
-    title,
-    ...results.map(format),
-  ];
-  writeReport('ceph', 'Rolling reboot with Ceph', [
-    `\`npm run test:ceph\` reboots three nodes in turn, each as soon as \`may-reboot\` approves. Every node is a network namespace with Corosync, an exporter, and a monitor and an OSD of Ceph ${version}. The pool has 8 placement groups, \`size\` 3 and \`min_size\` 2, and \`noout\` is set.`,
-    `A reboot stops the node's processes with SIGTERM for ${DOWNTIME_SECONDS} s, and changes its boot ID. The monitor stops once the other OSDs have peered. The OSD starts ${OSD_START_DELAY_SECONDS} s after the rest, to imitate the activation of a real disk. Meanwhile, a client writes up to 20 objects of 16 KiB per second, and reads the states of the placement groups twice per second.`,
-    table(
-      ['', 'with the Ceph check', 'without it (0.6.0)'],
-      [
-        row(
-          'placement groups that became inactive, apart from peering',
-          (each) => each.unavailableGroups,
-        ),
-        row('longest time that one was not active, including peering', (each) =>
-          formatSeconds(each.longestInactiveSeconds),
-        ),
-        row('slowest write', (each) => formatSeconds(each.slowestWriteSeconds)),
-        row("from a node's boot to the approval of the next", (each) =>
-          each.waitSeconds.map(formatSeconds).join(', '),
-        ),
-        row('writes', (each) => each.writes),
-        row('samples of the states', (each) => each.samples),
-      ],
-    ),
-    `Ceph briefly peers whenever an OSD stops or starts. The test fails if that takes ${MAX_PEERING_SECONDS} s, or if any sample shows a placement group as \`peered\` (below \`min_size\`), \`down\` or \`incomplete\`.`,
-    'The run with the check also verified that requests over HTTP and from another node are refused, that a reboot is refused right after an OSD of another node has frozen, and that an unprivileged user finds the daemons with `hidepid=invisible`.',
-    'Each column is one run. Not tested: authentication, real disks, metadata servers, a manager on a rebooting node, and Proxmox VE.',
-  ]);
-}
-
 const [selected] = process.argv.slice(2);
 if (selected === undefined) {
-  const results = [await run('current'), await run('0.6.0')];
-  const version = execFileSync('ceph', ['--version'], { encoding: 'utf8' }).split(
-    ' ',
-  )[2];
-  report(results, `${version}`);
+  await run('current');
+  await run('0.6.0');
 } else {
   assert(
     selected === 'current' || selected === '0.6.0',

@@ -1,7 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { Exporter, isUp, type Scrape, seesAllPeers } from '../lab/exporter.ts';
-import { formatElapsedSeconds, recordFaultReportRow } from '../lab/fault-report.ts';
 import { Lab } from '../lab/lab.ts';
 
 // Injects faults into a real cluster of three nodes with two links, and checks the metrics,
@@ -53,7 +52,6 @@ test('a failed link is reported at both ends, and on the status page of the thir
     'add chain inet lab input { type filter hook input priority 0; }',
   ]);
   await lab.exec(2, 'nft', ['add rule inet lab input ip saddr 10.11.0.1 drop']);
-  const cut = performance.now();
   await at(1).scrapeUntil(
     ({ value }) =>
       value(link('connected', 2)) === 0 && value(link('connected', 3)) === 1,
@@ -61,15 +59,8 @@ test('a failed link is reported at both ends, and on the status page of the thir
   await at(2).scrapeUntil(({ value }) => value(link('connected', 1)) === 0);
   const page = async () => (await at(3).scrape('/')).body;
   await expect.poll(page).toContain('Link 1 between node1 and node2 is down');
-  const seen = formatElapsedSeconds(cut);
   await lab.exec(2, 'nft', ['delete table inet lab']);
-  const repaired = performance.now();
   const { value } = await at(1).scrapeUntil(isHealthy);
-  recordFaultReportRow(
-    'a link between two nodes fails',
-    `both ends report it; the status page of a third node shows it after ${seen}`,
-    `up again after ${formatElapsedSeconds(repaired)}`,
-  );
   expect(value(link('downs_total', 2))).toBeGreaterThan(
     Number(before.value(link('downs_total', 2))),
   );
@@ -90,10 +81,8 @@ test('an isolated node logs the loss of quorum without a scrape, and each transi
     );
   const before = await count();
   at(3).logLines.splice(0);
-  const cut = performance.now();
   lab.partition([1, 2], [3]);
   await waitForLog(3, 'Quorum lost');
-  const noticed = formatElapsedSeconds(cut);
   const { body } = await at(3).scrapeUntil(
     ({ value }) => Number(value('corosync_quorum_lost_seconds')) > 0,
   );
@@ -107,24 +96,15 @@ test('an isolated node logs the loss of quorum without a scrape, and each transi
   );
 
   lab.heal();
-  const repaired = performance.now();
   expect(await count()).toEqual(before.map((value) => value + 1));
-  recordFaultReportRow(
-    'a node is isolated',
-    `quorum lost, noticed after ${noticed} without a scrape`,
-    `recovered after ${formatElapsedSeconds(repaired)}; each join counted once`,
-  );
 });
 
 test('a frozen Corosync is reported as down without stale state, and the exporter still exits on SIGTERM', async () => {
   await at(2).scrapeUntil(isHealthy);
   lab.node(2).freeze();
-  const times: number[] = [];
-  const isDown = ({ value, durationMs }: Scrape) => {
-    times.push(Math.round(durationMs));
-    // Only the first scrape waits for Corosync.
-    return value('corosync_up') === 0 && durationMs < 500;
-  };
+  // Only the first scrape waits for Corosync.
+  const isDown = ({ value, durationMs }: Scrape) =>
+    value('corosync_up') === 0 && durationMs < 500;
   const { body } = await at(2).scrapeUntil(isDown);
   expect(body).not.toMatch(
     /^corosync_(quorum_quorate|membership_member|votequorum_total|link_c)/m,
@@ -138,16 +118,10 @@ test('a frozen Corosync is reported as down without stale state, and the exporte
   // Corosync records a scheduling delay from four fifths of its token timeout upwards.
   await sleep(3_000);
   lab.node(2).thaw();
-  const thawed = performance.now();
   await at(2).scrapeUntil(
     (scrape) =>
       isHealthy(scrape) &&
       Number(scrape.value('corosync_scheduling_last_pause_seconds')) > 0.5,
-  );
-  recordFaultReportRow(
-    'Corosync is frozen',
-    `corosync_up 0 and no state; scrapes took ${times.join(', ')} ms`,
-    `all metrics back ${formatElapsedSeconds(thawed)} after it resumed`,
   );
 });
 
@@ -155,7 +129,6 @@ test('the exporter notices ten kills of Corosync without a scrape, reconnects, a
   const connects = 'corosync_library_connects_total{library="cpg"}';
   const before = Number((await at(2).scrapeUntil(isHealthy)).value(connects));
   const { openFileCount } = at(2);
-  const times: number[] = [];
   for (let i = 0; i < 10; i += 1) {
     // This handles the events of the last round. If Corosync died while the exporter was
     // listing the CPG groups, that call would hang and the exporter would exit.
@@ -164,18 +137,11 @@ test('the exporter notices ten kills of Corosync without a scrape, reconnects, a
     await lab.node(2).kill();
     await waitForLog(2, 'Cannot connect to Corosync');
     await lab.node(2).start();
-    const started = performance.now();
     await at(2).scrapeUntil(isUp);
-    times.push(performance.now() - started);
     await at(2).scrapeUntil(isHealthy);
   }
   expect((await at(2).scrape()).value(connects)).toBe(before + 10);
   await expect.poll(() => at(2).openFileCount).toBeLessThanOrEqual(openFileCount);
-  recordFaultReportRow(
-    'Corosync is killed and started 10 times',
-    'counted each time',
-    `connected at most ${(Math.max(...times) / 1000).toFixed(1)} s after each start; no file descriptor leaked`,
-  );
 });
 
 test('with one third of the packets lost, the exporters do not make Corosync use a whole CPU', async () => {
@@ -189,27 +155,14 @@ test('with one third of the packets lost, the exporters do not make Corosync use
     performance.now(),
     lab.nodes.map(({ cpuTimeMs }) => cpuTimeMs),
   ];
-  let slowest = 0;
   while (performance.now() < began + 60_000) {
-    for (const exporter of exporters)
-      slowest = Math.max(slowest, (await exporter.scrape()).durationMs);
+    for (const exporter of exporters) await exporter.scrape();
     await sleep(5_000);
   }
   const shares = lab.nodes.map(
     ({ cpuTimeMs }, i) => (cpuTimeMs - Number(before[i])) / (performance.now() - began),
   );
   await lab.exec(3, 'nft', ['delete table inet lab']);
-  const repaired = performance.now();
   // A membership change can still stall a CPG call, but that is unlikely on two nodes.
   expect(shares.toSorted((a, b) => a - b)[1]).toBeLessThan(0.1);
-  // Corosync itself can hang after so many membership changes. An alert covers that.
-  const recovery = await at(1)
-    .scrapeUntil(isHealthy)
-    .then(() => `after ${formatElapsedSeconds(repaired)}`)
-    .catch(() => 'not within two minutes');
-  recordFaultReportRow(
-    'a network loses a third of the packets',
-    `Corosync uses at most ${(100 * Math.max(...shares)).toFixed(1)} % of a CPU; the slowest scrape took ${Math.round(slowest)} ms`,
-    `recovered ${recovery}`,
-  );
 });
