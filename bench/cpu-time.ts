@@ -13,8 +13,17 @@ export const readProcessCpuMs = (pid: number): number =>
   sum(readdirSync(`/proc/${pid}/task`).map((id) => readThreadCpuMs(pid, id)));
 
 /** Returns the CPU time of processes, including the commands that they have run. */
-export const readTotalCpuMs = (pids: readonly number[]): number =>
-  sum(pids.map((pid) => readProcessCpuMs(pid) + readExitedChildrenCpuMs(pid)));
+export function readTotalCpuMs(pids: readonly number[]): number {
+  let totalMs = 0;
+  for (const pid of pids) {
+    try {
+      totalMs += readProcessCpuMs(pid) + (readExitedChildrenCpuMs(pid) || 0);
+    } catch {
+      // A command has just exited, and now counts for its parent.
+    }
+  }
+  return totalMs;
+}
 
 function readExitedChildrenCpuMs(pid: number): number {
   const stat = readProcFile(`/proc/${pid}/stat`);

@@ -30,16 +30,3 @@ export async function runScraper(
   const args = [SCRAPER, String(count), String(intervalMs), String(port)];
   return JSON.parse((await lab.exec(nodeid, process.execPath, args)).stdout);
 }
-
-/** Like `runScraper`, but throws if a scrape fails. */
-export async function scrapeOrThrow(
-  lab: Lab,
-  target: Target,
-  count: number,
-  intervalMs: number,
-): Promise<{ durationsMs: readonly number[]; lastBody: string }> {
-  const { durationsMs, lastBody } = await runScraper(lab, target, count, intervalMs);
-  if (durationsMs.includes(null))
-    throw new Error(`A scrape of port ${target.port} on node${target.nodeid} failed`);
-  return { durationsMs: durationsMs as number[], lastBody };
-}

@@ -1,12 +1,11 @@
-// Measures what the exporters add to Corosync's network, on real clusters. Each part writes its
-// section of docs/reports/network.md as soon as it has finished.
+// Measures what the exporters add to Corosync's network, on real clusters.
 //
 //   npm run bench:network -- [FLAG...] [PART...]
 //
 // Parts: loss, loss-pacemaker, datagram, sync, idle, mixed. The default is all of them.
 // idle and mixed run in the background, and the others in the given order.
 //
-//   --release 0.7.0    Measures an earlier release, and only prints the results.
+//   --release 0.7.0    Measures an earlier release.
 //   --runs 3           The number of runs of loss and loss-pacemaker.
 //   --loss-seconds 300 The duration of the packet loss.
 //   --idle-minutes 60  The duration of idle. mixed takes the same, but at most five minutes.
@@ -17,9 +16,8 @@ import { idlePart } from './network/idle.ts';
 import { lossPart, pacemakerLossPart } from './network/loss.ts';
 import { buildOldReleases, mixedPart } from './network/mixed.ts';
 import type { Part, PartOptions } from './network/part.ts';
-import { describeReport } from './network/report.ts';
 import { syncPart } from './network/sync.ts';
-import { runPart } from './report.ts';
+import { describeOrigin, runPart } from './report.ts';
 
 const PARTS = [
   lossPart,
@@ -47,9 +45,9 @@ const options: PartOptions = {
   idleMinutes: parsePositiveNumber('idle-minutes'),
 };
 const selected = positionals.length > 0 ? positionals.map(findPart) : PARTS;
-const report = options.release === 'current' ? describeReport(PARTS) : undefined;
-const run = (part: Part) => runPart(part, () => part.measure(options), report);
+const run = (part: Part) => runPart(part.title, () => part.measure(options));
 
+console.log(describeOrigin());
 buildRelease(options.release);
 if (selected.includes(mixedPart)) buildOldReleases();
 const background = selected.filter((part) => part.runsInBackground).map(run);

@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { cpus } from 'node:os';
 import { fileURLToPath } from 'node:url';
 
@@ -49,57 +49,20 @@ export function writeReport(
   console.log(file);
 }
 
-/** A report whose sections are measured separately. */
-export interface SectionedReport {
-  /** The name of the file in docs/reports, without its extension. */
-  readonly name: string;
-  readonly introduction: string;
-  /** The headings of the measured sections, in order. */
-  readonly titles: readonly string[];
-  /** The last section. */
-  readonly limits: string;
-}
-
-/**
- * Measures a part and prints its result. With a report, it also replaces the part's section. A
- * part that fails keeps its previous section, and does not end the others.
- */
+/** Measures a part and prints its result. A failure sets the exit status, and ends no other part. */
 export async function runPart(
-  part: { readonly name: string; readonly title: string },
+  title: string,
   measure: () => Promise<readonly string[]>,
-  report: SectionedReport | undefined,
 ): Promise<void> {
   const start = performance.now();
   try {
     const paragraphs = await measure();
     const seconds = Math.round((performance.now() - start) / 1000);
-    console.log(
-      `\n## ${part.title} (took ${seconds} s)\n\n${paragraphs.join('\n\n')}\n`,
-    );
-    if (report !== undefined) writeSection(report, part, paragraphs);
+    console.log(`\n## ${title} (took ${seconds} s)\n\n${paragraphs.join('\n\n')}\n`);
   } catch (error) {
-    console.error(`The part ${part.name} failed:`, error);
+    console.error(`${title} failed:`, error);
     process.exitCode = 1;
   }
-}
-
-function writeSection(
-  { name, introduction, titles, limits }: SectionedReport,
-  part: { readonly name: string; readonly title: string },
-  paragraphs: readonly string[],
-): void {
-  const file = getReportPath(name);
-  const existing = existsSync(file)
-    ? readFileSync(file, 'utf8').split(/^(?=## )/m)
-    : [];
-  const origin = `Part \`${part.name}\` · ${describeOrigin()}`;
-  const sections = titles.flatMap((title) =>
-    title === part.title
-      ? [[`## ${title}`, origin, ...paragraphs].join('\n\n')]
-      : existing.filter((section) => section.startsWith(`## ${title}\n`)),
-  );
-  const blocks = [introduction, ...sections, limits].map((block) => block.trim());
-  writeFileSync(file, `${blocks.join('\n\n')}\n`);
 }
 
 /** Formats a header and rows as a Markdown table. */

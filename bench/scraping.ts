@@ -9,6 +9,13 @@ export const EXPORTER_PORT = 15405;
 
 const SCRAPER = fileURLToPath(new URL('paced-scraper.ts', import.meta.url));
 
+/** One scrape of a node. It has no body if it failed. */
+export interface PacedScrape {
+  readonly host: string;
+  readonly durationMs: number;
+  readonly body?: string;
+}
+
 /** Which exporters to scrape, and how often. The default is ours, on all nodes, every 15 s. */
 export interface ScrapingOptions {
   readonly nodeids?: readonly number[];
@@ -16,6 +23,7 @@ export interface ScrapingOptions {
   readonly intervalMs?: number;
   /** Ends the scraping before the lab is removed. */
   readonly signal?: AbortSignal;
+  readonly onScrape?: (scrape: PacedScrape) => void;
 }
 
 /**
@@ -29,6 +37,7 @@ export function startScraping(
     port = EXPORTER_PORT,
     intervalMs = SCRAPE_INTERVAL_MS,
     signal,
+    onScrape,
   }: ScrapingOptions = {},
 ): readonly number[] {
   const urls = nodeids.map((nodeid) => `http://node${nodeid}:${port}/metrics`);
@@ -39,7 +48,17 @@ export function startScraping(
   );
   signal?.addEventListener('abort', () => scraper.kill());
   const durationsMs: number[] = [];
-  forEachOutputLine(scraper, (line) => durationsMs.push(Number(line)));
+  forEachOutputLine(scraper, (line) => {
+    let scrape: PacedScrape;
+    try {
+      scrape = JSON.parse(line);
+    } catch {
+      // The scraper was killed in the middle of a line.
+      return;
+    }
+    durationsMs.push(scrape.body === undefined ? Number.NaN : scrape.durationMs);
+    onScrape?.(scrape);
+  });
   return durationsMs;
 }
 

@@ -1,96 +1,107 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import { Lab } from '../../test/lab/lab.ts';
-import {
-  startPacemakerWithResources,
-  waitForResources,
-} from '../../test/lab/services.ts';
+import type { Pacemaker } from '../../test/lab/pacemaker.ts';
+import { readLoggedRings } from '../../test/lab/traffic.ts';
 import {
   type Contender,
-  describeBaseline,
-  describeCurrentExporter,
-  describeHaClusterExporter,
+  startHaClusterExporter,
+  startOwnExporter,
 } from './contenders.ts';
-import { type ClusterResult, formatClusterResult } from './format.ts';
-import { measureStandby, startHelpers, stopHelpers } from './helpers.ts';
-import type { Part, PartOptions } from './part.ts';
-import {
-  type Measurement,
-  measureWithExporters,
-  measureWithoutExporters,
-} from './phase.ts';
+import { formatComparison } from './format.ts';
+import { findNodeToCrash, startPacemaker, withChangingScore } from './pacemaker.ts';
+import { measurePhase, type Phase } from './phase.ts';
 
-/** Creates the part that measures one real cluster with each kind of exporter in turn. */
-export function createClusterPart(
-  stack: 'corosync' | 'pacemaker',
-  nodes: number,
-): Part {
-  const hasPacemaker = stack === 'pacemaker';
-  return {
-    name: `${stack}-${nodes}`,
-    title: `${nodes} nodes, ${hasPacemaker ? 'Corosync and Pacemaker' : 'Corosync only'}`,
-    async measure(options) {
-      const lab = await Lab.up({ nodes, links: 2 });
-      try {
-        if (hasPacemaker) {
-          await startPacemakerWithResources(lab);
-          await waitForResources(lab);
-        }
-        return formatClusterResult(await measurePhases(lab, hasPacemaker, options));
-      } finally {
-        await lab.down();
-      }
-    },
-  };
+/** A cluster without resources runs no Pacemaker. */
+export interface ClusterSize {
+  readonly nodes: number;
+  readonly resources: number;
 }
 
-async function measurePhases(
-  lab: Lab,
-  hasPacemaker: boolean,
-  { baseline, timing, metricsOnlyFlag }: PartOptions,
-): Promise<ClusterResult> {
-  const startHelpersFor = async ({ helper }: Contender) =>
-    hasPacemaker && helper !== undefined
-      ? startHelpers(lab, helper, timing.stablePredictionSeconds)
-      : [];
-  const measure = async (contender: Contender): Promise<Measurement> => {
-    console.log(`Measuring ${contender.name} on ${lab.nodes.length} nodes`);
-    return measureWithExporters(lab, contender, timing.scrapeIntervalMs);
-  };
-  const runPhase = async (contender: Contender): Promise<Measurement> => {
-    const helpers = await startHelpersFor(contender);
-    const measurement = await measure(contender);
-    await stopHelpers(lab, helpers);
-    return measurement;
-  };
+export interface Timing {
+  /** The scrape interval, which is the unit of all durations. */
+  readonly intervalMs: number;
+  /** Multiplies the duration of each phase. */
+  readonly length: number;
+}
 
-  const metricsOnly = await runPhase(
-    describeCurrentExporter(
-      `\`${metricsOnlyFlag}\``,
-      [metricsOnlyFlag],
-      timing.metricsOnly,
-    ),
-  );
-  const earlier =
-    baseline && (await runPhase(describeBaseline(baseline, timing.withPeers)));
-  const competitor = await runPhase(
-    describeHaClusterExporter(hasPacemaker, timing.other),
-  );
-  // An idle Corosync's CPU time drifts by as much as the exporter adds, so it is measured on
-  // both sides of the exporter's phase.
-  const before = await measureWithoutExporters(lab, timing);
-  const current = describeCurrentExporter('corosync-exporter', [], timing.withPeers);
-  const own = await runPhase(current);
-  const after = await measureWithoutExporters(lab, timing);
-  // The standby comes last, as it changes the cluster.
-  await startHelpersFor(current);
-  const standbyCpuMs = hasPacemaker
-    ? await measureStandby(lab, timing.standbySeconds)
-    : undefined;
-  return {
-    withoutExporters: [before, after],
-    own,
-    metricsOnly,
-    competitor,
-    earlier,
-    standbyCpuMs,
+/** Durations in scrape intervals. Two intervals have three changes of the score. */
+interface Durations {
+  readonly idle: number;
+  readonly score: number;
+}
+
+const BASELINE_INTERVALS: Durations = { idle: 3, score: 2 };
+/** ha_cluster_exporter does the same work in every scrape, so it needs less time. */
+const OTHER_INTERVALS: Durations = { idle: 2, score: 2 };
+const OWN_INTERVALS: Durations = { idle: 4, score: 8 };
+const SETTLE_INTERVALS = 2;
+const CRASH_INTERVALS = 3;
+
+/**
+ * Measures one cluster without exporters, and then with each kind on every node. They take
+ * turns, so that the CPU time that each causes inside the daemons can be told apart.
+ */
+export async function measureCluster(
+  { nodes, resources }: ClusterSize,
+  timing: Timing,
+): Promise<string[]> {
+  const { intervalMs, length } = timing;
+  const hasPacemaker = resources > 0;
+  const lab = await Lab.up({ nodes, links: 2 });
+  const measureTurn = async (durations: Durations, contender?: Contender) => {
+    const measure = (intervals: number): Promise<Phase> =>
+      measurePhase(lab.nodes, contender, length * intervals, intervalMs);
+    const ringCount = readLoggedRings(lab, 1).count;
+    const idle = await measure(durations.idle);
+    const score = hasPacemaker
+      ? await withChangingScore(lab, (2 * intervalMs) / 3, () =>
+          measure(durations.score),
+        )
+      : undefined;
+    if (readLoggedRings(lab, 1).count !== ringCount)
+      throw new Error('The membership changed during the measurement');
+    return { idle, score };
   };
+  try {
+    const pacemakers = hasPacemaker ? await startPacemaker(lab, resources) : [];
+    const baseline = await measureTurn(BASELINE_INTERVALS);
+
+    const otherExporter = await startHaClusterExporter(lab, hasPacemaker, intervalMs);
+    const other = await measureTurn(OTHER_INTERVALS, otherExporter);
+    otherExporter.stop();
+
+    const ownExporter = await startOwnExporter(lab, hasPacemaker, intervalMs);
+    await sleep(length * SETTLE_INTERVALS * intervalMs);
+    const own = await measureTurn(OWN_INTERVALS, ownExporter);
+
+    const tables = [formatComparison('idle', own.idle, other.idle, baseline.idle)];
+    if (own.score && other.score)
+      tables.push(
+        formatComparison('changing score', own.score, other.score, baseline.score),
+        await measureCrash(lab, pacemakers, ownExporter, timing),
+      );
+    return tables;
+  } finally {
+    await lab.down();
+  }
+}
+
+/** No two failovers are alike, so both exporters see the same one. Only the survivors count. */
+async function measureCrash(
+  lab: Lab,
+  pacemakers: readonly Pacemaker[],
+  own: Contender,
+  { intervalMs, length }: Timing,
+): Promise<string> {
+  const victim = await findNodeToCrash(lab);
+  const survivors = lab.nodes.filter(({ nodeid }) => nodeid !== victim);
+  const other = await startHaClusterExporter(lab, true, intervalMs);
+  const measure = (contender: Contender): Promise<Phase> =>
+    measurePhase(survivors, contender, length * CRASH_INTERVALS, intervalMs);
+  const [ownPhase, otherPhase] = await Promise.all([
+    measure(own),
+    measure(other),
+    pacemakers[victim - 1]?.killNode(),
+  ]);
+  return formatComparison('across a crash', ownPhase, otherPhase);
 }

@@ -1,91 +1,103 @@
 import type { ChildProcess } from 'node:child_process';
-import { createOptionsWithStateDir } from '../../test/lab/exporter.ts';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { fileURLToPath } from 'node:url';
 import type { Lab } from '../../test/lab/lab.ts';
 import { pollUntil } from '../../test/lab/processes.ts';
-import { currentBuild } from '../../test/lab/releases.ts';
+import {
+  listPacemakerHelperPids,
+  startPacemakerHelper,
+} from '../../test/lab/services.ts';
 import { startExportersWithFlags } from '../exporters.ts';
-import { EXPORTER_PORT } from '../scraping.ts';
-import type { Version } from '../versions.ts';
-import type { PhaseTiming } from './part.ts';
+import { EXPORTER_PORT, type PacedScrape, startScraping } from '../scraping.ts';
 
+const SUBREAPER = fileURLToPath(new URL('subreaper.py', import.meta.url));
 const HA_CLUSTER_EXPORTER_PORT = 9664;
+/** V8 compiles the code during the first scrapes. */
+const WARM_UP_SCRAPES = 30;
 
-/** An exporter with its flags: one column of the report. */
+/** One kind of exporter, which runs on every node and is being scraped. */
 export interface Contender {
-  readonly name: string;
-  readonly port: number;
-  readonly timing: PhaseTiming;
-  /** The path of the pacemaker-status that it needs on a cluster with Pacemaker. */
-  readonly helper: string | undefined;
-  /** The scrapes on each node that make V8 compile the code. */
-  readonly warmUpScrapes: number;
-  /** Starts the exporter on every node, and waits until each has read Corosync. */
-  start(lab: Lab): Promise<ChildProcess[]>;
+  /** All scrapes so far. */
+  readonly scrapes: readonly PacedScrape[];
+  getExporterPid(nodeid: number): number;
+  listHelperPids(nodeid: number): number[];
+  /** The process that collects the CPU time of each crm_mon that the helper ends. */
+  getSubreaperPid?(nodeid: number): number | undefined;
+  /** Ends the scraping and the exporters. */
+  stop(): void;
 }
 
-const OWN_SETTINGS = { port: EXPORTER_PORT, warmUpScrapes: 30 };
-
-/** Describes the exporter that is built in this checkout. */
-export function describeCurrentExporter(
-  name: string,
-  flags: readonly string[],
-  timing: PhaseTiming,
-): Contender {
-  return {
-    ...OWN_SETTINGS,
-    name,
-    timing,
-    helper: currentBuild.pacemakerHelper,
-    start: async (lab) =>
-      (await startExportersWithFlags(lab, 'current', flags)).map(
-        (exporter) => exporter.process,
-      ),
-  };
-}
-
-/** Describes another version of this exporter. */
-export function describeBaseline(version: Version, timing: PhaseTiming): Contender {
-  return {
-    ...OWN_SETTINGS,
-    name: version.name,
-    timing,
-    helper: version.helper,
-    async start(lab) {
-      const exporters = lab.nodes.map(({ nodeid }) =>
-        lab.spawn(nodeid, version.main, [], {
-          ...createOptionsWithStateDir(lab, nodeid),
-          stdio: 'ignore',
-        }),
-      );
-      await waitForSample(lab, EXPORTER_PORT, 'corosync_up 1');
-      return exporters;
-    },
-  };
-}
-
-/** Describes ClusterLabs' ha_cluster_exporter. */
-export function describeHaClusterExporter(
+/** Starts the exporter of this checkout with a state directory, and its helper. */
+export async function startOwnExporter(
+  lab: Lab,
   hasPacemaker: boolean,
-  timing: PhaseTiming,
-): Contender {
+  intervalMs: number,
+): Promise<Contender> {
+  const subreapers = await Promise.all(
+    (hasPacemaker ? lab.nodes : []).map(({ nodeid }) =>
+      startPacemakerHelper(lab, nodeid, ['python3', SUBREAPER]),
+    ),
+  );
+  const exporters = await startExportersWithFlags(lab, 'current', []);
+  if (hasPacemaker) await waitForSample(lab, EXPORTER_PORT, 'pacemaker_failover_ready');
+  const urls = Array(WARM_UP_SCRAPES).fill(`localhost:${EXPORTER_PORT}/metrics`);
+  for (const { nodeid } of lab.nodes) await lab.exec(nodeid, 'curl', ['-s', ...urls]);
+  const processes = exporters.map((exporter) => exporter.process);
+  return {
+    ...(await scrapeContinuously(lab, processes, EXPORTER_PORT, intervalMs)),
+    getSubreaperPid: (nodeid) => subreapers[nodeid - 1]?.pid,
+    listHelperPids: (nodeid) =>
+      hasPacemaker ? listPacemakerHelperPids(lab, nodeid) : [],
+  };
+}
+
+/** Starts ClusterLabs' ha_cluster_exporter. */
+export async function startHaClusterExporter(
+  lab: Lab,
+  hasPacemaker: boolean,
+  intervalMs: number,
+): Promise<Contender> {
   const port = HA_CLUSTER_EXPORTER_PORT;
   const flags = [
     `--web.listen-address=:${port}`,
-    // Imitates a machine on which Pacemaker is not installed.
+    // Imitates a machine on which these are not installed.
+    '--sbd-path=/nonexistent',
+    '--drbdsetup-path=/nonexistent',
     ...(hasPacemaker ? [] : ['--crm-mon-path=/nonexistent']),
   ];
-  return {
-    name: 'ha_cluster_exporter',
+  const processes = lab.nodes.map(({ nodeid }) =>
+    lab.spawn(nodeid, 'ha_cluster_exporter', flags, { stdio: 'ignore' }),
+  );
+  await waitForSample(lab, port, 'ha_cluster_corosync_quorate 1');
+  if (hasPacemaker) await waitForSample(lab, port, 'ha_cluster_pacemaker_resources');
+  return scrapeContinuously(lab, processes, port, intervalMs);
+}
+
+async function scrapeContinuously(
+  lab: Lab,
+  processes: readonly ChildProcess[],
+  port: number,
+  intervalMs: number,
+): Promise<Contender> {
+  const scraping = new AbortController();
+  const scrapes: PacedScrape[] = [];
+  startScraping(lab, {
     port,
-    timing,
-    helper: undefined,
-    warmUpScrapes: 0,
-    async start(lab) {
-      const exporters = lab.nodes.map(({ nodeid }) =>
-        lab.spawn(nodeid, 'ha_cluster_exporter', flags, { stdio: 'ignore' }),
-      );
-      await waitForSample(lab, port, 'ha_cluster_corosync_quorate 1');
-      return exporters;
+    intervalMs,
+    signal: scraping.signal,
+    onScrape: (scrape) => scrapes.push(scrape),
+  });
+  if (!(await pollUntil(() => scrapes.length > 0, 60_000)))
+    throw new Error('The scraper did not start');
+  // The phases then begin and end between two scrapes.
+  await sleep(intervalMs / lab.nodes.length / 4);
+  return {
+    scrapes,
+    getExporterPid: (nodeid) => processes[nodeid - 1]?.pid as number,
+    listHelperPids: () => [],
+    stop() {
+      scraping.abort();
+      for (const each of processes) each.kill();
     },
   };
 }
@@ -96,7 +108,7 @@ async function waitForSample(lab: Lab, port: number, sample: string): Promise<vo
   for (const { nodeid, name } of lab.nodes) {
     const isServed = async (): Promise<boolean> =>
       (await lab.exec(nodeid, 'curl', args)).stdout.includes(`\n${sample}`);
-    if (!(await pollUntil(isServed, 60_000, 100)))
+    if (!(await pollUntil(isServed, 300_000, 1_000)))
       throw new Error(`Port ${port} of ${name} does not serve ${sample}`);
   }
 }

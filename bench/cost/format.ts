@@ -1,86 +1,82 @@
+import { getQuantile } from '../measure.ts';
 import { table } from '../report.ts';
-import type { Measurement, Usage } from './phase.ts';
+import type { Phase } from './phase.ts';
 
-/** The results of all phases on one cluster. */
-export interface ClusterResult {
-  /** Before and after the phase of this exporter. */
-  readonly withoutExporters: readonly [Usage, Usage];
-  readonly own: Measurement;
-  readonly metricsOnly: Measurement;
-  readonly competitor: Measurement;
-  readonly earlier: Measurement | undefined;
-  /** CPU time of pacemaker-status after a node went into standby. Undefined without Pacemaker. */
-  readonly standbyCpuMs: number | undefined;
-}
+const FIRING_CHECK = /(?<=^corosync_health_check\{check=")\w+(?=".*state="firing")/gm;
 
-const formatPercent = (value: number, reference: number): string =>
-  reference > 0 ? `${Math.round((100 * value) / reference)} %` : 'an unknown share';
-
-/** Formats the section of one cluster: a summary, and a table with a column per phase. */
-export function formatClusterResult(result: ClusterResult): string[] {
-  const { withoutExporters, own, metricsOnly, competitor, earlier, standbyCpuMs } =
-    result;
-  const columns = [own, metricsOnly, competitor, ...(earlier ? [earlier] : [])];
-  const [before, after] = withoutExporters;
-  const getBaseline = (key: keyof Usage): number => (before[key] + after[key]) / 2;
-  const getAddedCpuMs = ({ usage }: Measurement): number =>
-    usage.corosyncCpuMs - getBaseline('corosyncCpuMs');
-  const getTotalCpuMs = (column: Measurement): number =>
-    getAddedCpuMs(column) + column.usage.exporterCpuMs + column.usage.helperCpuMs;
-
-  const clusterRow = (label: string, key: keyof Usage, digits = 1): string[] => [
-    label,
-    getBaseline(key).toFixed(digits),
-    ...columns.map(({ usage }) => usage[key].toFixed(digits)),
-  ];
-  const exporterRow = (
-    label: string,
-    getValue: (column: Measurement) => number,
-    digits = 1,
-  ): string[] => [
-    label,
-    '',
-    ...columns.map((column) => getValue(column).toFixed(digits)),
-  ];
-  const helperRows =
-    standbyCpuMs === undefined
-      ? []
-      : [exporterRow('pacemaker-status: CPU (ms)', ({ usage }) => usage.helperCpuMs)];
+/** Formats the phases of both exporters. `baseline` is the same phase without exporters. */
+export function formatComparison(
+  title: string,
+  own: Phase,
+  other: Phase,
+  baseline?: Phase,
+): string {
+  const row = (
+    name: string,
+    format: (phase: Phase) => string,
+    ratio = '',
+  ): string[] => [name, format(own), format(other), ratio];
+  const compare = (name: string, read: (phase: Phase) => number): string[] =>
+    row(name, (phase) => read(phase).toFixed(1), (read(own) / read(other)).toFixed(2));
   const rows = [
-    clusterRow('Corosync: CPU (ms)', 'corosyncCpuMs'),
-    clusterRow('Corosync: CPU of the main thread (ms)', 'corosyncMainThreadCpuMs'),
-    exporterRow('Corosync: added CPU (ms)', getAddedCpuMs),
-    clusterRow('Corosync: token rotations', 'tokenRotations'),
-    clusterRow('Corosync: bytes sent', 'sentBytes', 0),
-    exporterRow('exporter: CPU (ms)', ({ usage }) => usage.exporterCpuMs),
-    exporterRow(
-      'exporter: CPU of the main thread (ms)',
-      ({ usage }) => usage.mainThreadCpuMs,
-    ),
-    ...helperRows,
-    exporterRow('total added CPU (ms)', getTotalCpuMs),
-    exporterRow('exporter: memory (MB)', ({ memoryMb }) => memoryMb, 0),
-    exporterRow('scrape: median (ms)', ({ medianMs }) => medianMs),
-    exporterRow('scrape: series', ({ burst }) => burst.series, 0),
-    exporterRow('burst: median (ms)', ({ burst }) => burst.medianMs),
-    exporterRow('burst: 90th percentile (ms)', ({ burst }) => burst.p90Ms),
-    exporterRow('burst: CPU per scrape (ms)', ({ burst }) => burst.cpuMs),
+    row('CPU of the exporter (ms)', (phase) => phase.exporterCpuMs.toFixed(1)),
+    row('CPU of the helper (ms)', (phase) => phase.helperCpuMs.toFixed(1)),
+    compare('CPU of both (ms)', getProcessesCpuMs),
   ];
-
-  const addedShare = formatPercent(getAddedCpuMs(own), getAddedCpuMs(competitor));
-  const totalShare = formatPercent(getTotalCpuMs(own), getTotalCpuMs(competitor));
-  const speedup = (competitor.burst.medianMs / own.burst.medianMs).toFixed(1);
-  return [
-    `Inside each Corosync, corosync-exporter adds ${addedShare} of the CPU time that ha_cluster_exporter adds. With the exporters' own processes, it needs ${totalShare}. Its back-to-back scrapes are ${speedup} times as fast.`,
-    table(
-      ['per node and 15 s', 'no exporters', ...columns.map(({ name }) => name)],
-      rows,
+  if (baseline) {
+    const noiseMs = baseline.daemonRangeMs;
+    // Noise must not lower the total.
+    const getAddedMs = (phase: Phase): number =>
+      Math.max(0, phase.daemonCpuMs - baseline.daemonCpuMs);
+    rows.push(
+      row(
+        `CPU added to the daemons' ${baseline.daemonCpuMs.toFixed(0)} (ms)`,
+        (phase) =>
+          getAddedMs(phase) > noiseMs
+            ? getAddedMs(phase).toFixed(1)
+            : `below the noise of ${noiseMs.toFixed(1)}`,
+      ),
+      compare(
+        'CPU in total (ms)',
+        (phase) => getProcessesCpuMs(phase) + getAddedMs(phase),
+      ),
+      row('bytes on the ring, against no exporters', (phase) =>
+        (phase.sentBytes / baseline.sentBytes).toFixed(2),
+      ),
+    );
+  }
+  rows.push(
+    compare('median scrape (ms)', ({ scrapes }) =>
+      getQuantile(
+        scrapes.map(({ durationMs }) => durationMs),
+        0.5,
+      ),
     ),
-    `Without exporters, Corosync used ${before.corosyncCpuMs.toFixed(1)} ms before the phase of corosync-exporter, and ${after.corosyncCpuMs.toFixed(1)} ms after it.`,
-    ...(standbyCpuMs === undefined
-      ? []
-      : [
-          `The cluster did not change during these phases, and the prediction that pacemaker-status repeats every ten minutes is not included. In the minute after node2 went into standby, pacemaker-status used ${Math.round(standbyCpuMs)} ms of CPU time on an average node.`,
-        ]),
-  ];
+    compare('memory of the exporter (MB)', (phase) => phase.exporterMemoryMb),
+    row('memory of the helper (MB)', (phase) => phase.helperMemoryMb.toFixed(1)),
+    row('series', ({ scrapes }) => `${scrapes.at(-1)?.body?.match(/^\w/gm)?.length}`),
+    row('scrapes with a failover prediction', ({ scrapes }) => {
+      const predicted = scrapes.filter(({ body }) =>
+        body?.includes('\npacemaker_failover_ready'),
+      );
+      return `${predicted.length} of ${scrapes.length}`;
+    }),
+    row('firing checks', ({ scrapes }) =>
+      [...new Set(scrapes.flatMap(({ body }) => body?.match(FIRING_CHECK) ?? []))].join(
+        ', ',
+      ),
+    ),
+  );
+  return table(
+    [
+      `${title}, per node and scrape interval`,
+      'corosync-exporter',
+      'ha_cluster_exporter',
+      'ratio',
+    ],
+    rows,
+  );
 }
+
+const getProcessesCpuMs = (phase: Phase): number =>
+  phase.exporterCpuMs + phase.helperCpuMs;

@@ -9,15 +9,15 @@ export interface PartOptions {
   readonly idleMinutes: number;
 }
 
-/** One measurement of `npm run bench:network`, and one section of its report. */
+/** One measurement of `npm run bench:network`. */
 export interface Part {
   /** The name on the command line. */
   readonly name: string;
-  /** The heading in the report. */
+  /** The heading of its result. */
   readonly title: string;
   /** The part only counts on an idle cluster, so it can run beside the others. */
   readonly runsInBackground: boolean;
-  /** Returns the paragraphs of the section: the method and the result. */
+  /** Returns the paragraphs to print: the method and the result. */
   measure(options: PartOptions): Promise<string[]>;
 }
 

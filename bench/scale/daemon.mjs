@@ -1,7 +1,6 @@
-// Runs the real daemon of any version on a simulated Corosync: daemon.mjs MAIN OPTIONS_JSON
+// Runs the real daemon on a simulated Corosync: daemon.mjs MAIN OPTIONS_JSON
 // MAIN is dist/exporter/main.js. Only the Corosync client and the paths of the helpers' files
 // are replaced. exporter-process.ts starts this file, and defines its options and messages.
-import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 
@@ -13,10 +12,10 @@ const procDrbd = join(directory, 'proc-drbd');
 const nodeIds = Array.from({ length: nodeCount }, (_, i) => i + 1);
 const load = (path) => import(new URL(`${path}.js`, pathToFileURL(main)));
 
-const isLegacy = !existsSync(join(main, '../monitor'));
-const { corosync, client, buildNodeKeys, setLinkState, setDelay } = await (isLegacy
-  ? redirectLegacyVersion()
-  : redirectCurrentVersion());
+const demo = await load('demo/scenario');
+const corosync = demo.createDemoCorosync();
+const client = (await load('monitor/native-client')).nativeCorosyncClient;
+await redirectHelperFiles();
 for (const name of Object.keys(client))
   if (corosync[name]) client[name] = corosync[name].bind(corosync);
 configureCluster();
@@ -37,7 +36,7 @@ setInterval(sendPeerMessages, 15_000);
 process.on('disconnect', () => process.exit());
 process.on('message', (command) => {
   if (command.members) corosync.join(command.members);
-  if (command.corosyncDelayMs !== undefined) setDelay(command.corosyncDelayMs);
+  if (command.corosyncDelayMs !== undefined) corosync.delayMs = command.corosyncDelayMs;
   if (command.cmapKeys) corosync.configure(command.cmapKeys);
   // Unlike a signal, this lets --cpu-prof write its file.
   if (command.exit) process.exit();
@@ -56,68 +55,30 @@ function configureCluster() {
   corosync.localId = localId;
   // The demo has five nodes.
   for (const id of [4, 5])
-    for (const key of Object.keys(buildNodeKeys(id)))
+    for (const key of Object.keys(demo.buildDemoNodeCmapKeys(id)))
       corosync.configure({ [key]: undefined });
   corosync.groups.set(PEER_GROUP, new Map(nodeIds.map((id) => [id, 1])));
   for (const id of nodeIds) {
-    corosync.configure(buildNodeKeys(id));
+    corosync.configure(demo.buildDemoNodeCmapKeys(id));
     if (id !== localId)
-      for (const link of [0, 1]) setLinkState(corosync, id, link, true);
+      for (const link of [0, 1]) demo.setSimulatedLinkState(corosync, id, link, true);
   }
   corosync.join(nodeIds);
 }
 
-async function redirectCurrentVersion() {
-  const demo = await load('demo/scenario');
+async function redirectHelperFiles() {
   const { createStatusFileReader } = await load('collectors/pacemaker/helper-client');
   const { PacemakerStatusReader } = await load('collectors/pacemaker/reader');
   const { ProxmoxHaStatusReader } = await load('collectors/proxmox/reader');
   const { DrbdStatusReader } = await load('collectors/drbd/reader');
-  // In 0.7.0, a probe for the kernel module precedes the callback.
-  const moduleProbe = existsSync(join(main, '../reboot')) ? [] : [undefined];
   const factories = {
     pacemaker: ({ onChange }) =>
       new PacemakerStatusReader(createStatusFileReader(runDirectory, onChange)),
     proxmox: ({ onChange }) =>
       new ProxmoxHaStatusReader(join(runDirectory, 'proxmox'), onChange),
     drbd: ({ onChange }) =>
-      new DrbdStatusReader(
-        join(runDirectory, 'drbd'),
-        procDrbd,
-        ...moduleProbe,
-        onChange,
-      ),
+      new DrbdStatusReader(join(runDirectory, 'drbd'), procDrbd, onChange),
   };
   for (const collector of (await load('collectors/index')).collectors)
     if (collector.name in factories) collector.createReader = factories[collector.name];
-  const corosync = demo.createDemoCorosync();
-  return {
-    corosync,
-    client: (await load('monitor/native-client')).nativeCorosyncClient,
-    buildNodeKeys: demo.buildDemoNodeCmapKeys,
-    setLinkState: demo.setSimulatedLinkState,
-    setDelay: (delayMs) => Object.assign(corosync, { delayMs }),
-  };
-}
-
-/** The same for a release up to 0.6.0. */
-async function redirectLegacyVersion() {
-  const demo = await load('demo/demo');
-  const { answersIn } = await load('pacemaker/answers');
-  const { Pacemaker } = await load('pacemaker/pacemaker');
-  const { Proxmox } = await load('proxmox/proxmox');
-  const { Drbd } = await load('drbd/drbd');
-  const { sources } = await load('cluster/sources');
-  sources.pacemaker.open = ({ onChange }) =>
-    new Pacemaker(answersIn(runDirectory, onChange));
-  sources.proxmox.open = () => new Proxmox(join(runDirectory, 'proxmox'));
-  sources.drbd.open = () => new Drbd(join(runDirectory, 'drbd'), procDrbd);
-  const corosync = demo.createDemo();
-  return {
-    corosync,
-    client: (await load('corosync/real-corosync')).realCorosync,
-    buildNodeKeys: demo.nodeKeys,
-    setLinkState: demo.setLink,
-    setDelay: (delay) => Object.assign(corosync, { delay }),
-  };
 }

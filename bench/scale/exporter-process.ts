@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
+import { EXPORTER_PATH } from '../../test/lab/exporter.ts';
 import {
   type CommandResult,
   collectOutput,
@@ -14,7 +15,6 @@ import {
 } from '../../test/lab/processes.ts';
 import { findFreePort } from '../../test/support/free-port.ts';
 import { readProcessCpuMs } from '../cpu-time.ts';
-import type { Version } from '../versions.ts';
 import { replaceFile } from './fixtures.ts';
 
 const DAEMON = fileURLToPath(new URL('daemon.mjs', import.meta.url));
@@ -60,44 +60,35 @@ export type WithCost<Result> = Result & {
 };
 
 /**
- * The real daemon of one version, with the flags of its first line, on a simulated Corosync.
+ * The real daemon, with the flags of its first line, on a simulated Corosync.
  * If the environment variable PROFILE names a directory, `stop()` writes a CPU profile there.
  */
 export class SimulatedExporterProcess {
   readonly child: ChildProcess;
   /** Everything that the exporter has logged. */
   log = '';
-  readonly #version: Version;
   readonly #port: number;
   readonly #environment: NodeJS.ProcessEnv;
   /** Rejects with the cause when the process has ended. */
   readonly #exited: Promise<never>;
 
   /** Starts the daemon, and resolves when it listens. */
-  static async start(
-    version: Version,
-    options: SimulatedNodeOptions,
-  ): Promise<SimulatedExporterProcess> {
-    const exporter = new SimulatedExporterProcess(
-      version,
-      options,
-      await findFreePort(),
-    );
+  static async start(options: SimulatedNodeOptions): Promise<SimulatedExporterProcess> {
+    const exporter = new SimulatedExporterProcess(options, await findFreePort());
     await exporter.#receiveMessage();
     return exporter;
   }
 
-  private constructor(version: Version, options: SimulatedNodeOptions, port: number) {
+  private constructor(options: SimulatedNodeOptions, port: number) {
     const { directory, nodeCount, localId = 1, settings = '' } = options;
     const settingsFile = join(directory, 'exporter.yml');
     replaceFile(settingsFile, settings);
     const args = [`--web.listen-address=127.0.0.1:${port}`];
     if (settings) args.push(`--config.file=${settingsFile}`);
-    const [shebang = ''] = readFileSync(version.main, 'utf8').split('\n', 1);
+    const [shebang = ''] = readFileSync(EXPORTER_PATH, 'utf8').split('\n', 1);
     const flags: string[] = shebang.match(/--\S+/g) ?? [];
     const { PROFILE } = process.env;
     if (PROFILE) flags.push('--cpu-prof', `--cpu-prof-dir=${PROFILE}`);
-    this.#version = version;
     this.#port = port;
     this.#environment = {
       ...process.env,
@@ -105,7 +96,7 @@ export class SimulatedExporterProcess {
       STATE_DIRECTORY: join(directory, 'state'),
     };
     const daemonOptions = JSON.stringify({ directory, nodeCount, localId, args });
-    const command = [process.execPath, ...flags, DAEMON, version.main, daemonOptions];
+    const command = [process.execPath, ...flags, DAEMON, EXPORTER_PATH, daemonOptions];
     this.child = spawn(
       'prlimit',
       [`--cpu=${CPU_LIMIT_SECONDS}`, '--core=0', ...command],
@@ -180,10 +171,10 @@ export class SimulatedExporterProcess {
     });
   }
 
-  /** Runs a command of the same version, such as `check --now`, against this daemon. */
+  /** Runs a command, such as `check --now`, against this daemon. */
   runCommand(...args: string[]): Promise<WithCost<CommandResult>> {
     const options = { ...PIPED_SPAWN_OPTIONS, env: this.#environment };
-    return this.measure(() => collectOutput(spawn(this.#version.main, args, options)));
+    return this.measure(() => collectOutput(spawn(EXPORTER_PATH, args, options)));
   }
 
   /** Ends the process, and waits for that. */

@@ -1,6 +1,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { dirname, join } from 'node:path';
+import { currentBuild } from '../../test/lab/releases.ts';
 import type { ScaleScenarioRun } from './scenario.ts';
 
 /** Python code that runs a helper, and waits for a line of input instead of ten seconds. */
@@ -11,7 +12,7 @@ del sys.argv[0]
 exec(compile(open(sys.argv[0]).read(), sys.argv[0], 'exec'))`;
 
 /**
- * Returns a function that makes the real proxmox-status or drbd-status of the measured version
+ * Returns a function that makes the real proxmox-status or drbd-status
  * publish its file once. The helper starts at the first call.
  */
 export function createHelperStepFunction(
@@ -20,7 +21,7 @@ export function createHelperStepFunction(
   args: readonly string[],
   environment: NodeJS.ProcessEnv = {},
 ): () => Promise<void> {
-  const program = join(dirname(run.version.helper), name);
+  const program = join(dirname(currentBuild.pacemakerHelper), name);
   const start = () => {
     const child = spawn('python3', ['-c', STEPPING_PROGRAM, program, ...args], {
       env: { ...process.env, ...environment },

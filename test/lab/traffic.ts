@@ -10,7 +10,7 @@ export interface LoggedRings {
 }
 
 /** Reads the bytes that all nodes have sent on their knet links, with Ethernet headers. */
-export function readSentBytes(lab: Lab): number {
+export function readSentBytes(lab: Pick<Lab, 'nodes'>): number {
   // The ninth counter is the transmitted bytes. Link 9 is the management network.
   const counters = /link[0-7]:\s*(?:\d+\s+){8}(\d+)/g;
   return lab.nodes

@@ -2,6 +2,7 @@ import { readFileSync, statSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { PacemakerHelperOnCibFile } from '../../../test/helpers/pacemaker-status.ts';
+import { currentBuild } from '../../../test/lab/releases.ts';
 import {
   buildLargeCib,
   type LargeCibOptions,
@@ -22,7 +23,7 @@ export interface SimulatedPacemakerNode {
 
 /**
  * Publishes the status of a generated cluster with the real crm_mon and the helper of the
- * measured version, and keeps it current. The prediction is empty until the caller runs it.
+ * working tree, and keeps it current. The prediction is empty until the caller runs it.
  */
 export async function simulatePacemakerNode(
   run: ScaleScenarioRun,
@@ -31,7 +32,11 @@ export async function simulatePacemakerNode(
   const directory = run.createNodeDirectory();
   const output = join(directory, 'run');
   const cib = buildLargeCib(options);
-  const helper = new PacemakerHelperOnCibFile(run.version.helper, output, cib);
+  const helper = new PacemakerHelperOnCibFile(
+    currentBuild.pacemakerHelper,
+    output,
+    cib,
+  );
   const { cpuSeconds, peakMemoryMb } = await helper.publishStatus();
   const statusMib = statSync(join(output, 'status.xml')).size / 2 ** 20;
   run.record('size of the status (MiB)', statusMib.toFixed(1));

@@ -1,6 +1,6 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Lab } from '../test/lab/lab.ts';
+import type { Lab } from '../../test/lab/lab.ts';
 
 /** Pacemaker's digest of an operation without parameters. Any other value causes a restart. */
 const EMPTY_PARAMETERS_DIGEST = 'f2317cad3d54cec5d7d7aa7d0bf35cf8';

@@ -1,0 +1,87 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Lab } from '../../test/lab/lab.ts';
+import { Pacemaker } from '../../test/lab/pacemaker.ts';
+import { pollUntil } from '../../test/lab/processes.ts';
+import { addRunningResources } from './many-resources.ts';
+
+const renderPrimitive = (id: string, type = 'Dummy'): string =>
+  `<primitive id="${id}" class="ocf" provider="pacemaker" type="${type}"/>`;
+
+const RESOURCES_IN_CIB = 10;
+// All nodes share one machine, whose load must not make Pacemaker throttle itself.
+const CIB = `<cib validate-with="pacemaker-3.7" admin_epoch="1" epoch="1" num_updates="0"><configuration>
+<crm_config><cluster_property_set id="options">
+  <nvpair id="deadtime" name="dc-deadtime" value="5s"/>
+  <nvpair id="load" name="load-threshold" value="100000%"/>
+  <nvpair id="startup" name="startup-fencing" value="false"/>
+</cluster_property_set></crm_config>
+<nodes/>
+<resources>
+  <primitive id="fence" class="stonith" type="fence_legacy"><instance_attributes id="fence-options">
+    <nvpair id="hosts" name="pcmk_host_list" value="node1 node2 node3"/>
+  </instance_attributes></primitive>
+  <clone id="db-clone">
+    <meta_attributes id="db-options"><nvpair id="promotable" name="promotable" value="true"/></meta_attributes>
+    ${renderPrimitive('db', 'Stateful')}
+  </clone>
+  <clone id="ping-clone">${renderPrimitive('ping')}</clone>
+  <group id="web">${['fs', 'vip', 'app', 'proxy'].map((id) => renderPrimitive(id)).join('')}</group>
+  ${['mail', 'dns', 'backup'].map((id) => renderPrimitive(id)).join('')}
+</resources>
+<constraints>
+  <rsc_location id="primary" rsc="db-clone" role="Promoted" node="node1" score="100"/>
+  <rsc_order id="order" first="db-clone" first-action="promote" then="web" then-action="start"/>
+</constraints>
+</configuration><status/></cib>`;
+
+/** Starts Pacemaker with fencing and a replicated database on three nodes, and waits until it is idle. */
+export async function startPacemaker(
+  lab: Lab,
+  resources: number,
+): Promise<Pacemaker[]> {
+  const pacemakers = lab.nodes.map(({ nodeid }) => new Pacemaker(lab, nodeid, CIB));
+  await waitUntilIdle(lab);
+  if (resources > RESOURCES_IN_CIB) {
+    await addRunningResources(lab, resources - RESOURCES_IN_CIB);
+    await waitUntilIdle(lab);
+  }
+  return pacemakers;
+}
+
+async function waitUntilIdle(lab: Lab): Promise<void> {
+  const isIdle = async (): Promise<boolean> =>
+    (await readStatus(lab)).includes('Unpromoted: [ node2 node3 ]') &&
+    (await lab.exec(1, 'crm_resource', ['--wait', '--timeout=60'])).code === 0;
+  if (!(await pollUntil(isIdle, 300_000, 1_000)))
+    throw new Error(`Pacemaker did not start the resources:\n${await readStatus(lab)}`);
+  // The daemons still write the CIB to disk.
+  await sleep(2_000);
+}
+
+/** Runs a task while the promotion score of a replica changes, as it does with replication lag. */
+export async function withChangingScore<Result>(
+  lab: Lab,
+  periodMs: number,
+  task: () => Promise<Result>,
+): Promise<Result> {
+  const change = (): void => {
+    timer = setTimeout(change, periodMs);
+    // The score differs in each period, and stays below the preference for node1.
+    const score = 6 + (Math.round(performance.now() / 1000) % 89);
+    void lab.exec(2, 'attrd_updater', ['--name=master-db', `--update=${score}`]);
+  };
+  // The offset keeps the changes away from the start and the end of the task.
+  let timer = setTimeout(change, periodMs / 4);
+  try {
+    return await task();
+  } finally {
+    clearTimeout(timer);
+  }
+}
+
+/** Returns a replica that is not the DC, so that no run includes an election. */
+export const findNodeToCrash = async (lab: Lab): Promise<number> =>
+  (await readStatus(lab)).includes('DC: node3') ? 2 : 3;
+
+const readStatus = async (lab: Lab): Promise<string> =>
+  (await lab.exec(1, 'crm_mon', ['--one-shot'])).stdout;
