@@ -54,6 +54,9 @@ class Logger {
   }
 }
 
+// Without a listener, a closed pipe or a full disk would end the process.
+process.stderr.on('error', () => {});
+
 /** The logger of the process. */
 export const log = new Logger();
 
