@@ -1,4 +1,6 @@
+import { deepStrictEqual } from 'node:assert/strict';
 import { join } from 'node:path';
+import { findDeadLinks } from '../../support/links.ts';
 import { isUp, testRemoval, testUpgrades } from './lifecycle.ts';
 import { Machine } from './machine.ts';
 import { type EarlierRelease, findPackage } from './releases.ts';
@@ -44,6 +46,12 @@ export async function testDeb(
       'dpkg --unpack /root/exporter.deb; dpkg --unpack /root/exporter.deb; dpkg --configure corosync-exporter',
     );
     await step('the exporter connects without user namespaces', () => isUp(machine));
+    await step('the installed manual has no dead links', () =>
+      deepStrictEqual(
+        findDeadLinks(join(machine.root, 'usr/share/doc/corosync-exporter')),
+        [],
+      ),
+    );
     const pacemaker = variant === 'full';
     await step(
       pacemaker ? 'Pacemaker is responding' : 'the Pacemaker helper is inactive',

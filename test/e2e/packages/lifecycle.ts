@@ -59,6 +59,10 @@ export async function testUpgrades(
 /** Removes the package, and checks that this revokes the access to Corosync. */
 export async function testRemoval(machine: Machine, remove: string): Promise<void> {
   machine.sh(`${remove}; systemctl restart corosync`);
+  await step(
+    'the removal leaves no failed transient unit',
+    () => machine.sh("systemctl --failed --no-legend list-units 'run-*'") === '',
+  );
   const gid = machine.sh('getent group corosync-exporter').split(':')[2];
   await step(
     'after the removal, Corosync starts and no longer grants access to the group',

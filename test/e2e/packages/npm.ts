@@ -1,7 +1,9 @@
+import { deepStrictEqual } from 'node:assert/strict';
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { Lab } from '../../lab/lab.ts';
+import { findDeadLinks } from '../../support/links.ts';
 import { testServing } from './serving.ts';
 import { run, step } from './steps.ts';
 
@@ -16,7 +18,15 @@ export async function testNpmPackage(): Promise<void> {
       .at(-1);
     for (const source of [`${directory}/${file}`, `git+file://${resolve('.')}`]) {
       console.log(`npm install ${source}`);
-      run('npm', 'install', '--silent', '--prefix', directory, source);
+      run(
+        'npm',
+        'install',
+        '--silent',
+        '--allow-git=all',
+        '--prefix',
+        directory,
+        source,
+      );
       await testProgram(lab, `${directory}/node_modules/.bin/corosync-exporter`);
       writeFileSync(
         `${directory}/use.mjs`,
@@ -57,6 +67,12 @@ async function testGlobalInstallation(lab: Lab, directory: string): Promise<void
     `cd ${directory} && export npm_config_prefix=${directory}/global && ${command}`,
   );
   await testProgram(lab, `${directory}/global/bin/corosync-exporter`);
+  await step('the installed manual has no dead links', () =>
+    deepStrictEqual(
+      findDeadLinks(`${directory}/global/lib/node_modules/corosync-exporter`),
+      [],
+    ),
+  );
   const files = [
     ...['pacemaker', 'proxmox', 'drbd'].map((name) => `dist/helpers/${name}-status`),
     'config/corosync-exporter.service',
