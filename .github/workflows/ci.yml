@@ -46,3 +46,21 @@ jobs:
             *.tgz
             SHA256SUMS
           if-no-files-found: error
+
+  release:
+    if: github.ref_type == 'tag'
+    needs: [test, packages]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 10
+    permissions:
+      contents: write
+    steps:
+      - uses: actions/download-artifact@v6
+        with:
+          name: packages
+      - run: >-
+          gh release create "$GITHUB_REF_NAME" ./* --verify-tag
+          --notes "See the [changelog]($GITHUB_SERVER_URL/$GH_REPO/blob/$GITHUB_REF_NAME/CHANGELOG.md)."
+        env:
+          GH_REPO: ${{ github.repository }}
+          GH_TOKEN: ${{ github.token }}
