@@ -73,6 +73,16 @@ export class Prometheus {
       .map(({ name }) => name);
   }
 
+  /** Lists the rule groups in which any evaluation has failed since the start of the server. */
+  listFailedGroups(): string[] {
+    const metrics = this.#machine.sh(
+      `curl --silent --fail http://${this.#address}/metrics`,
+    );
+    return (
+      metrics.match(/^prometheus_rule_evaluation_failures_total.* [1-9]\d*$/gm) ?? []
+    );
+  }
+
   #listAlertNames(expression: string): string[] {
     const names = this.query(expression).map((labels) =>
       formatAlertName({ labels, annotations: {} }),

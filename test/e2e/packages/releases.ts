@@ -7,6 +7,7 @@ const COMMITS = {
   '0.5.0': '8864284',
   '0.6.0': '7b4678c',
   '0.7.0': '964c8a6e',
+  '0.8.0': '2f4f5fa9',
 } as const;
 
 /** A version from which operators upgrade to this one. */

@@ -50,6 +50,8 @@ interface Expectations {
   readonly crashAlert: string;
   /** The labels whose values a later release has corrected. */
   readonly correctedLabels?: readonly string[];
+  /** Whether node1 holds the reboot lock throughout the upgrade. */
+  readonly holdsLock?: boolean;
 }
 
 const COMMON_SETTINGS = `web:
@@ -78,58 +80,62 @@ const ALERTS_OF_0_7_0: CorrectAlerts = {
   pending: [],
 };
 
+const SINCE_0_7_0: Expectations = {
+  settings: `${COMMON_SETTINGS}checks:
+  PacemakerFencingDisabled: 1s
+`,
+  effects: [
+    ...COMMON_EFFECTS,
+    /^corosync_health_check\{check="PacemakerFencingDisabled",state="firing"/m,
+  ],
+  earlierAlerts: ALERTS_OF_0_7_0,
+  currentAlerts: ALERTS_OF_0_7_0,
+  crashAlert: 'CorosyncDown node2',
+};
+
 // The correct alerts are those for the earlier failure of node2, and for the disabled fencing.
-const RELEASES: Readonly<Record<'0.5.0' | '0.6.0' | '0.7.0', Expectations>> = {
-  '0.5.0': {
-    settings: COMMON_SETTINGS,
-    effects: COMMON_EFFECTS,
-    earlierAlerts: {
-      fired: ['CorosyncNodeVanished node2'],
-      pending: ['PacemakerFencingDisabled'],
+const RELEASES: Readonly<Record<'0.5.0' | '0.6.0' | '0.7.0' | '0.8.0', Expectations>> =
+  {
+    '0.5.0': {
+      settings: COMMON_SETTINGS,
+      effects: COMMON_EFFECTS,
+      earlierAlerts: {
+        fired: ['CorosyncNodeVanished node2'],
+        pending: ['PacemakerFencingDisabled'],
+      },
+      currentAlerts: {
+        fired: ['CorosyncNodeVanished node2'],
+        pending: ['CorosyncExporterOld node2'],
+      },
+      crashAlert: 'CorosyncDown node2',
+      // 0.5.0 reports `none` if corosync.conf does not set them.
+      correctedLabels: ['crypto_cipher', 'crypto_hash'],
     },
-    currentAlerts: {
-      fired: ['CorosyncNodeVanished node2'],
-      pending: ['CorosyncExporterOld node2'],
-    },
-    crashAlert: 'CorosyncDown node2',
-    // 0.5.0 reports `none` if corosync.conf does not set them.
-    correctedLabels: ['crypto_cipher', 'crypto_hash'],
-  },
-  '0.6.0': {
-    settings: `${COMMON_SETTINGS}problems:
+    '0.6.0': {
+      settings: `${COMMON_SETTINGS}problems:
   db is starting: 20m
   cannot fail over: 1h
   does not fence: 1s
 `,
-    effects: [
-      ...COMMON_EFFECTS,
-      /^corosync_exporter_alert\{.*problem="does not fence"/m,
-    ],
-    earlierAlerts: { fired: ALERTS_OF_0_6_0, pending: [] },
-    // The new rules pass on the alerts of the exporters that are not upgraded yet.
-    currentAlerts: {
-      fired: [
-        ...ALERTS_OF_0_6_0,
-        'CorosyncNodeVanished node2',
-        'PacemakerFencingDisabled',
+      effects: [
+        ...COMMON_EFFECTS,
+        /^corosync_exporter_alert\{.*problem="does not fence"/m,
       ],
-      pending: [],
+      earlierAlerts: { fired: ALERTS_OF_0_6_0, pending: [] },
+      // The new rules pass on the alerts of the exporters that are not upgraded yet.
+      currentAlerts: {
+        fired: [
+          ...ALERTS_OF_0_6_0,
+          'CorosyncNodeVanished node2',
+          'PacemakerFencingDisabled',
+        ],
+        pending: [],
+      },
+      crashAlert: 'CorosyncProblem Corosync on node2 does not answer',
     },
-    crashAlert: 'CorosyncProblem Corosync on node2 does not answer',
-  },
-  '0.7.0': {
-    settings: `${COMMON_SETTINGS}checks:
-  PacemakerFencingDisabled: 1s
-`,
-    effects: [
-      ...COMMON_EFFECTS,
-      /^corosync_health_check\{check="PacemakerFencingDisabled",state="firing"/m,
-    ],
-    earlierAlerts: ALERTS_OF_0_7_0,
-    currentAlerts: ALERTS_OF_0_7_0,
-    crashAlert: 'CorosyncDown node2',
-  },
-};
+    '0.7.0': SINCE_0_7_0,
+    '0.8.0': { ...SINCE_0_7_0, holdsLock: true },
+  };
 
 /** Upgrades a running cluster one node at a time, and then tests the new version on it. */
 export async function testRollingUpgrade(
@@ -156,6 +162,10 @@ export async function testRollingUpgrade(
     const earlierRules = new Prometheus(one, 9090, buildRelease(release));
     const currentRules = new Prometheus(one, 9091, '.');
     const servers = [earlierRules, currentRules];
+    if (expected.holdsLock)
+      await step('node1 acquires the reboot lock', () =>
+        one.sh('corosync-exporter may-reboot'),
+      );
     await waitForEvaluations(servers);
     const earlierSeries = currentRules.listSeries();
     const histories = cluster.map((node) => ({ node, events: readEvents(node) }));
@@ -174,6 +184,8 @@ export async function testRollingUpgrade(
             assertEventsKept(events, readEvents(node));
         },
       );
+      if (expected.holdsLock)
+        await step('node1 still holds the reboot lock', () => assertLockHeld(cluster));
       await step('the settings are kept and take effect', () =>
         assertSettingsApply(cluster, expected),
       );
@@ -198,6 +210,11 @@ export async function testRollingUpgrade(
       ]);
     });
 
+    if (expected.holdsLock)
+      await step('the new version releases the lock', () =>
+        one.sh('corosync-exporter may-reboot --release'),
+      );
+
     await testPrediction(one);
     for (const node of cluster) await testHelperJournal(node);
     await testCommands(cluster);
@@ -211,6 +228,9 @@ export async function testRollingUpgrade(
     two.sh('systemctl start pacemaker');
     await step('node2 rejoins', () => exchangesReports(cluster));
     await testShutdownDetection(cluster);
+    await step('no evaluation of the new rules has failed', () =>
+      deepStrictEqual(currentRules.listFailedGroups(), []),
+    );
   });
 }
 
@@ -228,6 +248,18 @@ async function recordIncident(cluster: Cluster): Promise<void> {
   );
   // In 0.5.0, node2 records its own return as a join of node1.
   await step('node1 records the rejoin', () => hasFailureAndRejoin(readEvents(one)));
+}
+
+function assertLockHeld(cluster: Cluster): void {
+  for (const node of cluster)
+    assertMatch(
+      node.get('/metrics'),
+      /^corosync_exporter_reboot_lock_expiry_timestamp_seconds\{.*node="node1"/m,
+    );
+  assertMatch(
+    cluster[1].sh('corosync-exporter may-reboot; echo "status $?"'),
+    /node1 holds the reboot lock.*status 1/s,
+  );
 }
 
 function assertSettingsApply(
