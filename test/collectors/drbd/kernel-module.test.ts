@@ -2,7 +2,7 @@ import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { hostname, release } from 'node:os';
 import { dirname, join } from 'node:path';
-import { afterEach, expect, test, vi } from 'vitest';
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import {
   KernelModuleProbe,
   withKernelModuleFault,
@@ -36,6 +36,10 @@ const drbd84Config = `resource db {\n  on ${hostname()} {\n    address 192.0.2.1
 const drbd9Config = `resource "db"\n{\n  on "${hostname()}"\n  {\n    node-id 0;\n  }\n}\n`;
 const configured = { 'etc/drbd.d/db.res': drbd84Config };
 
+// On a busy machine, a search could otherwise reach its timeout.
+beforeEach(() => {
+  vi.useFakeTimers({ toFake: ['performance', 'setTimeout', 'clearTimeout'] });
+});
 afterEach(() => {
   rmSync(root, { recursive: true, force: true });
   vi.mocked(readFile).mockReset();
@@ -155,7 +159,6 @@ test('DrbdCannotStart resolves as soon as the module is loaded', async () => {
 });
 
 test('the module index is read again after a minute, and not in every scrape', async () => {
-  vi.useFakeTimers({ toFake: ['performance'] });
   const listProblems = createHost({ ...configured, ...withoutModule });
   expect(await listProblems()).toHaveLength(1);
   writeFiles(withModule);
@@ -165,7 +168,6 @@ test('the module index is read again after a minute, and not in every scrape', a
 });
 
 test('while the disk hangs, the last result is reported and only one read waits', async () => {
-  vi.useFakeTimers({ toFake: ['performance'] });
   const listProblems = createHost({ ...configured, ...withoutModule });
   expect(await listProblems()).toHaveLength(1);
   vi.mocked(readFile)
@@ -173,8 +175,11 @@ test('while the disk hangs, the last result is reported and only one read waits'
     .mockReturnValue(new Promise<never>(() => {}));
   for (let minute = 1; minute <= 3; minute += 1) {
     vi.advanceTimersByTime(61_000);
-    expect(await listProblems()).toHaveLength(1);
+    const problems = listProblems();
+    vi.advanceTimersByTime(500);
+    expect(await problems).toHaveLength(1);
   }
+  vi.useRealTimers();
   await expect.poll(() => readFile).toHaveBeenCalledOnce();
 });
 
