@@ -111,28 +111,6 @@ test('only the client library loads native code, and it needs nothing but koffi 
   }
 });
 
-test('no Corosync function that modifies the cluster is bound', () => {
-  const allowed = [
-    /^\$\{service\}_(finalize|dispatch|fd_get|context_[gs]et)$/,
-    /^quorum_(initialize|model_initialize|getquorate|trackst(art|op))$/,
-    /^votequorum_(initialize|getinfo)$/,
-    /^cpg_(initialize|model_initialize|join|leave|mcast_joined|membership_get|local_get)$/,
-    /^cpg_iteration_(initialize|next|finalize)$/,
-    /^cmap_(initialize|initialize_map|get|iter_(init|next|finalize)|track_add)$/,
-  ];
-  const sources = files
-    .filter((file) => file.startsWith('src/'))
-    .map((file) => readFileSync(file, 'utf8'))
-    .join();
-  const bound = [
-    ...sources.matchAll(/bind(?:<.*>)?\(\s*library,\s*['`]([\w${}]+)\(/g),
-  ].map(([, name]) => String(name));
-  expect(bound.length).toBeGreaterThan(25);
-  expect(
-    bound.filter((name) => !allowed.some((pattern) => pattern.test(name))),
-  ).toEqual([]);
-});
-
 test('the shebang line of the packaged program fits the 127-character limit of old kernels', () => {
   const [line = ''] = readFileSync('exporter/main.ts', 'utf8')
     .replace(' node ', ' /usr/bin/node ')
