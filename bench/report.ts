@@ -1,7 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { writeFileSync } from 'node:fs';
 import { cpus } from 'node:os';
-import { fileURLToPath } from 'node:url';
 
 const run = (command: string, ...args: string[]) =>
   execFileSync(command, args, { encoding: 'utf8' }).trim();
@@ -31,22 +29,6 @@ export function describeOrigin(): string {
     `Node.js ${process.versions.node}`,
     `${cpus().length} cores${cpu && ` (${cpu.model.trim()})`}`,
   ].join(' · ');
-}
-
-/** Returns the path of docs/reports/NAME.md. */
-export const getReportPath = (name: string): string =>
-  fileURLToPath(new URL(`../docs/reports/${name}.md`, import.meta.url));
-
-/** Writes docs/reports/NAME.md, with the commit, the machine and the date. */
-export function writeReport(
-  name: string,
-  title: string,
-  paragraphs: readonly string[],
-): void {
-  const file = getReportPath(name);
-  const blocks = [`# ${title}`, describeOrigin(), ...paragraphs];
-  writeFileSync(file, `${blocks.join('\n\n')}\n`);
-  console.log(file);
 }
 
 /** Measures a part and prints its result. A failure sets the exit status, and ends no other part. */

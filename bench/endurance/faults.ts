@@ -11,6 +11,15 @@ export interface Fault {
   run(cluster: EnduranceCluster, node: number): Promise<void>;
 }
 
+export const NODE_POWER_CUT: Fault = {
+  name: 'A node loses power',
+  stopsExporters: 'one',
+  async run(cluster, node) {
+    await cluster.powerOff(node);
+    await cluster.powerOn(node);
+  },
+};
+
 /** The faults from which each round picks one at random. */
 export const NODE_FAULTS: readonly Fault[] = [
   {
@@ -27,14 +36,7 @@ export const NODE_FAULTS: readonly Fault[] = [
       await cluster.startCorosync(node);
     },
   },
-  {
-    name: 'A node loses power',
-    stopsExporters: 'one',
-    async run(cluster, node) {
-      await cluster.powerOff(node);
-      await cluster.powerOn(node);
-    },
-  },
+  NODE_POWER_CUT,
   {
     name: 'An exporter is killed',
     stopsExporters: 'one',
