@@ -41,7 +41,8 @@ export async function startOwnExporter(
   const exporters = await startExportersWithFlags(lab, 'current', []);
   if (hasPacemaker) await waitForSample(lab, EXPORTER_PORT, 'pacemaker_failover_ready');
   const urls = Array(WARM_UP_SCRAPES).fill(`localhost:${EXPORTER_PORT}/metrics`);
-  for (const { nodeid } of lab.nodes) await lab.exec(nodeid, 'curl', ['-s', ...urls]);
+  for (const { nodeid } of lab.nodes)
+    await lab.exec(nodeid, 'curl', ['-s', '--compressed', ...urls]);
   const processes = exporters.map((exporter) => exporter.process);
   return {
     ...(await scrapeContinuously(lab, processes, EXPORTER_PORT, intervalMs)),
