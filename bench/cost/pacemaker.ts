@@ -45,6 +45,8 @@ export async function startPacemaker(
     await addRunningResources(lab, resources - RESOURCES_IN_CIB);
     await waitUntilIdle(lab);
   }
+  // Some seconds after the last change, the daemons still compare and synchronize their state.
+  await sleep(15_000);
   return pacemakers;
 }
 
@@ -54,8 +56,6 @@ async function waitUntilIdle(lab: Lab): Promise<void> {
     (await lab.exec(1, 'crm_resource', ['--wait', '--timeout=60'])).code === 0;
   if (!(await pollUntil(isIdle, 300_000, 1_000)))
     throw new Error(`Pacemaker did not start the resources:\n${await readStatus(lab)}`);
-  // The daemons still write the CIB to disk.
-  await sleep(2_000);
 }
 
 /** Runs a task while the promotion score of a replica changes, as it does with replication lag. */
@@ -64,10 +64,11 @@ export async function withChangingScore<Result>(
   periodMs: number,
   task: () => Promise<Result>,
 ): Promise<Result> {
+  let count = 0;
   const change = (): void => {
     timer = setTimeout(change, periodMs);
-    // The score differs in each period, and stays below the preference for node1.
-    const score = 6 + (Math.round(performance.now() / 1000) % 89);
+    // The agent gives the primary a score of 10, and a replica 5.
+    const score = 6 + (count++ % 3);
     void lab.exec(2, 'attrd_updater', ['--name=master-db', `--update=${score}`]);
   };
   // The offset keeps the changes away from the start and the end of the task.
