@@ -98,3 +98,14 @@ test.each([
     id,
   ]);
 });
+
+test('new uids of the guests do not invalidate the prediction', () => {
+  const reader = new ProxmoxHaStatusReader(file);
+  const readGuests = (uid: string) => {
+    const text = complete.replaceAll('"state":"started"', `"uid":"${uid}",$&`);
+    expect(text).toContain(uid);
+    writeFileSync(file, text);
+    return reader.report(buildCluster()).state.proxmox?.status?.guests ?? [];
+  };
+  expect(readGuests('a/b+1')).toBe(readGuests('c/d+2'));
+});

@@ -51,8 +51,11 @@ export function parseHaManagerAndLrmStatus(
   const manager: ManagerStatusJson = JSON.parse(managerText);
   const { master_node: master = '', timestamp = 0, disarm } = manager;
 
-  // Without the timestamp, the text only changes when the guests need to be parsed again.
-  const stableText = managerText.replace(/"timestamp"[ :]*\d+/, '"timestamp":0');
+  // The HA manager renews the timestamp and each guest's `uid` all the time. Without them, the
+  // text only changes when the guests need to be parsed again.
+  const stableText = managerText
+    .replace(/"timestamp"[ :]*\d+/, '"timestamp":0')
+    .replace(/"uid"\s*:\s*"[^"]*"/g, '"uid":0');
   const guestLists = parseGuests(stableText, files.get('guests') ?? '', config);
   const runningCounts = countGuestsByNodeName(
     guestLists.guests.filter((guest) => guest.running),
