@@ -22,11 +22,13 @@ export function describeAbsentNodes(
   if (absent.length === 0 || explained.length < absent.length) return undefined;
   // The history cannot explain a Corosync that has failed here, or that never started.
   if (!state.up && !explained.every(({ isPlanned }) => isPlanned)) return undefined;
-  return Array.from(groupBy(explained, ({ phrase }) => phrase).values(), (group) => {
-    const [{ phrase, pluralPhrase }] = group;
-    const names = formatList(group.map(({ name }) => name));
-    return `${names} ${group.length > 1 ? pluralPhrase : phrase}`;
-  }).join('; ');
+  return Array.from(
+    groupBy(explained, ({ describe }) => describe('')).values(),
+    (group) => {
+      const names = formatList(group.map(({ name }) => name));
+      return group[0].describe(names, group.length);
+    },
+  ).join('; ');
 }
 
 /**

@@ -90,8 +90,8 @@ export const formatUtcTime = (time: number): string =>
 
 /** Returns the explanation of an absence as the cause of a problem. */
 export function describeAbsence(absence: Absence): string {
-  const { phrase, detail } = explainAbsence(absence);
-  return `at ${formatUtcTime(absence.time)}, ${absence.node.name} ${phrase}${detail ? ` (${detail})` : ''}`;
+  const { describe, detail } = explainAbsence(absence);
+  return `at ${formatUtcTime(absence.time)}, ${describe(absence.node.name)}${detail ? ` (${detail})` : ''}`;
 }
 
 /**
