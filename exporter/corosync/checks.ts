@@ -138,7 +138,7 @@ export const CorosyncNodeWithoutQuorum = defineCheck({
     'links',
     'groups',
     'pendingChanges',
-    'downInterfaces',
+    'localLinkFaults',
   ],
   find: findQuorumLoss,
 });
@@ -280,7 +280,7 @@ export const CorosyncNodeMissing = defineCheck({
   },
   legacy: ['{node}', 'is missing'],
   needs: ['configuration', 'members', 'events'],
-  uses: ['localId'],
+  uses: ['localId', 'links', 'localLinkFaults'],
   find: findMissingNodes,
 });
 

@@ -37,3 +37,11 @@ export function isNodeReachable(
   if (linksToNode.length === 0) return undefined;
   return linksToNode.some(({ connected }) => connected);
 }
+
+/** A reason on the local node why a link reaches no other node. */
+export interface LocalLinkFault {
+  readonly link: number;
+  /** The observation, as a clause that starts with the name of the node. */
+  readonly cause: string;
+  readonly command: string;
+}

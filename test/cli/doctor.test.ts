@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { diagnoseCluster } from '../../exporter/cli/doctor/findings.ts';
 import type { ClusterState } from '../../exporter/health/state.ts';
 import { formatProblemImpact, type Problem } from '../../exporter/model/problem.ts';
-import { evaluate, listProblems } from '../support/evaluate.ts';
+import { listProblems } from '../support/evaluate.ts';
 import { buildCluster } from '../support/states.ts';
 
 const listFailures = (state: ClusterState) =>
@@ -32,23 +32,14 @@ test('an offline node is only a note', () => {
   );
 });
 
-test('an isolated node fails, and is told if it lacks the address of a link', () => {
-  const state = buildCluster({ absent: [2, 3] });
-  const withAddress = (address: string): ClusterState =>
-    evaluate({
-      ...state,
-      configuration: state.configuration && {
-        ...state.configuration,
-        nodes: state.configuration.nodes.map((node) => ({
-          ...node,
-          links: [{ number: 0, address }],
-        })),
-      },
-    });
-  expect(listFailures(withAddress('127.0.0.1'))).toMatchObject([
+test('an isolated node fails, with the fault of its own network if one is known', () => {
+  expect(listFailures(buildCluster({ absent: [2, 3] }))).toMatchObject([
     { text: 'No link reaches another node' },
   ]);
-  expect(listFailures(withAddress('203.0.113.77'))).toMatchObject([
-    { text: expect.stringContaining('203.0.113.77') },
-  ]);
+  const localLinkFaults = [
+    { link: 0, cause: 'node1 has no carrier on eth0', command: 'ip link' },
+  ];
+  expect(listFailures(buildCluster({ absent: [2, 3], localLinkFaults }))).toMatchObject(
+    [{ text: 'node1 has no carrier on eth0' }],
+  );
 });

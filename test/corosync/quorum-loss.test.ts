@@ -188,10 +188,12 @@ test('Proxmox VE without HA threatens no fencing, and offers pvecm expected', ()
 test('an isolated node inspects its own interface first', () => {
   const { cause, command } = explain({
     ...buildCluster({ absent: [2, 3] }),
-    downInterfaces: ['eth1'],
+    localLinkFaults: [
+      { link: 0, cause: 'node1 has no carrier on eth1', command: 'ip link show eth1' },
+    ],
   });
-  expect(cause).toContain('node1 has no carrier on eth1');
-  expect(command).toMatch(/^ip link show eth1 /);
+  expect(cause).toMatch(/^node1 has no carrier on eth1/);
+  expect(command).toBe('ip link show eth1');
 });
 
 test.each<[string, Parameters<typeof buildCluster>[0]]>([

@@ -1,6 +1,4 @@
 import { spawnSync } from 'node:child_process';
-import { BlockList, isIP, isIPv6 } from 'node:net';
-import { networkInterfaces } from 'node:os';
 import { CorosyncExporterUnusedOverride } from '../../health/checks.ts';
 import { groupProblemsIntoMessages } from '../../health/messages.ts';
 import type { ClusterState } from '../../health/state.ts';
@@ -49,7 +47,13 @@ export function diagnoseCluster(state: ClusterState): readonly DoctorTestResult[
     const text = `${checkId}: ${COROSYNC_UNREACHABLE_DESCRIPTIONS[state.outage].title}`;
     return [{ level: 'FAIL', text, details }];
   }
-  const missingAddresses = findMissingAddresses(state);
+  const localFaults = (state.localLinkFaults ?? []).map(
+    ({ cause, command }): DoctorTestResult => ({
+      level: 'FAIL',
+      text: cause,
+      details: [`Next step: ${command}`],
+    }),
+  );
   const readings = {
     Corosync: state,
     Pacemaker: state.pacemaker.status,
@@ -68,7 +72,7 @@ export function diagnoseCluster(state: ClusterState): readonly DoctorTestResult[
         text: `collector.${name} is false, so its component is not tested`,
       }),
     ),
-    ...(missingAddresses.length > 0 ? missingAddresses : findIsolation(state)),
+    ...(localFaults.length > 0 ? localFaults : findIsolation(state)),
     ...describeProblems(state),
     ...failedCalls
       // Corosync 2 has no stats map.
@@ -109,39 +113,15 @@ function describeProblems(state: ClusterState): readonly DoctorTestResult[] {
   );
 }
 
-/**
- * Returns a `doctor` failure for each link address that corosync.conf assigns to this node,
- * but that no local interface has. Corosync starts anyway, and then reaches no peer on that
- * link. If that is the only link, the node merely appears to have no quorum.
- */
-function findMissingAddresses(state: ClusterState): readonly DoctorTestResult[] {
-  const { configuration, localId, links = [] } = state;
-  const getFamily = (address: string) => (isIPv6(address) ? 'ipv6' : 'ipv4');
-  // A BlockList compares addresses regardless of their notation.
-  const ownAddresses = new BlockList();
-  for (const { address } of Object.values(networkInterfaces()).flatMap(
-    (all = []) => all,
-  ))
-    ownAddresses.addAddress(address, getFamily(address));
-  const localLinks = configuration?.nodes.find(({ id }) => id === localId)?.links ?? [];
-  return localLinks
-    .filter(
-      ({ number }) => !links.some((link) => link.number === number && link.connected),
-    )
-    .filter(
-      ({ address }) =>
-        isIP(address) && !ownAddresses.check(address, getFamily(address)),
-    )
-    .map(({ number, address }) => ({
-      level: 'FAIL',
-      text: `No active interface has the address ${address}, which corosync.conf assigns to link ${number}`,
-      details: ['Next step: ip address'],
-    }));
-}
-
 /** Returns a `doctor` failure if no link reaches any node. `CorosyncLinkDown` covers only members. */
-function findIsolation({ links = [] }: ClusterState): readonly DoctorTestResult[] {
-  if (links.length === 0 || links.some(({ connected }) => connected)) return [];
+function findIsolation({
+  links = [],
+  settings,
+}: ClusterState): readonly DoctorTestResult[] {
+  const expectsNoPeer = links.every(({ node }) =>
+    settings.usuallyOff?.includes(node.name),
+  );
+  if (expectsNoPeer || links.some(({ connected }) => connected)) return [];
   return [
     {
       level: 'FAIL',

@@ -171,7 +171,7 @@ export const CorosyncLinkDown = defineCheckVariants(
     perInstance: true,
     needs: ['configuration', 'members', 'peerReports'],
     needsToResolve: ['links'],
-    uses: ['localId'],
+    uses: ['localId', 'localLinkFaults'],
     find: findDownLinks,
   },
   {

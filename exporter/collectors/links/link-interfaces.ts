@@ -3,7 +3,8 @@ import type { ConfiguredNode } from '../../corosync/config.ts';
 import type { LocalInterfacesOfLink } from '../../model/link.ts';
 import { findInterfaceOfLocalAddress } from './local-addresses.ts';
 
-const SYSFS = '/sys/class/net';
+/** The kernel's directory of network interfaces. */
+export const SYSFS = '/sys/class/net';
 /** IFF_LOOPBACK and IFF_NOARP, which mark loopback, dummy, VRF and tunnel interfaces. */
 const ROUTED_INTERFACE_FLAGS = 0x8 | 0x80;
 /** The kernel's limit for stacked interfaces. */
@@ -27,16 +28,6 @@ export function readLocalInterfacesOfLinks(
       return { link: number, ports: [] };
     return { link: number, ...resolveInterface(files, name, MAX_NESTING_DEPTH) };
   });
-}
-
-/** Lists the ports of the links on which no port has a carrier. One port is enough for a bond. */
-export function listDownInterfaces(
-  files: KernelNetworkFiles,
-  links: readonly LocalInterfacesOfLink[],
-): readonly string[] {
-  const isDown = (name: string): boolean =>
-    /^(lowerlayer)?down/.test(files.readFile(`${SYSFS}/${name}/operstate`));
-  return [...new Set(links.flatMap(({ ports }) => (ports.every(isDown) ? ports : [])))];
 }
 
 const isRoutedInterface = (files: KernelNetworkFiles, name: string): boolean =>

@@ -6,15 +6,21 @@ import type {
   CorosyncDetails,
 } from '../../corosync/detail-reader.ts';
 import { CmapStatsReader } from '../../corosync/stats.ts';
-import type { LocalInterfacesOfLink } from '../../model/link.ts';
+import type {
+  KnetLinkStatus,
+  LocalInterfacesOfLink,
+  LocalLinkFault,
+} from '../../model/link.ts';
 import { memoizeLast } from '../../util/memoize.ts';
-import { listDownInterfaces, readLocalInterfacesOfLinks } from './link-interfaces.ts';
+import { readLocalInterfacesOfLinks } from './link-interfaces.ts';
 import { KnetLinkReader } from './links.ts';
+import { findLocalLinkFault } from './local-faults.ts';
 import { NetworkIsolationCounter } from './quality/isolation-counter.ts';
 import { LinkQualitySampler } from './quality/sampler.ts';
 import { readCorosync2Totem, TotemStatsReader } from './totem.ts';
 
 const INTERFACE_CHECK_INTERVAL_MS = 60_000;
+const FAULT_CHECK_INTERVAL_MS = 5_000;
 
 /** Creates the reader of the knet links, their interfaces, and the totem statistics. */
 export function createLinkReader({
@@ -61,23 +67,70 @@ export function createLinkReader({
         membership,
         totemReader.schedulingDelayCount,
       );
-      const downInterfaces =
-        files.network && !links?.some(({ connected }) => connected)
-          ? listDownInterfaces(files.network, getInterfaces() ?? [])
-          : undefined;
-      return { links, downInterfaces, networkIsolationCount, ...totem };
+      return {
+        links,
+        localLinkFaults: getLocalFaults(links),
+        networkIsolationCount,
+        ...totem,
+      };
     });
     // Corosync 2 has no stats map.
     return stats.connected ? details : cmap.use(readCorosync2Totem);
   }
 
-  /** The result is cached until the running configuration changes, or `_interval` does. */
+  /** The last known ports of each link. A disabled interface loses the route that identifies it. */
+  const lastPorts = new Map<number, readonly string[]>();
+
+  function resolveInterfaces(
+    { value }: RunningCmapSettings,
+    localId: number | undefined,
+  ): readonly LocalInterfacesOfLink[] {
+    if (!files.network) return [];
+    const links = readLocalInterfacesOfLinks(files.network, value.nodes, localId);
+    for (const { link, ports } of links)
+      if (ports.length > 0) lastPorts.set(link, ports);
+    return links;
+  }
+
+  /** The results are cached until the running configuration changes, or `_interval` does. */
   const lookUpInterfaces = memoizeLast(
-    ({ value }: RunningCmapSettings, localId: number | undefined, _interval: number) =>
-      files.network
-        ? readLocalInterfacesOfLinks(files.network, value.nodes, localId)
-        : [],
+    (running: RunningCmapSettings, localId: number | undefined, _interval: number) =>
+      resolveInterfaces(running, localId),
   );
+  const lookUpFaults = memoizeLast(
+    (running: RunningCmapSettings, localId: number | undefined, _interval: number) => {
+      const { network } = files;
+      const node = running.value.nodes.find(({ id }) => id === localId);
+      if (!network || !node) return [];
+      resolveInterfaces(running, localId);
+      return node.links.flatMap(
+        (link) =>
+          findLocalLinkFault(
+            network,
+            node.name,
+            link,
+            lastPorts.get(link.number) ?? [],
+          ) ?? [],
+      );
+    },
+  );
+
+  function getLocalFaults(
+    links: readonly KnetLinkStatus[] = [],
+  ): readonly LocalLinkFault[] {
+    const isDead = (number: number): boolean =>
+      !links.some((link) => link.number === number && link.connected);
+    // Other transports than knet do not report their links.
+    const isSuspect =
+      links.length > 0
+        ? links.some(({ number }) => isDead(number))
+        : membership.members?.length === 1;
+    if (!isSuspect || !config.running) return [];
+    const interval = Math.floor(performance.now() / FAULT_CHECK_INTERVAL_MS);
+    return lookUpFaults(config.running, getLocalId(), interval).filter(({ link }) =>
+      isDead(link),
+    );
+  }
 
   function getInterfaces(): readonly LocalInterfacesOfLink[] | undefined {
     const interval = Math.floor(performance.now() / INTERFACE_CHECK_INTERVAL_MS);

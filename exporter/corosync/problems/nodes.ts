@@ -26,7 +26,9 @@ import {
   hasLeftUnexpectedly,
   isFailedStart,
   suggestCommandForAbsence,
+  wasShutDownCleanly,
 } from './departures.ts';
+import { findIsolatingFault } from './own-network.ts';
 
 /**
  * The alert delay for a node failure while another exporter has yet to send its history, which
@@ -78,7 +80,7 @@ export function* findUnresponsiveMembers(
 
 type MissingNodeInputs = FinderInputs<
   'configuration' | 'members' | 'events',
-  'localId'
+  'localId' | 'links' | 'localLinkFaults'
 >;
 
 /** Finds the configured nodes that are not members. */
@@ -86,9 +88,17 @@ export const findMissingNodes = (
   state: MissingNodeInputs,
   check: CheckDefinition<'node' | 'node_id'>,
 ): readonly Problem[] =>
-  findNodesOutsidePartition(state).map((node) =>
-    createProblem(check, getNodeMetricLabels(node), explainMissingNode(node, state)),
-  );
+  findNodesOutsidePartition(state).map((node) => {
+    const { cause, command } = explainMissingNode(node, state);
+    // With two_node, a node whose own network has failed keeps quorum.
+    const fault = wasShutDownCleanly(node.id, state)
+      ? undefined
+      : findIsolatingFault(state);
+    return createProblem(check, getNodeMetricLabels(node), {
+      cause: fault ? `${cause}. ${fault.cause}` : cause,
+      command: fault?.command ?? command,
+    });
+  });
 
 function explainMissingNode(
   node: Node,

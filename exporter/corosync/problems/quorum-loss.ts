@@ -11,6 +11,7 @@ import { findMemberNodes, findNodesOutsidePartition } from '../membership.ts';
 import { lacksQdeviceVote } from '../votequorum.ts';
 import { formatConfigDiffCommand, SHOW_COROSYNC_LOG } from './commands.ts';
 import { wasShutDownCleanly } from './departures.ts';
+import { findIsolatingFault } from './own-network.ts';
 import { explainMissingQdeviceVote } from './votes.ts';
 
 type Inputs = FinderInputs<
@@ -22,7 +23,7 @@ type Inputs = FinderInputs<
   | 'links'
   | 'groups'
   | 'pendingChanges'
-  | 'downInterfaces'
+  | 'localLinkFaults'
 >;
 
 /**
@@ -35,6 +36,8 @@ interface Diagnosis {
    * missing votes is explanation enough.
    */
   readonly evidence?: string;
+  /** The evidence is a fault of the local node, which matters more than the votes. */
+  readonly isLocal?: boolean;
   readonly command: string;
 }
 
@@ -75,16 +78,17 @@ export function* findQuorumLoss(
   const shutDown = all.filter(({ id }) => wasShutDownCleanly(id, state));
   const unexplained = all.filter((node) => !shutDown.includes(node));
   const missing = { all, shutDown, unexplained };
-  const { evidence, command } = diagnose(state, missing);
+  const { evidence, command, isLocal } = diagnose(state, missing);
   const { watchdog, watchdogSeconds } = state.manager;
   const sentences = [
     // A notification shows only the start of the cause.
     watchdogSeconds && watchdog,
+    isLocal && evidence,
     describeMissingVoters(state, missing),
     describeVotes(state),
     state.configuration?.waitingForAll &&
       `wait_for_all withholds quorum until ${state.localNodeName} has seen all nodes, or joins a quorate partition`,
-    evidence,
+    !isLocal && evidence,
     state.manager.quorumLossEffect,
     !watchdogSeconds && watchdog,
     state.manager.quorumWayOut,
@@ -202,18 +206,13 @@ function diagnoseShutdown(
   };
 }
 
-/** Explains a loss of quorum by the local network interfaces, if any of them is down. */
+/** Explains a loss of quorum by the local addresses and interfaces, if they have a fault. */
 function diagnoseOwnInterfaces(
   state: Inputs,
   { all }: MissingNodes,
 ): Diagnosis | undefined {
-  const { downInterfaces = [] } = state;
-  const [first] = downInterfaces;
-  if (first === undefined || all.length === 0) return undefined;
-  return {
-    evidence: `${state.localNodeName} has no carrier on ${formatList(downInterfaces)}`,
-    command: sh`ip link show ${first}   # check that it is enabled, then its cable, and the switch or node at the other end`,
-  };
+  const fault = all.length > 0 ? findIsolatingFault(state) : undefined;
+  return fault && { evidence: fault.cause, command: fault.command, isLocal: true };
 }
 
 /**

@@ -1,10 +1,8 @@
 import { endianness } from 'node:os';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import {
-  listDownInterfaces,
-  readLocalInterfacesOfLinks,
-} from '../../../exporter/collectors/links/link-interfaces.ts';
+import { readLocalInterfacesOfLinks } from '../../../exporter/collectors/links/link-interfaces.ts';
+import { findLocalLinkFault } from '../../../exporter/collectors/links/local-faults.ts';
 import { findProblems } from '../../corosync/find-problems.ts';
 import { buildCluster } from '../../support/states.ts';
 
@@ -37,17 +35,19 @@ const sysfs = (...entries: string[]): Files =>
     }),
   );
 
+const mount = (files: Files) => ({
+  readFile: (path: string) => files[path] ?? '',
+  listDirectory: (path: string) =>
+    Object.keys(files)
+      .filter((name) => name.startsWith(`${path}/`))
+      .map((name) => name.slice(path.length + 1).replace(/\/.*/, '')),
+});
+
 function readLinks(files: Files, addresses = ['10.0.0.1', '192.168.200.1']) {
   const links = addresses.map((address, number) => ({ number, address }));
   const peerLinks = links.map((link) => ({ ...link, address: `${link.address}0` }));
   return readLocalInterfacesOfLinks(
-    {
-      readFile: (path) => files[path] ?? '',
-      listDirectory: (path) =>
-        Object.keys(files)
-          .filter((name) => name.startsWith(`${path}/`))
-          .map((name) => name.slice(path.length + 1).replace(/\/.*/, '')),
-    },
+    mount(files),
     [
       { id: 1, name: 'node1', votes: 1, links },
       { id: 2, name: 'node2', votes: 1, links: peerLinks },
@@ -163,20 +163,36 @@ test('an address is assigned to the interface of its subnet, whatever else the k
   fc.assert(property, { seed: 1 });
 });
 
-test('a link has no carrier only if all of its ports are known to be down', () => {
-  const files = sysfs(
-    'a/operstate=down',
-    'b/operstate=lowerlayerdown',
-    'c/operstate=up',
-  );
-  const list = (...ports: string[]) =>
-    listDownInterfaces(
-      { readFile: (path) => files[path] ?? '', listDirectory: () => [] },
-      [{ link: 0, ports }],
-    );
-  expect([list('a', 'b'), list('a', 'c'), list('unreadable')]).toEqual([
+const trie = (address: string): Files => ({
+  '/proc/self/net/fib_trie': `Main:\n |-- 10.0.0.0\n  /24 link UNICAST\n |-- ${address}\n  /32 host LOCAL\n`,
+});
+
+test.each([
+  [
+    'all ports down',
+    'no carrier on a and b',
     ['a', 'b'],
-    [],
-    [],
-  ]);
+    sysfs('a/operstate=down', 'b/operstate=lowerlayerdown'),
+  ],
+  ['one port down', 'none', ['a', 'b'], sysfs('a/operstate=down', 'b/operstate=up')],
+  [
+    'an empty bridge',
+    'no network port',
+    ['br'],
+    sysfs('br/bridge', 'br/operstate=unknown'),
+  ],
+  [
+    'only guests in its bridge',
+    'no network port',
+    ['br'],
+    sysfs('br/bridge', 'br/brif/tap100i0', 'br/brif/fwpr101p0'),
+  ],
+  ['a tunnel in its bridge', 'none', ['br'], sysfs('br/bridge', 'br/brif/tap0')],
+  ['another address', 'no active interface', [], trie('10.0.0.11')],
+  ['its address', 'none', [], trie('10.0.0.1')],
+  ['unreadable files', 'none', ['a'], {}],
+])('the local fault of a link with %s is: %s', (_, expected, ports, files) => {
+  const link = { number: 0, address: '10.0.0.1' };
+  const fault = findLocalLinkFault(mount(files), 'node1', link, ports, [link.address]);
+  expect(fault?.cause ?? 'none').toContain(expected);
 });

@@ -13,7 +13,7 @@ import { locateLinkFault } from '../quality/fault-location.ts';
 
 type Inputs = FinderInputs<
   'configuration' | 'members' | 'peerReports',
-  'links' | 'localId'
+  'links' | 'localId' | 'localLinkFaults'
 >;
 
 interface Variants {
@@ -52,7 +52,15 @@ export function* findDownLinks(state: Inputs, check: Variants): Iterable<Problem
   const numbers = new Set(degraded.flatMap(({ downLinks = [] }) => downLinks));
   for (const link of [...numbers].sort()) {
     const pairs = degraded.filter(({ downLinks }) => downLinks?.includes(link));
-    yield* reportDownLink(state, check, link, pairs);
+    const fault = state.localLinkFaults?.find((each) => each.link === link);
+    for (const problem of reportDownLink(state, check, link, pairs))
+      yield fault
+        ? {
+            ...problem,
+            cause: `${problem.cause}. ${fault.cause}`,
+            command: fault.command,
+          }
+        : problem;
   }
 }
 
