@@ -20,6 +20,7 @@ _corosync_exporter() {
     --web.reboot-lock) mapfile -t COMPREPLY < <(compgen -W 'true false' -- "$current"); return 0 ;;
     --dispatch.interval) return 0 ;;
     --cpg.join) mapfile -t COMPREPLY < <(compgen -W 'true false' -- "$current"); return 0 ;;
+    --usually-off) return 0 ;;
     --collector.stats) return 0 ;;
     --pacemaker.attributes) return 0 ;;
     --log.level) mapfile -t COMPREPLY < <(compgen -W 'debug info warn error' -- "$current"); return 0 ;;
@@ -33,7 +34,7 @@ _corosync_exporter() {
     esac
   done
   case ${command:-serve} in
-    serve) flags='--config.check --once --version --config.file --demo --help --web.listen-address --web.telemetry-path --web.config.file --web.reboot-lock --dispatch.interval --cpg.join --metrics-only --no-metrics-only --collector.pacemaker --no-collector.pacemaker --collector.proxmox --no-collector.proxmox --collector.drbd --no-collector.drbd --collector.stats --pacemaker.attributes --log.level --log.format' ;;
+    serve) flags='--config.check --once --version --config.file --demo --help --web.listen-address --web.telemetry-path --web.config.file --web.reboot-lock --dispatch.interval --cpg.join --metrics-only --no-metrics-only --ha-cluster-metrics --no-ha-cluster-metrics --usually-off --collector.pacemaker --no-collector.pacemaker --collector.proxmox --no-collector.proxmox --collector.drbd --no-collector.drbd --collector.stats --pacemaker.attributes --log.level --log.format' ;;
     status) flags='--all --json --config.file --demo --help' ;;
     history) flags='--since --json --config.file --demo --help' ;;
     check) flags='--now --json --config.file --demo --help' ;;
