@@ -142,13 +142,19 @@ describe('alert states', () => {
     ]);
   });
 
-  test('an OK names a problem that another node reports', () => {
-    const result = checkNow({ ...buildBannedVip(), localId: 2 });
-    expect(result.status).toBe(0);
-    expect(getFirstLine(result)).toBe(
-      'OK - no firing alerts for node2 (warning, reported by another node: vip cannot fail over [PacemakerFailoverNotReady])',
+  test('a problem that another node reports counts only with --now', () => {
+    const state = { ...buildBannedVip(), localId: 2 };
+    const alerts = state.problems.map((problem) => ({
+      ...problem,
+      state: 'firing' as const,
+      activeSeconds: 900,
+      isHeld: false,
+    }));
+    expect(getFirstLine(buildNagiosCheckResult({ ...state, alerts }))).toBe(
+      'OK - no firing alerts for node2 (reported by another node: PacemakerFailoverNotReady vip)',
     );
-    expect(result.output).toContain('Next step: crm_resource --clear');
+    expect(checkNow(state).status).toBe(1);
+    expect(checkNow(state).output).toContain('Next step: crm_resource --clear');
   });
 });
 

@@ -59,7 +59,7 @@ interface SelectedProblems {
   readonly pending: readonly Problem[];
   /**
    * Problems that the exporter on another node is responsible for reporting. They do not
-   * affect the exit status on this node.
+   * affect the exit status on this node. Empty with `--now`.
    */
   readonly remote: readonly Problem[];
 }
@@ -71,15 +71,13 @@ interface CheckFindings {
   readonly current: readonly GroupedProblemsMessage[];
   readonly held: readonly GroupedProblemsMessage[];
   readonly pending: readonly GroupedProblemsMessage[];
-  /** With `--now`, the problems that need action, but that another node reports. */
-  readonly remote: readonly GroupedProblemsMessage[];
 }
 
 /**
  * Builds the Nagios plugin output and exit status from the firing alerts. With `now`, pending
- * alerts are included at their current severity; with `node`, only the problems that concern
- * that node are. `serviceFailure` says why the running exporter could not be asked, if
- * `state` was read directly.
+ * alerts are included at their current severity, and so are those that another node reports.
+ * With `node`, only the problems that concern that node are. `serviceFailure` says why the
+ * running exporter could not be asked, if `state` was read directly.
  */
 export function buildNagiosCheckResult(
   state: ClusterState,
@@ -89,7 +87,7 @@ export function buildNagiosCheckResult(
 ): NagiosCheckResult {
   const findings = collectFindings(state, node, now);
   if ('error' in findings) return createUnknownOutput(findings.error);
-  const { result, headline, current, held, pending, remote } = findings;
+  const { result, headline, current, held, pending } = findings;
   const count = (severity: Severity): number =>
     [...current, ...held].filter((message) => message.severity === severity).length;
   const output = formatNagiosOutput({
@@ -99,9 +97,6 @@ export function buildNagiosCheckResult(
       ...current.map((message) => toDetail(message, message.severity)),
       ...held.map((each) => toDetail(each, `${each.severity}, not confirmed now`)),
       ...pending.map((each) => toDetail(each, 'pending')),
-      ...remote.map((each) =>
-        toDetail(each, `${each.severity}, reported by another node`),
-      ),
     ],
     footer: serviceFailure && {
       text: `check evaluated the cluster alone, without alert delays, the event history or reports from other nodes. Cause: ${serviceFailure.cause}.`,
@@ -149,9 +144,6 @@ function collectFindings(
   const selected = selectProblems(state, node === undefined ? undefined : aliases, now);
   const current = groupProblemsIntoMessages(selected.current);
   const held = groupProblemsIntoMessages(selected.held);
-  const remote = groupProblemsIntoMessages(
-    now ? selected.remote.filter(needsOperatorAction) : [],
-  );
   const severities = new Set([...current, ...held].map(({ severity }) => severity));
   const titles = [
     ...current.map(({ title, checkId }) => `${title} [${checkId}]`),
@@ -162,11 +154,10 @@ function collectFindings(
     headline:
       titles.length > 0
         ? joinListWithinByteLimit(titles)
-        : describeOk(state, selected, remote, node),
+        : describeOk(state, selected, node),
     current,
     held,
     pending: groupProblemsIntoMessages(selected.pending),
-    remote,
   };
 }
 
@@ -188,10 +179,11 @@ function selectProblems(
   now: boolean,
 ): SelectedProblems {
   const concernsNode = aliases && createNodeProblemFilter(state, aliases);
-  const selectOwn = (problems: readonly Problem[]): readonly Problem[] =>
-    concernsNode
-      ? problems.filter(concernsNode)
-      : selectProblemsReportedByThisNode(state, problems);
+  const selectOwn = (problems: readonly Problem[]): readonly Problem[] => {
+    if (concernsNode) return problems.filter(concernsNode);
+    // Ownership only keeps a monitoring system from notifying once per node.
+    return now ? problems : selectProblemsReportedByThisNode(state, problems);
+  };
 
   const firing = removeSshToLocalNode(
     state.alerts.filter((alert) => alert.state === 'firing'),
@@ -228,7 +220,6 @@ function subtract(
 function describeOk(
   state: ClusterState,
   { pending, remote }: SelectedProblems,
-  urgent: readonly GroupedProblemsMessage[],
   node: string | undefined,
 ): string {
   const activeSeconds = new Map(
@@ -240,16 +231,12 @@ function describeOk(
     return seconds < 1 ? 'pending' : `pending for ${formatAge(seconds)}`;
   };
   const notes = [
-    ...urgent.map(
-      ({ severity, title, checkId }) =>
-        `${severity}, reported by another node: ${title} [${checkId}]`,
-    ),
     ...groupByCheck(pending).map(
       (each) => `${describePending(each)}: ${identify(each)}`,
     ),
-    ...groupByCheck(
-      remote.filter(({ check }) => !urgent.some(({ checkId }) => checkId === check.id)),
-    ).map((each) => `reported by another node: ${identify(each)}`),
+    ...groupByCheck(remote).map(
+      (each) => `reported by another node: ${identify(each)}`,
+    ),
   ];
   const scope = node ?? (remote.length > 0 ? getLocalNodeName(state) : undefined);
   const title =
