@@ -123,3 +123,9 @@ test('an anti-colocation records the roles that it applies to, in both direction
     { resource: 'vip', promoted: false, forPromotion: true },
   ]);
 });
+
+test('a status that is truncated at any position is no status', () => {
+  const xml = readRecordedXml('healthy-status').trimEnd();
+  for (let length = 0; length < xml.length; length++)
+    expect(parsePacemakerStatus(xml.slice(0, length))).toBeUndefined();
+});

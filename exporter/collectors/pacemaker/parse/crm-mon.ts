@@ -70,6 +70,8 @@ export function parsePacemakerStatus(
   attributePattern?: RegExp,
   reasonsXml = '',
 ): PacemakerState | undefined {
+  // The parser accepts a truncated document, which would seem to lack resources or failures.
+  if (statusXml.lastIndexOf('</pacemaker-result>') < 0) return undefined;
   const root = parseXml(statusXml).find(
     ({ tagName }) => tagName === 'pacemaker-result',
   );
