@@ -1,3 +1,4 @@
+import { getLocalNodeName } from '../corosync/config.ts';
 import { listAllNamesOfNode } from '../health/resource-managers.ts';
 import type { ClusterState } from '../health/state.ts';
 import type { CephDaemon } from '../model/ceph.ts';
@@ -37,7 +38,10 @@ export function createRebootQuestion(
   // A node that only Pacemaker still lists has been removed.
   const id = state.configuration?.nodes.find((node) => aliases.includes(node.name))?.id;
   const shownName = state.up && id === undefined ? (name ?? '') : aliases[0];
-  return { manager, node: { id, name: shownName ?? 'this node', aliases } };
+  return {
+    manager,
+    node: { id, name: shownName ?? name ?? getLocalNodeName(state), aliases },
+  };
 }
 
 /** Returns the reading of a collector's component. Undefined for Corosync, which has none. */

@@ -36,6 +36,9 @@ export const pacemakerCollector: Collector<CorosyncStateWithPacemaker> = {
       ? assessServices(cluster.pacemaker.status, cluster).manager
       : { services: [], nodes: [] }),
     quorumLossEffect: describeQuorumLossEffect(cluster),
+    startCommand: cluster.pacemaker.isInstalled
+      ? 'systemctl start pacemaker   # like pcs cluster start or crm cluster start. Services can move to this node'
+      : undefined,
     // With a device, sbd survives a loss of quorum.
     watchdogSeconds: cluster.sbdTimeouts?.isDiskless
       ? cluster.sbdTimeouts.watchdogSeconds

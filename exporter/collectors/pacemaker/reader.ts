@@ -82,7 +82,11 @@ export class PacemakerStatusReader
   ): Promise<ComponentStatusReadResult<CorosyncStateWithPacemaker>> {
     if (!corosync.up) {
       this.#changes.update(undefined, corosync.time);
-      return { state: { pacemaker: UNKNOWN_COMPONENT } };
+      // The helper runs only where Pacemaker is installed, and writes `reasons` when it starts.
+      const hasHelper = this.#readFile('reasons') ?? this.#readFile('status');
+      return {
+        state: { pacemaker: hasHelper ? createReading('outdated') : UNKNOWN_COMPONENT },
+      };
     }
     const status = this.#readFile('status');
     const configuration = status && this.#readFile('configuration');

@@ -115,3 +115,15 @@ test.each([
     expect(await read()).toBe(first);
   },
 );
+
+test('without Corosync, the files of the helper show that Pacemaker is installed', async () => {
+  const corosync = { ...buildCluster(), up: false };
+  const withHelper = new PacemakerStatusReader(createHelperOutput(() => ''));
+  expect((await withHelper.report(corosync)).state?.pacemaker).toEqual(
+    createReading('outdated'),
+  );
+  const without = new PacemakerStatusReader(() => undefined);
+  expect(
+    (await without.report(corosync)).state?.pacemaker?.isInstalled,
+  ).toBeUndefined();
+});
