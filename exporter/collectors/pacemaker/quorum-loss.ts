@@ -5,11 +5,16 @@ import type { CorosyncStateWithPacemaker } from './state.ts';
 export function describeQuorumLossEffect({
   pacemaker: { status },
   groups,
+  localId,
 }: CorosyncStateWithPacemaker): string | undefined {
   const fencing =
     status?.fencingEnabled === false
       ? ''
       : '. A partition with quorum may fence this node';
+  if (status?.maintenance)
+    return 'Pacemaker leaves running services alone, and recovers none (maintenance-mode=true)';
+  if (status?.nodes.some(({ id, maintenance }) => maintenance && id === localId))
+    return `Pacemaker leaves the services on this node alone, because it is in maintenance${fencing}`;
   if (status?.noQuorumPolicy === 'ignore')
     return `Pacemaker keeps running services (no-quorum-policy=ignore)${fencing}`;
   if (status?.noQuorumPolicy === 'freeze')
