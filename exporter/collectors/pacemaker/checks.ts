@@ -33,6 +33,7 @@ export const pacemakerChecks: readonly CheckDefinition[] = [
   nodes.PacemakerStaleNode,
   nodes.PacemakerNoDc,
   ...Object.values(resources.PacemakerResourceDuplicate),
+  resources.PacemakerResourceRanTwice,
   fencing.PacemakerFenceDeviceUnavailable,
   reboot.PacemakerRebootWouldDuplicateResource,
   reboot.PacemakerRebootWouldStopResource,

@@ -3,6 +3,7 @@ import { createCheckDefiners } from '../../../model/check-finder.ts';
 import { MINUTE_SECONDS } from '../../../util/time.ts';
 import {
   findMultipleActiveProblems,
+  findPastDuplicates,
   findRepeatedFailures,
   findResourcesWithoutMonitor,
 } from '../problems/resources.ts';
@@ -69,6 +70,26 @@ export const PacemakerResourceDuplicate = defineCheckVariants(
     },
   },
 );
+
+/** Fails for a day after a resource was active or promoted on too many nodes. */
+export const PacemakerResourceRanTwice = defineCheck({
+  id: 'PacemakerResourceRanTwice',
+  severity: 'warning',
+  forSeconds: 0,
+  labels: ['resource'],
+  concernsService: true,
+  summary: '{resource} ran on several nodes at the same time',
+  impact:
+    'Its data can be corrupt, or can lack the writes of one node. Check the data.',
+  inhibitedBy: [
+    ...NO_STABLE_QUORUM_INHIBITORS,
+    { id: 'PacemakerResourceDuplicate', equal: 'resource' },
+  ],
+  reportsPastEvent: true,
+  needs: ['status', 'events', 'time'],
+  find: ({ status, events, time }, check) =>
+    findPastDuplicates(status, events, time, check),
+});
 
 /** Fails when a clone that depends on another clone is not interleaved. */
 export const PacemakerCloneNotInterleaved = defineCheck({

@@ -1,4 +1,5 @@
 import type { CheckDefinition } from '../../../model/check.ts';
+import type { ClusterEvent } from '../../../model/event.ts';
 import { createProblem, type Problem } from '../../../model/problem.ts';
 import { sh, wrapCommandInSsh } from '../../../util/shell.ts';
 import { formatList } from '../../../util/text.ts';
@@ -10,6 +11,7 @@ import { findLastFailure, findResourceById, listResourceEvents } from '../lookup
 import { sortNewestFirst } from '../parse/operations.ts';
 import { SCORE_INFINITY } from '../parse/values.ts';
 import { isFenceDevice, isRemoteNodeConnection } from '../resource-status.ts';
+import { getServiceName } from '../service-groups.ts';
 import type { PacemakerResource, PacemakerState } from '../state.ts';
 
 /**
@@ -57,6 +59,40 @@ const findLastStartNode = (
   sortNewestFirst(resources.flatMap(({ id }) => listResourceEvents(state, id))).find(
     ({ kind }) => kind === 'started' || kind === 'promoted',
   )?.node;
+
+/** Long enough for the operator to find an incident of the night on the next day. */
+const PAST_DUPLICATE_MS = 24 * HOUR_SECONDS * 1000;
+
+/**
+ * Reports the services that were recently active or promoted on too many nodes. Pacemaker
+ * corrects that within seconds and keeps no record, so only the event history shows it.
+ */
+export function* findPastDuplicates(
+  state: PacemakerState,
+  events: readonly ClusterEvent[],
+  nowMs: number,
+  check: CheckDefinition<'resource'>,
+): Iterable<Problem> {
+  const reported = new Set<string>();
+  for (const event of events) {
+    if (event.kind !== 'duplicate' || Math.abs(nowMs - event.time) >= PAST_DUPLICATE_MS)
+      continue;
+    const resource = findResourceById(state, event.resource);
+    const service = resource && getServiceName(resource);
+    if (service === undefined || reported.has(service)) continue;
+    reported.add(service);
+    const time = new Date(event.time).toISOString().slice(11, 16);
+    yield createProblem(
+      check,
+      { resource: service },
+      {
+        cause: `at ${time} UTC, Pacemaker found it on both ${event.node} and ${event.other}`,
+        command: 'corosync-exporter history   # shows what led to it',
+        owners: [event.node],
+      },
+    );
+  }
+}
 
 /**
  * Reports the resources that have no recurring monitor operation. If such a resource crashes,
