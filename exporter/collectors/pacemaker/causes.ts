@@ -47,6 +47,7 @@ export const SIMULATED_OBSTACLE_KINDS = [
  * newer pacemaker-status.
  */
 export const EXPORTER_DETECTED_OBSTACLE_KINDS = [
+  'fencingFailed',
   'helperOutdated',
   'hostMaintenance',
   'noDeviceForNode',
@@ -306,6 +307,11 @@ export function describeSingleObstacle(
       return readOnly(
         `${name} must be unfenced before it can use the shared disks`,
         showFencingHistory,
+      );
+    case 'fencingFailed':
+      return readOnly(
+        `the last attempt to fence ${name} failed${detail && `, and ${detail} has the same fence device`}`,
+        `${showFencingHistory}   # repair and test the device. Then "${sh`stonith_admin --cleanup --history ${name}`}" clears the failure, and stops nothing`,
       );
     case 'noDevice':
       return readOnly(

@@ -5,7 +5,7 @@ import { formatList } from '../../util/text.ts';
 import type { ComponentStatusReadResult } from '../collector.ts';
 import { explainObstacleWithNextStep } from './causes.ts';
 import { isResourceServedByOtherNode } from './failover.ts';
-import { findFencingObstacle } from './fencing.ts';
+import { findFencingObstacle, isCertain } from './fencing.ts';
 import { findNodeByName } from './lookup.ts';
 import { listNodesServingClients, type ResourcesOfService } from './service-groups.ts';
 import type { PacemakerServiceStatus } from './service-status.ts';
@@ -106,10 +106,13 @@ export function findFailoverRisk(
   const blockers = prediction && indexBlockers(prediction);
   if (!blockers?.has(resource.id)) {
     const cause = findFencingObstacle(node, state);
-    if (cause?.kind !== 'unknownTargets' || isResourceServedByOtherNode(resource, node))
+    if (!cause || isCertain(cause) || isResourceServedByOtherNode(resource, node))
       return undefined;
     const { text: reason, command } = explainObstacleWithNextStep(cause);
-    const rebootNextStep = `${sh`crm_resource --resource ${cause.name} --set-parameter pcmk_host_list --parameter-value`} 'NODE ...'   # name every node that the device can fence; restarts only this device`;
+    const rebootNextStep =
+      cause.kind === 'fencingFailed'
+        ? command
+        : `${sh`crm_resource --resource ${cause.name} --set-parameter pcmk_host_list --parameter-value`} 'NODE ...'   # name every node that the device can fence; restarts only this device`;
     return { kind: 'failoverUnknown', node, reason, command, rebootNextStep };
   }
   // A peer omits the causes if its report would otherwise be too large.

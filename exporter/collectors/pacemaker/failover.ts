@@ -4,7 +4,7 @@ import {
   isPinningConstraint,
   type ResourceObstacle,
 } from './causes.ts';
-import { findFencingObstacle } from './fencing.ts';
+import { findFencingObstacle, isCertain } from './fencing.ts';
 import type { ObstaclesByResourceId } from './parse/simulation.ts';
 import {
   addStatusDetailsToObstacle,
@@ -137,5 +137,5 @@ const takesPrecedence = (
   { kind, name }: ResourceObstacle,
   ownCause: ResourceObstacle | undefined,
 ): boolean =>
-  kind !== 'unknownTargets' &&
+  isCertain({ kind }) &&
   (kind !== ownCause?.kind || name !== ownCause.name || isPinningConstraint(ownCause));

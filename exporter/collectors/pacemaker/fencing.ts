@@ -1,9 +1,11 @@
+import type { ResourceManagerEvent } from '../../model/service.ts';
+import { groupBy } from '../../util/group-by.ts';
 import { memoizeByObjectIdentity } from '../../util/memoize.ts';
 import type { ResourceObstacle } from './causes.ts';
 import { findNodeByName, findResourceById } from './lookup.ts';
 import type { ObstaclesByResourceId } from './parse/simulation.ts';
 import { isFenceDevice } from './resource-status.ts';
-import type { PacemakerResource, PacemakerState } from './state.ts';
+import type { PacemakerNode, PacemakerResource, PacemakerState } from './state.ts';
 
 /** Lists the resources of a snapshot that are fence devices. */
 export const listFenceDevices = memoizeByObjectIdentity(
@@ -13,9 +15,8 @@ export const listFenceDevices = memoizeByObjectIdentity(
 
 /**
  * Finds the reason why a node could not be fenced. The result is undefined if a device or
- * the watchdog could fence it, or if fencing is disabled, and has the kind `unknownTargets`
- * if that cannot be determined. `causesAfterFailure` says why devices could not run once
- * the node has failed.
+ * the watchdog could fence it, or if fencing is disabled, and can be uncertain.
+ * `causesAfterFailure` says why devices could not run once the node has failed.
  */
 export function findFencingObstacle(
   nodeName: string,
@@ -23,10 +24,21 @@ export function findFencingObstacle(
   causesAfterFailure?: ObstaclesByResourceId,
 ): ResourceObstacle | undefined {
   const node = findNodeByName(state, nodeName);
-  if (!state.fencingEnabled || state.watchdogFencing || !node) return undefined;
+  if (!state.fencingEnabled || !node) return undefined;
+  const configured = findConfiguredObstacle(node, state, causesAfterFailure);
+  if (configured && isCertain(configured)) return configured;
+  return findFailedFencing(node, state) ?? configured;
+}
+
+function findConfiguredObstacle(
+  { name: nodeName, fencedBy }: PacemakerNode,
+  state: PacemakerState,
+  causesAfterFailure?: ObstaclesByResourceId,
+): ResourceObstacle | undefined {
+  if (state.watchdogFencing) return undefined;
   // The simulation itself reports a cluster without any fence device.
   if (listFenceDevices(state).length === 0) return undefined;
-  const obstaclePerLevel = node.fencedBy.map((deviceIds) => {
+  const obstaclePerLevel = fencedBy.map((deviceIds) => {
     const obstacles = deviceIds
       .flatMap((id) => findResourceById(state, id) ?? [])
       .flatMap((each) => findDeviceObstacle(each, nodeName, causesAfterFailure) ?? []);
@@ -40,7 +52,45 @@ export function findFencingObstacle(
   );
 }
 
-const isCertain = ({ kind }: ResourceObstacle): boolean => kind !== 'unknownTargets';
+/** Whether an obstacle rules fencing out. With the others, its outcome is unknown. */
+export const isCertain = ({ kind }: ResourceObstacle): boolean =>
+  kind !== 'unknownTargets' && kind !== 'fencingFailed';
+
+/** The delegate that Pacemaker records for `stonith_admin --confirm`, which tests no device. */
+const MANUAL_CONFIRMATION = 'a human';
+
+/** Lists the last attempt to fence each node, the newest first. */
+const listLastAttempts = memoizeByObjectIdentity(
+  ({ events }: PacemakerState): readonly ResourceManagerEvent[] => {
+    const attempts = events
+      .filter((event) => 'by' in event && event.by !== MANUAL_CONFIRMATION)
+      // The times can be whole seconds, and Pacemaker retries only after a failure.
+      .sort(
+        (a, b) =>
+          b.time - a.time || Number(b.kind === 'fenced') - Number(a.kind === 'fenced'),
+      );
+    return Array.from(groupBy(attempts, ({ node }) => node).values(), ([last]) => last);
+  },
+);
+
+/**
+ * Finds a failure in the fencing history that no success has followed. It can be that of
+ * another node, if every way to fence this node needs one of the other's devices.
+ */
+function findFailedFencing(
+  { name, fencedBy }: PacemakerNode,
+  state: PacemakerState,
+): ResourceObstacle | undefined {
+  for (const { kind, node: target } of listLastAttempts(state)) {
+    if (target === name)
+      return kind === 'fenced' ? undefined : { kind: 'fencingFailed', name };
+    if (kind === 'fenced' || fencedBy.length === 0) continue;
+    const devices = findNodeByName(state, target)?.fencedBy.flat() ?? [];
+    if (fencedBy.every((level) => level.some((id) => devices.includes(id))))
+      return { kind: 'fencingFailed', name: target, detail: name };
+  }
+  return undefined;
+}
 
 /**
  * Returns the reason why a fence device could not be used to fence `nodeName`, an

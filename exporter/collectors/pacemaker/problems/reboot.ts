@@ -4,7 +4,7 @@ import { explainObstacleWithNextStep } from '../causes.ts';
 import * as checks from '../checks/reboot.ts';
 import { listResourcesOnNode } from '../failover.ts';
 import type { FailoverPredictionsByNodeId } from '../failover-status.ts';
-import { findFencingObstacle, listFenceDevices } from '../fencing.ts';
+import { findFencingObstacle, isCertain, listFenceDevices } from '../fencing.ts';
 import { findNodeByName } from '../lookup.ts';
 import {
   getCompleteRebootSimulation,
@@ -240,7 +240,7 @@ function reportHangingShutdown(node: string, state: PacemakerState): Problem {
  */
 function* findUnfenceableNode(node: string, state: PacemakerState): Iterable<Problem> {
   const obstacle = findFencingObstacle(node, state);
-  if (obstacle === undefined || obstacle.kind === 'unknownTargets') return;
+  if (obstacle === undefined || !isCertain(obstacle)) return;
   if (listResourcesOnNode(state, node).length === 0) return;
   const { text, command } = explainObstacleWithNextStep(obstacle);
   yield createProblem(
