@@ -332,7 +332,7 @@ export function describeSingleObstacle(
     // Constraints
     case 'ban':
       return {
-        text: `${name} is banned from ${nodeList}`,
+        text: `${name} is banned from ${nodeList || 'the available nodes'}`,
         fix: sh`crm_resource --clear --resource ${name}`,
       };
     case 'constraint':

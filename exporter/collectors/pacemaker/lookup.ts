@@ -1,7 +1,12 @@
 import type { ResourceManagerEvent } from '../../model/service.ts';
 import { groupByKeys } from '../../util/group-by.ts';
 import { memoizeByObjectIdentity } from '../../util/memoize.ts';
-import type { PacemakerNode, PacemakerResource, PacemakerState } from './state.ts';
+import type {
+  LocationBan,
+  PacemakerNode,
+  PacemakerResource,
+  PacemakerState,
+} from './state.ts';
 
 // Indexed lookups in a snapshot. A cluster can have thousands of resources and events, so
 // a linear search inside a loop over the resources would be too slow.
@@ -37,6 +42,10 @@ const indexEvents = memoizeByObjectIdentity((events: readonly ResourceManagerEve
   groupByKeys(events, (event) => ('resource' in event ? [event.resource] : [])),
 );
 
+const indexBans = memoizeByObjectIdentity((bans: readonly LocationBan[]) =>
+  groupByKeys(bans, ({ resource }) => [resource]),
+);
+
 type WithResources = Pick<PacemakerState, 'resources'>;
 type WithEvents = Pick<PacemakerState, 'events'>;
 
@@ -67,6 +76,16 @@ export const findNodeByName = (
   { nodes }: PacemakerState,
   name: string,
 ): PacemakerNode | undefined => indexNodes(nodes).get(name);
+
+/** Lists the bans of a resource, and those of its group, clone and bundle. */
+export const listBans = (
+  { bans }: PacemakerState,
+  resource: PacemakerResource,
+): LocationBan[] =>
+  listResourceAndParentIds(resource).flatMap((id) => indexBans(bans).get(id) ?? []);
+
+/** Whether `crm_resource --ban` or `--move` has created a ban. */
+export const isCommandLineBan = ({ id }: LocationBan): boolean => id.startsWith('cli-');
 
 /** Lists the events of one resource, the newest first. */
 export const listResourceEvents = (

@@ -3,6 +3,8 @@ import {
   findLastFailure,
   findLastStartOrFailure,
   findNodeByName,
+  isCommandLineBan,
+  listBans,
   listPrimitivesByOwnOrParentId,
   listResourceAndParentIds,
   listResourcesOrderedAfter,
@@ -217,9 +219,20 @@ export function addStatusDetailsToObstacle(
   );
   return {
     ...cause,
+    ...(kind === 'ban' &&
+      nodes.length === 0 && { nodes: listBannedNodes(subject, state) }),
     detail,
     waitsFor: isOwn ? undefined : name,
     isRemoteConnection: isRemoteNodeConnection(subject),
     isResourceMaintenance: subject.unmanagedBy?.detail === 'maintenance',
   };
 }
+
+/** Lists the nodes of a ban with `--lifetime`. It is a rule, so the simulation names none. */
+const listBannedNodes = (
+  resource: PacemakerResource,
+  state: PacemakerState,
+): string[] =>
+  listBans(state, resource)
+    .filter(isCommandLineBan)
+    .map(({ node }) => node);

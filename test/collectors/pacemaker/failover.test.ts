@@ -105,3 +105,15 @@ test.each([
     expect(blocker?.isIntentional).toBeUndefined();
   },
 );
+
+test('a ban with a lifetime names its node, although the simulation does not', () => {
+  const state = buildPacemaker([buildResource('backup', ['node1'])], {
+    bans: [{ id: 'cli-ban-backup-on-node2-rule', resource: 'backup', node: 'node2' }],
+  });
+  const causes = new Map([
+    ['backup', { kind: 'ban', name: 'backup', nodes: [] } as const],
+  ]);
+  expect(
+    findFailoverBlockers(state, { node: 'node1', causes, quorate: true }),
+  ).toMatchObject([{ cause: 'backup is banned from node2' }]);
+});
