@@ -22,6 +22,7 @@ import type { CorosyncStateWithPacemaker } from './state.ts';
 const listServiceProblems = memoizeFinder(
   ({ state, services, predictions }: ServiceAssessment) =>
     findServiceProblems(
+      state,
       services,
       createServiceBlocksRebootPredicate(state, predictions),
     ),

@@ -48,6 +48,14 @@ export function isWantedButNotServing(resource: PacemakerResource): boolean {
   return !disabled && !active.some(({ promoted }) => promoted || !mustBePromoted);
 }
 
+/** Whether a resource should serve clients, but has no working instance that does. */
+export function isResourceUnavailable(resource: PacemakerResource): boolean {
+  // crm_mon lists a failed instance as active until Pacemaker stops it, which may be never.
+  const serving = listInstancesServingClients(resource);
+  const hasFailed = serving.length > 0 && serving.every(({ failed }) => failed);
+  return hasFailed || isWantedButNotServing(resource);
+}
+
 /** Whether a resource is being started or promoted, or waits for another one that is. */
 export const isResourceStarting = (resource: PacemakerResource): boolean =>
   isWantedButNotServing(resource) &&

@@ -8,11 +8,7 @@ import type {
 } from '../../model/service.ts';
 import { findResourceById } from './lookup.ts';
 import { getCompleteRebootSimulation } from './reboot-simulation.ts';
-import {
-  isFenceDevice,
-  isWantedButNotServing,
-  listInstancesServingClients,
-} from './resource-status.ts';
+import { isFenceDevice, isResourceUnavailable } from './resource-status.ts';
 import { getServiceName, type ResourcesOfService } from './service-groups.ts';
 import type { PacemakerServiceStatus, ServiceStatusKind } from './service-status.ts';
 import type { PacemakerNode, PacemakerResource, PacemakerState } from './state.ts';
@@ -154,12 +150,9 @@ export const listEventsWithServiceNames = (
   });
 
 function describePart(resource: PacemakerResource): HaServiceResource {
-  // crm_mon lists a failed instance as active until Pacemaker stops it, which may be never.
-  const serving = listInstancesServingClients(resource);
-  const hasFailed = serving.length > 0 && serving.every(({ failed }) => failed);
   return {
     id: resource.id,
-    isUnavailable: hasFailed || isWantedButNotServing(resource),
+    isUnavailable: isResourceUnavailable(resource),
     recoveryEvent: getRecoveryEvent(resource),
   };
 }

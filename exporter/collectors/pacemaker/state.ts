@@ -95,6 +95,8 @@ export interface PacemakerState {
   readonly fencingTimeouts?: CibFencingTimeouts;
   /** The whole cluster is in maintenance mode. */
   readonly maintenance: boolean;
+  /** Resources run only where a constraint allows it (`symmetric-cluster=false`). */
+  readonly isOptIn?: boolean;
   /** The option `no-quorum-policy`: stop, ignore, freeze, demote, fence or suicide. */
   readonly noQuorumPolicy: string;
   readonly nodes: readonly PacemakerNode[];
@@ -412,6 +414,8 @@ export interface FailCount {
   readonly lastFailureAt?: number;
   /** A result such as `not installed`, after which Pacemaker does not retry on the node. */
   readonly hardError?: string | undefined;
+  /** The result was `not configured`, after which Pacemaker tries no other node either. */
+  readonly isFatal?: true | undefined;
 }
 
 /**

@@ -233,7 +233,7 @@ function readClusterOptions(
   { options }: Cib,
 ): Pick<
   PacemakerState,
-  'fencingEnabled' | 'watchdogFencing' | 'maintenance' | 'noQuorumPolicy'
+  'fencingEnabled' | 'watchdogFencing' | 'maintenance' | 'isOptIn' | 'noQuorumPolicy'
 > {
   // Since 3.0.2, Pacemaker prefers the names that start with "fencing".
   const watchdogTimeout =
@@ -244,6 +244,7 @@ function readClusterOptions(
     ),
     watchdogFencing: isNonZeroDuration(watchdogTimeout),
     maintenance: isCrmMonTrue(summary['maintenance-mode']),
+    isOptIn: summary['symmetric-cluster'] === 'false',
     noQuorumPolicy: String(summary['no-quorum-policy']),
   };
 }

@@ -16,6 +16,7 @@ import { isNonZeroDuration } from './values.ts';
 
 const OCF_SUCCESS = 0;
 const OCF_ERR_UNIMPLEMENTED = 3;
+const OCF_ERR_CONFIGURED = 6;
 const OCF_RUNNING_PROMOTED = 8;
 /**
  * The OCF exit code for a degraded resource. This code and all higher ones mean that the
@@ -147,6 +148,9 @@ export function listFailCounts(
         count,
         threshold,
         hardError,
+        isFatal:
+          history.operations.some(({ rc }) => Number(rc) === OCF_ERR_CONFIGURED) ||
+          undefined,
         lastFailureAt: history.lastFailureAt,
       });
   }

@@ -1,9 +1,11 @@
 import { createProblem, type Problem } from '../../../model/problem.ts';
 import { HOUR_SECONDS } from '../../../util/time.ts';
 import * as checks from '../checks/services.ts';
+import { listFallbackNodes } from '../failed-failover.ts';
 import { isUnmanaged } from '../resource-status.ts';
 import { listNodesServingClients } from '../service-groups.ts';
 import type { ServiceWithStatus } from '../services.ts';
+import type { PacemakerState } from '../state.ts';
 
 /** How long the operator can work on an unmanaged resource before its alerts fire. */
 const UNMANAGED_DELAY_SECONDS = 4 * HOUR_SECONDS;
@@ -13,12 +15,14 @@ type RebootBlockTest = (service: ServiceWithStatus, node: string) => boolean;
 
 /** Reports the services that are down, starting or moving, or that could not fail over. */
 export const findServiceProblems = (
+  state: PacemakerState,
   services: readonly ServiceWithStatus[],
   blocksReboot: RebootBlockTest,
 ): Problem[] =>
-  services.flatMap((service) => findServiceProblem(service, blocksReboot) ?? []);
+  services.flatMap((service) => findServiceProblem(state, service, blocksReboot) ?? []);
 
 function findServiceProblem(
+  state: PacemakerState,
   service: ServiceWithStatus,
   blocksReboot: RebootBlockTest,
 ): Problem | undefined {
@@ -38,7 +42,11 @@ function findServiceProblem(
       return createProblem(
         checks.PacemakerResourceDown[kind],
         { resource },
-        { ...details, forSeconds },
+        {
+          ...details,
+          forSeconds,
+          ...blockFallbackNodes(state, service, blocksRebootOf),
+        },
       );
     case 'starting':
     case 'moving':
@@ -77,4 +85,24 @@ function findServiceProblem(
     case 'ready':
       return undefined;
   }
+}
+
+/** Extends the refusal of reboots to the nodes that could run a service which is down. */
+function blockFallbackNodes(
+  state: PacemakerState,
+  service: ServiceWithStatus,
+  blockedNodes: readonly string[],
+): Pick<Problem, 'blocksRebootOf' | 'rebootRefusal'> | undefined {
+  const nodes = listFallbackNodes(service, state).filter(
+    ({ name }) => !blockedNodes.includes(name),
+  );
+  const [first] = nodes;
+  if (first === undefined) return undefined;
+  return {
+    blocksRebootOf: [...blockedNodes, ...nodes.map(({ name }) => name)],
+    rebootRefusal: {
+      permanent: first.isPermanent,
+      nextStep: first.command,
+    },
+  };
 }
