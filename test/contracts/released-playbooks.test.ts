@@ -10,6 +10,7 @@ test.each([
   'test/contracts/released-playbooks/0.5.0.yml',
   'test/contracts/released-playbooks/0.6.0.yml',
   // It is also the playbook of 0.7.0.
+  'test/contracts/released-playbooks/0.8.0.yml',
   'config/update-cluster.yml',
 ])('%s takes the lock, and runs only the stop commands of an approval', (path) => {
   const plays: { tasks: { command?: string; loop?: string }[] }[] = parse(
@@ -20,9 +21,9 @@ test.each([
     .flatMap(({ command }) => command ?? [])
     .map((command) => parseCommandLine(command.split(' ').slice(1)))
     .filter(({ action }) => action === 'may-reboot');
-  expect(requests.length).toBeGreaterThan(0);
+  expect(requests[0]).toMatchObject({ json: false });
   for (const request of requests)
-    expect(request).toMatchObject({ dryRun: false, release: false, json: false });
+    expect(request).toMatchObject({ dryRun: false, release: false });
 
   const lines = formatRebootAnswer({
     yes: true,
@@ -35,7 +36,7 @@ test.each([
     notChecked: ['ha-manager', 'a name with\nha-manager in it'],
   }).split('\n');
   expect(lines).toContain('2 guests outside HA will stop if the node reboots.');
-  // Apart from these loops, the playbooks read only the exit status. 0.5.0 has none.
+  // Apart from these loops, the released playbooks read only the exit status. 0.5.0 has none.
   for (const loop of tasks.flatMap((task) => task.loop ?? [])) {
     const [, pattern] = /stdout_lines \| select\('match', '(.+)'\)/.exec(loop) ?? [];
     expect(lines.filter((line) => new RegExp(`^${pattern}`).test(line))).toEqual([

@@ -10,7 +10,7 @@ const TIMEOUT_MS = 900_000;
 test.runIf(process.env.RELEASED_PLAYBOOKS).each([
   ['0.5.0', 'test/contracts/released-playbooks/0.5.0.yml'],
   ['0.6.0', 'test/contracts/released-playbooks/0.6.0.yml'],
-  ['0.7.0', 'config/update-cluster.yml'],
+  ['0.7.0 and 0.8.0', 'test/contracts/released-playbooks/0.8.0.yml'],
 ])(
   'the unchanged playbook of %s reboots all nodes in turn',
   async (_, playbook) => {

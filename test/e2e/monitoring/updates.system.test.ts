@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { parse, stringify } from 'yaml';
@@ -59,6 +59,33 @@ const locateResource = async (resource: string) =>
 const readStandby = async (node: string) =>
   (await lab.exec(3, 'crm_standby', ['--node', node, '-G', '-q'])).stdout;
 
+test('the playbook stops before the update if a service fails to start on the other nodes', async () => {
+  // Only node3 has the directory of the state file, which no simulation can know.
+  mkdirSync(join(lab.node(3).runDir, 'shop'));
+  await createResource(
+    `<primitive id="shop" class="ocf" provider="pacemaker" type="Dummy">
+      <instance_attributes id="shop-options"><nvpair id="shop-state" name="state" value="/run/shop/state"/></instance_attributes>
+    </primitive>`,
+    '<rsc_location id="shop-node3" rsc="shop" node="node3" score="100"/>',
+    'node3',
+  );
+  const { code, stdout } = await runPlaybook(['node3', 'node1']);
+  expect(stdout).toMatch(/Do not reboot node3. shop is down: shop failed on node/);
+  expect(stdout).toContain('node3 was not updated');
+  expect(code).not.toBe(0);
+  expect(nodes.reboots).toEqual([]);
+
+  const [, nextStep = ''] = /Next step: (.*?) {3}#/.exec(stdout) ?? [];
+  await lab.exec(3, 'sh', ['-c', nextStep]);
+  await expect
+    .poll(() => locateResource('shop'), { timeout: 60_000 })
+    .toContain('node3');
+  await lab.exec(3, 'sh', [
+    '-c',
+    'crm_resource --resource shop --meta --set-parameter target-role --parameter-value Stopped && crm_resource --wait',
+  ]);
+});
+
 test('the playbook does not reboot a node with a resource that fails to stop, and names the resource', async () => {
   // The stop operation takes two seconds, and its timeout is one second.
   await createResource(
@@ -69,7 +96,7 @@ test('the playbook does not reboot a node with a resource that fails to stop, an
     '<rsc_location id="prefer-node3" rsc="stuck" node="node3" score="100"/>',
     'node3',
   );
-  const { code, stdout } = await runPlaybook(['node3'], 'renewal');
+  const { code, stdout } = await runPlaybook(['node3'], 'failover');
   expect(stdout).toMatch(/stuck is blocked/);
   expect(code).not.toBe(0);
   expect(nodes.reboots).toEqual([]);
