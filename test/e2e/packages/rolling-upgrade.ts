@@ -50,7 +50,7 @@ interface Expectations {
   readonly crashAlert: string;
   /** The labels whose values a later release has corrected. */
   readonly correctedLabels?: readonly string[];
-  /** Whether node1 holds the reboot lock throughout the upgrade. */
+  /** Whether node2 holds the reboot lock throughout the upgrade. */
   readonly holdsLock?: boolean;
 }
 
@@ -161,10 +161,11 @@ export async function testRollingUpgrade(
     );
     const earlierRules = new Prometheus(one, 9090, buildRelease(release));
     const currentRules = new Prometheus(one, 9091, '.');
-    const servers = [earlierRules, currentRules];
+    // Two rules of 0.8.0 cannot be evaluated while several nodes report the lock.
+    const servers = expected.holdsLock ? [currentRules] : [earlierRules, currentRules];
     if (expected.holdsLock)
-      await step('node1 acquires the reboot lock', () =>
-        one.sh('corosync-exporter may-reboot'),
+      await step('node2 acquires the reboot lock', () =>
+        two.sh('corosync-exporter may-reboot'),
       );
     await waitForEvaluations(servers);
     const earlierSeries = currentRules.listSeries();
@@ -185,7 +186,7 @@ export async function testRollingUpgrade(
         },
       );
       if (expected.holdsLock)
-        await step('node1 still holds the reboot lock', () => assertLockHeld(cluster));
+        await step('node2 still holds the reboot lock', () => assertLockHeld(cluster));
       await step('the settings are kept and take effect', () =>
         assertSettingsApply(cluster, expected),
       );
@@ -201,6 +202,10 @@ export async function testRollingUpgrade(
     await step(`all ${earlierSeries.length} series continue`, () =>
       assertSeriesContinue(earlierSeries, currentRules.listSeries(), expected),
     );
+    if (expected.holdsLock)
+      await step('the new version releases the lock', () =>
+        two.sh('corosync-exporter may-reboot --release'),
+      );
     // These alerts have their delay in the exporter, so Prometheus does not list them as pending.
     await step('only the correct health checks fail', () => {
       const checks = currentRules.query('count by (check) (corosync_health_check)');
@@ -209,11 +214,6 @@ export async function testRollingUpgrade(
         'PacemakerFencingDisabled',
       ]);
     });
-
-    if (expected.holdsLock)
-      await step('the new version releases the lock', () =>
-        one.sh('corosync-exporter may-reboot --release'),
-      );
 
     await testPrediction(one);
     for (const node of cluster) await testHelperJournal(node);
@@ -254,11 +254,11 @@ function assertLockHeld(cluster: Cluster): void {
   for (const node of cluster)
     assertMatch(
       node.get('/metrics'),
-      /^corosync_exporter_reboot_lock_expiry_timestamp_seconds\{.*node="node1"/m,
+      /^corosync_exporter_reboot_lock_expiry_timestamp_seconds\{.*node="node2"/m,
     );
   assertMatch(
-    cluster[1].sh('corosync-exporter may-reboot; echo "status $?"'),
-    /node1 holds the reboot lock.*status 1/s,
+    cluster[0].sh('corosync-exporter may-reboot; echo "status $?"'),
+    /node2 holds the reboot lock.*status 1/s,
   );
 }
 
