@@ -3,6 +3,7 @@ import { Alertmanager } from '../../lab/alertmanager.ts';
 import { createOptionsWithStateDir, Exporter } from '../../lab/exporter.ts';
 import { Lab } from '../../lab/lab.ts';
 import { runMayRebootOnNode } from '../../lab/may-reboot.ts';
+import { pollUntil } from '../../lab/processes.ts';
 import { Prometheus } from '../../lab/prometheus.ts';
 import { ruleFiles } from '../../support/rule-files.ts';
 import { expectFiring, parseExposition, type Series } from './promtool.ts';
@@ -34,9 +35,8 @@ beforeAll(async () => {
   const exporters = lab.nodes.map(
     ({ nodeid }) => new Exporter(lab, nodeid, createOptionsWithStateDir(lab, nodeid)),
   );
-  await expect
-    .poll(() => runMayRebootOnNode(lab, 3), { interval: 3_000 })
-    .toMatch(/^0 /);
+  const isApproved = async () => (await runMayRebootOnNode(lab, 3)).startsWith('0 ');
+  expect(await pollUntil(isApproved, 300_000, 3_000)).toBe(true);
   for (const exporter of exporters) {
     const awaited = exporter.nodeid <= 3 ? `${LOCK}{` : 'corosync_quorum_quorate 1';
     const { body } = await exporter.scrapeUntil(({ body }) =>
