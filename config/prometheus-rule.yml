@@ -12,9 +12,113 @@ spec:
   groups:
     - name: corosync
       rules:
+        - alert: CorosyncDown
+          expr: max without (check, state) (corosync_health_check{check="CorosyncDown", state="firing"} and timestamp(corosync_health_check{check="CorosyncDown", state="firing"}) > time() - 90)
+          labels:
+            severity: critical
+            component: corosync
+          annotations:
+            summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ if eq $labels.variant "inaccessible" }}The exporter cannot access Corosync on {{ $labels.node }}{{ else }}Corosync on {{ $labels.node }} is not responding{{ end }}'
+            description: |-
+              {{ if eq $labels.variant "inaccessible" }}The node is not monitored. Corosync itself may be healthy.{{ else }}The node takes no part in the cluster, and may be fenced. Its services are no longer managed.{{ end }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncDown', state='firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
+              {{- with . | sortByLabel "instance" | first }}
+              {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
+            cause: |-
+              {{- with query (printf "corosync_health_check_info{check='CorosyncDown', state='firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
+              {{- with . | sortByLabel "instance" | first }}
+              {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
+              {{- end }}{{ end }}
+            impact: '{{ if eq $labels.variant "inaccessible" }}The node is not monitored. Corosync itself may be healthy.{{ else }}The node takes no part in the cluster, and may be fenced. Its services are no longer managed.{{ end }}'
+            next_step: |-
+              {{- with query (printf "corosync_health_check_info{check='CorosyncDown', state='firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
+              {{- with . | sortByLabel "instance" | first }}
+              {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
+              {{- end }}{{ else }}corosync-exporter check{{ end }}
+            runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncdown
+
+        - alert: CorosyncNodeMissing
+          expr: max by (cluster, node, node_id, about, problem) (corosync_health_check{check="CorosyncNodeMissing", state="firing"} and timestamp(corosync_health_check{check="CorosyncNodeMissing", state="firing"}) > time() - 90)
+          labels:
+            severity: warning
+            component: corosync
+          annotations:
+            summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ $labels.node }} is offline'
+            description: |-
+              The cluster has fewer votes, and one node less to fail over to.
+              {{- with query (printf "corosync_health_check_info{check='CorosyncNodeMissing', state='firing', cluster=%q, node=%q, node_id=%q}" $labels.cluster $labels.node $labels.node_id) }}
+              {{- with . | sortByLabel "instance" | first }}
+              {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
+            cause: |-
+              {{- with query (printf "corosync_health_check_info{check='CorosyncNodeMissing', state='firing', cluster=%q, node=%q, node_id=%q}" $labels.cluster $labels.node $labels.node_id) }}
+              {{- with . | sortByLabel "instance" | first }}
+              {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
+              {{- end }}{{ end }}
+            impact: The cluster has fewer votes, and one node less to fail over to.
+            next_step: |-
+              {{- with query (printf "corosync_health_check_info{check='CorosyncNodeMissing', state='firing', cluster=%q, node=%q, node_id=%q}" $labels.cluster $labels.node $labels.node_id) }}
+              {{- with . | sortByLabel "instance" | first }}
+              {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
+              {{- end }}{{ else }}corosync-exporter check{{ end }}
+            runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncnodemissing
+
+        - alert: CorosyncNodeVanished
+          expr: max by (cluster, node, node_id, about, problem) (corosync_health_check{check="CorosyncNodeVanished", state="firing"} and timestamp(corosync_health_check{check="CorosyncNodeVanished", state="firing"}) > time() - 90)
+          labels:
+            severity: warning
+            component: corosync
+          annotations:
+            summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ $labels.node }} left the cluster unexpectedly'
+            description: |-
+              Its services were interrupted, and the fault can recur.
+              {{- with query (printf "corosync_health_check_info{check='CorosyncNodeVanished', state='firing', cluster=%q, node=%q, node_id=%q}" $labels.cluster $labels.node $labels.node_id) }}
+              {{- with . | sortByLabel "instance" | first }}
+              {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
+            cause: |-
+              {{- with query (printf "corosync_health_check_info{check='CorosyncNodeVanished', state='firing', cluster=%q, node=%q, node_id=%q}" $labels.cluster $labels.node $labels.node_id) }}
+              {{- with . | sortByLabel "instance" | first }}
+              {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
+              {{- end }}{{ end }}
+            impact: Its services were interrupted, and the fault can recur.
+            next_step: |-
+              {{- with query (printf "corosync_health_check_info{check='CorosyncNodeVanished', state='firing', cluster=%q, node=%q, node_id=%q}" $labels.cluster $labels.node $labels.node_id) }}
+              {{- with . | sortByLabel "instance" | first }}
+              {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
+              {{- end }}{{ else }}corosync-exporter check{{ end }}
+            runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncnodevanished
+
+        - alert: CorosyncSyncStuck
+          expr: max without (check, state) (corosync_health_check{check="CorosyncSyncStuck", state="firing"} and timestamp(corosync_health_check{check="CorosyncSyncStuck", state="firing"}) > time() - 90)
+          labels:
+            severity: critical
+            component: corosync
+          annotations:
+            summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}A membership change is in progress on {{ $labels.node }}'
+            description: |-
+              Pacemaker, /etc/pve and all other clients of Corosync are blocked until it finishes.
+              {{- with query (printf "corosync_health_check_info{check='CorosyncSyncStuck', state='firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
+              {{- with . | sortByLabel "instance" | first }}
+              {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
+            cause: |-
+              {{- with query (printf "corosync_health_check_info{check='CorosyncSyncStuck', state='firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
+              {{- with . | sortByLabel "instance" | first }}
+              {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
+              {{- end }}{{ end }}
+            impact: Pacemaker, /etc/pve and all other clients of Corosync are blocked until it finishes.
+            next_step: |-
+              {{- with query (printf "corosync_health_check_info{check='CorosyncSyncStuck', state='firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
+              {{- with . | sortByLabel "instance" | first }}
+              {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
+              {{- end }}{{ else }}corosync-exporter check{{ end }}
+            runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncsyncstuck
+
         # A node is without quorum for longer than its delay, and no node is quorate. A node counts as quorate until it
         # reports otherwise, or has been missing for 47s and two scrapes. A Prometheus that has just started first scrapes
-        # all nodes once.
+        # all nodes once. When quorum returns, the alert waits up to 30s for the next scrape of the other nodes.
         - alert: CorosyncQuorumLost
           expr: |-
             group by (cluster) (
@@ -34,6 +138,11 @@ spec:
               or last_over_time(corosync_quorum_quorate[160s]) == 1
                 and last_over_time(corosync_up[160s]) == 1
                 and (up == 1 or idelta(up[160s]) < 0)
+            )
+            or (
+              group by (cluster) (ALERTS{alertname="CorosyncQuorumLost"})
+              and on (cluster) corosync_health_check{check="CorosyncNodeWithoutQuorum", state="firing"}
+              unless on (cluster) (corosync_quorum_quorate == 1 and corosync_quorum_quorate offset 30s == 1)
             )
           labels:
             severity: critical
@@ -257,7 +366,7 @@ spec:
         - alert: CorosyncAlertUnconfirmed
           expr: |-
             group by (cluster, job, instance, check) (
-              last_over_time(corosync_health_check{check=~"CorosyncNodeWithoutQuorum", state="firing"}[20m])
+              last_over_time(corosync_health_check{check=~"CorosyncDown|CorosyncNodeMissing|CorosyncNodeVanished|CorosyncSyncStuck|CorosyncNodeWithoutQuorum", state="firing"}[20m])
               and on (cluster, job, instance, check) (last_over_time(corosync_health_check{state="firing"}[130s]) or ALERTS{alertname="CorosyncAlertUnconfirmed"})
               unless on (cluster, job, instance) corosync_up
               unless on (cluster, about, problem) corosync_health_check{state="firing"}
@@ -815,6 +924,32 @@ spec:
               {{- end }}{{ else }}corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#pacemakerresourcefailing
 
+        - alert: PacemakerResourceRanTwice
+          expr: max by (cluster, resource, about, problem) (corosync_health_check{check="PacemakerResourceRanTwice", state="firing"} and timestamp(corosync_health_check{check="PacemakerResourceRanTwice", state="firing"}) > time() - 90)
+          labels:
+            severity: warning
+            component: pacemaker
+          annotations:
+            summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ $labels.resource }} ran on several nodes at the same time'
+            description: |-
+              Its data can be corrupt, or can lack the writes of one node. Check the data.
+              {{- with query (printf "corosync_health_check_info{check='PacemakerResourceRanTwice', state='firing', cluster=%q, resource=%q}" $labels.cluster $labels.resource) }}
+              {{- with . | sortByLabel "instance" | first }}
+              {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
+              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
+            cause: |-
+              {{- with query (printf "corosync_health_check_info{check='PacemakerResourceRanTwice', state='firing', cluster=%q, resource=%q}" $labels.cluster $labels.resource) }}
+              {{- with . | sortByLabel "instance" | first }}
+              {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
+              {{- end }}{{ end }}
+            impact: Its data can be corrupt, or can lack the writes of one node. Check the data.
+            next_step: |-
+              {{- with query (printf "corosync_health_check_info{check='PacemakerResourceRanTwice', state='firing', cluster=%q, resource=%q}" $labels.cluster $labels.resource) }}
+              {{- with . | sortByLabel "instance" | first }}
+              {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
+              {{- end }}{{ else }}corosync-exporter check{{ end }}
+            runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#pacemakerresourcerantwice
+
         - alert: PacemakerResourceStarting
           expr: max by (cluster, variant, resource, about, problem) (corosync_health_check{check="PacemakerResourceStarting", state="firing"} and timestamp(corosync_health_check{check="PacemakerResourceStarting", state="firing"}) > time() - 90)
           labels:
@@ -1027,7 +1162,7 @@ spec:
         - alert: CorosyncAlertUnconfirmed
           expr: |-
             group by (cluster, job, instance, check) (
-              last_over_time(corosync_health_check{check=~"PacemakerResourceFailing|PacemakerResourceStarting|PacemakerSbdCannotFence|PacemakerSbdDeviceDown|PacemakerSbdDown|PacemakerSbdMissing|PacemakerSbdTimeoutConflict|PacemakerStaleNode|PacemakerUnattended", state="firing"}[20m])
+              last_over_time(corosync_health_check{check=~"PacemakerResourceFailing|PacemakerResourceRanTwice|PacemakerResourceStarting|PacemakerSbdCannotFence|PacemakerSbdDeviceDown|PacemakerSbdDown|PacemakerSbdMissing|PacemakerSbdTimeoutConflict|PacemakerStaleNode|PacemakerUnattended", state="firing"}[20m])
               and on (cluster, job, instance, check) (last_over_time(corosync_health_check{state="firing"}[130s]) or ALERTS{alertname="CorosyncAlertUnconfirmed"})
               unless on (cluster, job, instance) corosync_up
               unless on (cluster, about, problem) corosync_health_check{state="firing"}
@@ -1996,32 +2131,6 @@ spec:
               {{- end }}{{ else }}corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncdlmlockspaceuncontrolled
 
-        - alert: CorosyncDown
-          expr: max without (check, state) (corosync_health_check{check="CorosyncDown", state="firing"} and timestamp(corosync_health_check{check="CorosyncDown", state="firing"}) > time() - 90)
-          labels:
-            severity: critical
-            component: corosync
-          annotations:
-            summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ if eq $labels.variant "inaccessible" }}The exporter cannot access Corosync on {{ $labels.node }}{{ else }}Corosync on {{ $labels.node }} is not responding{{ end }}'
-            description: |-
-              {{ if eq $labels.variant "inaccessible" }}The node is not monitored. Corosync itself may be healthy.{{ else }}The node takes no part in the cluster, and may be fenced. Its services are no longer managed.{{ end }}
-              {{- with query (printf "corosync_health_check_info{check='CorosyncDown', state='firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
-              {{- with . | sortByLabel "instance" | first }}
-              {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
-            cause: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncDown', state='firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
-              {{- with . | sortByLabel "instance" | first }}
-              {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
-              {{- end }}{{ end }}
-            impact: '{{ if eq $labels.variant "inaccessible" }}The node is not monitored. Corosync itself may be healthy.{{ else }}The node takes no part in the cluster, and may be fenced. Its services are no longer managed.{{ end }}'
-            next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncDown', state='firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
-              {{- with . | sortByLabel "instance" | first }}
-              {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ else }}corosync-exporter check{{ end }}
-            runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncdown
-
         - alert: CorosyncDuplicateNode
           expr: max by (cluster, node, node_id, about, problem) (corosync_health_check{check="CorosyncDuplicateNode", state="firing"} and timestamp(corosync_health_check{check="CorosyncDuplicateNode", state="firing"}) > time() - 90)
           labels:
@@ -2256,32 +2365,6 @@ spec:
               {{- end }}{{ else }}corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncnodedroppingout
 
-        - alert: CorosyncNodeMissing
-          expr: max by (cluster, node, node_id, about, problem) (corosync_health_check{check="CorosyncNodeMissing", state="firing"} and timestamp(corosync_health_check{check="CorosyncNodeMissing", state="firing"}) > time() - 90)
-          labels:
-            severity: warning
-            component: corosync
-          annotations:
-            summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ $labels.node }} is offline'
-            description: |-
-              The cluster has fewer votes, and one node less to fail over to.
-              {{- with query (printf "corosync_health_check_info{check='CorosyncNodeMissing', state='firing', cluster=%q, node=%q, node_id=%q}" $labels.cluster $labels.node $labels.node_id) }}
-              {{- with . | sortByLabel "instance" | first }}
-              {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
-            cause: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncNodeMissing', state='firing', cluster=%q, node=%q, node_id=%q}" $labels.cluster $labels.node $labels.node_id) }}
-              {{- with . | sortByLabel "instance" | first }}
-              {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
-              {{- end }}{{ end }}
-            impact: The cluster has fewer votes, and one node less to fail over to.
-            next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncNodeMissing', state='firing', cluster=%q, node=%q, node_id=%q}" $labels.cluster $labels.node $labels.node_id) }}
-              {{- with . | sortByLabel "instance" | first }}
-              {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ else }}corosync-exporter check{{ end }}
-            runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncnodemissing
-
         - alert: CorosyncNodeNotConfigured
           expr: max by (cluster, node, about, problem) (corosync_health_check{check="CorosyncNodeNotConfigured", state="firing"} and timestamp(corosync_health_check{check="CorosyncNodeNotConfigured", state="firing"}) > time() - 90)
           labels:
@@ -2308,27 +2391,6 @@ spec:
               {{- end }}{{ else }}corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncnodenotconfigured
 
-        # Takes over from the alerts of this group when the exporter that reported them stops answering.
-        - alert: CorosyncAlertUnconfirmed
-          expr: |-
-            group by (cluster, job, instance, check) (
-              last_over_time(corosync_health_check{check=~"CorosyncCannotWrite|CorosyncConfigDiffers|CorosyncConfigNotLoaded|CorosyncConfigReloadFailed|CorosyncConnectionFailed|CorosyncCpgGroupIncomplete|CorosyncDlmLockspaceUncontrolled|CorosyncDown|CorosyncDuplicateNode|CorosyncExpectedVotesTooLow|CorosyncLinkDown|CorosyncLinkMtuMismatch|CorosyncLinkSlow|CorosyncLinksShareInterface|CorosyncMembershipUnknown|CorosyncNetworkTrouble|CorosyncNodeDroppingOut|CorosyncNodeMissing|CorosyncNodeNotConfigured", state="firing"}[20m])
-              and on (cluster, job, instance, check) (last_over_time(corosync_health_check{state="firing"}[130s]) or ALERTS{alertname="CorosyncAlertUnconfirmed"})
-              unless on (cluster, job, instance) corosync_up
-              unless on (cluster, about, problem) corosync_health_check{state="firing"}
-            )
-          labels:
-            severity: warning
-            component: exporter
-            rule_group: corosync-checks-corosync
-          annotations:
-            summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ $labels.instance }} stopped responding after {{ $labels.check }}'
-            description: 'That alert has ended, but the fault may continue. The node is down or unreachable, or its exporter is not running. Next step, on another node: corosync-exporter status'
-            impact: That alert has ended, but the fault may continue. The node is down or unreachable, or its exporter is not running.
-            next_step: 'on another node: corosync-exporter status'
-            runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncalertunconfirmed
-    - name: corosync-checks-corosync-2
-      rules:
         - alert: CorosyncNodeUnresponsive
           expr: max by (cluster, node, node_id, about, problem) (corosync_health_check{check="CorosyncNodeUnresponsive", state="firing"} and timestamp(corosync_health_check{check="CorosyncNodeUnresponsive", state="firing"}) > time() - 90)
           labels:
@@ -2354,32 +2416,6 @@ spec:
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncnodeunresponsive
-
-        - alert: CorosyncNodeVanished
-          expr: max by (cluster, node, node_id, about, problem) (corosync_health_check{check="CorosyncNodeVanished", state="firing"} and timestamp(corosync_health_check{check="CorosyncNodeVanished", state="firing"}) > time() - 90)
-          labels:
-            severity: warning
-            component: corosync
-          annotations:
-            summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ $labels.node }} left the cluster unexpectedly'
-            description: |-
-              Its services were interrupted, and the fault can recur.
-              {{- with query (printf "corosync_health_check_info{check='CorosyncNodeVanished', state='firing', cluster=%q, node=%q, node_id=%q}" $labels.cluster $labels.node $labels.node_id) }}
-              {{- with . | sortByLabel "instance" | first }}
-              {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
-            cause: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncNodeVanished', state='firing', cluster=%q, node=%q, node_id=%q}" $labels.cluster $labels.node $labels.node_id) }}
-              {{- with . | sortByLabel "instance" | first }}
-              {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
-              {{- end }}{{ end }}
-            impact: Its services were interrupted, and the fault can recur.
-            next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncNodeVanished', state='firing', cluster=%q, node=%q, node_id=%q}" $labels.cluster $labels.node $labels.node_id) }}
-              {{- with . | sortByLabel "instance" | first }}
-              {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ else }}corosync-exporter check{{ end }}
-            runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncnodevanished
 
         - alert: CorosyncOneVoteFromQuorumLoss
           expr: max by (cluster, node, node_id, about, problem) (corosync_health_check{check="CorosyncOneVoteFromQuorumLoss", state="firing"} and timestamp(corosync_health_check{check="CorosyncOneVoteFromQuorumLoss", state="firing"}) > time() - 90)
@@ -2407,6 +2443,27 @@ spec:
               {{- end }}{{ else }}corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosynconevotefromquorumloss
 
+        # Takes over from the alerts of this group when the exporter that reported them stops answering.
+        - alert: CorosyncAlertUnconfirmed
+          expr: |-
+            group by (cluster, job, instance, check) (
+              last_over_time(corosync_health_check{check=~"CorosyncCannotWrite|CorosyncConfigDiffers|CorosyncConfigNotLoaded|CorosyncConfigReloadFailed|CorosyncConnectionFailed|CorosyncCpgGroupIncomplete|CorosyncDlmLockspaceUncontrolled|CorosyncDuplicateNode|CorosyncExpectedVotesTooLow|CorosyncLinkDown|CorosyncLinkMtuMismatch|CorosyncLinkSlow|CorosyncLinksShareInterface|CorosyncMembershipUnknown|CorosyncNetworkTrouble|CorosyncNodeDroppingOut|CorosyncNodeNotConfigured|CorosyncNodeUnresponsive|CorosyncOneVoteFromQuorumLoss", state="firing"}[20m])
+              and on (cluster, job, instance, check) (last_over_time(corosync_health_check{state="firing"}[130s]) or ALERTS{alertname="CorosyncAlertUnconfirmed"})
+              unless on (cluster, job, instance) corosync_up
+              unless on (cluster, about, problem) corosync_health_check{state="firing"}
+            )
+          labels:
+            severity: warning
+            component: exporter
+            rule_group: corosync-checks-corosync
+          annotations:
+            summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ $labels.instance }} stopped responding after {{ $labels.check }}'
+            description: 'That alert has ended, but the fault may continue. The node is down or unreachable, or its exporter is not running. Next step, on another node: corosync-exporter status'
+            impact: That alert has ended, but the fault may continue. The node is down or unreachable, or its exporter is not running.
+            next_step: 'on another node: corosync-exporter status'
+            runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncalertunconfirmed
+    - name: corosync-checks-corosync-2
+      rules:
         - alert: CorosyncQdeviceCertificatesNotLoaded
           expr: max by (cluster, node, about, problem) (corosync_health_check{check="CorosyncQdeviceCertificatesNotLoaded", state="firing"} and timestamp(corosync_health_check{check="CorosyncQdeviceCertificatesNotLoaded", state="firing"}) > time() - 90)
           labels:
@@ -2589,37 +2646,11 @@ spec:
               {{- end }}{{ else }}corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncstarved
 
-        - alert: CorosyncSyncStuck
-          expr: max without (check, state) (corosync_health_check{check="CorosyncSyncStuck", state="firing"} and timestamp(corosync_health_check{check="CorosyncSyncStuck", state="firing"}) > time() - 90)
-          labels:
-            severity: critical
-            component: corosync
-          annotations:
-            summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}A membership change is in progress on {{ $labels.node }}'
-            description: |-
-              Pacemaker, /etc/pve and all other clients of Corosync are blocked until it finishes.
-              {{- with query (printf "corosync_health_check_info{check='CorosyncSyncStuck', state='firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
-              {{- with . | sortByLabel "instance" | first }}
-              {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
-            cause: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncSyncStuck', state='firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
-              {{- with . | sortByLabel "instance" | first }}
-              {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
-              {{- end }}{{ end }}
-            impact: Pacemaker, /etc/pve and all other clients of Corosync are blocked until it finishes.
-            next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncSyncStuck', state='firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
-              {{- with . | sortByLabel "instance" | first }}
-              {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
-              {{- end }}{{ else }}corosync-exporter check{{ end }}
-            runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncsyncstuck
-
         # Takes over from the alerts of this group when the exporter that reported them stops answering.
         - alert: CorosyncAlertUnconfirmed
           expr: |-
             group by (cluster, job, instance, check) (
-              last_over_time(corosync_health_check{check=~"CorosyncNodeUnresponsive|CorosyncNodeVanished|CorosyncOneVoteFromQuorumLoss|CorosyncQdeviceCertificatesNotLoaded|CorosyncQdeviceNotVoting|CorosyncQuorumMarginUnknown|CorosyncRebootLockHeld|CorosyncRingFaulty|CorosyncSplitBrainRisk|CorosyncStarved|CorosyncSyncStuck", state="firing"}[20m])
+              last_over_time(corosync_health_check{check=~"CorosyncQdeviceCertificatesNotLoaded|CorosyncQdeviceNotVoting|CorosyncQuorumMarginUnknown|CorosyncRebootLockHeld|CorosyncRingFaulty|CorosyncSplitBrainRisk|CorosyncStarved", state="firing"}[20m])
               and on (cluster, job, instance, check) (last_over_time(corosync_health_check{state="firing"}[130s]) or ALERTS{alertname="CorosyncAlertUnconfirmed"})
               unless on (cluster, job, instance) corosync_up
               unless on (cluster, about, problem) corosync_health_check{state="firing"}
@@ -2822,7 +2853,7 @@ spec:
               corosync_exporter_alert{problem!="has no quorum"} and timestamp(corosync_exporter_alert{problem!="has no quorum"}) > time() - 90
               unless (corosync_exporter_alert == 0 and on (cluster, instance) corosync_exporter_collector_success{collector="corosync"})
             )
-            unless on (cluster, about, problem) last_over_time(corosync_health_check{check=~"CorosyncCannotWrite|CorosyncConfigDiffers|CorosyncConfigNotLoaded|CorosyncConfigReloadFailed|CorosyncConnectionFailed|CorosyncCpgGroupIncomplete|CorosyncDlmLockspaceUncontrolled|CorosyncDown|CorosyncDuplicateNode|CorosyncExpectedVotesTooLow|CorosyncExporterCollectorFailed|CorosyncExporterEmptySelection|CorosyncExporterHelperMissing|CorosyncExporterHelperOutdated|CorosyncExporterLimitExceeded|CorosyncExporterUnusedOverride|CorosyncLinkDown|CorosyncLinkMtuMismatch|CorosyncLinkSlow|CorosyncLinksShareInterface|CorosyncMembershipUnknown|CorosyncNetworkTrouble|CorosyncNodeDroppingOut|CorosyncNodeMissing|CorosyncNodeNotConfigured|CorosyncNodeUnresponsive|CorosyncNodeVanished|CorosyncNodeWithoutQuorum|CorosyncOneVoteFromQuorumLoss|CorosyncQdeviceCertificatesNotLoaded|CorosyncQdeviceNotVoting|CorosyncQuorumMarginUnknown|CorosyncRebootLockHeld|CorosyncRingFaulty|CorosyncSplitBrainRisk|CorosyncStarved|CorosyncSyncStuck|DrbdBlocked|DrbdCannotPromote|DrbdCannotStart|DrbdCopyOld|DrbdDown|DrbdKernelModuleMissing|DrbdNoCompleteCopy|DrbdQuorumAtRisk|DrbdReplicaMismatch|DrbdSingleReplica|PacemakerCloneDegraded|PacemakerCloneNotInterleaved|PacemakerConfigInvalid|PacemakerDown|PacemakerFailoverNotReady|PacemakerFailoverUnknown|PacemakerFenceDeviceUnavailable|PacemakerFenceRace|PacemakerFencingDisabled|PacemakerFencingTimeoutTooShort|PacemakerMonitorMissing|PacemakerNoDc|PacemakerNodeShuttingDown|PacemakerNodeUnclean|PacemakerRebootUnsafe|PacemakerRebootWouldDuplicateResource|PacemakerRebootWouldStopResource|PacemakerResourceDown|PacemakerResourceDuplicate|PacemakerResourceFailing|PacemakerResourceStarting|PacemakerSbdCannotFence|PacemakerSbdDeviceDown|PacemakerSbdDown|PacemakerSbdMissing|PacemakerSbdTimeoutConflict|PacemakerStaleNode|PacemakerUnattended|ProxmoxClusterFilesystemStale|ProxmoxFailoverNotReady|ProxmoxFailoverUnknown|ProxmoxGuestDown|ProxmoxGuestLocked|ProxmoxGuestQueued|ProxmoxGuestsOutsideHa|ProxmoxGuestsOutsideHaDown|ProxmoxHaDown|ProxmoxMaintenance|ProxmoxNoQuorumMargin|ProxmoxNodeShuttingDown|ProxmoxPvestatdDown|ProxmoxQdeviceInCluster|ProxmoxSlowLacpBond|ProxmoxStandalone|ProxmoxStorageLost|ProxmoxTokenTimeoutTooLong"}[3m])
+            unless on (cluster, about, problem) last_over_time(corosync_health_check{check=~"CorosyncCannotWrite|CorosyncConfigDiffers|CorosyncConfigNotLoaded|CorosyncConfigReloadFailed|CorosyncConnectionFailed|CorosyncCpgGroupIncomplete|CorosyncDlmLockspaceUncontrolled|CorosyncDown|CorosyncDuplicateNode|CorosyncExpectedVotesTooLow|CorosyncExporterCollectorFailed|CorosyncExporterEmptySelection|CorosyncExporterHelperMissing|CorosyncExporterHelperOutdated|CorosyncExporterLimitExceeded|CorosyncExporterUnusedOverride|CorosyncLinkDown|CorosyncLinkMtuMismatch|CorosyncLinkSlow|CorosyncLinksShareInterface|CorosyncMembershipUnknown|CorosyncNetworkTrouble|CorosyncNodeDroppingOut|CorosyncNodeMissing|CorosyncNodeNotConfigured|CorosyncNodeUnresponsive|CorosyncNodeVanished|CorosyncNodeWithoutQuorum|CorosyncOneVoteFromQuorumLoss|CorosyncQdeviceCertificatesNotLoaded|CorosyncQdeviceNotVoting|CorosyncQuorumMarginUnknown|CorosyncRebootLockHeld|CorosyncRingFaulty|CorosyncSplitBrainRisk|CorosyncStarved|CorosyncSyncStuck|DrbdBlocked|DrbdCannotPromote|DrbdCannotStart|DrbdCopyOld|DrbdDown|DrbdKernelModuleMissing|DrbdNoCompleteCopy|DrbdQuorumAtRisk|DrbdReplicaMismatch|DrbdSingleReplica|PacemakerCloneDegraded|PacemakerCloneNotInterleaved|PacemakerConfigInvalid|PacemakerDown|PacemakerFailoverNotReady|PacemakerFailoverUnknown|PacemakerFenceDeviceUnavailable|PacemakerFenceRace|PacemakerFencingDisabled|PacemakerFencingTimeoutTooShort|PacemakerMonitorMissing|PacemakerNoDc|PacemakerNodeShuttingDown|PacemakerNodeUnclean|PacemakerRebootUnsafe|PacemakerRebootWouldDuplicateResource|PacemakerRebootWouldStopResource|PacemakerResourceDown|PacemakerResourceDuplicate|PacemakerResourceFailing|PacemakerResourceRanTwice|PacemakerResourceStarting|PacemakerSbdCannotFence|PacemakerSbdDeviceDown|PacemakerSbdDown|PacemakerSbdMissing|PacemakerSbdTimeoutConflict|PacemakerStaleNode|PacemakerUnattended|ProxmoxClusterFilesystemStale|ProxmoxFailoverNotReady|ProxmoxFailoverUnknown|ProxmoxGuestDown|ProxmoxGuestLocked|ProxmoxGuestQueued|ProxmoxGuestsOutsideHa|ProxmoxGuestsOutsideHaDown|ProxmoxHaDown|ProxmoxMaintenance|ProxmoxNoQuorumMargin|ProxmoxNodeShuttingDown|ProxmoxPvestatdDown|ProxmoxQdeviceInCluster|ProxmoxSlowLacpBond|ProxmoxStandalone|ProxmoxStorageLost|ProxmoxTokenTimeoutTooLong"}[3m])
           annotations:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ $labels.about }} {{ $labels.problem }}'
             description: |-

@@ -90,6 +90,15 @@ or corosync_quorum_lost_seconds > 150
   and on (cluster) last_over_time(corosync_quorum_quorate[75s] offset 75s) == 1
   and on (cluster) ${RECENTLY_QUORATE_NODES}`;
 
+/**
+ * Clusters that have just regained quorum, before the next scrape of the nodes that reported the
+ * loss. Those nodes then report at once which others are still missing.
+ */
+const RECOVERING_CLUSTERS = dedent(`
+  group by (cluster) (ALERTS{alertname="CorosyncQuorumLost"})
+  and on (cluster) corosync_health_check{check="${NO_QUORUM.id}", state="firing"}
+  unless on (cluster) (corosync_quorum_quorate == 1 and corosync_quorum_quorate offset 30s == 1)`);
+
 /** The series of an older exporter has no label `node`. */
 const NODE_NAME = '{{ or $labels.node $labels.instance }}';
 const noQuorumLabels = {
@@ -101,7 +110,7 @@ const noQuorumLabels = {
 /** The alerts about nodes without quorum. */
 export const quorumRules: readonly Rule[] = [
   {
-    comment: `A node is without quorum for longer than its delay, and no node is quorate. A node counts as quorate until it\nreports otherwise, or has been missing for ${GRACE} and two scrapes. A Prometheus that has just started first scrapes\nall nodes once.`,
+    comment: `A node is without quorum for longer than its delay, and no node is quorate. A node counts as quorate until it\nreports otherwise, or has been missing for ${GRACE} and two scrapes. A Prometheus that has just started first scrapes\nall nodes once. When quorum returns, the alert waits up to 30s for the next scrape of the other nodes.`,
     alert: 'CorosyncQuorumLost',
     expr: [
       `group by (cluster) ${nest(
@@ -109,6 +118,7 @@ export const quorumRules: readonly Rule[] = [
       )}`,
       `and on (cluster) (${NODES_SCRAPED_TWICE})`,
       `unless on (cluster) ${nest(QUORATE_NODES)}`,
+      `or ${nest(RECOVERING_CLUSTERS)}`,
     ].join('\n'),
     labels: { ...noQuorumLabels, about: '{{ $labels.cluster }}' },
     annotations: annotateFromCheck(

@@ -20,7 +20,18 @@ const checkGroups: readonly RuleGroup[] = checksByComponent.map((component) => (
   ),
 }));
 
+/** These alerts and the quorum alerts take over from each other, so they are evaluated together. */
+const ABSENCE_ALERTS: readonly string[] = [
+  'CorosyncDown',
+  'CorosyncSyncStuck',
+  'CorosyncNodeMissing',
+  'CorosyncNodeVanished',
+];
+
 const clusterRules: readonly Rule[] = [
+  ...checkGroups
+    .flatMap(({ rules }) => rules)
+    .filter(({ alert }) => ABSENCE_ALERTS.includes(alert)),
   ...quorumRules,
   ...reachabilityRules,
   ...targetRules,

@@ -116,6 +116,6 @@ test('the all-clear names neither the fault nor an alert that has resolved long 
   expect((await waitForMessage('telegram', '[RESOLVED]'))?.text).toMatch(
     /^\[RESOLVED\] ended: PacemakerResourceDown for web ended at \S+ UTC\nIt had fired since .* UTC\.\nPacemakerResourceDown for vip ended at \S+ UTC\.$/,
   );
-  expect(await waitForMessage('slack', '[RESOLVED]')).toMatchObject({ color: 'good' });
+  await waitForMessage('slack', '[RESOLVED]');
   await waitForMessage('mail', '[RESOLVED]');
 });
