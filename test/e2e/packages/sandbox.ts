@@ -128,6 +128,6 @@ export async function testShutdownDetection(cluster: Cluster): Promise<void> {
     () => wasNodeShutdown() === true,
   );
   await step('the other node reports a clean shutdown', () =>
-    assertMatch(one.get('/'), /node2 was shut down/),
+    assertMatch(one.get('/'), /Corosync stopped on node2/),
   );
 }
