@@ -104,7 +104,7 @@ class MainLoop:
         if report is None:
             return
         is_requested = self.refresh.client is not None
-        if self.status.update(report, discard_provisional=is_requested):
+        if self.status.update(report, is_requested):
             if is_requested:
                 self.predictor.request_proof()
             self.refresh.reply()

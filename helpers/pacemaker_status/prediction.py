@@ -3,6 +3,7 @@ import os
 import re
 import sys
 from contextlib import suppress
+from functools import partial
 from time import monotonic
 from typing import Callable, Iterable, List, Set, Tuple
 from xml.etree.ElementTree import Element, fromstring, tostring
@@ -23,17 +24,21 @@ from .verify import publish_verification_if_changed
 SETTLE_TIMEOUT_SECONDS = 60
 # Rules can depend on the time, so a prediction is repeated even if nothing changes.
 REPEAT_SECONDS = 600
+# While attributes change, a prediction is renewed after this time, or after this time per CPU second if that is longer.
+# Renewals thus leave half of the rate limit to other changes.
+RENEW_SECONDS = 60
 MAX_IDLE_SECONDS = 10
 # How soon a requested proof starts after the prediction that it has to wait for.
 REQUEST_POLL_SECONDS = 0.5
 # A requested proof replaces one in these states. The end of a probe, for example, does not change the generation.
 REPLACEABLE_PROOF = re.compile(b'<proof [^>]*state="(deferred|busy)"')
+# A renewal does not keep such a proof. The exporter refuses a reboot for these risks without requesting a refresh.
+UNFINISHED_OR_HARMFUL_PROOF = re.compile(b'state="(busy|running)"|<(hangs|fences|twice|stops|remainsDown|degraded) ')
 
 # A prediction can take seconds of CPU time, so a token bucket limits the rate. It gains one token a second. With these
-# values, a large cluster gets ten predictions in a row, and then one a minute.
+# values, predictions get 20 CPU seconds in a row, and then two a minute.
 MAX_TOKENS = 600.0
 TOKENS_PER_CPU_SECOND = 30
-MAX_TOKENS_PER_PREDICTION = 60
 FAILURE_PENALTY_TOKENS = 300
 
 
@@ -43,6 +48,8 @@ class Predictor:
     A cluster may never settle, for example while a resource fails repeatedly. The prediction then runs after a timeout,
     and is provisional: it is valid until the next timeout, unless a node, a ban or the configuration changes, or the
     exporter requests a refresh.
+
+    A renewal is a prediction for new values of node attributes. The previous one remains current meanwhile.
     """
 
     def __init__(self, status: StatusPublisher) -> None:
@@ -54,6 +61,9 @@ class Predictor:
         self.requested_generation = 0
         self.proving_generation = 0
         self.tokens = MAX_TOKENS
+        self.last_cpu_seconds = 0.0
+        # Whether the last prediction has left out the reboot because of an incident.
+        self.is_reboot_postponed = False
         # All three are monotonic times.
         self.refilled_at = 0.0
         self.repeat_at = 0.0
@@ -84,19 +94,37 @@ class Predictor:
             self.stop()
         if self.child_pid and not self.reap_child():
             return
-        if status.generation == self.predicted_generation and now < self.repeat_at:
+        is_incident = now < status.incident_ends_at
+        is_repeat_due = now >= self.repeat_at or self.is_reboot_postponed and not is_incident
+        is_current = status.generation == self.predicted_generation and not is_repeat_due
+        if is_current and not self.is_renewal_due():
             return self.start_proof_if_requested()
         self.tokens, self.refilled_at = min(MAX_TOKENS, self.tokens + now - self.refilled_at), now
         if self.tokens <= 0 or not status.inputs:
-            return
-        if now >= status.changed_at + SETTLE_SECONDS:
-            status.provisional_inputs, self.repeat_at = None, now + REPEAT_SECONDS
-        elif now >= self.started_at + SETTLE_TIMEOUT_SECONDS:
-            status.provisional_inputs, self.repeat_at = status.major_inputs, now + SETTLE_TIMEOUT_SECONDS
-        else:
-            return
+            return self.give_up_renewal()
+        if not is_current:
+            if now >= status.changed_at + SETTLE_SECONDS:
+                status.provisional_inputs, self.repeat_at = None, now + REPEAT_SECONDS
+            elif now >= self.started_at + SETTLE_TIMEOUT_SECONDS:
+                status.provisional_inputs, self.repeat_at = status.major_inputs, now + SETTLE_TIMEOUT_SECONDS
+            else:
+                return
         self.predicted_generation, self.started_at = status.generation, now
-        self.fork_child(publish_prediction_within_limits)
+        self.is_reboot_postponed = is_incident and self.requested_generation != status.generation
+        self.fork_child(
+            partial(publish_prediction_within_limits, is_renewal=is_current, postpone_reboot=self.is_reboot_postponed))
+
+    def is_renewal_due(self) -> bool:
+        """Returns whether an input has changed since the last prediction started, and that prediction is old enough."""
+        renew_at = self.started_at + RENEW_SECONDS * max(1, self.last_cpu_seconds)
+        return self.status.drifted_at > self.started_at and monotonic() >= renew_at
+
+    def give_up_renewal(self) -> None:
+        """Withdraws a prediction that was made for other values, because no new one can replace it in time."""
+        try:
+            self.status.withdraw_drifted_prediction()
+        except OSError:
+            self.status.invalidate()
 
     def start_proof_if_requested(self) -> None:
         """Simulates the reboot with the limits of a request, unless the current prediction has already done so."""
@@ -117,10 +145,12 @@ class Predictor:
             return False
         # A reboot must not use up the predictions that its own failovers need.
         if not self.proving_generation:
-            self.tokens -= min(MAX_TOKENS_PER_PREDICTION, TOKENS_PER_CPU_SECOND * (usage.ru_utime + usage.ru_stime))
+            self.last_cpu_seconds = usage.ru_utime + usage.ru_stime
+            self.tokens -= TOKENS_PER_CPU_SECOND * self.last_cpu_seconds
             self.tokens -= FAILURE_PENALTY_TOKENS if wait_status != 0 else 0
         if wait_status != 0:
             self.predicted_generation = 0
+            self.give_up_renewal()
         self.child_pid = self.proving_generation = 0
         for name in os.listdir('.'):
             if name.startswith('shadow.'):
@@ -147,11 +177,13 @@ class Predictor:
             os._exit(exit_status)
 
 
-def publish_prediction_within_limits(status: StatusPublisher) -> None:
+def publish_prediction_within_limits(
+    status: StatusPublisher, is_renewal: bool = False, postpone_reboot: bool = False,
+) -> None:
     """Limits this process, and publishes a prediction or else the limit that prevents it."""
     limit_prediction(MAX_PREDICTION_CPU_SECONDS)
     try:
-        return publish_prediction(status)
+        return publish_prediction(status, is_renewal, postpone_reboot)
     except LimitExceeded as error:
         stop_interrupting()
         kind, maximum = error.kind, error.maximum
@@ -162,15 +194,18 @@ def publish_prediction_within_limits(status: StatusPublisher) -> None:
     publish_file('losses.xml', b'')
 
 
-def publish_prediction(status: StatusPublisher) -> None:
+def publish_prediction(status: StatusPublisher, is_renewal: bool = False, postpone_reboot: bool = False) -> None:
     """Simulates the current cluster, and the reboot and the failure of this node, and writes the results."""
     cib, current, after_failure = prepare_searches(status, run_tool('crm_node', '--name').decode().strip())
     findings = [*current.explain(), *after_failure.find_stopped_by_shutdown()]
-    reboot = read_reusable_reboot(status, cib)
+    reboot = read_reusable_reboot(status, cib, is_renewal)
     if not reboot:
         # explain() may have used up the CPU time of its search.
         current.cpu_deadline_seconds = float('inf')
-        proof = RebootSimulation(current, after_failure).prove_in_background()
+        if postpone_reboot:
+            proof = Element('proof', node=after_failure.failed_node, state='deferred')
+        else:
+            proof = RebootSimulation(current, after_failure).prove_in_background()
         reboot = serialize_findings([create_legacy_reboot_element(proof, current.placement), proof])
     publish_file('reasons.xml', serialize_findings(findings) + reboot + status.format_generation())
     publish_file('losses.xml', serialize_findings(after_failure.explain()) + status.format_generation())
@@ -178,7 +213,7 @@ def publish_prediction(status: StatusPublisher) -> None:
 
 
 def publish_requested_proof(status: StatusPublisher) -> None:
-    """Simulates the reboot of this node, and replaces the `proof` element in reasons.xml at each step."""
+    """Simulates the reboot of this node, and replaces the `proof` in reasons.xml at each step, and the `reboot` last."""
     limit_prediction(MAX_REQUEST_CPU_SECONDS)
     lines = read_current_findings(status)
     index = next(index for index, line in enumerate(lines) if REPLACEABLE_PROOF.match(line))
@@ -191,7 +226,9 @@ def publish_requested_proof(status: StatusPublisher) -> None:
     result = {'state': 'failed'}
     try:
         _, current, after_failure = prepare_searches(status, node)
-        return publish(RebootSimulation(current, after_failure).prove(report_progress=publish))
+        proof = RebootSimulation(current, after_failure).prove(report_progress=publish)
+        lines[index - 1] = serialize_findings([create_legacy_reboot_element(proof, current.placement)])
+        return publish(proof)
     except LimitExceeded as error:
         stop_interrupting()
         result = {'state': 'limit', 'kind': error.kind, 'maximum': str(error.maximum)}
@@ -222,11 +259,13 @@ def read_current_findings(status: StatusPublisher) -> List[bytes]:
     return []
 
 
-def read_reusable_reboot(status: StatusPublisher, cib: bytes) -> bytes:
+def read_reusable_reboot(status: StatusPublisher, cib: bytes, is_renewal: bool) -> bytes:
     """Returns the published `reboot` and `proof` if they are still valid, so that an idle cluster simulates no reboot."""
-    if status.provisional_inputs is not None or b'<date_expression' in cib:
-        return b''
     lines = b''.join(line for line in read_current_findings(status) if line.startswith((b'<reboot ', b'<proof ')))
+    if is_renewal:
+        return b'' if UNFINISHED_OR_HARMFUL_PROOF.search(lines) else lines
+    if status.drifted_at or status.provisional_inputs is not None or b'<date_expression' in cib:
+        return b''
     return lines if re.search(b'<proof [^>]*state="complete"', lines) else b''
 
 

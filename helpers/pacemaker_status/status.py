@@ -3,7 +3,7 @@ import os
 import re
 from contextlib import suppress
 from time import monotonic
-from typing import List, Optional
+from typing import List, Optional, Pattern, Set, Tuple
 
 from .redact import redact_configuration
 from .system import EXPECTED_ERRORS, log_unknown_input, output_path, publish_file, run_tool
@@ -35,6 +35,20 @@ VOLATILE_LINE = re.compile(
 PLACEMENT_ATTRIBUTE_LINE = re.compile(b'"master-| expected=')
 # Lines whose change invalidates even a provisional prediction.
 MAJOR_LINE = re.compile(b'<(cluster_options|ban|node .* online=)')
+# The value of a node attribute in the report. The configuration also has permanent promotion scores, and node health.
+ATTRIBUTE_VALUE = re.compile(b'(<attribute name="[^"]*"|<nvpair [^>]*name="(?:master-|#health)[^"]*") value="[^"]*"')
+POSITIVE_PROMOTION_SCORE = re.compile(b'( name="master-[^"]*") value="[1-9][0-9]*"')
+# A reboot decision takes several requests, and would never end if each new promotion score restarted its simulation.
+DECISION_SECONDS = 120
+
+NODE_STATE = re.compile(b'<node name="([^"]*)"[^>]* online="([a-z]*)"[^>]* unclean="([a-z]*)"')
+# An incident lasts this long after a node has left, joined or been fenced, or a resource has failed.
+INCIDENT_SECONDS = 120
+
+
+def mask_values(pattern: Pattern[bytes], lines: List[bytes]) -> List[bytes]:
+    """Returns the lines without the values that a pattern matches after its group."""
+    return [pattern.sub(rb'\1', line) if b' value="' in line else line for line in lines]
 
 
 class StatusPublisher:
@@ -44,7 +58,8 @@ class StatusPublisher:
     files end with it, so that the exporter can check that they belong together.
 
     A prediction is provisional if it was made while the cluster kept changing. It remains valid during further minor
-    changes, which then do not increase the generation.
+    changes, which then do not increase the generation. Neither does a new value of a node attribute, because some agents
+    write one at every monitor.
     """
 
     def __init__(self) -> None:
@@ -58,12 +73,19 @@ class StatusPublisher:
         self.generation = 0
         # The lines of the report and the CIB on which a prediction depends. Empty if the status is unknown.
         self.inputs: List[bytes] = []
-        # The monotonic time of their last change.
+        # The monotonic time of their last change, apart from the values of attributes.
         self.changed_at = 0.0
+        # The monotonic time of their last change that has kept the generation. Zero if this generation has had none.
+        self.drifted_at = 0.0
         # The lines about nodes, bans, cluster options and the configuration.
         self.major_inputs: List[bytes] = []
         # The major inputs of the last prediction, if it is provisional.
         self.provisional_inputs: Optional[List[bytes]] = None
+        self.node_states: List[Tuple[bytes, ...]] = []
+        self.fail_counts: Set[bytes] = set()
+        # Both are monotonic times.
+        self.decision_ends_at = 0.0
+        self.incident_ends_at = 0.0
 
     def invalidate(self) -> None:
         """Marks the status as unknown, by publishing an empty file."""
@@ -75,14 +97,14 @@ class StatusPublisher:
             if not os.path.exists(path) or os.path.getsize(path) > 0:
                 publish_file('status.xml', b'')
 
-    def update(self, report: bytes, discard_provisional: bool) -> bool:
+    def update(self, report: bytes, is_requested: bool) -> bool:
         """Publishes a crm_mon report and the current configuration. Returns False if reading the configuration failed.
 
         crm_mon dates a configuration change too late, so the configuration is read after every report. The report is
         published first, so that a slow cibadmin does not delay it. After a failed read, the order is reversed, and a
         second failure raises its error, because the status must not be published with an outdated configuration.
         """
-        if discard_provisional and self.provisional_inputs is not None:
+        if is_requested and self.provisional_inputs is not None:
             self.provisional_inputs, self.inputs = None, []
         if not self.configuration or self.failed_reads:
             self.refresh_configuration()
@@ -92,7 +114,21 @@ class StatusPublisher:
                 self.publish_report(report)
         except EXPECTED_ERRORS:
             return False
+        if is_requested and monotonic() >= self.decision_ends_at:
+            self.withdraw_drifted_prediction()
+            self.decision_ends_at = monotonic() + DECISION_SECONDS
         return True
+
+    def withdraw_drifted_prediction(self) -> None:
+        """Starts a new generation if any input has changed during the current one."""
+        if self.drifted_at and self.inputs:
+            self.start_generation()
+            self.publish_report(self.report)
+
+    def start_generation(self) -> None:
+        """Makes all predictions so far outdated, from the next published report on."""
+        self.provisional_inputs, self.drifted_at = None, 0.0
+        self.generation += 1
 
     def refresh_configuration(self) -> bool:
         """Queries the CIB, and publishes the configuration if it has changed. Returns whether anything has changed."""
@@ -119,14 +155,28 @@ class StatusPublisher:
         lines = report.splitlines() + configuration_lines
         inputs = self.select_inputs(lines) + self.status_section
         if inputs != self.inputs:
-            self.major_inputs = [line for line in lines if MAJOR_LINE.search(line)]
-            self.major_inputs += [line for line in configuration_lines if b'_lpt' not in line]
-            if monotonic() >= self.changed_at + SETTLE_SECONDS or self.provisional_inputs != self.major_inputs:
-                self.provisional_inputs = None
-                self.generation += 1
-            self.inputs, self.changed_at = inputs, monotonic()
+            now = self.drifted_at = monotonic()
+            tolerated = POSITIVE_PROMOTION_SCORE if now < self.decision_ends_at else ATTRIBUTE_VALUE
+            if mask_values(tolerated, inputs) != mask_values(tolerated, self.inputs):
+                self.major_inputs = [line for line in lines if MAJOR_LINE.search(line)]
+                self.major_inputs += [line for line in mask_values(tolerated, configuration_lines) if b'_lpt' not in line]
+                if now >= self.changed_at + SETTLE_SECONDS or self.provisional_inputs != self.major_inputs:
+                    self.start_generation()
+                self.changed_at = now
+                self.detect_incident(report)
+            self.inputs = inputs
         self.report = report
         publish_file('status.xml', report + self.format_generation())
+
+    def detect_incident(self, report: bytes) -> None:
+        """Sets the end of the incident, if the nodes or the fail counts show one."""
+        node_states = NODE_STATE.findall(report)
+        fail_counts = {each for each in self.status_section if b'fail-count-' in each}
+        if any(unclean == b'true' for _, _, unclean in node_states):
+            self.incident_ends_at = float('inf')
+        elif self.node_states and (node_states != self.node_states or fail_counts - self.fail_counts):
+            self.incident_ends_at = monotonic() + INCIDENT_SECONDS
+        self.node_states, self.fail_counts = node_states, fail_counts
 
     def select_inputs(self, lines: List[bytes]) -> List[bytes]:
         """Returns the lines that can affect a prediction."""

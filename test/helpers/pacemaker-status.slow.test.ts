@@ -261,7 +261,7 @@ test.each([
   ['a score', '<rule id="r" score-attribute="eth1"/>'],
   ['a colocation', '<rsc_colocation id="c" node-attribute="eth1"/>'],
 ])(
-  'increases the generation only for a node attribute that %s refers to',
+  'during a reboot decision, increases the generation only for a node attribute that %s refers to',
   async (_, rule) => {
     const generationWith = async (name: string, value: number) => {
       const attribute = `<attribute name="${name}" value="${value}"/>`;
@@ -270,6 +270,7 @@ test.each([
       return read('status.xml').match(/(?<=<!-- )\d+(?= -->)/)?.[0];
     };
     write('configuration.xml', `<configuration>\n${rule}\n</configuration>\n`);
+    await requestPacemakerStatusRefresh(outputDirectory);
     await generationWith('load', 1);
     const before = await generationWith('load', 2);
     expect(await generationWith('load', 3)).toBe(before);

@@ -1,0 +1,130 @@
+import { execFileSync } from 'node:child_process';
+import { resolve } from 'node:path';
+import { expect, test } from 'vitest';
+import { tempDir } from '../support/temp-dir.ts';
+
+const DEFAULTS = {
+  online: true,
+  unclean: false,
+  pingd: 1000,
+  cib: '',
+  isRequested: false,
+  cpuSeconds: 0.5,
+  exitStatus: 0,
+};
+
+/**
+ * Returns the seconds at which predictions and generations start. By default, a promotion
+ * score changes every ten seconds.
+ */
+function schedule(
+  seconds: number,
+  describe: (second: number) => Partial<typeof DEFAULTS & { score: number }>,
+): { predictions: string[]; generations: number[] } {
+  const steps = Array.from({ length: seconds }, (_, second) => {
+    const step = {
+      ...DEFAULTS,
+      score: 1 + Math.floor(second / 10),
+      ...describe(second),
+    };
+    const report = `<node name="b" id="2" online="${step.online}" unclean="${step.unclean}"/>
+<attribute name="master-db" value="${step.score}"/>
+<attribute name="pingd" value="${step.pingd}" expected="1000"/>`;
+    return { ...step, report, configuration: `<cib>\n${step.cib}</cib>` };
+  });
+  const script = resolve('test/helpers/run_prediction_schedule.py');
+  const options = { cwd: tempDir, input: JSON.stringify(steps) };
+  return JSON.parse(`${execFileSync('python3', [script], options)}`);
+}
+
+test.each([
+  ['a score', () => ({})],
+  ['a measurement', (pingd: number) => ({ pingd })],
+  [
+    'a permanent score',
+    (n: number) => ({ cib: `<nvpair id="a" name="master-db" value="${n}"/>\n` }),
+  ],
+])('a prediction is kept and renewed once a minute while %s changes', (_, describe) => {
+  expect(schedule(130, describe)).toEqual({
+    generations: [0],
+    predictions: ['3 full', '63 renewal', '123 renewal'],
+  });
+});
+
+test('a single new value is simulated at once, and the reboot after ten minutes', () => {
+  const { predictions } = schedule(610, (second) => ({ score: second < 200 ? 5 : -1 }));
+  expect(predictions).toEqual(['3 full', '200 renewal', '603 full']);
+});
+
+test('expensive renewals are rarer, and do not delay the prediction for a ban', () => {
+  const result = schedule(560, (second) => ({
+    cpuSeconds: 4,
+    cib: second < 499 ? '' : '<rsc_location id="cli-ban"/>\n',
+  }));
+  expect(result).toEqual({
+    generations: [0, 499],
+    predictions: ['3 full', '243 renewal', '483 renewal', '502 full'],
+  });
+});
+
+test('a prediction is withdrawn if its renewal fails', () => {
+  const { generations } = schedule(70, (second) => ({
+    exitStatus: Number(second > 60),
+  }));
+  expect(generations).toEqual([0, 64]);
+});
+
+test('the whole CPU time of a prediction counts towards the rate limit', () => {
+  const { predictions } = schedule(400, (second) => ({
+    cpuSeconds: 30,
+    cib: second < 20 ? '' : '<tags/>\n',
+  }));
+  expect(predictions).toEqual(['3 full', '304 full']);
+});
+
+test('a reboot decision starts from the current scores, and keeps them for two minutes', () => {
+  const { generations } = schedule(160, (second) => ({ isRequested: second >= 25 }));
+  expect(generations).toEqual([0, 25, 145]);
+});
+
+test.each([{ score: 0 }, { score: -1 }, { pingd: 500 }])(
+  'during a reboot decision, %j withdraws the prediction',
+  (change) => {
+    const { generations } = schedule(50, (second) => ({
+      isRequested: second === 25,
+      ...(second >= 42 && change),
+    }));
+    expect(generations).toEqual([0, 25, 42]);
+  },
+);
+
+test('after a crash, the reboot is not simulated until two minutes after the fencing', () => {
+  const { predictions } = schedule(400, (second) => ({
+    score: 5,
+    online: second < 20,
+    unclean: second >= 20 && second < 200,
+  }));
+  expect(predictions).toContain('23 without reboot');
+  expect(predictions.filter((each) => each.endsWith('full'))).toEqual([
+    '3 full',
+    '320 full',
+  ]);
+});
+
+test.each([
+  [false, ['3 full', '23 without reboot', '140 full']],
+  [true, ['3 full', '23 full']],
+])(
+  'after a resource has failed, only a request (%s) simulates the reboot',
+  (asks, expected) => {
+    const { predictions } = schedule(200, (second) => ({
+      score: 5,
+      cib:
+        second < 20
+          ? ''
+          : '<nvpair id="status-2-fail-count-db" name="fail-count-db" value="1"/>\n',
+      isRequested: asks && second === 21,
+    }));
+    expect(predictions).toEqual(expected);
+  },
+);
