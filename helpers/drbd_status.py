@@ -12,7 +12,7 @@ import subprocess
 import sys
 from contextlib import suppress
 from time import monotonic, sleep, time
-from typing import Any, Callable, Dict, Iterator, List, Optional, Tuple
+from typing import Any, Callable, Dict, Iterator, List, Optional, Set, Tuple
 
 Json = Dict[str, Any]
 
@@ -20,6 +20,7 @@ INTERVAL_SECONDS = 10
 # The pause after a failed read. After the usual one, a single timeout could let the output expire.
 RETRY_SECONDS = 2
 SETTINGS_TTL_SECONDS = 60
+MAX_MESSAGE_LENGTH = 400
 # How long the state file remembers a replica that drbdsetup no longer lists, for example because its resource is down.
 RETENTION_SECONDS = 90 * 86400
 # From this length of the JSON, the output has a digest, with which the exporter avoids parsing an unchanged status.
@@ -41,10 +42,33 @@ DISCONNECTED_STATES = (
 ).split()
 
 
+class FailureLog:
+    """Logs each distinct failure of a task once, and its recovery."""
+
+    def __init__(self, task: str) -> None:
+        self.task = task
+        self.reasons: Set[str] = set()
+
+    def log_failure(self, reason: str) -> None:
+        """Logs a reason, unless it has done so since the task last succeeded."""
+        if reason not in self.reasons:
+            print(f'Cannot {self.task}: {reason}', file=sys.stderr, flush=True)
+        self.reasons.add(reason)
+
+    def log_recovery(self) -> None:
+        """Logs that the task has succeeded, if it had failed before."""
+        if self.reasons:
+            print(f'Can {self.task} again', file=sys.stderr, flush=True)
+        self.reasons.clear()
+
+
 def run_drbdsetup(*arguments: str) -> str:
     """Returns the output of drbdsetup, with a timeout because it can hang in the kernel."""
     command = ['drbdsetup', *arguments]
-    result = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, timeout=5, check=True)
+    result = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, timeout=5)
+    if result.returncode:
+        message = ' '.join(result.stderr.decode(errors='replace').split())[:MAX_MESSAGE_LENGTH] or 'no message'
+        raise subprocess.SubprocessError(f'drbdsetup exited with status {result.returncode}: {message}')
     return result.stdout.decode()
 
 
@@ -216,7 +240,7 @@ class ReplicaHistory:
         self.is_loaded = False
         # The content of the state file, or None if it is unknown.
         self.saved_text: Optional[str] = None
-        self.logged_error = ''
+        self.read_log, self.write_log = FailureLog('read the state file'), FailureLog('write the state file')
         # Unix times, by replica key.
         self.stale_since: Dict[str, int] = {}
         # The out-of-sync counter and the monotonic time of its last change, by replica key.
@@ -229,8 +253,9 @@ class ReplicaHistory:
         try:
             self.saved_text = read_if_exists(self.state_path)
         except OSError as error:
-            self.log_once(f'Cannot read the state file; the age of stale replicas may be too low: {error}')
+            self.read_log.log_failure(f'{error}. The age of stale replicas may be too low.')
             return
+        self.read_log.log_recovery()
         self.is_loaded = True
         for since, key in re.findall(r'^since ([0-9]{1,12}) (.*)$', self.saved_text, re.M):
             self.stale_since[key] = int(since)
@@ -263,17 +288,12 @@ class ReplicaHistory:
             return
         try:
             overwrite(self.state_path, text)
-            self.saved_text, self.logged_error = text, ''
+            self.saved_text = text
+            self.write_log.log_recovery()
         except OSError as error:
             # The write may have been partial.
             self.saved_text = None
-            self.log_once(f'Cannot write the state file; the age of stale replicas will be lost on restart: {error}')
-
-    def log_once(self, message: str) -> None:
-        """Prints an error, unless it repeats the previous one."""
-        if message != self.logged_error:
-            print(message, file=sys.stderr, flush=True)
-            self.logged_error = message
+            self.write_log.log_failure(f'{error}. The age of stale replicas will be lost on restart.')
 
 
 def format_digest_line(resources: List[Json], resources_json: str) -> str:
@@ -297,17 +317,18 @@ def main(
 ) -> None:
     """Writes the output file every ten seconds."""
     reader, history = StatusReader(proc_path), ReplicaHistory(state_path)
-    failures = 0
+    failures, log = 0, FailureLog('read the status of DRBD')
     while True:
         now = int(time())
         try:
             resources, failures = reader.read(), 0
         except (OSError, ValueError, subprocess.SubprocessError) as error:
             resources, failures = None, failures + 1
-            if failures == 2:
-                print(f'Cannot read the status of DRBD: {error}', file=sys.stderr, flush=True)
+            # The position of a syntax error moves with the I/O counters.
+            log.log_failure(f'invalid JSON: {error.msg}' if isinstance(error, json.JSONDecodeError) else str(error))
         # Without a status, the file is left alone, and the exporter notices its age.
         if resources is not None:
+            log.log_recovery()
             history.load()
             history.annotate(resources, now)
             history.save()

@@ -377,18 +377,20 @@ def main(
 ) -> None:
     """Writes the output file every ten seconds."""
     pve, reports = ClusterFilesystem(pve_directory), PvestatdReports()
-    logged_error = ''
+    logged_errors: Set[str] = set()
     while True:
         now = int(time())
         try:
             sections = ''.join(f'==> {name}\n{text}\n' for name, text in collect_sections(pve, reports, replication_path))
-            logged_error = ''
+            if logged_errors:
+                print('Can read all files again', file=sys.stderr, flush=True)
+            logged_errors.clear()
         except UnreadableFile as error:
             # Every release of the exporter takes an output without .members for an unknown status.
             sections = f'==> unreadable\n{error}\n'
-            if str(error) != logged_error:
+            if str(error) not in logged_errors:
                 print(f'Cannot read {error}', file=sys.stderr, flush=True)
-            logged_error = str(error)
+            logged_errors.add(str(error))
         # The exporter can read the file during the write. It is complete if it begins and ends with the same time.
         content = f'{now}\n{sections}==> {now}'.encode(errors='surrogateescape')
         # An atomic rename is impossible, because the directory belongs to another user.

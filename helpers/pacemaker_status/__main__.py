@@ -13,6 +13,7 @@ from select import select
 from time import monotonic
 
 from .crm_mon import CrmMonStream
+from .failure_log import log_failure
 from .legacy import remove_legacy_files
 from .limits import MAX_PROCESS_MIB, limit_memory
 from .liveness import PacemakerDaemons, SbdWatchers
@@ -55,7 +56,8 @@ class MainLoop:
                     self.handle_next_event()
                 except EOFError:
                     self.status.invalidate()
-                except EXPECTED_ERRORS:
+                except EXPECTED_ERRORS as error:
+                    log_failure('publish the status', error)
                     self.status.invalidate()
                     self.crm_mon.schedule_retry()
                 self.predictor.start_if_due()
@@ -72,6 +74,8 @@ class MainLoop:
                 self.crm_mon.restart_at = 0
                 # Predictions that failed while the previous controller was stopping must not delay the next one.
                 self.predictor.reset_rate_limit()
+        else:
+            self.crm_mon.log_if_silent()
         # The directory can be full, and a daemon can exit at any time.
         with suppress(OSError):
             self.sbd_timeouts.update()

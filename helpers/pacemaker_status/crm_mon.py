@@ -5,7 +5,8 @@ from contextlib import suppress
 from time import monotonic
 from typing import List, Optional
 
-from .system import kill_process_group, run_tool
+from .failure_log import log_failure, log_recovery
+from .system import EXPECTED_ERRORS, kill_process_group, run_tool
 
 BASE_SECTIONS = 'summary,options,nodes,resources,attributes,bans,tickets,failures,fencing,times'
 # These sections can crash crm_mon 2.1.0 to 2.1.8.
@@ -14,6 +15,15 @@ END_OF_REPORT = b'</pacemaker-result>\n'
 
 RETRY_SECONDS = 30
 MAX_LIFETIME_SECONDS = 3600
+
+
+def log_missing_report() -> None:
+    """Logs why crm_mon does not report. As a daemon it discards its errors, so this runs it once in the foreground."""
+    try:
+        run_tool('crm_mon', '--one-shot')
+    except EXPECTED_ERRORS as error:
+        return log_failure('read the status', error)
+    log_failure('read the status', 'crm_mon works with --one-shot, but does not report with --daemonize')
 
 
 class CrmMonStream:
@@ -33,6 +43,7 @@ class CrmMonStream:
         self.partial_report = bytearray()
         self.omits_history = False
         self.has_reported = False
+        self.is_silence_logged = False
         # Both are monotonic times.
         self.started_at = 0.0
         self.restart_at = 0.0
@@ -57,7 +68,7 @@ class CrmMonStream:
         )
         os.close(write_end)
         self.partial_report, self.omits_history, self.has_reported = bytearray(), omit_history, False
-        self.started_at = monotonic()
+        self.started_at, self.is_silence_logged = monotonic(), False
         self.restart_at = self.started_at + MAX_LIFETIME_SECONDS
 
     def stop(self) -> None:
@@ -81,6 +92,13 @@ class CrmMonStream:
         if self.process:
             self.process.poll()
 
+    def log_if_silent(self) -> None:
+        """Logs that the first report is overdue. A crm_mon that cannot connect keeps trying instead of exiting."""
+        is_overdue = self.process and not self.has_reported and monotonic() >= self.started_at + RETRY_SECONDS
+        if is_overdue and not self.is_silence_logged:
+            self.is_silence_logged = True
+            log_missing_report()
+
     def read_report(self) -> Optional[bytes]:
         """Reads from the pipe, and returns the newest complete report, if there is one.
 
@@ -93,7 +111,9 @@ class CrmMonStream:
             self.restart_at = self.started_at + RETRY_SECONDS
             if self.has_reported:
                 return None
-            if not self.omits_history:
+            if self.omits_history:
+                log_missing_report()
+            else:
                 self.start(omit_history=True)
             raise EOFError
         self.partial_report += chunk
@@ -106,4 +126,5 @@ class CrmMonStream:
         if not reports:
             return None
         self.has_reported = True
+        log_recovery('read the status')
         return reports[-1]

@@ -8,6 +8,7 @@ from time import monotonic
 from typing import Callable, Iterable, List, Set, Tuple
 from xml.etree.ElementTree import Element, fromstring, tostring
 
+from .failure_log import log_failure, log_recovery
 from .legacy import create_legacy_reboot_element
 from .limits import (
     MAX_PREDICTION_CIB_MIB, MAX_PREDICTION_CPU_SECONDS, MAX_PREDICTION_PROCESS_MIB, MAX_REQUEST_CPU_SECONDS, MIB,
@@ -171,7 +172,9 @@ class Predictor:
             publish(self.status)
             exit_status = 0
         except Exception as error:
-            if not isinstance(error, EXPECTED_ERRORS):
+            if isinstance(error, EXPECTED_ERRORS):
+                log_failure('predict failovers', error)
+            else:
                 sys.excepthook(type(error), error, error.__traceback__)
         finally:
             os._exit(exit_status)
@@ -210,6 +213,7 @@ def publish_prediction(status: StatusPublisher, is_renewal: bool = False, postpo
     publish_file('reasons.xml', serialize_findings(findings) + reboot + status.format_generation())
     publish_file('losses.xml', serialize_findings(after_failure.explain()) + status.format_generation())
     publish_verification_if_changed(cib)
+    log_recovery('predict failovers')
 
 
 def publish_requested_proof(status: StatusPublisher) -> None:
@@ -271,13 +275,15 @@ def read_reusable_reboot(status: StatusPublisher, cib: bytes, is_renewal: bool) 
 
 def read_corosync_node_ids() -> Set[str]:
     """Returns the node IDs in the nodelist of the running Corosync, or an empty set if any of them is unknown."""
-    with suppress(*EXPECTED_ERRORS):
+    try:
         keys = run_tool('corosync-cmapctl', 'nodelist.node.').decode(errors='replace')
-        ids = dict(re.findall(r'^nodelist\.node\.(\d+)\.nodeid \(\w+\) = (\d+)$', keys, re.MULTILINE))
-        # Corosync can derive an ID from the node's address.
-        if {*ids} == {*re.findall(r'^nodelist\.node\.(\d+)\.', keys, re.MULTILINE)}:
-            return {*ids.values()}
-    return set()
+    except EXPECTED_ERRORS as error:
+        log_failure('read the nodelist', error)
+        return set()
+    log_recovery('read the nodelist')
+    ids = dict(re.findall(r'^nodelist\.node\.(\d+)\.nodeid \(\w+\) = (\d+)$', keys, re.MULTILINE))
+    # Corosync can derive an ID from the node's address.
+    return {*ids.values()} if {*ids} == {*re.findall(r'^nodelist\.node\.(\d+)\.', keys, re.MULTILINE)} else set()
 
 
 def serialize_findings(findings: Iterable[Element]) -> bytes:

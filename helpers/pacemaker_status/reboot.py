@@ -14,6 +14,7 @@ from .attribute_rules import AttributeRules, Dependency
 from .cib import is_positive
 from .cib_edits import is_promoted_late
 from .degraded_clones import find_degraded_clones, find_unrecovered_clones
+from .failure_log import log_failure, log_recovery
 from .interruptions import Phase, list_dependents
 from .placement import Instance, ResourcePlacement, strip_instance_number
 from .search import CPU_LIMIT_SECONDS, CauseSearch
@@ -44,11 +45,16 @@ class RebootSimulation:
 
     def prove_in_background(self) -> Element:
         """Like prove(), but leaves a simulation that is expensive or fails to the next reboot request."""
-        # The other predictions must be published in any case. The request reports the error.
-        with suppress(Exception):
+        # The other predictions must be published in any case.
+        try:
             if len(self.root.findall('status//lrm_resource')) <= MAX_BACKGROUND_HISTORY_ENTRIES:
-                return self.prove(cpu_limit_seconds=CPU_LIMIT_SECONDS)
+                proof = self.prove(cpu_limit_seconds=CPU_LIMIT_SECONDS)
+                log_recovery('simulate the reboot')
+                return proof
             self.findings += self.find_degraded()
+        except Exception as error:
+            if not isinstance(error, (TimeoutError, MemoryError)):
+                log_failure('simulate the reboot', error)
         return self.create_result('deferred')
 
     def prove(

@@ -5,7 +5,8 @@ from contextlib import suppress
 from typing import Dict, List, Optional
 from xml.etree.ElementTree import Element, tostring
 
-from .system import log_unknown_input, publish_file, read_text
+from .failure_log import log_failure, log_recovery
+from .system import publish_file, read_text
 
 SBD_CONFIG_PATHS = ('/etc/sysconfig/sbd', '/etc/default/sbd')
 SBD_PID_FILE = '/run/sbd.pid'
@@ -55,12 +56,14 @@ class SbdTimeoutPublisher:
         try:
             variables = read_sbd_variables() if os.path.exists(SBD_PID_FILE) else {}
         except OSError as error:
+            log_failure("read sbd's configuration", error)
             self.failed_reads += 1
             if self.failed_reads == 2:
-                log_unknown_input("sbd's configuration", error)
                 self.published_variables = None
                 publish_file('sbd.xml', b'')
             return
+        if self.failed_reads:
+            log_recovery("read sbd's configuration")
         self.failed_reads = 0
         if variables != self.published_variables:
             publish_file('sbd.xml', format_sbd_timeouts(variables))

@@ -5,8 +5,9 @@ from contextlib import suppress
 from time import monotonic
 from typing import List, Optional, Pattern, Set, Tuple
 
+from .failure_log import log_failure, log_recovery
 from .redact import redact_configuration
-from .system import EXPECTED_ERRORS, log_unknown_input, output_path, publish_file, run_tool
+from .system import EXPECTED_ERRORS, output_path, publish_file, run_tool
 
 CIB_QUERY = '--xpath=' + ' | '.join([
     '/cib/configuration',
@@ -68,8 +69,8 @@ class StatusPublisher:
         self.configuration = b''
         # The relevant attributes of the elements that CIB_QUERY selects in the status section, one element per entry.
         self.status_section: List[bytes] = []
-        # How many reads of the configuration have failed in a row.
-        self.failed_reads = 0
+        # Whether the last read of the configuration has failed.
+        self.has_read_failed = False
         self.generation = 0
         # The lines of the report and the CIB on which a prediction depends. Empty if the status is unknown.
         self.inputs: List[bytes] = []
@@ -106,14 +107,16 @@ class StatusPublisher:
         """
         if is_requested and self.provisional_inputs is not None:
             self.provisional_inputs, self.inputs = None, []
-        if not self.configuration or self.failed_reads:
+        if not self.configuration or self.has_read_failed:
             self.refresh_configuration()
         self.publish_report(report)
         try:
             if self.refresh_configuration():
                 self.publish_report(report)
-        except EXPECTED_ERRORS:
+        except EXPECTED_ERRORS as error:
+            log_failure('publish the status', error)
             return False
+        log_recovery('publish the status')
         if is_requested and monotonic() >= self.decision_ends_at:
             self.withdraw_drifted_prediction()
             self.decision_ends_at = monotonic() + DECISION_SECONDS
@@ -132,14 +135,9 @@ class StatusPublisher:
 
     def refresh_configuration(self) -> bool:
         """Queries the CIB, and publishes the configuration if it has changed. Returns whether anything has changed."""
-        try:
-            result = run_tool('cibadmin', '--query', CIB_QUERY)
-        except EXPECTED_ERRORS as error:
-            self.failed_reads += 1
-            if self.failed_reads == 2:
-                log_unknown_input('the CIB', error)
-            raise
-        self.failed_reads = 0
+        self.has_read_failed = True
+        result = run_tool('cibadmin', '--query', CIB_QUERY)
+        self.has_read_failed = False
         configuration = STATUS_SECTION_LINE.sub(b'', result)
         status_section = [b''.join(STATUS_SECTION_ATTRIBUTE.findall(line)) for line in STATUS_SECTION_LINE.findall(result)]
         if configuration != self.configuration:

@@ -2,7 +2,6 @@
 import os
 import signal
 import subprocess
-import sys
 from contextlib import suppress
 from functools import partial
 from math import ceil
@@ -10,10 +9,18 @@ from resource import RLIMIT_CPU, RUSAGE_CHILDREN, getrusage
 from typing import Optional
 from xml.etree.ElementTree import ParseError
 
+from .failure_log import summarize_tool_errors
 from .limits import MAX_PREDICTION_PROCESS_MIB, LimitExceeded, get_cpu_limit_seconds, lower_limit
 
 # Errors that occur in normal operation: Pacemaker is stopped or frozen, or the output directory is full.
 EXPECTED_ERRORS = (OSError, subprocess.SubprocessError, ParseError)
+
+
+class ToolFailed(subprocess.CalledProcessError):
+    """A tool has exited with an error. The text includes the tool's message."""
+
+    def __str__(self) -> str:
+        return f'{self.cmd[0]} exited with status {self.returncode}: {summarize_tool_errors(self.stderr)}'
 
 
 def run_tool(*command: str, stdin: Optional[bytes] = None, timeout_seconds: float = 5) -> bytes:
@@ -29,7 +36,7 @@ def run_tool(*command: str, stdin: Optional[bytes] = None, timeout_seconds: floa
         command,
         input=stdin,
         stdout=subprocess.PIPE,
-        stderr=subprocess.DEVNULL,
+        stderr=subprocess.PIPE,
         timeout=timeout_seconds,
         preexec_fn=partial(lower_limit, RLIMIT_CPU, remaining_seconds, remaining_seconds + 1) if is_limited else None,
     )
@@ -38,7 +45,8 @@ def run_tool(*command: str, stdin: Optional[bytes] = None, timeout_seconds: floa
     # The tools have no common way to report a failed allocation, but a tool that fails near the limit has had one.
     if is_limited and result.returncode and getrusage(RUSAGE_CHILDREN).ru_maxrss > 0.8 * 1024 * MAX_PREDICTION_PROCESS_MIB:
         raise LimitExceeded('memory')
-    result.check_returncode()
+    if result.returncode:
+        raise ToolFailed(result.returncode, command, stderr=result.stderr)
     return result.stdout
 
 
@@ -46,11 +54,6 @@ def read_text(path: str) -> str:
     """Reads a UTF-8 file, and replaces invalid bytes."""
     with open(path, encoding='utf-8', errors='replace') as file:
         return file.read()
-
-
-def log_unknown_input(name: str, reason: object) -> None:
-    """Tells the journal that the output no longer has a value from an input."""
-    print(f'Cannot read {name}: {reason}', file=sys.stderr, flush=True)
 
 
 def output_path(name: str) -> str:

@@ -13,7 +13,8 @@ from typing import List, Optional
 from xml.etree.ElementTree import Element, SubElement, fromstring, tostring
 
 from .cib_edits import ONLINE_NODE_STATE
-from .system import EXPECTED_ERRORS, log_unknown_input, publish_file, read_text
+from .failure_log import log_failure, log_recovery
+from .system import EXPECTED_ERRORS, ToolFailed, publish_file, read_text
 
 VERIFY_TIMEOUT_SECONDS = 60
 # The exit status of crm_verify for a configuration with errors or warnings.
@@ -82,9 +83,14 @@ def run_crm_verify(root: Element) -> Optional[List[str]]:
             stderr=subprocess.STDOUT,
             timeout=VERIFY_TIMEOUT_SECONDS,
         )
-    except EXPECTED_ERRORS:
+    except EXPECTED_ERRORS as error:
+        log_failure('verify the configuration', error)
         return None
-    return parse_crm_verify(result.returncode, mask_cib_values(result.stdout.decode(errors='replace'), root))
+    output = mask_cib_values(result.stdout.decode(errors='replace'), root)
+    errors = parse_crm_verify(result.returncode, output)
+    if errors is None:
+        log_failure('verify the configuration', ToolFailed(result.returncode, result.args, stderr=output.encode()))
+    return errors
 
 
 def parse_crm_verify(exit_status: int, output: str) -> Optional[List[str]]:
@@ -144,8 +150,8 @@ def publish_verification_if_changed(cib: bytes) -> None:
         if verified == digest or verified == f'{digest} unknown' and 0 <= age_seconds < VERIFY_RETRY_SECONDS:
             return
     errors = find_configuration_errors(root)
-    if errors is None:
-        log_unknown_input('crm_verify', 'it failed, or its reply is not understood')
+    if errors is not None:
+        log_recovery('verify the configuration')
     result = Element('verification')
     result.extend([Element('error', message=error[:MAX_ERROR_LENGTH]) for error in (errors or [])[:MAX_PUBLISHED_ERRORS]])
     publish_file('verification.xml', b'' if errors is None else tostring(result) + b'\n')

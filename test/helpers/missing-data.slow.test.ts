@@ -1,4 +1,4 @@
-import { execFileSync } from 'node:child_process';
+import { spawnSync } from 'node:child_process';
 import { cpSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { describe, expect, test } from 'vitest';
@@ -20,6 +20,9 @@ cpSync('test/helpers/released-0.6.0', tempDir, { recursive: true });
 writeFileSync(join(tempDir, 'drbdsetup'), '#!/bin/sh\ncat "drbdsetup-$1"\n', {
   mode: 0o755,
 });
+
+/** The lines that the helper has logged in the last run. */
+let log: string[];
 
 /** Runs a helper on recorded data, with one iteration per character of `pattern`. */
 function runHelper<Result = Output>(
@@ -46,12 +49,32 @@ function runHelper<Result = Output>(
     ...paths,
   ];
   const env = { PATH: `${tempDir}:${process.env.PATH}` };
-  return JSON.parse(
-    `${execFileSync('python3', args, { cwd: join(tempDir, data), env, stdio: 'pipe' })}`,
-  );
+  const { stdout, stderr } = spawnSync('python3', args, {
+    cwd: join(tempDir, data),
+    env,
+  });
+  log = `${stderr}`.split('\n').filter(Boolean);
+  return JSON.parse(`${stdout}`);
 }
 
 const listInputs = (data: string): string[] => runHelper<string>(data, 'list', '', '.');
+
+test.each([
+  ['proxmox', '.rrd', 'EIO', 'Input/output error'],
+  ['drbd-9', '--json', 'exit', 'drbdsetup exited with status 20: Refused'],
+  ['drbd-9', '--json', 'garbage', 'invalid JSON'],
+])(
+  'with %s, a failure of %s (%s) and its end are logged once',
+  (data, input, fault, message) => {
+    runHelper(data, input, fault, '.xxxx..xx');
+    const failure = expect.stringContaining(message);
+    expect(log).toEqual([
+      failure,
+      expect.stringMatching(/^Can read .* again$/),
+      failure,
+    ]);
+  },
+);
 
 describe('proxmox-status', () => {
   const inputs = listInputs('proxmox').map((path) =>

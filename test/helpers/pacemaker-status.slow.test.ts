@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import {
   existsSync,
   mkdirSync,
+  openSync,
   readFileSync,
   rmSync,
   statSync,
@@ -69,7 +70,7 @@ let helper: ChildProcess;
 beforeAll(() => {
   for (const name of ['bin', 'output']) mkdirSync(join(tempDir, name));
   for (const [name, text] of Object.entries(fakeTools)) {
-    const fail = `[ ! -e ${name}.fails ] || { [ -s ${name}.fails ] || rm ${name}.fails; exit 124; }`;
+    const fail = `[ ! -e ${name}.fails ] || { [ -s ${name}.fails ] || rm ${name}.fails; printf 'Refused\\n<nvpair value="SECRET"/>' >&2; exit 124; }`;
     const signal = `[[ ! -e ${name}.signals || $PPID != $(<${name}.signals) ]] || { kill $PPID; rm ${name}.signals; sleep 0.5; }`;
     const script = `#!/bin/bash\ncd ${tempDir}\n${fail}\n${signal}\n${text}\n`;
     writeFileSync(join(tempDir, 'bin', name), script, { mode: 0o755 });
@@ -86,7 +87,7 @@ beforeAll(() => {
 const startHelper = () =>
   spawn('pacemaker-status', [outputDirectory], {
     env,
-    stdio: 'ignore',
+    stdio: ['ignore', 'ignore', openSync(join(outputDirectory, 'log'), 'w')],
     detached: true,
   });
 const stopHelper = async () => {
@@ -181,6 +182,8 @@ test('publishes the status even if cibadmin times out once', async () => {
 });
 
 const PATIENTLY = { timeout: 60_000, interval: 500 };
+const readLog = (): string[] =>
+  read('log').match(/^Can[^:\n]* (status|failovers)\b.*/gm) ?? [];
 const hasStatus = (): boolean => read('status.xml') !== '';
 const hasPrediction = (): boolean =>
   hasStatus() && readGeneration('reasons.xml') === readGeneration('status.xml');
@@ -193,7 +196,7 @@ test.each([
   { tool: 'crm_node', isPublished: hasPrediction },
   { tool: 'crm_simulate', isPublished: hasPrediction },
 ])(
-  'overcomes one failure of $tool, and withdraws its result while the failure lasts',
+  'overcomes one failure of $tool, and logs a lasting one and withdraws its result',
   async ({ tool, isPublished }) => {
     const failure = join(tempDir, `${tool}.fails`);
     // A request makes the helper read at once, instead of after its retry delay.
@@ -214,6 +217,7 @@ test.each([
       // After a failed read of the CIB, the request stays open until the next report.
       write('status.xml', laterStatus);
       await expect.poll(askAndCheck, PATIENTLY).toBe(false);
+      await expect.poll(() => readLog().at(-1), PATIENTLY).toMatch(/^Cannot/);
     } finally {
       rmSync(failure);
     }
@@ -222,6 +226,10 @@ test.each([
       .poll(() => requestPacemakerStatusRefresh(outputDirectory), PATIENTLY)
       .toBe(true);
     await expect.poll(isPublished, PATIENTLY).toBe(true);
+    await expect.poll(() => readLog().at(-1), PATIENTLY).toMatch(/ again$/);
+    const [earlier, logged] = [readLog().at(-3), readLog().at(-2)];
+    expect(logged).toMatch(new RegExp(`: ${tool} exited with status 124: Refused$`));
+    expect(earlier).not.toBe(logged);
   },
 );
 

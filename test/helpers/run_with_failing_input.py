@@ -2,7 +2,7 @@
 
 Usage: run_with_failing_input.py OUTPUT_FILE INPUT FAULT PATTERN HELPER ARGUMENT...
 
-INPUT is the end of a path, or a command line. FAULT is the name of an errno, "garbage" or "timeout". PATTERN has a
+INPUT is the end of a path, or a command line. FAULT is the name of an errno, "garbage", "exit" or "timeout". PATTERN has a
 character per iteration: "x" if the input fails, otherwise ".". With the INPUT "list", the inputs are printed instead.
 """
 import builtins
@@ -29,7 +29,7 @@ def is_garbled(name):
     if fault == 'timeout':
         clock += 5
         raise subprocess.TimeoutExpired(name, 5)
-    if fault != 'garbage':
+    if fault not in ('garbage', 'exit'):
         raise OSError(getattr(errno, fault), os.strerror(getattr(errno, fault)))
     return True
 
@@ -45,7 +45,8 @@ def open_file(path, *rest, **options):
 
 
 def run(command, **options):
-    return real_run(['echo', '[{'] if is_garbled(' '.join(command)) else command, **options)
+    faulty = ['sh', '-c', 'echo Refused >&2; exit 20'] if fault == 'exit' else ['echo', '[{']
+    return real_run(faulty if is_garbled(' '.join(command)) else command, **options)
 
 
 def sleep(seconds):
