@@ -25,6 +25,8 @@ const CALM_MESSAGES_PER_MINUTE = 30;
 const TROUBLED_MESSAGES_PER_MINUTE = 1;
 /** The budget on a troubled network must also allow the repetitions for older exporters. */
 const TROUBLED_UNPACED_MESSAGES_PER_MINUTE = 4;
+/** The reserve is refilled only on a calm network. */
+const RESERVE_MESSAGES_PER_MINUTE = 1;
 /** An unchanged report is repeated, so that the peers notice an exporter that hangs. */
 const REPEAT_INTERVAL_MS = 300_000;
 /**
@@ -81,6 +83,8 @@ export interface PeerMessageSenderOptions {
 export class PeerMessageSender {
   readonly #options: PeerMessageSenderOptions;
   readonly #budget: SendBudget;
+  /** Pays for the first report after a join when the budget is used up. */
+  readonly #reserve: SendBudget;
   readonly #separatePrediction = memoizeLast(separatePrediction);
   #report: NodeReportSharedWithPeers | undefined;
   #history: WirePeerHistory = {};
@@ -103,6 +107,9 @@ export class PeerMessageSender {
         ? TROUBLED_UNPACED_MESSAGES_PER_MINUTE
         : TROUBLED_MESSAGES_PER_MINUTE;
     });
+    this.#reserve = new SendBudget(BUDGET_CAPACITY, () =>
+      options.calm.isCalm ? RESERVE_MESSAGES_PER_MINUTE : 0,
+    );
   }
 
   /** The node's failover prediction, if it is too large to be a part of the report. */
@@ -128,7 +135,11 @@ export class PeerMessageSender {
 
   /** Handles an event in the group. Returns true if the next datagram may now be sent. */
   handle(event: CpgEvent, localId: number | undefined): boolean {
-    if (event.kind === 'confchg' && event.joined.length > 0) this.#handleJoin();
+    if (event.kind === 'confchg') {
+      // The peers forget this node's report when a second exporter on it leaves.
+      const isForgotten = event.left.some(({ nodeid }) => nodeid === localId);
+      if (isForgotten || event.joined.length > 0) this.#handleJoin();
+    }
     if (event.kind !== 'deliver') return false;
     if (event.nodeid !== localId) return this.#advanceRepetition();
     const message = this.#inFlight?.message;
@@ -149,17 +160,20 @@ export class PeerMessageSender {
   async sendNext(cpg: CpgConnection): Promise<void> {
     const now = performance.now();
     const { calm, traffic } = this.#options;
-    const hasBudget = this.#budget.available > 0;
+    const mayUseReserve =
+      this.#reserve.available > 0 && this.#deliveredReport === undefined;
+    const budget =
+      this.#budget.available <= 0 && mayUseReserve ? this.#reserve : this.#budget;
     if (calm.isCalm) this.#trickleSince = now;
     if (this.#inFlight && now - this.#inFlight.sentAt < DELIVERY_TIMEOUT_MS) return;
     this.#inFlight = undefined;
-    const message = this.#chooseMessage(hasBudget);
+    const message = this.#chooseMessage(budget.available > 0);
     const [datagram] = message?.datagrams ?? [];
     if (message === undefined || datagram === undefined) return;
     // The delivery can be dispatched before the call has returned.
     this.#inFlight = { message, sentAt: now };
     if (await traffic.tryMulticast(cpg, message.kind, datagram)) {
-      this.#budget.spend();
+      budget.spend();
       if (message.isBulk) this.#trickleSince = now;
     } else {
       this.#inFlight = undefined;
@@ -204,7 +218,10 @@ export class PeerMessageSender {
     if (!isHeld && items.length > 0) due.push('history');
     if (this.#isPredictionDue(peers)) due.push('prediction');
     // The trickle goes before the report, which can use up the budget of a troubled network.
-    const isTrickleDue = performance.now() - this.#trickleSince >= TRICKLE_INTERVAL_MS;
+    // But without the first report, the peers know none of this node's problems.
+    const isTrickleDue =
+      this.#deliveredReport !== undefined &&
+      performance.now() - this.#trickleSince >= TRICKLE_INTERVAL_MS;
     const bulk = due.filter((kind) => kind !== 'report');
     const allowed = calm.isCalm
       ? due

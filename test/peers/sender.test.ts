@@ -223,6 +223,26 @@ slowTest.each([
   },
 );
 
+test('with an empty budget, a limited number of joins still get the report at once', async () => {
+  lostPings = 2;
+  await run(30);
+  await run(12, 1, (step) => {
+    blockers = buildBlockers(1, () => `${step}`);
+  });
+  sent = [];
+  await run(8, 1, () => corosync.startExporter(2));
+  expect(listMessages().filter((each) => 'quorate' in each)).toHaveLength(8);
+  await run(20, 1, () => corosync.startExporter(2));
+  expect(sent.length).toBeLessThanOrEqual(9);
+});
+
+test('the report is sent again when a second exporter on the node leaves', async () => {
+  corosync.stopExporter(1, 2);
+  receiver.stopExporter(2, 2);
+  await run(5, 5);
+  expect((await read()).peerReports[2]?.isPaced).toBe(true);
+});
+
 test('a large prediction arrives whole in small datagrams, and is unknown while it is outdated', async () => {
   blockers = buildBlockers(500);
   await run(60);
