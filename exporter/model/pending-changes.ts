@@ -18,8 +18,8 @@ export const DRBD_MODULE_MISSING_MARKER = 'drbd';
 
 /**
  * The entry in a node's `pendingChanges` list which means that Corosync would reject the
- * syntax of corosync.conf. Exporter release 0.6.0 treats the entry as a changed key, so it
- * also refuses to approve that node's reboot.
+ * syntax of corosync.conf or, if the list also has keys, their combination. Exporter release
+ * 0.6.0 treats the entry as a changed key, so it also refuses to approve that node's reboot.
  */
 export const CONFIG_SYNTAX_ERROR_MARKER = 'syntax';
 

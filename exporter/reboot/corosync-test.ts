@@ -1,5 +1,13 @@
 import { execFile } from 'node:child_process';
+import { mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { parseCorosyncConf } from '../collectors/config/config-parser.ts';
 import { ConfigPathFinder } from '../collectors/config/config-path.ts';
+import {
+  describeQuorumConflict,
+  findQuorumConflict,
+} from '../collectors/config/quorum-conflicts.ts';
 import { COROSYNC_CONF_PATH } from '../corosync/problems/commands.ts';
 import type { CorosyncTestResult } from '../model/reboot.ts';
 
@@ -16,7 +24,52 @@ export async function testCorosyncFiles(): Promise<CorosyncTestResult | undefine
   if (process.geteuid?.() !== 0) return undefined;
   const path = await new ConfigPathFinder().find();
   if (path === undefined) return undefined;
-  // Corosync 2 has no option -c.
+  // Latin-1 preserves every byte. Corosync itself reports a file that it cannot read.
+  const text = await readFile(path, 'latin1').catch(() => '');
+  const result =
+    (text && (await testSilentCopy(path, text).catch(() => undefined))) ||
+    (await runTest(path));
+  if (result?.outcome !== 'accepted') return result;
+  const conflict = findQuorumConflict(parseCorosyncConf(text, true) ?? new Map());
+  return conflict
+    ? { outcome: 'rejected', message: describeQuorumConflict(conflict) }
+    : result;
+}
+
+/** Tests a copy of corosync.conf, so that no exit appears in the log of the running Corosync. */
+async function testSilentCopy(
+  path: string,
+  text: string,
+): Promise<CorosyncTestResult | undefined> {
+  const directory = await mkdtemp(join(tmpdir(), 'corosync-exporter-'));
+  try {
+    const copy = join(directory, 'corosync.conf');
+    await writeFile(copy, redirectLogToStderr(text), 'latin1');
+    // Corosync looks for this directory beside the file.
+    await symlink(join(dirname(path), 'uidgid.d'), join(directory, 'uidgid.d'));
+    const result = await runTest(copy);
+    return result?.outcome === 'rejected'
+      ? {
+          ...result,
+          message: result.message.replaceAll(directory, () => dirname(path)),
+        }
+      : result;
+  } finally {
+    await rm(directory, { recursive: true });
+  }
+}
+
+/** Keeps the line numbers, invalid values and `logfile`, which Corosync must be able to open. */
+function redirectLogToStderr(text: string): string {
+  const edited = text
+    .replace(/^([ \t]*to_(?:syslog|logfile|file)[ \t]*:[ \t]*)yes\b/gm, '$1no')
+    .replace(/^([ \t]*to_stderr[ \t]*:[ \t]*)no\b/gm, '$1yes');
+  const usesDefault = parseCorosyncConf(text, true)?.has('logging.to_syslog') === false;
+  return usesDefault ? `${edited}\nlogging {\nto_syslog: no\n}\n` : edited;
+}
+
+/** Resolves to undefined without the program, or if it lacks the option -c, as Corosync 2 does. */
+function runTest(path: string): Promise<CorosyncTestResult | undefined> {
   const args = path === COROSYNC_CONF_PATH ? ['-t'] : ['-t', '-c', path];
   const options = {
     timeout: TIMEOUT_MS,
@@ -27,7 +80,7 @@ export async function testCorosyncFiles(): Promise<CorosyncTestResult | undefine
   return new Promise((resolve) => {
     execFile('corosync', args, options, (error, stdout, stderr) => {
       if (error === null) resolve({ outcome: 'accepted' });
-      else if (error.code === 'ENOENT') resolve(undefined);
+      else if (error.code === 'ENOENT' || /^usage:/m.test(stderr)) resolve(undefined);
       else if (error.killed) resolve({ outcome: 'timeout' });
       else {
         const message = extractMessage(`${stdout}\n${stderr}`);

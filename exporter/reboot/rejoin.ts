@@ -21,9 +21,9 @@ export const corosyncTestBlocker: ExporterRebootBlocker = {
         return {
           kind: 'harmful',
           code: 'CorosyncWouldNotStart',
-          reason: `Do not reboot ${name}. Corosync would not start again (corosync -t: ${corosyncTest.message}).`,
+          reason: `Do not reboot ${name}. Corosync would not start again (${corosyncTest.message}).`,
           permanent: true,
-          nextStep: 'Correct the file until corosync -t accepts it.',
+          nextStep: 'Correct the file, and ask again.',
         };
       case 'timeout':
         return {

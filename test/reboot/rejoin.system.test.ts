@@ -58,10 +58,32 @@ test('a file that Corosync rejects is refused, also with --accept-unknown', asyn
   const original = readFileSync(lab.node(2).configFile, 'utf8');
   lab.node(2).configure((text) => text.replace('logging {', '$&\n  debug: yes'));
   expect(await ask('--accept-unknown')).toMatch(
-    /^1 .*would not start again \(corosync -t: .*debug.*\nWaiting will not help/,
+    /^1 .*would not start again \(.*debug.*\nWaiting will not help/,
   );
   lab.node(2).configure(() => original);
   expect(await ask()).toMatch(APPROVAL);
+});
+
+test('the test leaves no line in the log of the running Corosync', async () => {
+  const listExits = () => readFileSync(lab.node(2).logFile, 'utf8').match(/exiting/g);
+  const before = listExits();
+  expect(await ask()).toMatch(APPROVAL);
+  expect(listExits()).toEqual(before);
+});
+
+test.each([
+  ['state_dir: /', '$&missing/', 'Cannot chdir'],
+  ['logfile: /', '$&missing/', "Can't open logfile"],
+  ['to_syslog: no', 'to_syslog: never', 'to_syslog'],
+  ['totem {', 'uidgid {\n  uid: missing\n}\n$&', '/etc/corosync/corosync.conf:2:'],
+  ['quorum {', '$&\n  two_node: 1', 'two_node and device'],
+])('the refusal names the error after %j becomes %j', async (right, wrong, error) => {
+  const original = readFileSync(lab.node(2).configFile, 'utf8');
+  lab.node(2).configure((text) => text.replace(right, wrong));
+  const answer = await ask();
+  lab.node(2).configure(() => original);
+  expect(answer).toMatch(new RegExp(`^1 .*would not start.*${error}`));
+  await expect.poll(ask).toMatch(APPROVAL);
 });
 
 test('a changed key file is noticed at once, and until a reload has read it', async () => {

@@ -10,10 +10,10 @@ import { MINUTE_SECONDS } from '../../util/time.ts';
 import { CorosyncExporterEmptySelection } from '../common-checks.ts';
 import type { ConfigCheckInputs } from './check-inputs.ts';
 import {
+  explainRejectedReload,
   findNodesWithDifferingConfig,
   findUnappliedCertChanges,
   findUnappliedConfigChanges,
-  SHOW_LOG,
 } from './problems.ts';
 
 const { defineCheck } = createCheckDefiners<ConfigCheckInputs>();
@@ -55,16 +55,17 @@ export const CorosyncConfigReloadFailed = defineCheck({
   forSeconds: 5 * MINUTE_SECONDS,
   labels: ['node'],
   summary: 'Reloading corosync.conf failed on {node}',
-  impact: 'Corosync keeps its old configuration, and may not start with the new one.',
+  impact:
+    'Corosync keeps its old configuration, and will not start if the file is invalid.',
   inhibitedBy: COROSYNC_UNAVAILABLE_INHIBITORS,
   perInstance: true,
   legacy: ['Corosync', 'has failed to reload corosync.conf'],
   needs: ['configuration', 'localNodeName'],
   needsToResolve: ['currentConfiguration'],
-  *find({ configuration, localNodeName: node }, check) {
+  uses: ['changedAddresses'],
+  *find({ configuration, localNodeName: node, changedAddresses }, check) {
     if (!configuration.reloadFailed) return;
-    const cause = 'Corosync could not read or apply the file';
-    yield createProblem(check, { node }, { cause, command: SHOW_LOG });
+    yield createProblem(check, { node }, explainRejectedReload(changedAddresses));
   },
 });
 
@@ -92,13 +93,13 @@ export const CorosyncConfigNotLoaded = defineCheck({
   labels: ['node'],
   summary: 'corosync.conf on {node} has unapplied changes',
   impact:
-    'After a restart, the node would use the new settings alone, and could be isolated.',
+    'After a restart, the node could be isolated from nodes that still use the old settings.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   rebootRefusal: { kind: 'harmful', permanent: true },
   legacy: ['{node}', 'has not read corosync.conf'],
   needs: ['configuration', 'peerReports'],
   needsToResolve: ['configFile'],
-  uses: ['members', 'localId'],
+  uses: ['members', 'localId', 'changedAddresses'],
   find: findUnappliedConfigChanges,
 });
 

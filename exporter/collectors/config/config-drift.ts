@@ -1,6 +1,6 @@
 import { isIPv4 } from 'node:net';
 import { getShortName } from '../../corosync/changed-keys.ts';
-import type { RunningCmapSettings } from '../../corosync/config.ts';
+import type { ChangedAddress, RunningCmapSettings } from '../../corosync/config.ts';
 import { type CmapSettings, NODELIST_ENTRY_KEYS } from '../../corosync/nodelist.ts';
 import {
   CONFIG_SYNTAX_ERROR_MARKER,
@@ -11,7 +11,8 @@ import {
   getDefaultPort,
   type ObservedFlagsAndSockets,
 } from './applied-settings.ts';
-import { parseCorosyncConf } from './config-parser.ts';
+import { listNodeEntries, type NodeEntry, parseCorosyncConf } from './config-parser.ts';
+import { findQuorumConflict } from './quorum-conflicts.ts';
 
 /**
  * The maximum number of unapplied corosync.conf keys that are listed. It keeps the report to
@@ -34,6 +35,8 @@ export function findUnappliedConfigKeys(
       ? running.settings
       : parseCorosyncConf(fileText, running.isCorosync2);
   if (file === undefined) return [CONFIG_SYNTAX_ERROR_MARKER];
+  const conflict = fileText === undefined ? undefined : findQuorumConflict(file);
+  if (conflict) return [CONFIG_SYNTAX_ERROR_MARKER, ...conflict];
   const isApplied = compareSettingsWithObservedFlagsAndSockets(file, running, evidence);
   const { settings, startupSettings = settings } = running;
   const keys = new Set([
@@ -93,7 +96,7 @@ function isUnchanged(
       return parseDscp(wanted) === parseDscp(actual);
     case 'totem.interface.N.bindnetaddr':
       // Corosync overwrites it with the address in the nodelist.
-      return listNodes(running.settings).length > 0;
+      return listNodeEntries(running.settings).length > 0;
     case 'totem.interface.N.mcastaddr':
       // Without one in the file, Corosync derives it from the cluster name.
       return isKnet || wanted === undefined;
@@ -120,20 +123,21 @@ function parseDscp(text = '0'): number | string {
   return Number.isNaN(number) ? text : number;
 }
 
-/** The values of one `node` section that Corosync uses, by key. */
-type NodeEntry = ReadonlyMap<string, string>;
-
-function listNodes(settings: CmapSettings): NodeEntry[] {
-  const nodes: NodeEntry[] = [];
-  for (;;) {
-    const node = new Map<string, string>();
-    for (const name of NODELIST_ENTRY_KEYS) {
-      const value = settings.get(`nodelist.node.${nodes.length}.${name}`);
-      if (value !== undefined) node.set(name, value);
-    }
-    if (node.size === 0) return nodes;
-    nodes.push(node);
-  }
+/** Lists the existing links of existing nodes to which corosync.conf gives another address. */
+export function findChangedAddresses(
+  fileText: string,
+  { value: { nodes }, isCorosync2 }: RunningCmapSettings,
+): readonly ChangedAddress[] {
+  const entries = listNodeEntries(
+    parseCorosyncConf(fileText, isCorosync2) ?? new Map(),
+  );
+  return nodes.flatMap(({ id, name, links }) => {
+    const entry = entries.find((each) => each.get('nodeid') === String(id));
+    return links.flatMap(({ number, address: running }) => {
+      const configured = entry?.get(`ring${number}_addr`) ?? running;
+      return configured === running ? [] : [{ node: name, running, configured }];
+    });
+  });
 }
 
 /** Lists the keys that differ in the nodelist. The order of the nodes has no effect. */
@@ -145,8 +149,8 @@ function compareNodelists(file: CmapSettings, running: RunningCmapSettings): str
         wanted?.get(name) !== actual?.get(name) &&
         !(name === 'nodeid' && generatesIds && hasGeneratedId(wanted, actual)),
     );
-  const unmatched = listNodes(running.settings);
-  const changed = listNodes(file).filter((wanted) => {
+  const unmatched = listNodeEntries(running.settings);
+  const changed = listNodeEntries(file).filter((wanted) => {
     const index = unmatched.findIndex((actual) => compare(wanted, actual).length === 0);
     if (index >= 0) unmatched.splice(index, 1);
     return index < 0;

@@ -1,4 +1,4 @@
-import type { CmapSettings } from '../../corosync/nodelist.ts';
+import { type CmapSettings, NODELIST_ENTRY_KEYS } from '../../corosync/nodelist.ts';
 
 /**
  * The length of the longest corosync.conf line that Corosync accepts. It reads a line into
@@ -69,6 +69,23 @@ export function parseCorosyncConf(
   const parser = new ConfigParser(isCorosync2);
   const isValid = text.split('\n').every((line) => parser.readLine(line));
   return isValid ? parser.finish() : undefined;
+}
+
+/** The values of one `node` section that Corosync uses, by key. */
+export type NodeEntry = ReadonlyMap<string, string>;
+
+/** Lists the `node` sections of the nodelist. */
+export function listNodeEntries(settings: CmapSettings): NodeEntry[] {
+  const nodes: NodeEntry[] = [];
+  for (;;) {
+    const node = new Map<string, string>();
+    for (const name of NODELIST_ENTRY_KEYS) {
+      const value = settings.get(`nodelist.node.${nodes.length}.${name}`);
+      if (value !== undefined) node.set(name, value);
+    }
+    if (node.size === 0) return nodes;
+    nodes.push(node);
+  }
 }
 
 /**

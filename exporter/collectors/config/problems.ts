@@ -1,4 +1,5 @@
 import type { FinderInputs } from '../../corosync/check-inputs.ts';
+import type { ChangedAddress } from '../../corosync/config.ts';
 import {
   findMemberNodes,
   findNodesOutsidePartition,
@@ -19,14 +20,31 @@ import {
 } from '../../model/pending-changes.ts';
 import { createProblem, type Problem } from '../../model/problem.ts';
 import { formatList } from '../../util/text.ts';
+import { describeQuorumConflict } from './quorum-conflicts.ts';
 
 type ChangeInputs = FinderInputs<
   'configuration' | 'peerReports',
-  'members' | 'localId'
+  'members' | 'localId' | 'changedAddresses'
 >;
 
-/** The command that shows why Corosync has rejected a reload. */
-export const SHOW_LOG = 'journalctl -u corosync -n 20';
+/** Returns the cause of a reload that the local Corosync has rejected, and the next step. */
+export function explainRejectedReload(
+  changedAddresses: readonly ChangedAddress[] = [],
+): Pick<Problem, 'cause' | 'command'> {
+  const [first, ...others] = changedAddresses;
+  if (first === undefined)
+    return {
+      cause: 'Corosync could not read or apply the file',
+      command: 'journalctl -u corosync -n 20',
+    };
+  const more =
+    others.length > 0 ? `, and ${others.length} more of the old addresses` : '';
+  return {
+    cause: `a reload cannot change an address, so Corosync still uses ${first.running} for ${first.node} instead of ${first.configured}${more}`,
+    command:
+      'corosync -t   # if it passes and the new address is right, restart Corosync on every node that uses the old one. That can cost quorum, so first stop Pacemaker or Proxmox VE HA on all nodes',
+  };
+}
 
 /** Finds the nodes whose running configuration differs from the most common one. */
 export function* findNodesWithDifferingConfig(
@@ -60,14 +78,29 @@ export function* findUnappliedConfigChanges(
 ): Iterable<Problem> {
   // CorosyncConfigReloadFailed alerts for a rejected file, and another reload would fail too.
   const afterRejection = state.configuration.reloadFailed
-    ? { forSeconds: Infinity, command: SHOW_LOG }
+    ? {
+        forSeconds: Infinity,
+        command: explainRejectedReload(state.changedAddresses).command,
+      }
     : {};
   for (const node of state.configuration.nodes) {
     const pendingChanges = state.peerReports[node.id]?.pendingChanges ?? [];
     const labels = { node: node.name };
     const scope = { blocksRebootOf: [node.name], owners: [node.name] };
     const keys = selectUnappliedConfigKeys(pendingChanges);
-    if (pendingChanges.includes(CONFIG_SYNTAX_ERROR_MARKER)) {
+    const isInvalid = pendingChanges.includes(CONFIG_SYNTAX_ERROR_MARKER);
+    if (isInvalid && keys.length > 0) {
+      const show = wrapCommandInSshIfRemote(
+        node,
+        state.localId,
+        `cat ${COROSYNC_CONF_PATH}`,
+      );
+      yield createProblem(check, labels, {
+        ...scope,
+        cause: `Corosync would not start, because ${describeQuorumConflict(keys)}`,
+        command: `${show}   # correct the quorum section before Corosync restarts; corosync -t does not find this error`,
+      });
+    } else if (isInvalid) {
       yield createProblem(check, labels, {
         ...scope,
         cause: 'the file has a syntax error, so Corosync would not start',

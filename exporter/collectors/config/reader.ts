@@ -7,7 +7,7 @@ import type {
 } from '../../corosync/detail-reader.ts';
 import { QDEVICE_SETTINGS_CHANGED_MARKER } from '../../model/pending-changes.ts';
 import { memoizeLast } from '../../util/memoize.ts';
-import { findUnappliedConfigKeys } from './config-drift.ts';
+import { findChangedAddresses, findUnappliedConfigKeys } from './config-drift.ts';
 import { readKeyFileStatus } from './key-file.ts';
 import { QDEVICE_RUN_DIRECTORY, QdeviceSettingsTracker } from './qdevice-settings.ts';
 
@@ -62,6 +62,8 @@ export function createConfigDriftReader({
             : []),
           ...(await files.findChangedFiles()),
         ],
+        changedAddresses:
+          text === undefined ? undefined : findChangedAddresses(text, running),
         isConfigFileUnknown: file === UNKNOWN_FILE,
         keyFile: await readKeyFileStatus(files, running.settings, keyReloadedAt),
         areQdeviceSettingsUnknown:

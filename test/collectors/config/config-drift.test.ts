@@ -61,6 +61,12 @@ beforeEach(() =>
   }),
 );
 
+test('quorum options with which Corosync would not start are named', async () => {
+  corosync.file = `${conf}quorum {\nprovider: corosync_votequorum\ntwo_node: 1\ndevice {\nmodel: net\n}\n}`;
+  const cause = expect.stringMatching(/would not start.*two_node and device/);
+  expect(await readProblems()).toEqual([['CorosyncConfigNotLoaded', 'node1', cause]]);
+});
+
 test('a changed corosync.conf is reported until Corosync has loaded it', async () => {
   corosync.file = conf;
   expect(await readProblems()).toEqual([]);

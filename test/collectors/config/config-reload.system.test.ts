@@ -103,6 +103,19 @@ test.each([
   },
 );
 
+test('a reload that is rejected for a new address names the address still in use', async () => {
+  const [old, next] = [getLinkAddress(3, 1), getLinkAddress(33, 1)];
+  edit((text) => text.replace(old, next));
+  expect((await reload(1)).code).not.toBe(0);
+  const readStatus = async () => (await getExporter(1).scrape('/api/v1/status')).body;
+  await expect
+    .poll(readStatus)
+    .toContain(`still uses ${old} for node3 instead of ${next}`);
+  edit((text) => text.replace(next, old));
+  expect((await reload(1)).code).toBe(0);
+  await expect.poll(readStatus).not.toContain('still uses');
+});
+
 test('the crypto_cipher label shows the configured cipher, or "default"', async () => {
   const key = randomBytes(1024);
   for (const { configFile } of lab.nodes)
