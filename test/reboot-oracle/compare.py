@@ -155,8 +155,7 @@ def list_inputs(args):
     for path in args.files:
         with open(path, 'rb') as file:
             text = file.read()
-        if len(text) <= MAX_SAVED_INPUT_BYTES or b'<case ' in text:
-            yield os.path.basename(path).removesuffix('.xml'), text
+        yield os.path.basename(path).removesuffix('.xml'), text
 
 
 def parse_arguments():
@@ -180,6 +179,9 @@ def main():
     with tempfile.TemporaryDirectory() as directory:
         comparison = Comparison(args, directory)
         for name, text in list_inputs(args):
+            if len(text) > MAX_SAVED_INPUT_BYTES and args.files and b'<case ' not in text:
+                counts[f'clusters skipped (larger than {MAX_SAVED_INPUT_BYTES // 1024} KiB)'] += 1
+                continue
             try:
                 results = list(comparison.compare(name, fromstring(text)))
             except (CannotJudge, ParseError) as error:
