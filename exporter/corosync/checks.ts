@@ -270,7 +270,10 @@ export const CorosyncNodeMissing = defineCheck({
   labels: ['node', 'node_id'],
   summary: '{node} is offline',
   impact: 'The cluster has fewer votes, and one node less to fail over to.',
-  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
+  // The node that restores quorum can look unresponsive, because knet reports its links late.
+  inhibitedBy: NO_STABLE_QUORUM_INHIBITORS.filter(
+    (id) => id !== 'CorosyncNodeUnresponsive',
+  ),
   isLikelyCause: true,
   blocksRebootOf: 'others',
   rebootRefusal: {

@@ -15,6 +15,8 @@ const FLAP_WINDOW_SECONDS = 90;
  * evaluated, or is inhibited by another one.
  */
 const MAX_HOLD_SECONDS = 300;
+/** How long after the end of an alert another can take over. Its inputs can arrive a read later. */
+const TAKEOVER_SECONDS = 45;
 /** The reboot lock expires on the monotonic clock, which can drift from its displayed time. */
 const DEFERRAL_TOLERANCE_MS = 5_000;
 
@@ -122,21 +124,21 @@ export class AlertTracker {
         lastActiveAt: now,
         isResolved: false,
         isDeferred: problem.deferredUntil !== undefined && !wasFiring,
-        skipsDelay: wasFiring || this.#takesOver(problem),
+        skipsDelay: wasFiring || this.#takesOver(problem, now),
       });
     }
     for (const [key, timer] of failing) this.#timers.set(key, timer);
     return failing;
   }
 
-  /** Whether a problem with its default delay replaces an alert that has been firing until now. */
-  #takesOver({ check, forSeconds }: Problem): boolean {
+  /** Whether a problem with its default delay replaces an alert that has just been firing. */
+  #takesOver({ check, forSeconds }: Problem, now: number): boolean {
     if (check.takesOverFrom === undefined || forSeconds !== check.forSeconds)
       return false;
     return [...this.#timers.values()].some(
       (timer) =>
         timer.problem.check.id === check.takesOverFrom &&
-        !timer.isResolved &&
+        now - timer.lastActiveAt <= TAKEOVER_SECONDS &&
         isFiring(timer),
     );
   }

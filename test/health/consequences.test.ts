@@ -158,7 +158,10 @@ describe('no gap between alerts', () => {
     expect(listFiring(run(1, { absent: [2, 3] }))).toEqual([
       'CorosyncNodeWithoutQuorum',
     ]);
-    expect(listFiring(run(0, { absent: [3] }))).toEqual([MISSING]);
+    // Corosync reports quorum, the members and the links of the new member one after another.
+    run(0, { absent: [3], members: undefined });
+    const { links } = buildCluster({ absent: [2, 3] });
+    expect(listFiring(run(0, { absent: [3], links }))).toEqual([MISSING]);
     expect(listFiring(run(1, { absent: [3] }))).toEqual([MISSING]);
     expect(listFiring(run(0, {}))).toEqual([]);
   });
