@@ -13,7 +13,7 @@ export interface FallbackNode {
   readonly name: string;
   /** The command that lets the service run there again. */
   readonly command: string;
-  /** Pacemaker has given up on another node, so the service does not start by itself. */
+  /** The service does not start by itself, because of a ban or a failure on another node. */
   readonly isPermanent: boolean;
 }
 
@@ -50,7 +50,8 @@ export function listFallbackNodes(
   );
   // After an error such as "not installed", the simulation names the standby as the cause.
   if (failed.length === 0 && !FAULT_KINDS.has(cause.kind)) return [];
-  const isPermanent = failed.length > 0 && cause.kind !== 'retrying';
+  const isPermanent =
+    cause.kind === 'ban' || (failed.length > 0 && cause.kind !== 'retrying');
   return allowed
     .filter((node) => node.online && !failed.includes(node))
     .flatMap((node) => {
