@@ -1,7 +1,7 @@
 import type { ResourceManagerEvent } from '../../model/service.ts';
 import { findLastFailure, findResourceById, listResourceEvents } from './lookup.ts';
 import { sortNewestFirst } from './parse/operations.ts';
-import { isWantedButNotServing } from './resource-status.ts';
+import { isFenceDevice, isWantedButNotServing } from './resource-status.ts';
 import type { PacemakerState } from './state.ts';
 
 /**
@@ -17,6 +17,7 @@ export const addEventsMissingFromCrmMon = (
   events: sortNewestFirst([
     ...state.events,
     ...listDuplicateEvents(state, previous),
+    ...(previous ? listCorrectedDuplicates(state, previous) : []),
     ...listExpiredFailures(state, previous),
   ]),
 });
@@ -38,6 +39,36 @@ function listDuplicateEvents(
       );
       return earlier ?? { kind: 'duplicate', time, resource, node, other };
     });
+  });
+}
+
+/** A node that rejoins can bring the results of older probes. */
+const MAX_PROBE_AGE_MS = 60_000;
+
+/**
+ * Lists the second instances that Pacemaker has found and stopped between two statuses, such
+ * as a service that systemd has started at boot.
+ */
+function listCorrectedDuplicates(
+  { strayInstances = [] }: PacemakerState,
+  previous: PacemakerState,
+): ResourceManagerEvent[] {
+  const time = Date.now();
+  return strayInstances.flatMap(({ resource, node: strayNode, foundAt }) => {
+    const before = findResourceById(previous, resource);
+    if (!before?.managed || Math.abs(time - foundAt) > MAX_PROBE_AGE_MS) return [];
+    if (before.failed || before.clone || before.bundle || isFenceDevice(before))
+      return [];
+    const activeNodes = before.active.map(({ node }) => node);
+    const isKnown =
+      activeNodes.includes(strayNode) ||
+      previous.strayInstances?.some(
+        (each) => each.resource === resource && each.node === strayNode,
+      );
+    const [node, other] = [...activeNodes, strayNode].sort();
+    return node && other && !isKnown
+      ? { kind: 'duplicate', time, resource, node, other }
+      : [];
   });
 }
 

@@ -116,6 +116,7 @@ export interface PacemakerState {
    */
   readonly reboot?: RebootSimulation | undefined;
   readonly failures: readonly FailCount[];
+  readonly strayInstances?: readonly StrayInstance[];
   readonly bans: readonly LocationBan[];
   /**
    * Pacemaker's operation and fencing history, the newest event first. Pacemaker keeps only
@@ -369,6 +370,14 @@ export interface RebootAssumption {
   readonly kind: (typeof REBOOT_ASSUMPTION_KINDS)[number];
   /** The attribute, the owner of the rule with the date, or the promoted resource. */
   readonly name: string;
+}
+
+/** An instance that a probe has found running, and that Pacemaker has stopped since. */
+export interface StrayInstance {
+  readonly resource: string;
+  readonly node: string;
+  /** The time of the probe, in milliseconds since the epoch. */
+  readonly foundAt: number;
 }
 
 /** An active instance of a resource on one node. */

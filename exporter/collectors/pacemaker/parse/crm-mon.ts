@@ -17,6 +17,7 @@ import {
 } from './fence-devices.ts';
 import {
   dropFailedDuplicateInstances,
+  dropMigrationSourceFromDuplicates,
   indexOperationsByResourceAndNode,
   lacksRecurringMonitor,
   listFailCounts,
@@ -25,6 +26,7 @@ import {
   type OperationsByResourceAndNode,
 } from './operation-results.ts';
 import {
+  listStrayInstances,
   type ResourceAndNodeNameResolver,
   readResourceAndFencingEvents,
   readResourceHistories,
@@ -125,6 +127,7 @@ function readState(
   const getOperations = indexOperationsByResourceAndNode(histories);
   const resources = listed.resources
     .map((resource) => dropFailedDuplicateInstances(resource, { events }))
+    .map((resource) => dropMigrationSourceFromDuplicates(resource, getOperations))
     .map((resource) => markFailuresIgnoredByOnFail(resource, getOperations))
     .map((resource) => completeResource(resource, cib, getOperations));
   return {
@@ -135,6 +138,7 @@ function readState(
       nodeElements,
     ),
     failures: listFailCounts(histories),
+    strayInstances: listStrayInstances(histories),
     events,
     bans: listChildren(findChild(root, 'bans'), 'ban').flatMap(readBan),
     attributes: [],

@@ -69,6 +69,25 @@ export function dropFailedDuplicateInstances(
 }
 
 /**
+ * Removes the source of a live migration from a resource that seems to run twice. crm_mon
+ * lists both nodes until the stop on the source has finished, and not always as "Migrating".
+ */
+export function dropMigrationSourceFromDuplicates(
+  resource: PacemakerResource,
+  getOperations: OperationsByResourceAndNode,
+): PacemakerResource {
+  const { id, duplicates = [] } = resource;
+  if (duplicates.length === 0) return resource;
+  const remaining = duplicates.filter(
+    (node) =>
+      getOperations(id, node)
+        .filter(({ task }) => task !== 'stop')
+        .at(-1)?.task !== 'migrate_to',
+  );
+  return { ...resource, duplicates: remaining.length > 1 ? remaining : [] };
+}
+
+/**
  * Marks each instance of a resource as failed if one of its monitors is failing, but
  * `on-fail=ignore` applies. crm_mon shows such an instance as started.
  */

@@ -1,4 +1,5 @@
 import type { ResourceManagerEvent } from '../../../model/service.ts';
+import type { StrayInstance } from '../state.ts';
 import { isNonZeroDuration } from './values.ts';
 import {
   findChild,
@@ -81,6 +82,18 @@ export function readResourceAndFencingEvents(
   ];
   return sortNewestFirst(events.filter(({ time }) => time > 0));
 }
+
+/** Lists the instances that a probe has found running, and Pacemaker has then stopped or restarted. */
+export const listStrayInstances = (
+  histories: readonly ResourceOperationHistory[],
+): StrayInstance[] =>
+  histories.flatMap(({ resource, node, operations: [first, ...later] }) =>
+    first?.task === 'probe' &&
+    first.rc === '0' &&
+    later.some(({ task }) => task === 'stop' || task === 'start')
+      ? { resource, node, foundAt: parseTime(first['last-rc-change']) }
+      : [],
+  );
 
 const EVENT_KIND_BY_TASK = new Map([
   ['start', 'started'],
