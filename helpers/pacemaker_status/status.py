@@ -52,6 +52,17 @@ def mask_values(pattern: Pattern[bytes], lines: List[bytes]) -> List[bytes]:
     return [pattern.sub(rb'\1', line) if b' value="' in line else line for line in lines]
 
 
+def query_last_written() -> bytes:
+    """Returns the CIB's XML attribute cib-last-written, with a leading space, or nothing if that is unknown."""
+    try:
+        root = run_tool('cibadmin', '--query', '--xpath=/cib', '--no-children')
+    except EXPECTED_ERRORS as error:
+        log_failure('read cib-last-written', error)
+        return b''
+    log_recovery('read cib-last-written')
+    return b''.join(re.findall(b' cib-last-written="[^"]*"', root)[:1])
+
+
 class StatusPublisher:
     """The most recently published status and configuration.
 
@@ -67,6 +78,8 @@ class StatusPublisher:
         self.report = b''
         # As cibadmin returned it, not redacted.
         self.configuration = b''
+        # A running crm_mon reports the time of a configuration change only after the next change of the CIB.
+        self.last_written = b''
         # The relevant attributes of the elements that CIB_QUERY selects in the status section, one element per entry.
         self.status_section: List[bytes] = []
         # Whether the last read of the configuration has failed.
@@ -142,6 +155,8 @@ class StatusPublisher:
         status_section = [b''.join(STATUS_SECTION_ATTRIBUTE.findall(line)) for line in STATUS_SECTION_LINE.findall(result)]
         if configuration != self.configuration:
             publish_file('configuration.xml', redact_configuration(result))
+            if self.configuration:
+                self.last_written = query_last_written()
         elif status_section == self.status_section:
             return False
         self.configuration, self.status_section = configuration, status_section
@@ -164,7 +179,8 @@ class StatusPublisher:
                 self.detect_incident(report)
             self.inputs = inputs
         self.report = report
-        publish_file('status.xml', report + self.format_generation())
+        dated_report = report.replace(b'<last_change', b'<last_change' + self.last_written, 1)
+        publish_file('status.xml', dated_report + self.format_generation())
 
     def detect_incident(self, report: bytes) -> None:
         """Sets the end of the incident, if the nodes or the fail counts show one."""
