@@ -23,7 +23,8 @@ export const commandHandlers: Readonly<Record<CommandLine['action'], Action>> = 
     const { createMetricsScrapeFunction } = await import('../metrics/exposition.ts');
     const { createOneShotMonitor } = await import('./create-monitor.ts');
     const monitor = await createOneShotMonitor(config, demo);
-    const text = (await createMetricsScrapeFunction(monitor)()).join('');
+    const scrape = createMetricsScrapeFunction(monitor, config['ha-cluster-metrics']);
+    const text = (await scrape()).join('');
     printAndExit(text, /^corosync_up 1$/m.test(text) ? 0 : 1);
   },
   async status(config, commandLine) {

@@ -73,6 +73,7 @@ export async function startExporterDaemon(
     metricsPath: config['web.telemetry-path'],
     allowsLocking: config['web.reboot-lock'],
     isMetricsOnly,
+    servesHaClusterMetrics: config['ha-cluster-metrics'],
   });
   for (const address of config.listenAddresses)
     await listen(createWebServer(app, web.tls), address, web);

@@ -28,6 +28,13 @@ export interface DrbdsetupDeviceJson {
   readonly quorum?: boolean;
   /** Since when the disk state has not been UpToDate, as Unix time in seconds. */
   readonly since?: number;
+  // The I/O counters, which the helper reports only for DRBD 9.
+  readonly read?: number;
+  readonly written?: number;
+  readonly 'al-writes'?: number;
+  readonly 'bm-writes'?: number;
+  readonly 'upper-pending'?: number;
+  readonly 'lower-pending'?: number;
 }
 
 /** The connection of one resource to one peer, in the output of drbd-status. */
@@ -58,4 +65,9 @@ export interface DrbdsetupPeerDeviceJson {
   readonly since?: number;
   /** The seconds since `out-of-sync` last changed. */
   readonly still?: number;
+  // The I/O counters, which the helper reports only for DRBD 9.
+  readonly received?: number;
+  readonly sent?: number;
+  readonly pending?: number;
+  readonly unacked?: number;
 }

@@ -24,7 +24,7 @@ import {
 export const DRBD_PROC_FILE = '/proc/drbd';
 
 /** The age at which the helper's file is stale. drbd-status writes every ten seconds. */
-const MAX_FILE_AGE_MS = 30_000;
+export const MAX_FILE_AGE_MS = 30_000;
 /** The age up to which an incomplete file is taken to be still being written. */
 const MAX_WRITE_DURATION_MS = 2_000;
 /**
