@@ -15,6 +15,7 @@ const METRICS_WITHOUT_SAMPLES = [
   'corosync_link_recent_loss_ratio',
   'corosync_link_mtu_bytes',
   'corosync_node_usually_off',
+  'corosync_standalone',
   'corosync_qdevice_registered', // Five nodes need no quorum device.
   'corosync_qdevice_alive',
   'corosync_qdevice_cast_vote',
