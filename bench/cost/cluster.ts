@@ -24,13 +24,16 @@ export interface Timing {
   readonly length: number;
 }
 
-/** Durations in scrape intervals. Two intervals have three changes of the score. */
+/**
+ * Durations in scrape intervals. They are even, because every 30 seconds have three changes of
+ * the score, and one round of knet's MTU probes.
+ */
 interface Durations {
   readonly idle: number;
   readonly score: number;
 }
 
-const BASELINE_INTERVALS: Durations = { idle: 3, score: 2 };
+const BASELINE_INTERVALS: Durations = { idle: 4, score: 2 };
 /** ha_cluster_exporter does the same work in every scrape, so it needs less time. */
 const OTHER_INTERVALS: Durations = { idle: 2, score: 2 };
 const OWN_INTERVALS: Durations = { idle: 4, score: 8 };
