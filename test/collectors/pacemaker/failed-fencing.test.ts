@@ -54,3 +54,10 @@ test('a failure does not concern a node that has another fence device', () => {
   );
   expect(listUncertainNodes({ ...recorded, nodes })).toEqual(['node1']);
 });
+
+test('a confirmation by hand is no success, even if it is the last entry', () => {
+  const events = recorded.events.map((event) =>
+    event.kind === 'fenced' ? { ...event, time: failedAt + 1000 } : event,
+  );
+  expect(listUncertainNodes({ ...recorded, events })).toEqual(['node1', 'node2']);
+});
