@@ -37,6 +37,7 @@ export class EmptyReplyError extends Error {}
 
 /** How long a command waits for a reply on the control socket by default. */
 const DEFAULT_TIMEOUT_MS = 12_000;
+const LISTEN_RETRY_INTERVAL_MS = 10_000;
 
 /** Returns the path of the control socket, through which commands reach the exporter. */
 export const getControlSocketPath = (stateDirectory: string): string =>
@@ -72,7 +73,7 @@ export async function serveControlSocket(
       }
     });
   });
-  server.on('error', ({ message }) =>
+  server.once('error', ({ message }) =>
     log.warn(
       'Cannot open the control socket; history and may-reboot will not work on this node',
       {
@@ -80,10 +81,16 @@ export async function serveControlSocket(
       },
     ),
   );
-  // listen() blocks the event loop on a hanging disk, so it waits until the disk has responded.
-  // If the old socket cannot be removed, listen() reports that.
-  await rm(path, { force: true }).catch(() => {});
-  server.listen(path);
+  const listen = async (): Promise<void> => {
+    // listen() blocks the event loop on a hanging disk, so it waits until the disk has responded.
+    // If the old socket cannot be removed, listen() reports that.
+    await rm(path, { force: true }).catch(() => {});
+    server.listen(path);
+  };
+  server.on('error', () => {
+    if (!server.listening) setTimeout(listen, LISTEN_RETRY_INTERVAL_MS).unref();
+  });
+  await listen();
 }
 
 /** Sends a request to the exporter that runs on this node, and resolves to its reply. */

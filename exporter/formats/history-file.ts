@@ -1,5 +1,6 @@
 // The lines of the history file. docs/formats/history-file.md specifies the format.
 
+import { listNotesOfFullLegacyHistory } from '../compat/full-history.ts';
 import { convertV1HeartbeatToMembershipRecord } from '../compat/history-file-1.ts';
 import type { MembershipRecord } from '../history/membership-record.ts';
 import type { ClusterEvent } from '../model/event.ts';
@@ -67,6 +68,8 @@ export function parseHistoryFile(text: string, bootId: string): ParsedHistoryFil
     )
       damagedLineCount += 1;
   }
+  if (lines[0]?.format && !lines[0].notesEvictions)
+    events.push(...listNotesOfFullLegacyHistory(events));
   return {
     since: lines.map(({ since }) => since).find(isTimestampMs) as number | undefined,
     events,
@@ -82,7 +85,7 @@ export function formatHistoryFile({
   records,
 }: HistoryFileContents): string {
   return [
-    formatLine({ format: FORMAT_VERSION, since }),
+    formatLine({ format: FORMAT_VERSION, since, notesEvictions: true }),
     ...events.map(formatEventLine),
     ...records.map(formatMembershipRecordLine),
   ].join('');

@@ -9,13 +9,14 @@ import {
   isWireMembershipRecord,
   type WireMembershipRecord,
 } from '../model/history-sync.ts';
-import { isNumberList } from '../util/validate.ts';
+import { isNumberList, isStringList } from '../util/validate.ts';
 
 /**
  * A node's record of one Corosync membership, in the JSON form of the history file. It has
- * the keys that are sent to peers, plus the local-only `uptime` and `stops`.
+ * the keys that are sent to peers, plus the local-only `names`, `uptime` and `stops`.
  */
 export interface SerializedMembershipRecord extends WireMembershipRecord {
+  readonly names?: Readonly<Record<number, string>> | undefined;
   readonly uptime?: number | undefined;
   readonly stops?: number | undefined;
 }
@@ -44,6 +45,7 @@ export function serializeMembershipRecord(
     })),
     services: record.services,
     pressure: record.pressure,
+    names: record.memberNames,
     uptime: record.startUptimeSeconds,
     stops: record.shutdownCount,
     ended: record.exitedForShutdown,
@@ -59,6 +61,7 @@ export function parseMembershipRecord(value: unknown): MembershipRecord | undefi
     position: value.ring,
     representative: value.former,
     members: value.members,
+    memberNames: value.names,
     quorate: value.quorate,
     nodeId: value.by,
     bootId: value.boot,
@@ -87,8 +90,13 @@ export function parseMembershipRecord(value: unknown): MembershipRecord | undefi
 }
 
 function isSerializedRecord(value: unknown): value is SerializedMembershipRecord {
-  const { uptime = 0, stops = 0 } = Object(value);
-  return isWireMembershipRecord(value) && isNumberList([uptime, stops]);
+  const { uptime = 0, stops = 0, names = {} } = Object(value);
+  return (
+    isWireMembershipRecord(value) &&
+    isNumberList([uptime, stops]) &&
+    names instanceof Object &&
+    isStringList(Object.values(names))
+  );
 }
 
 function mapValues<From, To>(

@@ -15,26 +15,23 @@ import type { Alert } from '../model/problem.ts';
 import type { ResourceManagerEvent, ResourceManagerState } from '../model/service.ts';
 import { memoizeLast } from '../util/memoize.ts';
 import { bootId } from './clock.ts';
+import { selectEventsToShare } from './exchanging/shared-events.ts';
 import { addEvidenceToDepartures } from './explaining/absence-evidence.ts';
 import {
   type DerivedMembershipEvents,
   deriveMembershipEvents,
 } from './explaining/derive-events.ts';
-import { buildTimeline, sortNewestFirst } from './explaining/timeline.ts';
+import { buildTimeline } from './explaining/timeline.ts';
 import type { MembershipRecord } from './membership-record.ts';
 import { AlertPeriodRecorder } from './recording/alert-periods.ts';
-import { isEventSentToPeers, ObservedEventRecorder } from './recording/event-log.ts';
+import { ObservedEventRecorder } from './recording/event-log.ts';
 import { type MembershipChange, MembershipLog } from './recording/membership-log.ts';
+import { listMissedRecoveries } from './recording/missed-recoveries.ts';
 import { getRingSequence } from './ring-position.ts';
+import { findLastPositionToPrune } from './storing/retained-records.ts';
 import { HistoryStore } from './storing/store.ts';
 
-/** Above this number of membership records, the oldest quarter is pruned. */
-const MAX_RECORDS = 1_000;
-/** The same applies if the records name more resources than this, in total. */
-const MAX_RESOURCE_NAMES_IN_RECORDS = 100_000;
-/** An exporter shares this many of its most recent events with its peers, whatever their age. */
-const MAX_SHARED_EVENTS = 40;
-/** It also shares all of this period's records and events that only it could observe. */
+/** An exporter shares all of this period's records and events that only it could observe. */
 const SHARED_PERIOD_MS = 86_400_000;
 /**
  * The greatest age, since its detection, at which a node failure still increases the failure
@@ -91,6 +88,8 @@ export class EventHistory {
   readonly #eventLog: ObservedEventRecorder;
   readonly #membershipLog: MembershipLog;
   readonly #alertPeriods: AlertPeriodRecorder;
+  /** Earlier events are not logged, even if the history file is read later and adds them. */
+  readonly #logsSince: number;
   #localNodeId: number | undefined;
   /** The names by which the resource manager calls the nodes, by node ID. */
   #managerNamesByNodeId: ReadonlyMap<number | undefined, string> = new Map();
@@ -167,8 +166,12 @@ export class EventHistory {
     ): WirePeerHistory => {
       const since = Date.now() - SHARED_PERIOD_MS;
       const legacyEvents = derived ? getEventsForLegacyPeers(derived) : [];
+      // A peer would take a loss of quorum from pruned records for that of this node alone.
+      const observed = this.#store.events.filter(
+        ({ kind, clock }) => kind !== 'quorum' || clock,
+      );
       return serializePeerHistory({
-        events: selectEventsToShare([...this.#store.events, ...legacyEvents], since),
+        events: selectEventsToShare([...observed, ...legacyEvents], since),
         records: this.#membershipLog.getRecordsToShare(since),
         bootId,
       });
@@ -183,6 +186,7 @@ export class EventHistory {
     this.resolveNode = resolveNode;
     this.#onEvent = onEvent;
     this.#store = store;
+    this.#logsSince = store.since;
     this.#eventLog = new ObservedEventRecorder(store, onEvent);
     this.#membershipLog = new MembershipLog(store);
     this.#alertPeriods = new AlertPeriodRecorder(store, onEvent);
@@ -207,6 +211,11 @@ export class EventHistory {
   /** When the history began, in milliseconds since the epoch. */
   get since(): number {
     return this.#store.since;
+  }
+
+  /** Why the history is not being saved, if so. */
+  get storageError(): string | undefined {
+    return this.#store.error;
   }
 
   /** The last membership that was recorded for the local node in this boot. */
@@ -235,6 +244,9 @@ export class EventHistory {
 
   /** Records an event that was observed on this node, and passes it to `onEvent`. */
   record(event: ClusterEvent): void {
+    // A node without quorum cannot tell whether a resource runs elsewhere.
+    if (event.kind === 'unavailable' && this.#store.currentRecord?.quorate === false)
+      return;
     this.#eventLog.record(event);
     if (event.kind === 'down' && event.problem === 'stopped')
       this.#membershipLog.noteCorosyncExited();
@@ -268,7 +280,7 @@ export class EventHistory {
 
   /** Records that the local node is still running. It is cheap to call on every read. */
   recordHeartbeat(): void {
-    this.#membershipLog.recordHeartbeat();
+    this.#membershipLog.recordHeartbeat(this.resolveNode);
   }
 
   /** Records that the local Corosync is down after a clean stop. It is cheap to call again. */
@@ -276,14 +288,26 @@ export class EventHistory {
     this.#membershipLog.noteCorosyncStopped();
   }
 
-  /** Notes the resource manager's node names and watchdog. Call it while the node has quorum. */
-  setResourceManager({ nodes, watchdogSeconds }: ResourceManagerState): void {
+  /** Notes the resource manager's nodes, watchdog and running services. Call it only with quorum. */
+  setResourceManager({ nodes, services, watchdogSeconds }: ResourceManagerState): void {
     // Without nodes, the status is missing. That disarms no watchdog.
     if (nodes.length === 0) return;
     this.#membershipLog.watchdogSeconds = watchdogSeconds;
     const names = new Map(nodes.map(({ id, name }) => [id, name]));
     if ([...names].some(([id, name]) => this.#managerNamesByNodeId.get(id) !== name))
       this.#managerNamesByNodeId = names;
+    const findServingMember = (resource: string): string | undefined => {
+      const id = this.#store.currentRecord?.members.find((each) =>
+        this.getNodeServices(each)?.includes(resource),
+      );
+      return id === undefined ? undefined : names.get(id);
+    };
+    for (const event of listMissedRecoveries(
+      this.timeline,
+      services,
+      findServingMember,
+    ))
+      this.#store.putEvent(event);
   }
 
   /** If the wall clock was corrected, shifts the timestamps that it produced in this boot. */
@@ -314,16 +338,10 @@ export class EventHistory {
   }
 
   #limitRecords(): void {
-    const { records } = this.#store;
-    const nameCount = records
-      .flatMap((record) => [record, ...Object.values(record.departures ?? {})])
-      .reduce((sum, { services = [] }) => sum + services.length, 0);
-    if (records.length <= MAX_RECORDS && nameCount <= MAX_RESOURCE_NAMES_IN_RECORDS)
-      return;
-    const positions = records.map(({ position }) => position);
-    const oldestKept =
-      positions.sort((a, b) => a - b)[Math.floor(records.length / 4)] ?? 0;
-    this.#prune(({ position }) => position < oldestKept);
+    const last = findLastPositionToPrune(this.#store.records);
+    if (last === undefined) return;
+    const current = this.#store.currentRecord?.position;
+    this.#prune(({ position }) => position <= last && position !== current);
   }
 
   /**
@@ -343,13 +361,19 @@ export class EventHistory {
     this.#prune(() => performance.now() < ignorePeersUntil);
   }
 
-  /** Deletes membership records, and keeps the departures derived from them as events. */
+  /** Deletes membership records, and stores the events that were derived from them. */
   #prune(isPruned: (record: MembershipRecord) => boolean): void {
-    const before = this.#derived.departures;
+    const listDerived = (): readonly ClusterEvent[] => {
+      const { departures, joins, quorumChanges } = this.#derived;
+      return [...departures, ...joins, ...quorumChanges].sort(
+        (a, b) => a.time - b.time,
+      );
+    };
+    const before = listDerived();
     this.#membershipLog.prune(isPruned);
-    const remainingIds = new Set(this.#derived.departures.map(getEventId));
-    for (const departure of before)
-      if (!remainingIds.has(getEventId(departure))) this.#store.putEvent(departure);
+    const remainingIds = new Set(listDerived().map(getEventId));
+    for (const event of before)
+      if (!remainingIds.has(getEventId(event))) this.#store.putEvent(event);
   }
 
   /**
@@ -361,6 +385,7 @@ export class EventHistory {
     // A current exporter sends its history later than its report.
     if (!history.isPaced) this.#waitForPeersUntil = 0;
     this.#membershipLog.merge(message.records ?? []);
+    if (message.records?.length) this.#limitRecords();
     const peer = this.resolveNode(nodeId);
     this.#eventLog.merge(peer, message, now);
     // Only a report has the peer's measurement of the clocks.
@@ -397,7 +422,7 @@ export class EventHistory {
         if (isWaitingForPeers && event.node.id === this.#localNodeId) continue;
         this.#countFailure(event);
       }
-      if (event.time <= this.#store.since || this.#loggedKeys.has(key)) continue;
+      if (event.time <= this.#logsSince || this.#loggedKeys.has(key)) continue;
       this.#loggedKeys.add(key);
       this.#onEvent(event);
     }
@@ -437,26 +462,6 @@ export class EventHistory {
       (event.died === true || event.node.id !== this.#localNodeId)
     );
   }
-}
-
-/**
- * Returns the most recent events that peers need, oldest first. Half of the room is reserved
- * for events that are not about a resource, because a failover can produce thousands of those.
- * The others are all included from `since` on.
- */
-function selectEventsToShare(
-  events: readonly ClusterEvent[],
-  since: number,
-): readonly ClusterEvent[] {
-  const candidates = sortNewestFirst(
-    events.filter((event) => isEventSentToPeers(event) && !event.from),
-  );
-  const observed = candidates.filter((event) => !('resource' in event));
-  const selected = new Set(observed.slice(0, MAX_SHARED_EVENTS / 2));
-  for (const event of candidates)
-    if (selected.size < MAX_SHARED_EVENTS) selected.add(event);
-  for (const event of observed) if (event.time >= since) selected.add(event);
-  return candidates.filter((event) => selected.has(event)).reverse();
 }
 
 /** The time since a failure was detected. */

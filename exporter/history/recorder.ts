@@ -92,6 +92,11 @@ export class HistoryRecorder {
     return this.#guard.errors;
   }
 
+  /** Why the history is not being saved, if so. */
+  get storageError(): string | undefined {
+    return this.#history.storageError;
+  }
+
   /** Notes which exporters have joined or left their CPG group. */
   handleGroupEvent(event: CpgEvent): void {
     if (event.kind === 'confchg') this.#shutdowns.handleGroupChange(event);

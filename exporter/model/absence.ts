@@ -59,7 +59,7 @@ export interface AbsenceEvidence {
   readonly wasClusterStopped?: boolean | undefined;
   /** The mode in which the operator had put the node. */
   readonly mode?: 'standby' | 'maintenance' | undefined;
-  /** What happened to corosync.conf shortly before. */
+  /** What happened to corosync.conf at about that time. */
   readonly configuration?: 'configChanged' | 'reloadRefused' | undefined;
   /** The node that fenced it. */
   readonly fencedBy?: string | undefined;
@@ -77,11 +77,7 @@ export interface AbsenceExplanation {
   readonly reason: AbsenceReason;
   /** Corosync stopped cleanly, and the node was not fenced. */
   readonly isPlanned: boolean;
-  /** The words that follow the name of the node, such as "was fenced by node2". */
-  readonly phrase: string;
-  /** The same for several nodes. */
-  readonly pluralPhrase: string;
-  /** Says it of `count` nodes, such as "node1 and node3 were fenced by node2". */
+  /** Says what happened to `count` nodes, such as "node1 and node3 were fenced by node2". */
   readonly describe: (nodes: string, count?: number) => string;
   /** Further observations, as a clause without a final period. */
   readonly detail: string | undefined;
@@ -96,8 +92,8 @@ interface PhraseWords extends AbsenceEvidence {
 
 const PHRASES = {
   approvedReboot: ({ nodes, was }) => `${nodes} ${was} shut down for a reboot`,
-  clusterStopped: ({ nodes, was }) => `${nodes} ${was} shut down`,
-  shutDown: ({ nodes, was }) => `${nodes} ${was} shut down`,
+  clusterStopped: ({ nodes }) => `Corosync stopped on ${nodes}`,
+  shutDown: ({ nodes }) => `Corosync stopped on ${nodes}`,
   fencedAfterFailedStop: ({ nodes, was, fencedBy, failedStop }) =>
     `${nodes} ${was} fenced by ${fencedBy} because ${failedStop} did not stop`,
   fencedDuringShutdown: ({ nodes, was, its, fencedBy }) =>
@@ -133,8 +129,6 @@ export function explainAbsence(absence: Absence): AbsenceExplanation {
   return {
     reason,
     isPlanned: ['approvedReboot', 'clusterStopped', 'shutDown'].includes(reason),
-    phrase: describe('').trim(),
-    pluralPhrase: describe('', 2).trim(),
     describe,
     detail: details.filter(Boolean).join('; ') || undefined,
   };
@@ -203,8 +197,8 @@ const formatClock = (time: number): string =>
   `${new Date(time).toISOString().slice(11, 16)} UTC`;
 
 const CONFIGURATION_CLAUSES = {
-  configChanged: 'corosync.conf had just been changed',
-  reloadRefused: 'a reload of corosync.conf had just been refused',
+  configChanged: 'corosync.conf was changed at about that time',
+  reloadRefused: 'a reload of corosync.conf was refused at about that time',
 };
 
 const listCircumstances = ({

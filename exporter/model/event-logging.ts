@@ -36,8 +36,8 @@ export function logEvent(event: ClusterEvent): void {
 
 const DEPARTURE_LOG_MESSAGES: Readonly<Record<AbsenceReason, string>> = {
   approvedReboot: 'Node shut down',
-  clusterStopped: 'Node shut down',
-  shutDown: 'Node shut down',
+  clusterStopped: 'Corosync stopped on a node',
+  shutDown: 'Corosync stopped on a node',
   fencedAfterFailedStop: 'Node was fenced after a failed stop',
   fencedDuringShutdown: 'Node was fenced during its shutdown',
   isolatedAndFenced: 'Node was isolated and fenced',

@@ -26,6 +26,8 @@ export type ClusterEvent = (
   readonly ring?: number | undefined;
   /** For a fencing, when it was seen, in terms that need no clock. */
   readonly seen?: RingTime | undefined;
+  /** For `available`: the resource was found running, and the time of its recovery is unknown. */
+  readonly isLate?: boolean | undefined;
   /** For a departure, the observations that explain it. */
   readonly evidence?: AbsenceEvidence | undefined;
 };
@@ -98,7 +100,7 @@ type ExporterEvent =
       readonly kind: 'alert';
       /** The ID of the check. */
       readonly check: string;
-      /** Equal for all alerts of that check about the same object, on every node. */
+      /** Identifies the check and its labels, and the observer of a `perInstance` check. */
       readonly key: string;
       readonly severity: 'critical' | 'warning';
       readonly summary: string;
@@ -106,8 +108,13 @@ type ExporterEvent =
       /** How long the check failed. Undefined until it has passed again. */
       readonly durationMs?: number | undefined;
     }
-  /** Resource events up to `time` were evicted: those of `resourceId`, or else of any. */
-  | { readonly kind: 'evicted'; readonly resourceId?: string | undefined };
+  /** Events up to `time` were evicted: those of `resourceId`, or else of any resource. */
+  | {
+      readonly kind: 'evicted';
+      readonly resourceId?: string | undefined;
+      /** The evicted events were those that are not about a resource. */
+      readonly isGeneral?: boolean | undefined;
+    };
 
 /** An event that records a period in which an alert was active. */
 export type AlertPeriodEvent = Extract<ClusterEvent, { kind: 'alert' }>;
@@ -185,6 +192,12 @@ export function getAbsence(departure: NodeDepartureEvent): Absence {
     kind: getDepartureKind(departure),
     pressure: departure.kind === 'loss' ? departure.pressure : undefined,
   };
+}
+
+/** Returns the IDs of the resources that an event names. */
+export function listAffectedResourceIds(event: ClusterEvent): readonly string[] {
+  if ('resource' in event) return [event.resource];
+  return ('resources' in event ? event.resources : undefined) ?? [];
 }
 
 /**

@@ -53,7 +53,7 @@ const listEntries = ({ timeline }: EventHistory) =>
 const ONE_HOUR = [
   [
     '00:58 vm1 is paused alert GuestPaused for 62 min: I/O error',
-    '02:00 Resolved: vm1 is paused',
+    '02:00 Alert ended: vm1 is paused',
   ],
 ];
 
@@ -127,4 +127,25 @@ test('300 alerts of one check take four events', () => {
     summary: 'vm3 is paused, and 296 more like it',
     durationMs: 7 * 60_000,
   });
+});
+
+test('a fault that each node reports for itself is one entry, and ends with its last observer', () => {
+  const nodes = [new EventHistory(), new EventHistory(), new EventHistory()] as const;
+  for (const [index, history] of nodes.entries()) history.setLocalNodeId(index + 1);
+  const alerts = [{ ...buildAlert('vm1'), check: { ...check, perInstance: true } }];
+  const receive = () =>
+    exchange(nodes[0], { 2: exchange(nodes[1]), 3: exchange(nodes[2]) }, Date.now());
+  keep(nodes.slice(0, 2), alerts, 7);
+  keep(nodes, alerts, 50);
+  keep(nodes.slice(0, 2), [], 3);
+  receive();
+  expect(listEntries(nodes[0])).toEqual([
+    ['00:58 vm1 is paused alert GuestPaused: I/O error'],
+  ]);
+  keep(nodes, [], 3);
+  receive();
+  // This makes node 2 send its shorter period again.
+  nodes[1].record({ time: 1, kind: 'up' });
+  receive();
+  expect(listEntries(nodes[0])).toEqual(ONE_HOUR);
 });

@@ -44,7 +44,7 @@ test('a stop during a membership change is clean, although that ring is recorded
   history.recordMembership(unfinished);
   const restart = { predatesConnection: true, followsRestart: true };
   history.recordMembership({ ...buildEntry(16, [1, 2, 3]), ...restart });
-  expect(listDepartures(history)).toContain('2 was shut down');
+  expect(listDepartures(history)).toContain('Corosync stopped on 2');
 });
 
 test('a stop is clean, although the exporter has missed the last ring before it', () => {
@@ -61,7 +61,10 @@ test('a stop is clean, although the exporter has missed the last ring before it'
     vi.advanceTimersByTime(1_500);
   }
   exchange(history, { 2: buildSync([record]) });
-  expect(listDepartures(history)).toEqual(['4 was shut down', '5 left unexpectedly']);
+  expect(listDepartures(history)).toEqual([
+    'Corosync stopped on 4',
+    '5 left unexpectedly',
+  ]);
 });
 
 test('a node that is started last after a stop of the cluster has not failed', () => {
@@ -72,7 +75,7 @@ test('a node that is started last after a stop of the cluster has not failed', (
   vi.advanceTimersByTime(60_000);
   const restart = { predatesConnection: true, followsRestart: true };
   history.recordMembership({ ...buildEntry(12, [1, 2]), ...restart });
-  expect(listDepartures(history)).toEqual(['3 left', '1 was shut down']);
+  expect(listDepartures(history)).toEqual(['3 left', 'Corosync stopped on 1']);
 });
 
 test('a Corosync that is killed has failed, although it is back before the others miss it', () => {
@@ -88,4 +91,22 @@ test('a Corosync that is killed has failed, although it is back before the other
   history.recordMembership(buildEntry(16, [1, 2, 3]));
   exchange(history, { 3: buildSync(records) });
   expect(listDepartures(history)).toEqual(['3 left because Corosync exited']);
+});
+
+test('a Corosync that starts again does not date the stop of another node', () => {
+  const history = new EventHistory();
+  history.setLocalNodeId(1);
+  history.recordMembership(buildEntry(8, [1, 2]));
+  history.recordCorosyncStopped();
+  const stopped = { ...buildPeerRecord(2, 8, [1, 2], 'b'), corosyncStopped: true };
+  vi.advanceTimersByTime(600_000);
+  const restart = { quorate: false, followsRestart: true, departures: { 2: {} } };
+  history.recordMembership({ ...buildEntry(12, [1]), ...restart });
+  vi.advanceTimersByTime(5_000);
+  history.recordMembership(buildEntry(16, [1, 2]));
+  const restarted = { ...buildPeerRecord(2, 16, [1, 2], 'b'), corosyncRestarted: true };
+  exchange(history, { 2: buildSync([stopped, restarted]) });
+  expect(history.timeline.filter(isNodeDeparture)).toMatchObject(
+    Array(2).fill({ evidence: { wasClusterStopped: true } }),
+  );
 });

@@ -57,7 +57,7 @@ test("a log line has a constant message, and names the observer and the time of 
   ];
   for (const event of events) logEvent(event);
   expect(warn.mock.calls).toEqual([
-    ['Node shut down', { node: 'node3' }],
+    ['Corosync stopped on a node', { node: 'node3' }],
     [
       'Link down',
       {

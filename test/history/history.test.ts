@@ -19,11 +19,11 @@ const link = (time: number, id: number): ClusterEvent => {
 };
 const pause = (time: number): ClusterEvent => ({ time, kind: 'pause', seconds: 1 });
 
-test('the last 200 events are kept, and important events longer', () => {
+test('the last 1,000 events are kept, and important events longer', () => {
   const history = new EventHistory();
   history.record({ time: 0, kind: 'quorum', quorate: false });
-  for (let i = 1; i < 300; i += 1) history.record(pause(i));
-  expect(history.timeline).toHaveLength(200);
+  for (let i = 1; i < 1_100; i += 1) history.record(pause(i));
+  expect(history.timeline.filter(({ kind }) => kind === 'pause')).toHaveLength(1_000);
   expect(history.timeline.at(-1)?.kind).toBe('quorum');
 });
 

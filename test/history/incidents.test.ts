@@ -213,7 +213,7 @@ test('a file of version 0.7.0 is read completely, and keeps its downtime', () =>
   );
   const resolveNode = (id: number) => ({ id, name: `node${id}` });
   const { timeline: events } = new EventHistory({
-    store: new HistoryStore(file),
+    store: new HistoryStore(text),
     resolveNode,
   });
   const configuration = { nodes: [], tokenTimeoutSeconds: 3.65 };

@@ -97,7 +97,9 @@ async function findErrors({ size, steps }: Scenario): Promise<string[]> {
     for (const each of allIds) {
       const [actualTimes, reportedTimes] = [
         crashes.filter((crash) => crash.id === each).map(({ time }) => time),
-        reported.filter(({ node }) => node.id === each).map(({ time }) => time),
+        reported
+          .filter(({ node }) => node.id === each)
+          .map(({ time, evidence }) => evidence?.ranUntil ?? time),
       ];
       const isRight =
         actualTimes.length === reportedTimes.length &&

@@ -1,11 +1,14 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { formatHistoryFile } from '../../exporter/formats/history-file.ts';
 import { EventHistory } from '../../exporter/history/history.ts';
-import { groupEventsIntoIncidents } from '../../exporter/history/incidents/incidents.ts';
+import {
+  findCompleteSince,
+  groupEventsIntoIncidents,
+} from '../../exporter/history/incidents/incidents.ts';
 import { HistoryStore } from '../../exporter/history/storing/store.ts';
 import type { HaService } from '../../exporter/model/service.ts';
 import { slowTest } from '../support/quick-run.ts';
-import { buildEntry, exchange } from './builders.ts';
+import { buildEntry, buildPeerRecord, buildSync, exchange } from './builders.ts';
 
 const HOUR_MS = 3_600_000;
 const START = Date.parse('2026-07-15T00:00Z');
@@ -133,4 +136,43 @@ test('the membership records of a node with many guests stay far below the size 
   for (let i = 2; i < 100; i += 1) history.recordMembership(buildEntry(4 * i, [1, 2]));
   expect(formatHistoryFile(store).length).toBeLessThan(1_500_000);
   expect(store.currentRecord?.position).toBe(396);
+});
+
+test.each([1, 2, 3])(
+  'a full file of format %i opens whole, records again, and is not called complete',
+  (format) => {
+    const fencings = Array.from({ length: 200 }, (_, i) => ({
+      time: START - (i + 1) * HOUR_MS,
+      kind: 'fenced',
+      node: '3',
+      by: '1',
+    }));
+    const lines = [{ format, since: START - 999 * HOUR_MS }, ...fencings];
+    const store = new HistoryStore(
+      lines.map((line) => JSON.stringify(line)).join('\n'),
+    );
+    vi.advanceTimersByTime(HOUR_MS);
+    new EventHistory({ store }).record({ time: Date.now(), kind: 'pause', seconds: 2 });
+    const restarted = new EventHistory({
+      store: new HistoryStore(formatHistoryFile(store)),
+    });
+    expect(listIncidents(restarted, [])).toHaveLength(201);
+    expect(findCompleteSince(restarted.timeline, restarted.since)).toBe(START);
+  },
+);
+
+test('the limit of membership records also applies to those of peers', () => {
+  const store = new HistoryStore();
+  const history = new EventHistory({ store });
+  const members = Array.from({ length: 16 }, (_, i) => i + 1);
+  history.setLocalNodeId(1);
+  history.recordMembership(buildEntry(400, members));
+  for (const id of members.slice(1)) {
+    const records = Array.from({ length: 99 }, (_, i) =>
+      buildPeerRecord(id, 4 + 4 * i, members, `boot${id}`),
+    );
+    history.receive(id, buildSync(records), START);
+    expect(store.records.length).toBeLessThanOrEqual(1_000);
+  }
+  expect(store.currentRecord?.position).toBe(400);
 });

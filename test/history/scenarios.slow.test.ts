@@ -172,7 +172,7 @@ test('the history stays correct after a lost file, a restored backup and a clone
   cpSync(stateDir(1), stateDir(4), { recursive: true });
   await cluster.boot(4);
   expect(await getAgreedIncidents(cluster)).toEqual([
-    '08:00 node4 was shut down',
+    '08:00 Corosync stopped on node4',
     '05:00 node2 crashed',
     '02:00 node3 crashed',
     '15 Jul, 01:00 node1 crashed',
@@ -187,7 +187,9 @@ test('restoring an old history file does not turn a clean shutdown into a crash'
   await cluster.run('1 h, shutDown 2');
   cpSync(`${stateDir}-backup`, stateDir, { recursive: true });
   await cluster.boot(2);
-  expect(await getAgreedIncidents(cluster)).toEqual(['01:00 node2 was shut down']);
+  expect(await getAgreedIncidents(cluster)).toEqual([
+    '01:00 Corosync stopped on node2',
+  ]);
   expect(await cluster.getAlerts()).toEqual([]);
 });
 
@@ -212,7 +214,9 @@ test('crashes and shutdowns are classified correctly if the exporter exited hour
   await cluster.shutDown(3);
   await cluster.advance(2 * minutes);
   await cluster.boot(3);
-  expect((await getAgreedIncidents(cluster))[0]).toBe('18:00 node3 was shut down');
+  expect((await getAgreedIncidents(cluster))[0]).toBe(
+    '18:00 Corosync stopped on node3',
+  );
   expect(await cluster.getAlerts()).toEqual([]);
 });
 
@@ -273,9 +277,8 @@ test('nodes that saw an isolated node again share that with the nodes that did n
   for (const { id } of cluster.machines) {
     const { events } = await cluster.readState(id);
     expect(events.filter(isNodeFailure).map((loss) => describeEvent(loss)[0])).toEqual([
-      'node5 was isolated, then reset or lost power',
       'node1 was isolated',
-      'node5 was isolated',
+      'node5 was isolated, then reset or lost power',
     ]);
   }
 });
@@ -407,7 +410,9 @@ test('self-fencing after a switch failure is dated after the loss of quorum', as
     (event) => event.kind === 'quorum' && !event.quorate,
   );
   for (const crash of events.filter(isNodeFailure))
-    expect(crash.time - (quorumLoss?.time ?? 0)).toBeGreaterThan(20 * seconds);
+    expect((crash.evidence?.ranUntil ?? 0) - (quorumLoss?.time ?? 0)).toBeGreaterThan(
+      20 * seconds,
+    );
 });
 
 test('a clock that is an hour ahead or behind does not change the downtime of a service', async () => {
@@ -452,11 +457,11 @@ test('a rolling reboot is not reported as a shutdown of all nodes', async () => 
   for (const id of [1, 2, 3]) {
     const page = await cluster.renderPage(id);
     for (const stopped of [1, 2, 3])
-      expect(page).toContain(`node${stopped} was shut down`);
+      expect(page).toContain(`Corosync stopped on node${stopped}`);
     expect(page).not.toMatch(/All 3 nodes were/);
   }
   await cluster.run('23:00, shutDown 2 3');
-  expect(await cluster.renderPage(1)).toContain('node2 and node3 were shut down');
+  expect(await cluster.renderPage(1)).toContain('Corosync stopped on node2 and node3');
 });
 
 test('a node that returns after hours does not join the incidents that happened meanwhile', async () => {
@@ -468,7 +473,7 @@ test('a node that returns after hours does not join the incidents that happened 
   expect(await getAgreedIncidents(cluster)).toEqual([
     '10:01 node2 crashed',
     '03:00 node2 crashed, quorum lost',
-    '00:00 node3 was shut down',
+    '00:00 Corosync stopped on node3',
   ]);
 });
 
@@ -525,7 +530,7 @@ test('after a two-node split, a crash of the survivor hours later is a separate 
   ]);
 });
 
-test('a node that is reset hours after its isolation has an isolation and a later crash', async () => {
+test('a node that is reset hours after its isolation has one absence, dated at the isolation', async () => {
   const cluster = await SimulatedCluster.start();
   await cluster.advanceTo('01:00');
   await cluster.partition([1, 2], [3]);
@@ -534,9 +539,9 @@ test('a node that is reset hours after its isolation has an isolation and a late
   await cluster.heal();
   await cluster.boot(3);
   expect(await getAgreedIncidents(cluster)).toEqual([
-    '08:59 node3 was isolated, then reset or lost power',
-    '01:00 node3 was isolated',
+    '01:00 node3 was isolated, then reset or lost power',
   ]);
+  expect(await cluster.renderPage(1)).toContain('its records end at 08:59 UTC');
   expect(await cluster.getAlerts()).toEqual([]);
 });
 
@@ -551,7 +556,7 @@ test('after a two-node split, the survivor can be shut down before the other nod
   await cluster.heal();
   await cluster.boot(1, 2);
   expect(await getAgreedIncidents(cluster)).toEqual([
-    '08:00 node1 was shut down',
+    '08:00 Corosync stopped on node1',
     '01:00 node2 was isolated, then reset or lost power',
   ]);
   expect(await cluster.getAlerts()).toEqual([]);
@@ -579,7 +584,7 @@ test('a crash of all nodes just after a partition has healed is not dated at the
   }
 });
 
-test('one of two nodes that is reset an hour after a split has an isolation and a crash', async () => {
+test('one of two nodes that is reset an hour after a split is dated at the split', async () => {
   const cluster = await SimulatedCluster.start(2);
   await cluster.partition([1], [2]);
   await cluster.advance(hours);
@@ -587,8 +592,7 @@ test('one of two nodes that is reset an hour after a split has an isolation and 
   await cluster.heal();
   await cluster.boot(2);
   expect(await getAgreedIncidents(cluster)).toEqual([
-    '00:59 node2 was isolated, then reset or lost power',
-    '00:00 node2 was isolated',
+    '00:00 node2 was isolated, then reset or lost power',
   ]);
 });
 
@@ -621,9 +625,9 @@ test('a reboot of all nodes is a clean shutdown even if no exporter sees an anno
 test('a reboot of all nodes counts as downtime, and a shutdown after a service has moved does not', async () => {
   const cluster = new SimulatedCluster(3, at('00:00'));
   cluster.startResource('web', 1);
-  await cluster.run('boot 1 2 3, 02:00, shutDown 1 2 3, 30 s, boot 1 2 3');
+  await cluster.run('boot 1 2 3, 02:00, shutDown 1 2 3, 30 s, boot 2 3');
   cluster.startResource('web', 2);
-  await cluster.poll();
+  await cluster.boot(1);
   expect(await getAgreedIncidents(cluster)).toEqual([
     expect.stringMatching(/^02:00 The cluster was stopped web down for \d\d s$/),
   ]);
@@ -632,7 +636,9 @@ test('a reboot of all nodes counts as downtime, and a shutdown after a service h
   await cluster.run('10 s, shutDown 2, 1 min, boot 2, 3 h');
   cluster.startResource('web', 1);
   await cluster.poll();
-  expect((await getAgreedIncidents(cluster))[0]).toBe('04:00 node2 was shut down');
+  expect((await getAgreedIncidents(cluster))[0]).toBe(
+    '04:00 Corosync stopped on node2',
+  );
 });
 
 test('a shutdown of the whole cluster for 11 days is one incident', async () => {
@@ -706,8 +712,8 @@ test('no crash is reported when the ring numbers start again on all nodes', asyn
   for (const id of [1, 2, 3])
     expect(await cluster.getIncidents(id)).toEqual([
       '05:00 node2 crashed',
-      expect.stringMatching(/^04:00 .* shut down$/),
-      '03:00 node3 was shut down',
+      expect.stringMatching(/^04:00 Corosync stopped on /),
+      '03:00 Corosync stopped on node3',
       '01:00 node1 crashed',
     ]);
 });
@@ -776,7 +782,7 @@ test('a shutdown that caused the loss of quorum is still listed after the node r
     const { events } = await cluster.readState(id);
     expect(
       events.filter(isNodeDeparture).map((event) => describeEvent(event)[0]),
-    ).toEqual(['node2 was shut down', 'node1 left unexpectedly']);
+    ).toEqual(['Corosync stopped on node2', 'node1 left unexpectedly']);
   }
 });
 
@@ -824,7 +830,7 @@ test('a failure that causes the loss of quorum keeps its time when quorum return
   for (const id of [1, 2])
     expect(await getDepartures(cluster, id)).toEqual([
       '02:01 node3 left unexpectedly',
-      '02:00 node2 was shut down',
+      '02:00 Corosync stopped on node2',
     ]);
   // The failure was confirmed at 02:30, so the alert lasts for an hour from then.
   await cluster.run('03:20');
@@ -839,7 +845,7 @@ test('a failure that causes the loss of quorum keeps its time when quorum return
 test('a shutdown that causes the loss of quorum keeps its time when quorum returns', async () => {
   const cluster = await SimulatedCluster.start();
   await cluster.run('02:00, shutDown 2, 02:01, shutDown 3, 02:30, boot 2');
-  expect((await getDepartures(cluster, 1))[0]).toBe('02:01 node3 was shut down');
+  expect((await getDepartures(cluster, 1))[0]).toBe('02:01 Corosync stopped on node3');
 });
 
 test('an isolation that causes the loss of quorum keeps its time after the node rejoins', async () => {
@@ -903,7 +909,7 @@ test('a reboot that no exporter saw is not dated at a ring of the new boot', asy
   await cluster.run('05:00, shutDown 3, boot 3, startExporter 2, poll');
   for (const id of [1, 2, 3])
     expect(await getDepartures(cluster, id)).toEqual([
-      '05:00 node3 was shut down',
+      '05:00 Corosync stopped on node3',
       '03:00 node2 crashed or lost power',
     ]);
 });
@@ -914,8 +920,8 @@ test('the crash of a node whose exporter is stopped is dated by peers that have 
   await cluster.run('05:00, crash 2, boot 2');
   expect(await getDepartures(cluster, 1)).toEqual([
     '05:00 node2 crashed or lost power',
-    '02:00 node3 was shut down',
-    '02:00 node1 was shut down',
+    '02:00 Corosync stopped on node3',
+    '02:00 Corosync stopped on node1',
   ]);
 });
 
@@ -1089,3 +1095,28 @@ test.each([0, 15])(
     expect(await readDowntimes()).toEqual(downtimes);
   },
 );
+
+test('nodes that restart in turn without quorum have not stopped the cluster', async () => {
+  const cluster = await SimulatedCluster.start();
+  await cluster.run('02:00, partition 1 | 2 | 3');
+  for (const id of [1, 2, 3]) await cluster.run(`shutDown ${id}, 5 s, boot ${id}, 5 s`);
+  await cluster.heal();
+  const page = await cluster.renderPage(1);
+  expect(page).toContain('Corosync stopped on node3');
+  expect(page).not.toMatch(/cluster was stopped|all 3 nodes/i);
+});
+
+test('a stop of the cluster does not explain a spare that stays off', async () => {
+  const cluster = await SimulatedCluster.start(2);
+  await cluster.run('02:00, shutDown 2, 20 s, shutDown 1, 20 s, boot 1');
+  const { events } = await cluster.readState(1);
+  expect(
+    events.filter(isNodeDeparture).map(({ evidence }) => evidence?.wasClusterStopped),
+  ).toEqual([true, undefined]);
+});
+
+test('a node that has had no quorum since its start is in the history', async () => {
+  const cluster = await SimulatedCluster.start();
+  await cluster.run('02:00, shutDown 1 2 3, 03:00, boot 1, 10 s, 10 s, 10 s');
+  expect((await cluster.getIncidents(1))[0]).toMatch(/^03:00 node1 has no quorum/);
+});

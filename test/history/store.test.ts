@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process';
 import {
   lstatSync,
   mkdirSync,
@@ -8,6 +9,7 @@ import {
   symlinkSync,
   writeFileSync,
 } from 'node:fs';
+import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { expect, test, vi } from 'vitest';
@@ -98,7 +100,7 @@ test('after an upgrade and a crash, the history has the old events and the crash
   expect(titles).toEqual(
     expect.arrayContaining([
       'node1 crashed or lost power',
-      'node3 crashed or lost power',
+      'node3 stopped responding and was fenced by node1',
     ]),
   );
   expect(history.timeline.find(({ time }) => time === 1_798_000_200_001)).toMatchObject(
@@ -340,12 +342,13 @@ test('the per-link events of version 0.5.0 are merged on load, and evict no olde
   expect([events.length, events[0]]).toEqual([21, started]);
 });
 
-test('a history file that cannot be read is reported, and not replaced', async () => {
+test('a history file that cannot be read is not replaced, and is tried again', async () => {
   const warn = vi.spyOn(log, 'warn').mockClear().mockReturnValue();
   const path = createStateDir();
   const file = join(path, 'story');
   // Reading a link to itself fails even for root, but a rename could replace it.
   symlinkSync(file, file);
+  vi.useFakeTimers({ toFake: ['setTimeout'] });
   const store = await HistoryStore.open(path);
   const history = new EventHistory({ store });
   history.record({ time: 1, kind: 'pause', seconds: 1 });
@@ -356,4 +359,45 @@ test('a history file that cannot be read is reported, and not replaced', async (
     file,
     error: expect.stringContaining('ELOOP'),
   });
+  rmSync(file);
+  vi.advanceTimersByTime(30_000).useRealTimers();
+  await eventually(() => expect(readHistoryFile(path)).toContain('pause'));
+  await store.pendingWrite;
+});
+
+test('a history that hangs at the start is reported, and is merged when it can be read', async () => {
+  vi.spyOn(log, 'warn').mockReturnValue();
+  const path = createStateDir();
+  execFileSync('mkfifo', [join(path, 'story')]);
+  vi.useFakeTimers({ toFake: ['setTimeout'] });
+  const opening = HistoryStore.open(path);
+  vi.advanceTimersByTime(20_000).useRealTimers();
+  const store = await opening;
+  store.putEvent({ time: 2, kind: 'up' });
+  const { error } = store;
+  await writeFile(join(path, 'story'), '{"time":1,"kind":"up"}');
+  expect(error).toMatch(/cannot read .* not responding/);
+  await eventually(() => expect(store.error).toBeUndefined());
+  await store.pendingWrite;
+  expect(readHistoryFile(path)).toMatch(/"time":1.*"time":2/s);
+});
+
+test('a write that hangs is reported until a write succeeds', async () => {
+  vi.spyOn(log, 'warn').mockReturnValue();
+  const path = createStateDir();
+  execFileSync('mkfifo', [join(path, 'story.new')]);
+  const store = await HistoryStore.open(path);
+  for (const time of [1, 2]) store.putEvent({ time, kind: 'up' });
+  const clock = vi
+    .spyOn(performance, 'now')
+    .mockReturnValue(performance.now() + minute);
+  const { error } = store;
+  clock.mockRestore();
+  await readFile(join(path, 'story.new'));
+  await store.pendingWrite;
+  expect([error, store.error]).toEqual([
+    expect.stringContaining('not responding'),
+    undefined,
+  ]);
+  expect(readHistoryFile(path)).toMatch(/"time":1.*"time":2/s);
 });

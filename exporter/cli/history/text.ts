@@ -16,12 +16,22 @@ export function formatHistoryText(
   terminal: TerminalCapabilities,
 ): string {
   const history = escapeControlCharactersInJson(json);
-  const { incidents, since, recordedSince } = history;
+  const {
+    incidents,
+    since,
+    recordedSince,
+    completeSince = recordedSince,
+    error,
+  } = history;
   const count = `${incidents.length || 'No'} ${pluralize('incident', incidents.length)}`;
   const period = since ? ` since ${formatDateAndTime(since)}` : '';
   const lines = [
     `History of ${describeReportOrigin(history)}`,
     `${count}${period}. Recording began at ${formatDateAndTime(recordedSince)}.`,
+    ...(completeSince === recordedSince
+      ? []
+      : [`The history is complete since ${formatDateAndTime(completeSince)}.`]),
+    ...(error ? [`New events may be lost: ${error}`] : []),
     ...incidents.flatMap((incident) => ['', ...formatIncident(incident, terminal)]),
   ];
   return `${lines.join('\n')}\n`;
@@ -42,6 +52,8 @@ function formatIncident(
       `${formatSecondsExactly(seconds)} in total, first down at ${formatTime(startedAt)}${ongoing ? ', still down' : ''}`,
     ],
   );
+  for (const service of incident.unknownDowntimes ?? [])
+    downtimeRows.push([service, 'unknown']);
   const heading = `${formatDateAndTime(incident.time)}  ${title}`;
   return [
     applyTextStyle(heading, severity === 'info' ? 'bold' : severity, terminal),

@@ -3,6 +3,7 @@ import {
   type ClusterEvent,
   getAbsence,
   getDepartedNode,
+  getReturnTime,
   isNodeDeparture,
   type NodeDepartureEvent,
 } from '../../model/event.ts';
@@ -46,13 +47,14 @@ export function addEvidenceToDepartures(
   const departures = timeline.filter(isNodeDeparture);
   const departuresById = groupBy(departures, (each) => getDepartedNode(each).id);
   const eventsByNodeId = new Map(
-    nodes.map((node): [number, NodeEvents] => [
-      node.id,
-      {
-        departures: departuresById.get(node.id) ?? [],
-        others: timeline.filter((event) => isEvidenceAbout(node, event)),
-      },
-    ]),
+    Array.from(departuresById, ([id, own]): [number, NodeEvents] => {
+      const names = new Set([
+        ...own.map((each) => getDepartedNode(each).name),
+        ...(nodes.find((node) => node.id === id)?.names ?? []),
+      ]);
+      const others = timeline.filter((event) => isEvidenceAbout(id, names, event));
+      return [id, { departures: own, others }];
+    }),
   );
   const addTo = (
     departure: NodeDepartureEvent,
@@ -77,15 +79,21 @@ export function addEvidenceToDepartures(
     (each) => explainAbsence(getAbsence(each)).isPlanned,
   );
   const stopTimes = shutdowns
-    .filter((each) => isLastToStop(each, shutdowns, nodes, eventsByNodeId))
+    .filter((each) => isLastToStop(each, shutdowns, nodes))
     .map(({ time }) => time);
+  const lastRestartAt = Math.max(
+    ...shutdowns.map(getReturnTime).filter(Number.isFinite),
+  );
   const replacements = new Map<ClusterEvent | undefined, ClusterEvent>(
     explained.map((departure, i) => {
       const wasClusterStopped =
         shutdowns.includes(departure) &&
         stopTimes.some(
           (time) =>
-            isOpenAt(departure, time) && time - departure.time < SHUTDOWN_WINDOW_MS,
+            isStoppedAt(departure, time) &&
+            time - departure.time < SHUTDOWN_WINDOW_MS &&
+            // Once another node runs again, the stop does not explain why this one is away.
+            (departure.until !== undefined || time >= lastRestartAt),
         );
       return [departures[i], addTo(departure, { wasClusterStopped })];
     }),
@@ -93,17 +101,21 @@ export function addEvidenceToDepartures(
   return timeline.map((event) => replacements.get(event) ?? event);
 }
 
-function isEvidenceAbout({ id, names }: KnownNode, event: ClusterEvent): boolean {
+function isEvidenceAbout(
+  id: number,
+  names: ReadonlySet<string>,
+  event: ClusterEvent,
+): boolean {
   switch (event.kind) {
     case 'links':
       return event.from?.id === id;
     case 'operator':
-      return event.node === undefined || names.includes(event.node);
+      return event.node === undefined || names.has(event.node);
     case 'fenced':
     case 'failed':
     case 'started':
     case 'stopped':
-      return names.includes(event.node);
+      return names.has(event.node);
     default:
       return false;
   }
@@ -113,6 +125,9 @@ const isOpenAt = (
   { time, until = Infinity }: NodeDepartureEvent,
   moment: number,
 ): boolean => time <= moment && moment < until;
+
+const isStoppedAt = (departure: NodeDepartureEvent, moment: number): boolean =>
+  departure.time <= moment && moment < getReturnTime(departure);
 
 function collectEvidence(
   departure: NodeDepartureEvent,
@@ -221,29 +236,19 @@ const findLastAction = <Action extends string>(
 const isShutdownRequest = (event: ClusterEvent): boolean =>
   event.kind === 'operator' && event.action === 'shutdownRequested';
 
-/** Whether all other nodes had been shut down when a node was. */
+/** Whether Corosync was stopped on all other nodes when it stopped on one. */
 function isLastToStop(
   departure: NodeDepartureEvent,
   shutdowns: readonly NodeDepartureEvent[],
   nodes: readonly KnownNode[],
-  eventsByNodeId: ReadonlyMap<number, NodeEvents>,
 ): boolean {
-  const { time, until } = departure;
+  const { time } = departure;
   const isShutDown = (id: number) =>
-    shutdowns.some((each) => getDepartedNode(each).id === id && isOpenAt(each, time));
-  // While its Corosync is stopped, a node cannot learn that the others have followed.
-  const isAboutToStop = (id: number) =>
-    until === undefined &&
-    departure.ring === undefined &&
-    eventsByNodeId
-      .get(id)
-      ?.others.some(
-        (event) => isShutdownRequest(event) && time - event.time < SHUTDOWN_WINDOW_MS,
-      );
+    shutdowns.some(
+      (each) => getDepartedNode(each).id === id && isStoppedAt(each, time),
+    );
   const others = nodes.filter(
     ({ id, since }) => since <= time && id !== getDepartedNode(departure).id,
   );
-  return (
-    others.length > 0 && others.every(({ id }) => isShutDown(id) || isAboutToStop(id))
-  );
+  return others.length > 0 && others.every(({ id }) => isShutDown(id));
 }

@@ -7,6 +7,7 @@ import type { Node } from '../../model/node.ts';
 import type { ClockOffsetMsByBootId } from '../exchanging/clock-offset.ts';
 import type { MembershipRecord } from '../membership-record.ts';
 import { REJOIN_AFTER_SPLIT_GRACE_MS } from './cluster-split.ts';
+import { createPastNodeResolver, type PastNodeResolver } from './node-names.ts';
 import { findNodeOutages, type NodeOutage } from './node-outages.ts';
 import {
   createRingHasMemberPredicate,
@@ -24,6 +25,7 @@ export interface DerivedMembershipEvents {
   readonly joins: readonly ClusterEvent[];
   readonly quorumChanges: readonly ClusterEvent[];
   readonly clockOffsets: ClockOffsetMsByBootId;
+  readonly rings: readonly ReconstructedRing[];
   /** When each ring formed, by its ID. */
   readonly ringStartsById: ReadonlyMap<string, number>;
   /** The local time at which the result can change even if the records do not. */
@@ -46,11 +48,12 @@ export function deriveMembershipEvents(
   const outages = [...nodeIds].flatMap((id) =>
     findNodeOutages(id, rings, primaryRings, now),
   );
+  const resolvePastNode = createPastNodeResolver(rings, resolveNode);
   const graceEndsAt =
     (primaryRings.at(-1)?.startedAt ?? -Infinity) + REJOIN_AFTER_SPLIT_GRACE_MS;
   return {
     departures: outages.map((outage) =>
-      toDeparture(outage, resolveNode(outage.nodeId)),
+      toDeparture(outage, resolvePastNode(outage.nodeId, outage.lastRing), rings),
     ),
     firstSeenAtByNodeId: new Map(
       [...nodeIds].map((id) => [
@@ -58,11 +61,12 @@ export function deriveMembershipEvents(
         rings.find(createRingHasMemberPredicate(id))?.startedAt ?? 0,
       ]),
     ),
-    joins: findJoins(primaryRings, outages, resolveNode),
+    joins: findJoins(primaryRings, outages, resolvePastNode),
     quorumChanges: primaryRings.flatMap((ring, i) =>
       findQuorumChanges(ring, primaryRings[i + 1], rings),
     ),
     clockOffsets,
+    rings,
     ringStartsById: new Map(rings.map(({ id, startedAt }) => [id, startedAt])),
     validUntil: now < graceEndsAt ? graceEndsAt : Infinity,
   };
@@ -104,7 +108,11 @@ const WHY_BY_OWN_RECORD = {
   missing: undefined,
 };
 
-function toDeparture(outage: NodeOutage, { id, name }: Node): NodeDepartureEvent {
+function toDeparture(
+  outage: NodeOutage,
+  { id, name }: Node,
+  rings: readonly ReconstructedRing[],
+): NodeDepartureEvent {
   const { kind } = outage;
   const node = { id, name, boot: kind !== 'isolated' && outage.bootId };
   const common = {
@@ -118,7 +126,21 @@ function toDeparture(outage: NodeOutage, { id, name }: Node): NodeDepartureEvent
   };
   if (kind === 'left' || kind === 'shutDown') {
     const marker = kind === 'shutDown' ? CLEAN_SHUTDOWN_MARKER : {};
-    return { ...common, kind: 'membership', joined: [], left: [node], ...marker };
+    const restartedAt = rings
+      .slice(outage.lastRing.index + 1)
+      .find(
+        ({ members, startedAt }) =>
+          members.includes(id) && startedAt > outage.startedAt,
+      )?.startedAt;
+    const evidence = { ...outage.evidence, restartedAt };
+    return {
+      ...common,
+      evidence,
+      kind: 'membership',
+      joined: [],
+      left: [node],
+      ...marker,
+    };
   }
   return {
     ...common,
@@ -141,7 +163,7 @@ function toDeparture(outage: NodeOutage, { id, name }: Node): NodeDepartureEvent
 function findJoins(
   primaryRings: readonly ReconstructedRing[],
   outages: readonly NodeOutage[],
-  resolveNode: (id: number) => Node,
+  resolveNode: PastNodeResolver,
 ): readonly ClusterEvent[] {
   return primaryRings.flatMap((ring, i): ClusterEvent | [] => {
     const isNew = (id: number) =>
@@ -154,7 +176,7 @@ function findJoins(
       id: `${ids} in ${ring.id}`,
       time: ring.startedAt,
       kind: 'membership',
-      joined: ids.map((id) => resolveNode(id)),
+      joined: ids.map((id) => resolveNode(id, ring)),
       left: [],
     };
   });

@@ -330,7 +330,7 @@ function classifyRestart(
     before.record.corosyncStopped ||
     signals.includes('corosync') ||
     (before.record.exitedForShutdown && (!witnessRing || signals.length > 0));
-  const { outsideMs, ...evidence } =
+  const { outsideMs, leftAt, ...evidence } =
     hasRebooted && !wasShutDown
       ? readRecordsOfEndedBoot(
           recorded.slice(0, recorded.indexOf(after)),
@@ -340,6 +340,11 @@ function classifyRestart(
       : {};
   const { lastSeenAt } =
     earlierRings.filter(createRingHasMemberPredicate(nodeId)).at(-1) ?? before.ring;
+  const endedAt =
+    witnessRing?.startedAt ?? Math.min(lastSeenAt + 1, firstRingAfter.startedAt - 1);
+  // An isolation and the reset that ends it are one absence, which begins with the isolation.
+  const isolatedAt =
+    evidence.ownRecord === 'isolated' && !evidence.wasWatchdogDue ? leftAt : undefined;
   return {
     nodeId,
     kind: wasShutDown ? 'shutDown' : hasRebooted ? 'crashed' : 'left',
@@ -348,14 +353,13 @@ function classifyRestart(
     rejoinRing: primaryRings.find(
       (ring) => ring.index >= firstRingAfter.index && ring.members.includes(nodeId),
     ),
-    startedAt:
-      witnessRing?.startedAt ?? Math.min(lastSeenAt + 1, firstRingAfter.startedAt - 1),
+    startedAt: isolatedAt ?? endedAt,
     detectedAt: firstRingAfter.startedAt,
     firstPositionWithout: witnessRing?.position,
     resources,
     pressure,
     outsideMs,
-    evidence: { approvedUntil, ...evidence },
+    evidence: { approvedUntil, ...evidence, ranUntil: isolatedAt && endedAt },
   };
 }
 
@@ -374,8 +378,9 @@ function collectEvidence(
   let resources: readonly string[] | undefined;
   let approvedUntil: number | undefined;
   for (const ring of rings.slice(lastRing.index)) {
-    for (const { bootId, departures } of ring.records) {
-      const departure = departures?.[nodeId];
+    for (const { bootId, departures, corosyncRestarted } of ring.records) {
+      // A Corosync that starts misses the other nodes, but has not seen them leave.
+      const departure = corosyncRestarted ? undefined : departures?.[nodeId];
       if (departure && seenBootIds.has(bootId)) {
         const { shutdownSignal: signal, services, approvedForMs } = departure;
         witnessRing ??= ring;

@@ -36,13 +36,16 @@ export function readRecordsOfReturnedNode(
 
 /**
  * Returns what the last records of a boot show about its end. `recorded` are the node's records
- * up to that end. `outsideMs` is how long it ran on after leaving the cluster.
+ * up to that end. `outsideMs` is how long it ran on after leaving the cluster at `leftAt`.
  */
 export function readRecordsOfEndedBoot(
   recorded: readonly RingWithNodeRecord[],
   rings: readonly ReconstructedRing[],
   primaryRings: readonly ReconstructedRing[],
-): AbsenceEvidence & { readonly outsideMs?: number } {
+): AbsenceEvidence & {
+  readonly outsideMs?: number;
+  readonly leftAt?: number | undefined;
+} {
   const last = recorded.at(-1)?.record;
   const ofBoot = recorded.filter(({ record }) => record.bootId === last?.bootId);
   const lastInCluster = ofBoot
@@ -62,6 +65,7 @@ export function readRecordsOfEndedBoot(
   return {
     journalBootId,
     outsideMs,
+    leftAt: outside[0]?.ring.startedAt,
     ownRecord: wasIsolated ? 'isolated' : undefined,
     wasWatchdogDue: remainingMs <= WATCHDOG_LEAD_MS && remainingMs >= -WATCHDOG_LAG_MS,
   };

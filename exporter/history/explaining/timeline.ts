@@ -11,10 +11,11 @@ import {
   convertEventToLocalClock,
   MIN_CORRECTED_CLOCK_OFFSET_MS,
 } from '../exchanging/clock-offset.ts';
-import { mergeAlertPeriodsOfAllExporters } from '../recording/alert-periods.ts';
+import { mergeAlertPeriodsOfAllExporters } from '../storing/merge-alerts.ts';
 import type { DerivedMembershipEvents } from './derive-events.ts';
 import { correctOperationTimes, orderOperationsByCall } from './operation-times.ts';
 import { dropRepeatedOperatorActions } from './operator-actions.ts';
+import type { ReconstructedRing } from './rings.ts';
 
 type ResourceEvent = Extract<ClusterEvent, { readonly resource: string }>;
 
@@ -28,6 +29,7 @@ export function buildTimeline(
     joins,
     quorumChanges,
     clockOffsets,
+    rings,
     ringStartsById,
   }: DerivedMembershipEvents,
   storedEvents: readonly ClusterEvent[],
@@ -40,6 +42,7 @@ export function buildTimeline(
         dateByRing(event, ringStartsById) ??
         convertEventToLocalClock(withObserver(event, localNode), clockOffsets),
     )
+    .filter((event) => event.kind !== 'unavailable' || hadObserverQuorum(event, rings))
     .filter(
       (event) =>
         'resource' in event ||
@@ -66,6 +69,15 @@ export function buildTimeline(
  */
 export const sortNewestFirst = (events: readonly ClusterEvent[]): ClusterEvent[] =>
   [...events].reverse().sort((a, b) => b.time - a.time);
+
+/** Version 0.8.0 stores and sends `unavailable` events even from a node without quorum. */
+const hadObserverQuorum = (
+  { clock = '', time }: ClusterEvent,
+  rings: readonly ReconstructedRing[],
+): boolean =>
+  rings
+    .filter(({ bootIds, startedAt }) => startedAt <= time && bootIds.includes(clock))
+    .at(-1)?.quorate ?? true;
 
 /**
  * Dates a fencing from the start of the ring in which it was seen. Departures are dated by

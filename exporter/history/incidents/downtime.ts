@@ -3,6 +3,7 @@ import {
   getDepartedNode,
   getDepartureKind,
   isNodeDeparture,
+  listAffectedResourceIds,
 } from '../../model/event.ts';
 import { formatDuration } from '../../model/event-text.ts';
 import type { HaService, HaServiceResource } from '../../model/service.ts';
@@ -18,6 +19,8 @@ export interface ServiceDowntimeInputs {
   readonly events: readonly ClusterEvent[];
   /** The current time, in milliseconds since the epoch. */
   readonly now: number;
+  /** The local node has no quorum, so a resource that it finds stopped may run elsewhere. */
+  readonly lacksQuorum: boolean;
   /** Corosync's token timeout; 0 if it is unknown. */
   readonly tokenTimeoutSeconds: number;
 }
@@ -36,8 +39,8 @@ export interface ServiceDowntime {
 interface Interval {
   readonly start: number;
   readonly end: number;
-  /** If the end is unknown, `end` equals `start`. Only a crash proves that there was downtime. */
-  readonly ending: 'recovered' | 'stillDown' | 'unknown' | 'unknownAfterCrash';
+  /** `unknown`: the end was not observed. `unproven`: the resource may have kept running. */
+  readonly ending: 'recovered' | 'stillDown' | 'unknown' | 'unproven';
 }
 
 /**
@@ -59,7 +62,7 @@ const DETECTION_MS_PER_TOKEN_SECOND = 2_200;
 /** The services that were down because of one incident. */
 export interface IncidentServiceDowntimes {
   readonly downtimes: readonly ServiceDowntime[];
-  /** The services that went down with a crashed node, but whose restart is not known. */
+  /** The services that went down, but whose recovery was not observed. */
   readonly unmeasuredServiceNames: readonly string[];
 }
 
@@ -87,7 +90,7 @@ export class ServiceDowntimeCalculator {
       'resource' in event ? [event.resource] : [],
     );
     for (const event of events)
-      if (event.kind === 'evicted')
+      if (event.kind === 'evicted' && !event.isGeneral)
         this.#evictedUntilByResource.set(event.resourceId ?? '', event.time);
   }
 
@@ -113,15 +116,16 @@ export class ServiceDowntimeCalculator {
         this.#findIntervals(part, eventsByResource.get(part.id) ?? []),
       );
       const durationMs = measureUnionMs(intervals);
-      if (durationMs >= MIN_DOWNTIME_MS)
+      const isStillDown = intervals.some(({ ending }) => ending === 'stillDown');
+      if (!isStillDown && intervals.some(({ ending }) => ending === 'unknown'))
+        unmeasuredServiceNames.push(serviceName);
+      else if (isStillDown || durationMs >= MIN_DOWNTIME_MS)
         downtimes.push({
           serviceName,
           startedAt: Math.min(...intervals.map(({ start }) => start)),
           durationMs,
-          isStillDown: intervals.some(({ ending }) => ending === 'stillDown'),
+          isStillDown,
         });
-      else if (intervals.some(({ ending }) => ending === 'unknownAfterCrash'))
-        unmeasuredServiceNames.push(serviceName);
     }
     return { downtimes, unmeasuredServiceNames };
   }
@@ -132,7 +136,7 @@ export class ServiceDowntimeCalculator {
     incidentEvents: readonly ClusterEvent[],
   ): readonly Interval[] {
     if (part.recoveryEvent === undefined) return [];
-    const { now, tokenTimeoutSeconds } = this.#inputs;
+    const { now, lacksQuorum, tokenTimeoutSeconds } = this.#inputs;
     const recoveries = (this.#eventsByResource.get(part.id) ?? []).filter(
       ({ kind }) => kind === part.recoveryEvent || kind === 'available',
     );
@@ -167,15 +171,19 @@ export class ServiceDowntimeCalculator {
               (mayEndLater || incidentEvents.includes(recovery)),
           )
           .at(-1);
+        if (firstRecovery?.isLate) return { start, end: start, ending: 'unknown' };
         if (firstRecovery)
           return { start, end: firstRecovery.time, ending: 'recovered' };
-        if (part.isUnavailable && isComplete)
-          return { start, end: now, ending: 'stillDown' };
+        const isOpen =
+          part.isUnavailable &&
+          isComplete &&
+          !recoveries.some(({ time }) => time >= start);
+        if (isOpen && !lacksQuorum) return { start, end: now, ending: 'stillDown' };
         const hasCrashed = event.kind === 'loss' && event.died;
         return {
           start,
           end: start,
-          ending: hasCrashed ? 'unknownAfterCrash' : 'unknown',
+          ending: isOpen || hasCrashed ? 'unknown' : 'unproven',
         };
       });
   }
@@ -203,19 +211,15 @@ function listRecordedServices(events: readonly ClusterEvent[]): ServiceWithParts
   );
 }
 
-function listAffectedResourceIds(event: ClusterEvent): readonly string[] {
-  if ('resource' in event) return [event.resource];
-  return ('resources' in event ? event.resources : undefined) ?? [];
-}
-
 /**
  * Summarizes how long services were down, such as "web down for 25 s". Returns an empty
  * string if no service was affected.
  */
 export function describeServiceDowntimes(
   downtimes: readonly ServiceDowntime[],
-  unmeasuredCount: number,
+  unmeasuredServiceNames: readonly string[],
 ): string {
+  const unmeasuredCount = unmeasuredServiceNames.length;
   const count = downtimes.length + unmeasuredCount;
   if (count > MAX_NAMED_SERVICES) {
     if (downtimes.length === 0) return `${count} services down`;
@@ -230,6 +234,7 @@ export function describeServiceDowntimes(
       ({ serviceName, durationMs }) =>
         `${serviceName} down for ${formatDuration(durationMs)}`,
     )
+    .concat(unmeasuredServiceNames.map((name) => `downtime of ${name} unknown`))
     .join(', ');
 }
 
@@ -268,7 +273,7 @@ function interruptsResource(
   { recoveryEvent }: HaServiceResource,
   recoveries: readonly ClusterEvent[],
 ): boolean {
-  const previous = recoveries.find(({ time }) => time <= event.time);
+  const previous = recoveries.find(({ time, isLate }) => time <= event.time && !isLate);
   const servedOn = (nodeName: string | undefined) =>
     previous !== undefined && 'node' in previous && previous.node === nodeName;
   // Before a clean shutdown, resources move to another node if they can.

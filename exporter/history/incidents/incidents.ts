@@ -9,11 +9,13 @@ import { describeEvent } from '../../model/event-text.ts';
 import type { Node } from '../../model/node.ts';
 import type { HaService } from '../../model/service.ts';
 import { groupByKeys } from '../../util/group-by.ts';
+import { memoizeByIdentityAndDeepEquality } from '../../util/memoize.ts';
 import { formatListWithIsOrAre } from '../../util/text.ts';
 import {
   describeServiceDowntimes,
   type ServiceDowntime,
   ServiceDowntimeCalculator,
+  type ServiceDowntimeInputs,
 } from './downtime.ts';
 import { divideEventsIntoIncidents } from './incident-boundaries.ts';
 import {
@@ -41,10 +43,7 @@ export interface Incident {
   readonly lastEventAt: number;
   /** Every service that was down because of the incident. */
   readonly downtimes: readonly ServiceDowntime[];
-  /**
-   * The services that went down with a crashed node, but whose restart is not in this node's
-   * history, so that their downtime is unknown.
-   */
+  /** The services whose downtime is unknown, because their recovery was not observed. */
   readonly unmeasuredServiceNames: readonly string[];
   /** The nodes that left in this incident and have not rejoined. */
   readonly offlineNodeNames: readonly string[];
@@ -77,6 +76,7 @@ export interface ClusterStateForIncidents {
   readonly events: readonly ClusterEvent[];
   /** IDs of the current members; undefined if they are unknown. */
   readonly members?: readonly number[] | undefined;
+  readonly quorum?: { readonly quorate: boolean } | undefined;
   readonly configuration?:
     | {
         readonly nodes: readonly Node[];
@@ -105,31 +105,87 @@ interface SummaryContext {
   readonly offlineNodeNameByDeparture: ReadonlyMap<ClusterEvent, string>;
 }
 
-/** Groups the event history into incidents, newest first. */
+/** All that incidents depend on, apart from the events and the time. */
+interface GroupingInputs extends Omit<ServiceDowntimeInputs, 'events' | 'now'> {
+  readonly members: readonly number[] | undefined;
+  readonly nodes: readonly Node[] | undefined;
+}
+
+/** Groups the event history into incidents, newest first. An unchanged history is grouped once. */
 export function groupEventsIntoIncidents(
-  input: ClusterStateForIncidents,
+  { time, events, members, quorum, configuration }: ClusterStateForIncidents,
   { services }: { readonly services: readonly HaService[] },
 ): readonly Incident[] {
-  const downtimeCalculator = new ServiceDowntimeCalculator({
-    services,
-    events: input.events,
-    now: input.time,
-    tokenTimeoutSeconds: input.configuration?.tokenTimeoutSeconds ?? 0,
+  const { incidents, measuredUntil } = groupCached(events, {
+    services: services.map(({ names, parts }) => ({ names, parts })),
+    lacksQuorum: quorum?.quorate === false,
+    tokenTimeoutSeconds: configuration?.tokenTimeoutSeconds ?? 0,
+    members,
+    nodes: configuration?.nodes,
   });
+  return incidents.map((incident) =>
+    extendOngoingDowntimes(incident, time - measuredUntil),
+  );
+}
+
+const groupCached = memoizeByIdentityAndDeepEquality(
+  (events: readonly ClusterEvent[], inputs: GroupingInputs) => {
+    const measuredUntil = events[0]?.time ?? 0;
+    return { incidents: group(events, inputs, measuredUntil), measuredUntil };
+  },
+);
+
+function extendOngoingDowntimes(incident: Incident, elapsedMs: number): Incident {
+  if (!incident.downtimes.some(({ isStillDown }) => isStillDown)) return incident;
+  const downtimes = incident.downtimes.map((each) =>
+    each.isStillDown
+      ? { ...each, durationMs: Math.max(0, each.durationMs + elapsedMs) }
+      : each,
+  );
+  return addImpact({ ...incident, downtimes });
+}
+
+function addImpact(incident: Omit<Incident, 'impact'>): Incident {
+  const { downtimes, unmeasuredServiceNames, offlineNodeNames } = incident;
+  const parts = [
+    describeServiceDowntimes(downtimes, unmeasuredServiceNames),
+    offlineNodeNames.length > 0 &&
+      `${formatListWithIsOrAre(offlineNodeNames)} still offline`,
+  ];
+  return { ...incident, impact: parts.filter(Boolean).join(', ') };
+}
+
+function group(
+  events: readonly ClusterEvent[],
+  inputs: GroupingInputs,
+  now: number,
+): readonly Incident[] {
+  const downtimeCalculator = new ServiceDowntimeCalculator({ ...inputs, events, now });
   // Resource starts and stops matter only if they interrupt a service: when one instance of a
   // clone moves, the others keep serving, and a fence device works without being started.
   const isRelevant = (event: ClusterEvent) =>
     !RESOURCE_TRANSITIONS.has(event.kind) ||
     ('resource' in event && downtimeCalculator.canInterruptService(event.resource));
   const context: SummaryContext = {
-    clusterSize: input.configuration?.nodes.length,
+    clusterSize: inputs.nodes?.length,
     downtimeCalculator,
-    offlineNodeNameByDeparture: findDeparturesOfOfflineNodes(input),
+    offlineNodeNameByDeparture: findDeparturesOfOfflineNodes(events, inputs),
   };
-  return divideEventsIntoIncidents(input.events.filter(isRelevant).reverse())
+  return divideEventsIntoIncidents(events.filter(isListed).filter(isRelevant).reverse())
     .map((events) => summarize(events, context))
     .reverse();
 }
+
+/** Two kinds of event only say what the history does not know. */
+const isListed = (event: ClusterEvent): boolean =>
+  !event.isLate && !(event.kind === 'evicted' && event.isGeneral);
+
+/** Returns the time since which no event has been evicted. `events` are ordered newest first. */
+export const findCompleteSince = (
+  events: readonly ClusterEvent[],
+  recordedSince: number,
+): number =>
+  Math.max(recordedSince, events.find(({ kind }) => kind === 'evicted')?.time ?? 0);
 
 /**
  * Returns the most important incident of the last 24 hours, or of the whole history if
@@ -178,20 +234,11 @@ function summarize(
   const offlineNodeNames = [...offlineNodeNameByDeparture]
     .filter(([departure]) => events.includes(departure))
     .map(([, name]) => name);
-  const offline =
-    offlineNodeNames.length > 0 &&
-    `${formatListWithIsOrAre(offlineNodeNames)} still offline`;
-  return {
+  return addImpact({
     title: text,
     time,
     importance,
     level: importance > 3 ? 'bad' : importance === 3 ? 'warning' : '',
-    impact: [
-      describeServiceDowntimes(downtimes, unmeasuredServiceNames.length),
-      offline,
-    ]
-      .filter(Boolean)
-      .join(', '),
     firstEventAt: events[0]?.time ?? time,
     lastEventAt: Math.max(events.at(-1)?.time ?? time, entries.at(-1)?.time ?? time),
     downtimes,
@@ -199,14 +246,14 @@ function summarize(
     offlineNodeNames,
     entries,
     keyEntries: selectKeyEntries(entries),
-  };
+  });
 }
 
 function describeEndOfAlert(event: ClusterEvent): IncidentTimelineEntry | [] {
   if (event.kind !== 'alert' || event.durationMs === undefined) return [];
   return {
     time: event.time + event.durationMs,
-    text: `Resolved: ${event.summary}`,
+    text: `Alert ended: ${event.summary}`,
     detail: undefined,
     importance: 1,
   };
@@ -280,14 +327,13 @@ function chooseTitle(
   return { ...worst, time, text: [text, ...consequences].join(', ') };
 }
 
-function findDeparturesOfOfflineNodes({
-  members,
-  configuration,
-  events,
-}: ClusterStateForIncidents): ReadonlyMap<ClusterEvent, string> {
+function findDeparturesOfOfflineNodes(
+  events: readonly ClusterEvent[],
+  { members, nodes = [] }: GroupingInputs,
+): ReadonlyMap<ClusterEvent, string> {
   const departures = events.filter(isNodeDeparture);
   const namesByDeparture = new Map<ClusterEvent, string>();
-  for (const { id, name } of configuration?.nodes ?? []) {
+  for (const { id, name } of nodes) {
     const last = departures.find((departure) => getDepartedNode(departure).id === id);
     if (last && members?.includes(id) === false) namesByDeparture.set(last, name);
   }

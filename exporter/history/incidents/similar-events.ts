@@ -49,6 +49,9 @@ export function groupSimilarEvents(
     // before a failover in which it took part.
     if (FAILOVER_STEPS.has(event.kind))
       extensible = extensible.filter((group) => !group.every(isWitnessedFailure));
+    // Likewise, a node that has seen the loss of quorum was stopped after it.
+    if (event.kind === 'quorum')
+      extensible = extensible.filter(([first]) => first.kind !== 'membership');
     const canShare = event.kind === 'links' || isNodeDeparture(event);
     const existing =
       canShare &&

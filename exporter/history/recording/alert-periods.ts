@@ -1,3 +1,4 @@
+import { CorosyncNodeWithoutQuorum } from '../../corosync/checks.ts';
 import { getEventId } from '../../formats/event-id.ts';
 import type { AlertPeriodEvent, ClusterEvent } from '../../model/event.ts';
 import { type Alert, formatProblemSummary } from '../../model/problem.ts';
@@ -8,8 +9,6 @@ import type { HistoryStore } from '../storing/store.ts';
 const FLAP_WINDOW_MS = 90_000;
 /** The most simultaneous alerts of one check that get an event each. The rest share one. */
 const MAX_NAMED_ALERTS_PER_CHECK = 3;
-/** The longest time between two exporters' events for which they describe the same period. */
-const SAME_PERIOD_WINDOW_MS = 300_000;
 
 interface OpenPeriod {
   readonly eventId: string;
@@ -44,7 +43,7 @@ export class AlertPeriodRecorder {
     const unnamedByCheck = new Map<string, Alert[]>();
     for (const alert of alerts) {
       const { check, labels, state } = alert;
-      if (!check.isRecordedInHistory) continue;
+      if (!this.#isRecorded(alert)) continue;
       const scope = check.perInstance ? [localNodeId] : [];
       const key = JSON.stringify([check.id, ...Object.values(labels), ...scope]);
       // After a restart of the exporter, an alert that has fired can be pending again.
@@ -68,6 +67,16 @@ export class AlertPeriodRecorder {
       this.#open(checkId, first, `${formatProblemSummary(first)}${others}`);
     }
     this.#closePeriodsExcept(activeKeys);
+  }
+
+  /** The rings show a loss of quorum, but a node that has had none since its start lost none. */
+  #isRecorded({ check }: Alert): boolean {
+    if (check.id !== CorosyncNodeWithoutQuorum.id)
+      return check.isRecordedInHistory === true;
+    return !this.#store.localRecords
+      .filter((record) => record.bootId === bootId)
+      .filter(({ quorate, corosyncRestarted }) => quorate || corosyncRestarted)
+      .at(-1)?.quorate;
   }
 
   #hasRoomForNamedAlert(checkId: string): boolean {
@@ -129,45 +138,4 @@ export class AlertPeriodRecorder {
       .at(-1);
     return last ? last.startedAt + last.durationMs : Infinity;
   }
-}
-
-/**
- * Merges the events in which several exporters have recorded the same period of an alert.
- * `events` must be ordered oldest first.
- */
-export function mergeAlertPeriodsOfAllExporters(
-  events: readonly ClusterEvent[],
-): readonly ClusterEvent[] {
-  const merged: ClusterEvent[] = [];
-  const lastByKey = new Map<
-    string,
-    { index: number; observers: Set<number | undefined> }
-  >();
-  for (const event of events) {
-    const last = event.kind === 'alert' ? lastByKey.get(event.key) : undefined;
-    const first = last && merged[last.index];
-    if (
-      last &&
-      event.kind === 'alert' &&
-      first?.kind === 'alert' &&
-      event.time - first.time < SAME_PERIOD_WINDOW_MS &&
-      !last.observers.has(event.from?.id)
-    ) {
-      last.observers.add(event.from?.id);
-      if (event.durationMs === undefined) continue;
-      const durationMs = Math.max(
-        first.durationMs ?? 0,
-        event.time + event.durationMs - first.time,
-      );
-      merged[last.index] = { ...first, durationMs };
-      continue;
-    }
-    if (event.kind === 'alert')
-      lastByKey.set(event.key, {
-        index: merged.length,
-        observers: new Set([event.from?.id]),
-      });
-    merged.push(event);
-  }
-  return merged;
 }

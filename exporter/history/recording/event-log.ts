@@ -189,7 +189,8 @@ export class ObservedEventRecorder {
     stored: AlertPeriodEvent,
     { durationMs, summary }: AlertPeriodEvent,
   ): void {
-    if (stored.durationMs !== durationMs || stored.summary !== summary)
+    // A period that has ended may already include those of other peers.
+    if (stored.durationMs === undefined && durationMs !== undefined)
       this.#store.putEvent({ ...stored, durationMs, summary });
   }
 }
@@ -229,6 +230,6 @@ export function isEventSentToPeers(event: ClusterEvent): boolean {
     case 'links':
       return true;
     default:
-      return 'resource' in event;
+      return 'resource' in event && !event.isLate;
   }
 }

@@ -1,5 +1,6 @@
 import { uptime } from 'node:os';
 import { serializeMembershipRecord } from '../../formats/membership-record.ts';
+import type { Node } from '../../model/node.ts';
 import type { JoinedRing } from '../../model/ring.ts';
 import { bootId, journalBootId } from '../clock.ts';
 import { WATCHDOG_LAG_MS } from '../explaining/own-records.ts';
@@ -94,6 +95,7 @@ export class MembershipLog {
   #toSharedRecord(record: MembershipRecord): MembershipRecord {
     const shared = {
       ...record,
+      memberNames: undefined,
       startUptimeSeconds: undefined,
       shutdownCount: undefined,
     };
@@ -155,15 +157,21 @@ export class MembershipLog {
 
   /**
    * Updates the duration of the local node's current membership record, to show that the node
-   * is still running. It does so only if the heartbeat interval has elapsed or the local
-   * resources have changed.
+   * is still running. It does so only if the heartbeat interval has elapsed, or the local
+   * resources or the names of the members have changed.
    */
-  recordHeartbeat(): void {
+  recordHeartbeat(resolveNode: (id: number) => Node): void {
     const record = this.#store.currentRecord;
     // Heartbeats must not pile up while the disk hangs.
     if (!record || this.#corosyncDownAt || this.#store.pendingWrite) return;
     const services = this.servicesByNode.get(record.nodeId) ?? [];
-    const isUnchanged = services.join() === (record.services ?? []).join();
+    // A node whose name has not been read yet is named after its ID.
+    const named = record.members
+      .map(resolveNode)
+      .filter(({ id, name }) => name !== `${id}`);
+    const isUnchanged =
+      services.join() === (record.services ?? []).join() &&
+      named.every(({ id, name }) => record.memberNames?.[id] === name);
     // How long the node survives tells a reset by its watchdog from a loss of power.
     const isWatchdogRunning =
       record.watchdogSeconds !== undefined &&
@@ -180,6 +188,7 @@ export class MembershipLog {
       performance.now() + HEARTBEAT_INTERVAL_MS / (isUnderPressure ? 2 : 1);
     this.#store.putHeartbeat({
       ...extendRecordDurationToNow(record),
+      memberNames: Object.fromEntries(named.map(({ id, name }) => [id, name])),
       services,
       pressure,
     });

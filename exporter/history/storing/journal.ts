@@ -1,9 +1,13 @@
-import { open, rename } from 'node:fs/promises';
+import { open, rename, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { log } from '../../util/log.ts';
 
 /** The file is rewritten after this many characters have been appended. */
 const REWRITE_THRESHOLD = 512 * 1024;
+/** How long a write may take before the disk counts as hanging. */
+const MAX_WRITE_MS = 30_000;
+/** The pause before a failed read or write of the history is repeated. */
+export const RETRY_INTERVAL_MS = 30_000;
 
 /**
  * An append-only file that is synced after every write, so that its contents survive a
@@ -17,7 +21,9 @@ export class DurableAppendOnlyFile {
   #isDirty = false;
   /** Characters that can be appended before a rewrite. The first write is a rewrite. */
   #appendBudget = 0;
-  #isFailing = false;
+  #lastError: string | undefined;
+  #writeStartedAt = 0;
+  #retryTimer: NodeJS.Timeout | undefined;
 
   /**
    * Creates a writer for the file at `path`. `getFullText` must return the complete contents,
@@ -33,9 +39,19 @@ export class DurableAppendOnlyFile {
     return this.#pendingWrite;
   }
 
+  /** Why the file is not up to date, if the last write has failed or the current one hangs. */
+  get error(): string | undefined {
+    const isHanging =
+      this.#pendingWrite && performance.now() - this.#writeStartedAt > MAX_WRITE_MS;
+    const reason = isHanging ? 'the disk is not responding' : this.#lastError;
+    return reason && `cannot write ${this.#path}: ${reason}`;
+  }
+
   /** Appends text in the background. A failure is logged, not thrown. */
   append(text: string): void {
-    this.#queuedText += text;
+    this.#appendBudget -= text.length;
+    // A rewrite needs no queue, which therefore stays small while the disk hangs.
+    this.#queuedText = this.#appendBudget > 0 ? this.#queuedText + text : '';
     this.#startWriting();
   }
 
@@ -55,22 +71,27 @@ export class DurableAppendOnlyFile {
       const text = this.#queuedText;
       this.#queuedText = '';
       this.#isDirty = false;
-      this.#appendBudget -= text.length;
+      this.#writeStartedAt = performance.now();
+      clearTimeout(this.#retryTimer);
       try {
         if (this.#appendBudget > 0) await writeAndSync(this.#path, 'a', text);
         else await this.#rewrite();
-        this.#isFailing = false;
+        this.#lastError = undefined;
       } catch (error) {
-        if (!this.#isFailing)
+        if (this.#lastError === undefined)
           log.warn(
             'Cannot write the event history; new events will be lost on restart',
             {
               error: (error as Error).message,
             },
           );
-        this.#isFailing = true;
+        this.#lastError = (error as Error).message;
         // The next write is a rewrite, which includes the text that was lost here.
         this.#appendBudget = 0;
+        this.#retryTimer = setTimeout(
+          () => this.#startWriting(),
+          RETRY_INTERVAL_MS,
+        ).unref();
       }
     }
     this.#pendingWrite = undefined;
@@ -79,7 +100,13 @@ export class DurableAppendOnlyFile {
   async #rewrite(): Promise<void> {
     const temporaryPath = `${this.#path}.new`;
     this.#appendBudget = REWRITE_THRESHOLD;
-    await writeAndSync(temporaryPath, 'w', this.#getFullText());
+    try {
+      await writeAndSync(temporaryPath, 'w', this.#getFullText());
+    } catch (error) {
+      // A partial copy would keep the last free space, which Corosync needs too.
+      await rm(temporaryPath, { force: true }).catch(() => {});
+      throw error;
+    }
     await rename(temporaryPath, this.#path);
     // The rename is durable only after the directory has been synced.
     await writeAndSync(dirname(this.#path), 'r');

@@ -15,22 +15,16 @@ const MAX_RECORDS = 3_000;
 
 /**
  * Reads the history file at `path`. A damaged or oversized file is set aside as
- * `<path>.damaged`. Resolves to undefined if the file cannot be read or set aside, and must
+ * `<path>.damaged`. Rejects if the file cannot be read or set aside, and must
  * therefore not be replaced.
  */
-export async function loadHistoryFile(
-  path: string,
-): Promise<HistoryFileContents | undefined> {
+export async function loadHistoryFile(path: string): Promise<HistoryFileContents> {
   try {
     return await readOrSetAside(path);
   } catch (error) {
-    const { code, message } = error as NodeJS.ErrnoException;
+    const { code } = error as NodeJS.ErrnoException;
     if (code === 'ENOENT') return parseHistoryFile('', bootId);
-    log.warn('Cannot read the event history; new events will be lost on restart', {
-      file: path,
-      error: message,
-    });
-    return undefined;
+    throw error;
   }
 }
 

@@ -1,30 +1,42 @@
 import { getEventId } from '../../formats/event-id.ts';
-import { type ClusterEvent, getEventImportance } from '../../model/event.ts';
+import {
+  type AlertPeriodEvent,
+  type ClusterEvent,
+  getEventImportance,
+} from '../../model/event.ts';
+import { groupBy } from '../../util/group-by.ts';
+import { mergeAlertPeriods } from './merge-alerts.ts';
 import { mergeLinkEvents } from './merge-links.ts';
 
 /** The most starts, stops and failures of all resources together. */
 const MAX_RETAINED_RESOURCE_EVENTS = 5_000;
 /** The most events of one resource, so that a crash loop evicts only its own. */
 const MAX_EVENTS_PER_RESOURCE = 100;
-/** The most events that are not about a resource, such as link failures and fencing. */
-const MAX_OTHER_EVENTS = 200;
-/** The most observations of the operator's actions. Every exporter contributes its own. */
-const MAX_OPERATOR_EVENTS = 500;
-/**
- * The importance, on the scale of `getEventImportance`, from which an event is evicted from a
- * full history only if no less important event is left.
- */
+/** How many of the latest other events are kept, whatever their kind and age. */
+const MAX_RECENT_EVENTS = 1_000;
+/** How many important events are preserved when they are no longer among those. */
+const MAX_PRESERVED_EVENTS = 500;
+const MAX_PRESERVED_AGE_MS = 400 * 86_400_000;
+/** The importance, on the scale of `getEventImportance`, from which an event is kept longer. */
 const PROTECTED_IMPORTANCE = 3;
 
+/** Creates the note that events which are not about a resource are missing up to a time. */
+export const createGeneralEvictionNote = (time: number): ClusterEvent => ({
+  id: 'evicted',
+  time,
+  kind: 'evicted',
+  isGeneral: true,
+});
+
 /**
- * The stored events of the history, limited in number. Resource events have a limit of their
+ * The stored events, limited in number and age. Resource events have a limit of their
  * own, so that a failover of thousands of guests evicts no node or link event.
  */
 export class SizeLimitedEventCollection {
   readonly #eventsById = new Map<string, ClusterEvent>();
   // Each set of IDs is in the order of arrival.
-  readonly #otherIds = new Set<string>();
-  readonly #operatorIds = new Set<string>();
+  readonly #recentIds = new Set<string>();
+  readonly #preservedIds = new Set<string>();
   readonly #transitionIds = new Set<string>();
   readonly #failureIds = new Set<string>();
   readonly #idsByResource = new Map<string, Set<string>>();
@@ -43,10 +55,13 @@ export class SizeLimitedEventCollection {
   put(event: ClusterEvent): void {
     if (event.kind === 'links' && this.#mergeIntoLastLinkEvent(event)) return;
     const id = getEventId(event);
+    if (event.kind === 'alert' && this.#mergeIntoPeersAlert(id, event)) return;
     this.#eventsById.set(id, event);
-    if ('resource' in event) this.#limitResourceEvents(id, event.resource, event);
-    else if (event.kind === 'operator') this.#limitOperatorEvents(id);
-    else if (event.kind !== 'evicted') this.#limitOtherEvents(id);
+    // A crash loop must not evict the evidence that its resource ran twice.
+    if ('resource' in event && event.kind !== 'duplicate')
+      this.#limitResourceEvents(id, event.resource, event);
+    else if (event.kind !== 'evicted' && !this.#preservedIds.has(id))
+      this.#limitOtherEvents(id, event);
   }
 
   /** Replaces each event with the result of `change`, which must not change its kind. */
@@ -55,7 +70,7 @@ export class SizeLimitedEventCollection {
   }
 
   #mergeIntoLastLinkEvent(event: ClusterEvent): boolean {
-    for (const id of [...this.#otherIds].reverse()) {
+    for (const id of [...this.#recentIds].reverse()) {
       const previous = this.find(id);
       if (previous?.kind !== 'links' || previous.from?.id !== event.from?.id) continue;
       const merged = mergeLinkEvents(previous, event);
@@ -65,21 +80,55 @@ export class SizeLimitedEventCollection {
     return false;
   }
 
-  #limitOperatorEvents(newId: string): void {
-    if (this.#operatorIds.add(newId).size <= MAX_OPERATOR_EVENTS) return;
-    const [oldestId = ''] = this.#operatorIds;
-    this.#operatorIds.delete(oldestId);
-    this.#eventsById.delete(oldestId);
+  /**
+   * Keeps one event for all peers that have seen a fault end. The local exporter's event stays
+   * as it is, because it is sent to the peers.
+   */
+  #mergeIntoPeersAlert(id: string, event: AlertPeriodEvent): boolean {
+    if (!event.from || event.durationMs === undefined) return false;
+    for (const otherId of [...this.#recentIds].reverse()) {
+      const other = this.find(otherId);
+      const merged = otherId !== id && other?.from && mergeAlertPeriods(other, event);
+      if (!merged || merged.durationMs === undefined) continue;
+      this.#eventsById.set(otherId, merged);
+      this.#deleteOtherEvent(id);
+      return true;
+    }
+    return false;
   }
 
-  #limitOtherEvents(newId: string): void {
-    if (this.#otherIds.add(newId).size <= MAX_OTHER_EVENTS) return;
-    const ids = [...this.#otherIds];
-    const isUnimportant = (id: string) =>
-      getEventImportance(this.find(id) as ClusterEvent) < PROTECTED_IMPORTANCE;
-    const evictedId = ids.find(isUnimportant) ?? ids[0] ?? '';
-    this.#otherIds.delete(evictedId);
-    this.#eventsById.delete(evictedId);
+  #limitOtherEvents(newId: string, newest: ClusterEvent): void {
+    if (this.#recentIds.add(newId).size <= MAX_RECENT_EVENTS) return;
+    const [oldestId = ''] = this.#recentIds;
+    this.#recentIds.delete(oldestId);
+    this.#preservedIds.add(oldestId);
+    for (const id of this.#preservedIds) {
+      const event = this.find(id) as ClusterEvent;
+      const hasExpired = newest.time - event.time > MAX_PRESERVED_AGE_MS;
+      if (hasExpired || getEventImportance(event) < PROTECTED_IMPORTANCE)
+        this.#evictOtherEvent(id);
+    }
+    if (this.#preservedIds.size <= MAX_PRESERVED_EVENTS) return;
+    // The most frequent kind gives way, so that nightly warnings evict no fencing.
+    const idsByKind = groupBy([...this.#preservedIds], (id) => this.find(id)?.kind);
+    const [mostFrequent] = [...idsByKind.values()].sort((a, b) => b.length - a.length);
+    if (mostFrequent) this.#evictOtherEvent(mostFrequent[0]);
+  }
+
+  #evictOtherEvent(id: string): void {
+    this.#putEvictionNote(createGeneralEvictionNote(this.find(id)?.time ?? 0));
+    this.#deleteOtherEvent(id);
+  }
+
+  #deleteOtherEvent(id: string): void {
+    this.#eventsById.delete(id);
+    this.#recentIds.delete(id);
+    this.#preservedIds.delete(id);
+  }
+
+  #putEvictionNote(note: ClusterEvent): void {
+    const id = getEventId(note);
+    if (note.time >= (this.find(id)?.time ?? 0)) this.#eventsById.set(id, note);
   }
 
   #limitResourceEvents(newId: string, resourceId: string, event: ClusterEvent): void {
@@ -115,7 +164,11 @@ export class SizeLimitedEventCollection {
     if (ownIds?.delete(id) && ownIds.size === 0)
       this.#idsByResource.delete(event.resource);
     const noteId = `evicted ${resourceId ?? ''}`;
-    const time = Math.max(event.time, this.find(noteId)?.time ?? 0);
-    this.#eventsById.set(noteId, { id: noteId, time, kind: 'evicted', resourceId });
+    this.#putEvictionNote({
+      id: noteId,
+      time: event.time,
+      kind: 'evicted',
+      resourceId,
+    });
   }
 }

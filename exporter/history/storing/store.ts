@@ -8,6 +8,8 @@ import {
   parseHistoryFile,
 } from '../../formats/history-file.ts';
 import type { ClusterEvent } from '../../model/event.ts';
+import { withDeadline } from '../../util/deadline.ts';
+import { log } from '../../util/log.ts';
 import { bootId, ClockStepDetector } from '../clock.ts';
 import {
   extendRecordDurationToNow,
@@ -15,7 +17,7 @@ import {
   isRecordedByLocalNode,
   type MembershipRecord,
 } from '../membership-record.ts';
-import { DurableAppendOnlyFile } from './journal.ts';
+import { DurableAppendOnlyFile, RETRY_INTERVAL_MS } from './journal.ts';
 import { loadHistoryFile } from './load-file.ts';
 import { SizeLimitedEventCollection } from './retained-events.ts';
 import { isSystemRunningPerSystemd } from './system-state.ts';
@@ -25,14 +27,15 @@ import { isSystemRunningPerSystemd } from './system-state.ts';
  * events, because Pacemaker reports the same events again and again.
  */
 const MAX_SEEN_IDS = 30_000;
+/** A disk is busiest just after a boot, but a hanging one must not prevent the start. */
+const LOAD_TIMEOUT_MS = 20_000;
 
 /**
  * Holds the events and membership records that this exporter has observed or received, and
  * persists them in the history file so that they survive a restart.
  */
 export class HistoryStore {
-  /** When the history began, in milliseconds since the epoch. */
-  readonly since: number;
+  #since = Date.now();
   #events = new SizeLimitedEventCollection();
   readonly #records = new Map<string, MembershipRecord>();
   /**
@@ -40,43 +43,92 @@ export class HistoryStore {
    * recently seen.
    */
   readonly #seenIds = new Set<string>();
-  readonly #journal: DurableAppendOnlyFile | undefined;
-  readonly #clockSteps: ClockStepDetector;
+  #journal: DurableAppendOnlyFile | undefined;
+  #clockSteps = new ClockStepDetector(undefined);
+  #readError: string | undefined;
+  #hasDiskResponded = false;
   #currentRecordKey = '';
   #eventsVersion = 0;
   #recordsVersion = 0;
 
+  /** Creates a store from the text of a history file. Nothing is persisted. */
+  constructor(text = '') {
+    this.#restore(parseHistoryFile(text, bootId));
+  }
+
   /**
-   * Creates a store from a history file, given as text or parsed. Changes are written to
-   * `path`; without it, nothing is persisted.
+   * Loads the history file from the exporter's state directory. While the file cannot be read,
+   * it is left untouched, and new events are kept in memory.
    */
-  constructor(file: string | HistoryFileContents = '', path?: string) {
-    const {
-      since = Date.now(),
-      events,
-      records,
-    } = typeof file === 'string' ? parseHistoryFile(file, bootId) : file;
-    this.since = since;
-    for (const event of events) this.putEvent(event);
-    for (const record of records) this.putRecord(record);
+  static async open(directory: string): Promise<HistoryStore> {
+    const path = `${directory}/${HISTORY_FILE_NAME}`;
+    const store = new HistoryStore();
+    await withDeadline(LOAD_TIMEOUT_MS, () => store.#load(path))();
+    if (!store.#hasDiskResponded)
+      store.#noteReadError(path, 'the disk is not responding');
+    return store;
+  }
+
+  async #load(path: string): Promise<void> {
+    try {
+      this.#restore(await loadHistoryFile(path));
+      this.#journal = new DurableAppendOnlyFile(path, () => formatHistoryFile(this));
+      if (this.#readError) this.#rewrite();
+      this.#readError = undefined;
+    } catch (error) {
+      this.#noteReadError(path, (error as Error).message);
+      setTimeout(() => this.#load(path), RETRY_INTERVAL_MS).unref();
+    }
+    this.#hasDiskResponded = true;
+  }
+
+  #noteReadError(file: string, error: string): void {
+    if (!this.#readError)
+      log.warn('Cannot read the event history; new events will be lost on restart', {
+        file,
+        error,
+      });
+    this.#readError = `cannot read ${file}: ${error}`;
+  }
+
+  /** Puts the contents of a file before all that was recorded while it could not be read. */
+  #restore(file: HistoryFileContents): void {
+    const { events, records } = this;
+    this.#since = file.since ?? this.#since;
+    this.#events = new SizeLimitedEventCollection();
+    this.#records.clear();
+    for (const event of [...file.events, ...events]) this.putEvent(event);
+    for (const record of file.records) this.putRecord(record);
+    for (const record of records) {
+      const stored = this.findStoredRecord(record);
+      // Only the file has the start of the ring in which the exporter was restarted.
+      this.putRecord(
+        stored && isRecordedByLocalNode(stored)
+          ? continueRecord(stored, record)
+          : record,
+      );
+    }
     const previous = this.localRecords
       .filter((record) => record.bootId !== bootId)
       .at(-1);
     this.#clockSteps = new ClockStepDetector(
       previous && previous.startedAt + previous.durationMs,
     );
-    if (path)
-      this.#journal = new DurableAppendOnlyFile(path, () => formatHistoryFile(this));
   }
 
-  /**
-   * Loads the history file from the exporter's state directory. If the file exists but cannot
-   * be read, it is left untouched, and new events are kept in memory only.
-   */
-  static async open(directory: string): Promise<HistoryStore> {
-    const path = `${directory}/${HISTORY_FILE_NAME}`;
-    const contents = await loadHistoryFile(path);
-    return contents ? new HistoryStore(contents, path) : new HistoryStore();
+  /** When the history began, in milliseconds since the epoch. */
+  get since(): number {
+    return this.#since;
+  }
+
+  /** Why the history file is not up to date, if it cannot be read or written. */
+  get error(): string | undefined {
+    return this.#readError ?? this.#journal?.error;
+  }
+
+  /** Whether a read of the history file has ended, even with an error. */
+  get hasDiskResponded(): boolean {
+    return this.#hasDiskResponded;
   }
 
   /**
@@ -229,3 +281,16 @@ export class HistoryStore {
     this.#recordsVersion += 1;
   }
 }
+
+const continueRecord = (
+  earlier: MembershipRecord,
+  later: MembershipRecord,
+): MembershipRecord => ({
+  ...earlier,
+  durationMs: Math.max(
+    earlier.durationMs,
+    later.startedAt + later.durationMs - earlier.startedAt,
+  ),
+  corosyncStopped: earlier.corosyncStopped ?? later.corosyncStopped,
+  exitedForShutdown: earlier.bootId === bootId ? undefined : earlier.exitedForShutdown,
+});

@@ -1,5 +1,6 @@
 import type { ClusterState } from '../../health/state.ts';
 import {
+  findCompleteSince,
   groupEventsIntoIncidents,
   type Incident,
 } from '../../history/incidents/incidents.ts';
@@ -13,6 +14,10 @@ import {
 export interface HistoryJsonV1 extends ReportOriginJsonV1 {
   /** When the exporter began to record events. */
   readonly recordedSince: string;
+  /** No event has been evicted since this time. Absent before version 0.9.0. */
+  readonly completeSince?: string;
+  /** Why the history is not being recorded or saved, if so. */
+  readonly error?: string | undefined;
   /** Incidents that ended before this time are omitted. Absent if no limit was requested. */
   readonly since?: string | undefined;
   /** The incidents, oldest first. */
@@ -35,6 +40,8 @@ export interface IncidentJsonV1 {
     readonly seconds: number;
     readonly ongoing: boolean;
   }[];
+  /** The services whose downtime is unknown. Absent if there are none. */
+  readonly unknownDowntimes?: readonly string[] | undefined;
   /** All events, oldest first. */
   readonly events: readonly {
     readonly time: string;
@@ -59,6 +66,10 @@ export function serializeHistoryV1(
   return {
     ...serializeReportOriginV1(state),
     recordedSince: formatRfc3339Time(state.historyStartedAt),
+    completeSince: formatRfc3339Time(
+      findCompleteSince(state.events, state.historyStartedAt),
+    ),
+    error: state.collectorErrors.history,
     since: maxAgeMs === undefined ? undefined : formatRfc3339Time(sinceMs),
     incidents: groupEventsIntoIncidents(state, state.manager)
       .filter((incident) => lastsUntil(incident, sinceMs))
@@ -91,6 +102,10 @@ const serializeIncident = (incident: Incident): IncidentJsonV1 => ({
     seconds: Math.round(downtime.durationMs / 1000),
     ongoing: downtime.isStillDown,
   })),
+  unknownDowntimes:
+    incident.unmeasuredServiceNames.length > 0
+      ? incident.unmeasuredServiceNames
+      : undefined,
   events: incident.entries.map(({ time, text, detail }) => ({
     time: formatRfc3339Time(time),
     text,

@@ -4,6 +4,7 @@ import {
   type ServiceDowntime,
 } from '../../history/incidents/downtime.ts';
 import {
+  findCompleteSince,
   findWorstIncident,
   groupEventsIntoIncidents,
   type Incident,
@@ -14,6 +15,7 @@ import { formatDuration } from '../../model/event-text.ts';
 import { type Html, html } from './html.ts';
 
 const MAX_INCIDENTS = 10;
+const SHOW_YEAR_AFTER_MS = 300 * 86_400_000;
 
 /**
  * The parts of the history that the visitor has asked to see in full. They are parameters of
@@ -42,6 +44,7 @@ export function renderHistory(
 ): Html {
   const { time, historyStartedAt, pacemaker } = state;
   const all = groupEventsIntoIncidents(state, state.manager);
+  const completeSince = findCompleteSince(state.events, historyStartedAt);
   const complete = findIncidentAt(all, completeIncidentAt);
   const shown = all.filter(
     (incident, i) => showsAllIncidents || i < MAX_INCIDENTS || incident === complete,
@@ -57,6 +60,9 @@ export function renderHistory(
 ${shown.map(render)}
 ${shown.length < all.length && html`<p><a href="?history=all#history">Show all ${all.length} incidents</a></p>`}
 <p><small>Recorded since ${formatShortTime(historyStartedAt, time)} UTC.${
+    completeSince > historyStartedAt &&
+    ` Complete since ${formatShortTime(completeSince, time)} UTC.`
+  }${
     getStatusIfAvailable(pacemaker) &&
     ' Older events come from Pacemaker, which keeps only a few.'
   }</small></p></section>`;
@@ -110,6 +116,6 @@ function formatShortTime(timeMs: number, nowMs: number): string {
   const getDate = (ms: number) => new Date(ms).toISOString().slice(0, 10);
   const clock = formatTimeOfDay(timeMs).slice(0, 5);
   if (getDate(timeMs) === getDate(nowMs)) return clock;
-  const [, day, month] = new Date(timeMs).toUTCString().split(' ');
-  return `${Number(day)} ${month}, ${clock}`;
+  const [, day, month, year] = new Date(timeMs).toUTCString().split(' ');
+  return `${Number(day)} ${month}${nowMs - timeMs > SHOW_YEAR_AFTER_MS ? ` ${year}` : ''}, ${clock}`;
 }

@@ -66,14 +66,14 @@ describe('problems', () => {
     expect(summary).toContain('The cluster is quorate, and can lose 1 vote.');
   });
 
-  test('a node that has rejoined is listed as a past event, and is not the headline', () => {
+  test('a node that has just rejoined is a warning, and is listed apart', () => {
     const membershipStats = [
-      { node: { id: 3, name: 'node3' }, joins: 1, leaves: 1, failureAgeSeconds: 600 },
+      { node: { id: 3, name: 'node3' }, joins: 1, leaves: 1, failureAgeSeconds: 60 },
     ];
     const { title, level, summary } = readPage(buildCluster({ membershipStats }));
-    expect([title, level]).toEqual(['Quorate', 'good']);
+    expect([title, level]).toEqual(['node3 left the cluster unexpectedly', 'warning']);
     expect(summary).toMatch(
-      /All nodes are online.* Recent failures node3 left .* It has rejoined. Next step: ssh node3 journalctl/,
+      /All nodes are online.* Recent failures node3 left .* node3 is back.* Next step: ssh node3 journalctl/,
     );
     const pacemaker = buildPacemaker(web, { bans });
     expect(
@@ -242,7 +242,7 @@ describe('services', () => {
   test.each([
     ['ignore', /no-quorum-policy=ignore/],
     ['freeze', /no-quorum-policy=freeze/],
-    ['stop', /Services that need quorum are stopped or blocked/],
+    ['stop', /cannot start or recover services/],
   ] as const)(
     'the effect of no-quorum-policy=%s is stated',
     (withoutQuorum, effect) => {
