@@ -91,10 +91,9 @@ test('a promotable clone, a cloned group and attributes have the same series', a
       <primitive id="db" class="ocf" provider="pacemaker" type="Stateful"/></clone>'
     cibadmin --create --scope resources --xml-text '<clone id="storages"><group id="storage">
       <primitive id="fs" class="ocf" provider="pacemaker" type="Dummy"/></group></clone>'
-    cibadmin --modify --scope nodes --xml-text '<node id="2"><instance_attributes id="nodes-2">
-      <nvpair id="site" name="site" value="K&#246;ln &quot;A&quot; &amp; &lt;B&gt; \\n"/></instance_attributes></node>'
+    crm_attribute --node node2 --name site --update 'Bonn "A" & <B> \\n'
     attrd_updater --name version --update 02.10`);
-  await expectSameSeries(/role="(promoted|master)"/, /value="Köln/, /value="02.10"/);
+  await expectSameSeries(/role="(promoted|master)"/, /value="Bonn/, /value="02.10"/);
 });
 
 test('a node in standby has the same series', async () => {

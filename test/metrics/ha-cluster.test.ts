@@ -124,7 +124,11 @@ test('the value of an attribute stays text', async () => {
       const labels = `name="a",node="node1",value=${JSON.stringify(value)}`;
       expect(series[`pacemaker_node_attributes{${labels}}`]).toBe(1);
     }),
-    { seed: 1, numRuns: scaleRuns(100), examples: [[''], ['007'], ['"} 1\nup 0']] },
+    {
+      seed: 1,
+      numRuns: scaleRuns(100),
+      examples: [[''], ['007'], ['Köln'], ['"} 1\nup 0']],
+    },
   );
 });
 
