@@ -32,9 +32,7 @@ import { createDemoSocketDirectory } from './demo-directory.ts';
 import { findUsableStateDirectory } from './state-directory.ts';
 import { startWatchdogKeepAlives } from './systemd-watchdog.ts';
 
-// A hanging disk or a frozen Corosync must not prevent the exporter from starting or stopping.
-// A disk is busiest just after a boot, which is when the history matters most.
-const HISTORY_LOAD_TIMEOUT_MS = 20_000;
+// A hanging disk or a frozen Corosync must not prevent the exporter from stopping.
 const HISTORY_SAVE_TIMEOUT_MS = 10_000;
 const EXIT_TIMEOUT_MS = 1_000;
 
@@ -50,14 +48,16 @@ export async function startExporterDaemon(
   const isMetricsOnly = config['metrics-only'];
   const stateDirectory =
     demo || isMetricsOnly ? undefined : await findUsableStateDirectory();
-  const history = stateDirectory ? await openHistory(stateDirectory) : undefined;
+  const history = stateDirectory ? await HistoryStore.open(stateDirectory) : undefined;
   const exitTasks: ExitTask[] = [];
   exitOnSignal(exitTasks, history);
   // The timers and the lock are read synchronously, so only from a disk that has just responded.
   const alertStore =
-    history && stateDirectory ? new AlertTimerStore(stateDirectory) : undefined;
+    history?.hasDiskResponded && stateDirectory
+      ? new AlertTimerStore(stateDirectory)
+      : undefined;
   const lockStore =
-    history && stateDirectory
+    history?.hasDiskResponded && stateDirectory
       ? new RebootLockFileStore(stateDirectory, bootId)
       : undefined;
   const monitor = await createClusterMonitor(config, demo, {
@@ -93,19 +93,6 @@ export async function startExporterDaemon(
   // Corosync is contacted last, because systemd repeats a failed start indefinitely.
   void monitor.watch();
   if (hasNodeOrResourceOverrides(config)) logUnmatchedCheckOverrides(monitor);
-}
-
-async function openHistory(directory: string): Promise<HistoryStore | undefined> {
-  const store = await Promise.race([
-    HistoryStore.open(directory),
-    sleep(HISTORY_LOAD_TIMEOUT_MS, undefined),
-  ]);
-  if (store === undefined)
-    log.warn(
-      'Timed out reading the event history; new events and alert timers will be lost on restart',
-      { directory },
-    );
-  return store;
 }
 
 function exitOnSignal(
