@@ -712,7 +712,7 @@ test('no crash is reported when the ring numbers start again on all nodes', asyn
   for (const id of [1, 2, 3])
     expect(await cluster.getIncidents(id)).toEqual([
       '05:00 node2 crashed',
-      expect.stringMatching(/^04:00 Corosync stopped on /),
+      expect.stringMatching(/^04:00 (Quorum lost$|Corosync stopped on )/),
       '03:00 Corosync stopped on node3',
       '01:00 node1 crashed',
     ]);

@@ -273,6 +273,7 @@ function createRecord(
     position,
     representative: entry.representative,
     members: entry.members,
+    memberNames: previous?.memberNames,
     quorate: entry.quorate,
     nodeId,
     bootId,
