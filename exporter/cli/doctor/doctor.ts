@@ -26,6 +26,7 @@ import {
   diagnoseCluster,
   EXPORTER_SERVICE_NAME,
 } from './findings.ts';
+import { checkHistory } from './history.ts';
 
 const UNIT_DIRECTORIES = [
   '/etc/systemd/system',
@@ -58,6 +59,7 @@ export async function runDoctor(config: ExporterConfig, demo: boolean): Promise<
     ...(directory
       ? [await checkService(config, directory, !demo && isServiceInstalled())]
       : []),
+    ...(directory && !config['metrics-only'] ? await checkHistory(directory) : []),
     // Only the reboot lock and the history depend on the boot ID.
     ...(demo || config['metrics-only'] ? [] : checkServiceBootId()),
     await checkWebConfig(config),
