@@ -43,7 +43,10 @@ export function acceptUsuallyOffNodes(
         cause: 'the setting usually-off lists it',
         blocksRebootOf: [],
       };
-    return isConsequence(problem) ? mute(problem) : problem;
+    if (!isConsequence(problem)) return problem;
+    const { node } = (problem.causedBy ?? problem).labels;
+    const nextStep = `Start ${node}, which is usually off, and ask again.`;
+    return { ...mute(problem), rebootRefusal: { permanent: true, nextStep } };
   });
 }
 

@@ -269,6 +269,14 @@ describe('a node that is usually off', () => {
     },
   );
 
+  test('is not waited for if a reboot needs its vote', () => {
+    const [blocker] = findBlockingProblems(['node1'], run(0, spare));
+    expect(blocker?.rebootRefusal).toMatchObject({
+      permanent: true,
+      nextStep: expect.stringContaining('Start node3'),
+    });
+  });
+
   test('hides neither a second offline node nor a service that cannot fail over', () => {
     expect(listFiring(run(5, { ...spare, nodes: 5, absent: [3, 4] }))).toEqual([
       MISSING,
