@@ -5,6 +5,7 @@ import {
   getDepartedNode,
   getReturnTime,
   isNodeDeparture,
+  listAffectedResourceIds,
   type NodeDepartureEvent,
 } from '../../model/event.ts';
 import { groupBy } from '../../util/group-by.ts';
@@ -46,13 +47,20 @@ export function addEvidenceToDepartures(
 ): readonly ClusterEvent[] {
   const departures = timeline.filter(isNodeDeparture);
   const departuresById = groupBy(departures, (each) => getDepartedNode(each).id);
+  // Most events are operations, which are evidence only if their resource has failed to stop.
+  const failedToStop = new Set(
+    timeline.filter(isFailedStop).flatMap(listAffectedResourceIds),
+  );
+  const candidates = timeline.filter(
+    (event) => !('resource' in event) || failedToStop.has(event.resource),
+  );
   const eventsByNodeId = new Map(
     Array.from(departuresById, ([id, own]): [number, NodeEvents] => {
       const names = new Set([
         ...own.map((each) => getDepartedNode(each).name),
         ...(nodes.find((node) => node.id === id)?.names ?? []),
       ]);
-      const others = timeline.filter((event) => isEvidenceAbout(id, names, event));
+      const others = candidates.filter((event) => isEvidenceAbout(id, names, event));
       return [id, { departures: own, others }];
     }),
   );
@@ -205,14 +213,17 @@ function findFencing(
     .at(-1);
 }
 
+/** Events of earlier releases have no `task`, but the reason has always begun with it. */
+const isFailedStop = (event: ClusterEvent): boolean =>
+  event.kind === 'failed' && event.reason.startsWith('stop:');
+
 /** Returns the resource whose last operation is a failed stop. */
 function findFailedStop(events: readonly ClusterEvent[]): string | undefined {
   const operations = events.filter((event) => 'resource' in event);
   const lastOperations = [...groupBy(operations, ({ resource }) => resource).values()];
-  // Events of earlier releases have no `task`, but the reason has always begun with it.
   return lastOperations
     .map(([last]) => last)
-    .filter((last) => last?.kind === 'failed' && last.reason.startsWith('stop:'))
+    .filter(isFailedStop)
     .at(-1)?.resource;
 }
 
