@@ -1,5 +1,5 @@
 import type { CmapValue } from '../../../src/index.ts';
-import type { RunningCmapSettings } from '../../corosync/config.ts';
+import type { ConfiguredNode, RunningCmapSettings } from '../../corosync/config.ts';
 import type {
   CorosyncDetailContext,
   CorosyncDetailReader,
@@ -82,11 +82,11 @@ export function createLinkReader({
   const lastPorts = new Map<number, readonly string[]>();
 
   function resolveInterfaces(
-    { value }: RunningCmapSettings,
+    nodes: readonly ConfiguredNode[],
     localId: number | undefined,
   ): readonly LocalInterfacesOfLink[] {
     if (!files.network) return [];
-    const links = readLocalInterfacesOfLinks(files.network, value.nodes, localId);
+    const links = readLocalInterfacesOfLinks(files.network, nodes, localId);
     for (const { link, ports } of links)
       if (ports.length > 0) lastPorts.set(link, ports);
     return links;
@@ -95,14 +95,15 @@ export function createLinkReader({
   /** The results are cached until the running configuration changes, or `_interval` does. */
   const lookUpInterfaces = memoizeLast(
     (running: RunningCmapSettings, localId: number | undefined, _interval: number) =>
-      resolveInterfaces(running, localId),
+      resolveInterfaces(running.value.nodes, localId),
   );
   const lookUpFaults = memoizeLast(
     (running: RunningCmapSettings, localId: number | undefined, _interval: number) => {
       const { network } = files;
       const node = running.value.nodes.find(({ id }) => id === localId);
       if (!network || !node) return [];
-      resolveInterfaces(running, localId);
+      // Without the neighbors, because a card that has left its bridge still learns their addresses.
+      resolveInterfaces([node], localId);
       return node.links.flatMap(
         (link) =>
           findLocalLinkFault(
