@@ -45,8 +45,8 @@ export async function startPacemaker(
     await addRunningResources(lab, resources - RESOURCES_IN_CIB);
     await waitUntilIdle(lab);
   }
-  // Some seconds after the last change, the daemons still compare and synchronize their state.
-  await sleep(15_000);
+  // The daemons exchange one more round of messages about 30 seconds after their start.
+  await sleep(30_000);
   return pacemakers;
 }
 
