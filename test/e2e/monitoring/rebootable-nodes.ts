@@ -60,6 +60,9 @@ export class RebootableNodes {
       await nodes.#startDaemons(nodeid);
       void nodes.#handleRebootRequests(nodeid);
     }
+    // sshd writes this file once it listens.
+    for (const { runDir } of lab.nodes)
+      await pollUntil(() => existsSync(join(runDir, 'sshd.pid')), 60_000);
     return nodes;
   }
 
