@@ -51,10 +51,12 @@ async function readNode(
   const node = findOwnEntry(settings ? parseNodelist(settings) : [], record?.nodeId);
   const id = node?.id ?? record?.nodeId;
   const hasKey = (await readChangeTime(join(dirname(configPath), 'authkey'))) > 0;
+  // A container does not see the directory at all.
+  const hasDirectory = (await readChangeTime(dirname(configPath))) > 0;
   const identity = {
     id,
     name: node?.name ?? hostname(),
-    lacksConfigFile: file === undefined,
+    lacksConfigFile: hasDirectory && file === undefined,
     wasMember: hasKey || record !== undefined,
   };
   if (record === undefined) return identity;
@@ -67,7 +69,9 @@ async function readNode(
   // Corosync writes this file for every ring, the first time as soon as it starts.
   const stateDir = settings?.get('system.state_dir') ?? '/var/lib/corosync';
   const ringAt = await readChangeTime(join(stateDir, `ringid_${id}`));
+  // A time in the future comes from a clock that has been corrected since.
   const isRingUnobserved =
+    ringAt <= Date.now() + LAST_RING_TOLERANCE_MS &&
     ringAt > Math.max(bootedAt, lastSeenAt + LAST_RING_TOLERANCE_MS);
   return {
     ...identity,

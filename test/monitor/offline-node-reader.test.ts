@@ -96,3 +96,9 @@ test.each([
     expect((store.approvedUntil ?? 0) > Date.now()).toBe(isApproved);
   },
 );
+
+test('corosync.conf does not count as lost if its whole directory is hidden', async () => {
+  const { directory, read } = createNode(RECORD);
+  rmSync(directory, { recursive: true });
+  expect((await read()).lacksConfigFile).toBe(false);
+});
