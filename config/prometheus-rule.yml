@@ -21,25 +21,27 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ if eq $labels.variant "inaccessible" }}The exporter cannot access Corosync on {{ $labels.node }}{{ else }}Corosync on {{ $labels.node }} is not responding{{ end }}'
             description: |-
               {{ if eq $labels.variant "inaccessible" }}The node is not monitored. Corosync itself may be healthy.{{ else }}The node takes no part in the cluster, and may be fenced. Its services are no longer managed.{{ end }}
-              {{- with query (printf "corosync_health_check_info{check='CorosyncDown', state='firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncDown', state=~'firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncDown', state='firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncDown', state=~'firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: '{{ if eq $labels.variant "inaccessible" }}The node is not monitored. Corosync itself may be healthy.{{ else }}The node takes no part in the cluster, and may be fenced. Its services are no longer managed.{{ end }}'
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncDown', state='firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncDown', state=~'firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncdown
 
         - alert: CorosyncNodeMissing
-          expr: max by (cluster, node, node_id, about, problem) (corosync_health_check{check="CorosyncNodeMissing", state="firing"} and timestamp(corosync_health_check{check="CorosyncNodeMissing", state="firing"}) > time() - 90)
+          expr: |-
+            max by (cluster, node, node_id, about, problem) (corosync_health_check{check="CorosyncNodeMissing", state="firing"} and timestamp(corosync_health_check{check="CorosyncNodeMissing", state="firing"}) > time() - 90
+            or corosync_health_check{check="CorosyncNodeMissing"} and on (cluster) last_over_time(ALERTS{alertname="CorosyncSilent", alertstate="firing"}[6m]))
           labels:
             severity: warning
             component: corosync
@@ -47,18 +49,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ $labels.node }} is offline'
             description: |-
               The cluster has fewer votes, and one node less to fail over to.
-              {{- with query (printf "corosync_health_check_info{check='CorosyncNodeMissing', state='firing', cluster=%q, node=%q, node_id=%q}" $labels.cluster $labels.node $labels.node_id) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncNodeMissing', state=~'pending|firing', cluster=%q, node=%q, node_id=%q}" $labels.cluster $labels.node $labels.node_id) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncNodeMissing', state='firing', cluster=%q, node=%q, node_id=%q}" $labels.cluster $labels.node $labels.node_id) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncNodeMissing', state=~'pending|firing', cluster=%q, node=%q, node_id=%q}" $labels.cluster $labels.node $labels.node_id) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: The cluster has fewer votes, and one node less to fail over to.
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncNodeMissing', state='firing', cluster=%q, node=%q, node_id=%q}" $labels.cluster $labels.node $labels.node_id) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncNodeMissing', state=~'pending|firing', cluster=%q, node=%q, node_id=%q}" $labels.cluster $labels.node $labels.node_id) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -73,18 +75,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ $labels.node }} left the cluster unexpectedly'
             description: |-
               Its services were interrupted, and the fault can recur.
-              {{- with query (printf "corosync_health_check_info{check='CorosyncNodeVanished', state='firing', cluster=%q, node=%q, node_id=%q}" $labels.cluster $labels.node $labels.node_id) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncNodeVanished', state=~'firing', cluster=%q, node=%q, node_id=%q}" $labels.cluster $labels.node $labels.node_id) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncNodeVanished', state='firing', cluster=%q, node=%q, node_id=%q}" $labels.cluster $labels.node $labels.node_id) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncNodeVanished', state=~'firing', cluster=%q, node=%q, node_id=%q}" $labels.cluster $labels.node $labels.node_id) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: Its services were interrupted, and the fault can recur.
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncNodeVanished', state='firing', cluster=%q, node=%q, node_id=%q}" $labels.cluster $labels.node $labels.node_id) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncNodeVanished', state=~'firing', cluster=%q, node=%q, node_id=%q}" $labels.cluster $labels.node $labels.node_id) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -99,18 +101,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}A membership change is in progress on {{ $labels.node }}'
             description: |-
               Pacemaker, /etc/pve and all other clients of Corosync are blocked until it finishes.
-              {{- with query (printf "corosync_health_check_info{check='CorosyncSyncStuck', state='firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncSyncStuck', state=~'firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncSyncStuck', state='firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncSyncStuck', state=~'firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: Pacemaker, /etc/pve and all other clients of Corosync are blocked until it finishes.
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncSyncStuck', state='firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncSyncStuck', state=~'firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -153,18 +155,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}quorum lost'
             description: |-
               No reachable node has quorum. Services that need quorum are stopped or blocked.
-              {{- with query (printf "corosync_health_check_info{check='CorosyncNodeWithoutQuorum', state='firing', cluster=%q} or on () last_over_time(corosync_health_check_info{check='CorosyncNodeWithoutQuorum', state='firing', cluster=%q}[160s])" $labels.cluster $labels.cluster) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncNodeWithoutQuorum', state=~'firing', cluster=%q} or on () last_over_time(corosync_health_check_info{check='CorosyncNodeWithoutQuorum', state=~'firing', cluster=%q}[160s])" $labels.cluster $labels.cluster) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncNodeWithoutQuorum', state='firing', cluster=%q} or on () last_over_time(corosync_health_check_info{check='CorosyncNodeWithoutQuorum', state='firing', cluster=%q}[160s])" $labels.cluster $labels.cluster) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncNodeWithoutQuorum', state=~'firing', cluster=%q} or on () last_over_time(corosync_health_check_info{check='CorosyncNodeWithoutQuorum', state=~'firing', cluster=%q}[160s])" $labels.cluster $labels.cluster) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: No reachable node has quorum. Services that need quorum are stopped or blocked.
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncNodeWithoutQuorum', state='firing', cluster=%q} or on () last_over_time(corosync_health_check_info{check='CorosyncNodeWithoutQuorum', state='firing', cluster=%q}[160s])" $labels.cluster $labels.cluster) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncNodeWithoutQuorum', state=~'firing', cluster=%q} or on () last_over_time(corosync_health_check_info{check='CorosyncNodeWithoutQuorum', state=~'firing', cluster=%q}[160s])" $labels.cluster $labels.cluster) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -206,18 +208,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ or $labels.node $labels.instance }} has no quorum'
             description: |-
               The rest of the cluster has quorum. {{ or $labels.node $labels.instance }} cannot start or recover services that need quorum.
-              {{- with query (printf "corosync_health_check_info{check='CorosyncNodeWithoutQuorum', state='firing', cluster=%q, instance=%q}" $labels.cluster $labels.instance) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncNodeWithoutQuorum', state=~'firing', cluster=%q, instance=%q}" $labels.cluster $labels.instance) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncNodeWithoutQuorum', state='firing', cluster=%q, instance=%q}" $labels.cluster $labels.instance) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncNodeWithoutQuorum', state=~'firing', cluster=%q, instance=%q}" $labels.cluster $labels.instance) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: The rest of the cluster has quorum. {{ or $labels.node $labels.instance }} cannot start or recover services that need quorum.
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncNodeWithoutQuorum', state='firing', cluster=%q, instance=%q}" $labels.cluster $labels.instance) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncNodeWithoutQuorum', state=~'firing', cluster=%q, instance=%q}" $labels.cluster $labels.instance) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -392,18 +394,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ if eq $labels.variant "unpromoted" }}{{ $labels.resource }} is not promoted on {{ $labels.node }}{{ else }}{{ $labels.resource }} is not running on {{ $labels.node }}{{ end }}'
             description: |-
               The other instances continue, with less redundancy.
-              {{- with query (printf "corosync_health_check_info{check='PacemakerCloneDegraded', state='firing', cluster=%q, resource=%q, node=%q}" $labels.cluster $labels.resource $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerCloneDegraded', state=~'firing', cluster=%q, resource=%q, node=%q}" $labels.cluster $labels.resource $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='PacemakerCloneDegraded', state='firing', cluster=%q, resource=%q, node=%q}" $labels.cluster $labels.resource $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerCloneDegraded', state=~'firing', cluster=%q, resource=%q, node=%q}" $labels.cluster $labels.resource $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: The other instances continue, with less redundancy.
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='PacemakerCloneDegraded', state='firing', cluster=%q, resource=%q, node=%q}" $labels.cluster $labels.resource $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerCloneDegraded', state=~'firing', cluster=%q, resource=%q, node=%q}" $labels.cluster $labels.resource $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -418,18 +420,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}The clone of {{ $labels.resource }} is not interleaved'
             description: |-
               It restarts on all nodes whenever one node rejoins.
-              {{- with query (printf "corosync_health_check_info{check='PacemakerCloneNotInterleaved', state='firing', cluster=%q, resource=%q}" $labels.cluster $labels.resource) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerCloneNotInterleaved', state=~'firing', cluster=%q, resource=%q}" $labels.cluster $labels.resource) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='PacemakerCloneNotInterleaved', state='firing', cluster=%q, resource=%q}" $labels.cluster $labels.resource) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerCloneNotInterleaved', state=~'firing', cluster=%q, resource=%q}" $labels.cluster $labels.resource) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: It restarts on all nodes whenever one node rejoins.
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='PacemakerCloneNotInterleaved', state='firing', cluster=%q, resource=%q}" $labels.cluster $labels.resource) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerCloneNotInterleaved', state=~'firing', cluster=%q, resource=%q}" $labels.cluster $labels.resource) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -444,18 +446,18 @@ spec:
             summary: "{{ with $labels.cluster }}{{ . }}: {{ end }}Pacemaker's configuration has errors"
             description: |-
               Pacemaker ignores the invalid parts or uses defaults, so it may not act as intended after a failure.
-              {{- with query (printf "corosync_health_check_info{check='PacemakerConfigInvalid', state='firing', cluster=%q}" $labels.cluster) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerConfigInvalid', state=~'firing', cluster=%q}" $labels.cluster) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='PacemakerConfigInvalid', state='firing', cluster=%q}" $labels.cluster) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerConfigInvalid', state=~'firing', cluster=%q}" $labels.cluster) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: Pacemaker ignores the invalid parts or uses defaults, so it may not act as intended after a failure.
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='PacemakerConfigInvalid', state='firing', cluster=%q}" $labels.cluster) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerConfigInvalid', state=~'firing', cluster=%q}" $labels.cluster) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -470,18 +472,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}Pacemaker on {{ $labels.node }} is not responding'
             description: |-
               The node cannot run or take over resources.
-              {{- with query (printf "corosync_health_check_info{check='PacemakerDown', state='firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerDown', state=~'firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='PacemakerDown', state='firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerDown', state=~'firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: The node cannot run or take over resources.
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='PacemakerDown', state='firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerDown', state=~'firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -496,18 +498,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ $labels.resource }} cannot fail over'
             description: |-
               The resource would stay down if {{ $labels.node }} failed.
-              {{- with query (printf "corosync_health_check_info{check='PacemakerFailoverNotReady', state='firing', cluster=%q, resource=%q, node=%q}" $labels.cluster $labels.resource $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerFailoverNotReady', state=~'firing', cluster=%q, resource=%q, node=%q}" $labels.cluster $labels.resource $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='PacemakerFailoverNotReady', state='firing', cluster=%q, resource=%q, node=%q}" $labels.cluster $labels.resource $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerFailoverNotReady', state=~'firing', cluster=%q, resource=%q, node=%q}" $labels.cluster $labels.resource $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: The resource would stay down if {{ $labels.node }} failed.
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='PacemakerFailoverNotReady', state='firing', cluster=%q, resource=%q, node=%q}" $labels.cluster $labels.resource $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerFailoverNotReady', state=~'firing', cluster=%q, resource=%q, node=%q}" $labels.cluster $labels.resource $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -522,18 +524,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}Failover of {{ $labels.resource }} is uncertain'
             description: |-
               The resource might stay down if its node failed, and a reboot of that node is refused.
-              {{- with query (printf "corosync_health_check_info{check='PacemakerFailoverUnknown', state='firing', cluster=%q, resource=%q}" $labels.cluster $labels.resource) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerFailoverUnknown', state=~'firing', cluster=%q, resource=%q}" $labels.cluster $labels.resource) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='PacemakerFailoverUnknown', state='firing', cluster=%q, resource=%q}" $labels.cluster $labels.resource) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerFailoverUnknown', state=~'firing', cluster=%q, resource=%q}" $labels.cluster $labels.resource) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: The resource might stay down if its node failed, and a reboot of that node is refused.
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='PacemakerFailoverUnknown', state='firing', cluster=%q, resource=%q}" $labels.cluster $labels.resource) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerFailoverUnknown', state=~'firing', cluster=%q, resource=%q}" $labels.cluster $labels.resource) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -548,18 +550,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}Fence device {{ $labels.resource }} is unavailable'
             description: |-
               If a node cannot be fenced, Pacemaker does not recover its resources.
-              {{- with query (printf "corosync_health_check_info{check='PacemakerFenceDeviceUnavailable', state='firing', cluster=%q, resource=%q}" $labels.cluster $labels.resource) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerFenceDeviceUnavailable', state=~'firing', cluster=%q, resource=%q}" $labels.cluster $labels.resource) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='PacemakerFenceDeviceUnavailable', state='firing', cluster=%q, resource=%q}" $labels.cluster $labels.resource) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerFenceDeviceUnavailable', state=~'firing', cluster=%q, resource=%q}" $labels.cluster $labels.resource) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: If a node cannot be fenced, Pacemaker does not recover its resources.
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='PacemakerFenceDeviceUnavailable', state='firing', cluster=%q, resource=%q}" $labels.cluster $labels.resource) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerFenceDeviceUnavailable', state=~'firing', cluster=%q, resource=%q}" $labels.cluster $labels.resource) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -574,18 +576,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}Both nodes could fence each other'
             description: |-
               A network failure can power off both nodes at the same time.
-              {{- with query (printf "corosync_health_check_info{check='PacemakerFenceRace', state='firing', cluster=%q}" $labels.cluster) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerFenceRace', state=~'firing', cluster=%q}" $labels.cluster) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='PacemakerFenceRace', state='firing', cluster=%q}" $labels.cluster) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerFenceRace', state=~'firing', cluster=%q}" $labels.cluster) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: A network failure can power off both nodes at the same time.
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='PacemakerFenceRace', state='firing', cluster=%q}" $labels.cluster) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerFenceRace', state=~'firing', cluster=%q}" $labels.cluster) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -600,18 +602,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}Fencing is disabled'
             description: |-
               After a failure, two nodes can run the same resource and corrupt its data.
-              {{- with query (printf "corosync_health_check_info{check='PacemakerFencingDisabled', state='firing', cluster=%q}" $labels.cluster) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerFencingDisabled', state=~'firing', cluster=%q}" $labels.cluster) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='PacemakerFencingDisabled', state='firing', cluster=%q}" $labels.cluster) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerFencingDisabled', state=~'firing', cluster=%q}" $labels.cluster) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: After a failure, two nodes can run the same resource and corrupt its data.
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='PacemakerFencingDisabled', state='firing', cluster=%q}" $labels.cluster) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerFencingDisabled', state=~'firing', cluster=%q}" $labels.cluster) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -626,18 +628,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ if eq $labels.variant "watchdog" }}Watchdog fencing would time out{{ else }}Fencing with {{ $labels.resource }} would time out{{ end }}'
             description: |-
               If a node fails and is not fenced in another way, its resources are not recovered.
-              {{- with query (printf "corosync_health_check_info{check='PacemakerFencingTimeoutTooShort', state='firing', cluster=%q, resource=%q}" $labels.cluster $labels.resource) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerFencingTimeoutTooShort', state=~'firing', cluster=%q, resource=%q}" $labels.cluster $labels.resource) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='PacemakerFencingTimeoutTooShort', state='firing', cluster=%q, resource=%q}" $labels.cluster $labels.resource) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerFencingTimeoutTooShort', state=~'firing', cluster=%q, resource=%q}" $labels.cluster $labels.resource) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: If a node fails and is not fenced in another way, its resources are not recovered.
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='PacemakerFencingTimeoutTooShort', state='firing', cluster=%q, resource=%q}" $labels.cluster $labels.resource) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerFencingTimeoutTooShort', state=~'firing', cluster=%q, resource=%q}" $labels.cluster $labels.resource) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -652,18 +654,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ $labels.resource }} has no recurring monitor'
             description: |-
               Pacemaker does not notice if it crashes.
-              {{- with query (printf "corosync_health_check_info{check='PacemakerMonitorMissing', state='firing', cluster=%q, resource=%q}" $labels.cluster $labels.resource) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerMonitorMissing', state=~'firing', cluster=%q, resource=%q}" $labels.cluster $labels.resource) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='PacemakerMonitorMissing', state='firing', cluster=%q, resource=%q}" $labels.cluster $labels.resource) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerMonitorMissing', state=~'firing', cluster=%q, resource=%q}" $labels.cluster $labels.resource) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: Pacemaker does not notice if it crashes.
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='PacemakerMonitorMissing', state='firing', cluster=%q, resource=%q}" $labels.cluster $labels.resource) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerMonitorMissing', state=~'firing', cluster=%q, resource=%q}" $labels.cluster $labels.resource) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -678,18 +680,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}Pacemaker has no Designated Controller'
             description: |-
               Running resources continue, but none is started or recovered.
-              {{- with query (printf "corosync_health_check_info{check='PacemakerNoDc', state='firing', cluster=%q}" $labels.cluster) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerNoDc', state=~'firing', cluster=%q}" $labels.cluster) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='PacemakerNoDc', state='firing', cluster=%q}" $labels.cluster) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerNoDc', state=~'firing', cluster=%q}" $labels.cluster) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: Running resources continue, but none is started or recovered.
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='PacemakerNoDc', state='firing', cluster=%q}" $labels.cluster) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerNoDc', state=~'firing', cluster=%q}" $labels.cluster) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -704,18 +706,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}Pacemaker on {{ $labels.node }} is still shutting down'
             description: |-
               The node cannot reboot until its resources have stopped.
-              {{- with query (printf "corosync_health_check_info{check='PacemakerNodeShuttingDown', state='firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerNodeShuttingDown', state=~'firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='PacemakerNodeShuttingDown', state='firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerNodeShuttingDown', state=~'firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: The node cannot reboot until its resources have stopped.
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='PacemakerNodeShuttingDown', state='firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerNodeShuttingDown', state=~'firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -730,18 +732,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ if eq $labels.variant "unconfirmed" }}{{ $labels.node }} is unclean, and fencing is disabled{{ else if eq $labels.variant "joining" }}{{ $labels.node }} has not finished joining{{ else }}{{ $labels.node }} is unclean and has not been fenced{{ end }}'
             description: |-
               {{ if eq $labels.variant "joining" }}Pacemaker starts nothing on {{ $labels.node }}, and recovers nothing from it.{{ else }}Pacemaker does not recover the resources that might still run on {{ $labels.node }}.{{ end }}
-              {{- with query (printf "corosync_health_check_info{check='PacemakerNodeUnclean', state='firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerNodeUnclean', state=~'firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='PacemakerNodeUnclean', state='firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerNodeUnclean', state=~'firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: '{{ if eq $labels.variant "joining" }}Pacemaker starts nothing on {{ $labels.node }}, and recovers nothing from it.{{ else }}Pacemaker does not recover the resources that might still run on {{ $labels.node }}.{{ end }}'
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='PacemakerNodeUnclean', state='firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerNodeUnclean', state=~'firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -756,18 +758,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ if eq $labels.variant "fences" }}Rebooting {{ $labels.node }} would cause a fencing{{ else if eq $labels.variant "remainsDown" }}{{ $labels.resource }} would not start again{{ else if eq $labels.variant "uncertain" }}Rebooting {{ $labels.node }} might stop {{ $labels.resource }}{{ else if eq $labels.variant "degraded" }}{{ $labels.resource }} would lose a second instance{{ else if eq $labels.variant "unfenceable" }}{{ $labels.node }} cannot be fenced{{ else }}The shutdown of {{ $labels.node }} would hang{{ end }}'
             description: |-
               {{ if eq $labels.variant "degraded" }}The application could lose its own quorum, which Pacemaker cannot see, so the reboot is refused.{{ else if eq $labels.variant "unfenceable" }}A failed stop during its shutdown could not be recovered, so the reboot is refused.{{ else }}The reboot of {{ $labels.node }} is refused.{{ end }}
-              {{- with query (printf "corosync_health_check_info{check='PacemakerRebootUnsafe', state='firing', cluster=%q, node=%q, resource=%q}" $labels.cluster $labels.node $labels.resource) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerRebootUnsafe', state=~'firing', cluster=%q, node=%q, resource=%q}" $labels.cluster $labels.node $labels.resource) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='PacemakerRebootUnsafe', state='firing', cluster=%q, node=%q, resource=%q}" $labels.cluster $labels.node $labels.resource) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerRebootUnsafe', state=~'firing', cluster=%q, node=%q, resource=%q}" $labels.cluster $labels.node $labels.resource) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: '{{ if eq $labels.variant "degraded" }}The application could lose its own quorum, which Pacemaker cannot see, so the reboot is refused.{{ else if eq $labels.variant "unfenceable" }}A failed stop during its shutdown could not be recovered, so the reboot is refused.{{ else }}The reboot of {{ $labels.node }} is refused.{{ end }}'
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='PacemakerRebootUnsafe', state='firing', cluster=%q, node=%q, resource=%q}" $labels.cluster $labels.node $labels.resource) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerRebootUnsafe', state=~'firing', cluster=%q, node=%q, resource=%q}" $labels.cluster $labels.node $labels.resource) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -782,18 +784,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}Rebooting {{ $labels.node }} would run {{ $labels.resource }} twice'
             description: |-
               Both instances could write to the same data, so the reboot is refused.
-              {{- with query (printf "corosync_health_check_info{check='PacemakerRebootWouldDuplicateResource', state='firing', cluster=%q, resource=%q, node=%q}" $labels.cluster $labels.resource $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerRebootWouldDuplicateResource', state=~'firing', cluster=%q, resource=%q, node=%q}" $labels.cluster $labels.resource $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='PacemakerRebootWouldDuplicateResource', state='firing', cluster=%q, resource=%q, node=%q}" $labels.cluster $labels.resource $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerRebootWouldDuplicateResource', state=~'firing', cluster=%q, resource=%q, node=%q}" $labels.cluster $labels.resource $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: Both instances could write to the same data, so the reboot is refused.
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='PacemakerRebootWouldDuplicateResource', state='firing', cluster=%q, resource=%q, node=%q}" $labels.cluster $labels.resource $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerRebootWouldDuplicateResource', state=~'firing', cluster=%q, resource=%q, node=%q}" $labels.cluster $labels.resource $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -808,18 +810,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}Rebooting {{ $labels.node }} would stop {{ $labels.resource }}'
             description: |-
               The resource would be down until the node returns, so the reboot is refused.
-              {{- with query (printf "corosync_health_check_info{check='PacemakerRebootWouldStopResource', state='firing', cluster=%q, resource=%q, node=%q}" $labels.cluster $labels.resource $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerRebootWouldStopResource', state=~'firing', cluster=%q, resource=%q, node=%q}" $labels.cluster $labels.resource $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='PacemakerRebootWouldStopResource', state='firing', cluster=%q, resource=%q, node=%q}" $labels.cluster $labels.resource $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerRebootWouldStopResource', state=~'firing', cluster=%q, resource=%q, node=%q}" $labels.cluster $labels.resource $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: The resource would be down until the node returns, so the reboot is refused.
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='PacemakerRebootWouldStopResource', state='firing', cluster=%q, resource=%q, node=%q}" $labels.cluster $labels.resource $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerRebootWouldStopResource', state=~'firing', cluster=%q, resource=%q, node=%q}" $labels.cluster $labels.resource $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -834,18 +836,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ if eq $labels.variant "blocked" }}{{ $labels.resource }} is blocked{{ else if eq $labels.variant "failed" }}{{ $labels.resource }} has failed{{ else if eq $labels.variant "partial" }}{{ $labels.resource }} is only partly running{{ else if eq $labels.variant "unpromoted" }}{{ $labels.resource }} has no promoted instance{{ else }}{{ $labels.resource }} is down{{ end }}'
             description: |-
               {{ if eq $labels.variant "blocked" }}Pacemaker cannot stop {{ $labels.resource }}, so it does not recover it.{{ else if eq $labels.variant "partial" }}Clients cannot use the members of {{ $labels.resource }} that are stopped.{{ else if eq $labels.variant "unpromoted" }}Clients that need the primary of {{ $labels.resource }} cannot use it.{{ else }}Clients cannot use {{ $labels.resource }}.{{ end }}
-              {{- with query (printf "corosync_health_check_info{check='PacemakerResourceDown', state='firing', cluster=%q, resource=%q}" $labels.cluster $labels.resource) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerResourceDown', state=~'firing', cluster=%q, resource=%q}" $labels.cluster $labels.resource) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='PacemakerResourceDown', state='firing', cluster=%q, resource=%q}" $labels.cluster $labels.resource) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerResourceDown', state=~'firing', cluster=%q, resource=%q}" $labels.cluster $labels.resource) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: '{{ if eq $labels.variant "blocked" }}Pacemaker cannot stop {{ $labels.resource }}, so it does not recover it.{{ else if eq $labels.variant "partial" }}Clients cannot use the members of {{ $labels.resource }} that are stopped.{{ else if eq $labels.variant "unpromoted" }}Clients that need the primary of {{ $labels.resource }} cannot use it.{{ else }}Clients cannot use {{ $labels.resource }}.{{ end }}'
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='PacemakerResourceDown', state='firing', cluster=%q, resource=%q}" $labels.cluster $labels.resource) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerResourceDown', state=~'firing', cluster=%q, resource=%q}" $labels.cluster $labels.resource) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -860,18 +862,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ if eq $labels.variant "promoted" }}{{ $labels.resource }} is promoted on several nodes{{ else }}{{ $labels.resource }} is running on several nodes{{ end }}'
             description: |-
               The instances can write to the same data and corrupt it.
-              {{- with query (printf "corosync_health_check_info{check='PacemakerResourceDuplicate', state='firing', cluster=%q, resource=%q}" $labels.cluster $labels.resource) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerResourceDuplicate', state=~'firing', cluster=%q, resource=%q}" $labels.cluster $labels.resource) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='PacemakerResourceDuplicate', state='firing', cluster=%q, resource=%q}" $labels.cluster $labels.resource) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerResourceDuplicate', state=~'firing', cluster=%q, resource=%q}" $labels.cluster $labels.resource) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: The instances can write to the same data and corrupt it.
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='PacemakerResourceDuplicate', state='firing', cluster=%q, resource=%q}" $labels.cluster $labels.resource) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerResourceDuplicate', state=~'firing', cluster=%q, resource=%q}" $labels.cluster $labels.resource) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -907,18 +909,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ $labels.resource }} keeps failing on {{ $labels.node }}'
             description: |-
               Each failure interrupts {{ $labels.resource }}. If it has a migration-threshold, Pacemaker then moves it off {{ $labels.node }}.
-              {{- with query (printf "corosync_health_check_info{check='PacemakerResourceFailing', state='firing', cluster=%q, resource=%q, node=%q}" $labels.cluster $labels.resource $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerResourceFailing', state=~'firing', cluster=%q, resource=%q, node=%q}" $labels.cluster $labels.resource $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='PacemakerResourceFailing', state='firing', cluster=%q, resource=%q, node=%q}" $labels.cluster $labels.resource $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerResourceFailing', state=~'firing', cluster=%q, resource=%q, node=%q}" $labels.cluster $labels.resource $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: Each failure interrupts {{ $labels.resource }}. If it has a migration-threshold, Pacemaker then moves it off {{ $labels.node }}.
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='PacemakerResourceFailing', state='firing', cluster=%q, resource=%q, node=%q}" $labels.cluster $labels.resource $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerResourceFailing', state=~'firing', cluster=%q, resource=%q, node=%q}" $labels.cluster $labels.resource $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -933,18 +935,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ $labels.resource }} ran on several nodes at the same time'
             description: |-
               Its data can be corrupt, or can lack the writes of one node. Check the data.
-              {{- with query (printf "corosync_health_check_info{check='PacemakerResourceRanTwice', state='firing', cluster=%q, resource=%q}" $labels.cluster $labels.resource) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerResourceRanTwice', state=~'firing', cluster=%q, resource=%q}" $labels.cluster $labels.resource) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='PacemakerResourceRanTwice', state='firing', cluster=%q, resource=%q}" $labels.cluster $labels.resource) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerResourceRanTwice', state=~'firing', cluster=%q, resource=%q}" $labels.cluster $labels.resource) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: Its data can be corrupt, or can lack the writes of one node. Check the data.
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='PacemakerResourceRanTwice', state='firing', cluster=%q, resource=%q}" $labels.cluster $labels.resource) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerResourceRanTwice', state=~'firing', cluster=%q, resource=%q}" $labels.cluster $labels.resource) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -959,18 +961,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ if eq $labels.variant "moving" }}{{ $labels.resource }} is still moving{{ else }}{{ $labels.resource }} is still starting{{ end }}'
             description: |-
               Clients cannot use {{ $labels.resource }} until it has started.
-              {{- with query (printf "corosync_health_check_info{check='PacemakerResourceStarting', state='firing', cluster=%q, resource=%q}" $labels.cluster $labels.resource) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerResourceStarting', state=~'firing', cluster=%q, resource=%q}" $labels.cluster $labels.resource) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='PacemakerResourceStarting', state='firing', cluster=%q, resource=%q}" $labels.cluster $labels.resource) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerResourceStarting', state=~'firing', cluster=%q, resource=%q}" $labels.cluster $labels.resource) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: Clients cannot use {{ $labels.resource }} until it has started.
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='PacemakerResourceStarting', state='firing', cluster=%q, resource=%q}" $labels.cluster $labels.resource) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerResourceStarting', state=~'firing', cluster=%q, resource=%q}" $labels.cluster $labels.resource) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -985,18 +987,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ $labels.node }} cannot fence: SBD device {{ $labels.device }} is lost'
             description: |-
               A fencing message must reach more than half of the SBD devices, so {{ $labels.node }} can fence no other node.
-              {{- with query (printf "corosync_health_check_info{check='PacemakerSbdCannotFence', state='firing', cluster=%q, instance=%q, device=%q, node=%q}" $labels.cluster $labels.instance $labels.device $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerSbdCannotFence', state=~'firing', cluster=%q, instance=%q, device=%q, node=%q}" $labels.cluster $labels.instance $labels.device $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='PacemakerSbdCannotFence', state='firing', cluster=%q, instance=%q, device=%q, node=%q}" $labels.cluster $labels.instance $labels.device $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerSbdCannotFence', state=~'firing', cluster=%q, instance=%q, device=%q, node=%q}" $labels.cluster $labels.instance $labels.device $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: A fencing message must reach more than half of the SBD devices, so {{ $labels.node }} can fence no other node.
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='PacemakerSbdCannotFence', state='firing', cluster=%q, instance=%q, device=%q, node=%q}" $labels.cluster $labels.instance $labels.device $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerSbdCannotFence', state=~'firing', cluster=%q, instance=%q, device=%q, node=%q}" $labels.cluster $labels.instance $labels.device $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -1011,18 +1013,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}SBD device {{ $labels.device }} is lost on {{ $labels.node }}'
             description: |-
               Fencing has lost redundancy, and may wait for the device.
-              {{- with query (printf "corosync_health_check_info{check='PacemakerSbdDeviceDown', state='firing', cluster=%q, instance=%q, device=%q, node=%q}" $labels.cluster $labels.instance $labels.device $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerSbdDeviceDown', state=~'firing', cluster=%q, instance=%q, device=%q, node=%q}" $labels.cluster $labels.instance $labels.device $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='PacemakerSbdDeviceDown', state='firing', cluster=%q, instance=%q, device=%q, node=%q}" $labels.cluster $labels.instance $labels.device $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerSbdDeviceDown', state=~'firing', cluster=%q, instance=%q, device=%q, node=%q}" $labels.cluster $labels.instance $labels.device $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: Fencing has lost redundancy, and may wait for the device.
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='PacemakerSbdDeviceDown', state='firing', cluster=%q, instance=%q, device=%q, node=%q}" $labels.cluster $labels.instance $labels.device $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerSbdDeviceDown', state=~'firing', cluster=%q, instance=%q, device=%q, node=%q}" $labels.cluster $labels.instance $labels.device $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -1037,18 +1039,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}sbd has stopped on {{ $labels.node }}'
             description: |-
               Fencing {{ $labels.node }} would appear to succeed while it keeps running, so resources could run twice.
-              {{- with query (printf "corosync_health_check_info{check='PacemakerSbdDown', state='firing', cluster=%q, node=%q, node_id=%q, group=%q}" $labels.cluster $labels.node $labels.node_id $labels.group) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerSbdDown', state=~'firing', cluster=%q, node=%q, node_id=%q, group=%q}" $labels.cluster $labels.node $labels.node_id $labels.group) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='PacemakerSbdDown', state='firing', cluster=%q, node=%q, node_id=%q, group=%q}" $labels.cluster $labels.node $labels.node_id $labels.group) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerSbdDown', state=~'firing', cluster=%q, node=%q, node_id=%q, group=%q}" $labels.cluster $labels.node $labels.node_id $labels.group) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: Fencing {{ $labels.node }} would appear to succeed while it keeps running, so resources could run twice.
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='PacemakerSbdDown', state='firing', cluster=%q, node=%q, node_id=%q, group=%q}" $labels.cluster $labels.node $labels.node_id $labels.group) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerSbdDown', state=~'firing', cluster=%q, node=%q, node_id=%q, group=%q}" $labels.cluster $labels.node $labels.node_id $labels.group) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -1063,18 +1065,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ $labels.node }} runs Pacemaker without sbd'
             description: |-
               The node would ignore a fencing request through SBD.
-              {{- with query (printf "corosync_health_check_info{check='PacemakerSbdMissing', state='firing', cluster=%q, node=%q, node_id=%q, group=%q}" $labels.cluster $labels.node $labels.node_id $labels.group) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerSbdMissing', state=~'firing', cluster=%q, node=%q, node_id=%q, group=%q}" $labels.cluster $labels.node $labels.node_id $labels.group) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='PacemakerSbdMissing', state='firing', cluster=%q, node=%q, node_id=%q, group=%q}" $labels.cluster $labels.node $labels.node_id $labels.group) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerSbdMissing', state=~'firing', cluster=%q, node=%q, node_id=%q, group=%q}" $labels.cluster $labels.node $labels.node_id $labels.group) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: The node would ignore a fencing request through SBD.
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='PacemakerSbdMissing', state='firing', cluster=%q, node=%q, node_id=%q, group=%q}" $labels.cluster $labels.node $labels.node_id $labels.group) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerSbdMissing', state=~'firing', cluster=%q, node=%q, node_id=%q, group=%q}" $labels.cluster $labels.node $labels.node_id $labels.group) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -1089,18 +1091,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ if eq $labels.variant "qdevice" }}The SBD watchdog of {{ $labels.node }} is too fast{{ else if eq $labels.variant "startDelay" }}The SBD start delay of {{ $labels.node }} is too short{{ else }}The SBD watchdog of {{ $labels.node }} is too slow{{ end }}'
             description: |-
               {{ if eq $labels.variant "qdevice" }}Without a device, sbd relies on quorum, which can take longer than its watchdog. It distrusts that quorum, and resets {{ $labels.node }}.{{ else if eq $labels.variant "startDelay" }}After a reset, {{ $labels.node }} could rejoin before the other nodes have noticed its failure.{{ else }}The other nodes could start its resources before {{ $labels.node }} has reset itself. Pacemaker refuses to start there if its timeout is the shorter one.{{ end }}
-              {{- with query (printf "corosync_health_check_info{check='PacemakerSbdTimeoutConflict', state='firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerSbdTimeoutConflict', state=~'firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='PacemakerSbdTimeoutConflict', state='firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerSbdTimeoutConflict', state=~'firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: '{{ if eq $labels.variant "qdevice" }}Without a device, sbd relies on quorum, which can take longer than its watchdog. It distrusts that quorum, and resets {{ $labels.node }}.{{ else if eq $labels.variant "startDelay" }}After a reset, {{ $labels.node }} could rejoin before the other nodes have noticed its failure.{{ else }}The other nodes could start its resources before {{ $labels.node }} has reset itself. Pacemaker refuses to start there if its timeout is the shorter one.{{ end }}'
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='PacemakerSbdTimeoutConflict', state='firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerSbdTimeoutConflict', state=~'firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -1115,18 +1117,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}Pacemaker still lists the removed node {{ $labels.node }}'
             description: |-
               Pacemaker may try to fence it before it starts resources.
-              {{- with query (printf "corosync_health_check_info{check='PacemakerStaleNode', state='firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerStaleNode', state=~'firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='PacemakerStaleNode', state='firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerStaleNode', state=~'firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: Pacemaker may try to fence it before it starts resources.
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='PacemakerStaleNode', state='firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerStaleNode', state=~'firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -1141,18 +1143,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ if eq $labels.variant "maintenance" }}{{ $labels.node }} is in maintenance{{ else if eq $labels.variant "cluster" }}The cluster is in maintenance mode{{ else if eq $labels.variant "unmanaged" }}{{ $labels.resource }} is unmanaged{{ else }}{{ $labels.node }} is in standby{{ end }}'
             description: |-
               {{ if eq $labels.variant "maintenance" }}Pacemaker does not monitor or recover the resources on {{ $labels.node }}.{{ else if eq $labels.variant "cluster" }}Pacemaker does not monitor or recover any resource.{{ else if eq $labels.variant "unmanaged" }}Pacemaker does not recover {{ $labels.resource }} after a failure.{{ else }}The node runs no resources, and cannot take over any.{{ end }}
-              {{- with query (printf "corosync_health_check_info{check='PacemakerUnattended', state='firing', cluster=%q, node=%q, resource=%q}" $labels.cluster $labels.node $labels.resource) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerUnattended', state=~'firing', cluster=%q, node=%q, resource=%q}" $labels.cluster $labels.node $labels.resource) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='PacemakerUnattended', state='firing', cluster=%q, node=%q, resource=%q}" $labels.cluster $labels.node $labels.resource) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerUnattended', state=~'firing', cluster=%q, node=%q, resource=%q}" $labels.cluster $labels.node $labels.resource) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: '{{ if eq $labels.variant "maintenance" }}Pacemaker does not monitor or recover the resources on {{ $labels.node }}.{{ else if eq $labels.variant "cluster" }}Pacemaker does not monitor or recover any resource.{{ else if eq $labels.variant "unmanaged" }}Pacemaker does not recover {{ $labels.resource }} after a failure.{{ else }}The node runs no resources, and cannot take over any.{{ end }}'
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='PacemakerUnattended', state='firing', cluster=%q, node=%q, resource=%q}" $labels.cluster $labels.node $labels.resource) }}
+              {{- with query (printf "corosync_health_check_info{check='PacemakerUnattended', state=~'firing', cluster=%q, node=%q, resource=%q}" $labels.cluster $labels.node $labels.resource) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -1188,18 +1190,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}/etc/pve on {{ $labels.node }} is out of date'
             description: |-
               The node cannot change or start guests, and may reset itself if it runs HA guests.
-              {{- with query (printf "corosync_health_check_info{check='ProxmoxClusterFilesystemStale', state='firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='ProxmoxClusterFilesystemStale', state=~'firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='ProxmoxClusterFilesystemStale', state='firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='ProxmoxClusterFilesystemStale', state=~'firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: The node cannot change or start guests, and may reset itself if it runs HA guests.
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='ProxmoxClusterFilesystemStale', state='firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='ProxmoxClusterFilesystemStale', state=~'firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -1214,18 +1216,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ $labels.guest }} cannot fail over'
             description: |-
               The guest would stay down if {{ $labels.node }} failed.
-              {{- with query (printf "corosync_health_check_info{check='ProxmoxFailoverNotReady', state='firing', cluster=%q, guest=%q, node=%q}" $labels.cluster $labels.guest $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='ProxmoxFailoverNotReady', state=~'firing', cluster=%q, guest=%q, node=%q}" $labels.cluster $labels.guest $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='ProxmoxFailoverNotReady', state='firing', cluster=%q, guest=%q, node=%q}" $labels.cluster $labels.guest $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='ProxmoxFailoverNotReady', state=~'firing', cluster=%q, guest=%q, node=%q}" $labels.cluster $labels.guest $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: The guest would stay down if {{ $labels.node }} failed.
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='ProxmoxFailoverNotReady', state='firing', cluster=%q, guest=%q, node=%q}" $labels.cluster $labels.guest $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='ProxmoxFailoverNotReady', state=~'firing', cluster=%q, guest=%q, node=%q}" $labels.cluster $labels.guest $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -1240,18 +1242,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}Failover of {{ $labels.guest }} is uncertain'
             description: |-
               The guest might stay down if its node failed, and a reboot of that node is refused.
-              {{- with query (printf "corosync_health_check_info{check='ProxmoxFailoverUnknown', state='firing', cluster=%q, guest=%q}" $labels.cluster $labels.guest) }}
+              {{- with query (printf "corosync_health_check_info{check='ProxmoxFailoverUnknown', state=~'firing', cluster=%q, guest=%q}" $labels.cluster $labels.guest) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='ProxmoxFailoverUnknown', state='firing', cluster=%q, guest=%q}" $labels.cluster $labels.guest) }}
+              {{- with query (printf "corosync_health_check_info{check='ProxmoxFailoverUnknown', state=~'firing', cluster=%q, guest=%q}" $labels.cluster $labels.guest) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: The guest might stay down if its node failed, and a reboot of that node is refused.
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='ProxmoxFailoverUnknown', state='firing', cluster=%q, guest=%q}" $labels.cluster $labels.guest) }}
+              {{- with query (printf "corosync_health_check_info{check='ProxmoxFailoverUnknown', state=~'firing', cluster=%q, guest=%q}" $labels.cluster $labels.guest) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -1266,18 +1268,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ if eq $labels.variant "error" }}{{ $labels.guest }} is in the error state{{ else if eq $labels.variant "starting" }}{{ $labels.guest }} is still starting{{ else if eq $labels.variant "relocating" }}{{ $labels.guest }} is down while it relocates{{ else }}{{ $labels.guest }} is down{{ end }}'
             description: |-
               {{ if eq $labels.variant "error" }}Clients cannot use {{ $labels.guest }}, and the HA manager no longer tries to start it.{{ else }}Clients cannot use {{ $labels.guest }}.{{ end }}
-              {{- with query (printf "corosync_health_check_info{check='ProxmoxGuestDown', state='firing', cluster=%q, guest=%q}" $labels.cluster $labels.guest) }}
+              {{- with query (printf "corosync_health_check_info{check='ProxmoxGuestDown', state=~'firing', cluster=%q, guest=%q}" $labels.cluster $labels.guest) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='ProxmoxGuestDown', state='firing', cluster=%q, guest=%q}" $labels.cluster $labels.guest) }}
+              {{- with query (printf "corosync_health_check_info{check='ProxmoxGuestDown', state=~'firing', cluster=%q, guest=%q}" $labels.cluster $labels.guest) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: '{{ if eq $labels.variant "error" }}Clients cannot use {{ $labels.guest }}, and the HA manager no longer tries to start it.{{ else }}Clients cannot use {{ $labels.guest }}.{{ end }}'
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='ProxmoxGuestDown', state='firing', cluster=%q, guest=%q}" $labels.cluster $labels.guest) }}
+              {{- with query (printf "corosync_health_check_info{check='ProxmoxGuestDown', state=~'firing', cluster=%q, guest=%q}" $labels.cluster $labels.guest) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -1292,18 +1294,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ $labels.guest }} is locked'
             description: |-
               Proxmox VE does not migrate, stop or start it, so a reboot of {{ $labels.node }} is refused.
-              {{- with query (printf "corosync_health_check_info{check='ProxmoxGuestLocked', state='firing', cluster=%q, guest=%q, node=%q}" $labels.cluster $labels.guest $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='ProxmoxGuestLocked', state=~'firing', cluster=%q, guest=%q, node=%q}" $labels.cluster $labels.guest $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='ProxmoxGuestLocked', state='firing', cluster=%q, guest=%q, node=%q}" $labels.cluster $labels.guest $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='ProxmoxGuestLocked', state=~'firing', cluster=%q, guest=%q, node=%q}" $labels.cluster $labels.guest $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: Proxmox VE does not migrate, stop or start it, so a reboot of {{ $labels.node }} is refused.
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='ProxmoxGuestLocked', state='firing', cluster=%q, guest=%q, node=%q}" $labels.cluster $labels.guest $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='ProxmoxGuestLocked', state=~'firing', cluster=%q, guest=%q, node=%q}" $labels.cluster $labels.guest $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -1318,18 +1320,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ if eq $labels.variant "added" }}{{ $labels.guest }} was just added to HA{{ else }}{{ $labels.guest }} is waiting for the HA manager{{ end }}'
             description: |-
               The guest is not yet protected by HA.
-              {{- with query (printf "corosync_health_check_info{check='ProxmoxGuestQueued', state='firing', cluster=%q, guest=%q}" $labels.cluster $labels.guest) }}
+              {{- with query (printf "corosync_health_check_info{check='ProxmoxGuestQueued', state=~'firing', cluster=%q, guest=%q}" $labels.cluster $labels.guest) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='ProxmoxGuestQueued', state='firing', cluster=%q, guest=%q}" $labels.cluster $labels.guest) }}
+              {{- with query (printf "corosync_health_check_info{check='ProxmoxGuestQueued', state=~'firing', cluster=%q, guest=%q}" $labels.cluster $labels.guest) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: The guest is not yet protected by HA.
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='ProxmoxGuestQueued', state='firing', cluster=%q, guest=%q}" $labels.cluster $labels.guest) }}
+              {{- with query (printf "corosync_health_check_info{check='ProxmoxGuestQueued', state=~'firing', cluster=%q, guest=%q}" $labels.cluster $labels.guest) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -1344,18 +1346,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ $labels.node }} runs guests outside HA'
             description: |-
               These guests stay down if {{ $labels.node }} fails.
-              {{- with query (printf "corosync_health_check_info{check='ProxmoxGuestsOutsideHa', state='firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='ProxmoxGuestsOutsideHa', state=~'firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='ProxmoxGuestsOutsideHa', state='firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='ProxmoxGuestsOutsideHa', state=~'firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: These guests stay down if {{ $labels.node }} fails.
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='ProxmoxGuestsOutsideHa', state='firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='ProxmoxGuestsOutsideHa', state=~'firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -1370,18 +1372,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ if eq $labels.variant "notRestarted" }}Guests outside HA are still down on {{ $labels.node }}{{ else }}Guests outside HA went down with {{ $labels.node }}{{ end }}'
             description: |-
               {{ if eq $labels.variant "notRestarted" }}They stay down until the operator starts them.{{ else }}No other node starts them. They are still running only if {{ $labels.node }} has merely lost its connection to the cluster.{{ end }}
-              {{- with query (printf "corosync_health_check_info{check='ProxmoxGuestsOutsideHaDown', state='firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='ProxmoxGuestsOutsideHaDown', state=~'firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='ProxmoxGuestsOutsideHaDown', state='firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='ProxmoxGuestsOutsideHaDown', state=~'firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: '{{ if eq $labels.variant "notRestarted" }}They stay down until the operator starts them.{{ else }}No other node starts them. They are still running only if {{ $labels.node }} has merely lost its connection to the cluster.{{ end }}'
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='ProxmoxGuestsOutsideHaDown', state='firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='ProxmoxGuestsOutsideHaDown', state=~'firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -1396,18 +1398,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ if eq $labels.variant "manager" }}The HA manager is not active{{ else if eq $labels.variant "lrm" }}pve-ha-lrm is not running on {{ $labels.node }}{{ else }}Proxmox VE on {{ $labels.node }} is not responding{{ end }}'
             description: |-
               {{ if eq $labels.variant "manager" }}Guests are not recovered after a failure.{{ else if eq $labels.variant "lrm" }}The HA manager cannot start guests on {{ $labels.node }}.{{ else }}The state of the HA guests is unknown, and they may not be recovered after a failure.{{ end }}
-              {{- with query (printf "corosync_health_check_info{check='ProxmoxHaDown', state='firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='ProxmoxHaDown', state=~'firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='ProxmoxHaDown', state='firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='ProxmoxHaDown', state=~'firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: '{{ if eq $labels.variant "manager" }}Guests are not recovered after a failure.{{ else if eq $labels.variant "lrm" }}The HA manager cannot start guests on {{ $labels.node }}.{{ else }}The state of the HA guests is unknown, and they may not be recovered after a failure.{{ end }}'
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='ProxmoxHaDown', state='firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='ProxmoxHaDown', state=~'firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -1422,18 +1424,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ $labels.node }} is in maintenance'
             description: |-
               The node runs no HA guests, and cannot take over any.
-              {{- with query (printf "corosync_health_check_info{check='ProxmoxMaintenance', state='firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='ProxmoxMaintenance', state=~'firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='ProxmoxMaintenance', state='firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='ProxmoxMaintenance', state=~'firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: The node runs no HA guests, and cannot take over any.
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='ProxmoxMaintenance', state='firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='ProxmoxMaintenance', state=~'firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -1448,18 +1450,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ $labels.node }} is still shutting down'
             description: |-
               The node cannot take over guests.
-              {{- with query (printf "corosync_health_check_info{check='ProxmoxNodeShuttingDown', state='firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='ProxmoxNodeShuttingDown', state=~'firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='ProxmoxNodeShuttingDown', state='firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='ProxmoxNodeShuttingDown', state=~'firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: The node cannot take over guests.
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='ProxmoxNodeShuttingDown', state='firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='ProxmoxNodeShuttingDown', state=~'firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -1474,18 +1476,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}HA cannot survive another node failure'
             description: |-
               Quorum would be lost, and every node with HA guests would reset itself.
-              {{- with query (printf "corosync_health_check_info{check='ProxmoxNoQuorumMargin', state='firing', cluster=%q}" $labels.cluster) }}
+              {{- with query (printf "corosync_health_check_info{check='ProxmoxNoQuorumMargin', state=~'firing', cluster=%q}" $labels.cluster) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='ProxmoxNoQuorumMargin', state='firing', cluster=%q}" $labels.cluster) }}
+              {{- with query (printf "corosync_health_check_info{check='ProxmoxNoQuorumMargin', state=~'firing', cluster=%q}" $labels.cluster) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: Quorum would be lost, and every node with HA guests would reset itself.
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='ProxmoxNoQuorumMargin', state='firing', cluster=%q}" $labels.cluster) }}
+              {{- with query (printf "corosync_health_check_info{check='ProxmoxNoQuorumMargin', state=~'firing', cluster=%q}" $labels.cluster) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -1500,18 +1502,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}pvestatd on {{ $labels.node }} is not reporting'
             description: |-
               A crashed guest or a lost storage on {{ $labels.node }} is not detected.
-              {{- with query (printf "corosync_health_check_info{check='ProxmoxPvestatdDown', state='firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='ProxmoxPvestatdDown', state=~'firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='ProxmoxPvestatdDown', state='firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='ProxmoxPvestatdDown', state=~'firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: A crashed guest or a lost storage on {{ $labels.node }} is not detected.
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='ProxmoxPvestatdDown', state='firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='ProxmoxPvestatdDown', state=~'firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -1526,18 +1528,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}The quorum server runs on {{ $labels.node }}'
             description: |-
               If {{ $labels.node }} fails, the cluster loses two votes and its quorum.
-              {{- with query (printf "corosync_health_check_info{check='ProxmoxQdeviceInCluster', state='firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='ProxmoxQdeviceInCluster', state=~'firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='ProxmoxQdeviceInCluster', state='firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='ProxmoxQdeviceInCluster', state=~'firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: If {{ $labels.node }} fails, the cluster loses two votes and its quorum.
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='ProxmoxQdeviceInCluster', state='firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='ProxmoxQdeviceInCluster', state=~'firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -1552,18 +1554,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}Corosync on {{ $labels.node }} depends on slow LACP'
             description: |-
               If a port of {{ $labels.device }} fails without losing its carrier, LACP needs 90 s to notice. The HA watchdog resets nodes after 60 s.
-              {{- with query (printf "corosync_health_check_info{check='ProxmoxSlowLacpBond', state='firing', cluster=%q, node=%q, device=%q}" $labels.cluster $labels.node $labels.device) }}
+              {{- with query (printf "corosync_health_check_info{check='ProxmoxSlowLacpBond', state=~'firing', cluster=%q, node=%q, device=%q}" $labels.cluster $labels.node $labels.device) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='ProxmoxSlowLacpBond', state='firing', cluster=%q, node=%q, device=%q}" $labels.cluster $labels.node $labels.device) }}
+              {{- with query (printf "corosync_health_check_info{check='ProxmoxSlowLacpBond', state=~'firing', cluster=%q, node=%q, device=%q}" $labels.cluster $labels.node $labels.device) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: If a port of {{ $labels.device }} fails without losing its carrier, LACP needs 90 s to notice. The HA watchdog resets nodes after 60 s.
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='ProxmoxSlowLacpBond', state='firing', cluster=%q, node=%q, device=%q}" $labels.cluster $labels.node $labels.device) }}
+              {{- with query (printf "corosync_health_check_info{check='ProxmoxSlowLacpBond', state=~'firing', cluster=%q, node=%q, device=%q}" $labels.cluster $labels.node $labels.device) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -1578,18 +1580,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ $labels.node }} is not in a cluster'
             description: |-
               Nothing is monitored until it creates or joins a cluster.
-              {{- with query (printf "corosync_health_check_info{check='ProxmoxStandalone', state='firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='ProxmoxStandalone', state=~'firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='ProxmoxStandalone', state='firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='ProxmoxStandalone', state=~'firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: Nothing is monitored until it creates or joins a cluster.
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='ProxmoxStandalone', state='firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='ProxmoxStandalone', state=~'firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -1604,18 +1606,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ $labels.node }} has lost the storage {{ $labels.storage }}'
             description: |-
               Its guests on {{ $labels.storage }} probably hang or get I/O errors. They still count as running, so HA does not recover them.
-              {{- with query (printf "corosync_health_check_info{check='ProxmoxStorageLost', state='firing', cluster=%q, storage=%q, node=%q}" $labels.cluster $labels.storage $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='ProxmoxStorageLost', state=~'firing', cluster=%q, storage=%q, node=%q}" $labels.cluster $labels.storage $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='ProxmoxStorageLost', state='firing', cluster=%q, storage=%q, node=%q}" $labels.cluster $labels.storage $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='ProxmoxStorageLost', state=~'firing', cluster=%q, storage=%q, node=%q}" $labels.cluster $labels.storage $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: Its guests on {{ $labels.storage }} probably hang or get I/O errors. They still count as running, so HA does not recover them.
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='ProxmoxStorageLost', state='firing', cluster=%q, storage=%q, node=%q}" $labels.cluster $labels.storage $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='ProxmoxStorageLost', state=~'firing', cluster=%q, storage=%q, node=%q}" $labels.cluster $labels.storage $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -1630,18 +1632,18 @@ spec:
             summary: "{{ with $labels.cluster }}{{ . }}: {{ end }}Corosync's timeouts are too long for HA"
             description: |-
               If one node fails, the 60 s watchdog can reset the healthy nodes before Corosync has formed a new membership.
-              {{- with query (printf "corosync_health_check_info{check='ProxmoxTokenTimeoutTooLong', state='firing', cluster=%q}" $labels.cluster) }}
+              {{- with query (printf "corosync_health_check_info{check='ProxmoxTokenTimeoutTooLong', state=~'firing', cluster=%q}" $labels.cluster) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='ProxmoxTokenTimeoutTooLong', state='firing', cluster=%q}" $labels.cluster) }}
+              {{- with query (printf "corosync_health_check_info{check='ProxmoxTokenTimeoutTooLong', state=~'firing', cluster=%q}" $labels.cluster) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: If one node fails, the 60 s watchdog can reset the healthy nodes before Corosync has formed a new membership.
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='ProxmoxTokenTimeoutTooLong', state='firing', cluster=%q}" $labels.cluster) }}
+              {{- with query (printf "corosync_health_check_info{check='ProxmoxTokenTimeoutTooLong', state=~'firing', cluster=%q}" $labels.cluster) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -1677,18 +1679,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}DRBD blocks I/O on {{ $labels.resource }}'
             description: |-
               The service that uses it hangs or gets I/O errors.
-              {{- with query (printf "corosync_health_check_info{check='DrbdBlocked', state='firing', cluster=%q, resource=%q}" $labels.cluster $labels.resource) }}
+              {{- with query (printf "corosync_health_check_info{check='DrbdBlocked', state=~'firing', cluster=%q, resource=%q}" $labels.cluster $labels.resource) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='DrbdBlocked', state='firing', cluster=%q, resource=%q}" $labels.cluster $labels.resource) }}
+              {{- with query (printf "corosync_health_check_info{check='DrbdBlocked', state=~'firing', cluster=%q, resource=%q}" $labels.cluster $labels.resource) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: The service that uses it hangs or gets I/O errors.
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='DrbdBlocked', state='firing', cluster=%q, resource=%q}" $labels.cluster $labels.resource) }}
+              {{- with query (printf "corosync_health_check_info{check='DrbdBlocked', state=~'firing', cluster=%q, resource=%q}" $labels.cluster $labels.resource) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -1703,18 +1705,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ $labels.resource }} cannot be promoted on {{ $labels.node }}'
             description: |-
               The service that uses it cannot fail over to {{ $labels.node }}.
-              {{- with query (printf "corosync_health_check_info{check='DrbdCannotPromote', state='firing', cluster=%q, resource=%q, node=%q}" $labels.cluster $labels.resource $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='DrbdCannotPromote', state=~'firing', cluster=%q, resource=%q, node=%q}" $labels.cluster $labels.resource $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='DrbdCannotPromote', state='firing', cluster=%q, resource=%q, node=%q}" $labels.cluster $labels.resource $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='DrbdCannotPromote', state=~'firing', cluster=%q, resource=%q, node=%q}" $labels.cluster $labels.resource $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: The service that uses it cannot fail over to {{ $labels.node }}.
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='DrbdCannotPromote', state='firing', cluster=%q, resource=%q, node=%q}" $labels.cluster $labels.resource $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='DrbdCannotPromote', state=~'firing', cluster=%q, resource=%q, node=%q}" $labels.cluster $labels.resource $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -1729,18 +1731,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}DRBD cannot start on {{ $labels.node }}'
             description: |-
               The replicas on {{ $labels.node }} receive no writes, and services that use them cannot fail over to {{ $labels.node }}.
-              {{- with query (printf "corosync_health_check_info{check='DrbdCannotStart', state='firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='DrbdCannotStart', state=~'firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='DrbdCannotStart', state='firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='DrbdCannotStart', state=~'firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: The replicas on {{ $labels.node }} receive no writes, and services that use them cannot fail over to {{ $labels.node }}.
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='DrbdCannotStart', state='firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='DrbdCannotStart', state=~'firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -1755,18 +1757,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ if eq $labels.variant "uncertain" }}{{ $labels.resource }} on {{ $labels.node }} may be outdated{{ else if eq $labels.variant "diskless" }}{{ $labels.resource }} on {{ $labels.node }} has lost its disk{{ else if eq $labels.variant "disconnected" }}{{ $labels.resource }} on {{ $labels.node }} is disconnected{{ else }}{{ $labels.resource }} on {{ $labels.node }} is not up to date{{ end }}'
             description: |-
               {{ if eq $labels.variant "diskless" }}The data has one replica less, and {{ $labels.node }} depends on the network for all I/O.{{ else }}After a failover to {{ $labels.node }}, the service would not start, or would use old data.{{ end }}
-              {{- with query (printf "corosync_health_check_info{check='DrbdCopyOld', state='firing', cluster=%q, resource=%q, volume=%q, node=%q}" $labels.cluster $labels.resource $labels.volume $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='DrbdCopyOld', state=~'firing', cluster=%q, resource=%q, volume=%q, node=%q}" $labels.cluster $labels.resource $labels.volume $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='DrbdCopyOld', state='firing', cluster=%q, resource=%q, volume=%q, node=%q}" $labels.cluster $labels.resource $labels.volume $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='DrbdCopyOld', state=~'firing', cluster=%q, resource=%q, volume=%q, node=%q}" $labels.cluster $labels.resource $labels.volume $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: '{{ if eq $labels.variant "diskless" }}The data has one replica less, and {{ $labels.node }} depends on the network for all I/O.{{ else }}After a failover to {{ $labels.node }}, the service would not start, or would use old data.{{ end }}'
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='DrbdCopyOld', state='firing', cluster=%q, resource=%q, volume=%q, node=%q}" $labels.cluster $labels.resource $labels.volume $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='DrbdCopyOld', state=~'firing', cluster=%q, resource=%q, volume=%q, node=%q}" $labels.cluster $labels.resource $labels.volume $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -1781,18 +1783,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}DRBD on {{ $labels.node }} is not responding'
             description: |-
               It is unknown whether the replicas on {{ $labels.node }} are up to date.
-              {{- with query (printf "corosync_health_check_info{check='DrbdDown', state='firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='DrbdDown', state=~'firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='DrbdDown', state='firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='DrbdDown', state=~'firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: It is unknown whether the replicas on {{ $labels.node }} are up to date.
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='DrbdDown', state='firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='DrbdDown', state=~'firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -1807,18 +1809,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}The next kernel of {{ $labels.node }} lacks DRBD'
             description: |-
               After a reboot, the replicas on {{ $labels.node }} would be unavailable.
-              {{- with query (printf "corosync_health_check_info{check='DrbdKernelModuleMissing', state='firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='DrbdKernelModuleMissing', state=~'firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='DrbdKernelModuleMissing', state='firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='DrbdKernelModuleMissing', state=~'firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: After a reboot, the replicas on {{ $labels.node }} would be unavailable.
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='DrbdKernelModuleMissing', state='firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='DrbdKernelModuleMissing', state=~'firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -1833,18 +1835,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ if eq $labels.variant "noData" }}No replica of {{ $labels.resource }} is up to date{{ else }}Possible DRBD split brain on {{ $labels.resource }}{{ end }}'
             description: |-
               {{ if eq $labels.variant "noData" }}The volume cannot be used until the node with the current data returns.{{ else }}Both nodes may have written independently. The changes of one of them will have to be discarded.{{ end }}
-              {{- with query (printf "corosync_health_check_info{check='DrbdNoCompleteCopy', state='firing', cluster=%q, resource=%q, volume=%q}" $labels.cluster $labels.resource $labels.volume) }}
+              {{- with query (printf "corosync_health_check_info{check='DrbdNoCompleteCopy', state=~'firing', cluster=%q, resource=%q, volume=%q}" $labels.cluster $labels.resource $labels.volume) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='DrbdNoCompleteCopy', state='firing', cluster=%q, resource=%q, volume=%q}" $labels.cluster $labels.resource $labels.volume) }}
+              {{- with query (printf "corosync_health_check_info{check='DrbdNoCompleteCopy', state=~'firing', cluster=%q, resource=%q, volume=%q}" $labels.cluster $labels.resource $labels.volume) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: '{{ if eq $labels.variant "noData" }}The volume cannot be used until the node with the current data returns.{{ else }}Both nodes may have written independently. The changes of one of them will have to be discarded.{{ end }}'
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='DrbdNoCompleteCopy', state='firing', cluster=%q, resource=%q, volume=%q}" $labels.cluster $labels.resource $labels.volume) }}
+              {{- with query (printf "corosync_health_check_info{check='DrbdNoCompleteCopy', state=~'firing', cluster=%q, resource=%q, volume=%q}" $labels.cluster $labels.resource $labels.volume) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -1859,18 +1861,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ $labels.resource }} has no DRBD quorum to spare'
             description: |-
               If another of its nodes fails, DRBD blocks all writes.
-              {{- with query (printf "corosync_health_check_info{check='DrbdQuorumAtRisk', state='firing', cluster=%q, resource=%q}" $labels.cluster $labels.resource) }}
+              {{- with query (printf "corosync_health_check_info{check='DrbdQuorumAtRisk', state=~'firing', cluster=%q, resource=%q}" $labels.cluster $labels.resource) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='DrbdQuorumAtRisk', state='firing', cluster=%q, resource=%q}" $labels.cluster $labels.resource) }}
+              {{- with query (printf "corosync_health_check_info{check='DrbdQuorumAtRisk', state=~'firing', cluster=%q, resource=%q}" $labels.cluster $labels.resource) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: If another of its nodes fails, DRBD blocks all writes.
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='DrbdQuorumAtRisk', state='firing', cluster=%q, resource=%q}" $labels.cluster $labels.resource) }}
+              {{- with query (printf "corosync_health_check_info{check='DrbdQuorumAtRisk', state=~'firing', cluster=%q, resource=%q}" $labels.cluster $labels.resource) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -1885,18 +1887,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ $labels.resource }} on {{ $labels.node }} has out-of-sync blocks'
             description: |-
               After a failover, the service would read different data.
-              {{- with query (printf "corosync_health_check_info{check='DrbdReplicaMismatch', state='firing', cluster=%q, resource=%q, volume=%q, node=%q}" $labels.cluster $labels.resource $labels.volume $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='DrbdReplicaMismatch', state=~'firing', cluster=%q, resource=%q, volume=%q, node=%q}" $labels.cluster $labels.resource $labels.volume $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='DrbdReplicaMismatch', state='firing', cluster=%q, resource=%q, volume=%q, node=%q}" $labels.cluster $labels.resource $labels.volume $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='DrbdReplicaMismatch', state=~'firing', cluster=%q, resource=%q, volume=%q, node=%q}" $labels.cluster $labels.resource $labels.volume $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: After a failover, the service would read different data.
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='DrbdReplicaMismatch', state='firing', cluster=%q, resource=%q, volume=%q, node=%q}" $labels.cluster $labels.resource $labels.volume $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='DrbdReplicaMismatch', state=~'firing', cluster=%q, resource=%q, volume=%q, node=%q}" $labels.cluster $labels.resource $labels.volume $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -1911,18 +1913,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ $labels.resource }} has only one replica'
             description: |-
               Its data is unavailable without {{ $labels.node }}, so a reboot of that node is refused.
-              {{- with query (printf "corosync_health_check_info{check='DrbdSingleReplica', state='firing', cluster=%q, resource=%q, node=%q}" $labels.cluster $labels.resource $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='DrbdSingleReplica', state=~'firing', cluster=%q, resource=%q, node=%q}" $labels.cluster $labels.resource $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='DrbdSingleReplica', state='firing', cluster=%q, resource=%q, node=%q}" $labels.cluster $labels.resource $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='DrbdSingleReplica', state=~'firing', cluster=%q, resource=%q, node=%q}" $labels.cluster $labels.resource $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: Its data is unavailable without {{ $labels.node }}, so a reboot of that node is refused.
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='DrbdSingleReplica', state='firing', cluster=%q, resource=%q, node=%q}" $labels.cluster $labels.resource $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='DrbdSingleReplica', state=~'firing', cluster=%q, resource=%q, node=%q}" $labels.cluster $labels.resource $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -1958,18 +1960,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}Corosync on {{ $labels.node }} cannot write to its disk'
             description: |-
               Corosync exits there at the next membership change, so one failure costs two nodes.
-              {{- with query (printf "corosync_health_check_info{check='CorosyncCannotWrite', state='firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncCannotWrite', state=~'firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncCannotWrite', state='firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncCannotWrite', state=~'firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: Corosync exits there at the next membership change, so one failure costs two nodes.
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncCannotWrite', state='firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncCannotWrite', state=~'firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -1984,18 +1986,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}The Corosync configuration of {{ $labels.node }} differs'
             description: |-
               The node may fail to rejoin the cluster after a restart.
-              {{- with query (printf "corosync_health_check_info{check='CorosyncConfigDiffers', state='firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncConfigDiffers', state=~'firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncConfigDiffers', state='firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncConfigDiffers', state=~'firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: The node may fail to rejoin the cluster after a restart.
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncConfigDiffers', state='firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncConfigDiffers', state=~'firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -2009,19 +2011,19 @@ spec:
           annotations:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}corosync.conf on {{ $labels.node }} has unapplied changes'
             description: |-
-              After a restart, the node would use the new settings alone, and could be isolated.
-              {{- with query (printf "corosync_health_check_info{check='CorosyncConfigNotLoaded', state='firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
+              After a restart, the node could be isolated from nodes that still use the old settings.
+              {{- with query (printf "corosync_health_check_info{check='CorosyncConfigNotLoaded', state=~'firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncConfigNotLoaded', state='firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncConfigNotLoaded', state=~'firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
-            impact: After a restart, the node would use the new settings alone, and could be isolated.
+            impact: After a restart, the node could be isolated from nodes that still use the old settings.
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncConfigNotLoaded', state='firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncConfigNotLoaded', state=~'firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -2035,19 +2037,19 @@ spec:
           annotations:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}Reloading corosync.conf failed on {{ $labels.node }}'
             description: |-
-              Corosync keeps its old configuration, and may not start with the new one.
-              {{- with query (printf "corosync_health_check_info{check='CorosyncConfigReloadFailed', state='firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
+              Corosync keeps its old configuration, and will not start if the file is invalid.
+              {{- with query (printf "corosync_health_check_info{check='CorosyncConfigReloadFailed', state=~'firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncConfigReloadFailed', state='firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncConfigReloadFailed', state=~'firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
-            impact: Corosync keeps its old configuration, and may not start with the new one.
+            impact: Corosync keeps its old configuration, and will not start if the file is invalid.
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncConfigReloadFailed', state='firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncConfigReloadFailed', state=~'firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -2062,18 +2064,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}Corosync on {{ $labels.node }} refuses some connections'
             description: |-
               Some metrics are missing, and the checks that need them do not run.
-              {{- with query (printf "corosync_health_check_info{check='CorosyncConnectionFailed', state='firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncConnectionFailed', state=~'firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncConnectionFailed', state='firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncConnectionFailed', state=~'firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: Some metrics are missing, and the checks that need them do not run.
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncConnectionFailed', state='firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncConnectionFailed', state=~'firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -2088,18 +2090,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}A cluster daemon is missing on {{ $labels.node }}'
             description: |-
               The node cannot run or take over the services that depend on {{ $labels.group }}.
-              {{- with query (printf "corosync_health_check_info{check='CorosyncCpgGroupIncomplete', state='firing', cluster=%q, node=%q, node_id=%q, group=%q}" $labels.cluster $labels.node $labels.node_id $labels.group) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncCpgGroupIncomplete', state=~'firing', cluster=%q, node=%q, node_id=%q, group=%q}" $labels.cluster $labels.node $labels.node_id $labels.group) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncCpgGroupIncomplete', state='firing', cluster=%q, node=%q, node_id=%q, group=%q}" $labels.cluster $labels.node $labels.node_id $labels.group) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncCpgGroupIncomplete', state=~'firing', cluster=%q, node=%q, node_id=%q, group=%q}" $labels.cluster $labels.node $labels.node_id $labels.group) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: The node cannot run or take over the services that depend on {{ $labels.group }}.
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncCpgGroupIncomplete', state='firing', cluster=%q, node=%q, node_id=%q, group=%q}" $labels.cluster $labels.node $labels.node_id $labels.group) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncCpgGroupIncomplete', state=~'firing', cluster=%q, node=%q, node_id=%q, group=%q}" $labels.cluster $labels.node $labels.node_id $labels.group) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -2114,18 +2116,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ $labels.node }} has left DLM lockspace {{ $labels.lockspace }}'
             description: |-
               GFS2, OCFS2 or shared LVM can hang on every node in the lockspace until {{ $labels.node }} is fenced or rebooted.
-              {{- with query (printf "corosync_health_check_info{check='CorosyncDlmLockspaceUncontrolled', state='firing', cluster=%q, node=%q, lockspace=%q}" $labels.cluster $labels.node $labels.lockspace) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncDlmLockspaceUncontrolled', state=~'firing', cluster=%q, node=%q, lockspace=%q}" $labels.cluster $labels.node $labels.lockspace) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncDlmLockspaceUncontrolled', state='firing', cluster=%q, node=%q, lockspace=%q}" $labels.cluster $labels.node $labels.lockspace) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncDlmLockspaceUncontrolled', state=~'firing', cluster=%q, node=%q, lockspace=%q}" $labels.cluster $labels.node $labels.lockspace) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: GFS2, OCFS2 or shared LVM can hang on every node in the lockspace until {{ $labels.node }} is fenced or rebooted.
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncDlmLockspaceUncontrolled', state='firing', cluster=%q, node=%q, lockspace=%q}" $labels.cluster $labels.node $labels.lockspace) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncDlmLockspaceUncontrolled', state=~'firing', cluster=%q, node=%q, lockspace=%q}" $labels.cluster $labels.node $labels.lockspace) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -2140,18 +2142,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}Two machines claim to be {{ $labels.node }}'
             description: |-
               Both can run the same services and write to the same data.
-              {{- with query (printf "corosync_health_check_info{check='CorosyncDuplicateNode', state='firing', cluster=%q, node=%q, node_id=%q}" $labels.cluster $labels.node $labels.node_id) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncDuplicateNode', state=~'firing', cluster=%q, node=%q, node_id=%q}" $labels.cluster $labels.node $labels.node_id) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncDuplicateNode', state='firing', cluster=%q, node=%q, node_id=%q}" $labels.cluster $labels.node $labels.node_id) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncDuplicateNode', state=~'firing', cluster=%q, node=%q, node_id=%q}" $labels.cluster $labels.node $labels.node_id) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: Both can run the same services and write to the same data.
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncDuplicateNode', state='firing', cluster=%q, node=%q, node_id=%q}" $labels.cluster $labels.node $labels.node_id) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncDuplicateNode', state=~'firing', cluster=%q, node=%q, node_id=%q}" $labels.cluster $labels.node $labels.node_id) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -2166,18 +2168,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}The expected votes are too low'
             description: |-
               Two partitions could have quorum at the same time, and run the same services.
-              {{- with query (printf "corosync_health_check_info{check='CorosyncExpectedVotesTooLow', state='firing', cluster=%q}" $labels.cluster) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncExpectedVotesTooLow', state=~'firing', cluster=%q}" $labels.cluster) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncExpectedVotesTooLow', state='firing', cluster=%q}" $labels.cluster) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncExpectedVotesTooLow', state=~'firing', cluster=%q}" $labels.cluster) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: Two partitions could have quorum at the same time, and run the same services.
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncExpectedVotesTooLow', state='firing', cluster=%q}" $labels.cluster) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncExpectedVotesTooLow', state=~'firing', cluster=%q}" $labels.cluster) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -2192,18 +2194,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ if eq $labels.variant "node" }}Link {{ $labels.link }} of {{ $labels.node }} is down{{ else if eq $labels.variant "network" }}Link {{ $labels.link }} is down between several nodes{{ else }}Link {{ $labels.link }} between {{ $labels.peer }} and {{ $labels.node }} is down{{ end }}'
             description: |-
               The cluster works, but has lost network redundancy.
-              {{- with query (printf "corosync_health_check_info{check='CorosyncLinkDown', state='firing', cluster=%q, instance=%q, link=%q, node=%q, node_id=%q, peer=%q}" $labels.cluster $labels.instance $labels.link $labels.node $labels.node_id $labels.peer) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncLinkDown', state=~'firing', cluster=%q, instance=%q, link=%q, node=%q, node_id=%q, peer=%q}" $labels.cluster $labels.instance $labels.link $labels.node $labels.node_id $labels.peer) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncLinkDown', state='firing', cluster=%q, instance=%q, link=%q, node=%q, node_id=%q, peer=%q}" $labels.cluster $labels.instance $labels.link $labels.node $labels.node_id $labels.peer) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncLinkDown', state=~'firing', cluster=%q, instance=%q, link=%q, node=%q, node_id=%q, peer=%q}" $labels.cluster $labels.instance $labels.link $labels.node $labels.node_id $labels.peer) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: The cluster works, but has lost network redundancy.
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncLinkDown', state='firing', cluster=%q, instance=%q, link=%q, node=%q, node_id=%q, peer=%q}" $labels.cluster $labels.instance $labels.link $labels.node $labels.node_id $labels.peer) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncLinkDown', state=~'firing', cluster=%q, instance=%q, link=%q, node=%q, node_id=%q, peer=%q}" $labels.cluster $labels.instance $labels.link $labels.node $labels.node_id $labels.peer) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -2218,18 +2220,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ if eq $labels.variant "node" }}Link {{ $labels.link }} of {{ $labels.node }} has a smaller MTU{{ else if eq $labels.variant "network" }}The MTU of link {{ $labels.link }} differs between nodes{{ else }}Link {{ $labels.link }} from {{ $labels.peer }} to {{ $labels.node }} has a low MTU{{ end }}'
             description: |-
               Large packets are lost whenever knet has to find the MTU again, which can stall the cluster.
-              {{- with query (printf "corosync_health_check_info{check='CorosyncLinkMtuMismatch', state='firing', cluster=%q, link=%q, node=%q, node_id=%q, peer=%q}" $labels.cluster $labels.link $labels.node $labels.node_id $labels.peer) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncLinkMtuMismatch', state=~'firing', cluster=%q, link=%q, node=%q, node_id=%q, peer=%q}" $labels.cluster $labels.link $labels.node $labels.node_id $labels.peer) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncLinkMtuMismatch', state='firing', cluster=%q, link=%q, node=%q, node_id=%q, peer=%q}" $labels.cluster $labels.link $labels.node $labels.node_id $labels.peer) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncLinkMtuMismatch', state=~'firing', cluster=%q, link=%q, node=%q, node_id=%q, peer=%q}" $labels.cluster $labels.link $labels.node $labels.node_id $labels.peer) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: Large packets are lost whenever knet has to find the MTU again, which can stall the cluster.
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncLinkMtuMismatch', state='firing', cluster=%q, link=%q, node=%q, node_id=%q, peer=%q}" $labels.cluster $labels.link $labels.node $labels.node_id $labels.peer) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncLinkMtuMismatch', state=~'firing', cluster=%q, link=%q, node=%q, node_id=%q, peer=%q}" $labels.cluster $labels.link $labels.node $labels.node_id $labels.peer) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -2244,18 +2246,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ if eq $labels.variant "node" }}Link {{ $labels.link }} of {{ $labels.node }} is slow{{ else if eq $labels.variant "network" }}Link {{ $labels.link }} is slow between several nodes{{ else }}Link {{ $labels.link }} between {{ $labels.peer }} and {{ $labels.node }} is slow{{ end }}'
             description: |-
               Cluster messages are delayed. If the delay grows, nodes drop out of the cluster and are fenced.
-              {{- with query (printf "corosync_health_check_info{check='CorosyncLinkSlow', state='firing', cluster=%q, link=%q, node=%q, node_id=%q, peer=%q}" $labels.cluster $labels.link $labels.node $labels.node_id $labels.peer) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncLinkSlow', state=~'firing', cluster=%q, link=%q, node=%q, node_id=%q, peer=%q}" $labels.cluster $labels.link $labels.node $labels.node_id $labels.peer) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncLinkSlow', state='firing', cluster=%q, link=%q, node=%q, node_id=%q, peer=%q}" $labels.cluster $labels.link $labels.node $labels.node_id $labels.peer) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncLinkSlow', state=~'firing', cluster=%q, link=%q, node=%q, node_id=%q, peer=%q}" $labels.cluster $labels.link $labels.node $labels.node_id $labels.peer) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: Cluster messages are delayed. If the delay grows, nodes drop out of the cluster and are fenced.
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncLinkSlow', state='firing', cluster=%q, link=%q, node=%q, node_id=%q, peer=%q}" $labels.cluster $labels.link $labels.node $labels.node_id $labels.peer) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncLinkSlow', state=~'firing', cluster=%q, link=%q, node=%q, node_id=%q, peer=%q}" $labels.cluster $labels.link $labels.node $labels.node_id $labels.peer) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -2270,18 +2272,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ if eq $labels.variant "bond" }}All links of {{ $labels.node }} use one bond{{ else }}All links of {{ $labels.node }} use one interface{{ end }}'
             description: |-
               {{ if eq $labels.variant "bond" }}Congestion or a fault of the bond affects all links of {{ $labels.node }} at once.{{ else }}The links are not redundant: one failed network card, cable or switch port disconnects {{ $labels.node }}.{{ end }}
-              {{- with query (printf "corosync_health_check_info{check='CorosyncLinksShareInterface', state='firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncLinksShareInterface', state=~'firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncLinksShareInterface', state='firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncLinksShareInterface', state=~'firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: '{{ if eq $labels.variant "bond" }}Congestion or a fault of the bond affects all links of {{ $labels.node }} at once.{{ else }}The links are not redundant: one failed network card, cable or switch port disconnects {{ $labels.node }}.{{ end }}'
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncLinksShareInterface', state='firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncLinksShareInterface', state=~'firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -2296,18 +2298,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}Corosync does not report its members'
             description: |-
               Offline nodes are not detected, and reboots are refused.
-              {{- with query (printf "corosync_health_check_info{check='CorosyncMembershipUnknown', state='firing', cluster=%q}" $labels.cluster) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncMembershipUnknown', state=~'firing', cluster=%q}" $labels.cluster) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncMembershipUnknown', state='firing', cluster=%q}" $labels.cluster) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncMembershipUnknown', state=~'firing', cluster=%q}" $labels.cluster) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: Offline nodes are not detected, and reboots are refused.
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncMembershipUnknown', state='firing', cluster=%q}" $labels.cluster) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncMembershipUnknown', state=~'firing', cluster=%q}" $labels.cluster) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -2322,18 +2324,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ if eq $labels.variant "pair" }}Link {{ $labels.link }} between {{ $labels.peer }} and {{ $labels.node }} is unstable{{ else if eq $labels.variant "node" }}Link {{ $labels.link }} of {{ $labels.node }} is unstable{{ else if eq $labels.variant "network" }}Link {{ $labels.link }} is unstable between several nodes{{ else }}Corosync on {{ $labels.node }} is losing packets{{ end }}'
             description: |-
               If the loss increases, nodes drop out of the cluster and are fenced.
-              {{- with query (printf "corosync_health_check_info{check='CorosyncNetworkTrouble', state='firing', cluster=%q, instance=%q, node=%q, link=%q, node_id=%q, peer=%q}" $labels.cluster $labels.instance $labels.node $labels.link $labels.node_id $labels.peer) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncNetworkTrouble', state=~'firing', cluster=%q, instance=%q, node=%q, link=%q, node_id=%q, peer=%q}" $labels.cluster $labels.instance $labels.node $labels.link $labels.node_id $labels.peer) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncNetworkTrouble', state='firing', cluster=%q, instance=%q, node=%q, link=%q, node_id=%q, peer=%q}" $labels.cluster $labels.instance $labels.node $labels.link $labels.node_id $labels.peer) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncNetworkTrouble', state=~'firing', cluster=%q, instance=%q, node=%q, link=%q, node_id=%q, peer=%q}" $labels.cluster $labels.instance $labels.node $labels.link $labels.node_id $labels.peer) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: If the loss increases, nodes drop out of the cluster and are fenced.
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncNetworkTrouble', state='firing', cluster=%q, instance=%q, node=%q, link=%q, node_id=%q, peer=%q}" $labels.cluster $labels.instance $labels.node $labels.link $labels.node_id $labels.peer) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncNetworkTrouble', state=~'firing', cluster=%q, instance=%q, node=%q, link=%q, node_id=%q, peer=%q}" $labels.cluster $labels.instance $labels.node $labels.link $labels.node_id $labels.peer) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -2348,18 +2350,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}The network keeps cutting off {{ $labels.node }}'
             description: |-
               {{ $labels.node }} can drop out or be fenced at any time, so the cluster cannot rely on its vote.
-              {{- with query (printf "corosync_health_check_info{check='CorosyncNodeDroppingOut', state='firing', cluster=%q, node=%q, node_id=%q}" $labels.cluster $labels.node $labels.node_id) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncNodeDroppingOut', state=~'firing', cluster=%q, node=%q, node_id=%q}" $labels.cluster $labels.node $labels.node_id) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncNodeDroppingOut', state='firing', cluster=%q, node=%q, node_id=%q}" $labels.cluster $labels.node $labels.node_id) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncNodeDroppingOut', state=~'firing', cluster=%q, node=%q, node_id=%q}" $labels.cluster $labels.node $labels.node_id) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: '{{ $labels.node }} can drop out or be fenced at any time, so the cluster cannot rely on its vote.'
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncNodeDroppingOut', state='firing', cluster=%q, node=%q, node_id=%q}" $labels.cluster $labels.node $labels.node_id) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncNodeDroppingOut', state=~'firing', cluster=%q, node=%q, node_id=%q}" $labels.cluster $labels.node $labels.node_id) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -2374,18 +2376,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ $labels.node }} is not in corosync.conf'
             description: |-
               The other nodes no longer accept it as a member.
-              {{- with query (printf "corosync_health_check_info{check='CorosyncNodeNotConfigured', state='firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncNodeNotConfigured', state=~'firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncNodeNotConfigured', state='firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncNodeNotConfigured', state=~'firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: The other nodes no longer accept it as a member.
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncNodeNotConfigured', state='firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncNodeNotConfigured', state=~'firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -2400,18 +2402,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ $labels.node }} is not responding on any link'
             description: |-
               Cluster messages are blocked, and its services are recovered only after Corosync removes it.
-              {{- with query (printf "corosync_health_check_info{check='CorosyncNodeUnresponsive', state='firing', cluster=%q, node=%q, node_id=%q}" $labels.cluster $labels.node $labels.node_id) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncNodeUnresponsive', state=~'firing', cluster=%q, node=%q, node_id=%q}" $labels.cluster $labels.node $labels.node_id) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncNodeUnresponsive', state='firing', cluster=%q, node=%q, node_id=%q}" $labels.cluster $labels.node $labels.node_id) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncNodeUnresponsive', state=~'firing', cluster=%q, node=%q, node_id=%q}" $labels.cluster $labels.node $labels.node_id) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: Cluster messages are blocked, and its services are recovered only after Corosync removes it.
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncNodeUnresponsive', state='firing', cluster=%q, node=%q, node_id=%q}" $labels.cluster $labels.node $labels.node_id) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncNodeUnresponsive', state=~'firing', cluster=%q, node=%q, node_id=%q}" $labels.cluster $labels.node $labels.node_id) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -2426,18 +2428,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}Losing {{ $labels.node }} would lose quorum'
             description: |-
               If {{ $labels.node }} fails or reboots, the other nodes lose quorum, and Pacemaker or HA can stop the services that they manage.
-              {{- with query (printf "corosync_health_check_info{check='CorosyncOneVoteFromQuorumLoss', state='firing', cluster=%q, node=%q, node_id=%q}" $labels.cluster $labels.node $labels.node_id) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncOneVoteFromQuorumLoss', state=~'firing', cluster=%q, node=%q, node_id=%q}" $labels.cluster $labels.node $labels.node_id) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncOneVoteFromQuorumLoss', state='firing', cluster=%q, node=%q, node_id=%q}" $labels.cluster $labels.node $labels.node_id) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncOneVoteFromQuorumLoss', state=~'firing', cluster=%q, node=%q, node_id=%q}" $labels.cluster $labels.node $labels.node_id) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: If {{ $labels.node }} fails or reboots, the other nodes lose quorum, and Pacemaker or HA can stop the services that they manage.
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncOneVoteFromQuorumLoss', state='firing', cluster=%q, node=%q, node_id=%q}" $labels.cluster $labels.node $labels.node_id) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncOneVoteFromQuorumLoss', state=~'firing', cluster=%q, node=%q, node_id=%q}" $labels.cluster $labels.node $labels.node_id) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -2473,18 +2475,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}corosync-qdevice on {{ $labels.node }} uses old certificates'
             description: |-
               The quorum server will refuse its next connection.
-              {{- with query (printf "corosync_health_check_info{check='CorosyncQdeviceCertificatesNotLoaded', state='firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncQdeviceCertificatesNotLoaded', state=~'firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncQdeviceCertificatesNotLoaded', state='firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncQdeviceCertificatesNotLoaded', state=~'firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: The quorum server will refuse its next connection.
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncQdeviceCertificatesNotLoaded', state='firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncQdeviceCertificatesNotLoaded', state=~'firing', cluster=%q, node=%q}" $labels.cluster $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -2499,18 +2501,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}The quorum device does not vote for {{ $labels.node }}'
             description: |-
               The cluster tolerates fewer node failures than it was designed for.
-              {{- with query (printf "corosync_health_check_info{check='CorosyncQdeviceNotVoting', state='firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncQdeviceNotVoting', state=~'firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncQdeviceNotVoting', state='firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncQdeviceNotVoting', state=~'firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: The cluster tolerates fewer node failures than it was designed for.
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncQdeviceNotVoting', state='firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncQdeviceNotVoting', state=~'firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -2525,18 +2527,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}Quorum without {{ $labels.node }} is uncertain'
             description: |-
               A reboot of {{ $labels.node }} is refused.
-              {{- with query (printf "corosync_health_check_info{check='CorosyncQuorumMarginUnknown', state='firing', cluster=%q, node=%q, node_id=%q}" $labels.cluster $labels.node $labels.node_id) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncQuorumMarginUnknown', state=~'firing', cluster=%q, node=%q, node_id=%q}" $labels.cluster $labels.node $labels.node_id) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncQuorumMarginUnknown', state='firing', cluster=%q, node=%q, node_id=%q}" $labels.cluster $labels.node $labels.node_id) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncQuorumMarginUnknown', state=~'firing', cluster=%q, node=%q, node_id=%q}" $labels.cluster $labels.node $labels.node_id) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: A reboot of {{ $labels.node }} is refused.
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncQuorumMarginUnknown', state='firing', cluster=%q, node=%q, node_id=%q}" $labels.cluster $labels.node $labels.node_id) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncQuorumMarginUnknown', state=~'firing', cluster=%q, node=%q, node_id=%q}" $labels.cluster $labels.node $labels.node_id) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -2551,18 +2553,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ $labels.node }} holds the reboot lock'
             description: |-
               Other nodes may not reboot until it returns, or for ten minutes.
-              {{- with query (printf "corosync_health_check_info{check='CorosyncRebootLockHeld', state='firing', cluster=%q, node=%q, node_id=%q}" $labels.cluster $labels.node $labels.node_id) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncRebootLockHeld', state=~'firing', cluster=%q, node=%q, node_id=%q}" $labels.cluster $labels.node $labels.node_id) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncRebootLockHeld', state='firing', cluster=%q, node=%q, node_id=%q}" $labels.cluster $labels.node $labels.node_id) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncRebootLockHeld', state=~'firing', cluster=%q, node=%q, node_id=%q}" $labels.cluster $labels.node $labels.node_id) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: Other nodes may not reboot until it returns, or for ten minutes.
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncRebootLockHeld', state='firing', cluster=%q, node=%q, node_id=%q}" $labels.cluster $labels.node $labels.node_id) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncRebootLockHeld', state=~'firing', cluster=%q, node=%q, node_id=%q}" $labels.cluster $labels.node $labels.node_id) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -2577,18 +2579,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}Ring {{ $labels.ring }} is faulty'
             description: |-
               The cluster works, but has lost network redundancy.
-              {{- with query (printf "corosync_health_check_info{check='CorosyncRingFaulty', state='firing', cluster=%q, instance=%q, ring=%q}" $labels.cluster $labels.instance $labels.ring) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncRingFaulty', state=~'firing', cluster=%q, instance=%q, ring=%q}" $labels.cluster $labels.instance $labels.ring) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncRingFaulty', state='firing', cluster=%q, instance=%q, ring=%q}" $labels.cluster $labels.instance $labels.ring) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncRingFaulty', state=~'firing', cluster=%q, instance=%q, ring=%q}" $labels.cluster $labels.instance $labels.ring) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: The cluster works, but has lost network redundancy.
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncRingFaulty', state='firing', cluster=%q, instance=%q, ring=%q}" $labels.cluster $labels.instance $labels.ring) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncRingFaulty', state=~'firing', cluster=%q, instance=%q, ring=%q}" $labels.cluster $labels.instance $labels.ring) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -2603,18 +2605,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}Possible split brain with {{ $labels.node }}'
             description: |-
               If {{ $labels.node }} is still running, both partitions can run the same services and corrupt shared data.
-              {{- with query (printf "corosync_health_check_info{check='CorosyncSplitBrainRisk', state='firing', cluster=%q, node=%q, node_id=%q}" $labels.cluster $labels.node $labels.node_id) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncSplitBrainRisk', state=~'firing', cluster=%q, node=%q, node_id=%q}" $labels.cluster $labels.node $labels.node_id) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncSplitBrainRisk', state='firing', cluster=%q, node=%q, node_id=%q}" $labels.cluster $labels.node $labels.node_id) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncSplitBrainRisk', state=~'firing', cluster=%q, node=%q, node_id=%q}" $labels.cluster $labels.node $labels.node_id) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: If {{ $labels.node }} is still running, both partitions can run the same services and corrupt shared data.
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncSplitBrainRisk', state='firing', cluster=%q, node=%q, node_id=%q}" $labels.cluster $labels.node $labels.node_id) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncSplitBrainRisk', state=~'firing', cluster=%q, node=%q, node_id=%q}" $labels.cluster $labels.node $labels.node_id) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -2629,18 +2631,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}Corosync on {{ $labels.node }} was starved of CPU time'
             description: |-
               A longer pause takes the node out of the cluster.
-              {{- with query (printf "corosync_health_check_info{check='CorosyncStarved', state='firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncStarved', state=~'firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncStarved', state='firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncStarved', state=~'firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: A longer pause takes the node out of the cluster.
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncStarved', state='firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncStarved', state=~'firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -2676,18 +2678,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}The {{ $labels.collector }} collector failed on {{ $labels.node }}'
             description: |-
               Its metrics are missing and its checks do not run, so a fault can go unnoticed.
-              {{- with query (printf "corosync_health_check_info{check='CorosyncExporterCollectorFailed', state='firing', cluster=%q, instance=%q, collector=%q, node=%q}" $labels.cluster $labels.instance $labels.collector $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncExporterCollectorFailed', state=~'firing', cluster=%q, instance=%q, collector=%q, node=%q}" $labels.cluster $labels.instance $labels.collector $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncExporterCollectorFailed', state='firing', cluster=%q, instance=%q, collector=%q, node=%q}" $labels.cluster $labels.instance $labels.collector $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncExporterCollectorFailed', state=~'firing', cluster=%q, instance=%q, collector=%q, node=%q}" $labels.cluster $labels.instance $labels.collector $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: Its metrics are missing and its checks do not run, so a fault can go unnoticed.
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncExporterCollectorFailed', state='firing', cluster=%q, instance=%q, collector=%q, node=%q}" $labels.cluster $labels.instance $labels.collector $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncExporterCollectorFailed', state=~'firing', cluster=%q, instance=%q, collector=%q, node=%q}" $labels.cluster $labels.instance $labels.collector $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -2702,18 +2704,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}The setting {{ $labels.setting }} selects nothing'
             description: |-
               The metrics that it should add are missing.
-              {{- with query (printf "corosync_health_check_info{check='CorosyncExporterEmptySelection', state='firing', cluster=%q, setting=%q}" $labels.cluster $labels.setting) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncExporterEmptySelection', state=~'firing', cluster=%q, setting=%q}" $labels.cluster $labels.setting) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncExporterEmptySelection', state='firing', cluster=%q, setting=%q}" $labels.cluster $labels.setting) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncExporterEmptySelection', state=~'firing', cluster=%q, setting=%q}" $labels.cluster $labels.setting) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: The metrics that it should add are missing.
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncExporterEmptySelection', state='firing', cluster=%q, setting=%q}" $labels.cluster $labels.setting) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncExporterEmptySelection', state=~'firing', cluster=%q, setting=%q}" $labels.cluster $labels.setting) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -2728,18 +2730,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ $labels.software }} is not monitored on {{ $labels.node }}'
             description: |-
               Its metrics are missing and its checks do not run, so a fault can go unnoticed.
-              {{- with query (printf "corosync_health_check_info{check='CorosyncExporterHelperMissing', state='firing', cluster=%q, software=%q, node=%q}" $labels.cluster $labels.software $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncExporterHelperMissing', state=~'firing', cluster=%q, software=%q, node=%q}" $labels.cluster $labels.software $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncExporterHelperMissing', state='firing', cluster=%q, software=%q, node=%q}" $labels.cluster $labels.software $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncExporterHelperMissing', state=~'firing', cluster=%q, software=%q, node=%q}" $labels.cluster $labels.software $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: Its metrics are missing and its checks do not run, so a fault can go unnoticed.
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncExporterHelperMissing', state='firing', cluster=%q, software=%q, node=%q}" $labels.cluster $labels.software $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncExporterHelperMissing', state=~'firing', cluster=%q, software=%q, node=%q}" $labels.cluster $labels.software $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -2754,18 +2756,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ $labels.helper }} on {{ $labels.node }} is older than the exporter'
             description: |-
               Some checks cannot run, and reboots are refused.
-              {{- with query (printf "corosync_health_check_info{check='CorosyncExporterHelperOutdated', state='firing', cluster=%q, helper=%q, node=%q}" $labels.cluster $labels.helper $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncExporterHelperOutdated', state=~'firing', cluster=%q, helper=%q, node=%q}" $labels.cluster $labels.helper $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncExporterHelperOutdated', state='firing', cluster=%q, helper=%q, node=%q}" $labels.cluster $labels.helper $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncExporterHelperOutdated', state=~'firing', cluster=%q, helper=%q, node=%q}" $labels.cluster $labels.helper $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: Some checks cannot run, and reboots are refused.
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncExporterHelperOutdated', state='firing', cluster=%q, helper=%q, node=%q}" $labels.cluster $labels.helper $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncExporterHelperOutdated', state=~'firing', cluster=%q, helper=%q, node=%q}" $labels.cluster $labels.helper $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -2780,18 +2782,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}The {{ $labels.input }} on {{ $labels.node }} exceeds a limit'
             description: |-
               The results of the exporter are incomplete, so a fault can go unnoticed.
-              {{- with query (printf "corosync_health_check_info{check='CorosyncExporterLimitExceeded', state='firing', cluster=%q, instance=%q, input=%q, node=%q}" $labels.cluster $labels.instance $labels.input $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncExporterLimitExceeded', state=~'firing', cluster=%q, instance=%q, input=%q, node=%q}" $labels.cluster $labels.instance $labels.input $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncExporterLimitExceeded', state='firing', cluster=%q, instance=%q, input=%q, node=%q}" $labels.cluster $labels.instance $labels.input $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncExporterLimitExceeded', state=~'firing', cluster=%q, instance=%q, input=%q, node=%q}" $labels.cluster $labels.instance $labels.input $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: The results of the exporter are incomplete, so a fault can go unnoticed.
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncExporterLimitExceeded', state='firing', cluster=%q, instance=%q, input=%q, node=%q}" $labels.cluster $labels.instance $labels.input $labels.node) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncExporterLimitExceeded', state=~'firing', cluster=%q, instance=%q, input=%q, node=%q}" $labels.cluster $labels.instance $labels.input $labels.node) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -2806,18 +2808,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}The override "{{ $labels.setting }}" matches nothing'
             description: |-
               The check keeps its default delay.
-              {{- with query (printf "corosync_health_check_info{check='CorosyncExporterUnusedOverride', state='firing', cluster=%q, setting=%q}" $labels.cluster $labels.setting) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncExporterUnusedOverride', state=~'firing', cluster=%q, setting=%q}" $labels.cluster $labels.setting) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncExporterUnusedOverride', state='firing', cluster=%q, setting=%q}" $labels.cluster $labels.setting) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncExporterUnusedOverride', state=~'firing', cluster=%q, setting=%q}" $labels.cluster $labels.setting) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: The check keeps its default delay.
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncExporterUnusedOverride', state='firing', cluster=%q, setting=%q}" $labels.cluster $labels.setting) }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncExporterUnusedOverride', state=~'firing', cluster=%q, setting=%q}" $labels.cluster $labels.setting) }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}

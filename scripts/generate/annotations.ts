@@ -58,9 +58,16 @@ export function annotateFromCheck(
   { alert, summary, impact }: AlertTexts,
   checkId: string,
   labels: readonly string[],
-  memory?: string,
+  {
+    memory,
+    states = 'firing',
+  }: { readonly memory?: string; readonly states?: string } = {},
 ): Rule['annotations'] {
-  const selector = { matchers: `check='${checkId}', state='firing'`, labels, memory };
+  const selector = {
+    matchers: `check='${checkId}', state=~'${states}'`,
+    labels,
+    memory,
+  };
   return {
     summary,
     description: `${impact}\n${queryCheckInfo(

@@ -43,11 +43,19 @@ function selectOneReporter(checkId: string, series: string): string {
   return labels ? `topk by (cluster, ${labels}) (1, ${series})` : series;
 }
 
+/**
+ * Nodes that are still missing when CorosyncSilent ends. The exporters that have just booted cannot
+ * know of that alert, so the rule skips their delay.
+ */
+const MISSING_AFTER_OUTAGE = `corosync_health_check{check="CorosyncNodeMissing"} and on (cluster) last_over_time(ALERTS{alertname="CorosyncSilent", alertstate="firing"}[6m])`;
+
 /** Creates the rule that turns a firing health check into the alert of the same name. */
 export function createCheckRule(component: string, variants: CheckVariants): Rule {
   const [check] = variants;
   const selector = `corosync_health_check{check="${check.id}", state="firing"}`;
-  const series = selectRecent(selector);
+  const followsOutage = check.id === 'CorosyncNodeMissing';
+  const series =
+    selectRecent(selector) + (followsOutage ? `\nor ${MISSING_AFTER_OUTAGE}` : '');
   const subject = listSubjectLabels(variants);
   const kept = [
     'cluster',
@@ -71,6 +79,7 @@ export function createCheckRule(component: string, variants: CheckVariants): Rul
       },
       check.id,
       identity,
+      followsOutage ? { states: 'pending|firing' } : {},
     ),
   };
 }

@@ -130,7 +130,7 @@ export const quorumRules: readonly Rule[] = [
       },
       NO_QUORUM.id,
       ['cluster'],
-      MEMORY,
+      { memory: MEMORY },
     ),
   },
   {

@@ -14,7 +14,7 @@ const QUORUM_DELAY_MS = 20_000;
 
 const NODE3_VANISHED = 'CorosyncNodeVanished node3';
 /** When a split into three heals, two nodes can have quorum a second before the third. */
-const LATE_TO_REJOIN = 'CorosyncNodeWithoutQuorum';
+const LATE_TO_REJOIN = ['CorosyncNodeWithoutQuorum', 'CorosyncNodeMissing'];
 
 /** Replaces a text in corosync.conf on these nodes, and reloads the configuration. */
 async function editAndReload(
@@ -135,7 +135,7 @@ export const corosyncFaults = {
     name: 'every node is isolated',
     repeatWithSlowScrapes: true,
     requiredAlerts: ['CorosyncQuorumLost'],
-    allowedAfterRepair: [LATE_TO_REJOIN],
+    allowedAfterRepair: LATE_TO_REJOIN,
     inject: ({ lab }) => lab.partition([1], [2], [3]),
     repair: ({ lab }) => lab.heal(),
   },
@@ -154,7 +154,7 @@ export const corosyncFaults = {
     allowedAlerts: [
       // Prometheus scrapes the nodes at different times, so it can see one of them quorate.
       'CorosyncQuorumLost',
-      LATE_TO_REJOIN,
+      ...LATE_TO_REJOIN,
       'CorosyncNetworkTrouble',
       'CorosyncNodeUnresponsive',
       'CorosyncNodeDroppingOut',

@@ -76,6 +76,10 @@ const booted: Node = inquorateWith({
 const blockedReplica = healthyWith(
   'corosync_health_check{check="DrbdBlocked",state="firing",about="r0",problem="is blocked"}',
 );
+const missesNode1: Node = (_, id) => ({
+  ...quorate(id, [2, 3]),
+  'corosync_health_check{check="CorosyncNodeMissing",state="pending"}': 1,
+});
 const renamed: Node = () => ({
   up: 1,
   corosync_up: 1,
@@ -131,6 +135,8 @@ const CASES: readonly Case[] = [
   { name: 'all targets vanish', nodes: [unscraped, unscraped, unscraped], job: 'corosync', alerts: { CorosyncSilent: [120], CorosyncNoTargets: [210] } },
   { name: 'one node returns from a power loss of all', nodes: [until(120, poweredOff, until(150, booted, inquorate)), poweredOff, poweredOff], alerts: { CorosyncSilent: [60, 150], [LOST]: [165], CorosyncExporterDown: [315] } },
   { name: 'a node that restores quorum is scraped before the survivor', nodes: [poweredOff, until(105, inquorate, majority), until(90, poweredOff, majority)], alerts: { [LOST]: [45, 105], CorosyncExporterDown: [315] } },
+  { name: 'two nodes return together from a power loss of all', nodes: [poweredOff, until(120, poweredOff, missesNode1), until(120, poweredOff, missesNode1)], alerts: { CorosyncSilent: [60, 120], CorosyncNodeMissing: [135], CorosyncExporterDown: [315] } },
+  { name: 'a node is stopped', nodes: [crashed, missesNode1, missesNode1], alerts: {} },
   { name: 'an isolated node is reset', nodes: [until(60, inquorate, until(330, poweredOff, healthy)), majority, majority].map((node) => until(330, node, healthy)), alerts: { [ISOLATED]: [30, 60], CorosyncAlertUnconfirmed: [75, 330] } },
   { name: 'the only reporter of a fault stops answering', nodes: [until(60, blockedReplica, poweredOff), healthy, healthy], alerts: { CorosyncAlertUnconfirmed: [75], CorosyncExporterDown: [375] } },
   { name: 'one of two reporters of a fault stops answering', nodes: [until(180, blockedReplica, poweredOff), blockedReplica, healthy], alerts: {} },
@@ -208,9 +214,11 @@ function testCases(cases: readonly Case[]): void {
     ),
   });
   const promql_expr_test = [expectTimes('min', 0), expectTimes('max', 1)];
-  testRules([writeRules([...PROMETHEUS_ONLY_ALERTS, ISOLATED])], 15, [
-    { interval: '3750ms', input_series, promql_expr_test },
-  ]);
+  testRules(
+    [writeRules([...PROMETHEUS_ONLY_ALERTS, ISOLATED, 'CorosyncNodeMissing'])],
+    15,
+    [{ interval: '3750ms', input_series, promql_expr_test }],
+  );
 }
 
 test('each fault raises the right alerts at the right time, and no others', () => {

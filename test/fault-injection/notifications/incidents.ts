@@ -220,6 +220,17 @@ const FAULTS: readonly Incident[] = [
     end: (site) => bootNodes(site, 3),
   },
   {
+    name: 'all nodes lose power, and two return together',
+    seconds: 90,
+    message: /node3 is offline/,
+    async begin(site) {
+      await cutPower(site, 1, 2, 3);
+      await sleep(110_000);
+      await bootNodes(site, 1, 2);
+    },
+    end: (site) => bootNodes(site, 3),
+  },
+  {
     name: 'all nodes lose power, and return in turn',
     seconds: 120,
     message: /quorum lost/,
