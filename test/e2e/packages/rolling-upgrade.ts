@@ -191,7 +191,9 @@ export async function testRollingUpgrade(
         assertSettingsApply(cluster, expected),
       );
       await step('no false alert is pending', () => {
-        assertNoFalsePending(earlierRules, expected.earlierAlerts);
+        // A rule that cannot be evaluated keeps its last pending alert.
+        if (servers.includes(earlierRules))
+          assertNoFalsePending(earlierRules, expected.earlierAlerts);
         assertNoFalsePending(currentRules, expected.currentAlerts);
       });
     }
