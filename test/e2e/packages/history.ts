@@ -5,6 +5,7 @@ import type { Machine } from './machine.ts';
 export interface ApiEvent {
   readonly kind: string;
   readonly time: number;
+  readonly why?: string;
   readonly node?: { readonly id: number };
   readonly joined?: readonly { readonly id: number }[];
 }
@@ -40,14 +41,26 @@ export function assertEventsKept(
       ({ kind, time }) => kind === event.kind && time === event.time,
     );
     // The explanation may be reworded.
-    const fields = Object.keys(event).filter((field) => field !== 'why');
-    const pick = (each: ApiEvent) =>
-      Object.fromEntries(
-        Object.entries(each).filter(([field]) => fields.includes(field)),
-      );
-    deepStrictEqual(matches.map(pick), [pick(event)]);
+    const { why: _, ...expected } = event;
+    deepStrictEqual(
+      matches.map((each) => omitAddedFields(each, expected)),
+      [expected],
+    );
   }
   deepStrictEqual(listFailureTimes(events), listFailureTimes(earlier));
+}
+
+/** Keeps only the fields that `earlier` has, also within the evidence. */
+function omitAddedFields(current: object, earlier: object): object {
+  const earlierFields = new Map(Object.entries(earlier));
+  return Object.fromEntries(
+    Object.entries(current)
+      .filter(([field]) => earlierFields.has(field))
+      .map(([field, value]) => [
+        field,
+        field === 'evidence' ? omitAddedFields(value, earlierFields.get(field)) : value,
+      ]),
+  );
 }
 
 const listFailureTimes = (events: readonly ApiEvent[]): number[] =>
