@@ -33,9 +33,12 @@ interface Outcome {
   readonly failures: readonly string[];
 }
 
-/** CorosyncNodeVanished reports a past event, so it lasts for some minutes after the repair. */
-const outlastsRepair = (alert: string): boolean =>
+const isNodeVanished = (alert: string): boolean =>
   matchesAlertName(alert, 'CorosyncNodeVanished');
+
+/** These alerts report a past event, so they last beyond the repair. */
+const outlastsRepair = (alert: string): boolean =>
+  isNodeVanished(alert) || matchesAlertName(alert, 'PacemakerResourceRanTwice');
 
 function createCase(fault: Fault, hasSlowScrapes: boolean): FaultCase {
   // A scrape and an evaluation can each be a minute away.
@@ -75,7 +78,7 @@ function findUnexpectedAlerts(
     .filter(
       ([alert, atMs]) =>
         !listExpected(atMs).some((each) => matchesAlertName(alert, each)) &&
-        !(requiredAlerts.length > 0 && outlastsRepair(alert)),
+        !(requiredAlerts.length > 0 && isNodeVanished(alert)),
     )
     .map(([alert]) => alert);
 }
