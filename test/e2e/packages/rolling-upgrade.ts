@@ -296,7 +296,14 @@ function assertSeriesContinue(
 }
 
 function assertFired(server: Prometheus, { fired }: CorrectAlerts): void {
-  deepStrictEqual(server.listAllFiredAlerts(), [...fired].sort());
+  // It stands in for the alerts of a restarting exporter, and must end with the restart.
+  const isStandIn = (name: string): boolean =>
+    name.startsWith('CorosyncAlertUnconfirmed');
+  deepStrictEqual(server.listAlerts('firing').filter(isStandIn), []);
+  deepStrictEqual(
+    server.listAllFiredAlerts().filter((name) => !isStandIn(name)),
+    [...fired].sort(),
+  );
 }
 
 function assertNoFalsePending(server: Prometheus, { pending }: CorrectAlerts): void {
