@@ -160,6 +160,8 @@ async function measureCompatibility(
   const names = new Set(
     recorder.alerts.filter(reportsFault).map(({ labels }) => labels.alertname),
   );
+  for (const name of fault.allowedAfterRepair ?? [])
+    if ((recorder.findFirstFiredAtMs(name) ?? 0) > repairedAtMs) names.delete(name);
   const others = recorder.alerts.filter((each) => !reportsFault(each));
   return {
     result: `${alert} was delivered after ${formatSeconds(measureSeconds(injectedAtMs, delivery?.receivedAtMs))}, and resolved after ${formatSeconds(measureSeconds(repairedAtMs, resolvedAtMs))}`,
