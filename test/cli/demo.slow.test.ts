@@ -92,10 +92,8 @@ test('the demo starts healthy, and its commands and routes agree', async () => {
     });
 });
 
-test('every command that the README lists for the demo succeeds', async () => {
-  const [, section = ''] =
-    /\*\*Try it\*\*(.*?)\*\*Install it\*\*/s.exec(readFileSync('README.md', 'utf8')) ??
-    [];
+test('every command that the manual lists for the demo succeeds', async () => {
+  const [, section = ''] = readFileSync('docs/commands.md', 'utf8').split('## Demo');
   const commands = section.match(/^ {4}(?!npm ).+/gm) ?? [];
   expect(commands.length).toBeGreaterThanOrEqual(5);
   for (const command of commands) {

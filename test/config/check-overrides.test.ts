@@ -167,8 +167,8 @@ describe('the section checks', () => {
       .replace(/^ {2}config\.file:.*/m, '');
     expect(await readOverrides(sample)).toHaveLength(3);
     const document = readFileSync('docs/configuration.md', 'utf8');
-    const examples = document.match(/^(checks|problems):\n( .*\n)+/gm) ?? [];
-    expect(examples).toHaveLength(2);
+    const examples = document.match(/^checks:\n( .*\n)+/gm) ?? [];
+    expect(examples).toHaveLength(1);
     for (const text of examples) expect(await readOverrides(text)).not.toEqual([]);
   });
 });

@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { dirname } from 'node:path';
 import { expect, test } from 'vitest';
 import { clusterDashboard } from '../../dashboards/cluster.ts';
 import { overviewDashboard } from '../../dashboards/clusters.ts';
@@ -10,7 +10,15 @@ import { allChecks } from '../../exporter/health/catalog.ts';
 import { generatedFiles } from '../../scripts/generate/files.ts';
 import { allMetrics } from '../../scripts/generate/metric-reference.ts';
 import { ruleGroups } from '../../scripts/generate/rule-files.ts';
+import {
+  findDeadLinks,
+  linkResolves,
+  listAnchors,
+  toAnchor,
+} from '../support/links.ts';
+import { slowTest } from '../support/quick-run.ts';
 import { alertingFiles } from '../support/rule-files.ts';
+import { tempDir } from '../support/temp-dir.ts';
 
 const read = (file: string): string => readFileSync(file, 'utf8');
 const guides = execFileSync('find', ['docs', '-name', '*.md'], { encoding: 'utf8' })
@@ -31,20 +39,6 @@ const metricUsers = [
   ...dashboards.map(({ uid }) => `dashboards/${uid}.json`),
 ];
 const alertNames = ruleGroups.flatMap(({ rules }) => rules.map(({ alert }) => alert));
-
-/** Returns the anchor that GitHub gives a heading. */
-const toAnchor = (heading: string) =>
-  heading
-    .toLowerCase()
-    .replace(/[^\w -]/g, '')
-    .replaceAll(' ', '-');
-
-const listAnchors = (file: string): string[] => [
-  ...Array.from(read(file).matchAll(/^#+ (.*)$/gm), ([, heading = '']) =>
-    toAnchor(heading),
-  ),
-  ...Array.from(read(file).matchAll(/<a id="(.*?)">/g), ([, id = '']) => id),
-];
 
 test.each(Object.entries(generatedFiles))(
   '%s is up to date (npm run generate)',
@@ -123,25 +117,26 @@ test('docs/configuration.md lists every setting', () => {
 });
 
 test('the links between documents resolve', () => {
-  const anchors = new Map<string, readonly string[]>();
-  const hasAnchor = (file: string, anchor: string): boolean => {
-    const known = anchors.get(file) ?? listAnchors(file);
-    anchors.set(file, known);
-    return known.includes(anchor);
-  };
-  const broken = documents.flatMap((document) =>
-    Array.from(
-      read(document).matchAll(/\]\((?!https?:)([^)]+)\)/g),
-      ([, target = '']) => target,
-    )
-      .filter((target) => {
-        const [path = '', anchor] = target.split('#');
-        const file = path === '' ? document : join(dirname(document), path);
-        return !existsSync(file) || (anchor !== undefined && !hasAnchor(file, anchor));
-      })
-      .map((target) => `${document}: ${target}`),
+  expect(findDeadLinks('.')).toEqual([]);
+});
+
+test('the documents of the npm package link only to its own files', () => {
+  const files = JSON.parse(read('package.json')).files.filter(
+    (each) => each !== 'dist',
   );
-  expect(broken).toEqual([]);
+  execFileSync('sh', ['-c', `cp -r --parents ${files.join(' ')} "$0"`, tempDir]);
+  expect(findDeadLinks(tempDir)).toEqual([]);
+});
+
+slowTest('the links of the served pages resolve', () => {
+  const repository = `${JSON.parse(read('package.json')).homepage}/blob/main/`;
+  for (const page of ['dist/docs/alerts.html', 'dist/docs/runbooks.html']) {
+    const targets = Array.from(read(page).matchAll(/href="(.*?)"/g), ([, href = '']) =>
+      href.replace(repository, '../../').replace(/^\w+(?=#|$)/, '$&.html'),
+    ).filter((target) => !/^https?:/.test(target));
+    expect(targets.length).toBeGreaterThan(10);
+    expect(targets.filter((target) => !linkResolves(page, target))).toEqual([]);
+  }
 });
 
 test('the source files that the docs name exist', () => {

@@ -117,7 +117,23 @@ describe('docs/api.md describes exactly the keys and types', () => {
   });
 
   test('of the history', () => {
-    const history = serializeHistoryV1(buildEventfulCluster(), 24 * HOUR_MS);
+    const state = buildEventfulCluster();
+    const events: ClusterEvent[] = [
+      ...state.events,
+      {
+        time: NOW - 4 * HOUR_MS,
+        kind: 'available',
+        isLate: true,
+        resource: 'vip',
+        node: 'node1',
+      },
+      ...buildOutage('vip', 5),
+    ];
+    const collectorErrors = { history: 'ENOSPC' };
+    const history = serializeHistoryV1(
+      { ...state, events, collectorErrors },
+      24 * HOUR_MS,
+    );
     expect(findSchemaViolations('History', history)).toEqual([]);
     expect(listKeysWithoutExample('History', history)).toEqual([]);
   });

@@ -62,7 +62,7 @@ async function bootBrokenNode(site: ClusterStack, nodeid: number): Promise<void>
   exporters[nodeid - 1] = new Exporter(lab, nodeid, createExporterOptions(lab, nodeid));
 }
 
-/** The reports by name. docs/reports/proxmox-user-reports.md describes each one. */
+/** The reports by name. README.md describes each one. */
 export const userReportScenarios: Readonly<Record<string, UserReportScenario>> = {
   'large-cluster': {
     source: 'https://github.com/corosync/corosync/issues/705',

@@ -119,6 +119,8 @@ const explained = [
   /^pkill/,
   // It moves nothing. settings.system.test.ts runs it.
   /^crm_attribute --name stonith-timeout --update 120s$/,
+  // The fencing history is no input of the scheduler.
+  /^stonith_admin --cleanup --history NODE$/,
   // Only for a node that corosync.conf no longer lists.
   /^crm_node --force --remove NODE$/,
   /^systemctl (enable sbd|restart corosync-exporter-pacemaker)$/,
