@@ -5,6 +5,7 @@ import { readLoggedRings } from '../../test/lab/traffic.ts';
 import { type EnduranceCluster, NODE_IDS } from './cluster.ts';
 
 const PAUSE_MS = 2_000;
+const SLOW_SCRAPE_MS = 1_500;
 const SENT_MESSAGES = /^corosync_exporter_sent_messages_total\{.*\} (\d+)$/gm;
 const EVIDENCE_LOG_LINES = 30;
 /** A read that took longer than its scrape had begun before it, for another caller. */
@@ -59,7 +60,14 @@ export class ClusterObserver {
       const startedAt = performance.now();
       const scrape = await exporter.scrape().catch(() => undefined);
       // An exporter that a fault has ended fails at once, and one that hangs does not.
-      this.durationsMs.push(scrape?.durationMs ?? performance.now() - startedAt);
+      const durationMs = scrape?.durationMs ?? performance.now() - startedAt;
+      this.durationsMs.push(durationMs);
+      if (durationMs > SLOW_SCRAPE_MS)
+        console.log(
+          `At ${new Date().toISOString()}, a scrape of node${id} took ${durationMs} ms:`,
+          scrape?.body.match(EVIDENCE_SERIES),
+          exporter.logLines.slice(-EVIDENCE_LOG_LINES),
+        );
       if (scrape === undefined) return;
       this.#countMessages(exporter, scrape);
       const after = await lab.readMembership(id);
