@@ -394,5 +394,6 @@ export const scenarios: readonly (readonly [string, Scenario])[] = [
   ...createUpgradeScenarios('0.6.0'),
   ...createUpgradeScenarios('0.7.0'),
   ...createUpgradeScenarios('0.8.0'),
+  ...createUpgradeScenarios('0.9.0'),
   ...Object.entries(lockScenarios),
 ];

@@ -8,6 +8,7 @@ const COMMITS = {
   '0.6.0': '7b4678c',
   '0.7.0': '964c8a6e',
   '0.8.0': '2f4f5fa9',
+  '0.9.0': '08a58e0c',
 } as const;
 
 /** A version from which operators upgrade to this one. */
