@@ -37,7 +37,6 @@ export const CorosyncDown = defineCheckVariants(
     impact:
       'The node takes no part in the cluster, and may be fenced. Its services are no longer managed.',
     inhibitedBy: ['ProxmoxStandalone'],
-    isHeldWhilePending: ['CorosyncSyncStuck', 'CorosyncNodeWithoutQuorum'],
     perInstance: true,
     isLikelyCause: true,
     blocksRebootOf: 'all',

@@ -167,9 +167,7 @@ export class AlertTracker {
       failingKeys ??= new Set(
         Array.from(failing.values(), (each) => getProblemKey(each.problem)),
       );
-      const isHeld =
-        !failingKeys.has(getProblemKey(problem)) &&
-        (isUnknown(problem) || awaitsSuccessor(timer, failing));
+      const isHeld = !failingKeys.has(getProblemKey(problem)) && isUnknown(problem);
       if (problem.check.ignoresFlapping && !(isHeld && isFiring(timer))) {
         this.#timers.delete(key);
       } else if (isHeld) {
@@ -196,15 +194,6 @@ const isFiring = ({
   skipsDelay,
 }: Timer): boolean =>
   !isDeferred && (skipsDelay || lastFailedAt - firstFailedAt >= problem.forSeconds);
-
-/** Whether the end of a firing alert would leave a gap before the alert that follows it. */
-function awaitsSuccessor(timer: Timer, failing: ReadonlyMap<string, Timer>): boolean {
-  const ids = timer.problem.check.isHeldWhilePending;
-  if (ids === undefined || !isFiring(timer)) return false;
-  return [...failing.values()].some(
-    (each) => ids.includes(each.problem.check.id) && !isFiring(each),
-  );
-}
 
 /**
  * Whether a problem has outlived a planned absence that ended in time. It then gets its whole

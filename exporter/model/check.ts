@@ -49,8 +49,6 @@ export interface CheckDefinition<Label extends string = string> {
    * a check with `isPlannedWork` is failing.
    */
   readonly forSecondsDuringPlannedWork?: number;
-  /** The checks that can follow this one. Its firing alert does not end while one of them is pending. */
-  readonly isHeldWhilePending?: readonly string[];
   /** A check that hides this one. When its firing alert ends, this one skips its default delay. */
   readonly takesOverFrom?: string;
   /** The check reports that a node is out of service, usually on purpose. */

@@ -150,11 +150,13 @@ test.each([
   ]);
 });
 
-describe('no gap between alerts', () => {
-  test('CorosyncDown lasts until the lack of quorum fires, and then a missing node fires at once', () => {
-    run(1, { up: false });
-    expect(listFiring(run(0, { syncing: true }))).toEqual(['CorosyncDown']);
-    expect(listFiring(run(0, { absent: [2, 3] }))).toEqual(['CorosyncDown']);
+describe('the end of an alert', () => {
+  test('CorosyncDown ends when Corosync responds, and the lack of quorum has its own delay', () => {
+    expect(listFiring(run(1, { up: false }))).toEqual(['CorosyncDown']);
+    expect(listFiring(run(0, { absent: [2, 3] }))).toEqual([]);
+  });
+
+  test('a node that is still missing when quorum returns fires at once', () => {
     expect(listFiring(run(1, { absent: [2, 3] }))).toEqual([
       'CorosyncNodeWithoutQuorum',
     ]);
