@@ -43,7 +43,6 @@ export const PROMETHEUS_ONLY_ALERTS = [
   'CorosyncSplitBrain',
   'CorosyncClusterLabelAmbiguous',
   'CorosyncExporterDown',
-  'CorosyncAlertUnconfirmed',
   'CorosyncExporterOld',
   'CorosyncProblem',
 ] as const;

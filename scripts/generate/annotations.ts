@@ -1,5 +1,5 @@
 import { getAlertReferenceUrl } from '../../exporter/health/reference-url.ts';
-import type { Rule } from './rule.ts';
+import { HOLD, type Rule } from './rule.ts';
 
 /** What every alert says. The texts are Go templates. */
 interface AlertTexts {
@@ -19,8 +19,10 @@ export interface CheckInfoSelector {
   readonly matchers: string;
   /** The labels whose values must be those of the alert. */
   readonly labels: readonly string[];
-  /** For an alert that outlasts its nodes: how long their last series count if none is current. */
-  readonly memory?: string | undefined;
+  /** Whether the alert outlasts these series, and then keeps their last texts. */
+  readonly isHeld?: boolean;
+  /** A further matcher for the series to use if several nodes have one. */
+  readonly preferred?: string | undefined;
 }
 
 /**
@@ -28,18 +30,20 @@ export interface CheckInfoSelector {
  * are in a separate series, so that a new cause does not create a new alert.
  */
 function queryCheckInfo(
-  { matchers, labels, memory }: CheckInfoSelector,
+  { matchers, labels, isHeld, preferred }: CheckInfoSelector,
   found: string,
   otherwise = '',
 ): string {
   const equal = labels.map((name) => `${name}=%q`).join(', ');
   const values = labels.map((name) => `$labels.${name}`).join(' ');
-  const series = `corosync_health_check_info{${matchers}, ${equal}}`;
-  const query = memory
-    ? `"${series} or on () last_over_time(${series}[${memory}])" ${values} ${values}`
-    : `"${series}" ${values}`;
+  const series = `printf "corosync_health_check_info{${matchers}, ${equal}}" ${values}`;
+  const choices = [
+    ...(preferred ? [`(%[1]s and corosync_health_check_info{${preferred}})`] : []),
+    '%[1]s',
+    ...(isHeld ? [`last_over_time(%[1]s[${HOLD}])`] : []),
+  ];
   return [
-    `{{- with query (printf ${query}) }}`,
+    `{{- with query (${series} | printf "${choices.join(' or on () ')}") }}`,
     '{{- with . | sortByLabel "instance" | first }}',
     found,
     `{{- end }}${otherwise && `{{ else }}${otherwise}`}{{ end }}`,
@@ -59,14 +63,15 @@ export function annotateFromCheck(
   checkId: string,
   labels: readonly string[],
   {
-    memory,
     states = 'firing',
-  }: { readonly memory?: string; readonly states?: string } = {},
+    preferred,
+  }: { readonly states?: string; readonly preferred?: string } = {},
 ): Rule['annotations'] {
   const selector = {
     matchers: `check='${checkId}', state=~'${states}'`,
     labels,
-    memory,
+    isHeld: true,
+    preferred,
   };
   return {
     summary,

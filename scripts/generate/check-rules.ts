@@ -3,7 +3,7 @@ import { getPrometheusAlertSeverity } from '../../exporter/health/severity.ts';
 import type { CheckDefinition } from '../../exporter/model/check.ts';
 import { fillTemplate } from '../../exporter/util/text.ts';
 import { annotateFromCheck, CLUSTER_PREFIX } from './annotations.ts';
-import { type Rule, selectRecent } from './rule.ts';
+import { nest, type Rule, selectHeld } from './rule.ts';
 
 /** The definitions that share one check ID, and so one alert. */
 export type CheckVariants = readonly [CheckDefinition, ...CheckDefinition[]];
@@ -37,17 +37,23 @@ const SHARED_FAULT_LABELS: Readonly<Record<string, string>> = {
   ProxmoxMaintenance: 'node',
 };
 
-/** Keeps the series of one exporter, if several report the same fault. */
+/**
+ * Keeps the series of one exporter, if several report the same fault. The exporter that has the alert
+ * keeps it, also when a peer reports the fault during its restart.
+ */
 function selectOneReporter(checkId: string, series: string): string {
   const labels = SHARED_FAULT_LABELS[checkId];
-  return labels ? `topk by (cluster, ${labels}) (1, ${series})` : series;
+  if (!labels) return series;
+  const alerting = `${series} and on (cluster, instance, ${labels}) ALERTS{alertname="${checkId}"}`;
+  return `topk by (cluster, ${labels}) (1, 2 * (${alerting})\nor ${series})`;
 }
 
-/**
- * Nodes that are still missing when CorosyncSilent ends. The exporters that have just booted cannot
- * know of that alert, so the rule skips their delay.
- */
-const MISSING_AFTER_OUTAGE = `corosync_health_check{check="CorosyncNodeMissing"} and on (cluster) last_over_time(ALERTS{alertname="CorosyncSilent", alertstate="firing"}[6m])`;
+const MISSING_NODES = 'corosync_health_check{check="CorosyncNodeMissing"}';
+
+/** Nodes that are still missing when CorosyncSilent ends. */
+const MISSING_AFTER_OUTAGE = `${nest(
+  `${MISSING_NODES}\nor ${selectHeld(MISSING_NODES)} and on (cluster, node) ALERTS{alertname="CorosyncNodeMissing"}`,
+)} and on (cluster) last_over_time(ALERTS{alertname="CorosyncSilent", alertstate="firing"}[6m])`;
 
 /** Creates the rule that turns a firing health check into the alert of the same name. */
 export function createCheckRule(component: string, variants: CheckVariants): Rule {
@@ -55,7 +61,7 @@ export function createCheckRule(component: string, variants: CheckVariants): Rul
   const selector = `corosync_health_check{check="${check.id}", state="firing"}`;
   const followsOutage = check.id === 'CorosyncNodeMissing';
   const series =
-    selectRecent(selector) + (followsOutage ? `\nor ${MISSING_AFTER_OUTAGE}` : '');
+    selectHeld(selector) + (followsOutage ? `\nor ${MISSING_AFTER_OUTAGE}` : '');
   const subject = listSubjectLabels(variants);
   const kept = [
     'cluster',
@@ -66,6 +72,10 @@ export function createCheckRule(component: string, variants: CheckVariants): Rul
   ];
   const identity = ['cluster', ...(check.perInstance ? ['instance'] : []), ...subject];
   return {
+    ...(followsOutage && {
+      comment:
+        'Exporters that have just booted cannot know that CorosyncSilent has fired. After it, this rule skips their delay.',
+    }),
     alert: check.id,
     expr: check.perInstance
       ? `max without (check, state) (${selectOneReporter(check.id, series)})`

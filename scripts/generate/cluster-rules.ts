@@ -99,6 +99,16 @@ const RECOVERING_CLUSTERS = dedent(`
   and on (cluster) corosync_health_check{check="${NO_QUORUM.id}", state="firing"}
   unless on (cluster) (corosync_quorum_quorate == 1 and corosync_quorum_quorate offset 30s == 1)`);
 
+/** Nodes that have recently reported on their quorum, but not in the latest scrape. */
+const UNHEARD_NODES = `last_over_time(corosync_quorum_quorate[${MEMORY}]) unless corosync_quorum_quorate`;
+
+/** Keeps a cluster's alert firing while a node's data is missing, because that proves no end. */
+const prolongWhileUnheard = (alert: string): string =>
+  `or group by (cluster) (ALERTS{alertname="${alert}", alertstate="firing"})\n  and on (cluster) (${UNHEARD_NODES})`;
+
+/** Selects the report of a node whose own interface has failed. Its peers know only that it is gone. */
+const OWN_NETWORK_FAULT = "command=~'ip .*'";
+
 /** The series of an older exporter has no label `node`. */
 const NODE_NAME = '{{ or $labels.node $labels.instance }}';
 const noQuorumLabels = {
@@ -126,21 +136,27 @@ export const quorumRules: readonly Rule[] = [
         alert: 'CorosyncQuorumLost',
         summary: `${CLUSTER_PREFIX}quorum lost`,
         impact:
-          'No reachable node has quorum. Services that need quorum are stopped or blocked.',
+          'No reachable node has quorum. Services that need quorum cannot start, and can be stopped or blocked.',
       },
       NO_QUORUM.id,
       ['cluster'],
-      { memory: MEMORY },
+      { preferred: OWN_NETWORK_FAULT },
     ),
   },
   {
     comment:
-      'A node is without quorum for longer than its delay, and a quorate node misses it, or was scraped after the loss.',
+      'A node is without quorum for longer than its delay, and a quorate node misses it, or was scraped after the loss.\nThe alert starts only while the node responds. It then lasts while the last reports still say so.',
     alert: NO_QUORUM.id,
     expr: [
       `max without (check, state) ${nest(OVERDUE_NODES)}`,
-      `and on (cluster, instance) (${INQUORATE_NODES} and corosync_up == 1 and up == 1)`,
-      `and on (cluster, instance) ${nest(NODES_OUTSIDE_QUORUM)}`,
+      `and on (cluster, instance) ${INQUORATE_NODES}`,
+      `and on (cluster, instance) ${nest(
+        [
+          nest(NODES_OUTSIDE_QUORUM),
+          'and on (cluster, instance) (corosync_up == 1 and up == 1)',
+          `or ALERTS{alertname="${NO_QUORUM.id}"} and on (cluster) last_over_time(corosync_quorum_quorate[${MEMORY}]) == 1`,
+        ].join('\n'),
+      )}`,
     ].join('\n'),
     labels: {
       ...noQuorumLabels,
@@ -151,7 +167,7 @@ export const quorumRules: readonly Rule[] = [
       {
         alert: NO_QUORUM.id,
         summary: `${CLUSTER_PREFIX}${fillTemplate(NO_QUORUM.summary, () => NODE_NAME)}`,
-        impact: `The rest of the cluster has quorum. ${fillTemplate(NO_QUORUM.impact, () => NODE_NAME)}`,
+        impact: `Another node has quorum. ${fillTemplate(NO_QUORUM.impact, () => NODE_NAME)}`,
       },
       NO_QUORUM.id,
       ['cluster', 'instance'],
@@ -161,18 +177,18 @@ export const quorumRules: readonly Rule[] = [
     comment:
       'While quorum flaps, the latest scrape of some node can always fall between two outages. The counter misses none.\nAfter a gap in the scrapes, the increase() of VictoriaMetrics would count from zero.',
     alert: 'CorosyncQuorumFlapping',
-    expr: dedent(`
+    expr: `${dedent(`
       min by (cluster) (
         ${QUORUM_LOSSES} - min_over_time(${QUORUM_LOSSES}[5m])
         and on (cluster, instance) (corosync_up == 1 and up == 1)
-      ) >= 3`),
+      ) >= 3`)}\n${prolongWhileUnheard('CorosyncQuorumFlapping')}`,
     labels: { severity: 'critical', component: 'corosync' },
     annotations: annotate(
       {
         alert: 'CorosyncQuorumFlapping',
         summary: `${CLUSTER_PREFIX}quorum is flapping`,
         impact:
-          'Every responding node has lost quorum at least three times in five minutes. Services that need quorum are interrupted each time.',
+          'Every responding node has lost quorum at least three times in five minutes. Services that need quorum can be interrupted each time.',
       },
       'on any node: corosync-exporter history',
     ),
@@ -242,7 +258,7 @@ export const reachabilityRules: readonly Rule[] = [
           summary: `${CLUSTER_PREFIX}no node is responding`,
           impact: 'No node reports a working Corosync, so assume that quorum is lost.',
         },
-        'on any node: corosync-quorumtool -s',
+        'on any node: corosync-exporter status',
       ),
       cause: createShortCauseTemplate({
         matchers: "check='CorosyncDown'",
@@ -256,7 +272,7 @@ export const reachabilityRules: readonly Rule[] = [
     alert: 'CorosyncSplitBrain',
     expr: `count by (cluster) ${nest(
       `avg by (cluster, node_id, node) ${nest(QUORATE_VIEWS)} > 0 < 1`,
-    )}`,
+    )}\n${prolongWhileUnheard('CorosyncSplitBrain')}`,
     for: '90s',
     labels: { severity: 'critical', component: 'corosync' },
     annotations: annotate(

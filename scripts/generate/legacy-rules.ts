@@ -2,7 +2,7 @@ import { allChecks } from '../../exporter/health/catalog.ts';
 import { getAlertReferenceUrl } from '../../exporter/health/reference-url.ts';
 import { DOCS_URL } from '../../exporter/util/version.ts';
 import { CLUSTER_PREFIX } from './annotations.ts';
-import { dedent, type Rule, selectRecent } from './rule.ts';
+import { dedent, type Rule, selectHeld } from './rule.ts';
 
 // The alerts for exporters whose release differs from that of the rule file.
 
@@ -14,7 +14,7 @@ const annotateProblem = (metric: string): Rule['annotations'] => ({
   summary: `${CLUSTER_PREFIX}{{ $labels.about }} {{ $labels.problem }}`,
   description: dedent(`
     For the cause and the next step, run "corosync-exporter check" on
-    {{- range query (printf "${metric}{cluster=%q, about=%q, problem=%q}" $labels.cluster $labels.about $labels.problem) | sortByLabel "instance" }} {{ .Labels.instance }}
+    {{- range query (printf "${selectHeld(`${metric}{cluster=%q, about=%q, problem=%q}`)}" $labels.cluster $labels.about $labels.problem) | sortByLabel "instance" }} {{ .Labels.instance }}
     {{- end }}`),
   runbook_url: `${DOCS_URL}/problems.md#{{ $labels.problem | toLower | reReplaceAll "[^a-z0-9_ -]" "" | reReplaceAll " " "-" }}`,
 });
@@ -22,14 +22,17 @@ const annotateProblem = (metric: string): Rule['annotations'] => ({
 /** Reports the alerts of 0.6.0 exporters, and checks that are newer than the rule file. */
 export const fallbackRule: Rule = {
   comment:
-    'The fallback for exporters of 0.6.0, and for checks that this file does not know. It excludes what a named\nalert covers. The range is needed because 0.6.0 reports a problem for 90 seconds after it has ended.\nA newer exporter can leave the named alert to a peer, so its problems are ignored in their first minute.',
+    'The fallback for exporters of 0.6.0, and for checks that this file does not know. It excludes what a named\nalert covers. That range is longer, because 0.6.0 reports a problem for 90 seconds after it has ended.\nA newer exporter can leave the named alert to a peer, so its problems are ignored in their first minute.',
   alert: 'CorosyncProblem',
   expr: dedent(`
     max by (cluster, about, problem, severity) (
-      ${selectRecent('corosync_exporter_alert{problem!="has no quorum"}')}
-      unless (corosync_exporter_alert == 0 and on (cluster, instance) corosync_exporter_collector_success{collector="corosync"})
+      ${selectHeld('corosync_exporter_alert{problem!="has no quorum"}')}
+      unless (
+        ${selectHeld('corosync_exporter_alert')} == 0
+        and on (cluster, instance) ${selectHeld('corosync_exporter_collector_success{collector="corosync"}')}
+      )
     )
-    unless on (cluster, about, problem) last_over_time(corosync_health_check{check=~"${knownIds}"}[3m])`),
+    unless on (cluster, about, problem) last_over_time(corosync_health_check{check=~"${knownIds}"}[6m])`),
   annotations: annotateProblem('corosync_exporter_alert'),
 };
 
@@ -50,6 +53,7 @@ export const oldExporterRules: readonly Rule[] = [
     annotations: annotateProblem('corosync_exporter_problem'),
   },
   {
+    comment: 'No rule can time the warnings of these exporters.',
     alert: 'CorosyncExporterOld',
     expr: BEFORE_0_6,
     for: '5m',

@@ -14,17 +14,12 @@ const printForSlack: Print = (expression) =>
 const MAX_DETAILED_ALERTS = 3;
 /** The most firing alerts, and the most resolved ones, that a notification names. */
 const MAX_LISTED_ALERTS = 10;
-/** A change this long before the last one has been sent, with a `group_interval` of up to a minute. */
-const RECENT_CHANGE_SECONDS = 60;
 
-/**
- * Finds the time of the group's last change, and the alert for the title. That is a resolved one
- * only if none is firing, so that a handover does not read as a recovery.
- */
-const FIND_LAST_CHANGE = dedent(`
-  {{- $last := index (or .Alerts.Firing .Alerts) 0 }}{{ $time := $last.StartsAt }}
-  {{- range .Alerts.Firing }}{{ if .StartsAt.After $time }}{{ $last = . }}{{ $time = .StartsAt }}{{ end }}{{ end }}
-  {{- range .Alerts.Resolved }}{{ if .EndsAt.After $time }}{{ if not $.Alerts.Firing }}{{ $last = . }}{{ end }}{{ $time = .EndsAt }}{{ end }}{{ end }}`);
+/** Finds the alert for the title: the newest firing one, or else the one that has ended last. */
+const FIND_TITLE_ALERT = dedent(`
+  {{- $last := index (or .Alerts.Firing .Alerts) 0 }}
+  {{- range .Alerts.Firing }}{{ if .StartsAt.After $last.StartsAt }}{{ $last = . }}{{ end }}
+  {{- else }}{{ range .Alerts }}{{ if .EndsAt.After $last.EndsAt }}{{ $last = . }}{{ end }}{{ end }}{{ end }}`);
 
 const printSummary = (print: Print, alert = ''): string =>
   print(`or ${alert}.Annotations.summary ${alert}.Labels.alertname`);
@@ -38,7 +33,7 @@ const printEnd = (print: Print, alert = ''): string =>
   ].join('');
 
 const defineTitle = (name: string, print: Print): string => `{{ define "${name}" }}
-${FIND_LAST_CHANGE}
+${FIND_TITLE_ALERT}
 {{- if eq $last.Status "resolved" -}}
 [RESOLVED] {{ with $last.Labels.cluster }}${print('.')}: {{ end }}${printEnd(print, '$last')}
 {{- else -}}
@@ -57,7 +52,7 @@ Next step: ${print('.Annotations.next_step')}
 ${print('.')}{{ end }}`;
 
 const defineBody = (name: string, print: Print): string => `{{ define "${name}" }}
-${FIND_LAST_CHANGE}
+${FIND_TITLE_ALERT}
 {{- if eq $last.Status "resolved" -}}
 It had fired since {{ $last.StartsAt.UTC.Format "2006-01-02 15:04" }} UTC.
 {{- else }}{{ template "${name}.details" $last }}{{ end }}
@@ -71,9 +66,8 @@ Also firing: ${printSummary(print)}
 {{- end }}{{ end }}{{ end }}
 {{- if gt (len .Alerts.Firing) ${MAX_LISTED_ALERTS} }}
 Alertmanager lists all {{ len .Alerts.Firing }} alerts.{{ end }}
-{{- /* Prometheus repeats a resolved alert for 15 minutes, so the old ones are left out. */}}
 {{- range $i, $_ := .Alerts.Resolved }}
-{{- if and (lt $i ${MAX_LISTED_ALERTS}) (ne .Fingerprint $last.Fingerprint) (lt ($time.Sub .EndsAt).Seconds ${RECENT_CHANGE_SECONDS}.0) }}
+{{- if and (lt $i ${MAX_LISTED_ALERTS}) (ne .Fingerprint $last.Fingerprint) }}
 ${printEnd(print)}.
 {{- end }}{{ end }}
 {{- end }}

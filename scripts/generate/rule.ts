@@ -34,9 +34,9 @@ export function dedent(text: string): string {
 export const nest = (expression: string): string =>
   `(\n${expression.replace(/^/gm, '  ')}\n)`;
 
-/**
- * Selects the series that were scraped in the last 90 seconds. A series that ends while
- * Prometheus restarts gets no staleness marker, and would stay visible for five minutes.
- */
-export const selectRecent = (selector: string): string =>
-  `${selector} and timestamp(${selector}) > time() - 90`;
+/** How long an alert outlasts the series of its check: two minutes without data, and a scrape interval. */
+export const HOLD = '3m';
+
+/** Selects the last sample of each series within HOLD, so that a failed scrape changes nothing. */
+export const selectHeld = (selector: string): string =>
+  `last_over_time(${selector}[${HOLD}])`;

@@ -1,5 +1,5 @@
 import { annotate, CLUSTER_PREFIX } from './annotations.ts';
-import { dedent, nest, type Rule } from './rule.ts';
+import { dedent, type Rule } from './rule.ts';
 
 // The alerts about Prometheus' targets. A target is ours if it has served `corosync_up`. The name
 // of the job identifies only a target that has never answered.
@@ -9,7 +9,6 @@ import { dedent, nest, type Rule } from './rule.ts';
 
 const TARGET = 'cluster, job, instance';
 const EXPORTER_DOWN = 'CorosyncExporterDown';
-const UNCONFIRMED = 'CorosyncAlertUnconfirmed';
 
 /** The targets of the job in the shipped prometheus.yml. */
 export const DEFAULT_JOB_TARGETS = 'up{job="corosync"}';
@@ -61,8 +60,7 @@ export const targetRules: readonly Rule[] = [
       {
         alert: 'CorosyncNoTargets',
         summary: 'Prometheus has no Corosync targets',
-        impact:
-          'No cluster is monitored. All nodes were down when Prometheus started, or its configuration is wrong.',
+        impact: 'No cluster is monitored.',
       },
       'open Status > Targets in Prometheus.',
     ),
@@ -99,42 +97,9 @@ export const targetRules: readonly Rule[] = [
       {
         alert: EXPORTER_DOWN,
         summary: `${CLUSTER_PREFIX}cannot scrape {{ $labels.instance }}`,
-        impact:
-          'The node is not monitored. It is down or unreachable, or its exporter is not running.',
+        impact: 'The node is not monitored.',
       },
       'on {{ $labels.instance }}: systemctl status corosync-exporter',
     ),
   },
 ];
-
-/**
- * Creates the rule that takes over when the alert of one of these checks ends because its only
- * reporter has stopped answering. Prometheus evaluates its groups at different times, so only a
- * rule in the same group leaves no gap. It lasts until CorosyncExporterDown fires, which takes up
- * to 15 minutes under the reboot lock.
- */
-export function createHandoverRule(group: string, checkIds: readonly string[]): Rule {
-  const firing = 'corosync_health_check{state="firing"}';
-  return {
-    comment:
-      'Takes over from the alerts of this group when the exporter that reported them stops answering.',
-    alert: UNCONFIRMED,
-    expr: `group by (${TARGET}, check) ${nest(
-      dedent(`
-        last_over_time(corosync_health_check{check=~"${checkIds.join('|')}", state="firing"}[20m])
-        and on (${TARGET}, check) (last_over_time(${firing}[130s]) or ALERTS{alertname="${UNCONFIRMED}"})
-        unless on (${TARGET}) corosync_up
-        unless on (cluster, about, problem) ${firing}`),
-    )}`,
-    labels: { severity: 'warning', component: 'exporter', rule_group: group },
-    annotations: annotate(
-      {
-        alert: UNCONFIRMED,
-        summary: `${CLUSTER_PREFIX}{{ $labels.instance }} stopped responding after {{ $labels.check }}`,
-        impact:
-          'That alert has ended, but the fault may continue. The node is down or unreachable, or its exporter is not running.',
-      },
-      'on another node: corosync-exporter status',
-    ),
-  };
-}

@@ -83,7 +83,7 @@ test('each check raises one alert, with its summary, impact, cause, next step an
       const nodes = check.perInstance ? ['node1'] : ['node2', 'node1'];
       const series = await Promise.all(nodes.map((node) => expose([problem], node)));
       const lacksQuorum = check.id === 'CorosyncNodeWithoutQuorum';
-      const preface = lacksQuorum ? 'The rest of the cluster has quorum. ' : '';
+      const preface = lacksQuorum ? 'Another node has quorum. ' : '';
       const alert = {
         exp_labels: {
           cluster,
@@ -262,8 +262,14 @@ async function listCases(): Promise<Readonly<Record<string, Case>>> {
     'an exporter of 0.6.0 resolves it 90 seconds after a current one': [
       {
         ...peerOf060,
+        ...Object.fromEntries(
+          Object.keys(keep(peerOf060, /alert/)).map((name) => [
+            name,
+            (second) => (second < 600 ? 1 : 'stale'),
+          ]),
+        ),
         ...current,
-        ...override(HEALTH, (second) => (second < 630 ? 1 : 'stale')),
+        ...override(HEALTH, (second) => (second < 450 ? 1 : 'stale')),
       },
       {},
     ],
@@ -334,4 +340,25 @@ test('a fault raises one alert while it lasts, and CorosyncProblem only in place
 test('the PrometheusRule for Kubernetes has the same rules', () => {
   const read = (file: string) => parse(readFileSync(file, 'utf8'));
   expect(read('config/prometheus-rule.yml').spec).toEqual(read('config/alerts.yml'));
+});
+
+test('kubectl apply can record the PrometheusRule in its annotation', () => {
+  const text = readFileSync('config/prometheus-rule.yml', 'utf8');
+  // kubectl stores JSON, in which Go writes each of <, > and & as six characters.
+  const recorded = JSON.stringify(parse(text)).replace(/[<>&]/g, '\\u0000');
+  expect(Buffer.byteLength(text)).toBeLessThan(262_144);
+  expect(Buffer.byteLength(recorded)).toBeLessThan(262_144);
+});
+
+test('the rules without a comment have the shape that the header describes', () => {
+  const expressions = Array.from(
+    readFileSync('config/alerts.yml', 'utf8').matchAll(
+      /(?<!#.*\n) {6}- alert: (\w+)\n +expr: (?:\|-\n)?(.*)/g,
+    ),
+  );
+  expect(Math.round(expressions.length / 10)).toBe(9);
+  for (const [, alert, expression] of expressions)
+    expect(expression).toContain(
+      `(last_over_time(corosync_health_check{check="${alert}", state="firing"}[3m])`,
+    );
 });

@@ -18,6 +18,12 @@ import {
 const LOST = 'CorosyncQuorumLost';
 const ISOLATED = 'CorosyncNodeWithoutQuorum';
 const NO_TARGETS = 'CorosyncNoTargets';
+const CHECK_ALERTS = [
+  ISOLATED,
+  'CorosyncNodeMissing',
+  'CorosyncLinkDown',
+  'DrbdBlocked',
+];
 const ALL = [1, 2, 3];
 
 /** The series of one scrape, without the target's labels. Undefined if there was no scrape. */
@@ -76,6 +82,9 @@ const booted: Node = inquorateWith({
 const blockedReplica = healthyWith(
   'corosync_health_check{check="DrbdBlocked",state="firing",about="r0",problem="is blocked"}',
 );
+const linkDown = healthyWith(
+  'corosync_health_check{check="CorosyncLinkDown",state="firing",about="link 1"}',
+);
 const missesNode1: Node = (_, id) => ({
   ...quorate(id, [2, 3]),
   'corosync_health_check{check="CorosyncNodeMissing",state="pending"}': 1,
@@ -93,11 +102,13 @@ const until =
   (end: number, first: Node, then: Node): Node =>
   (second, id) =>
     (second < end ? first : then)(second, id);
+/** The node's exporter does not answer for two minutes. */
+const pause = (node: Node): Node => until(120, node, until(240, poweredOff, node));
 
 interface Case {
   readonly name: string;
   readonly nodes: readonly [Node, Node, Node];
-  /** The seconds after the fault at which each alert first and last fires. No other may fire. */
+  /** The seconds after the fault at which each alert first and last fires. It has no break, and no other may fire. */
   readonly alerts: Readonly<Record<string, readonly [first: number, last?: number]>>;
   readonly intervalSeconds?: number;
   readonly job?: string;
@@ -119,8 +130,8 @@ const CASES: readonly Case[] = [
   { name: 'exporter.yml extends the delay', nodes: [inquorateAfter(120), crashed, crashed], alerts: { [LOST]: [135] } },
   { name: 'one node is isolated', nodes: [inquorate, majority, majority], alerts: { [ISOLATED]: [30] } },
   { name: 'a node with an older exporter is isolated', nodes: [inquorateWith(), majority, majority], alerts: { [ISOLATED]: [30] } },
-  { name: 'Corosync dies on an isolated node during a restart', nodes: [until(60, inquorate, crashed), majority, majority], restarts: true, alerts: { [ISOLATED]: [30, 60] } },
-  { name: 'an isolated node loses power during a restart', nodes: [until(60, inquorate, poweredOff), majority, majority], restarts: true, alerts: { [ISOLATED]: [30, 60], CorosyncExporterDown: [375] } },
+  { name: 'Corosync dies on an isolated node during a restart', nodes: [until(60, inquorate, crashed), majority, majority], restarts: true, alerts: { [ISOLATED]: [30, 210] } },
+  { name: 'an isolated node loses power during a restart', nodes: [until(60, inquorate, poweredOff), majority, majority], restarts: true, alerts: { [ISOLATED]: [30, 210], CorosyncExporterDown: [375] } },
   { name: 'a member of a quorate partition has no quorum', nodes: [inquorate, healthy, healthy], alerts: { [ISOLATED]: [165] } },
   { name: "the quorate node's exporter misses two scrapes", nodes: [inquorate, until(60, majority, until(90, poweredOff, majority)), crashed], alerts: { [ISOLATED]: [30] } },
   { name: "the quorate node's exporter misses one of the scrapes a minute", nodes: [inquorate, until(60, majority, until(120, poweredOff, majority)), crashed], intervalSeconds: 60, alerts: { [ISOLATED]: [45] } },
@@ -137,14 +148,26 @@ const CASES: readonly Case[] = [
   { name: 'a node that restores quorum is scraped before the survivor', nodes: [poweredOff, until(105, inquorate, majority), until(90, poweredOff, majority)], alerts: { [LOST]: [45, 105], CorosyncExporterDown: [315] } },
   { name: 'two nodes return together from a power loss of all', nodes: [poweredOff, until(120, poweredOff, missesNode1), until(120, poweredOff, missesNode1)], alerts: { CorosyncSilent: [60, 120], CorosyncNodeMissing: [135], CorosyncExporterDown: [315] } },
   { name: 'a node is stopped', nodes: [crashed, missesNode1, missesNode1], alerts: {} },
-  { name: 'an isolated node is reset', nodes: [until(60, inquorate, until(330, poweredOff, healthy)), majority, majority].map((node) => until(330, node, healthy)), alerts: { [ISOLATED]: [30, 60], CorosyncAlertUnconfirmed: [75, 330] } },
-  { name: 'the only reporter of a fault stops answering', nodes: [until(60, blockedReplica, poweredOff), healthy, healthy], alerts: { CorosyncAlertUnconfirmed: [75], CorosyncExporterDown: [375] } },
-  { name: 'one of two reporters of a fault stops answering', nodes: [until(180, blockedReplica, poweredOff), blockedReplica, healthy], alerts: {} },
-  { name: 'a node reboots some minutes after its fault has ended', nodes: [until(30, blockedReplica, until(180, healthy, poweredOff)), healthy, healthy], alerts: {} },
+  { name: 'an isolated node is reset', nodes: [until(60, inquorate, until(330, poweredOff, healthy)), majority, majority].map((node) => until(330, node, healthy)), alerts: { [ISOLATED]: [30, 210] } },
+  { name: 'the only reporter of a fault stops answering', nodes: [until(60, blockedReplica, poweredOff), healthy, healthy], alerts: { DrbdBlocked: [15, 225], CorosyncExporterDown: [375] } },
+  { name: 'one of two reporters of a fault stops answering', nodes: [until(180, blockedReplica, poweredOff), blockedReplica, healthy], alerts: { DrbdBlocked: [15] } },
+  { name: 'a node reboots some minutes after its fault has ended', nodes: [until(30, blockedReplica, until(180, healthy, poweredOff)), healthy, healthy], alerts: { DrbdBlocked: [15, 195] } },
+  { name: 'the only reporter of a fault pauses', nodes: [pause(blockedReplica), healthy, healthy], alerts: { DrbdBlocked: [15] } },
+  { name: 'the only reporter of a fault pauses, with one scrape a minute', nodes: [pause(blockedReplica), healthy, healthy], intervalSeconds: 60, alerts: { DrbdBlocked: [45] } },
+  { name: 'a peer reports a link while its reporter pauses', nodes: [until(120, healthy, until(240, linkDown, healthy)), pause(linkDown), healthy], alerts: { CorosyncLinkDown: [15] } },
+  { name: 'an isolated node pauses', nodes: [pause(inquorate), majority, majority], alerts: { [ISOLATED]: [30] } },
+  { name: 'the peers of an isolated node pause', nodes: [inquorate, pause(majority), pause(majority)], alerts: { [ISOLATED]: [30], [LOST]: [165, 270] } },
+  { name: 'an isolated node rejoins during a pause', nodes: [until(180, pause(inquorate), healthy), until(150, majority, healthy), until(150, majority, healthy)], alerts: { [ISOLATED]: [30, 180] } },
+  { name: 'the peers of an isolated node lose quorum too', nodes: [inquorate, until(90, majority, inquorate), until(90, majority, inquorate)], alerts: { [ISOLATED]: [30, 90], [LOST]: [105] } },
+  { name: 'the last node without quorum pauses', nodes: [pause(inquorate), crashed, crashed], alerts: { [LOST]: [45], CorosyncSilent: [180, 240] } },
+  { name: 'one side of a split brain pauses', nodes: [pause(forced), majority, majority], alerts: { CorosyncSplitBrain: [105] } },
+  { name: 'a split brain heals', nodes: [forced, majority, majority].map((node) => until(150, node, healthy)), alerts: { CorosyncSplitBrain: [105, 150] } },
+  { name: 'one scrape of a flapping cluster fails', nodes: [flapping, flapping, flapping].map((node) => until(180, node, until(195, poweredOff, node))), alerts: { CorosyncQuorumFlapping: [135] } },
+  { name: 'the only node that is back from an outage pauses', nodes: [poweredOff, until(90, poweredOff, until(120, missesNode1, until(150, poweredOff, missesNode1))), poweredOff], alerts: { CorosyncSilent: [60, 90], CorosyncNodeMissing: [105], CorosyncExporterDown: [315] } },
   { name: 'a node is renamed during a restart', nodes: [renamed, healthy, healthy], restarts: true, alerts: {} },
   { name: 'two nodes claim one ID', nodes: [healthy, renamed, healthy], alerts: { CorosyncClusterLabelAmbiguous: [375] } },
   { name: 'an exporter is too old', nodes: [(_, id) => ({ ...quorate(id), 'corosync_exporter_build_info{version="0.5.0"}': 1 }), healthy, healthy], alerts: { CorosyncExporterOld: [315] } },
-  { name: 'an exporter of 0.6.0 reports a problem', nodes: [(_, id) => ({ ...quorate(id), 'corosync_exporter_build_info{version="0.6.0"}': 1, 'corosync_exporter_alert{about="web",problem="is down"}': 0 }), healthy, healthy], alerts: { CorosyncProblem: [15] } },
+  { name: 'an exporter of 0.6.0 reports a problem, and pauses', nodes: [pause((_, id) => ({ ...quorate(id), 'corosync_exporter_build_info{version="0.6.0"}': 1, 'corosync_exporter_alert{about="web",problem="is down"}': 0 })), healthy, healthy], alerts: { CorosyncProblem: [15] } },
 ];
 
 function buildSeries({ name: cluster, nodes, restarts, job = 'ha' }: Case): Series {
@@ -213,12 +236,23 @@ function testCases(cases: readonly Case[]): void {
       })),
     ),
   });
-  const promql_expr_test = [expectTimes('min', 0), expectTimes('max', 1)];
-  testRules(
-    [writeRules([...PROMETHEUS_ONLY_ALERTS, ISOLATED, 'CorosyncNodeMissing'])],
-    15,
-    [{ interval: '3750ms', input_series, promql_expr_test }],
-  );
+  const firing = 'ALERTS{alertstate="firing"}';
+  const range = `[${END_SECONDS}s:15s]`;
+  // Lists each series of an alert that has started a second time, or has replaced another.
+  const expectNoBreak = {
+    expr: `count_over_time((${firing} unless ${firing} offset 15s)${range}) > 1
+      or count_over_time((${firing} unless ${firing} offset 15s and on (cluster, alertname) (${firing} offset 15s unless ${firing}))${range})`,
+    eval_time: `${END_SECONDS + 1}s`,
+    exp_samples: [],
+  };
+  const promql_expr_test = [
+    expectTimes('min', 0),
+    expectTimes('max', 1),
+    expectNoBreak,
+  ];
+  testRules([writeRules([...PROMETHEUS_ONLY_ALERTS, ...CHECK_ALERTS])], 15, [
+    { interval: '3750ms', input_series, promql_expr_test },
+  ]);
 }
 
 test('each fault raises the right alerts at the right time, and no others', () => {
@@ -257,40 +291,47 @@ test('each alert that exists only in Prometheus has a case', () => {
   );
 });
 
-test('CorosyncQuorumLost has the latest cause, also after the nodes have reset themselves', () => {
-  const explained = (cause: string): Node =>
+test("CorosyncQuorumLost has the latest cause, also after the nodes have reset themselves, and prefers a fault of a node's own network", () => {
+  const explained = (cause: string, command = 'ping'): Node =>
     inquorateWith({
       ...EVALUATES,
       [CHECK]: 1,
-      [`corosync_health_check_info{check="${ISOLATED}",state="firing",cause="${cause}",command="ping"}`]: 1,
+      [`corosync_health_check_info{check="${ISOLATED}",state="firing",cause="${cause}",command="${command}"}`]: 1,
     });
   const changed = until(30, explained('a'), explained('b'));
   const reset = until(60, explained('a'), poweredOff);
   const series = {
     ...buildSeries({ name: 'changed', nodes: [changed, changed, changed], alerts: {} }),
+    ...buildSeries({
+      name: 'own',
+      nodes: [changed, explained('c', 'ip link'), changed],
+      alerts: {},
+    }),
     ...buildSeries({ name: 'reset', nodes: [reset, reset, reset], alerts: {} }),
   };
   const { impact, runbook_url } =
     RULES.find(({ alert }) => alert === LOST)?.annotations ?? {};
-  const exp_alerts = Object.entries({ changed: 'b', reset: 'a' }).map(
-    ([cluster, cause]) => ({
-      exp_labels: {
-        cluster,
-        about: cluster,
-        severity: 'critical',
-        component: 'corosync',
-        problem: 'has no quorum',
-      },
-      exp_annotations: {
-        summary: `${cluster}: quorum lost`,
-        description: `${impact} Cause: ${cause}. Next step, on node1: ping`,
-        cause: `${cause}.`,
-        impact,
-        next_step: 'on node1: ping',
-        runbook_url,
-      },
-    }),
-  );
+  const exp_alerts = [
+    ['changed', 'b', 'node1: ping'],
+    ['reset', 'a', 'node1: ping'],
+    ['own', 'c', 'node2: ip link'],
+  ].map(([cluster, cause, step]) => ({
+    exp_labels: {
+      cluster,
+      about: cluster,
+      severity: 'critical',
+      component: 'corosync',
+      problem: 'has no quorum',
+    },
+    exp_annotations: {
+      summary: `${cluster}: quorum lost`,
+      description: `${impact} Cause: ${cause}. Next step, on ${step}`,
+      cause: `${cause}.`,
+      impact,
+      next_step: `on ${step}`,
+      runbook_url,
+    },
+  }));
   testRules([writeRules([LOST])], 15, [
     {
       ...simulateScrapes(series, 15, END_SECONDS),
