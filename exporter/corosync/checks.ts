@@ -278,7 +278,8 @@ export const CorosyncNodeMissing = defineCheck({
   rebootRefusal: {
     kind: 'harmful',
     permanent: false,
-    wayOut: 'Wait until {node} is back, or remove it from the cluster.',
+    wayOut:
+      'Wait until {node} is back. If it is gone for good, see CorosyncNodeMissing in the alert reference.',
   },
   legacy: ['{node}', 'is missing'],
   needs: ['configuration', 'members', 'events'],
@@ -416,8 +417,8 @@ export const CorosyncDuplicateNode = defineCheck({
       if (!duplicateNodeIds.includes(node.id)) continue;
       yield createProblem(check, getNodeMetricLabels(node), {
         cause:
-          'a second machine, such as a copy from a backup, has joined with its name and address. Power off one of the two',
-        command: sh`ip neighbour show ${node.links[0]?.address}   # shows the MAC address that responds`,
+          'a second machine, such as a copy from a backup, has joined with its name and address',
+        command: sh`ip neighbour show ${node.links[0]?.address}   # shows the MAC address that responds. The alert reference has the fix`,
       });
     }
   },

@@ -1,6 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { CorosyncExporterUnusedOverride } from '../../health/checks.ts';
 import { groupProblemsIntoMessages } from '../../health/messages.ts';
+import { getAlertReferenceUrl } from '../../health/reference-url.ts';
 import type { ClusterState } from '../../health/state.ts';
 import {
   COROSYNC_UNREACHABLE_DESCRIPTIONS,
@@ -141,7 +142,7 @@ function suggestCommands(outage: CorosyncUnreachableReason): readonly string[] {
     case 'frozen':
       return [
         'uptime; free -m   # shows whether the node is overloaded',
-        'systemctl kill --signal=KILL corosync   # last resort: the other nodes may fence this one. Start Corosync again afterwards',
+        `# If it is not, see ${getAlertReferenceUrl('CorosyncDown')}`,
       ];
     case 'isolated':
       return ['# In a container, use --ipc=host.'];

@@ -40,9 +40,8 @@ export const CorosyncNodeNotConfigured = defineCheck({
       check,
       { node: localNode.name },
       {
-        cause:
-          'the node was removed from the nodelist, but Corosync still runs there. Stop Corosync, or add the node again',
-        command: `less ${COROSYNC_CONF_PATH}`,
+        cause: 'the node was removed from the nodelist, but Corosync still runs there',
+        command: `less ${COROSYNC_CONF_PATH}   # the alert reference has the fix`,
       },
     );
   },
@@ -116,7 +115,7 @@ export const CorosyncQdeviceCertificatesNotLoaded = defineCheck({
   legacy: ['{node}', 'has not read new certificates'],
   needs: ['configuration', 'peerReports'],
   needsToResolve: ['pendingChanges'],
-  uses: ['members', 'localId'],
+  uses: ['localId'],
   find: findUnappliedCertChanges,
 });
 

@@ -1,10 +1,6 @@
 import type { FinderInputs } from '../../corosync/check-inputs.ts';
 import type { ChangedAddress } from '../../corosync/config.ts';
-import {
-  findMemberNodes,
-  findNodesOutsidePartition,
-  type MembershipState,
-} from '../../corosync/membership.ts';
+import { findMemberNodes } from '../../corosync/membership.ts';
 import {
   COROSYNC_CONF_PATH,
   formatConfigDiffCommand,
@@ -27,6 +23,9 @@ type ChangeInputs = FinderInputs<
   'members' | 'localId' | 'changedAddresses'
 >;
 
+/** A restart of corosync-qdevice interrupts its vote, so the message does not suggest it. */
+const SHOW_QDEVICE = 'corosync-qdevice-tool -s   # the alert reference has the fix';
+
 /** Returns the cause of a reload that the local Corosync has rejected, and the next step. */
 export function explainRejectedReload(
   changedAddresses: readonly ChangedAddress[] = [],
@@ -42,7 +41,7 @@ export function explainRejectedReload(
   return {
     cause: `a reload cannot change an address, so Corosync still uses ${first.running} for ${first.node} instead of ${first.configured}${more}`,
     command:
-      'corosync -t   # if it passes and the new address is right, restart Corosync on every node that uses the old one. That can cost quorum, so first stop Pacemaker or Proxmox VE HA on all nodes',
+      'corosync -t   # if it passes, CorosyncConfigReloadFailed in the alert reference shows how to change an address',
   };
 }
 
@@ -119,11 +118,7 @@ export function* findUnappliedConfigChanges(
         ...scope,
         cause:
           'a reload has changed quorum.device, but corosync-qdevice reads its settings only when it starts',
-        command: wrapCommandInSshIfRemote(
-          node,
-          state.localId,
-          chooseQdeviceStep(state),
-        ),
+        command: wrapCommandInSshIfRemote(node, state.localId, SHOW_QDEVICE),
       });
     }
   }
@@ -131,10 +126,7 @@ export function* findUnappliedConfigChanges(
 
 /** Finds the nodes on which the qdevice certificates were not loaded. */
 export function* findUnappliedCertChanges(
-  state: FinderInputs<
-    'configuration' | 'peerReports',
-    'members' | 'localId' | 'pendingChanges'
-  >,
+  state: FinderInputs<'configuration' | 'peerReports', 'localId' | 'pendingChanges'>,
   check: CheckDefinition<'node'>,
 ): Iterable<Problem> {
   for (const node of state.configuration.nodes) {
@@ -145,11 +137,7 @@ export function* findUnappliedCertChanges(
       { node: node.name },
       {
         cause: 'its certificates have changed, and it reads them only when it starts',
-        command: wrapCommandInSshIfRemote(
-          node,
-          state.localId,
-          chooseQdeviceStep(state),
-        ),
+        command: wrapCommandInSshIfRemote(node, state.localId, SHOW_QDEVICE),
         blocksRebootOf: [node.name],
         owners: [node.name],
       },
@@ -172,7 +160,7 @@ function chooseReloadStep(
       state.localId,
       `cat ${COROSYNC_CONF_PATH}`,
     );
-    return `${show}   # a reload cannot apply this. Undo the change, or stop Corosync on all nodes before you start it again`;
+    return `${show}   # a reload cannot apply this. The alert reference has the fix`;
   }
   // Releases list the keys in different orders.
   const serialize = (names: readonly string[]) => [...names].sort().join();
@@ -186,13 +174,3 @@ function chooseReloadStep(
   const diff = formatConfigDiffCommand(node.id === state.localId ? differing : node);
   return `${diff}   # make the file the same on all nodes, then reload it: corosync-cfgtool -R`;
 }
-
-/**
- * Returns the shell command to suggest when corosync-qdevice has not loaded its new
- * certificates or settings. It advises against a restart while a node is offline, because quorum can then
- * depend on the vote that a restart interrupts.
- */
-const chooseQdeviceStep = (state: MembershipState): string =>
-  findNodesOutsidePartition(state).length > 0
-    ? 'corosync-qdevice-tool -s   # restart corosync-qdevice only when all nodes are online'
-    : "systemctl restart corosync-qdevice   # interrupts the device's vote, so restart one node at a time";

@@ -153,20 +153,19 @@ function diagnoseConfigChange(
   if (other === undefined) return undefined;
   const select = (keys: readonly string[] = []) =>
     keys.filter((key) => CONNECTION_KEYS.has(key));
-  const diff = formatConfigDiffCommand(other);
-  const restart = 'systemctl restart corosync, which stops the services on this node';
+  const command = `${formatConfigDiffCommand(other)}   # CorosyncConfigNotLoaded in the alert reference has the fix`;
   const unapplied = select(state.pendingChanges);
   if (unapplied.length > 0) {
     return {
       evidence: `corosync.conf on ${state.localNodeName} has unapplied changes to ${formatList(unapplied)}, which the other nodes may already use`,
-      command: `${diff}   # if Corosync there has started with the same file: ${restart}`,
+      command,
     };
   }
   const applied = select(state.configuration?.keysChangedSinceLastContact);
   if (applied.length === 0) return undefined;
   return {
     evidence: `${state.localNodeName} has changed ${formatList(applied)} since it last reached another node`,
-    command: `${diff}   # if Corosync there still runs with the old settings, undo the change here, then: ${restart}`,
+    command,
   };
 }
 

@@ -183,7 +183,7 @@ export function* findSplitBrainRisks(
   for (const node of unreachable) {
     yield createProblem(check, getNodeMetricLabels(node), {
       cause: `it is unreachable, ${independence}, and ${fencing}`,
-      command: sh`ping -c 3 ${node.name}   # if it is running, stop the services on one side before you repair the network`,
+      command: sh`ping -c 3 ${node.name}   # if it is running, read the alert reference before you repair the network`,
     });
   }
 }
