@@ -34,8 +34,7 @@ export const CorosyncDown = defineCheckVariants(
     severity: 'critical',
     forSeconds: 20,
     labels: ['node'],
-    impact:
-      'The node takes no part in the cluster, and may be fenced. Its services are no longer managed.',
+    impact: 'Services that need Corosync can be stopped, blocked or unmanaged there.',
     inhibitedBy: ['ProxmoxStandalone'],
     perInstance: true,
     isLikelyCause: true,
@@ -87,7 +86,7 @@ export const CorosyncSyncStuck = defineCheck({
       { node },
       {
         cause:
-          'a node has joined or left, and the members have not finished synchronizing. If this lasts longer than a minute, check the quorum device and the network',
+          'the members have not finished synchronizing. If this lasts longer than a minute, check the quorum device and the network',
         command: 'journalctl -u corosync -n 20',
       },
     );
@@ -152,7 +151,7 @@ export const CorosyncNodeUnresponsive = defineCheck({
   labels: ['node', 'node_id'],
   summary: '{node} is not responding on any link',
   impact:
-    'Cluster messages are blocked, and its services are recovered only after Corosync removes it.',
+    'Cluster messages can be blocked, and its services are recovered only after Corosync removes it.',
   inhibitedBy: [
     ...COROSYNC_UNAVAILABLE_INHIBITORS,
     'CorosyncNodeNotConfigured',
@@ -196,7 +195,7 @@ export const CorosyncCannotWrite = defineCheck({
   labels: ['node'],
   summary: 'Corosync on {node} cannot write to its disk',
   impact:
-    'Corosync exits there at the next membership change, so one failure costs two nodes.',
+    'Corosync can exit there at the next membership change, so one failure can cost two nodes.',
   inhibitedBy: COROSYNC_UNAVAILABLE_INHIBITORS,
   perInstance: true,
   isLikelyCause: true,
@@ -268,7 +267,7 @@ export const CorosyncNodeMissing = defineCheck({
   isPlannedWork: true,
   labels: ['node', 'node_id'],
   summary: '{node} is offline',
-  impact: 'The cluster has fewer votes, and one node less to fail over to.',
+  impact: 'Its votes do not count, and no service can fail over to it.',
   // The node that restores quorum can look unresponsive, because knet reports its links late.
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS.filter(
     (id) => id !== 'CorosyncNodeUnresponsive',
@@ -405,7 +404,7 @@ export const CorosyncDuplicateNode = defineCheck({
   severity: 'critical',
   forSeconds: 2 * MINUTE_SECONDS,
   labels: ['node', 'node_id'],
-  summary: 'Two machines claim to be {node}',
+  summary: 'Two machines have claimed to be {node}',
   impact: 'Both can run the same services and write to the same data.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   blocksRebootOf: 'others',
@@ -432,7 +431,7 @@ export const CorosyncNodeVanished = defineCheck({
   forSeconds: 10,
   labels: ['node', 'node_id'],
   summary: '{node} left the cluster unexpectedly',
-  impact: 'Its services were interrupted, and the fault can recur.',
+  impact: 'Its services may have been interrupted, and the fault can recur.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   reportsPastEvent: true,
   legacy: ['{node}', 'vanished'],

@@ -16,8 +16,7 @@ export const CorosyncExporterCollectorFailed = defineCheck({
   forSeconds: 0,
   labels: ['collector', 'node'],
   summary: 'The {collector} collector failed on {node}',
-  impact:
-    'Its metrics are missing and its checks do not run, so a fault can go unnoticed.',
+  impact: 'Its metrics and checks can be missing, so a fault can go unnoticed.',
   perInstance: true,
   blocksRebootOf: 'all',
   rebootRefusal: { kind: 'unknown', permanent: false },
@@ -36,7 +35,7 @@ export const CorosyncExporterLimitExceeded = defineCheck({
   forSeconds: 5 * MINUTE_SECONDS,
   labels: ['input', 'node'],
   summary: 'The {input} on {node} exceeds a limit',
-  impact: 'The results of the exporter are incomplete, so a fault can go unnoticed.',
+  impact: 'The results of the exporter can be incomplete, so a fault can go unnoticed.',
   perInstance: true,
   rebootRefusal: { kind: 'unknown', permanent: true },
   needs: ['localNodeName'],

@@ -17,7 +17,7 @@ export type CorosyncUnreachableReason =
 /** What the operator is shown when the exporter cannot reach Corosync. */
 export interface CorosyncUnreachableDescription {
   readonly title: string;
-  /** The cause and its impact. */
+  /** The observation, and what it can mean. */
   readonly explanation: string;
   /** The command to run next. */
   readonly command: string;
@@ -31,7 +31,7 @@ export const COROSYNC_UNREACHABLE_DESCRIPTIONS: Readonly<
 > = {
   stopped: {
     title: 'Cannot connect to Corosync',
-    explanation: 'Corosync is stopped, so the node is not a cluster member',
+    explanation: 'Corosync accepts no connections, so it is probably not running',
     command: 'systemctl status corosync',
     corosyncMayBeHealthy: false,
   },
@@ -45,7 +45,7 @@ export const COROSYNC_UNREACHABLE_DESCRIPTIONS: Readonly<
   frozen: {
     title: 'Corosync is not responding',
     explanation:
-      'Corosync is frozen or gets no CPU time, so the node is not a cluster member',
+      'a request to Corosync timed out. It may be frozen, get no CPU time, or have a full send queue',
     command: 'corosync-exporter doctor',
     corosyncMayBeHealthy: false,
   },

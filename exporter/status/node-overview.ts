@@ -39,7 +39,7 @@ export interface NodeOverview {
 const STATE_TEXTS: Readonly<Record<NodeMembershipState, string>> = {
   online: 'online',
   noQuorum: 'no quorum',
-  corosyncDown: 'Corosync is down',
+  corosyncDown: 'no answer from Corosync',
   offline: 'offline',
   unknown: 'unknown',
 };

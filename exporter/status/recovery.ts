@@ -31,14 +31,8 @@ export function describeAbsentNodes(
   ).join('; ');
 }
 
-/**
- * Says whether the services have survived the absence of nodes. Empty if that is not known.
- * `hasOtherProblems`: something that does not follow from the absence needs the operator too.
- */
-export function describeRecovery(
-  state: ClusterState,
-  hasOtherProblems: boolean,
-): string {
+/** Says whether the services have survived the absence of nodes. Empty if that is not known. */
+export function describeRecovery(state: ClusterState): string {
   const { manager, members, quorum, pacemaker } = state;
   if (!quorum?.quorate || members === undefined || manager.services.length === 0)
     return '';
@@ -50,16 +44,16 @@ export function describeRecovery(
       id === undefined || members.includes(id) ? [] : name,
     ),
   );
-  // The resource manager lists a service on a failed node until that node has been fenced.
-  const isDown = ({ nodes, status }: HaService): boolean =>
+  // The resource manager lists a service on an absent node until that node has been fenced.
+  // The service can still be running there.
+  const mayBeDown = ({ nodes, pinnedNodes = [], status }: HaService): boolean =>
     (nodes.length > 0 && nodes.every((node) => offline.has(node))) ||
+    pinnedNodes.some((node) => offline.has(node)) ||
     (status.failover === undefined &&
       status.level !== 'off' &&
       status.level !== 'good');
-  const down = manager.services.filter(isDown).flatMap(({ names }) => names);
-  if (down.length > 0) return `Not available now: ${formatList(down)}.`;
-  // Without fencing, the absent node can still be running the same services.
-  return hasOtherProblems || manager.fencingDisabled
-    ? 'No managed service is down.'
-    : 'The cluster has handled it: no service is down.';
+  const doubtful = manager.services.filter(mayBeDown).flatMap(({ names }) => names);
+  return doubtful.length > 0
+    ? `Possibly unavailable: ${formatList(doubtful)}.`
+    : 'No managed service is down.';
 }

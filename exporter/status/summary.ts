@@ -89,16 +89,9 @@ function summarizePresent(
   }
   const absentNodes = describeAbsentNodes(state, problems);
   const isAboutAbsence = worst.problems.some(reportsAbsentNode);
-  const hasOtherProblems = problems.some(
-    (each) =>
-      needsOperatorAction(each) &&
-      !each.causedBy &&
-      !reportsAbsentNode(each) &&
-      !each.check.reportsPastEvent,
-  );
   const sentences = [
     !isAboutAbsence && absentNodes && `${absentNodes}.`,
-    problems.some(reportsAbsentNode) && describeRecovery(state, hasOtherProblems),
+    problems.some(reportsAbsentNode) && describeRecovery(state),
     describeQuorum(state),
   ];
   return {
@@ -120,7 +113,9 @@ function describeQuietState({ quorum, up, isStandalone }: ClusterState): string 
 
 /** Says how many votes the cluster can lose. Empty without quorum, which is a problem of its own. */
 export function describeQuorum(state: ClusterState): string {
-  if (state.up && state.votes === undefined) return 'No quorum provider is configured.';
+  // The votes are also missing if only the connection to votequorum has failed.
+  if (state.up && !state.outage && !state.votes && !state.quorum)
+    return 'No quorum provider is configured.';
   // During a membership change, it is not known whether the new members have quorum.
   if (!state.quorum?.quorate || state.syncing) return '';
   const hasNoSpareVote = state.votes && state.votes.totalVotes === state.votes.quorum;

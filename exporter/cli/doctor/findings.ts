@@ -128,7 +128,7 @@ function findIsolation({
       level: 'FAIL',
       text: 'No link reaches another node',
       details: [
-        'Cause: the network of this node has failed, or Corosync runs on no other node.',
+        'Cause: the network or a firewall blocks Corosync, its settings differ from those of the other nodes, or it runs on no other node.',
         'Next step: corosync-cfgtool -s',
       ],
     },

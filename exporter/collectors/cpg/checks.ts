@@ -18,7 +18,7 @@ export const CorosyncCpgGroupIncomplete = defineCheck({
   forSeconds: 5 * MINUTE_SECONDS,
   labels: ['node', 'node_id', 'group'],
   summary: 'A cluster daemon is missing on {node}',
-  impact: 'The node cannot run or take over the services that depend on {group}.',
+  impact: 'The node cannot take over the services that depend on {group}.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   blocksRebootOf: 'others',
   rebootRefusal: { kind: 'harmful', permanent: false },

@@ -51,7 +51,7 @@ export const CorosyncNetworkTrouble = defineCheckVariants(
     forSeconds: 0,
     isRecordedInHistory: true,
     labels: ['link', 'node', 'node_id'],
-    impact: 'If the loss increases, nodes drop out of the cluster and are fenced.',
+    impact: 'If the loss increases, nodes can drop out of the cluster and be fenced.',
     inhibitedBy: LINK_QUALITY_INHIBITORS,
     perInstance: true,
     rebootRefusal: { kind: 'harmful', permanent: false },
@@ -105,7 +105,7 @@ export const CorosyncLinkSlow = defineCheckVariants(
     isRecordedInHistory: true,
     labels: ['link', 'node', 'node_id'],
     impact:
-      'Cluster messages are delayed. If the delay grows, nodes drop out of the cluster and are fenced.',
+      'Cluster messages are delayed. If the delay grows, nodes can drop out of the cluster and be fenced.',
     inhibitedBy: LINK_QUALITY_INHIBITORS,
     needs: ['linkFaults', 'latencyLimit', 'configuration', 'members'],
     needsToResolve: ['links'],
@@ -132,7 +132,7 @@ export const CorosyncLinkMtuMismatch = defineCheckVariants(
     forSeconds: 2 * MINUTE_SECONDS,
     labels: ['link', 'node', 'node_id'],
     impact:
-      'Large packets are lost whenever knet has to find the MTU again, which can stall the cluster.',
+      'Large packets can be lost whenever knet has to find the MTU again, which can stall the cluster.',
     inhibitedBy: [
       ...LINK_QUALITY_INHIBITORS,
       // knet takes a lost probe for one that was too large.
@@ -166,7 +166,7 @@ export const CorosyncLinkDown = defineCheckVariants(
     severity: 'warning',
     forSeconds: 5 * MINUTE_SECONDS,
     labels: ['link', 'node', 'node_id'],
-    impact: 'The cluster works, but has lost network redundancy.',
+    impact: 'The cluster works, but has less network redundancy.',
     inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
     perInstance: true,
     needs: ['configuration', 'members', 'peerReports'],

@@ -55,14 +55,15 @@ function explainStop({
       explanation: `Corosync was running at ${formatUtcTime(ranAt)}, and has exited`,
       command: `${SHOW_COROSYNC_LOG}   # shows why, such as an outdated config_version`,
     };
+  const start =
+    manager.startCommand ??
+    'systemctl start corosync   # services can move to this node';
   if (offlineNode?.hasRebooted)
     return {
       explanation: `${localNodeName} has booted, and Corosync is not running. It may not be enabled at boot`,
-      command:
-        manager.startCommand ??
-        'systemctl start corosync   # services can move to this node',
+      command: start,
     };
   return absence?.kind === 'shutDown'
-    ? { explanation: describeAbsence(absence), command: 'systemctl status corosync' }
+    ? { explanation: describeAbsence(absence), command: start }
     : undefined;
 }

@@ -241,7 +241,7 @@ function diagnoseUnreachableNodes(
   const others = findMemberNodes(state).filter(({ id }) => id !== state.localId);
   if (others.length > 0) {
     return {
-      evidence: `${localName} still reaches ${formatNames(others)}, so the missing nodes are down or in another partition`,
+      evidence: `${localName} still reaches ${formatNames(others)}`,
       command,
     };
   }
@@ -250,7 +250,7 @@ function diagnoseUnreachableNodes(
     ? `All links of ${localName} are down`
     : `${localName} reaches no other node`;
   return {
-    evidence: `${observation}: either its own network has failed, or the other nodes are down or unreachable`,
+    evidence: `${observation}: either its own network has failed, or Corosync on the other nodes is down or unreachable`,
     command,
   };
 }

@@ -42,7 +42,7 @@ export function explainMissingQdeviceVote(
   }
   return {
     cause: hasVotequorumFlag(votes, VotequorumFlag.VOTEQUORUM_INFO_QDEVICE_ALIVE)
-      ? 'corosync-qdevice runs, but its server is unreachable or votes for another partition'
+      ? 'corosync-qdevice runs, but gets no vote from its server'
       : 'corosync-qdevice is registered, but sends no heartbeat',
     command: 'timeout 5 corosync-qdevice-tool -sv',
   };

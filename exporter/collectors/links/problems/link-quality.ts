@@ -91,7 +91,7 @@ export function explainUnstableLink(
   const hasSpare = hasWorkingSpareLink(state, fault);
   const culprits = listCulprits(location);
   const isCulprit = ({ id }: Node): boolean => culprits.some((node) => node.id === id);
-  const spare = hasSpare ? 'but another link works' : 'and no other link works';
+  const spare = hasSpare ? 'but another link works' : 'and no other link is stable';
   return {
     cause: `it has flapped or lost packets at least three times within an hour, ${spare}`,
     command: `${runOnCulprit(state, location, 'ip -statistics -statistics link')}   # look for errors, drops and carrier changes`,
