@@ -126,16 +126,22 @@ function parseDscp(text = '0'): number | string {
 /** Lists the existing links of existing nodes to which corosync.conf gives another address. */
 export function findChangedAddresses(
   fileText: string,
-  { value: { nodes }, isCorosync2 }: RunningCmapSettings,
+  { value: { nodes }, settings, isCorosync2 }: RunningCmapSettings,
 ): readonly ChangedAddress[] {
   const entries = listNodeEntries(
     parseCorosyncConf(fileText, isCorosync2) ?? new Map(),
   );
+  const loadedEntries = listNodeEntries(settings);
   return nodes.flatMap(({ id, name, links }) => {
-    const entry = entries.find((each) => each.get('nodeid') === String(id));
+    const [entry, loaded] = [entries, loadedEntries].map((list) =>
+      list.find((each) => each.get('nodeid') === String(id)),
+    );
     return links.flatMap(({ number, address: running }) => {
-      const configured = entry?.get(`ring${number}_addr`) ?? running;
-      return configured === running ? [] : [{ node: name, running, configured }];
+      const key = `ring${number}_addr`;
+      const configured = entry?.get(key) ?? running;
+      // `running` is an IP address, also if corosync.conf has a host name.
+      const isUnchanged = configured === running || configured === loaded?.get(key);
+      return isUnchanged ? [] : [{ node: name, running, configured }];
     });
   });
 }

@@ -41,7 +41,7 @@ export function findLocalLinkFault(
   if (isActive !== false) return undefined;
   return {
     link,
-    cause: `${nodeName} has no active interface with the address ${address}, which corosync.conf assigns to link ${link}`,
+    cause: `${nodeName} has no active interface with the address ${address} of link ${link}`,
     command: 'ip address',
   };
 }
