@@ -162,6 +162,7 @@ export const CorosyncNodeUnresponsive = defineCheck({
   rebootRefusal: { kind: 'harmful', permanent: false },
   legacy: ['{node}', 'does not answer'],
   needs: ['configuration', 'members', 'links'],
+  uses: ['localLinkFaults'],
   find: findUnresponsiveMembers,
 });
 
@@ -436,6 +437,13 @@ export const CorosyncNodeVanished = defineCheck({
   reportsPastEvent: true,
   legacy: ['{node}', 'vanished'],
   needs: ['membershipStats', 'events', 'peerReports', 'time'],
-  uses: ['configuration', 'members', 'localId', 'peerHistoryWaitSeconds'],
+  uses: [
+    'configuration',
+    'members',
+    'localId',
+    'peerHistoryWaitSeconds',
+    'links',
+    'localLinkFaults',
+  ],
   find: findRecentNodeFailures,
 });

@@ -28,7 +28,7 @@ import {
   suggestCommandForAbsence,
   wasShutDownCleanly,
 } from './departures.ts';
-import { findIsolatingFault } from './own-network.ts';
+import { leadWithIsolatingFault } from './own-network.ts';
 
 /**
  * The alert delay for a node failure while another exporter has yet to send its history, which
@@ -49,7 +49,7 @@ const AFTER_RETURN_SECONDS = 7 * MINUTE_SECONDS;
  * which take more than a minute with the settings that are recommended for clouds.
  */
 export function* findUnresponsiveMembers(
-  state: FinderInputs<'configuration' | 'members' | 'links'>,
+  state: FinderInputs<'configuration' | 'members' | 'links', 'localLinkFaults'>,
   check: CheckDefinition<'node' | 'node_id'>,
 ): Iterable<Problem> {
   const { members, links } = state;
@@ -66,10 +66,14 @@ export function* findUnresponsiveMembers(
     ? `${evidence}. Corosync removes an unresponsive node after about ${Math.ceil(timeoutSeconds)} s`
     : evidence;
   for (const node of unresponsive) {
-    const problem = createProblem(check, getNodeMetricLabels(node), {
-      cause,
-      command: sh`ping -c 3 ${node.links[0]?.address ?? node.name}`,
-    });
+    const problem = createProblem(
+      check,
+      getNodeMetricLabels(node),
+      leadWithIsolatingFault(state, {
+        cause,
+        command: sh`ping -c 3 ${node.links[0]?.address ?? node.name}`,
+      }),
+    );
     // One lost ping takes a link down for seconds, which is critical only if it lasts.
     const losesPackets = links.some(
       (link) => link.node.id === node.id && link.quality?.lossRatio,
@@ -89,15 +93,14 @@ export const findMissingNodes = (
   check: CheckDefinition<'node' | 'node_id'>,
 ): readonly Problem[] =>
   findNodesOutsidePartition(state).map((node) => {
-    const { cause, command } = explainMissingNode(node, state);
-    // With two_node, a node whose own network has failed keeps quorum.
-    const fault = wasShutDownCleanly(node.id, state)
-      ? undefined
-      : findIsolatingFault(state);
-    return createProblem(check, getNodeMetricLabels(node), {
-      cause: fault ? `${cause}. ${fault.cause}` : cause,
-      command: fault?.command ?? command,
-    });
+    const details = explainMissingNode(node, state);
+    return createProblem(
+      check,
+      getNodeMetricLabels(node),
+      wasShutDownCleanly(node.id, state)
+        ? details
+        : leadWithIsolatingFault(state, details),
+    );
   });
 
 function explainMissingNode(
@@ -124,7 +127,12 @@ function explainMissingNode(
 
 type FailureInputs = FinderInputs<
   'membershipStats' | 'events' | 'peerReports' | 'time',
-  'configuration' | 'members' | 'localId' | 'peerHistoryWaitSeconds'
+  | 'configuration'
+  | 'members'
+  | 'localId'
+  | 'peerHistoryWaitSeconds'
+  | 'links'
+  | 'localLinkFaults'
 >;
 
 /** Finds nodes that have left unexpectedly and are still away, or have just returned. */
@@ -157,9 +165,12 @@ export function* findRecentNodeFailures(
     // A crash that no node saw is detected only after the return.
     const ageSeconds = Math.min(failureAgeSeconds, (state.time - rejoinedAt) / 1000);
     if (!isAway && ageSeconds >= AFTER_RETURN_SECONDS) continue;
-    yield createProblem(check, getNodeMetricLabels(node), {
+    const details = {
       cause: `${isMember ? `${node.name} is back. Earlier, ` : ''}${describeAbsence(absence)}`,
       command: suggestCommandForAbsence(absence, state.localId, isMember),
+    };
+    yield createProblem(check, getNodeMetricLabels(node), {
+      ...(isAway ? leadWithIsolatingFault(state, details) : details),
       forSeconds: awaitsPeers(failureAgeSeconds)
         ? PEER_HISTORY_WAIT_SECONDS
         : undefined,
