@@ -8,6 +8,12 @@ interface CommonDerivedInputs {
   /** The combined services and nodes of all resource managers. */
   readonly manager: ResourceManagerState;
   readonly localNodeName: string;
+  /** The names in the setting `usually-off`. */
+  readonly usuallyOff: readonly string[];
+}
+
+interface StateWithSettings extends CorosyncState {
+  readonly settings?: { readonly usuallyOff?: readonly string[] | undefined };
 }
 
 /** The inputs that a check can declare: each field of the snapshot, and the common ones. */
@@ -32,8 +38,11 @@ export type CheckInputReaders<State, Inputs> = {
 };
 
 /** Derives the inputs that the checks of every collector can declare. */
-export const commonCheckInputs: CheckInputReaders<CorosyncState, CommonDerivedInputs> =
-  {
-    manager: (_, manager) => manager,
-    localNodeName: getLocalNodeName,
-  };
+export const commonCheckInputs: CheckInputReaders<
+  StateWithSettings,
+  CommonDerivedInputs
+> = {
+  manager: (_, manager) => manager,
+  localNodeName: getLocalNodeName,
+  usuallyOff: ({ settings }) => settings?.usuallyOff ?? [],
+};

@@ -137,6 +137,7 @@ export const CorosyncNodeWithoutQuorum = defineCheck({
     'groups',
     'pendingChanges',
     'localLinkFaults',
+    'usuallyOff',
   ],
   find: findQuorumLoss,
 });

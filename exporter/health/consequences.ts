@@ -59,9 +59,7 @@ export function attributeToAbsentNodes(
   }
   if (causes.size === 0) return problems;
   // What all absent nodes cause together waits only as long as each of them does.
-  const [mostUrgent] = [...causes.values()].sort(
-    (a, b) => (a.deferredUntil ?? 0) - (b.deferredUntil ?? 0),
-  );
+  const mostUrgent = findMostUrgentAbsence([...causes.values()], state);
   return problems.map((problem) => {
     const { check, labels, command } = problem;
     const scope = check.followsAbsenceOf;
@@ -75,6 +73,25 @@ export function attributeToAbsentNodes(
       command: command === SHOW_VOTES_COMMAND ? cause.command : command,
     };
   });
+}
+
+/** Finds the absent node to attend to first. One that is off on purpose comes last. */
+export function findMostUrgentAbsence(
+  problems: readonly Problem[],
+  state: ClusterSnapshot,
+): Problem | undefined {
+  const isUsuallyOff = ({ labels }: Problem): boolean =>
+    state.settings.usuallyOff?.includes(labels.node ?? '') === true;
+  const wasShutDown = (problem: Problem): boolean =>
+    findReportedAbsence(problem, state)?.kind === 'shutDown';
+  return problems
+    .filter(reportsAbsentNode)
+    .sort(
+      (a, b) =>
+        Number(isUsuallyOff(a)) - Number(isUsuallyOff(b)) ||
+        (a.deferredUntil ?? 0) - (b.deferredUntil ?? 0) ||
+        Number(wasShutDown(a)) - Number(wasShutDown(b)),
+    )[0];
 }
 
 /** A stop of the whole cluster is planned too, but is a loss of all services, which never waits. */

@@ -1,4 +1,4 @@
-import { reportsAbsentNode } from '../health/consequences.ts';
+import { findMostUrgentAbsence } from '../health/consequences.ts';
 import type { ClusterState } from '../health/state.ts';
 import { SHOW_VOTES_COMMAND } from '../model/problem.ts';
 import {
@@ -42,7 +42,7 @@ export interface ServiceOverview {
 export function listServiceOverviews(state: ClusterState): readonly ServiceOverview[] {
   const { services, ignoresQuorum } = state.manager;
   const lacksQuorum = state.quorum?.quorate === false && !ignoresQuorum;
-  const absentNode = state.problems.find(reportsAbsentNode);
+  const absentNode = findMostUrgentAbsence(state.problems, state);
   const findLastNode = createLastNodeFinder(state);
   const overviews = sortServicesWorstFirst(
     lacksQuorum ? services.map(limitToPartition) : services,

@@ -24,6 +24,7 @@ type Inputs = FinderInputs<
   | 'groups'
   | 'pendingChanges'
   | 'localLinkFaults'
+  | 'usuallyOff'
 >;
 
 /**
@@ -45,6 +46,8 @@ interface Diagnosis {
 interface MissingNodes {
   readonly all: readonly ConfiguredNode[];
   readonly shutDown: readonly ConfiguredNode[];
+  /** The nodes that were shut down, then those that are usually off. */
+  readonly offOnPurpose: readonly ConfiguredNode[];
   readonly unexplained: readonly ConfiguredNode[];
 }
 
@@ -76,8 +79,13 @@ export function* findQuorumLoss(
   if (state.quorum.quorate) return;
   const all = findNodesOutsidePartition(state);
   const shutDown = all.filter(({ id }) => wasShutDownCleanly(id, state));
-  const unexplained = all.filter((node) => !shutDown.includes(node));
-  const missing = { all, shutDown, unexplained };
+  const usuallyOff = all.filter(({ name }) => state.usuallyOff.includes(name));
+  const offOnPurpose = [
+    ...shutDown.filter((node) => !usuallyOff.includes(node)),
+    ...usuallyOff,
+  ];
+  const unexplained = all.filter((node) => !offOnPurpose.includes(node));
+  const missing = { all, shutDown, offOnPurpose, unexplained };
   const { evidence, command, isLocal } = diagnose(state, missing);
   const { watchdog, watchdogSeconds } = state.manager;
   const sentences = [
@@ -127,16 +135,17 @@ function describeMissingVoters(
 
 /**
  * Returns the likely reason why the local partition has no quorum, and a command to run next.
- * It tries the explanations in order, the one with the most specific evidence first.
+ * It tries the explanations in order, the one with the most specific evidence first. A node
+ * that is off on purpose comes after every fault.
  */
 function diagnose(state: Inputs, missing: MissingNodes): Diagnosis {
   return (
     diagnoseConfigChange(state, missing) ??
     diagnoseConnectedNonMember(state, missing) ??
-    diagnoseShutdown(state, missing) ??
     diagnoseOwnInterfaces(state, missing) ??
     diagnoseQdevice(state, missing) ??
-    diagnoseUnreachableNodes(state, missing) ?? { command: 'corosync-quorumtool -s' }
+    diagnoseUnreachableNodes(state, missing) ??
+    diagnoseShutdown(state, missing) ?? { command: 'corosync-quorumtool -s' }
   );
 }
 
@@ -147,9 +156,11 @@ function diagnose(state: Inputs, missing: MissingNodes): Diagnosis {
  */
 function diagnoseConfigChange(
   state: Inputs,
-  { all }: MissingNodes,
+  { unexplained, offOnPurpose }: MissingNodes,
 ): Diagnosis | undefined {
-  const other = all.find(({ id }) => !isNodeReachable(state, id));
+  const other = [...unexplained, ...offOnPurpose].find(
+    ({ id }) => !isNodeReachable(state, id),
+  );
   if (other === undefined) return undefined;
   const select = (keys: readonly string[] = []) =>
     keys.filter((key) => CONNECTION_KEYS.has(key));
@@ -176,9 +187,11 @@ function diagnoseConfigChange(
  */
 function diagnoseConnectedNonMember(
   state: Inputs,
-  { unexplained }: MissingNodes,
+  { all, shutDown }: MissingNodes,
 ): Diagnosis | undefined {
-  const connected = unexplained.filter(({ id }) => isNodeReachable(state, id));
+  const connected = all.filter(
+    (node) => !shutDown.includes(node) && isNodeReachable(state, node.id),
+  );
   if (connected.length === 0) return undefined;
   return {
     evidence: `${formatListWithIsOrAre(connected.map(({ name }) => name))} connected, but not in the membership`,
@@ -186,18 +199,12 @@ function diagnoseConnectedNonMember(
   };
 }
 
-/**
- * Suggests starting a node that was shut down cleanly, if starting such nodes is enough to
- * regain quorum. Returns undefined otherwise.
- */
+/** Suggests starting a node that is off on purpose, if there is one. */
 function diagnoseShutdown(
   state: Inputs,
-  { shutDown, unexplained }: MissingNodes,
+  { offOnPurpose: [first] }: MissingNodes,
 ): Diagnosis | undefined {
-  const [first] = shutDown;
   if (first === undefined) return undefined;
-  const theirVotes = shutDown.reduce((sum, node) => sum + node.votes, 0);
-  if (unexplained.length > 0 && !wouldRegainQuorum(state, theirVotes)) return undefined;
   // Starting Pacemaker also starts Corosync.
   const unit = hasPacemaker(state) ? 'pacemaker' : 'corosync';
   return {
@@ -208,9 +215,9 @@ function diagnoseShutdown(
 /** Explains a loss of quorum by the local addresses and interfaces, if they have a fault. */
 function diagnoseOwnInterfaces(
   state: Inputs,
-  { all }: MissingNodes,
+  { all, shutDown }: MissingNodes,
 ): Diagnosis | undefined {
-  const fault = all.length > 0 ? findIsolatingFault(state) : undefined;
+  const fault = all.length > shutDown.length ? findIsolatingFault(state) : undefined;
   return fault && { evidence: fault.cause, command: fault.command, isLocal: true };
 }
 
