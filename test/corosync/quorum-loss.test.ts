@@ -52,7 +52,7 @@ const pacemakerGroups = [{ name: 'crmd', members: { 1: 1 }, pid: 7 }];
 test('a lone survivor states the votes, and blames neither its network nor the other nodes', () => {
   const { cause, command } = explain(buildCluster({ absent: [2, 3] }));
   expect(cause).toBe(
-    'node2 and node3 are missing. The partition of node1 has 1 of 3 votes, and quorum needs 2. All links of node1 are down: either its own network has failed, or the other nodes are down or unreachable',
+    'node2 and node3 are missing. The partition of node1 has 1 of 3 votes, and quorum needs 2. All links of node1 are down: either its own network has failed, or Corosync on the other nodes is down or unreachable',
   );
   expect(command).toMatch(/^ping -c 3 192\.0\.2\.0 {3}#/);
   expect(command).not.toMatch(/restart|undo|diff/);
@@ -73,19 +73,37 @@ test('a node in a minority partition names the nodes that it still reaches', () 
 });
 
 test('a node that was shut down is to be started, through Pacemaker if the cluster has it', () => {
-  const state = buildCluster({ absent: [2, 3], events: [shutDown(3)] });
-  expect(explain(state).cause).toContain('shut down cleanly on node3');
-  expect(explain(state).command).toMatch(/^ssh node3 systemctl start corosync {3}#/);
+  const state = buildCluster({ nodes: 2, absent: [2], events: [shutDown(2)] });
+  expect(explain(state).cause).toContain('shut down cleanly on node2');
+  expect(explain(state).command).toMatch(/^ssh node2 systemctl start corosync {3}#/);
   expect(explain({ ...state, groups: pacemakerGroups }).command).toMatch(
-    /^ssh node3 systemctl start pacemaker {3}#/,
+    /^ssh node2 systemctl start pacemaker {3}#/,
   );
 });
 
-test('a shutdown is not the lead if that node cannot restore quorum, or has failed since', () => {
-  const changes = [shutDown(5)];
-  expect(
-    explain(buildCluster({ nodes: 5, absent: [2, 3, 4, 5], events: changes })).command,
-  ).toMatch(/^ping /);
+const node2UsuallyOff = { overrides: [], usuallyOff: ['node2'] };
+
+test.each<[string, Parameters<typeof buildCluster>[0], RegExp]>([
+  ['a failed node', { events: [shutDown(2)] }, /^ping .*node3/],
+  ['a failed node', { settings: node2UsuallyOff }, /^ping .*node3/],
+  [
+    'a node that normally runs',
+    { settings: node2UsuallyOff, events: [shutDown(2), shutDown(3)] },
+    /^ssh node3 systemctl start/,
+  ],
+  [
+    'the quorum device',
+    { nodes: 2, device: 1, absent: [2], events: [shutDown(2)] },
+    /corosync-qdevice/,
+  ],
+])(
+  '%s is the lead, rather than node2, which is off on purpose (%#)',
+  (_, options, step) => {
+    expect(explain(buildCluster({ absent: [2, 3], ...options })).command).toMatch(step);
+  },
+);
+
+test('a shutdown is not the lead if that node has failed since', () => {
   const failure: ClusterEvent = {
     time: 2,
     kind: 'loss',
@@ -93,7 +111,9 @@ test('a shutdown is not the lead if that node cannot restore quorum, or has fail
     resources: [],
   };
   expect(
-    explain(buildCluster({ absent: [2, 3], events: [failure, shutDown(3)] })).command,
+    explain(
+      buildCluster({ absent: [2, 3], events: [failure, shutDown(3), shutDown(2)] }),
+    ).command,
   ).toMatch(/^ping /);
 });
 
@@ -142,14 +162,14 @@ test('a node whose links are up, but which is not a member, points to the log', 
 test('corosync.conf is suspected only after a change that can disconnect a node', () => {
   const state = buildCluster({ absent: [2, 3] });
   expect(explain({ ...state, pendingChanges: ['mcastport'] }).command).toMatch(
-    /^diff .*#.*systemctl restart corosync/,
+    /^diff /,
   );
   expect(
     explain({ ...state, pendingChanges: ['token', 'config_version', 'drbd'] }).command,
   ).toMatch(/^ping /);
   const afterRestart = (key: string) =>
     explain(withConfig(state, { keysChangedSinceLastContact: [key] })).command;
-  expect(afterRestart('transport')).toMatch(/^diff .*#.*undo the change/);
+  expect(afterRestart('transport')).toMatch(/^diff /);
   expect(afterRestart('token')).toMatch(/^ping /);
 });
 
@@ -230,7 +250,7 @@ test('a clean stop from before the restart of this node no longer explains a mis
       ...CLEAN_SHUTDOWN_MARKER,
     }) as const;
   const suggest = (...events: ClusterEvent[]) =>
-    explain(buildCluster({ absent: [2, 3], events })).command;
+    explain(buildCluster({ nodes: 2, absent: [2], events })).command;
   expect(suggest(stop(2, 2000), stop(1, 1000))).toContain('systemctl start');
   expect(suggest(stop(1, 3000), stop(2, 2000))).toMatch(/^ping /);
 });

@@ -99,6 +99,11 @@ describe('a planned absence', () => {
     expect(listFiring(run(5, { ...rebooting, ...options }))).toContain(id);
   });
 
+  test('is ended by starting Corosync', () => {
+    const { problems } = run(0, { up: false, localId: 3, events: [shutdown] });
+    expect(problems[0]?.command).toMatch(/^systemctl start corosync /);
+  });
+
   test('defers CorosyncDown for five minutes after a clean stop', () => {
     const stopped = { up: false, localId: 3, events: [shutdown] };
     expect(listFiring(run(4, stopped))).toEqual([]);
@@ -221,7 +226,7 @@ describe('after a node failure', () => {
     const state = run(1, buildFailure(['node1']));
     const json = serializeStatusV1(state);
     expect(json.health.summary).toBe('node3 left unexpectedly');
-    expect(json.health.detail).toContain('The cluster has handled it');
+    expect(json.health.detail).toContain('No managed service is down.');
     expect(json.lastFencing).toMatchObject({ node: 'node3', by: 'node2' });
     expect(json.checks.find(({ id }) => id === ONE_VOTE)).toMatchObject({
       causedBy: { id: MISSING, node: 'node3' },
@@ -240,9 +245,37 @@ describe('after a node failure', () => {
     const { health, services } = serializeStatusV1(run(1, buildFailure([])));
     expect(health.summary).toBe('web is down');
     expect(health.detail).toMatch(
-      /^node3 left unexpectedly\. Not available now: web\./,
+      /^node3 left unexpectedly\. Possibly unavailable: web\./,
     );
     expect(services[0]?.lastNode).toBe('node3');
+  });
+
+  test('a node whose own interface is down says so before it blames its peer', () => {
+    const fault = {
+      link: 0,
+      cause: 'node1 has no carrier on eth1',
+      command: 'ip link',
+    };
+    const { problems } = run(0, {
+      absent: [3],
+      events: [failure],
+      membershipStats: [
+        {
+          node: node3,
+          joins: 0,
+          leaves: 1,
+          lastFailureAt: START,
+          failureAgeSeconds: 9,
+        },
+      ],
+      links: [],
+      localLinkFaults: [fault],
+    });
+    for (const id of [MISSING, VANISHED])
+      expect(problems.find(({ check }) => check.id === id)).toMatchObject({
+        cause: expect.stringMatching(/^node1 has no carrier on eth1\. /),
+        command: 'ip link',
+      });
   });
 
   test('a problem that is older than the failure is not its consequence', () => {
@@ -277,6 +310,16 @@ describe('a node that is usually off', () => {
       permanent: true,
       nextStep: expect.stringContaining('Start node3'),
     });
+  });
+
+  test.each([
+    ['usually off', spare],
+    ['shut down', { events: [{ ...shutdown, time: START - 3_600_000 }] }],
+  ])('is not the next step while a failed node is missing too (%s)', (_, options) => {
+    const { problems } = run(0, { ...options, nodes: 5, absent: [3, 4] });
+    expect(problems.find(({ check }) => check.id === ONE_VOTE)?.command).toBe(
+      'ping -c 3 node4',
+    );
   });
 
   test('hides neither a second offline node nor a service that cannot fail over', () => {

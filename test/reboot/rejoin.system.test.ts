@@ -106,7 +106,9 @@ test('after a reload with new settings for the quorum device, corosync-qdevice m
     );
   expect(await ask()).toMatch(/^1 .*connect_timeout.*corosync-cfgtool -R/s);
   await reload();
-  await expect.poll(ask).toMatch(/^1 .*systemctl restart corosync-qdevice/s);
+  await expect
+    .poll(ask)
+    .toMatch(/^1 .*corosync-qdevice reads its settings only when it starts/s);
   const device = devices[1];
   device?.kill();
   await pollUntil(() => device?.exitCode !== null, 30_000);

@@ -28,7 +28,7 @@ async function restart(nodeid: number): Promise<void> {
   await lab.node(nodeid).start();
 }
 
-test('a node that is the only one to load a new corosync.conf is advised to undo the change', async () => {
+test('a node that is the only one to load a new corosync.conf says what it has changed', async () => {
   expect(await readPage(1)).not.toContain('unapplied changes');
   for (const node of lab.nodes) node.configure(changePorts);
   await expect
@@ -40,20 +40,20 @@ test('a node that is the only one to load a new corosync.conf is advised to undo
   await expect
     .poll(() => readPage(2))
     .toContain('corosync.conf on node2 has unapplied changes (also node3)');
-  await expect.poll(() => readPage(1)).toContain('undo the change here');
+  await expect.poll(() => readPage(1)).toContain('node1 has changed mcastport since');
   lab.node(1).configure((text) => text.replace(ports, ''));
   await restart(1);
   await lab.waitForMembership(1, [1, 2, 3]);
 });
 
-test('a node that is the only one not to load the new file is advised to restart Corosync', async () => {
+test('a node that is the only one not to load the new file says that the others may use it', async () => {
   lab.node(1).configure(changePorts);
   await restart(2);
   await restart(3);
   await lab.waitForMembership(2, [2, 3]);
   await expect
     .poll(() => readPage(1))
-    .toContain('with the same file: systemctl restart corosync');
+    .toContain('which the other nodes may already use');
   await restart(1);
   await lab.waitForMembership(1, [1, 2, 3]);
 });

@@ -89,7 +89,7 @@ test('no reload is suggested for a key that needs a restart', async () => {
   corosync.file = conf.replace('name: demo', 'name: new');
   await pass(62);
   const [problem] = listProblems(await read());
-  expect(problem?.command).toContain('stop Corosync on all nodes');
+  expect(problem?.command).toContain('a reload cannot apply this');
   expect(problem?.blocksRebootOf).toEqual(['node1']);
 });
 
@@ -114,7 +114,7 @@ test("a peer's changed certificates are reported, and its DRBD marker is not a c
     {
       labels: { node: 'node2' },
       owners: ['node2'],
-      command: expect.stringMatching(/^ssh node2 systemctl restart /),
+      command: expect.stringMatching(/^ssh node2 corosync-qdevice-tool /),
     },
   ]);
   expect(findProblems(state, 'CorosyncConfigNotLoaded')).toEqual([]);
@@ -178,7 +178,7 @@ test.each([
   corosync.configure({ 'config.reload_in_progress': 0, [`quorum.${name}`]: value });
   expect(await readProblems()).toEqual(driftInKeys(name));
   const [problem] = listProblems(await read());
-  expect(problem?.command).toContain('stop Corosync on all nodes');
+  expect(problem?.command).toContain('a reload cannot apply this');
   // Undoing the change is enough, although cmap still has the new value.
   corosync.file = conf;
   expect(await readProblems()).toEqual([]);

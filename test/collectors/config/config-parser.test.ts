@@ -1,6 +1,9 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { findUnappliedConfigKeys } from '../../../exporter/collectors/config/config-drift.ts';
+import {
+  findChangedAddresses,
+  findUnappliedConfigKeys,
+} from '../../../exporter/collectors/config/config-drift.ts';
 import { parseCorosyncConf } from '../../../exporter/collectors/config/config-parser.ts';
 import { VotequorumFlag } from '../../../src/index.ts';
 import { scaleRuns } from '../../support/quick-run.ts';
@@ -180,3 +183,27 @@ describe('after a reload', () => {
     expect(findAfterReload(section('quorum', lines), flags)).toEqual(expected);
   });
 });
+
+test.each([
+  ['node1.example', []],
+  ['192.0.2.1', []],
+  ['192.0.2.9', [{ node: 'node1', running: '192.0.2.1', configured: '192.0.2.9' }]],
+])(
+  'a host name that has become %s has the changed addresses %j',
+  (address, changed) => {
+    const running = describeRunning(
+      toCmap({
+        'nodelist.node.0.nodeid': 1,
+        'nodelist.node.0.ring0_addr': 'node1.example',
+      }),
+    );
+    const links = [{ number: 0, address: '192.0.2.1' }];
+    const nodes = [{ id: 1, name: 'node1', votes: 1, links }];
+    expect(
+      findChangedAddresses(nodelist(`nodeid: 1, ring0_addr: ${address}`), {
+        ...running,
+        value: { ...running.value, nodes },
+      }),
+    ).toEqual(changed);
+  },
+);
