@@ -34,6 +34,8 @@ interface CorrectAlerts {
   readonly fired: readonly string[];
   /** These have a longer delay than the test lasts, and may be pending. */
   readonly pending: readonly string[];
+  /** The name of an alert that these rules raise wrongly, but only while an exporter restarts. */
+  readonly firesDuringRestart?: string;
 }
 
 /** What differs between the releases from which a cluster is upgraded. */
@@ -52,6 +54,8 @@ interface Expectations {
   readonly correctedLabels?: readonly string[];
   /** Whether node2 holds the reboot lock throughout the upgrade. */
   readonly holdsLock?: boolean;
+  /** Whether some rules of that release cannot be evaluated while several nodes report the lock. */
+  readonly rulesFailUnderLock?: boolean;
 }
 
 const COMMON_SETTINGS = `web:
@@ -94,48 +98,63 @@ const SINCE_0_7_0: Expectations = {
 };
 
 // The correct alerts are those for the earlier failure of node2, and for the disabled fencing.
-const RELEASES: Readonly<Record<'0.5.0' | '0.6.0' | '0.7.0' | '0.8.0', Expectations>> =
-  {
-    '0.5.0': {
-      settings: COMMON_SETTINGS,
-      effects: COMMON_EFFECTS,
-      earlierAlerts: {
-        fired: ['CorosyncNodeVanished node2'],
-        pending: ['PacemakerFencingDisabled'],
-      },
-      currentAlerts: {
-        fired: ['CorosyncNodeVanished node2'],
-        pending: ['CorosyncExporterOld node2'],
-      },
-      crashAlert: 'CorosyncDown node2',
-      // 0.5.0 reports `none` if corosync.conf does not set them.
-      correctedLabels: ['crypto_cipher', 'crypto_hash'],
+const RELEASES: Readonly<
+  Record<'0.5.0' | '0.6.0' | '0.7.0' | '0.8.0' | '0.9.0', Expectations>
+> = {
+  '0.5.0': {
+    settings: COMMON_SETTINGS,
+    effects: COMMON_EFFECTS,
+    earlierAlerts: {
+      fired: ['CorosyncNodeVanished node2'],
+      pending: ['PacemakerFencingDisabled'],
     },
-    '0.6.0': {
-      settings: `${COMMON_SETTINGS}problems:
+    currentAlerts: {
+      fired: ['CorosyncNodeVanished node2'],
+      pending: ['CorosyncExporterOld node2'],
+    },
+    crashAlert: 'CorosyncDown node2',
+    // 0.5.0 reports `none` if corosync.conf does not set them.
+    correctedLabels: ['crypto_cipher', 'crypto_hash'],
+  },
+  '0.6.0': {
+    settings: `${COMMON_SETTINGS}problems:
   db is starting: 20m
   cannot fail over: 1h
   does not fence: 1s
 `,
-      effects: [
-        ...COMMON_EFFECTS,
-        /^corosync_exporter_alert\{.*problem="does not fence"/m,
+    effects: [
+      ...COMMON_EFFECTS,
+      /^corosync_exporter_alert\{.*problem="does not fence"/m,
+    ],
+    earlierAlerts: { fired: ALERTS_OF_0_6_0, pending: [] },
+    // The new rules pass on the alerts of the exporters that are not upgraded yet.
+    currentAlerts: {
+      fired: [
+        ...ALERTS_OF_0_6_0,
+        'CorosyncNodeVanished node2',
+        'PacemakerFencingDisabled',
       ],
-      earlierAlerts: { fired: ALERTS_OF_0_6_0, pending: [] },
-      // The new rules pass on the alerts of the exporters that are not upgraded yet.
-      currentAlerts: {
-        fired: [
-          ...ALERTS_OF_0_6_0,
-          'CorosyncNodeVanished node2',
-          'PacemakerFencingDisabled',
-        ],
-        pending: [],
-      },
-      crashAlert: 'CorosyncProblem Corosync on node2 does not answer',
+      pending: [],
     },
-    '0.7.0': SINCE_0_7_0,
-    '0.8.0': { ...SINCE_0_7_0, holdsLock: true },
-  };
+    crashAlert: 'CorosyncProblem Corosync on node2 does not answer',
+  },
+  '0.7.0': SINCE_0_7_0,
+  '0.8.0': {
+    ...SINCE_0_7_0,
+    holdsLock: true,
+    rulesFailUnderLock: true,
+    // This rule works only while node1 restarts, and then keeps the alert that was pending.
+    earlierAlerts: { ...ALERTS_OF_0_7_0, pending: ['CorosyncExporterDown node1'] },
+  },
+  '0.9.0': {
+    ...SINCE_0_7_0,
+    holdsLock: true,
+    earlierAlerts: {
+      ...ALERTS_OF_0_7_0,
+      firesDuringRestart: 'CorosyncAlertUnconfirmed',
+    },
+  },
+};
 
 /** Upgrades a running cluster one node at a time, and then tests the new version on it. */
 export async function testRollingUpgrade(
@@ -161,8 +180,9 @@ export async function testRollingUpgrade(
     );
     const earlierRules = new Prometheus(one, 9090, buildRelease(release));
     const currentRules = new Prometheus(one, 9091, '.');
-    // Two rules of 0.8.0 cannot be evaluated while several nodes report the lock.
-    const servers = expected.holdsLock ? [currentRules] : [earlierRules, currentRules];
+    const servers = expected.rulesFailUnderLock
+      ? [currentRules]
+      : [earlierRules, currentRules];
     if (expected.holdsLock)
       await step('node2 acquires the reboot lock', () =>
         two.sh('corosync-exporter may-reboot'),
@@ -191,9 +211,7 @@ export async function testRollingUpgrade(
         assertSettingsApply(cluster, expected),
       );
       await step('no false alert is pending', () => {
-        // A rule that cannot be evaluated keeps its last pending alert.
-        if (servers.includes(earlierRules))
-          assertNoFalsePending(earlierRules, expected.earlierAlerts);
+        assertNoFalsePending(earlierRules, expected.earlierAlerts);
         assertNoFalsePending(currentRules, expected.currentAlerts);
       });
     }
@@ -295,13 +313,15 @@ function assertSeriesContinue(
   );
 }
 
-function assertFired(server: Prometheus, { fired }: CorrectAlerts): void {
-  // It stands in for the alerts of a restarting exporter, and must end with the restart.
-  const isStandIn = (name: string): boolean =>
-    name.startsWith('CorosyncAlertUnconfirmed');
-  deepStrictEqual(server.listAlerts('firing').filter(isStandIn), []);
+function assertFired(
+  server: Prometheus,
+  { fired, firesDuringRestart }: CorrectAlerts,
+): void {
+  const firing = server.listAlerts('firing');
+  const hasEndedWithRestart = (name: string): boolean =>
+    name.split(' ')[0] === firesDuringRestart && !firing.includes(name);
   deepStrictEqual(
-    server.listAllFiredAlerts().filter((name) => !isStandIn(name)),
+    server.listAllFiredAlerts().filter((name) => !hasEndedWithRestart(name)),
     [...fired].sort(),
   );
 }
