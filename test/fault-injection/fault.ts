@@ -11,13 +11,18 @@ export interface Fault extends ClusterStackOptions {
   readonly name: string;
   /** The alerts that must fire. If none is required, none may fire. */
   readonly requiredAlerts: readonly string[];
+  /** The alerts that must fire after the repair, and not before it. */
+  readonly requiredAfterRepair?: readonly string[];
   /** Further alerts that may fire at any time. */
   readonly allowedAlerts?: readonly string[];
   /** Further alerts that may fire, but not before the repair. */
   readonly allowedAfterRepair?: readonly string[];
   /** The limit from the injection until the required alerts fire. The default is 60. */
   readonly firesWithinSeconds?: number;
-  /** The limit from the repair until the alerts have resolved. The default is 90. */
+  /**
+   * The limit from the repair until the checks pass and the cluster-wide alerts have resolved. The
+   * default is 90. The alert of a check may last three minutes longer.
+   */
   readonly resolvesWithinSeconds?: number;
   /** Shortens long delays, or mutes a check that always fails on this cluster. */
   readonly overrides?: CheckOverrides;

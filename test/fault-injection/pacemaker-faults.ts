@@ -97,7 +97,7 @@ export const pacemakerFaults = {
     name: 'an operator starts a resource on a second node during maintenance',
     pacemaker: true,
     requiredAlerts: ['PacemakerResourceDuplicate web'],
-    allowedAfterRepair: ['PacemakerResourceRanTwice web'],
+    requiredAfterRepair: ['PacemakerResourceRanTwice web'],
     firesWithinSeconds: 240,
     async inject({ lab, run }) {
       await run(1, 'crm_attribute --name maintenance-mode --update true');

@@ -40,6 +40,27 @@ const isNodeVanished = (alert: string): boolean =>
 const outlastsRepair = (alert: string): boolean =>
   isNodeVanished(alert) || matchesAlertName(alert, 'PacemakerResourceRanTwice');
 
+/** How long the alert of a check outlasts its fault. */
+const HOLD_SECONDS = 180;
+
+const getAlertname = (alert: string): string => alert.split(' ')[0] ?? '';
+
+/** Returns the time from the repair within which an alert must resolve. */
+function getResolutionSeconds(fault: FaultCase, alert: string): number {
+  const checkId = findCheckId(getAlertname(alert));
+  const isHeld = checkId !== undefined && checkId !== 'CorosyncNodeWithoutQuorum';
+  return fault.resolvesWithinSeconds + (isHeld ? HOLD_SECONDS : 0);
+}
+
+/** Lists the checks that have stopped firing so recently that their alerts can still last. */
+async function listEndedChecks({ prometheus }: MonitoredCluster): Promise<string[]> {
+  const firing = 'corosync_health_check{state="firing"}';
+  const samples = await prometheus.query(
+    `last_over_time(${firing}[${HOLD_SECONDS}s]) unless on (check) ${firing}`,
+  );
+  return samples.map(({ labels }) => `${labels.check}`);
+}
+
 function createCase(fault: Fault, hasSlowScrapes: boolean): FaultCase {
   // A scrape and an evaluation can each be a minute away.
   const extraSeconds = hasSlowScrapes ? 120 : 0;
@@ -65,14 +86,19 @@ function findMissingAlerts(
 
 /** Lists the alerts that have fired without reason. CorosyncProblem is always one of them. */
 function findUnexpectedAlerts(
-  { requiredAlerts, allowedAlerts = [], allowedAfterRepair = [] }: Fault,
+  {
+    requiredAlerts,
+    requiredAfterRepair = [],
+    allowedAlerts = [],
+    allowedAfterRepair = [],
+  }: Fault,
   { recorder }: MonitoredCluster,
   repairedAtMs: number,
 ): readonly string[] {
   const listExpected = (atMs: number): readonly string[] => [
     ...requiredAlerts,
     ...allowedAlerts,
-    ...(atMs > repairedAtMs ? allowedAfterRepair : []),
+    ...(atMs > repairedAtMs ? [...requiredAfterRepair, ...allowedAfterRepair] : []),
   ];
   return [...recorder.firstFiredAtMs]
     .filter(
@@ -101,8 +127,11 @@ async function compareWithCheckCommand(
       running.map(({ nodeid }) => runCheckCommand(site, nodeid)),
     );
     inCheck = formatIds(results.flatMap(({ stdout }) => parseFiringCheckIds(stdout)));
+    const ended = await listEndedChecks(cluster);
     inPrometheus = formatIds(
-      recorder.firing.flatMap((alert) => findCheckId(alert.split(' ')[0] ?? '') ?? []),
+      recorder.firing
+        .flatMap((alert) => findCheckId(getAlertname(alert)) ?? [])
+        .filter((id) => !ended.includes(id)),
     );
     return inCheck === inPrometheus;
   };
@@ -130,26 +159,36 @@ async function testFault(
 
   await fault.repair?.(site);
   const repairedAtMs = Date.now();
-  const haveResolved = (): boolean => recorder.firing.every(outlastsRepair);
-  const resolveDeadlineMs = repairedAtMs + 1000 * fault.resolvesWithinSeconds;
-  await pollUntil(haveResolved, resolveDeadlineMs - Date.now(), 250);
+  const lateAlerts = new Set<string>();
+  const haveResolved = (): boolean => {
+    const remaining = recorder.firing.filter((alert) => !outlastsRepair(alert));
+    for (const alert of remaining)
+      if (Date.now() > repairedAtMs + 1000 * getResolutionSeconds(fault, alert))
+        lateAlerts.add(alert);
+    return remaining.every((alert) => lateAlerts.has(alert));
+  };
+  await pollUntil(haveResolved, Infinity, 250);
   let resolvedAtMs = Date.now();
   // The repair itself can raise an alert, after a scrape and an evaluation.
   if (fault.repair && (await pollUntil(() => !haveResolved(), 30_000, 250))) {
-    await pollUntil(haveResolved, resolveDeadlineMs - Date.now(), 250);
+    await pollUntil(haveResolved, Infinity, 250);
     resolvedAtMs = Date.now();
   }
-  const unresolved = recorder.firing.filter((alert) => !outlastsRepair(alert));
   // Only required alerts must last. After a split, the merged history can clear the nodes
   // that one partition had reported as failed.
-  const findResolvedEarly = (): readonly string[] =>
-    [...recorder.firstFiredAtMs.keys()].filter(
-      (alert) =>
-        outlastsRepair(alert) &&
-        !recorder.isFiring(alert) &&
-        fault.requiredAlerts.some((each) => matchesAlertName(alert, each)),
+  const lasting = [
+    ...fault.requiredAlerts,
+    ...(fault.requiredAfterRepair ?? []),
+  ].filter(outlastsRepair);
+  let absent: readonly string[] = [];
+  const areAllPresent = async (): Promise<boolean> => {
+    const ended = await listEndedChecks(cluster);
+    absent = lasting.filter(
+      (alert) => !recorder.isFiring(alert) || ended.includes(getAlertname(alert)),
     );
-  await pollUntil(() => findResolvedEarly().length === 0, 90_000, 250);
+    return absent.length === 0;
+  };
+  await pollUntil(areAllPresent, 90_000, 1_000);
 
   const failures = [
     ...findMissingAlerts(fault, cluster, deadlineMs).map(
@@ -160,10 +199,12 @@ async function testFault(
     ),
     ...disagreements,
     ...new Set(recorder.alerts.flatMap(findTextDefects)),
-    ...unresolved.map(
-      (alert) => `${alert} did not resolve within ${fault.resolvesWithinSeconds} s`,
+    ...Array.from(
+      lateAlerts,
+      (alert) =>
+        `${alert} did not resolve within ${getResolutionSeconds(fault, alert)} s`,
     ),
-    ...findResolvedEarly().map((alert) => `${alert} resolved too early`),
+    ...absent.map((alert) => `${alert} was not firing after the repair`),
   ];
   const outcome: Outcome = {
     firedAfterSeconds: new Map(
