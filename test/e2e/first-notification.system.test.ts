@@ -3,9 +3,12 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { findTextDefects } from '../fault-injection/alert-text.ts';
 import { Alertmanager, type DeliveredAlert } from '../lab/alertmanager.ts';
+import { createConfigFromManual } from '../lab/alertmanager-configs.ts';
 import { Exporter } from '../lab/exporter.ts';
 import { Lab } from '../lab/lab.ts';
 import { Prometheus } from '../lab/prometheus.ts';
+
+// Follows docs/prometheus.md, for an operator who already has an ordinary Alertmanager.
 
 let lab: Lab;
 let prometheus: Prometheus;
@@ -14,7 +17,7 @@ let alertmanager: Alertmanager;
 beforeAll(async () => {
   lab = await Lab.up({ nodes: 3 });
   await Exporter.startOnAllNodes(lab);
-  alertmanager = new Alertmanager(lab);
+  alertmanager = new Alertmanager(lab, createConfigFromManual());
   prometheus = new Prometheus(lab, { interval: '5s' });
 });
 afterAll(() => lab?.down());
@@ -57,7 +60,7 @@ test('an isolated node is notified as CorosyncNodeWithoutQuorum, not as a loss o
   ).toEqual([]);
 });
 
-test('a loss of quorum is notified with its cause and a next step, and then resolves', async () => {
+test('a loss of quorum opens a page of its own, with its cause and a next step, and then resolves it', async () => {
   lab.partition([1], [2], [3]);
 
   const alert = await waitForDelivery('CorosyncQuorumLost');
@@ -67,8 +70,13 @@ test('a loss of quorum is notified with its cause and a next step, and then reso
     / Cause: .+\. Next step, on node\d: \S/,
   );
   expect(findTextDefects(alert)).toEqual([]);
+  const findPage = () =>
+    alertmanager
+      .listIncidents()
+      .find(({ title }) => title.includes('CorosyncQuorumLost'));
+  await expect.poll(findPage).toBeDefined();
 
-  alertmanager.allowAllClear();
   lab.heal();
-  await expect.poll(() => prometheus.firing()).not.toContain('CorosyncQuorumLost');
+  // Without the route from the manual, this would take five minutes.
+  await expect.poll(() => findPage()?.resolvedAtMs, { timeout: 180_000 }).toBeDefined();
 });

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { Alertmanager, type ReceivedMessage } from '../lab/alertmanager.ts';
+import { readShippedConfig } from '../lab/alertmanager-configs.ts';
 import { Lab } from '../lab/lab.ts';
-import { collectOutput } from '../lab/processes.ts';
 
 // Tests what a real Alertmanager sends with the shipped template and example receivers.
 
@@ -30,25 +30,13 @@ const createAlert = (cluster: string, resource: string, times: object = {}) => (
   ...times,
 });
 
-async function post(alerts: readonly object[]): Promise<void> {
-  const args = [
-    '-sf',
-    '--json',
-    JSON.stringify(alerts),
-    'http://127.0.0.1:9093/api/v2/alerts',
-  ];
-  await expect
-    .poll(async () => (await collectOutput(lab.spawnOutside('curl', args))).code)
-    .toBe(0);
-}
-
 async function waitForMessage(
-  receiver: ReceivedMessage['receiver'],
+  service: ReceivedMessage['service'],
   text: string,
 ): Promise<ReceivedMessage['fields'] | undefined> {
   const find = () =>
     alertmanager
-      .listMessages(receiver)
+      .listMessages(service)
       .find(({ fields }) => JSON.stringify(fields).includes(text))?.fields;
   await expect.poll(find, { timeout: 90_000 }).toBeDefined();
   return find();
@@ -56,12 +44,19 @@ async function waitForMessage(
 
 beforeAll(async () => {
   lab = await Lab.up({ nodes: 1 });
-  alertmanager = new Alertmanager(lab);
+  // notification-routes.system.test.ts tests the intervals.
+  const route = {
+    receiver: 'operators',
+    group_by: ['cluster'],
+    group_interval: '10s',
+    routes: [{ receiver: 'pager', continue: true }, { receiver: 'operators' }],
+  };
+  alertmanager = new Alertmanager(lab, { ...readShippedConfig(), route });
 });
 afterAll(() => lab?.down());
 
 test('each receiver gets the summary, cause, impact and next step, with markup as text', async () => {
-  await post([createAlert('markup', MARKUP)]);
+  await alertmanager.sendAlerts([createAlert('markup', MARKUP)]);
   const title = `[CRITICAL] markup: ${MARKUP} is down`;
   const body =
     'Cause: vip is banned.\nImpact: Clients cannot use it.\nNext step: on node1: diff <(a) b';
@@ -82,35 +77,34 @@ test('each receiver gets the summary, cause, impact and next step, with markup a
   expect(mail?.plain?.replaceAll('\r', '')).toBe(`${title}\n${body}`);
   expect(mail?.html).toContain(escapeMarkup(title));
   expect(mail?.html).toContain('diff &lt;(a) b');
+  expect(await waitForMessage('pagerduty', 'markup')).toMatchObject({ title });
+  expect(await waitForMessage('opsgenie', 'markup')).toMatchObject({
+    title,
+    description: body,
+  });
 });
 
-test('a critical alert that hands over to an inhibited warning sends no all-clear', async () => {
-  const warning = {
-    labels: {
-      alertname: 'CorosyncNodeVanished',
-      severity: 'warning',
-      cluster: 'reset',
-    },
-    annotations: { summary: 'reset: node2 left' },
-    startsAt: minutesAgo(10),
-  };
-  await post([createAlert('reset', 'web')]);
-  await waitForMessage('telegram', 'reset: web is down');
-  await post([warning, createAlert('reset', 'web', { endsAt: minutesAgo(0) })]);
+test('a message about an alert that has ended names the alerts that still fire first', async () => {
+  await alertmanager.sendAlerts([
+    createAlert('partly', 'web'),
+    createAlert('partly', 'db'),
+  ]);
+  await waitForMessage('telegram', 'Also firing: partly');
+  await alertmanager.sendAlerts([
+    createAlert('partly', 'web', { endsAt: minutesAgo(0) }),
+  ]);
 
   expect((await waitForMessage('telegram', 'for web ended'))?.text).toMatch(
-    /^\[WARNING\] reset: node2 left\n/,
+    /^\[CRITICAL\] partly: db is down\n.*\nPacemakerResourceDown for web ended at \S+ UTC\.$/s,
   );
 });
 
-test('the all-clear names neither the fault nor an alert that has resolved long before', async () => {
-  await post([createAlert('ended', 'web')]);
+test('a resolved message names the alerts that have ended, and not their faults', async () => {
+  await alertmanager.sendAlerts([createAlert('ended', 'web')]);
   await waitForMessage('telegram', 'ended: web is down');
-  alertmanager.allowAllClear();
-  await post([
-    createAlert('ended', 'web', { endsAt: minutesAgo(0) }),
+  await alertmanager.sendAlerts([
     createAlert('ended', 'vip', { endsAt: minutesAgo(0.5) }),
-    createAlert('ended', 'db', { endsAt: minutesAgo(5) }),
+    createAlert('ended', 'web', { endsAt: minutesAgo(0) }),
   ]);
 
   expect((await waitForMessage('telegram', '[RESOLVED]'))?.text).toMatch(

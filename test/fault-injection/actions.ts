@@ -22,6 +22,33 @@ export async function restartExporters(site: ClusterStack): Promise<void> {
   await startExporters(site);
 }
 
+/** Starts the current exporter on a node, and lets Prometheus reach it. */
+export function startExporter(
+  { lab, exporters, createExporterOptions }: ClusterStack,
+  nodeid: number,
+): void {
+  lab.setScrapesBlocked(nodeid, false);
+  exporters[nodeid - 1] = new Exporter(lab, nodeid, createExporterOptions(lab, nodeid));
+}
+
+/** Edits corosync.conf on these nodes, and reloads it from the first of them. */
+export async function editConfig(
+  { lab, run }: ClusterStack,
+  nodeids: readonly number[],
+  edit: (text: string) => string,
+): Promise<void> {
+  for (const nodeid of nodeids) lab.node(nodeid).configure(edit);
+  await run(nodeids[0] as number, 'corosync-cfgtool -R');
+}
+
+/** Shuts a node down cleanly, so that its scrapes time out. */
+export async function shutDown(site: ClusterStack, nodeid: number): Promise<void> {
+  await site.pacemakers[nodeid - 1]?.stop();
+  await site.exporters[nodeid - 1]?.stop('SIGTERM');
+  await site.lab.node(nodeid).stop();
+  site.lab.setScrapesBlocked(nodeid, true);
+}
+
 /** Shuts a node down cleanly, and boots it again after `downtimeSeconds`. */
 export async function rebootCleanly(
   site: ClusterStack,

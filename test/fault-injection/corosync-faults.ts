@@ -5,7 +5,12 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { bootNodes, type ClusterStack, cutPower } from '../lab/cluster-stack.ts';
 import type { Lab } from '../lab/lab.ts';
 import { startQdevice } from '../lab/qdevice.ts';
-import { rebootCleanly, restartExporters, startExporters } from './actions.ts';
+import {
+  editConfig,
+  rebootCleanly,
+  restartExporters,
+  startExporters,
+} from './actions.ts';
 import type { Fault } from './fault.ts';
 
 const HOUR_MS = 3_600_000;
@@ -17,16 +22,12 @@ const NODE3_VANISHED = 'CorosyncNodeVanished node3';
 const LATE_TO_REJOIN = ['CorosyncNodeWithoutQuorum', 'CorosyncNodeMissing'];
 
 /** Replaces a text in corosync.conf on these nodes, and reloads the configuration. */
-async function editAndReload(
-  { lab, run }: ClusterStack,
+const editAndReload = (
+  site: ClusterStack,
   nodeids: readonly number[],
   from: string,
   to: string,
-): Promise<void> {
-  for (const nodeid of nodeids)
-    lab.node(nodeid).configure((text) => text.replace(from, to));
-  await run(nodeids[0] as number, 'corosync-cfgtool -R');
-}
+): Promise<void> => editConfig(site, nodeids, (text) => text.replace(from, to));
 
 /** Partitions and heals the network repeatedly. node3 is without quorum for under 20 s each time. */
 async function flapQuorum(lab: Lab, ...groups: readonly number[][]): Promise<void> {
@@ -97,7 +98,7 @@ export const corosyncFaults = {
   switchFailure: {
     name: 'the switch fails for 90 s, and every node resets itself',
     requiredAlerts: ['CorosyncQuorumLost'],
-    allowedAlerts: ['CorosyncSilent', 'CorosyncAlertUnconfirmed'],
+    allowedAlerts: ['CorosyncSilent'],
     firesWithinSeconds: 240,
     async inject(site) {
       site.lab.partition([1], [2], [3]);
@@ -121,7 +122,6 @@ export const corosyncFaults = {
   crashAndExporterRestart: {
     name: 'a node crashes, and all exporters are restarted afterwards',
     requiredAlerts: [NODE3_VANISHED],
-    allowedAlerts: ['CorosyncAlertUnconfirmed'],
     firesWithinSeconds: 240,
     async inject(site) {
       await cutPower(site, 3);

@@ -24,6 +24,8 @@ export interface ClusterSetup
   readonly intervalSeconds?: number;
   /** The release whose alert rules Prometheus loads. The default is `current`. */
   readonly rules?: Release;
+  /** Starts the Alertmanagers that Prometheus feeds, and returns their addresses. */
+  startAlertmanagers?(lab: Lab): readonly string[];
 }
 
 /** A real cluster with exporters, the Prometheus that scrapes it, and a record of its alerts. */
@@ -53,6 +55,7 @@ export async function withMonitoredCluster<T>(
     const prometheus = new Prometheus(lab, {
       interval: `${intervalSeconds}s`,
       release: rules,
+      alertmanagers: setup.startAlertmanagers?.(lab),
     });
     await setup.prepare?.(site);
     await waitUntilHealthy(prometheus, setup, lab.nodes.length);

@@ -1,31 +1,33 @@
 // npm run test:notifications -- [PATTERN] [--parallel N]
 // Prints which notifications an operator receives, and when, with real clusters, a real
-// Prometheus and a real Alertmanager.
+// Prometheus and three real Alertmanagers. notifications/properties.ts lists what must hold.
 import { buildRelease } from '../lab/releases.ts';
 import { compatibilityScenarios } from './notifications/compatibility.ts';
-import { incidentScenarios } from './notifications/incidents.ts';
-import { overlappingFaultScenarios } from './notifications/overlapping-faults.ts';
-import { quorumScenarios } from './notifications/quorum.ts';
-import { textScenarios } from './notifications/texts.ts';
+import { monitoringFaultScenarios } from './notifications/monitoring-faults.ts';
+import { outageScenarios } from './notifications/outages.ts';
+import { plannedWorkScenarios } from './notifications/planned-work.ts';
+import { runScenario } from './notifications/scenario.ts';
 import { exitWithSummary, parseRunOptions, runScenarios } from './scheduler.ts';
 
 const options = parseRunOptions();
 const scenarios = [
-  ...incidentScenarios,
-  ...quorumScenarios,
-  ...overlappingFaultScenarios,
+  ...outageScenarios,
+  ...monitoringFaultScenarios,
+  ...plannedWorkScenarios,
   ...compatibilityScenarios,
-  ...textScenarios,
 ];
 // A build blocks this process, so it must not happen during a measurement.
-buildRelease('0.8.0');
-if (compatibilityScenarios.some(({ name }) => options.pattern.test(name)))
-  for (const release of ['0.5.0', '0.6.0', '0.7.0'] as const) buildRelease(release);
+for (const { name, setup } of scenarios)
+  if (options.pattern.test(name))
+    for (const release of setup?.releases ?? []) buildRelease(release);
 
-const outcomes = await runScenarios(scenarios, options);
+const outcomes = await runScenarios(
+  scenarios.map((scenario) => ({ ...scenario, run: () => runScenario(scenario) })),
+  options,
+);
 exitWithSummary(
   [...outcomes].flatMap(([name, outcome]) =>
-    (outcome instanceof Error ? [outcome.message] : outcome.failures).map(
+    (outcome instanceof Error ? [outcome.message] : outcome).map(
       (failure) => `${name}: ${failure}`,
     ),
   ),

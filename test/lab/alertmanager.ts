@@ -1,111 +1,199 @@
-import { copyFileSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
+import { copyFileSync, mkdtempSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
-import { parse, stringify } from 'yaml';
-import { alertingFiles } from '../support/rule-files.ts';
+import { stringify } from 'yaml';
+import {
+  type AlertmanagerConfig,
+  type Receiver,
+  readShippedConfig,
+} from './alertmanager-configs.ts';
 import type { Lab } from './lab.ts';
-import { type Alert, formatAlertName, matchesAlertName } from './prometheus.ts';
-import type { Release } from './releases.ts';
+import { collectOutput, pollUntil } from './processes.ts';
+import {
+  type Alert,
+  formatAlertName,
+  type Labels,
+  matchesAlertName,
+} from './prometheus.ts';
 
-/** An alert in a notification that the webhook has received. */
+/** An alert in a notification. */
 export interface DeliveredAlert extends Alert {
   readonly status: 'firing' | 'resolved';
-  /** When the notification arrived, in milliseconds since the epoch. */
+  readonly fingerprint: string;
+  readonly startsAt: string;
+  readonly endsAt: string;
+}
+
+/** What Alertmanager has sent to one receiver about one group, as a webhook gets it. */
+export interface Notification {
+  readonly receiver: string;
+  readonly groupKey: string;
+  readonly alerts: readonly DeliveredAlert[];
   readonly receivedAtMs: number;
 }
 
-/** A message that a mock of Slack, Telegram or a mail server has received. */
+/** A message that the mock of a chat, a mail server or a pager has received. */
 export interface ReceivedMessage {
-  readonly receiver: 'slack' | 'telegram' | 'mail';
+  readonly service: 'slack' | 'telegram' | 'mail' | 'pagerduty' | 'opsgenie';
   readonly receivedAtMs: number;
-  /** Slack's attachment, Telegram's request, or the `subject`, `plain` and `html` of a mail. */
+  /**
+   * Slack's attachment, Telegram's request, the `subject`, `plain` and `html` of a mail, or the
+   * `action`, `key` and `title` of a pager's event.
+   */
   readonly fields: Readonly<Record<string, string>>;
 }
 
-const readsAsAllClear = ({ fields }: ReceivedMessage): boolean =>
-  fields.status === 'resolved' || /^\[RESOLVED/.test(fields.text ?? '');
+/** An incident of a pager. Only its start wakes the operator, who then acknowledges it. */
+export interface Incident {
+  readonly key: string;
+  readonly title: string;
+  readonly openedAtMs: number;
+  resolvedAtMs?: number;
+}
 
-const HTTP_PORT = 9099;
-const SMTP_PORT = 9025;
+/** The number of Alertmanagers in each lab. The first has the port of config/prometheus.yml. */
+const counts = new WeakMap<Lab, number>();
 
-/** Returns the example receivers in the comments of alertmanager.yml, directed at the mocks. */
-function createMockReceivers(configText: string): object {
-  const [examples = ''] = /( {4}# slack_configs:\n)( {4}#.*\n)+/.exec(configText) ?? [];
-  const receivers = parse(examples.replaceAll('    # ', '')) ?? {};
-  const url = `http://127.0.0.1:${HTTP_PORT}`;
-  const redirect = (name: string, settings: object) =>
-    receivers[name] && { [name]: [{ ...receivers[name][0], ...settings }] };
+/** Directs a receiver at the mocks, and adds a webhook that records its notifications. */
+function redirectReceiver(
+  receiver: Receiver,
+  httpPort: number,
+  smtpPort: number,
+): Receiver {
+  const url = `http://127.0.0.1:${httpPort}`;
+  const redirect = (key: string, settings: object) => ({
+    [key]: (receiver[key] as object[] | undefined)?.map((each) => ({
+      ...each,
+      ...settings,
+    })),
+  });
   return {
+    name: receiver.name,
     webhook_configs: [{ url: `${url}/webhook` }],
     ...redirect('slack_configs', { api_url: `${url}/slack` }),
     ...redirect('telegram_configs', { api_url: `${url}/telegram` }),
+    ...redirect('pagerduty_configs', { url: `${url}/pagerduty` }),
+    ...redirect('opsgenie_configs', { api_url: `${url}/opsgenie/` }),
     ...redirect('email_configs', {
-      smarthost: `127.0.0.1:${SMTP_PORT}`,
+      smarthost: `127.0.0.1:${smtpPort}`,
       require_tls: false,
     }),
   };
 }
 
 /**
- * A real Alertmanager for a lab's Prometheus, with the configuration that a release ships.
- * Its receivers are mocks that record the notifications. With the current configuration, a message
- * that reads as an all-clear fails the test, unless `allowAllClear` has been called.
+ * A real Alertmanager in a lab, with the current templates. Its receivers are mocks that record
+ * what they get, and answer after `replySeconds`.
  */
 export class Alertmanager {
-  /** The alerts of all notifications to the webhook so far, in the order of their arrival. */
-  readonly delivered: DeliveredAlert[] = [];
-  /** What the other receivers have got. Releases before 0.8.0 have none. */
-  readonly messages: ReceivedMessage[] = [];
-  #allowsAllClear: boolean;
+  readonly address: string;
+  /** The notifications to all receivers so far, in the order of their arrival. */
+  readonly notifications: Notification[] = [];
+  readonly #messages: ReceivedMessage[] = [];
+  readonly #lab: Lab;
 
-  constructor(lab: Lab, release: Release = 'current') {
-    this.#allowsAllClear = release !== 'current';
+  constructor(
+    lab: Lab,
+    config: AlertmanagerConfig = readShippedConfig(),
+    replySeconds = 0,
+  ) {
+    const index = counts.get(lab) ?? 0;
+    counts.set(lab, index + 1);
+    const [httpPort, smtpPort] = [9200 + index, 9300 + index];
+    this.address = `127.0.0.1:${9093 + index}`;
+    this.#lab = lab;
+
     const mocks = lab.spawnOutside(
       'python3',
-      ['test/lab/receivers.py', `${HTTP_PORT}`, `${SMTP_PORT}`],
+      ['test/lab/receivers.py', `${httpPort}`, `${smtpPort}`, `${replySeconds}`],
       { stdio: ['ignore', 'pipe', 'inherit'] },
     );
     createInterface(mocks.stdout as Readable).on('line', (line) => {
-      const message = { ...JSON.parse(line), receivedAtMs: Date.now() };
-      if (!this.#allowsAllClear && readsAsAllClear(message))
-        lab.reportFailure(`An all-clear was sent while the fault lasted: ${line}`);
-      if (message.receiver !== 'webhook') this.messages.push(message);
-      else
-        for (const alert of message.fields.alerts)
-          this.delivered.push({ ...alert, receivedAtMs: message.receivedAtMs });
+      const { service, fields } = JSON.parse(line);
+      const receivedAtMs = Date.now();
+      if (service === 'webhook') this.notifications.push({ ...fields, receivedAtMs });
+      else this.#messages.push({ service, fields, receivedAtMs });
     });
 
     const directory = mkdtempSync(join(lab.directory, 'alertmanager-'));
-    const configText = readFileSync(alertingFiles[release].alertmanager, 'utf8');
-    const config = parse(configText);
-    Object.assign(config.receivers[0], createMockReceivers(configText));
-    writeFileSync(join(directory, 'alertmanager.yml'), stringify(config));
+    const receivers = config.receivers.map((receiver) =>
+      redirectReceiver(receiver, httpPort, smtpPort),
+    );
+    writeFileSync(
+      join(directory, 'alertmanager.yml'),
+      stringify({ ...config, receivers }),
+    );
     copyFileSync('config/corosync.tmpl', join(directory, 'corosync.tmpl'));
     const flags = [
       `--config.file=${directory}/alertmanager.yml`,
       `--storage.path=${directory}/data`,
-      '--web.listen-address=127.0.0.1:9093',
+      `--web.listen-address=${this.address}`,
       '--cluster.listen-address=',
+      '--log.level=error',
     ];
-    lab.spawnOutside('prometheus-alertmanager', flags, { stdio: 'ignore' });
+    lab.spawnOutside('prometheus-alertmanager', flags, {
+      stdio: ['ignore', 'ignore', 'inherit'],
+    });
   }
 
-  /** Declares that the fault is being repaired. */
-  allowAllClear(): void {
-    this.#allowsAllClear = true;
+  /** Sends alerts, as Prometheus does. */
+  sendAlerts(alerts: readonly object[]): Promise<void> {
+    return this.#post('alerts', alerts);
   }
 
-  /** Lists the messages of one receiver, in the order of their arrival. */
-  listMessages(receiver: ReceivedMessage['receiver']): readonly ReceivedMessage[] {
-    return this.messages.filter((message) => message.receiver === receiver);
+  /** Silences the alerts with these labels for an hour. */
+  silence(labels: Labels): Promise<void> {
+    return this.#post('silences', {
+      matchers: Object.entries(labels).map(([name, value]) => ({
+        name,
+        value,
+        isRegex: false,
+      })),
+      startsAt: new Date(),
+      endsAt: new Date(Date.now() + 3_600_000),
+      createdBy: 'operator',
+      comment: 'known',
+    });
+  }
+
+  /** Lists the messages to one service, in the order of their arrival. */
+  listMessages(service: ReceivedMessage['service']): readonly ReceivedMessage[] {
+    return this.#messages.filter((message) => message.service === service);
+  }
+
+  /** Lists a pager's incidents. An event with the key of an open incident opens no other. */
+  listIncidents(pager: 'pagerduty' | 'opsgenie' = 'pagerduty'): readonly Incident[] {
+    const incidents: Incident[] = [];
+    for (const { fields, receivedAtMs } of this.listMessages(pager)) {
+      const { action, key = '', title = '' } = fields;
+      const open = incidents.find((each) => each.key === key && !each.resolvedAtMs);
+      if (action === 'trigger' && !open)
+        incidents.push({ key, title, openedAtMs: receivedAtMs });
+      if (action === 'resolve' && open) open.resolvedAtMs = receivedAtMs;
+    }
+    return incidents;
   }
 
   /** Finds the first delivery of a firing alert with this name, or name and subject. */
-  findDelivery(name: string): DeliveredAlert | undefined {
-    return this.delivered.find(
-      (alert) =>
-        alert.status === 'firing' && matchesAlertName(formatAlertName(alert), name),
-    );
+  findDelivery(name: string): (DeliveredAlert & { receivedAtMs: number }) | undefined {
+    return this.notifications
+      .flatMap(({ alerts, receivedAtMs }) =>
+        alerts.map((alert) => ({ ...alert, receivedAtMs })),
+      )
+      .find(
+        (alert) =>
+          alert.status === 'firing' && matchesAlertName(formatAlertName(alert), name),
+      );
+  }
+
+  /** Repeats the request until Alertmanager has started. */
+  async #post(path: string, body: object): Promise<void> {
+    const url = `http://${this.address}/api/v2/${path}`;
+    const args = ['-sf', '--json', JSON.stringify(body), url];
+    const isAccepted = async (): Promise<boolean> =>
+      (await collectOutput(this.#lab.spawnOutside('curl', args))).code === 0;
+    if (!(await pollUntil(isAccepted, 120_000, 500)))
+      throw new Error(`Alertmanager does not accept the request to ${url}`);
   }
 }

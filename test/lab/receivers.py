@@ -1,31 +1,52 @@
-"""Mocks of a webhook, Slack, Telegram and a mail server. Prints each message as a line of JSON.
+"""Mocks of a webhook, Slack, Telegram, PagerDuty, Opsgenie and a mail server.
 
-Usage: receivers.py HTTP_PORT SMTP_PORT
+Prints each message as a line of JSON. An HTTP request is answered REPLY_SECONDS after that.
+
+Usage: receivers.py HTTP_PORT SMTP_PORT REPLY_SECONDS
 """
 import email.policy
 import json
 import socketserver
 import sys
 import threading
+import time
 from http.server import BaseHTTPRequestHandler
 
+http_port, smtp_port, reply_seconds = map(int, sys.argv[1:])
 output_lock = threading.Lock()
 
 
-def record(receiver, fields):
+def record(service, fields):
     with output_lock:
-        print(json.dumps({'receiver': receiver, 'fields': fields}), flush=True)
+        print(json.dumps({'service': service, 'fields': fields}), flush=True)
 
 
-class ChatHandler(BaseHTTPRequestHandler):
+def read_fields(path, body):
+    """Both pagers get the same fields: an action, the key of the incident, and its title."""
+    match path.split('/')[1:]:
+        case ['slack']:
+            return body['attachments'][0]
+        case ['pagerduty']:
+            return {'action': body['event_action'], 'key': body['dedup_key'],
+                    'title': body['payload']['summary']}
+        case ['opsgenie', 'v2', 'alerts']:
+            return {'action': 'trigger', 'key': body['alias'], 'title': body['message'],
+                    'description': body.get('description')}
+        case ['opsgenie', 'v2', 'alerts', alias, action] if action.startswith('close'):
+            return {'action': 'resolve', 'key': alias}
+    return body
+
+
+class HttpHandler(BaseHTTPRequestHandler):
     def do_POST(self):
-        receiver = self.path.split('/')[1]
+        service = self.path.split('/')[1]
         body = json.loads(self.rfile.read(int(self.headers['Content-Length'])))
-        record(receiver, body['attachments'][0] if receiver == 'slack' else body)
+        record(service, read_fields(self.path, body))
+        time.sleep(reply_seconds)
         sent = {'ok': True, 'result': {'message_id': 1, 'chat': {'id': 1}}}
         self.send_response_only(200)
         self.end_headers()
-        self.wfile.write(b'ok' if receiver == 'slack' else json.dumps(sent).encode())
+        self.wfile.write(b'ok' if service == 'slack' else json.dumps(sent).encode())
 
 
 class MailHandler(socketserver.StreamRequestHandler):
@@ -42,6 +63,6 @@ class MailHandler(socketserver.StreamRequestHandler):
             self.wfile.write(b'221 bye\r\n' if line.startswith(b'QUIT') else b'250 ok\r\n')
 
 
-chat = socketserver.ThreadingTCPServer(('127.0.0.1', int(sys.argv[1])), ChatHandler)
-threading.Thread(target=chat.serve_forever, daemon=True).start()
-socketserver.ThreadingTCPServer(('127.0.0.1', int(sys.argv[2])), MailHandler).serve_forever()
+http = socketserver.ThreadingTCPServer(('127.0.0.1', http_port), HttpHandler)
+threading.Thread(target=http.serve_forever, daemon=True).start()
+socketserver.ThreadingTCPServer(('127.0.0.1', smtp_port), MailHandler).serve_forever()

@@ -153,7 +153,6 @@ test('a crash under the lock and a loss of quorum in the other cluster are both 
 
 test.runIf(process.env.LONG_SCENARIOS)('a shared label is notified', async () => {
   const labels = { cluster: 'berlin' };
-  alertmanager.allowAllClear();
   await prometheus.setScrapeConfigs([
     createJob('berlin', labels),
     createJob('munich', labels),
