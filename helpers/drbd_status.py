@@ -266,7 +266,9 @@ class ReplicaHistory:
         for key, disk_state, device in list_replicas(resources):
             listed.add(key)
             out_of_sync = device.get('out-of-sync', 0)
-            if key not in self.progress or self.progress[key][0] != out_of_sync:
+            # The time that a resync has waited for its turn must not count against it when it resumes.
+            is_paused = device.get('replication-state', '').startswith('Paused')
+            if is_paused or key not in self.progress or self.progress[key][0] != out_of_sync:
                 self.progress[key] = out_of_sync, monotonic()
             device['still'] = int(monotonic() - self.progress[key][1])
             if disk_state == 'UpToDate':

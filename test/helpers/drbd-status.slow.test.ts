@@ -116,6 +116,25 @@ test('corrects a peer that is in sync but still Outdated after a reconnect', asy
   expect(runCheckNow(await waitForNextState()).status).toBe(0);
 });
 
+test('does not count the time for which a resync is paused as a lack of progress', async () => {
+  const resync = { disk: 'Inconsistent', outOfSync: 4096 };
+  setDrbdsetupOutput([
+    buildDrbdResource({
+      node2: { ...resync, replication: 'PausedSyncS', suspended: 'dependency' },
+      node3: { ...resync, replication: 'SyncSource' },
+    }),
+  ]);
+  startDrbdHelper();
+  const readIdleSeconds = () =>
+    Array.from(
+      readFileSync(helperOutputFile, 'utf8').matchAll(/"still": ?(\d+)/g),
+      ([, seconds]) => Number(seconds),
+    );
+  const isOnlyPausedReset = ([, paused, running = 0]: number[]) =>
+    paused === 0 && running > 1;
+  await expect.poll(readIdleSeconds, { timeout: 20_000 }).toSatisfy(isOnlyPausedReset);
+});
+
 test('excludes peers without a vote from the DRBD quorum', async () => {
   const client = { disk: 'Diskless', client: true };
   // The output of drbdsetup show, with one option per peer.

@@ -39,7 +39,7 @@ export const DrbdNoCompleteCopy = defineCheckVariants(
     forSeconds: 2 * MINUTE_SECONDS,
     isRecordedInHistory: true,
     labels: ['resource', 'volume'],
-    impact: 'The volume cannot be used until the node with the current data returns.',
+    impact: 'The volume cannot be used.',
     blocksRebootOf: 'all',
     rebootRefusal: { kind: 'harmful', permanent: false },
     needs: ['status'],
@@ -52,7 +52,7 @@ export const DrbdNoCompleteCopy = defineCheckVariants(
     splitBrain: {
       summary: 'Possible DRBD split brain on {resource}',
       impact:
-        'Both nodes may have written independently. The changes of one of them will have to be discarded.',
+        'Both nodes may have written independently. If so, the changes of one of them will have to be discarded.',
       legacy: ['{resource}', 'might have a split brain'],
       rebootRefusal: { kind: 'harmful', permanent: true },
     },
@@ -106,7 +106,7 @@ export const DrbdQuorumAtRisk = defineCheck({
   forSeconds: HOUR_SECONDS,
   labels: ['resource'],
   summary: '{resource} has no DRBD quorum to spare',
-  impact: 'If another of its nodes fails, DRBD blocks all writes.',
+  impact: 'If another of its nodes fails, DRBD can block all writes.',
   rebootRefusal: { kind: 'harmful', permanent: false },
   legacy: ['{resource}', 'cannot lose another node'],
   needs: ['status'],
@@ -141,7 +141,7 @@ export const DrbdCopyOld = defineCheckVariants(
     forSeconds: 5 * MINUTE_SECONDS,
     labels: ['resource', 'volume', 'node'],
     impact:
-      'After a failover to {node}, the service would not start, or would use old data.',
+      'After a failover to {node}, the service could fail to start, or use old data.',
     rebootRefusal: { kind: 'harmful', permanent: false },
     needs: ['status', 'offlineNodes'],
     find: ({ status, offlineNodes }, check) =>
@@ -157,7 +157,7 @@ export const DrbdCopyOld = defineCheckVariants(
       legacy: ['{resource} on {node}', 'might be old'],
     },
     diskless: {
-      summary: '{resource} on {node} has lost its disk',
+      summary: '{resource} on {node} has no disk',
       impact:
         'The data has one replica less, and {node} depends on the network for all I/O.',
       legacy: ['{resource} on {node}', 'has no disk'],
@@ -176,7 +176,7 @@ export const DrbdReplicaMismatch = defineCheck({
   forSeconds: 5 * MINUTE_SECONDS,
   labels: ['resource', 'volume', 'node'],
   summary: '{resource} on {node} has out-of-sync blocks',
-  impact: 'After a failover, the service would read different data.',
+  impact: 'After a failover, the service could read different data.',
   legacy: ['{resource} on {node}', 'differs'],
   rebootRefusal: { kind: 'harmful', permanent: true },
   needs: ['status', 'offlineNodes'],
@@ -193,7 +193,7 @@ export const DrbdDown = defineCheck({
   severity: 'warning',
   forSeconds: 5 * MINUTE_SECONDS,
   labels: ['node'],
-  summary: 'DRBD on {node} is not responding',
+  summary: 'The status of DRBD on {node} is unknown',
   impact: 'It is unknown whether the replicas on {node} are up to date.',
   perInstance: true,
   blocksRebootOf: 'all',

@@ -19,8 +19,7 @@ export const reportModuleFault = (
         kind === 'missing'
           ? `${configFile} configures a resource, but kernel ${kernel} has no DRBD module`
           : `${configFile} needs DRBD 9, but kernel ${kernel} has loaded DRBD 8.4`,
-      command:
-        'modinfo drbd; dkms status   # then install the module for this kernel, or boot the previous kernel',
+      command: 'modinfo drbd; dkms status   # then install the module for this kernel',
     },
   );
 

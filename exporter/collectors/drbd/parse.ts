@@ -186,13 +186,14 @@ function classifyConnection(
 }
 
 function parseResync({ device, node }: PeerVolume, localNode: string): ResyncProgress {
-  // If the resync is suspended for any other reason, DRBD resumes it by itself.
+  const isPaused = device['replication-state'].startsWith('Paused');
   const reasons = device['resync-suspended'] ?? '';
   const pausedByPeer = reasons === 'peer' ? node : undefined;
   return {
     percentInSync: device['percent-in-sync'],
+    isPaused,
     pausedOn: reasons.includes('user') ? localNode : pausedByPeer,
-    isStalled: (device.still ?? 0) > STALLED_RESYNC_SECONDS,
+    isStalled: !isPaused && (device.still ?? 0) > STALLED_RESYNC_SECONDS,
   };
 }
 

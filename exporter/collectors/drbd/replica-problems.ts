@@ -3,12 +3,7 @@ import { createProblem, type Problem } from '../../model/problem.ts';
 import { sh } from '../../util/shell.ts';
 import { formatList } from '../../util/text.ts';
 import { memoizeFinder } from '../component-checks.ts';
-import {
-  formatCommandToRunOnNode,
-  formatDrbdadmStatusCommand,
-  formatOutOfSyncRepairCommand,
-  formatReconnectCommand,
-} from './commands.ts';
+import { formatCommandToRunOnNode, formatDrbdadmStatusCommand } from './commands.ts';
 import { formatUtcTime, groupByVolume, isReplicaDisconnected } from './replicas.ts';
 import type {
   DrbdResource,
@@ -92,7 +87,7 @@ export const findMismatchedReplicas = memoizeFinder(
         ? {
             check,
             cause: `DRBD counts blocks that differ from ${localNode} (out-of-sync), although both disks are UpToDate`,
-            command: formatOutOfSyncRepairCommand(resource, replica),
+            command: `${sh`drbdsetup status --statistics ${resource.name}`}   # then see DrbdReplicaMismatch in the alert reference`,
           }
         : undefined,
     ),
@@ -137,7 +132,7 @@ function reportSplitBrain(
     check,
     { resource: resource.name, volume },
     {
-      cause: `the connection from ${localNode} to ${nodes} is StandAlone, and their data has differed${formatSince(peers[0])}`,
+      cause: `the connection from ${localNode} to ${nodes} is StandAlone, and their data differs`,
       command: `${formatDrbdadmStatusCommand(resource)}   # run it on both nodes before you choose which data to keep`,
       legacyAbout: formatVolumeName(context),
     },
@@ -197,7 +192,7 @@ function diagnoseReplica(
   variants: OldReplicaVariants,
 ): ReplicaFault | undefined {
   const { resource, replicas, localNode } = context;
-  if (replica.resync) return diagnoseResync(replica, replica.resync, context, variants);
+  if (replica.resync) return diagnoseResync(replica.resync, context, variants);
   if (isReplicaDisconnected(replica))
     return diagnoseDisconnect(replica, context, variants);
   if (replica.isUpToDate === undefined) {
@@ -211,37 +206,30 @@ function diagnoseReplica(
 }
 
 function diagnoseResync(
-  replica: VolumeReplica,
-  { pausedOn, isStalled }: ResyncProgress,
+  { pausedOn, isPaused, isStalled }: ResyncProgress,
   { resource, localNode }: ReplicatedVolume,
   variants: OldReplicaVariants,
 ): ReplicaFault {
   const check = variants.outdated;
-  if (pausedOn) {
+  const command = formatDrbdadmStatusCommand(resource);
+  if (pausedOn === localNode) {
     return {
       check,
       cause: `the resync is paused on ${pausedOn}`,
-      command: formatCommandToRunOnNode(
-        pausedOn,
-        localNode,
-        sh`drbdadm resume-sync ${resource.name}`,
-        'resumes the resync',
-      ),
+      command: sh`drbdadm resume-sync ${resource.name}   # resumes the resync`,
     };
   }
   if (isStalled) {
     return {
       check,
       cause: 'the resync is making no progress',
-      command: `${formatReconnectCommand(resource, replica)}   # interrupts replication, and restarts the resync`,
+      command: `${command}   # then see DrbdCopyOld in the alert reference`,
     };
   }
-  return {
-    check,
-    cause: 'a resync is in progress',
-    command: formatDrbdadmStatusCommand(resource),
-    isInformational: true,
-  };
+  const cause = isPaused
+    ? 'the resync is waiting for another resync, or for the peer'
+    : 'a resync is in progress';
+  return { check, cause, command, isInformational: true };
 }
 
 function diagnoseDisconnect(
@@ -249,25 +237,19 @@ function diagnoseDisconnect(
   { resource, localNode }: ReplicatedVolume,
   variants: OldReplicaVariants,
 ): ReplicaFault | undefined {
+  // With DRBD quorum, peers reject a former primary that lost quorum until it is demoted.
   const isRejected =
     replica.connection === 'standAlone' && resource.quorum !== undefined;
   const isKnownStale = replica.isUpToDate === false;
   // A secondary cannot tell whether the peer has missed any writes.
   if (!isKnownStale && !resource.isPrimary && !isRejected) return undefined;
-  // With DRBD quorum, peers reject a former primary that lost quorum until it is demoted.
-  // It has written nothing since. If the local node is blocked, it may be that primary.
-  const shouldDemotePeer = isRejected && resource.ioBlocker === undefined;
+  const command = formatDrbdadmStatusCommand(resource);
   return {
     check: isKnownStale ? variants.outdated : variants.disconnected,
     cause: describeDisconnect(replica, localNode),
-    command: shouldDemotePeer
-      ? formatCommandToRunOnNode(
-          replica.node,
-          localNode,
-          sh`drbdadm secondary ${resource.name}`,
-          `demotes the former primary. Then, on ${localNode}: ${sh`drbdadm connect ${resource.name}`}`,
-        )
-      : formatDrbdadmStatusCommand(resource),
+    command: isRejected
+      ? `${command}   # then see DrbdCopyOld in the alert reference`
+      : command,
   };
 }
 
@@ -277,7 +259,7 @@ function diagnoseDiskState(
   variants: OldReplicaVariants,
 ): ReplicaFault {
   const { node, diskState, connection } = replica;
-  const cause = `its disk state has been ${diskState}${formatSince(replica)}`;
+  const cause = `its disk state is ${diskState}${formatSince('and has not been UpToDate', replica)}`;
   if (DISKLESS_STATES.has(diskState)) {
     return {
       check: variants.diskless,
@@ -304,10 +286,11 @@ function describeDisconnect(
   localNode: string,
 ): string {
   const state = peer?.connection === 'standAlone' ? ' (StandAlone)' : '';
-  return `${localNode} has been disconnected from ${peer?.node ?? 'a peer'}${state}${formatSince(peer)}`;
+  return `${localNode} is disconnected from ${peer?.node ?? 'a peer'}${state}${formatSince('which it has not seen UpToDate', peer)}`;
 }
 
-const formatSince = (replica: VolumeReplica | undefined): string =>
+/** The helper records when a replica left the state UpToDate, not when it entered its current one. */
+const formatSince = (clause: string, replica: VolumeReplica | undefined): string =>
   replica?.staleSinceMs === undefined
-    ? ' for an unknown time'
-    : ` since ${formatUtcTime(replica.staleSinceMs)}`;
+    ? ''
+    : `, ${clause} since ${formatUtcTime(replica.staleSinceMs)}`;

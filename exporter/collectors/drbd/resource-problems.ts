@@ -1,10 +1,9 @@
 import type { CheckDefinition } from '../../model/check.ts';
 import { createProblem, type Problem } from '../../model/problem.ts';
-import { sh } from '../../util/shell.ts';
 import { formatList } from '../../util/text.ts';
 import { memoizeFinder } from '../component-checks.ts';
 import { formatDrbdadmStatusCommand } from './commands.ts';
-import { groupByVolume, isReplicaDisconnected } from './replicas.ts';
+import { groupByVolume } from './replicas.ts';
 import type {
   BlockedIoReason,
   DrbdResource,
@@ -43,34 +42,15 @@ function reportNoData(
     { resource: resource.name, volume },
     {
       cause: `the disk state is ${formatList(states)}`,
-      command: `${formatDrbdadmStatusCommand(resource)}   # ${suggestDataRecovery(resource, replicas)}`,
+      command: `${formatDrbdadmStatusCommand(resource)}   # run it on every node, then see DrbdNoCompleteCopy in the alert reference`,
     },
   );
-}
-
-function suggestDataRecovery(
-  { name }: DrbdResource,
-  replicas: readonly VolumeReplica[],
-): string {
-  const disconnected = replicas.filter(isReplicaDisconnected).map(({ node }) => node);
-  const firstStep =
-    disconnected.length > 0
-      ? `first reconnect ${formatList(disconnected)}`
-      : 'run it on every node, and look for a disk that is detached or down';
-  // An Inconsistent disk holds a mix of old and new blocks, so it is no candidate.
-  const hasConsistentDisk = replicas.some(
-    ({ diskState }) => diskState === 'Outdated' || diskState === 'Consistent',
-  );
-  const lastResort = hasConsistentDisk
-    ? `${sh`drbdadm primary --force ${name}`} on the node with the newest data, which permanently loses any write that is missing there`
-    : 'restore a backup, because no reachable disk is consistent';
-  return `${firstStep}. Last resort: ${lastResort}`;
 }
 
 const describeIoBlocker = (blocker: BlockedIoReason, node: string): string =>
   ({
     noQuorum: `${node} has no DRBD quorum`,
-    forcedIoFailures: `${node} lost DRBD quorum as a primary, and processes that still have the device open get I/O errors (force-io-failures)`,
+    forcedIoFailures: `processes on ${node} that still have the device open get I/O errors (force-io-failures)`,
     noData: `${node} cannot reach an UpToDate replica`,
     suspended: `I/O is suspended on ${node}, by a fencing policy or by drbdadm suspend-io`,
   })[blocker];

@@ -56,7 +56,7 @@ export interface DrbdResource {
  * Why the local node cannot do I/O on a resource, or could not after a promotion:
  *
  * - `noQuorum`: the node has lost DRBD quorum.
- * - `forcedIoFailures`: it was a primary without quorum, and the device is still open.
+ * - `forcedIoFailures`: it was demoted by force, and the device is still open.
  * - `noData`: it is primary, but reaches no UpToDate replica of some volume.
  * - `suspended`: it is primary, and I/O is suspended for another reason.
  */
@@ -106,8 +106,13 @@ export interface VolumeReplica {
 export interface ResyncProgress {
   /** The part of the whole volume that is in sync, from 0 to 100. */
   readonly percentInSync: number;
-  /** The node on which the operator has paused the resync. */
+  /** The resync is suspended, by the operator or until another resync has finished. */
+  readonly isPaused: boolean;
+  /**
+   * The local node if the operator has paused the resync there, or the peer if only that holds
+   * it back. DRBD does not tell the peer's reason, which can also be another resync.
+   */
   readonly pausedOn: string | undefined;
-  /** The resync has made no progress for a long time. */
+  /** The resync is not suspended, but has made no progress for a long time. */
   readonly isStalled: boolean;
 }

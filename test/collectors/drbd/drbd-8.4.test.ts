@@ -78,7 +78,7 @@ test.each<
     0,
     1,
     'node1',
-    'db on node1 has lost its disk',
+    'db on node1 has no disk',
   ],
   [
     'a Diskless primary needs its peer',
@@ -86,7 +86,7 @@ test.each<
     0,
     1,
     'node1',
-    'db on node1 has lost its disk',
+    'db on node1 has no disk',
   ],
   [
     'a Diskless secondary is reported by the primary',
@@ -94,7 +94,7 @@ test.each<
     256,
     1,
     'node2',
-    'db on node2 has lost its disk',
+    'db on node2 has no disk',
   ],
   [
     'a peer that has missed no writes is only disconnected',
@@ -180,7 +180,7 @@ test.each<
     0,
     1,
     'node1',
-    'web on node1 has lost its disk',
+    'web on node1 has no disk',
   ],
   [
     'a volume without a known resource is named after its device',
@@ -227,33 +227,21 @@ test('a resync that stays at 100 % is still reported (ganeti/ganeti#1868)', asyn
 
 test.each([
   [
-    'node1',
-    'PausedSyncS',
-    'Primary/Secondary ds:UpToDate/Inconsistent C r--u--',
-    'drbdadm resume-sync db',
+    'the operator',
+    'r--u--',
+    'warning',
+    'drbdadm resume-sync db   # resumes the resync',
   ],
-  [
-    'node2',
-    'PausedSyncT',
-    'Secondary/Primary ds:Inconsistent/UpToDate C r-p---',
-    'ssh node2 drbdadm resume-sync db',
-  ],
+  ['the peer', 'r-p---', 'info', 'drbdadm status db'],
+  ['another resync', 'ra----', 'info', 'drbdadm status db'],
 ])(
-  'a resync that is paused on %s is resumed there',
-  async (node, state, states, command) => {
-    writeProcDrbd(`0: cs:${state} ro:${states}\n    ${counters} oos:9048`);
+  'a resync that waits for %s (%s) has the severity %s',
+  async (_, flags, severity, command) => {
+    writeProcDrbd(
+      `0: cs:PausedSyncS ro:Primary/Secondary ds:UpToDate/Inconsistent C ${flags}\n    ${counters} oos:9048`,
+    );
     expect(listDrbdProblems(await waitForNextState(twoNodeCluster))).toMatchObject([
-      {
-        cause: `the resync is paused on ${node}`,
-        command: `${command}   # resumes the resync`,
-      },
+      { severity, command },
     ]);
   },
 );
-
-test('a reconnect repairs the blocks that a verification has found', async () => {
-  writeProcDrbd('0: cs:Connected ro:Primary/Secondary ds:UpToDate/UpToDate C r', 16);
-  expect(listDrbdProblems(await waitForNextState(twoNodeCluster))[0]?.command).toBe(
-    'drbdadm disconnect db; drbdadm connect db   # overwrites those blocks on node2, which cannot take over meanwhile',
-  );
-});

@@ -111,20 +111,13 @@ test('DrbdQuorumAtRisk names the disconnected voter, and fires after an hour', (
   ]);
 });
 
-test('a rejected former primary must be demoted before it can reconnect', () => {
+test('the next step for a rejected former primary points to the reference', () => {
   const state = buildDrbdCluster(
     buildDrbdResource({ node2: standAlone, node3: {} }, { votes }),
   );
   expect(listDrbdProblems(state)[0]?.command).toBe(
-    'ssh node2 drbdadm secondary db   # demotes the former primary. Then, on node1: drbdadm connect db',
+    'drbdadm status db   # then see DrbdCopyOld in the alert reference',
   );
-});
-
-test('a primary without quorum does not suggest demoting its peers', () => {
-  const peers = { node2: standAlone, node3: standAlone };
-  const state = buildDrbdCluster(buildDrbdResource(peers, { votes, quorum: false }));
-  const commands = new Set(listDrbdProblems(state).map(({ command }) => command));
-  expect([...commands]).toEqual(['drbdadm status db']);
 });
 
 test('a node whose peers all have no vote, as at a remote site, is not needed for quorum', () => {

@@ -29,17 +29,12 @@ const primary = { role: 'Primary' };
 const client = { disk: 'Diskless', client: true };
 const outdatedSecondary = { ...secondary, disk: 'Outdated', since };
 const resyncing = { outOfSync: 4096, percentInSync: 33.5, disk: 'Inconsistent' };
-const pausedByPeer = buildDrbdResource(
-  {
-    node2: {
-      ...primary,
-      replication: 'PausedSyncT',
-      suspended: 'peer',
-      percentInSync: 43.8,
-    },
-  },
-  { ...secondary, disk: 'Inconsistent' },
-);
+/** The local node is the target of a resync that has been suspended for 20 minutes. */
+const buildPausedResync = (suspended: string) =>
+  buildDrbdResource(
+    { node2: { ...primary, replication: 'PausedSyncT', suspended, still: 1200 } },
+    { ...secondary, disk: 'Inconsistent' },
+  );
 
 const findProblem = (resource: object) =>
   listDrbdProblems(buildDrbdCluster(resource))[0];
@@ -200,11 +195,14 @@ test.each<DrbdScenario>([
     'DrbdCannotPromote node1',
   ],
   [
-    'a resync that the peer has paused is a warning',
-    pausedByPeer,
+    'a resync that the operator has paused here is a warning',
+    buildPausedResync('user,dependency'),
     1,
     'DrbdCopyOld.outdated node1',
   ],
+  ['a resync may wait for another one', buildPausedResync('dependency'), 0],
+  ['a resync may wait for a free slot', buildPausedResync('max-parallel'), 0],
+  ['only the peer knows why it holds a resync back', buildPausedResync('peer'), 0],
 ])('%s', (_, resource, exitStatus, ...failingChecks) => {
   const state = buildDrbdCluster(resource);
   expect(listFailingChecks(state)).toEqual(failingChecks);
@@ -222,20 +220,20 @@ test('a node on which all resources are down is healthy', () => {
 
 test.each([
   [
-    'disconnected from node2 since 15 Dec, 03:12 UTC',
+    'disconnected from node2, which it has not seen UpToDate since 15 Dec, 03:12 UTC',
     buildDrbdResource({ node2: { ...behind, since } }),
   ],
-  ['disconnected from node2 for an unknown time', buildDrbdResource({ node2: behind })],
+  ['disconnected from node2', buildDrbdResource({ node2: behind })],
   [
     'since 15 Dec, 03:12 UTC, and that node may have written',
     buildDrbdResource({ node2: { ...disconnected, since } }, secondary),
   ],
   [
-    'StandAlone, and their data has differed since 15 Dec',
+    'StandAlone, and their data differs',
     buildDrbdResource({ node2: { ...standAlone, since } }),
   ],
   [
-    'Diskless since 15 Dec, 03:12 UTC',
+    'Diskless, and has not been UpToDate since 15 Dec, 03:12 UTC',
     buildDrbdResource({ node2: {} }, { disk: 'Diskless', since }),
   ],
   [
@@ -251,7 +249,8 @@ test.each([
     'force-io-failures',
     buildDrbdResource({ node2: primary }, { ...secondary, forceIoFailures: true }),
   ],
-  ['paused on node2', pausedByPeer],
+  ['paused on node1', buildPausedResync('user')],
+  ['waiting for another resync', buildPausedResync('dependency')],
 ])('the cause contains the evidence "%s"', (evidence, resource) => {
   expect(findProblem(resource)?.cause).toContain(evidence);
 });
@@ -306,47 +305,23 @@ test.each([
   expect(after).toEqual(before);
 });
 
-test('a stalled resync is a warning, with a reconnect as the next step (LINBIT/drbd#40)', () => {
+test('a stalled resync is a warning (LINBIT/drbd#40)', () => {
   const stalled = { ...resyncing, replication: 'SyncSource', still: 1000 };
-  expect(findProblem(buildDrbdResource({ node2: stalled }))).toMatchObject({
-    severity: 'warning',
-    command: expect.stringMatching(
-      /^drbdadm disconnect db:node2; drbdadm connect db:node2 {3}# /,
-    ),
-  });
+  expect(findProblem(buildDrbdResource({ node2: stalled }))?.severity).toBe('warning');
 });
 
-test('the primary suggests a resync of the blocks that a verification has found', () => {
-  expect(findProblem(buildDrbdResource({ node2: { outOfSync: 12 } }))?.command).toMatch(
-    /^drbdadm invalidate-remote --reset-bitmap=no db:node2 {3}# overwrites/,
-  );
-});
-
-test('if all replicas are outdated, the next step is read-only and warns about forcing a primary', () => {
-  const problem = findProblem(
-    buildDrbdResource({ node2: { disk: 'Outdated' } }, outdatedSecondary),
-  );
-  const [command, comment] = problem?.command.split('   # ') ?? [];
-  expect(problem?.cause).toContain('Outdated on node1 and Outdated on node2');
-  expect(command).toBe('drbdadm status db');
-  expect(comment).toMatch(/Last resort: drbdadm primary --force db .* loses/);
-});
-
-test('if all replicas are outdated and a peer is disconnected, reconnecting comes first', () => {
-  const peer = { ...disconnected, disk: 'Outdated' };
-  expect(
-    findProblem(buildDrbdResource({ node2: peer }, outdatedSecondary))?.command,
-  ).toContain('# first reconnect node2.');
-});
-
-test('forcing a primary is not suggested if all replicas are Inconsistent', () => {
-  const disk = 'Inconsistent';
-  const problem = findProblem(
-    buildDrbdResource({ node2: { disk } }, { ...secondary, disk }),
-  );
-  expect(problem?.check.id).toBe('DrbdNoCompleteCopy');
-  expect(problem?.command).not.toContain('--force');
-});
+test.each(['Outdated', 'Inconsistent'])(
+  'if all replicas are %s, the cause says so, and the next step points to the reference',
+  (disk) => {
+    expect(
+      findProblem(buildDrbdResource({ node2: { disk } }, { ...secondary, disk })),
+    ).toMatchObject({
+      check: { id: 'DrbdNoCompleteCopy' },
+      cause: `the disk state is ${disk} on node1 and ${disk} on node2`,
+      command: expect.stringMatching(/^drbdadm status db {3}# .* alert reference$/),
+    });
+  },
+);
 
 test('a primary without any up-to-date replica raises both critical alerts of 0.5.0', () => {
   const disk = 'Diskless';

@@ -157,12 +157,12 @@ async function testDrbd(): Promise<void> {
   await recordText(
     '`check --now` on node1',
     cliOutput(1, 'check --now'),
-    /^WARNING.*has lost its disk \[DrbdCopyOld\].*status 1\)/,
+    /^WARNING.*has no disk \[DrbdCopyOld\].*status 1\)/,
   );
   await recordText(
     'reboot decision for node1',
     rebootDecision(1),
-    /^Do not reboot node1\..*has lost its disk[^.]*/,
+    /^Do not reboot node1\..*has no disk[^.]*/,
   );
 
   beginScenario('The disk is restored');
