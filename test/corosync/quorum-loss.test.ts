@@ -192,7 +192,7 @@ test('Pacemaker supplies the effect of its no-quorum-policy, and of fencing', ()
     );
 });
 
-test('Proxmox VE without HA threatens no fencing, and offers pvecm expected', () => {
+test('Proxmox VE without HA threatens no fencing, and points to the runbook', () => {
   const state: ClusterState = {
     ...buildCluster({ absent: [2, 3] }),
     proxmox: createReading('outdated'),
@@ -200,7 +200,7 @@ test('Proxmox VE without HA threatens no fencing, and offers pvecm expected', ()
   };
   const { cause } = explain(state, getCombinedResourceManagerState(state));
   expect(cause).toMatch(
-    /read-only.*keep running.*will not reset itself.*powered off, .* pvecm expected 1$/,
+    /read-only.*keep running.*will not reset itself.*runbook "Continue without the missing nodes"$/,
   );
   expect(cause).not.toMatch(/Pacemaker|fence/);
 });

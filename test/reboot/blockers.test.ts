@@ -309,7 +309,7 @@ describe('anything unknown is a refusal', () => {
       return '';
     };
     expect(await monitor.reboots.decide({ node: 'node2' })).toMatchObject(
-      refusal(/DRBD on node1 is not responding/),
+      refusal(/status of DRBD on node1 is unknown/),
     );
   });
 });
@@ -421,7 +421,7 @@ describe('on Proxmox VE', () => {
     expect(decideReboot(buildProxmox({ guests, rules: [rule] }))).toMatchObject({
       yes: false,
       permanent: true,
-      nextStep: expect.stringContaining('ha-manager set vm:101 --state stopped'),
+      nextStep: expect.stringContaining('stop vm:101 for the reboot'),
     });
   });
 

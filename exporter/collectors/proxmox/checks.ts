@@ -36,9 +36,9 @@ export const ProxmoxStorageLost = defineCheck({
   forSeconds: 30,
   isRecordedInHistory: true,
   labels: ['storage', 'node'],
-  summary: '{node} has lost the storage {storage}',
+  summary: 'The storage {storage} is inactive on {node}',
   impact:
-    'Its guests on {storage} probably hang or get I/O errors. They still count as running, so HA does not recover them.',
+    'Its guests on {storage} can hang or get I/O errors. They still count as running, so HA does not recover them.',
   inhibitedBy: [
     ...NO_STABLE_QUORUM_INHIBITORS,
     { id: 'ProxmoxPvestatdDown', equal: 'node' },
@@ -69,8 +69,8 @@ export const ProxmoxQdeviceInCluster = defineCheck({
   severity: 'warning',
   forSeconds: 5 * MINUTE_SECONDS,
   labels: ['node'],
-  summary: 'The quorum server runs on {node}',
-  impact: 'If {node} fails, the cluster loses two votes and its quorum.',
+  summary: 'The quorum server is a guest on {node}',
+  impact: 'If {node} fails, the cluster loses its quorum.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   rebootRefusal: { kind: 'harmful', permanent: true },
   legacy: ['{node}', 'must not fail'],
@@ -113,7 +113,7 @@ export const ProxmoxClusterFilesystemStale = defineCheck({
         cause:
           "pve-cluster has left its Corosync process group, as it does when the node's disk is full",
         command:
-          'df -h /var/lib/pve-cluster   # free some space, then: systemctl restart pve-cluster. Guests keep running',
+          'df -h /var/lib/pve-cluster   # if it is full, free some space. Then: systemctl restart pve-cluster. Guests keep running',
       },
     );
   },
@@ -149,7 +149,7 @@ export const ProxmoxHaDown = defineCheckVariants(
   },
   {
     unresponsive: {
-      summary: 'Proxmox VE on {node} is not responding',
+      summary: 'The status of Proxmox VE on {node} is unknown',
       impact:
         'The state of the HA guests is unknown, and they may not be recovered after a failure.',
       blocksRebootOf: 'all',
@@ -164,7 +164,7 @@ export const ProxmoxHaDown = defineCheckVariants(
       legacy: ['HA', 'recovers nothing'],
     },
     lrm: {
-      summary: 'pve-ha-lrm is not running on {node}',
+      summary: 'pve-ha-lrm on {node} is not responding',
       impact: 'The HA manager cannot start guests on {node}.',
       legacy: ['{node}', 'has no LRM'],
     },
@@ -178,8 +178,8 @@ export const ProxmoxNoQuorumMargin = defineCheck({
   severity: 'warning',
   forSeconds: 5 * MINUTE_SECONDS,
   labels: [],
-  summary: 'HA cannot survive another node failure',
-  impact: 'Quorum would be lost, and every node with HA guests would reset itself.',
+  summary: 'HA cannot survive the next node failure',
+  impact: 'Quorum would be lost, and every node with HA guests could reset itself.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   legacy: ['HA', 'is not ready for a failure'],
   needs: ['status', 'context', 'quorumMargins'],
@@ -223,7 +223,7 @@ export const ProxmoxGuestQueued = defineCheckVariants(
     added: {
       pendingSeverity: 'info',
       forSeconds: Infinity,
-      summary: '{guest} was just added to HA',
+      summary: '{guest} was added to HA',
     },
   },
 );
@@ -251,7 +251,7 @@ export const ProxmoxMaintenance = defineCheck({
   isPlannedWork: true,
   labels: ['node'],
   summary: '{node} is in maintenance',
-  impact: 'The node runs no HA guests, and cannot take over any.',
+  impact: 'The node cannot take over HA guests.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   perInstance: true,
   blocksRebootOf: 'others',
@@ -272,7 +272,7 @@ export const ProxmoxNodeShuttingDown = defineCheck({
   pendingSeverity: 'info',
   forSeconds: 4 * HOUR_SECONDS,
   labels: ['node'],
-  summary: '{node} is still shutting down',
+  summary: 'pve-ha-lrm on {node} is stopping or stopped',
   impact: 'The node cannot take over guests.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   blocksRebootOf: 'others',
@@ -290,7 +290,7 @@ export const ProxmoxGuestDown = defineCheckVariants(
     severity: 'critical',
     forSeconds: 5 * MINUTE_SECONDS,
     labels: ['guest'],
-    impact: 'Clients cannot use {guest}.',
+    impact: 'Clients may be unable to use {guest}.',
     inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
     rebootRefusal: { kind: 'harmful', permanent: false },
     needs: ['guestProblems'],
@@ -298,13 +298,14 @@ export const ProxmoxGuestDown = defineCheckVariants(
   },
   {
     stopped: {
-      summary: '{guest} is down',
+      // A guest on a node that has left the cluster can still be running there.
+      summary: '{guest} is down or unreachable',
       legacy: ['{guest}', 'is down'],
     },
     error: {
       summary: '{guest} is in the error state',
       impact:
-        'Clients cannot use {guest}, and the HA manager no longer tries to start it.',
+        'Clients may be unable to use {guest}, and the HA manager no longer tries to start it.',
       legacy: ['{guest}', 'is in error'],
     },
     starting: {
@@ -332,8 +333,8 @@ export const ProxmoxFailoverNotReady = defineCheck({
   forSeconds: 15 * MINUTE_SECONDS,
   forSecondsDuringPlannedWork: 72 * HOUR_SECONDS,
   labels: ['guest', 'node'],
-  summary: '{guest} cannot fail over',
-  impact: 'The guest would stay down if {node} failed.',
+  summary: '{guest} cannot fail over reliably',
+  impact: 'If {node} failed, the guest could stay down, or start with old data.',
   inhibitedBy: [
     ...NO_STABLE_QUORUM_INHIBITORS,
     { id: 'ProxmoxFailoverUnknown', equal: 'guest' },
@@ -361,7 +362,7 @@ export const ProxmoxFailoverUnknown = defineCheck({
   find: ({ guestProblems }) => guestProblems,
 });
 
-/** Fails while guests outside HA are down because their node has left the cluster unexpectedly. */
+/** Fails when a node has left the cluster unexpectedly while it ran guests outside HA. */
 export const ProxmoxGuestsOutsideHaDown = defineCheckVariants(
   {
     id: 'ProxmoxGuestsOutsideHaDown',
@@ -385,11 +386,11 @@ export const ProxmoxGuestsOutsideHaDown = defineCheckVariants(
   },
   {
     offline: {
-      summary: 'Guests outside HA went down with {node}',
+      summary: '{node} left the cluster with guests outside HA',
     },
     notRestarted: {
-      summary: 'Guests outside HA are still down on {node}',
-      impact: 'They stay down until the operator starts them.',
+      summary: 'Guests outside HA are stopped on {node}',
+      impact: 'HA does not start them.',
     },
   },
 );

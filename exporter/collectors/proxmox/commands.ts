@@ -3,6 +3,9 @@ import { sh, wrapCommandInSsh } from '../../util/shell.ts';
 /** The command that lists the state of all HA guests, LRMs and the HA manager. */
 export const HA_STATUS_COMMAND = 'ha-manager status';
 
+/** The shell comment that points to the remedies which stop, reset or remove a guest. */
+export const SEE_GUEST_RUNBOOK = '   # then see the runbook "Proxmox VE guests"';
+
 /**
  * The shell command that re-enables Proxmox VE HA after the operator has suspended it with
  * `disarm-ha`.
@@ -19,16 +22,9 @@ export const ARM_HA_COMMAND =
 export const formatStopGuestCommand = (id: string): string =>
   sh`ha-manager set ${id} --state stopped   # stops the guest, so that its node can reboot. Afterwards: --state started`;
 
-/** Returns the command that clears the error state of an HA guest. */
-export const formatClearGuestErrorCommand = (id: string): string =>
-  sh`ha-manager set ${id} --state disabled   # stops the guest and clears the error. After 30 s: --state started`;
-
-/** Returns the command that removes the lock of a guest, such as `vm:100`, on its node. */
-export function formatUnlockGuestCommand(id: string, node: string): string {
-  const [type, vmid] = id.split(':');
-  const command = sh`${type === 'ct' ? 'pct' : 'qm'} unlock ${vmid}`;
-  return `${wrapCommandInSsh(node, command)}   # only if no task is running for this guest`;
-}
+/** Returns the command that shows whether a task on a node still needs the lock of a guest. */
+export const formatActiveTasksCommand = (node: string): string =>
+  `${wrapCommandInSsh(node, 'pvenode task list --source active')}   # if the guest has no task, see ProxmoxGuestLocked in the alert reference`;
 
 /**
  * Returns the command that shows the systemd status of the local resource manager

@@ -1,7 +1,7 @@
 import { listModeChange } from '../../model/operator-event.ts';
 import type { ObservedChange, ResourceManagerEvent } from '../../model/service.ts';
 import { isGuestRequestedToRun } from './queries.ts';
-import { diagnoseGuestInErrorState } from './recovery.ts';
+import { GUEST_IN_ERROR_STATE } from './recovery.ts';
 import type { HaGuest, ProxmoxState } from './state.ts';
 
 type Snapshot = Pick<ProxmoxState, 'guests' | 'timestampMs'>;
@@ -73,8 +73,6 @@ function deriveEvent(
   const hasFailedToStart = failedNodes.length > before.failedNodes.length;
   if (!hasEnteredError && !hasFailedToStart) return undefined;
   const reason =
-    state === 'error'
-      ? diagnoseGuestInErrorState(resource).cause
-      : 'the guest failed to start';
+    state === 'error' ? GUEST_IN_ERROR_STATE.cause : 'the guest failed to start';
   return { kind: 'failed', time, node: failedNodes.at(-1) ?? node, resource, reason };
 }

@@ -53,7 +53,7 @@ export function* findGuestsNotRestartedAfterNodeFailure(
       check,
       { node: name },
       {
-        cause: `${name} is back after a failure, but has not restarted ${ids.length} ${pluralize('guest', ids.length)} (${formatList(ids)})`,
+        cause: `${name} is back after it left unexpectedly, and no longer runs ${ids.length} ${pluralize('guest', ids.length)} (${formatList(ids)})`,
         command: wrapCommandInSsh(name, 'journalctl -b -u pve-guests'),
       },
     );

@@ -1,7 +1,6 @@
 import { createProblem, type Problem } from '../../model/problem.ts';
 import { memoizeFinder } from '../component-checks.ts';
 import * as checks from './checks.ts';
-import { formatStopGuestCommand } from './commands.ts';
 import type { GuestFailoverPredictions } from './failover.ts';
 import { determineGuestStatus, type GuestStatus } from './guest-status.ts';
 import { isGuestRequestedToRun } from './queries.ts';
@@ -31,7 +30,7 @@ function reportGuest(guest: HaGuest, status: GuestStatus): Problem | undefined {
         rebootRefusal: status.isPermanent
           ? {
               permanent: true,
-              nextStep: `Remove the cause, or stop the guest for the reboot: ${formatStopGuestCommand(guest.id)}`,
+              nextStep: `Remove the cause, or stop ${guest.id} for the reboot. See the runbook "Proxmox VE guests".`,
             }
           : undefined,
       });

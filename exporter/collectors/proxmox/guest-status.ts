@@ -1,8 +1,12 @@
 import { sh, wrapCommandInSsh } from '../../util/shell.ts';
-import { formatStorageStatusCommand, HA_STATUS_COMMAND } from './commands.ts';
+import {
+  formatStorageStatusCommand,
+  HA_STATUS_COMMAND,
+  SEE_GUEST_RUNBOOK,
+} from './commands.ts';
 import type { GuestFailoverPredictions } from './failover.ts';
 import { isGuestRequestedToRun } from './queries.ts';
-import { diagnoseGuestInErrorState, diagnoseInactiveLrm } from './recovery.ts';
+import { diagnoseInactiveLrm, GUEST_IN_ERROR_STATE } from './recovery.ts';
 import type {
   CauseAndSuggestedCommand,
   GuestRecoveryBlocker,
@@ -41,7 +45,7 @@ export function determineGuestStatus(
       kind: 'stopped',
       cause:
         "the guest's configuration file is missing, which can block the HA manager",
-      command: sh`ha-manager remove ${guest.id}   # only if the guest is no longer needed`,
+      command: `${HA_STATUS_COMMAND}${SEE_GUEST_RUNBOOK}`,
     };
   if (!isGuestRequestedToRun(guest)) return { kind: 'off' };
   if (guest.state === 'error' && !guest.running)
@@ -80,7 +84,7 @@ function diagnoseNodeFailure(
 
 /** Classifies a guest that is not running although its node is online. */
 function classifyOutage(guest: HaGuest, host: ProxmoxNode): GuestStatus {
-  const { state, node, target } = guest;
+  const { state, node, target, condition } = guest;
   const command = HA_STATUS_COMMAND;
   const halt = diagnoseHaltedVm(guest);
   if (halt) return { ...halt, kind: 'stopped' };
@@ -93,6 +97,8 @@ function classifyOutage(guest: HaGuest, host: ProxmoxNode): GuestStatus {
     const cause = `the HA manager is moving the guest to ${target}`;
     return { kind: 'relocating', cause, command };
   }
+  if (condition === 'paused' || condition === 'suspended')
+    return { kind: 'stopped', cause: `the guest is ${condition}`, command };
   const cause = `the HA manager is starting the guest on ${target ?? node}`;
   return { kind: 'starting', cause, command };
 }
@@ -113,7 +119,7 @@ function diagnoseHaltedVm({
   if (condition === 'internal-error' || condition === 'guest-panicked')
     return {
       cause: `the guest has crashed (${condition})`,
-      command: `${wrapCommandInSsh(node, sh`qm reset ${vmid}`)}   # restarts the guest`,
+      command: `${HA_STATUS_COMMAND}${SEE_GUEST_RUNBOOK}`,
     };
   return undefined;
 }
@@ -123,20 +129,19 @@ function diagnoseHaltedVm({
  * disk, and clearing the error would only make it fail there again.
  */
 function diagnoseFailedGuest({
-  id,
   node,
   restrictions,
 }: HaGuest): CauseAndSuggestedCommand {
-  const error = diagnoseGuestInErrorState(id);
+  const { cause } = GUEST_IN_ERROR_STATE;
   const fatal = restrictions.find(({ affectsAllNodes }) => affectsAllNodes);
-  if (fatal)
-    return { cause: `${error.cause}, and ${fatal.cause}`, command: fatal.command };
+  if (fatal) return { cause: `${cause}, and ${fatal.cause}`, command: fatal.command };
   const mayLackDependency = restrictions.some(
     ({ allowedNodes, excludedNodes }) => !excludedNodes && !allowedNodes.includes(node),
   );
-  if (!mayLackDependency) return error;
   return {
-    cause: `${error.cause}. If ${node} lacks its local disks or devices, the guest must be moved back to its previous node`,
-    command: wrapCommandInSsh(node, 'journalctl -u pve-ha-lrm --since -1h'),
+    cause: mayLackDependency
+      ? `${cause}. If ${node} lacks its local disks or devices, the guest must be moved back to its previous node`
+      : cause,
+    command: `${wrapCommandInSsh(node, 'journalctl -u pve-ha-lrm --since -1h')}${SEE_GUEST_RUNBOOK}`,
   };
 }

@@ -1,9 +1,9 @@
 import { sh } from '../../util/shell.ts';
 import { formatList, pluralize } from '../../util/text.ts';
 import {
+  formatActiveTasksCommand,
   formatReplicationStatusCommand,
   formatStorageStatusCommand,
-  formatUnlockGuestCommand,
 } from './commands.ts';
 import type { NodeDependentGuestOption } from './parse/guest-config.ts';
 import type { NodesByResourceMapping, ResourceMappingKind } from './parse/mappings.ts';
@@ -202,13 +202,13 @@ const LOCKS_REMOVED_ON_RECOVERY: ReadonlySet<string> = new Set([
 
 function checkLock(
   lock: string,
-  { type, vmid, node }: GuestWithStorageAndMappings,
+  { node }: GuestWithStorageAndMappings,
 ): readonly PlacementRestriction[] {
   if (LOCKS_REMOVED_ON_RECOVERY.has(lock)) return [];
   return [
     {
       cause: `the guest is locked (lock: ${lock})`,
-      command: formatUnlockGuestCommand(`${type}:${vmid}`, node),
+      command: formatActiveTasksCommand(node),
       allowedNodes: [],
       affectsAllNodes: true,
     },

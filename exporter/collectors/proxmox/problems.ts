@@ -11,12 +11,12 @@ import { MINUTE_SECONDS } from '../../util/time.ts';
 import { memoizeFinder } from '../component-checks.ts';
 import {
   ARM_HA_COMMAND,
+  formatActiveTasksCommand,
   formatCrmStatusCommand,
   formatLrmStatusCommand,
-  formatStopGuestCommand,
   formatStorageStatusCommand,
-  formatUnlockGuestCommand,
   HA_STATUS_COMMAND,
+  SEE_GUEST_RUNBOOK,
 } from './commands.ts';
 import { PMXCFS_DAEMON_IDENTIFIERS } from './daemon.ts';
 import { type GuestFailoverPredictions, predictGuestFailovers } from './failover.ts';
@@ -74,8 +74,7 @@ export function* findSilentPvestatds(
       check,
       { node: name },
       {
-        cause:
-          'pvestatd has sent no status for more than 60 s. It is stopped, or waits for a storage',
+        cause: 'pvestatd has sent no status for more than 60 s',
         command: wrapCommandInSsh(name, 'systemctl status pvestatd'),
         // HA could move guests to this node, whose storages are unknown.
         blocksRebootOf: isHaInUse(state) ? 'others' : [],
@@ -235,7 +234,7 @@ export const findLockedGuests = memoizeFinder(
           { guest: id, node },
           {
             cause: `a task holds a lock, or has left it behind (lock: ${lock})`,
-            command: formatUnlockGuestCommand(id, node),
+            command: formatActiveTasksCommand(node),
             blocksRebootOf: [node],
             owners: [node],
           },
@@ -313,7 +312,7 @@ export function* findNodesOutOfService(
   }
 }
 
-/** Says why a node is out of service, and names any running guests that cannot move off it. */
+/** Says why a node is out of service, and names any running guests that could not fail over. */
 function explainOutOfService(
   { name, state }: ProxmoxNode,
   { input, blockers }: GuestFailoverPredictions,
@@ -323,14 +322,15 @@ function explainOutOfService(
     .filter((guest) => state !== 'restart' && guest.state !== 'freeze')
     .filter(({ id, node, running }) => running && node === name && blockers.get(id))
     .map(({ id }) => id);
-  return stuck[0] === undefined
+  const cause = `the HA mode of the node is ${state}`;
+  return stuck.length === 0
     ? {
-        cause: `the HA mode of the node is ${state}`,
+        cause,
         command: state === 'restart' ? formatLrmStatusCommand(name) : HA_STATUS_COMMAND,
       }
     : {
-        cause: `the node is waiting for ${formatList(stuck)}, which cannot move`,
-        command: formatStopGuestCommand(stuck[0]),
+        cause: `${cause}, but it still runs ${formatList(stuck)}`,
+        command: `${HA_STATUS_COMMAND}${SEE_GUEST_RUNBOOK}`,
         forSeconds: BLOCKED_EVACUATION_SECONDS,
       };
 }

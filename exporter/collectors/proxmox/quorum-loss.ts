@@ -11,12 +11,11 @@ export function describeQuorumLossEffect(
   return `/etc/pve is read-only, so guests cannot be started or changed${keepsGuests ? ', but they keep running' : ''}`;
 }
 
-/** Says how to regain quorum without the missing nodes. Undefined if that is not the problem. */
+/** Points to the procedure that regains quorum without the missing nodes. Undefined if that is not the problem. */
 export function describeQuorumWayOut(
   cluster: CorosyncStateWithProxmox,
 ): string | undefined {
-  const totalVotes = cluster.votes?.totalVotes;
-  if (cluster.quorum?.quorate !== false || !totalVotes) return undefined;
+  if (cluster.quorum?.quorate !== false) return undefined;
   if (findNodesOutsidePartition(cluster).length === 0) return undefined;
-  return `Only if you have confirmed that every missing node is powered off, restore quorum with pvecm expected ${totalVotes}`;
+  return 'If the missing nodes cannot return soon, see the runbook "Continue without the missing nodes"';
 }

@@ -36,7 +36,7 @@ function announceGuests(
   const assumptions =
     services.length > 0
       ? [
-          `${node.name} enters HA maintenance mode before the reboot, or shutdown_policy is migrate. Otherwise its guests are down until it returns`,
+          `${node.name} enters HA maintenance mode before the reboot, or shutdown_policy is migrate. Otherwise its guests stop with it`,
         ]
       : [];
   return { kind: 'safe', services, assumptions, unmanagedGuests, notChecked };

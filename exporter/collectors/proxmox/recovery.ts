@@ -1,6 +1,5 @@
 import { groupBy } from '../../util/group-by.ts';
 import { memoizeByIdentityAndDeepEquality } from '../../util/memoize.ts';
-import { sh } from '../../util/shell.ts';
 import { formatList, formatListWithIsOrAre } from '../../util/text.ts';
 import {
   type AffinityRulesByGuestId,
@@ -9,10 +8,10 @@ import {
 } from './affinity.ts';
 import {
   ARM_HA_COMMAND,
-  formatClearGuestErrorCommand,
   formatCrmStatusCommand,
   formatLrmStatusCommand,
   HA_STATUS_COMMAND,
+  SEE_GUEST_RUNBOOK,
 } from './commands.ts';
 import { AffinityGroupGuestCountsByNode } from './occupancy.ts';
 import { findRestrictionExcludingNode } from './placement.ts';
@@ -61,7 +60,7 @@ export function simulateRecoveryAfterNodeFailure(
   const occupancy = new AffinityGroupGuestCountsByNode(index.occupancy);
   const clusterBlocker = findClusterBlocker(state, survivors, candidates, keepsQuorum);
   const recover = (guest: HaGuest): GuestRecoveryBlocker | undefined => {
-    if (guest.state === 'error') return diagnoseGuestInErrorState(guest.id);
+    if (guest.state === 'error') return GUEST_IN_ERROR_STATE;
     if (clusterBlocker) return clusterBlocker;
     if (guest.state === 'freeze')
       return {
@@ -112,11 +111,11 @@ const indexGuests = memoizeByIdentityAndDeepEquality(
   },
 );
 
-/** Returns the cause and the remedy for a guest that is in the HA manager's error state. */
-export const diagnoseGuestInErrorState = (id: string): CauseAndSuggestedCommand => ({
+/** The cause and the next step for a guest that is in the HA manager's error state. */
+export const GUEST_IN_ERROR_STATE: CauseAndSuggestedCommand = {
   cause: 'the HA manager has stopped managing the guest after a failure (state error)',
-  command: formatClearGuestErrorCommand(id),
-});
+  command: `${HA_STATUS_COMMAND}${SEE_GUEST_RUNBOOK}`,
+};
 
 /** Finds a reason why the HA manager would recover no guest at all. */
 function findClusterBlocker(
@@ -126,21 +125,21 @@ function findClusterBlocker(
   keepsQuorum: boolean,
 ): GuestRecoveryBlocker | undefined {
   const names = survivors.map(({ name }) => name);
-  const [node] = names;
   if (disarmed) return { cause: 'HA is disarmed', command: ARM_HA_COMMAND };
   if (!isManagerActive && names.includes(master))
     return {
       cause: `the HA manager on ${master} is not active`,
       command: formatCrmStatusCommand(master),
     };
-  if (node === undefined)
+  if (names.length === 0)
     return { cause: 'no other node is online', command: 'pvecm nodes' };
   if (!keepsQuorum)
     return { cause: 'the remaining nodes would lose quorum', command: 'pvecm status' };
   if (candidates.length > 0) return undefined;
+  const modes = [...new Set(survivors.map(({ state }) => state))].join(' or ');
   return {
-    cause: `${formatListWithIsOrAre(names)} in maintenance`,
-    command: sh`ha-manager crm-command node-maintenance disable ${node}   # can move guests to that node, which restarts containers`,
+    cause: `${formatListWithIsOrAre(names)} in ${modes} mode`,
+    command: HA_STATUS_COMMAND,
   };
 }
 
@@ -231,7 +230,7 @@ function findStartFailure(
 
 /** Returns the cause and the next step for a guest that a node's dead LRM cannot start. */
 export const diagnoseInactiveLrm = (node: string): CauseAndSuggestedCommand => ({
-  cause: `pve-ha-lrm is not running on ${node}`,
+  cause: `pve-ha-lrm on ${node} is not responding`,
   command: formatLrmStatusCommand(node),
 });
 

@@ -60,18 +60,14 @@ function toServiceStatus(guest: HaGuest, status: GuestStatus): HaServiceStatus {
       return { level: 'good', text: 'can fail over', failover: 'ready' };
     case 'off':
       return { level: 'off', text: guest.requestedState };
-    case 'pinned': {
-      const command = formatStopGuestCommand(guest.id);
-      const text = 'pinned to its node';
+    case 'pinned':
       return {
         level: 'off',
-        text,
+        text: 'pinned to its node',
         failover: 'pinned',
         reason: status.cause,
-        command,
-        stopCommand: command,
+        stopCommand: formatStopGuestCommand(guest.id),
       };
-    }
     case 'notReady':
       return {
         level: 'warning',
@@ -88,9 +84,9 @@ function toServiceStatus(guest: HaGuest, status: GuestStatus): HaServiceStatus {
         ...details,
       };
     case 'storageLost':
-      return { level: 'bad', text: 'has lost its storage', ...details };
+      return { level: 'bad', text: 'on an inactive storage', ...details };
     case 'stopped':
-      return { level: 'bad', text: 'down', ...details };
+      return { level: 'bad', text: 'down or unreachable', ...details };
     case 'error':
       return { level: 'bad', text: 'in the error state', ...details };
     case 'starting':

@@ -50,7 +50,7 @@ function findHaCommands(text: string): { command: string; around: string }[] {
   return Array.from(found, ({ 1: command = '', index }) => ({
     command: command
       .replace(/vm:100|\$\{id\}/, 'ID')
-      .replace(/\$\{node\}|\$\(hostname(?: -s)?\)/, 'NODE')
+      .replace(/\$\(hostname(?: -s)?\)/, 'NODE')
       .trim(),
     around: `${text.slice(0, index).split(/^## /m).at(-1)}${text.slice(index, index + 300)}`,
   }));
@@ -76,7 +76,7 @@ test('every suggested ha-manager command was verified, and says what it interrup
 /** Commands whose syntax the real programs accepted, on a node without guests or a cluster. */
 const acceptedCommands = [
   'pvecm delnode NAME',
-  'pvecm expected 1',
+  'pvecm expected VOTES',
   'pvecm nodes',
   'pvecm qdevice remove',
   'pvecm qdevice setup ADDRESS',
@@ -88,6 +88,7 @@ const acceptedCommands = [
   'qm reset 100',
   'qm resume 100',
   'qm set 100 --ide2 none,media=cdrom',
+  'qm unlock 100',
 ];
 
 test('every suggested qm, pvecm, pvesm and pvesr command has a verified syntax', () => {
@@ -101,7 +102,6 @@ test('every suggested qm, pvecm, pvesm and pvesr command has a verified syntax',
       found.add(
         command
           .replace('${vmid}', '100')
-          .replace('${totalVotes}', '1')
           .replace(/ on .*/, '')
           .trim(),
       );

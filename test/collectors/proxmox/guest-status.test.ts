@@ -31,7 +31,13 @@ test.each<Case>([
     title: 'a guest cannot fail over to nodes in maintenance',
     service: running,
     lrms: { node2: { mode: 'maintenance' }, node3: { mode: 'maintenance' } },
-    expected: [NOT_READY, 'node2 and node3 are in maintenance'],
+    expected: [NOT_READY, 'node2 and node3 are in maintenance mode'],
+  },
+  {
+    title: 'a node whose LRM restarts is not in maintenance',
+    service: running,
+    lrms: { node2: { mode: 'restart' }, node3: { mode: 'restart' } },
+    expected: [NOT_READY, 'node2 and node3 are in restart mode'],
   },
   {
     title: 'a guest on the only online node cannot fail over',
@@ -87,6 +93,12 @@ test.each<Case>([
     expected: [STOPPED, 'paused (io-error)'],
   },
   {
+    title: 'a guest that the operator has paused is not starting',
+    service: running,
+    files: { guests: 'vm:100 node1 paused' },
+    expected: [STOPPED, 'the guest is paused'],
+  },
+  {
     title: 'a started guest that its node reports as stopped is starting',
     service: running,
     files: { guests: 'vm:100 node1 stopped' },
@@ -97,7 +109,7 @@ test.each<Case>([
     service: running,
     lrms: { node1: { timestamp: 0 } },
     files: { guests: 'vm:100 node1 stopped' },
-    expected: [STOPPED, 'pve-ha-lrm is not running on node1'],
+    expected: [STOPPED, 'pve-ha-lrm on node1 is not responding'],
   },
   {
     title: 'a guest on a deleted node is down',
@@ -200,7 +212,7 @@ test('a guest in the error state may have to return to the node with its local d
   expect(assess({ ...status({ 'vm:100': error }), ...disk }).problems).toMatchObject([
     {
       cause: expect.stringContaining('must be moved back to its previous node'),
-      command: 'ssh node2 journalctl -u pve-ha-lrm --since -1h',
+      command: expect.stringMatching(/^ssh node2 journalctl -u pve-ha-lrm .* runbook /),
     },
   ]);
 });

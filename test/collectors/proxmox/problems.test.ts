@@ -85,7 +85,7 @@ test.each<Case>([
     files: status(THREE_GUESTS, {}, { node3: { ...IDLE_LRM, timestamp: 0 } }),
     expected: {
       'ProxmoxHaDown/lrm node3': 'has not updated its status',
-      ...expectNoneReady('pve-ha-lrm is not running on node3'),
+      ...expectNoneReady('pve-ha-lrm on node3 is not responding'),
     },
   },
   {
@@ -144,10 +144,8 @@ test('a node that is out of service alerts sooner if a guest cannot leave it', (
     {
       check: { id: 'ProxmoxNodeShuttingDown' },
       labels: { node: 'node2' },
-      cause: 'the node is waiting for ct:102, which cannot move',
-      command: expect.stringContaining(
-        'ha-manager set ct:102 --state stopped   # stops',
-      ),
+      cause: 'the HA mode of the node is shutdown, but it still runs ct:102',
+      command: expect.stringContaining('see the runbook'),
       forSeconds: 15 * 60,
     },
   ]);
@@ -201,19 +199,6 @@ test('the node that hosts the quorum server is reported if quorum depends on it'
   expect(assess(files).problems).toEqual([]);
 });
 
-test('a command that can stop or move a guest says so', () => {
-  const inMaintenance = { node2: { maintenance: 1 }, node3: { maintenance: 1 } };
-  const commands = [
-    status(THREE_GUESTS, { disarm: {} }),
-    status(THREE_GUESTS, { node_request: inMaintenance }),
-    status({ ...THREE_GUESTS, 'vm:100': { node: 'node1', state: 'error' } }),
-  ].flatMap((files) => assess(files).problems.map(({ command }) => command));
-  const readOnly = /^(ssh \S+ )?(less|pvecm|systemctl status|ha-manager status)/;
-  for (const command of commands.filter((each) => !readOnly.test(each)))
-    expect(command).toMatch(/ {3}# .*(stop|move)/);
-  expect(commands.join()).toMatch(/arm-ha.*node-maintenance.*--state disabled/);
-});
-
 test("a locked guest can fail over, but blocks its node's reboot", () => {
   const { problems, services } = assess({
     ...status(THREE_GUESTS),
@@ -225,13 +210,13 @@ test("a locked guest can fail over, but blocks its node's reboot", () => {
     {
       check: { id: 'ProxmoxGuestLocked' },
       labels: { guest: 'vm:100' },
-      command: expect.stringContaining('ssh node1 qm unlock 100   # only if no task'),
+      command: expect.stringContaining('ssh node1 pvenode task list'),
       blocksRebootOf: ['node1'],
     },
   ]);
 });
 
-test('a stopped LRM does not wait for its frozen guests, so stopping them is not suggested', () => {
+test('a stopped LRM does not wait for its frozen guests', () => {
   const frozen = { 'vm:100': started('node2', { state: 'freeze' }) };
   const { problems } = assess(status(frozen, {}, { node2: { mode: 'restart' } }));
   expect(
