@@ -9,6 +9,8 @@ export interface Difference {
 
 /** Strings for people. They may be reworded, but not become empty or non-empty. */
 const PROSE_PATH = /\.(why|command|reason|blocked|detail|effects|reason\[[01]\])$/;
+/** The labels of `corosync_health_check_info` that hold such strings. */
+const PROSE_LABELS = /\b(cause|command|summary)="(?:[^"\\]|\\.)+"/g;
 /** Values that depend on how often the exporter polls, sends and saves. Their type is fixed. */
 const VARIABLE_PATHS = [
   /^state\.peers\.deliveries$/,
@@ -36,10 +38,11 @@ const ALERT_KEYS = [
 
 /** Lists everything that `actual` has lost or changed, compared with a release. */
 export function findDifferences(released: Output, actual: Output): Difference[] {
+  const [before, now] = [hideProse(released), hideProse(actual)];
   return [
     ...compare('types', released.types, actual.types, true),
-    ...compare('metrics', released.metrics, actual.metrics, true),
-    ...findAddedSeries(released, actual),
+    ...compare('metrics', before.metrics, now.metrics, true),
+    ...findAddedSeries(before, now),
     ...compareState(released.state, actual.state),
     ...compare('history', indexHistory(released), indexHistory(actual), true),
     ...compare('problems', indexProblems(released), indexProblems(actual), true),
@@ -48,6 +51,18 @@ export function findDifferences(released: Output, actual: Output): Difference[] 
     ...compare('responses', released.responses, actual.responses, true),
   ];
 }
+
+const hideProse = (output: Output): Output => ({
+  ...output,
+  metrics: Object.fromEntries(
+    Object.entries(output.metrics).map(([series, value]) => [
+      series.startsWith('corosync_health_check_info{')
+        ? series.replace(PROSE_LABELS, '$1="…"')
+        : series,
+      value,
+    ]),
+  ),
+});
 
 function* compare(
   path: string,
