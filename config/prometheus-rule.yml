@@ -1171,9 +1171,9 @@ spec:
             severity: warning
             component: proxmox
           annotations:
-            summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ $labels.guest }} cannot fail over'
+            summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ $labels.guest }} cannot fail over reliably'
             description: |-
-              The guest would stay down if {{ $labels.node }} failed.
+              If {{ $labels.node }} failed, the guest could stay down, or start with old data.
               {{- with query (printf "corosync_health_check_info{check='ProxmoxFailoverNotReady', state=~'firing', cluster=%q, guest=%q, node=%q}" $labels.cluster $labels.guest $labels.node | printf "%[1]s or on () last_over_time(%[1]s[3m])") }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
@@ -1183,7 +1183,7 @@ spec:
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
-            impact: The guest would stay down if {{ $labels.node }} failed.
+            impact: If {{ $labels.node }} failed, the guest could stay down, or start with old data.
             next_step: |-
               {{- with query (printf "corosync_health_check_info{check='ProxmoxFailoverNotReady', state=~'firing', cluster=%q, guest=%q, node=%q}" $labels.cluster $labels.guest $labels.node | printf "%[1]s or on () last_over_time(%[1]s[3m])") }}
               {{- with . | sortByLabel "instance" | first }}
@@ -1223,9 +1223,9 @@ spec:
             severity: critical
             component: proxmox
           annotations:
-            summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ if eq $labels.variant "error" }}{{ $labels.guest }} is in the error state{{ else if eq $labels.variant "starting" }}{{ $labels.guest }} is still starting{{ else if eq $labels.variant "relocating" }}{{ $labels.guest }} is down while it relocates{{ else }}{{ $labels.guest }} is down{{ end }}'
+            summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ if eq $labels.variant "error" }}{{ $labels.guest }} is in the error state{{ else if eq $labels.variant "starting" }}{{ $labels.guest }} is still starting{{ else if eq $labels.variant "relocating" }}{{ $labels.guest }} is down while it relocates{{ else }}{{ $labels.guest }} is down or unreachable{{ end }}'
             description: |-
-              {{ if eq $labels.variant "error" }}Clients cannot use {{ $labels.guest }}, and the HA manager no longer tries to start it.{{ else }}Clients cannot use {{ $labels.guest }}.{{ end }}
+              {{ if eq $labels.variant "error" }}Clients may be unable to use {{ $labels.guest }}, and the HA manager no longer tries to start it.{{ else }}Clients may be unable to use {{ $labels.guest }}.{{ end }}
               {{- with query (printf "corosync_health_check_info{check='ProxmoxGuestDown', state=~'firing', cluster=%q, guest=%q}" $labels.cluster $labels.guest | printf "%[1]s or on () last_over_time(%[1]s[3m])") }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
@@ -1235,7 +1235,7 @@ spec:
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
-            impact: '{{ if eq $labels.variant "error" }}Clients cannot use {{ $labels.guest }}, and the HA manager no longer tries to start it.{{ else }}Clients cannot use {{ $labels.guest }}.{{ end }}'
+            impact: '{{ if eq $labels.variant "error" }}Clients may be unable to use {{ $labels.guest }}, and the HA manager no longer tries to start it.{{ else }}Clients may be unable to use {{ $labels.guest }}.{{ end }}'
             next_step: |-
               {{- with query (printf "corosync_health_check_info{check='ProxmoxGuestDown', state=~'firing', cluster=%q, guest=%q}" $labels.cluster $labels.guest | printf "%[1]s or on () last_over_time(%[1]s[3m])") }}
               {{- with . | sortByLabel "instance" | first }}
@@ -1275,7 +1275,7 @@ spec:
             severity: warning
             component: proxmox
           annotations:
-            summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ if eq $labels.variant "added" }}{{ $labels.guest }} was just added to HA{{ else }}{{ $labels.guest }} is waiting for the HA manager{{ end }}'
+            summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ if eq $labels.variant "added" }}{{ $labels.guest }} was added to HA{{ else }}{{ $labels.guest }} is waiting for the HA manager{{ end }}'
             description: |-
               The guest is not yet protected by HA.
               {{- with query (printf "corosync_health_check_info{check='ProxmoxGuestQueued', state=~'firing', cluster=%q, guest=%q}" $labels.cluster $labels.guest | printf "%[1]s or on () last_over_time(%[1]s[3m])") }}
@@ -1327,9 +1327,9 @@ spec:
             severity: warning
             component: proxmox
           annotations:
-            summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ if eq $labels.variant "notRestarted" }}Guests outside HA are still down on {{ $labels.node }}{{ else }}Guests outside HA went down with {{ $labels.node }}{{ end }}'
+            summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ if eq $labels.variant "notRestarted" }}Guests outside HA are stopped on {{ $labels.node }}{{ else }}{{ $labels.node }} left the cluster with guests outside HA{{ end }}'
             description: |-
-              {{ if eq $labels.variant "notRestarted" }}They stay down until the operator starts them.{{ else }}No other node starts them. They are still running only if {{ $labels.node }} has merely lost its connection to the cluster.{{ end }}
+              {{ if eq $labels.variant "notRestarted" }}HA does not start them.{{ else }}No other node starts them. They are still running only if {{ $labels.node }} has merely lost its connection to the cluster.{{ end }}
               {{- with query (printf "corosync_health_check_info{check='ProxmoxGuestsOutsideHaDown', state=~'firing', cluster=%q, node=%q}" $labels.cluster $labels.node | printf "%[1]s or on () last_over_time(%[1]s[3m])") }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
@@ -1339,7 +1339,7 @@ spec:
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
-            impact: '{{ if eq $labels.variant "notRestarted" }}They stay down until the operator starts them.{{ else }}No other node starts them. They are still running only if {{ $labels.node }} has merely lost its connection to the cluster.{{ end }}'
+            impact: '{{ if eq $labels.variant "notRestarted" }}HA does not start them.{{ else }}No other node starts them. They are still running only if {{ $labels.node }} has merely lost its connection to the cluster.{{ end }}'
             next_step: |-
               {{- with query (printf "corosync_health_check_info{check='ProxmoxGuestsOutsideHaDown', state=~'firing', cluster=%q, node=%q}" $labels.cluster $labels.node | printf "%[1]s or on () last_over_time(%[1]s[3m])") }}
               {{- with . | sortByLabel "instance" | first }}
@@ -1355,7 +1355,7 @@ spec:
             severity: warning
             component: proxmox
           annotations:
-            summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ if eq $labels.variant "manager" }}The HA manager is not active{{ else if eq $labels.variant "lrm" }}pve-ha-lrm is not running on {{ $labels.node }}{{ else }}Proxmox VE on {{ $labels.node }} is not responding{{ end }}'
+            summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ if eq $labels.variant "manager" }}The HA manager is not active{{ else if eq $labels.variant "lrm" }}pve-ha-lrm on {{ $labels.node }} is not responding{{ else }}The status of Proxmox VE on {{ $labels.node }} is unknown{{ end }}'
             description: |-
               {{ if eq $labels.variant "manager" }}Guests are not recovered after a failure.{{ else if eq $labels.variant "lrm" }}The HA manager cannot start guests on {{ $labels.node }}.{{ else }}The state of the HA guests is unknown, and they may not be recovered after a failure.{{ end }}
               {{- with query (printf "corosync_health_check_info{check='ProxmoxHaDown', state=~'firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node | printf "%[1]s or on () last_over_time(%[1]s[3m])") }}
@@ -1385,7 +1385,7 @@ spec:
           annotations:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ $labels.node }} is in maintenance'
             description: |-
-              The node runs no HA guests, and cannot take over any.
+              The node cannot take over HA guests.
               {{- with query (printf "corosync_health_check_info{check='ProxmoxMaintenance', state=~'firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node | printf "%[1]s or on () last_over_time(%[1]s[3m])") }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
@@ -1395,7 +1395,7 @@ spec:
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
-            impact: The node runs no HA guests, and cannot take over any.
+            impact: The node cannot take over HA guests.
             next_step: |-
               {{- with query (printf "corosync_health_check_info{check='ProxmoxMaintenance', state=~'firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node | printf "%[1]s or on () last_over_time(%[1]s[3m])") }}
               {{- with . | sortByLabel "instance" | first }}
@@ -1409,7 +1409,7 @@ spec:
             severity: warning
             component: proxmox
           annotations:
-            summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ $labels.node }} is still shutting down'
+            summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}pve-ha-lrm on {{ $labels.node }} is stopping or stopped'
             description: |-
               The node cannot take over guests.
               {{- with query (printf "corosync_health_check_info{check='ProxmoxNodeShuttingDown', state=~'firing', cluster=%q, node=%q}" $labels.cluster $labels.node | printf "%[1]s or on () last_over_time(%[1]s[3m])") }}
@@ -1435,9 +1435,9 @@ spec:
             severity: warning
             component: proxmox
           annotations:
-            summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}HA cannot survive another node failure'
+            summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}HA cannot survive the next node failure'
             description: |-
-              Quorum would be lost, and every node with HA guests would reset itself.
+              Quorum would be lost, and every node with HA guests could reset itself.
               {{- with query (printf "corosync_health_check_info{check='ProxmoxNoQuorumMargin', state=~'firing', cluster=%q}" $labels.cluster | printf "%[1]s or on () last_over_time(%[1]s[3m])") }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
@@ -1447,7 +1447,7 @@ spec:
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
-            impact: Quorum would be lost, and every node with HA guests would reset itself.
+            impact: Quorum would be lost, and every node with HA guests could reset itself.
             next_step: |-
               {{- with query (printf "corosync_health_check_info{check='ProxmoxNoQuorumMargin', state=~'firing', cluster=%q}" $labels.cluster | printf "%[1]s or on () last_over_time(%[1]s[3m])") }}
               {{- with . | sortByLabel "instance" | first }}
@@ -1487,9 +1487,9 @@ spec:
             severity: warning
             component: proxmox
           annotations:
-            summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}The quorum server runs on {{ $labels.node }}'
+            summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}The quorum server is a guest on {{ $labels.node }}'
             description: |-
-              If {{ $labels.node }} fails, the cluster loses two votes and its quorum.
+              If {{ $labels.node }} fails, the cluster loses its quorum.
               {{- with query (printf "corosync_health_check_info{check='ProxmoxQdeviceInCluster', state=~'firing', cluster=%q, node=%q}" $labels.cluster $labels.node | printf "%[1]s or on () last_over_time(%[1]s[3m])") }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
@@ -1499,7 +1499,7 @@ spec:
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
-            impact: If {{ $labels.node }} fails, the cluster loses two votes and its quorum.
+            impact: If {{ $labels.node }} fails, the cluster loses its quorum.
             next_step: |-
               {{- with query (printf "corosync_health_check_info{check='ProxmoxQdeviceInCluster', state=~'firing', cluster=%q, node=%q}" $labels.cluster $labels.node | printf "%[1]s or on () last_over_time(%[1]s[3m])") }}
               {{- with . | sortByLabel "instance" | first }}
@@ -1565,9 +1565,9 @@ spec:
             severity: critical
             component: proxmox
           annotations:
-            summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ $labels.node }} has lost the storage {{ $labels.storage }}'
+            summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}The storage {{ $labels.storage }} is inactive on {{ $labels.node }}'
             description: |-
-              Its guests on {{ $labels.storage }} probably hang or get I/O errors. They still count as running, so HA does not recover them.
+              Its guests on {{ $labels.storage }} can hang or get I/O errors. They still count as running, so HA does not recover them.
               {{- with query (printf "corosync_health_check_info{check='ProxmoxStorageLost', state=~'firing', cluster=%q, storage=%q, node=%q}" $labels.cluster $labels.storage $labels.node | printf "%[1]s or on () last_over_time(%[1]s[3m])") }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
@@ -1577,7 +1577,7 @@ spec:
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
-            impact: Its guests on {{ $labels.storage }} probably hang or get I/O errors. They still count as running, so HA does not recover them.
+            impact: Its guests on {{ $labels.storage }} can hang or get I/O errors. They still count as running, so HA does not recover them.
             next_step: |-
               {{- with query (printf "corosync_health_check_info{check='ProxmoxStorageLost', state=~'firing', cluster=%q, storage=%q, node=%q}" $labels.cluster $labels.storage $labels.node | printf "%[1]s or on () last_over_time(%[1]s[3m])") }}
               {{- with . | sortByLabel "instance" | first }}
@@ -1696,9 +1696,9 @@ spec:
             severity: warning
             component: drbd
           annotations:
-            summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ if eq $labels.variant "uncertain" }}{{ $labels.resource }} on {{ $labels.node }} may be outdated{{ else if eq $labels.variant "diskless" }}{{ $labels.resource }} on {{ $labels.node }} has lost its disk{{ else if eq $labels.variant "disconnected" }}{{ $labels.resource }} on {{ $labels.node }} is disconnected{{ else }}{{ $labels.resource }} on {{ $labels.node }} is not up to date{{ end }}'
+            summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ if eq $labels.variant "uncertain" }}{{ $labels.resource }} on {{ $labels.node }} may be outdated{{ else if eq $labels.variant "diskless" }}{{ $labels.resource }} on {{ $labels.node }} has no disk{{ else if eq $labels.variant "disconnected" }}{{ $labels.resource }} on {{ $labels.node }} is disconnected{{ else }}{{ $labels.resource }} on {{ $labels.node }} is not up to date{{ end }}'
             description: |-
-              {{ if eq $labels.variant "diskless" }}The data has one replica less, and {{ $labels.node }} depends on the network for all I/O.{{ else }}After a failover to {{ $labels.node }}, the service would not start, or would use old data.{{ end }}
+              {{ if eq $labels.variant "diskless" }}The data has one replica less, and {{ $labels.node }} depends on the network for all I/O.{{ else }}After a failover to {{ $labels.node }}, the service could fail to start, or use old data.{{ end }}
               {{- with query (printf "corosync_health_check_info{check='DrbdCopyOld', state=~'firing', cluster=%q, resource=%q, volume=%q, node=%q}" $labels.cluster $labels.resource $labels.volume $labels.node | printf "%[1]s or on () last_over_time(%[1]s[3m])") }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
@@ -1708,7 +1708,7 @@ spec:
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
-            impact: '{{ if eq $labels.variant "diskless" }}The data has one replica less, and {{ $labels.node }} depends on the network for all I/O.{{ else }}After a failover to {{ $labels.node }}, the service would not start, or would use old data.{{ end }}'
+            impact: '{{ if eq $labels.variant "diskless" }}The data has one replica less, and {{ $labels.node }} depends on the network for all I/O.{{ else }}After a failover to {{ $labels.node }}, the service could fail to start, or use old data.{{ end }}'
             next_step: |-
               {{- with query (printf "corosync_health_check_info{check='DrbdCopyOld', state=~'firing', cluster=%q, resource=%q, volume=%q, node=%q}" $labels.cluster $labels.resource $labels.volume $labels.node | printf "%[1]s or on () last_over_time(%[1]s[3m])") }}
               {{- with . | sortByLabel "instance" | first }}
@@ -1722,7 +1722,7 @@ spec:
             severity: warning
             component: drbd
           annotations:
-            summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}DRBD on {{ $labels.node }} is not responding'
+            summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}The status of DRBD on {{ $labels.node }} is unknown'
             description: |-
               It is unknown whether the replicas on {{ $labels.node }} are up to date.
               {{- with query (printf "corosync_health_check_info{check='DrbdDown', state=~'firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node | printf "%[1]s or on () last_over_time(%[1]s[3m])") }}
@@ -1776,7 +1776,7 @@ spec:
           annotations:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ if eq $labels.variant "noData" }}No replica of {{ $labels.resource }} is up to date{{ else }}Possible DRBD split brain on {{ $labels.resource }}{{ end }}'
             description: |-
-              {{ if eq $labels.variant "noData" }}The volume cannot be used until the node with the current data returns.{{ else }}Both nodes may have written independently. The changes of one of them will have to be discarded.{{ end }}
+              {{ if eq $labels.variant "noData" }}The volume cannot be used.{{ else }}Both nodes may have written independently. If so, the changes of one of them will have to be discarded.{{ end }}
               {{- with query (printf "corosync_health_check_info{check='DrbdNoCompleteCopy', state=~'firing', cluster=%q, resource=%q, volume=%q}" $labels.cluster $labels.resource $labels.volume | printf "%[1]s or on () last_over_time(%[1]s[3m])") }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
@@ -1786,7 +1786,7 @@ spec:
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
-            impact: '{{ if eq $labels.variant "noData" }}The volume cannot be used until the node with the current data returns.{{ else }}Both nodes may have written independently. The changes of one of them will have to be discarded.{{ end }}'
+            impact: '{{ if eq $labels.variant "noData" }}The volume cannot be used.{{ else }}Both nodes may have written independently. If so, the changes of one of them will have to be discarded.{{ end }}'
             next_step: |-
               {{- with query (printf "corosync_health_check_info{check='DrbdNoCompleteCopy', state=~'firing', cluster=%q, resource=%q, volume=%q}" $labels.cluster $labels.resource $labels.volume | printf "%[1]s or on () last_over_time(%[1]s[3m])") }}
               {{- with . | sortByLabel "instance" | first }}
@@ -1802,7 +1802,7 @@ spec:
           annotations:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ $labels.resource }} has no DRBD quorum to spare'
             description: |-
-              If another of its nodes fails, DRBD blocks all writes.
+              If another of its nodes fails, DRBD can block all writes.
               {{- with query (printf "corosync_health_check_info{check='DrbdQuorumAtRisk', state=~'firing', cluster=%q, resource=%q}" $labels.cluster $labels.resource | printf "%[1]s or on () last_over_time(%[1]s[3m])") }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
@@ -1812,7 +1812,7 @@ spec:
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
-            impact: If another of its nodes fails, DRBD blocks all writes.
+            impact: If another of its nodes fails, DRBD can block all writes.
             next_step: |-
               {{- with query (printf "corosync_health_check_info{check='DrbdQuorumAtRisk', state=~'firing', cluster=%q, resource=%q}" $labels.cluster $labels.resource | printf "%[1]s or on () last_over_time(%[1]s[3m])") }}
               {{- with . | sortByLabel "instance" | first }}
@@ -1828,7 +1828,7 @@ spec:
           annotations:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ $labels.resource }} on {{ $labels.node }} has out-of-sync blocks'
             description: |-
-              After a failover, the service would read different data.
+              After a failover, the service could read different data.
               {{- with query (printf "corosync_health_check_info{check='DrbdReplicaMismatch', state=~'firing', cluster=%q, resource=%q, volume=%q, node=%q}" $labels.cluster $labels.resource $labels.volume $labels.node | printf "%[1]s or on () last_over_time(%[1]s[3m])") }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
@@ -1838,7 +1838,7 @@ spec:
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
-            impact: After a failover, the service would read different data.
+            impact: After a failover, the service could read different data.
             next_step: |-
               {{- with query (printf "corosync_health_check_info{check='DrbdReplicaMismatch', state=~'firing', cluster=%q, resource=%q, volume=%q, node=%q}" $labels.cluster $labels.resource $labels.volume $labels.node | printf "%[1]s or on () last_over_time(%[1]s[3m])") }}
               {{- with . | sortByLabel "instance" | first }}

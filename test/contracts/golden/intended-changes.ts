@@ -8,7 +8,13 @@ interface IntendedChange {
 }
 
 /** Each entry needs a line in the changelog, and a test of the new behavior. */
-const intendedChanges: readonly IntendedChange[] = [];
+const intendedChanges: readonly IntendedChange[] = [
+  {
+    reason: 'The cause of a split brain no longer says since when the data differs.',
+    scenario: /^drbd\/8\.4-split-brain$/,
+    path: /\[alert \["DrbdNoCompleteCopy",.*\]\.cause$|_sent_bytes_total\{kind="history"\}$/,
+  },
+];
 
 /** Whether a difference from the release at this path is intended. */
 export const isIntendedChange = (scenario: string, path: string): boolean =>
