@@ -49,11 +49,9 @@ export const commandHandlers: Readonly<Record<CommandLine['action'], Action>> = 
     await runDoctor(config, demo);
   },
   async 'config.check'(config) {
-    const { describeTlsAndAuthentication, readWebConfig } = await import(
-      '../config/web-config.ts'
-    );
-    const web = await readWebConfig(config['web.config.file']);
-    console.log(`The configuration is valid\n${describeTlsAndAuthentication(web)}`);
+    const { ReloadingWebConfig } = await import('../config/reloading-web-config.ts');
+    const { status } = await ReloadingWebConfig.open(config['web.config.file']);
+    console.log(`The configuration is valid\n${status.access}`);
     if (hasNodeOrResourceOverrides(config))
       console.log(
         'The node and resource names in overrides can only be verified against the running cluster. Run: corosync-exporter doctor',

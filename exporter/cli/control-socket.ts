@@ -3,6 +3,7 @@ import { rm } from 'node:fs/promises';
 import { connect, createServer } from 'node:net';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
+import type { WebConfigStatus } from '../config/reloading-web-config.ts';
 import {
   decodeCommandInput,
   encodeCommandInput,
@@ -30,6 +31,7 @@ export interface ControlSocketHandlers {
   'reboot-check'(node?: string, input?: RebootCommandInput): Promise<RebootAnswer>;
   'release-lock'(node?: string): Promise<LockReleaseResult>;
   'force-release-lock'(node?: string): Promise<LockReleaseResult>;
+  'web-config'(): Promise<WebConfigStatus>;
 }
 
 /** The exporter has closed the connection without a reply, as it does for an unknown request. */

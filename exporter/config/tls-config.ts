@@ -1,25 +1,20 @@
-import { readFile, stat } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 import { createSecureContext, type SecureContextOptions } from 'node:tls';
-import { withDeadline } from '../util/deadline.ts';
-import { log } from '../util/log.ts';
 import { parseChoices, parseTlsProtocolOptions } from './tls-protocol.ts';
+import { createTrustAnchors, type TrustAnchors } from './trust-anchors.ts';
 import type { YamlSetting } from './yaml.ts';
-
-/** How long a connection waits for the check for a renewed certificate, if the disk hangs. */
-const RELOAD_TIMEOUT_MS = 500;
 
 /** The TLS settings of the web server. */
 export interface TlsConfig {
   /** Undefined if clients are not asked for a certificate. */
   readonly clientPolicy: ClientCertificatePolicy | undefined;
-  /** The certificate, the key and the client CA, as they were at the start. */
-  readonly initialOptions: SecureContextOptions;
-  /**
-   * Reloads the files if they have changed. Returns the same object as before if they have
-   * not, if they cannot be used, or if the disk hangs.
-   */
-  readCurrentOptions(): Promise<SecureContextOptions>;
+  /** The certificate, the key, the client CA and the protocol. */
+  readonly options: SecureContextOptions;
+  /** The paths of the certificates and the key. */
+  readonly files: readonly string[];
+  /** When the client CA must be loaded again even if unchanged, in milliseconds since the epoch. */
+  readonly validUntilMs: number;
 }
 
 /** The conditions that the certificate of a client must meet. */
@@ -49,7 +44,7 @@ const CLIENT_AUTH_TYPES: Readonly<Record<string, ClientCertificatePolicy | undef
 type Settings = ReadonlyMap<string, YamlSetting>;
 
 /**
- * Validates the section `tls_server_config`, and loads its files once. Relative paths start
+ * Validates the section `tls_server_config`, and loads its files. Relative paths start
  * at the directory of `file`. Returns undefined if the section is empty.
  */
 export async function readTlsConfig(
@@ -72,60 +67,31 @@ export async function readTlsConfig(
     namesFile(setting)
       ? readPem(resolvePath(setting), pemLabel, setting)
       : getInlinePem(pemLabel, setting);
-  const load = async (): Promise<SecureContextOptions> => {
-    const options = {
-      ...protocolOptions,
-      cert: await read(cert, 'CERTIFICATE'),
-      key: await read(key, 'PRIVATE KEY'),
-      ...(ca && { ca: await read(ca, 'CERTIFICATE') }),
-    };
-    try {
-      createSecureContext(options);
-    } catch (error) {
-      throw key.error(explainTlsError(`${error}`, options.key));
-    }
-    return options;
+  const options = {
+    ...protocolOptions,
+    cert: await read(cert, 'CERTIFICATE'),
+    key: await read(key, 'PRIVATE KEY'),
   };
-  const files = [cert, key, ...(ca ? [ca] : [])].filter(namesFile).map(resolvePath);
-  return { clientPolicy, ...(await loadAndTrack(files, load)) };
-}
-
-/** Calls `load` now, and again on request if one of the files has changed. */
-async function loadAndTrack(
-  files: readonly string[],
-  load: () => Promise<SecureContextOptions>,
-): Promise<Omit<TlsConfig, 'clientPolicy'>> {
-  let loadedVersion = await readChangeTimes(files);
-  let options = await load();
-  const reloadIfChanged = withDeadline(RELOAD_TIMEOUT_MS, async () => {
-    const version = await readChangeTimes(files);
-    if (version === loadedVersion) return;
-    loadedVersion = version;
-    try {
-      options = await load();
-      log.info('Reloaded the TLS certificate');
-    } catch (error) {
-      log.warn('Cannot load the new TLS certificate; keeping the old one', {
-        error: (error as Error).message,
-      });
-    }
-  });
+  const anchors = ca && parseClientCa(await read(ca, 'CERTIFICATE'), ca);
+  try {
+    createSecureContext(options);
+  } catch (error) {
+    throw key.error(explainTlsError(`${error}`, options.key));
+  }
   return {
-    initialOptions: options,
-    readCurrentOptions: () => reloadIfChanged().then(() => options),
+    clientPolicy,
+    options: { ...options, ...(anchors && { ca: anchors.pem }) },
+    files: [cert, key, ...(ca ? [ca] : [])].filter(namesFile).map(resolvePath),
+    validUntilMs: anchors?.validUntilMs ?? Number.POSITIVE_INFINITY,
   };
 }
 
-/**
- * Returns the ctimes of the files as one string. Unlike mtime, ctime also changes when the
- * operator corrects the permissions.
- */
-async function readChangeTimes(files: readonly string[]): Promise<string> {
-  const times: (number | undefined)[] = [];
-  // One at a time, so that a hanging disk blocks only one thread of the pool.
-  for (const file of files)
-    times.push((await stat(file).catch(() => undefined))?.ctimeMs);
-  return times.join();
+function parseClientCa(pem: string, { error }: YamlSetting): TrustAnchors {
+  try {
+    return createTrustAnchors(pem);
+  } catch {
+    throw error('the first certificate is damaged or incomplete. Copy it again');
+  }
 }
 
 /** Parses the settings for client certificates. Throws a ConfigError if they are inconsistent. */

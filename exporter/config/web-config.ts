@@ -11,7 +11,16 @@ export interface WebConfig {
   readonly users: ReadonlyMap<string, string>;
   readonly headers: ReadonlyMap<string, string>;
   readonly rateLimit?: RateLimit | undefined;
+  /** The keys that are set and can restrict access. All users together count as one. */
+  readonly restrictions: readonly string[];
 }
+
+/** Without `web.config.file`, there is no TLS and no authentication. */
+export const NO_WEB_CONFIG: WebConfig = {
+  users: new Map(),
+  headers: new Map(),
+  restrictions: [],
+};
 
 /** Allows one request per interval on average, and `burst` requests at once. */
 export interface RateLimit {
@@ -49,16 +58,18 @@ const SUPPORTED_KEYS = [
 ];
 const BCRYPT_HASH = /^\$2[aby]\$\d\d\$[./\w]{53}$/;
 
-/** Reads the file in `web.config.file`. Without one, there is no TLS and no authentication. */
-export async function readWebConfig(file: string | undefined): Promise<WebConfig> {
-  if (file === undefined) return { users: new Map(), headers: new Map() };
-  const { readYamlSettings } = await import('./yaml.ts');
-  const settings = (await readYamlSettings(file)).filter(validateSetting);
+/** Parses the text of `web.config.file`, and loads its certificates. Throws a ConfigError. */
+export async function parseWebConfig(file: string, text: string): Promise<WebConfig> {
+  const { parseYamlSettings } = await import('./yaml.ts');
+  const settings = parseYamlSettings(file, text).filter(validateSetting);
   return {
     tls: await readTlsConfig(file, selectSection('tls_server_config.', settings)),
     users: readUsers(selectSection('basic_auth_users.', settings)),
     headers: readHeaders(selectSection('http_server_config.headers.', settings)),
     rateLimit: readRateLimit(selectSection('rate_limit.', settings)),
+    restrictions: settings
+      .filter(({ key, value }) => value && !key.startsWith('http_server_config.'))
+      .map(({ key }) => key.replace(/^(basic_auth_users)\..*/s, '$1')),
   };
 }
 

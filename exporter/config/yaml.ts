@@ -43,8 +43,11 @@ export interface YamlSetting {
 }
 
 /** Reads the settings of a YAML file, in file order. Throws a ConfigError if it is invalid. */
-export async function readYamlSettings(file: string): Promise<YamlSetting[]> {
-  const text = await readText(file);
+export const readYamlSettings = async (file: string): Promise<YamlSetting[]> =>
+  parseYamlSettings(file, await readYamlText(file));
+
+/** Parses the result of `readYamlText()`. Throws a ConfigError if it is invalid. */
+export function parseYamlSettings(file: string, text: string): YamlSetting[] {
   rejectDeepNesting(text, file);
   const lines = new LineCounter();
   const document = parseWithoutStackTraces(text, lines);
@@ -190,7 +193,8 @@ function getScalarText({ value, source }: Scalar): string | undefined {
   return typeof value === 'number' ? source : String(value);
 }
 
-async function readText(file: string): Promise<string> {
+/** Reads and decodes a YAML file. Throws a ConfigError if that fails. */
+export async function readYamlText(file: string): Promise<string> {
   const bytes = await readUpToLimit(file);
   if (bytes.length > MAX_KIB * 1024) {
     throw new ConfigError(`${file}: too large. Write at most ${MAX_KIB} KiB`);

@@ -3,16 +3,18 @@ import { isIP } from 'node:net';
 import type { PeerCertificate, TLSSocket } from 'node:tls';
 import type { ClientCertificatePolicy } from '../config/tls-config.ts';
 
-/** Whether the client of a completed TLS handshake may send requests. */
-export function isClientAllowed(
+/** Returns why the client of a completed TLS handshake may send no requests, if that is so. */
+export function findRefusalReason(
   socket: TLSSocket,
   { isRequired, isVerified, allowedSans }: ClientCertificatePolicy,
-): boolean {
+): string | undefined {
   // This is an empty object without a certificate, and null after a disconnect.
   const certificate: PeerCertificate | null = socket.getPeerCertificate();
-  if (!certificate?.raw) return !isRequired;
-  if (isVerified && !socket.authorized) return false;
-  return allowedSans?.some((name) => hasSan(certificate, name)) ?? true;
+  if (!certificate?.raw) return isRequired ? 'no client certificate' : undefined;
+  if (isVerified && !socket.authorized) return `${socket.authorizationError}`;
+  if (allowedSans?.every((name) => !hasSan(certificate, name)))
+    return 'the client certificate has no name in client_allowed_sans';
+  return undefined;
 }
 
 /** Whether a certificate has exactly this subject alternative name. Wildcards are text. */

@@ -6,7 +6,6 @@ import { expect, onTestFinished, test } from 'vitest';
 import { parseCommandLine } from '../../exporter/cli/arguments.ts';
 import { requestReboot } from '../../exporter/cli/may-reboot/command.ts';
 import { listDisabledCollectors, readConfig } from '../../exporter/config/config.ts';
-import { readWebConfig } from '../../exporter/config/web-config.ts';
 import { createDemoCorosync } from '../../exporter/demo/scenario.ts';
 import { createExpressApp } from '../../exporter/http/app.ts';
 import { ClusterMonitor } from '../../exporter/monitor/cluster-monitor.ts';
@@ -55,9 +54,7 @@ test('contradicting flags, and the spelling of a flag in the file, are errors', 
 });
 
 test('with metrics-only, only the metrics, the discovery and the probes are served', async () => {
-  const web = await readWebConfig(undefined);
   const app = createExpressApp(createMonitor(), {
-    ...web,
     port: 15405,
     isMetricsOnly: true,
   });

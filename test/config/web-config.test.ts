@@ -11,9 +11,10 @@ import {
 } from 'fast-check';
 import { expect, test } from 'vitest';
 import { ConfigError } from '../../exporter/config/config-error.ts';
+import { ReloadingWebConfig } from '../../exporter/config/reloading-web-config.ts';
 import {
   describeTlsAndAuthentication,
-  readWebConfig,
+  type WebConfig,
 } from '../../exporter/config/web-config.ts';
 import { scaleRuns } from '../support/quick-run.ts';
 import { tempDir } from '../support/temp-dir.ts';
@@ -24,6 +25,8 @@ for (const name of ['server.pem', 'server.key', 'ca.pem', 'client.key']) {
     join(tempDir, name),
   );
 }
+const readWebConfig = async (file: string | undefined): Promise<WebConfig> =>
+  (await ReloadingWebConfig.open(file)).current;
 const hash = `$2y$10$${'a'.repeat(53)}`;
 const addUsers =
   'write "basic_auth_users:", and below it, indented, NAME: HASH, with a space after the colon';
@@ -80,6 +83,10 @@ test.each([
   [`${mutualTls}  client_allowed_sans: []`, /^:6: .*write at least one name/],
   [`${mutualTls}  client_allowed_sans: ""`, /^:6: .*write a list/],
   [`${tls}  min_version: TLS13\n  max_version: TLS12`, /^:5: .*write TLS13/],
+  [
+    mutualTls.replace('_file: ca.pem', ': "-----BEGIN CERTIFICATE-----\\nMIID"'),
+    /^:4: .*client_ca: the first certificate is damaged or incomplete/,
+  ],
   [tls.replace('key_file', 'key'), /^:3: .*use tls_server_config.key_file$/],
   [
     'http_server_config:\n  headers:\n    X Frame: deny',

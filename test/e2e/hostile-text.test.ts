@@ -7,7 +7,7 @@ import { expect, test } from 'vitest';
 import { stringify } from 'yaml';
 import { readConfig, settings } from '../../exporter/config/config.ts';
 import { ConfigError } from '../../exporter/config/config-error.ts';
-import { readWebConfig } from '../../exporter/config/web-config.ts';
+import { ReloadingWebConfig } from '../../exporter/config/reloading-web-config.ts';
 import { sh } from '../../exporter/util/shell.ts';
 import { scaleRuns } from '../support/quick-run.ts';
 import { tempDir } from '../support/temp-dir.ts';
@@ -135,7 +135,7 @@ test.each([
     const property = asyncProperty<[string | Uint8Array]>(content, async (written) => {
       writeFileSync(file, written);
       await expectReadOrOneLineError(readConfig({}, file));
-      await expectReadOrOneLineError(readWebConfig(file));
+      await expectReadOrOneLineError(ReloadingWebConfig.open(file));
     });
     await assert(property, runs);
   },

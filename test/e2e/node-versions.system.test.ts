@@ -131,6 +131,17 @@ basic_auth_users:
     expect(await curl(url, '--user', 'me:secret', ...identify('self-signed'))).toBe('');
   });
 
+  test('trusts an intermediate CA that is added while it runs, but not its sibling', async () => {
+    const url = `${await serve(TLS)}/-/healthy`;
+    writeFileSync(
+      join(tempDir, 'web.yml'),
+      `${TLS}  client_ca_file: ${certificate('intermediate-ca.pem')}
+  client_auth_type: RequireAndVerifyClientCert`,
+    );
+    await expect.poll(() => curl(url, ...identify('sibling-client'))).toBe('');
+    expect(await curl(url, ...identify('intermediate-client'))).toContain('Healthy');
+  });
+
   test.each([
     { setting: 'max_version: TLS12', accepted: ['--tlsv1.2'], rejected: '--tlsv1.3' },
     {

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { buildCheckJsonV1 } from '../../exporter/cli/check/check.ts';
-import { readWebConfig } from '../../exporter/config/web-config.ts';
+import { ReloadingWebConfig } from '../../exporter/config/reloading-web-config.ts';
 import { createDemoCorosync } from '../../exporter/demo/scenario.ts';
 import { createDemoPacemakerReader } from '../../exporter/demo/simulated-pacemaker.ts';
 import { AlertTracker } from '../../exporter/health/alert-tracker.ts';
@@ -264,11 +264,8 @@ test('the routes return the documented JSON, and reject an invalid duration', as
   const corosync = createDemoCorosync();
   const readers = [createDemoPacemakerReader(() => corosync.members)];
   const monitor = new ClusterMonitor({ corosync, readers, joinsGroups: true });
-  const web = await readWebConfig(undefined);
-  const server = createWebServer(
-    createExpressApp(monitor, { ...web, port: 1 }),
-    undefined,
-  );
+  const web = await ReloadingWebConfig.open(undefined);
+  const server = createWebServer(createExpressApp(monitor, { port: 1 }), web);
   onTestFinished(() => void server.close());
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const request = (path: string) =>

@@ -17,7 +17,7 @@ import type { TLSSocket } from 'node:tls';
 import express from 'express';
 import { array, assert, asyncProperty, constantFrom, oneof, string } from 'fast-check';
 import { afterEach, beforeAll, describe, expect, test, vi } from 'vitest';
-import { readWebConfig } from '../../exporter/config/web-config.ts';
+import { ReloadingWebConfig } from '../../exporter/config/reloading-web-config.ts';
 import { createDemoCorosync } from '../../exporter/demo/scenario.ts';
 import { allChecks } from '../../exporter/health/catalog.ts';
 import { createExpressApp } from '../../exporter/http/app.ts';
@@ -55,10 +55,10 @@ async function serve(
 ): Promise<number> {
   const file = join(tempDir, 'web.yml');
   writeFileSync(file, text);
-  const config = await readWebConfig(file);
+  const web = await ReloadingWebConfig.open(file);
   const monitor = new ClusterMonitor({ corosync, joinsGroups: true });
-  const app = createExpressApp(monitor, { ...config, port: 15405, metricsPath });
-  const server = createWebServer(app, config.tls);
+  const app = createExpressApp(monitor, { web, port: 15405, metricsPath });
+  const server = createWebServer(app, web);
   servers.push(server);
   await once(server.listen(0, '127.0.0.1'), 'listening');
   return (server.address() as AddressInfo).port;
@@ -160,10 +160,10 @@ test('/api/v1/may-reboot returns 200 if the node may reboot, and 503 otherwise',
     expect((await ask(query))[0], query).toBe(400);
 });
 
-test('the server has timeouts for clients that send or read slowly', () => {
+test('the server has timeouts for clients that send or read slowly', async () => {
   const { timeout, headersTimeout, requestTimeout } = createWebServer(
     express(),
-    undefined,
+    await ReloadingWebConfig.open(undefined),
   );
   expect(timeout).toBeGreaterThan(0);
   expect(Math.max(headersTimeout, requestTimeout)).toBeLessThan(10_000);

@@ -2,7 +2,6 @@ import { once } from 'node:events';
 import type { Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterEach, expect, test } from 'vitest';
-import { readWebConfig } from '../../exporter/config/web-config.ts';
 import { createDemoCorosync } from '../../exporter/demo/scenario.ts';
 import { createExpressApp } from '../../exporter/http/app.ts';
 import { ClusterMonitor } from '../../exporter/monitor/cluster-monitor.ts';
@@ -19,11 +18,7 @@ async function serve(allowsLocking = true) {
     corosync: createDemoCorosync(),
     joinsGroups: true,
   });
-  const web = await readWebConfig(undefined);
-  server = createExpressApp(monitor, { ...web, port: 0, allowsLocking }).listen(
-    0,
-    '127.0.0.1',
-  );
+  server = createExpressApp(monitor, { port: 0, allowsLocking }).listen(0, '127.0.0.1');
   await once(server, 'listening');
   const { port } = server.address() as AddressInfo;
   return {

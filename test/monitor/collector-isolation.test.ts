@@ -5,7 +5,6 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import type { ComponentStatusReader } from '../../exporter/collectors/collector.ts';
 import { pacemakerCheckInputs } from '../../exporter/collectors/pacemaker/check-inputs.ts';
 import { pacemakerCollector } from '../../exporter/collectors/pacemaker/collector.ts';
-import { readWebConfig } from '../../exporter/config/web-config.ts';
 import { createDemoCorosync } from '../../exporter/demo/scenario.ts';
 import { AlertTracker } from '../../exporter/health/alert-tracker.ts';
 import { createExpressApp } from '../../exporter/http/app.ts';
@@ -49,7 +48,6 @@ async function serve(options: Partial<MonitorOptions> = {}) {
     ...options,
   });
   const app = createExpressApp(monitor, {
-    ...(await readWebConfig(undefined)),
     port: 0,
   });
   server = app.listen(0, '127.0.0.1');

@@ -9,10 +9,6 @@ import type { ExporterConfig } from '../../config/config.ts';
 import { ConfigError } from '../../config/config-error.ts';
 import type { ListenAddress } from '../../config/settings.ts';
 import {
-  describeTlsAndAuthentication,
-  readWebConfig,
-} from '../../config/web-config.ts';
-import {
   type ControlSocketFailure,
   explainControlSocketFailure,
   sendControlRequest,
@@ -27,6 +23,7 @@ import {
   EXPORTER_SERVICE_NAME,
 } from './findings.ts';
 import { checkHistory } from './history.ts';
+import { checkWebServer } from './web-server.ts';
 
 const UNIT_DIRECTORIES = [
   '/etc/systemd/system',
@@ -62,7 +59,7 @@ export async function runDoctor(config: ExporterConfig, demo: boolean): Promise<
     ...(directory && !config['metrics-only'] ? await checkHistory(directory) : []),
     // Only the reboot lock and the history depend on the boot ID.
     ...(demo || config['metrics-only'] ? [] : checkServiceBootId()),
-    await checkWebConfig(config),
+    ...(await checkWebConfig(config, directory)),
   ];
   const hasFailed = findings.some(({ level }) => level === 'FAIL');
   const conclusion = hasFailed
@@ -188,14 +185,16 @@ const explainPortFailure = (
   command: `systemctl status ${EXPORTER_SERVICE_NAME}`,
 });
 
-async function checkWebConfig(config: ExporterConfig): Promise<DoctorTestResult> {
+async function checkWebConfig(
+  config: ExporterConfig,
+  directory: string | undefined,
+): Promise<readonly DoctorTestResult[]> {
+  const running = directory
+    ? await sendControlRequest(directory, 'web-config', undefined, {
+        timeoutMs: SERVICE_START_TIMEOUT_MS,
+      }).catch(() => undefined)
+    : undefined;
   // Relative paths must resolve as in the service, whose working directory is /.
   process.chdir('/');
-  try {
-    const web = await readWebConfig(config['web.config.file']);
-    return { level: 'ok', text: `Web server: ${describeTlsAndAuthentication(web)}` };
-  } catch (error) {
-    if (!(error instanceof ConfigError)) throw error;
-    return { level: 'FAIL', text: error.message };
-  }
+  return checkWebServer(config['web.config.file'], running);
 }

@@ -1,3 +1,4 @@
+import type { ReloadingWebConfig } from '../../config/reloading-web-config.ts';
 import { serializeHistoryV1 } from '../../http/api/history-v1.ts';
 import { serializeStatusV1 } from '../../http/api/status-v1.ts';
 import type { ClusterMonitor } from '../../monitor/cluster-monitor.ts';
@@ -7,6 +8,7 @@ import type { ControlSocketHandlers } from '../control-socket.ts';
 /** Creates the functions with which the running exporter answers requests on its control socket. */
 export function createControlSocketHandlers(
   monitor: ClusterMonitor,
+  web: ReloadingWebConfig,
 ): ControlSocketHandlers {
   const { reboots } = monitor;
   return {
@@ -23,5 +25,6 @@ export function createControlSocketHandlers(
     'reboot-check': (node, input) => reboots.decide({ ...input, node, dryRun: true }),
     'release-lock': (node) => reboots.release(node, false),
     'force-release-lock': (node) => reboots.release(node, true),
+    'web-config': () => web.refresh().then(() => web.status),
   };
 }

@@ -8,10 +8,10 @@ import {
   type ExporterConfig,
   hasNodeOrResourceOverrides,
 } from '../../config/config.ts';
+import { ReloadingWebConfig } from '../../config/reloading-web-config.ts';
 import type { ListenAddress } from '../../config/settings.ts';
 import {
   describeTlsAndAuthentication,
-  readWebConfig,
   type WebConfig,
 } from '../../config/web-config.ts';
 import { AlertTimerStore } from '../../health/alert-store.ts';
@@ -43,7 +43,7 @@ export async function startExporterDaemon(
   config: ExporterConfig,
   demo: boolean,
 ): Promise<void> {
-  const web = await readWebConfig(config['web.config.file']);
+  const web = await ReloadingWebConfig.open(config['web.config.file']);
   returnLargeBlocks();
   const isMetricsOnly = config['metrics-only'];
   const stateDirectory =
@@ -68,7 +68,7 @@ export async function startExporterDaemon(
   });
   exitTasks.push(() => monitor.prepareExit());
   const app = createExpressApp(monitor, {
-    ...web,
+    web,
     port: config['web.listen-address'].port,
     metricsPath: config['web.telemetry-path'],
     allowsLocking: config['web.reboot-lock'],
@@ -76,11 +76,11 @@ export async function startExporterDaemon(
     servesHaClusterMetrics: config['ha-cluster-metrics'],
   });
   for (const address of config.listenAddresses)
-    await listen(createWebServer(app, web.tls), address, web);
+    await listen(createWebServer(app, web), address, web.current);
   const socketDirectory =
     demo && !isMetricsOnly ? createDemoSocketDirectory(config) : stateDirectory;
   if (socketDirectory)
-    void serveControlSocket(socketDirectory, createControlSocketHandlers(monitor));
+    void serveControlSocket(socketDirectory, createControlSocketHandlers(monitor, web));
   if (socketDirectory && demo)
     exitTasks.push(() => rmSync(socketDirectory, { recursive: true, force: true }));
   // A failed background task, such as a reply to a peer, must not end the monitoring.

@@ -1,0 +1,155 @@
+import { createHash } from 'node:crypto';
+import { stat } from 'node:fs/promises';
+import { isDeepStrictEqual } from 'node:util';
+import { withDeadline } from '../util/deadline.ts';
+import { log } from '../util/log.ts';
+import { ConfigError } from './config-error.ts';
+import {
+  describeTlsAndAuthentication,
+  NO_WEB_CONFIG,
+  parseWebConfig,
+  type WebConfig,
+} from './web-config.ts';
+
+/** How long a request waits for the check for changed files, if the disk hangs. */
+const RELOAD_TIMEOUT_MS = 500;
+/** A failed reload is repeated, because its cause can be in a file that is not in use yet. */
+const RETRY_INTERVAL_MS = 1_000;
+
+/** What a web server enforces. The running exporter sends this to `doctor`. */
+export interface WebConfigStatus {
+  /** The protocol and the required credentials, such as "HTTPS, with a password". */
+  readonly access: string;
+  readonly file?: string | undefined;
+  /** A hash of the text that is in effect. */
+  readonly digest: string;
+  /** Why the present text of the file is not in effect. */
+  readonly error?: string | undefined;
+}
+
+/** The settings of `web.config.file`, which follow changes of the file and its certificates. */
+export class ReloadingWebConfig {
+  #current = NO_WEB_CONFIG;
+  #text = '';
+  #error: string | undefined;
+  #fileVersions = '';
+  #retryAtMs = Number.POSITIVE_INFINITY;
+  /** The path of the file, unless it is a pipe, which can be read only once. */
+  #rereadablePath: string | undefined;
+  readonly #file: string | undefined;
+  readonly #reloadWithDeadline = withDeadline(RELOAD_TIMEOUT_MS, () =>
+    this.#reloadIfChanged(),
+  );
+
+  private constructor(file: string | undefined) {
+    this.#file = file;
+  }
+
+  /** Reads the file, if there is one. Throws a ConfigError if it is invalid. */
+  static async open(file: string | undefined): Promise<ReloadingWebConfig> {
+    const web = new ReloadingWebConfig(file);
+    if (file === undefined) return web;
+    web.#text = await readText(file);
+    web.#current = await parseWebConfig(file, web.#text);
+    const stats = await stat(file).catch(() => undefined);
+    if (!stats?.isFIFO()) web.#rereadablePath = file;
+    return web;
+  }
+
+  /** The settings that are in effect. This is the same object until they change. */
+  get current(): WebConfig {
+    return this.#current;
+  }
+
+  get status(): WebConfigStatus {
+    return {
+      access: describeTlsAndAuthentication(this.#current),
+      file: this.#file,
+      digest: createHash('sha256').update(this.#text).digest('hex'),
+      error: this.#error,
+    };
+  }
+
+  /** Applies changed files. The settings stay if the files are unusable, or the disk hangs. */
+  async refresh(): Promise<WebConfig> {
+    if (this.#file !== undefined) await this.#reloadWithDeadline();
+    return this.#current;
+  }
+
+  async #reloadIfChanged(): Promise<void> {
+    const file = `${this.#file}`;
+    const { files = [], validUntilMs = Infinity } = this.#current.tls ?? {};
+    const versions = await readFileVersions([file, ...files]);
+    const isDue = performance.now() >= this.#retryAtMs || Date.now() > validUntilMs;
+    if (versions === this.#fileVersions && !isDue) return;
+    this.#fileVersions = versions;
+    try {
+      const path = this.#rereadablePath;
+      await this.#apply(file, path === undefined ? this.#text : await readText(path));
+      this.#error = undefined;
+      this.#retryAtMs = Number.POSITIVE_INFINITY;
+    } catch (reason) {
+      const error = (reason as Error).message;
+      if (error !== this.#error)
+        log.warn('Cannot reload the web configuration; keeping the last one', {
+          error,
+        });
+      this.#error = error;
+      this.#retryAtMs = performance.now() + RETRY_INTERVAL_MS;
+      // A mistake in the file must not keep a renewed certificate from being served.
+      await this.#apply(file, this.#text).catch(() => {});
+    }
+  }
+
+  async #apply(file: string, text: string): Promise<void> {
+    const next = await parseWebConfig(file, text);
+    const obstacle = findReloadObstacle(this.#current, next, text);
+    if (obstacle) throw new ConfigError(`${file}: ${obstacle}`);
+    this.#text = text;
+    if (isDeepStrictEqual(next, this.#current)) return;
+    this.#current = next;
+    log.info('Reloaded the web configuration', {
+      access: describeTlsAndAuthentication(next),
+    });
+  }
+}
+
+const readText = async (file: string): Promise<string> =>
+  (await import('./yaml.ts')).readYamlText(file);
+
+/**
+ * Says why a valid file cannot replace the current settings. The first part of a YAML file is
+ * often valid too, and would admit clients that the whole file refuses.
+ */
+function findReloadObstacle(
+  current: WebConfig,
+  next: WebConfig,
+  text: string,
+): string | undefined {
+  const missing = current.restrictions.find((key) => !next.restrictions.includes(key));
+  if (missing)
+    return `${missing} is missing, so the file may be incomplete. Restore the setting, or restart the exporter to remove it`;
+  if (next.tls && !current.tls) return 'restart the exporter to turn on TLS';
+  // 192.0.2.1 is the first part of 192.0.2.10.
+  const mayBeCutOff = next.tls?.clientPolicy?.allowedSans?.some(
+    (name) =>
+      text.endsWith(name) && !current.tls?.clientPolicy?.allowedSans?.includes(name),
+  );
+  if (mayBeCutOff)
+    return 'the last name in client_allowed_sans may be incomplete. End the file with a line break';
+  return undefined;
+}
+
+/**
+ * Returns a text that changes whenever one of the files does. Unlike mtime, ctime also changes
+ * when the operator corrects the permissions. It can be equal for two writes in a row.
+ */
+async function readFileVersions(files: readonly string[]): Promise<string> {
+  const versions: string[] = [];
+  // One at a time, so that a hanging disk blocks only one thread of the pool.
+  for (const file of files) {
+    const stats = await stat(file).catch(() => undefined);
+    versions.push(`${stats?.ino} ${stats?.size} ${stats?.ctimeMs}`);
+  }
+  return versions.join();
+}
