@@ -35,6 +35,8 @@ export const createMayRebootHandler =
     }
     if (isPrefetch(request))
       return refuse(403, 'A prefetch may not take the reboot lock.');
+    if (isFromAnotherSite(request))
+      return refuse(403, 'A page of another site may not take the reboot lock.');
     if (!allowsLocking)
       return refuse(
         403,
@@ -47,6 +49,19 @@ const isPrefetch = (request: Request): boolean =>
   PREFETCH_HEADERS.some((name) =>
     /prefetch|prerender|preview/i.test(request.get(name) ?? ''),
   );
+
+/**
+ * Whether a browser says that a page of another origin has caused the request. Programs send
+ * none of these headers. `Sec-Fetch-Mode` proves nothing, because the fetch() of Node.js sends it.
+ */
+function isFromAnotherSite(request: Request): boolean {
+  // "none" means that the user has typed the address.
+  const site = request.get('Sec-Fetch-Site') ?? 'none';
+  if (site !== 'none' && site !== 'same-origin') return true;
+  return [request.get('Origin'), request.get('Referer')].some(
+    (url) => url && !(URL.canParse(url) && new URL(url).host === request.get('Host')),
+  );
+}
 
 async function respondWithDecision(
   reboots: RebootApprover,

@@ -60,10 +60,30 @@ test.each<[RequestInit, number]>([
   [{ headers: { Purpose: 'prefetch' } }, 403],
   [{ headers: { 'X-Purpose': 'preview' } }, 403],
   [{ headers: { 'X-Moz': 'prefetch' } }, 403],
+  [{ headers: { 'Sec-Fetch-Site': 'cross-site' } }, 403],
+  [{ headers: { 'Sec-Fetch-Site': 'same-site' } }, 403],
+  [{ headers: { Referer: 'http://wiki.example.org/' } }, 403],
+  [{ headers: { Referer: 'http://127.0.0.1:1/' } }, 403],
+  [{ method: 'POST', headers: { Origin: 'https://wiki.example.org' } }, 403],
+  [{ method: 'POST', headers: { Origin: 'null' } }, 403],
 ])('a request with %j gets status %i, and no lock', async (options, status) => {
   const { request, readHolder } = await serve();
   expect((await request(MAY_REBOOT, options)).status).toBe(status);
   expect(await readHolder()).toBeUndefined();
+});
+
+test("an address that the user has typed, or the exporter's own origin, takes the lock", async () => {
+  const { request } = await serve();
+  const typed = await request(MAY_REBOOT, { headers: { 'Sec-Fetch-Site': 'none' } });
+  const { origin } = new URL(typed.url);
+  const headers = {
+    'Sec-Fetch-Site': 'same-origin',
+    Origin: origin,
+    Referer: `${origin}/`,
+  };
+  expect([typed.status, (await request(MAY_REBOOT, { headers })).status]).toEqual([
+    200, 200,
+  ]);
 });
 
 test('reboot-check takes no lock, and respects that of another node', async () => {
