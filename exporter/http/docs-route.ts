@@ -12,7 +12,7 @@ export const createDocsHandler =
   async (_, response) => {
     const body = await readFile(join(PACKAGE_DIRECTORY, 'dist/docs', `${page}.html`));
     response
-      .set(
+      .append(
         'Content-Security-Policy',
         "default-src 'none'; style-src 'unsafe-inline'; frame-ancestors 'none'",
       )

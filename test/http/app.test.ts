@@ -337,6 +337,19 @@ describe('with users', () => {
   );
 });
 
+slowTest.each(['/', '/docs/alerts'])(
+  '%s has both its own Content-Security-Policy and that of web.yml',
+  async (path) => {
+    const port = await serve(
+      'http_server_config.headers.Content-Security-Policy: sandbox',
+    );
+    const { headers } = await fetch(`http://127.0.0.1:${port}${path}`);
+    expect(headers.get('Content-Security-Policy')).toMatch(
+      /^sandbox, default-src 'none'/,
+    );
+  },
+);
+
 test('rate_limit allows a burst, and then one request per interval', async () => {
   const url = `http://127.0.0.1:${await serve('rate_limit: { interval: 1h, burst: 2 }')}`;
   const startMs = performance.now();
