@@ -1,7 +1,5 @@
-import { networkInterfaces } from 'node:os';
 import type { KernelNetworkFiles } from '../../corosync/client.ts';
 import type { LinkAddress } from '../../corosync/config.ts';
-import { normalizeAddress } from '../../corosync/udp-sockets.ts';
 import type { LocalLinkFault } from '../../model/link.ts';
 import { sh } from '../../util/shell.ts';
 import { formatList } from '../../util/text.ts';
@@ -17,7 +15,6 @@ export function findLocalLinkFault(
   nodeName: string,
   { number: link, address }: LinkAddress,
   ports: readonly string[],
-  activeAddresses = listActiveAddresses(),
 ): LocalLinkFault | undefined {
   const [port] = ports;
   if (port !== undefined && isBridgeWithoutUplink(files, port))
@@ -35,10 +32,7 @@ export function findLocalLinkFault(
       command: sh`ip link show ${port}   # check that it is enabled, then its cable, and the switch or node at the other end`,
     };
   // Corosync starts without its address, and then merely appears to have no quorum.
-  const isActive =
-    hasLocalAddress(files, address) &&
-    activeAddresses?.includes(normalizeAddress(address));
-  if (isActive !== false) return undefined;
+  if (hasLocalAddress(files, address) !== false) return undefined;
   return {
     link,
     cause: `${nodeName} has no active interface with the address ${address} of link ${link}`,
@@ -53,14 +47,3 @@ const isBridgeWithoutUplink = (files: KernelNetworkFiles, name: string): boolean
 
 const isDown = (files: KernelNetworkFiles, name: string): boolean =>
   /^(lowerlayer)?down/.test(files.readFile(`${SYSFS}/${name}/operstate`));
-
-/** Unlike /proc, this omits disabled interfaces. It needs netlink, which the systemd unit forbids. */
-function listActiveAddresses(): readonly (string | undefined)[] | undefined {
-  try {
-    return Object.values(networkInterfaces()).flatMap((all = []) =>
-      all.map(({ address }) => normalizeAddress(address)),
-    );
-  } catch {
-    return undefined;
-  }
-}

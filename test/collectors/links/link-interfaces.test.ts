@@ -193,6 +193,6 @@ test.each([
   ['unreadable files', 'none', ['a'], {}],
 ])('the local fault of a link with %s is: %s', (_, expected, ports, files) => {
   const link = { number: 0, address: '10.0.0.1' };
-  const fault = findLocalLinkFault(mount(files), 'node1', link, ports, [link.address]);
+  const fault = findLocalLinkFault(mount(files), 'node1', link, ports);
   expect(fault?.cause ?? 'none').toContain(expected);
 });
