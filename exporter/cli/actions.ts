@@ -1,4 +1,4 @@
-import { type ExporterConfig, hasNodeOrResourceOverrides } from '../config/config.ts';
+import { type ExporterConfig, namesNodesOrResources } from '../config/config.ts';
 import type { RebootAnswer } from '../model/reboot.ts';
 import { version } from '../util/version.ts';
 import type { CommandLine } from './arguments.ts';
@@ -52,9 +52,9 @@ export const commandHandlers: Readonly<Record<CommandLine['action'], Action>> = 
     const { ReloadingWebConfig } = await import('../config/reloading-web-config.ts');
     const { status } = await ReloadingWebConfig.open(config['web.config.file']);
     console.log(`The configuration is valid\n${status.access}`);
-    if (hasNodeOrResourceOverrides(config))
+    if (namesNodesOrResources(config))
       console.log(
-        'The node and resource names in overrides can only be verified against the running cluster. Run: corosync-exporter doctor',
+        'The node and resource names in the settings can only be verified against the running cluster. Run: corosync-exporter doctor',
       );
   },
   help: async (_, { command }) =>

@@ -157,6 +157,7 @@ function parseFlags(args: readonly string[]): ReturnType<typeof parseArgs> {
       ),
     ),
     'web.listen-address': { type: 'string', multiple: true },
+    'usually-off': { type: 'string', multiple: true },
     help: { type: 'boolean', short: 'h' },
   };
   try {

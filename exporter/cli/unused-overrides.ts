@@ -6,8 +6,8 @@ const FIRST_DELAY_MS = 5_000;
 const MAX_DELAY_MS = 600_000;
 
 /**
- * Logs a warning, once per process, for each entry under `checks` in exporter.yml that names
- * no existing node or resource. It checks again at growing intervals, because the names are
+ * Logs a warning, once per process, for each entry of `checks` or `usually-off` that names no
+ * existing node or resource. It checks again at growing intervals, because the names are
  * unknown while the cluster starts.
  */
 export function logUnmatchedCheckOverrides(
@@ -20,7 +20,7 @@ export function logUnmatchedCheckOverrides(
       if (check !== CorosyncExporterUnusedOverride || loggedKeys.has(labels.setting))
         continue;
       loggedKeys.add(labels.setting);
-      log.warn('An override in exporter.yml matches nothing', {
+      log.warn('A setting matches nothing', {
         check: check.id,
         setting: labels.setting,
         reason: cause,

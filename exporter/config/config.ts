@@ -15,7 +15,7 @@ export { settings } from './settings.ts';
 
 /** The exporter's configuration, merged from the defaults, exporter.yml and the flags. */
 export interface ExporterConfig extends SettingValues {
-  /** All values of `web.listen-address`, which is the only setting that can be repeated. */
+  /** All values of `web.listen-address`. */
   readonly listenAddresses: readonly ListenAddress[];
   /**
    * The entries under `checks` in exporter.yml, each of which changes the alert delay of a
@@ -69,11 +69,12 @@ export const listDisabledCollectors = (config: ExporterConfig): readonly string[
   );
 
 /**
- * Whether any entry under `checks` in exporter.yml is limited to a named node or resource.
- * Such names can only be verified against the running cluster.
+ * Whether `usually-off` or an entry under `checks` names a node or resource. Such names can
+ * only be verified against the running cluster.
  */
-export const hasNodeOrResourceOverrides = ({ overrides }: ExporterConfig): boolean =>
-  overrides.some(({ selector }) => selector.subject !== undefined);
+export const namesNodesOrResources = (config: ExporterConfig): boolean =>
+  Boolean(config['usually-off']?.length) ||
+  config.overrides.some(({ selector }) => selector.subject !== undefined);
 
 const toFlagSetting = (key: string, value: YamlSetting['value']): YamlSetting => ({
   key,

@@ -1,4 +1,5 @@
 import { createReadStream } from 'node:fs';
+import { isDeepStrictEqual } from 'node:util';
 import {
   type Document,
   isAlias,
@@ -127,6 +128,11 @@ interface Location {
 class SettingsVisitor {
   readonly settings: YamlSetting[] = [];
   readonly #anchors = new Map<string, string | undefined>();
+  /** The settings so far, which can be spelled with dots or nested. */
+  readonly #valuesByPath = new Map<
+    string,
+    { line: number; texts: readonly string[] }
+  >();
   readonly #file: string;
   readonly #lines: LineCounter;
 
@@ -138,11 +144,15 @@ class SettingsVisitor {
   visit(node: unknown, location: Location): void {
     if (isMap(node) && node.items.length > 0) return this.#visitKeys(node, location);
     const error = (remedy: string) => this.#error(location, remedy);
-    this.settings.push({
-      key: location.path,
-      value: this.#read(node, location),
-      error,
-    });
+    const { path, line } = location;
+    const value = this.#read(node, location);
+    const texts = [value ?? []].flat();
+    const earlier = this.#valuesByPath.get(path);
+    if (earlier && value === undefined) return;
+    if (earlier && !isDeepStrictEqual(earlier.texts, texts))
+      throw error(`line ${earlier.line} gives it another value. Remove one`);
+    if (value !== undefined) this.#valuesByPath.set(path, { line, texts });
+    this.settings.push({ key: path, value, error });
   }
 
   #visitKeys({ items }: YAMLMap, outer: Location): void {

@@ -47,15 +47,15 @@ export const CorosyncExporterLimitExceeded = defineCheck({
 });
 
 /**
- * Fails when an entry under `checks` in exporter.yml, which changes an alert delay, names a
- * node or resource that does not exist.
+ * Fails when an entry of `checks` or `usually-off` in exporter.yml names a node or resource that
+ * does not exist.
  */
 export const CorosyncExporterUnusedOverride = defineCheck({
   id: 'CorosyncExporterUnusedOverride',
   severity: 'info',
   labels: ['setting'],
-  summary: 'The override "{setting}" matches nothing',
-  impact: 'The check keeps its default delay.',
+  summary: 'The setting "{setting}" matches nothing',
+  impact: 'It has no effect.',
   inhibitedBy: ['CorosyncDown', 'CorosyncSyncStuck', 'CorosyncNodeWithoutQuorum'],
   needs: ['unusedOverrideKeys'],
   find: ({ unusedOverrideKeys }, check) =>
@@ -64,8 +64,9 @@ export const CorosyncExporterUnusedOverride = defineCheck({
         check,
         { setting },
         {
-          cause:
-            'the check has no node, resource, guest or device of that name. Names are case-sensitive, and a resource group is checked as a whole',
+          cause: setting.startsWith('usually-off: ')
+            ? 'corosync.conf has no node of that name. Names are case-sensitive'
+            : 'the check has no node, resource, guest or device of that name. Names are case-sensitive, and a resource group is checked as a whole',
           command: 'less /etc/corosync-exporter/exporter.yml',
         },
       ),

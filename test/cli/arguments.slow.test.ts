@@ -184,7 +184,7 @@ test('--log.format=json writes JSON, and --log.level omits lower levels', () => 
   expect(readLog('warn')).toMatchObject([{ level: 'error' }]);
 });
 
-test('--config.check says that names in overrides need the running cluster', () => {
+test('--config.check says that names in the settings need the running cluster', () => {
   const validate = (key: string) => {
     writeFileSync(join(tempDir, 'checks.yml'), `checks:\n  ${key}: never`);
     return run('--config.check', '--config.file=checks.yml');
@@ -194,6 +194,20 @@ test('--config.check says that names in overrides need the running cluster', () 
     stdout: expect.stringMatching(/running cluster.*corosync-exporter doctor/),
   });
   expect(validate('PacemakerUnattended').stdout).not.toContain('doctor');
+  expect(run('--config.check', '--usually-off=Node3').stdout).toContain('doctor');
+});
+
+test('a repeated --usually-off adds to the first', () => {
+  const { stdout } = run(
+    '--once',
+    '--demo',
+    '--usually-off=node3',
+    '--usually-off=node4',
+  );
+  expect(stdout.match(/(?<=usually_off\{.*node=")\w+(?=.* 1$)/gm)).toEqual([
+    'node3',
+    'node4',
+  ]);
 });
 
 test('the configuration file can be a pipe', () => {

@@ -258,7 +258,7 @@ describe('an override that matches nothing', () => {
     expect(diagnoseCluster(state)).toContainEqual(
       expect.objectContaining({
         level: 'note',
-        text: `${CHECK_ID}: The override "${key}" matches nothing`,
+        text: `${CHECK_ID}: The setting "${key}" matches nothing`,
       }),
     );
     expect(renderPage(state)).toContain(`>${CHECK_ID}</a>`);

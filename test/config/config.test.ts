@@ -26,6 +26,14 @@ describe('exporter.yml', () => {
     expect(await read(text)).toEqual(defaults);
   });
 
+  test.each([
+    'cpg: { join: false }\ncpg.join: false',
+    'cpg: { join: false }\ncpg.join:',
+    'cpg.join:\ncpg: { join: false }',
+  ])('both spellings of a key are accepted unless they disagree: %j', async (text) => {
+    expect(await read(text)).toEqual({ ...defaults, 'cpg.join': false });
+  });
+
   test('the letter case of log.level does not matter', async () => {
     expect((await read('log.level: WARN'))['log.level']).toBe('warn');
   });
@@ -114,6 +122,10 @@ test.each([
   [
     'cpg:\n  join: true\n  join: false',
     'bad.yml:3: cpg.join: appears twice. Remove one',
+  ],
+  [
+    'web:\n  listen-address: 127.0.0.1:1\nweb.listen-address: :9664',
+    'bad.yml:3: web.listen-address: line 2 gives it another value. Remove one',
   ],
   ['cpg.join: true\0', 'bad.yml: not a text file. Save it in UTF-8'],
   [

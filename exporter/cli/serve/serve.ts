@@ -4,10 +4,7 @@ import type { Server } from 'node:http';
 import { isIPv6 } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { exitImmediately, returnLargeBlocks } from '../../../src/libc.ts';
-import {
-  type ExporterConfig,
-  hasNodeOrResourceOverrides,
-} from '../../config/config.ts';
+import { type ExporterConfig, namesNodesOrResources } from '../../config/config.ts';
 import { ReloadingWebConfig } from '../../config/reloading-web-config.ts';
 import type { ListenAddress } from '../../config/settings.ts';
 import {
@@ -92,7 +89,7 @@ export async function startExporterDaemon(
   startWatchdogKeepAlives();
   // Corosync is contacted last, because systemd repeats a failed start indefinitely.
   void monitor.watch();
-  if (hasNodeOrResourceOverrides(config)) logUnmatchedCheckOverrides(monitor);
+  if (namesNodesOrResources(config)) logUnmatchedCheckOverrides(monitor);
 }
 
 function exitOnSignal(
