@@ -15,6 +15,8 @@ import {
 const RELOAD_TIMEOUT_MS = 500;
 /** A failed reload is repeated, because its cause can be in a file that is not in use yet. */
 const RETRY_INTERVAL_MS = 1_000;
+/** How often the files are checked between requests. */
+const WATCH_INTERVAL_MS = 2_000;
 
 /** What a web server enforces. The running exporter sends this to `doctor`. */
 export interface WebConfigStatus {
@@ -74,6 +76,15 @@ export class ReloadingWebConfig {
   async refresh(): Promise<WebConfig> {
     if (this.#file !== undefined) await this.#reloadWithDeadline();
     return this.#current;
+  }
+
+  /**
+   * Also refreshes between requests. Otherwise a mistake would be logged late, and would undo
+   * a valid edit that no request has seen.
+   */
+  watch(): void {
+    if (this.#file !== undefined)
+      setInterval(() => void this.refresh(), WATCH_INTERVAL_MS).unref();
   }
 
   async #reloadIfChanged(): Promise<void> {

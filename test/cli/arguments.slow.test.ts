@@ -152,6 +152,29 @@ test('the log shows the URL and the required credentials', async () => {
   );
 });
 
+test('the exporter notices an edit of web.yml without a request, and tells doctor', async () => {
+  const file = join(tempDir, 'watched.yml');
+  writeFileSync(file, '');
+  const flags = [
+    '--demo',
+    '--web.listen-address=127.0.0.1:15496',
+    `--web.config.file=${file}`,
+  ];
+  const exporter = spawn(EXPORTER_PATH, flags, {
+    env: { ...process.env, TMPDIR: tempDir },
+  });
+  onTestFinished(() => void exporter.kill());
+  let log = '';
+  exporter.stderr.on('data', (text) => (log += text));
+  await expect.poll(() => log).toContain('Listening');
+  writeFileSync(file, `basic_auth_users:\n  me: $2y$10$${'a'.repeat(53)}`);
+  await expect.poll(() => log).toContain('Reloaded');
+  writeFileSync(file, '');
+  await expect
+    .poll(() => run('doctor', ...flags).stdout)
+    .toMatch(/^FAIL +Web server: HTTP, with a password$/m);
+});
+
 test('a repeated --web.listen-address opens every address', async () => {
   const urls = ['127.0.0.1', '127.0.0.2'].map((host) => `${host}:15498`);
   const flags = urls.map((address) => `--web.listen-address=${address}`);

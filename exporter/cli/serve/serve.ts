@@ -74,6 +74,7 @@ export async function startExporterDaemon(
   });
   for (const address of config.listenAddresses)
     await listen(createWebServer(app, web), address, web.current);
+  web.watch();
   const socketDirectory =
     demo && !isMetricsOnly ? createDemoSocketDirectory(config) : stateDirectory;
   if (socketDirectory)
