@@ -2691,9 +2691,9 @@ spec:
             severity: warning
             component: exporter
           annotations:
-            summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}The override "{{ $labels.setting }}" matches nothing'
+            summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}The setting "{{ $labels.setting }}" matches nothing'
             description: |-
-              The check keeps its default delay.
+              It has no effect.
               {{- with query (printf "corosync_health_check_info{check='CorosyncExporterUnusedOverride', state=~'firing', cluster=%q, setting=%q}" $labels.cluster $labels.setting | printf "%[1]s or on () last_over_time(%[1]s[3m])") }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
@@ -2703,7 +2703,7 @@ spec:
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
-            impact: The check keeps its default delay.
+            impact: It has no effect.
             next_step: |-
               {{- with query (printf "corosync_health_check_info{check='CorosyncExporterUnusedOverride', state=~'firing', cluster=%q, setting=%q}" $labels.cluster $labels.setting | printf "%[1]s or on () last_over_time(%[1]s[3m])") }}
               {{- with . | sortByLabel "instance" | first }}

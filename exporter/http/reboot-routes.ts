@@ -35,8 +35,11 @@ export const createMayRebootHandler =
     }
     if (isPrefetch(request))
       return refuse(403, 'A prefetch may not take the reboot lock.');
-    if (isFromAnotherSite(request))
-      return refuse(403, 'A page of another site may not take the reboot lock.');
+    if (mayComeFromAnotherSite(request))
+      return refuse(
+        403,
+        'A browser may not take the reboot lock, because a page of another site can cause its request.',
+      );
     if (!allowsLocking)
       return refuse(
         403,
@@ -51,17 +54,24 @@ const isPrefetch = (request: Request): boolean =>
   );
 
 /**
- * Whether a browser says that a page of another origin has caused the request. Programs send
- * none of these headers. `Sec-Fetch-Mode` proves nothing, because the fetch() of Node.js sends it.
+ * Whether a page of another origin can have made a browser send this request. `Sec-Fetch-Mode`
+ * proves nothing, because the fetch() of Node.js sends it.
  */
-function isFromAnotherSite(request: Request): boolean {
+function mayComeFromAnotherSite(request: Request): boolean {
+  const isForeign = (url: string | undefined): boolean =>
+    Boolean(url && !(URL.canParse(url) && new URL(url).host === request.get('Host')));
+  if (isForeign(request.get('Origin')) || isForeign(request.get('Referer')))
+    return true;
+  const site = request.get('Sec-Fetch-Site');
   // "none" means that the user has typed the address.
-  const site = request.get('Sec-Fetch-Site') ?? 'none';
-  if (site !== 'none' && site !== 'same-origin') return true;
-  return [request.get('Origin'), request.get('Referer')].some(
-    (url) => url && !(URL.canParse(url) && new URL(url).host === request.get('Host')),
-  );
+  if (site !== undefined) return site !== 'none' && site !== 'same-origin';
+  // Browsers send no Sec-Fetch-Site over plain HTTP, and a page can suppress its Referer.
+  return isBrowser(request);
 }
+
+/** Either header is not enough: PowerShell calls itself Mozilla, and Node.js sends a language. */
+const isBrowser = ({ headers }: Request): boolean =>
+  'accept-language' in headers && /^Mozilla\//.test(headers['user-agent'] ?? '');
 
 async function respondWithDecision(
   reboots: RebootApprover,

@@ -66,6 +66,7 @@ test.each<[RequestInit, number]>([
   [{ headers: { Referer: 'http://127.0.0.1:1/' } }, 403],
   [{ method: 'POST', headers: { Origin: 'https://wiki.example.org' } }, 403],
   [{ method: 'POST', headers: { Origin: 'null' } }, 403],
+  [{ headers: { 'User-Agent': 'Mozilla/5.0', 'Accept-Language': 'en' } }, 403],
 ])('a request with %j gets status %i, and no lock', async (options, status) => {
   const { request, readHolder } = await serve();
   expect((await request(MAY_REBOOT, options)).status).toBe(status);
@@ -74,7 +75,9 @@ test.each<[RequestInit, number]>([
 
 test("an address that the user has typed, or the exporter's own origin, takes the lock", async () => {
   const { request } = await serve();
-  const typed = await request(MAY_REBOOT, { headers: { 'Sec-Fetch-Site': 'none' } });
+  const typed = await request(MAY_REBOOT, {
+    headers: { 'Sec-Fetch-Site': 'none', 'User-Agent': 'Mozilla/5.0' },
+  });
   const { origin } = new URL(typed.url);
   const headers = {
     'Sec-Fetch-Site': 'same-origin',
