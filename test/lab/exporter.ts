@@ -86,7 +86,9 @@ export class Exporter {
       ({ nodeid }) =>
         new Exporter(lab, nodeid, createOptions(lab, nodeid), [], releases[nodeid - 1]),
     );
-    for (const exporter of exporters) await exporter.scrapeUntil(seesAllPeers(lab));
+    // On a busy machine, frequent requests would take the CPU time that the exporters need to start.
+    for (const exporter of exporters)
+      await exporter.scrapeUntil(seesAllPeers(lab), 300_000, 500);
     return exporters;
   }
 
@@ -112,13 +114,14 @@ export class Exporter {
   async scrapeUntil(
     condition: (scrape: Scrape) => boolean,
     timeoutMs = 120_000,
+    intervalMs = 50,
   ): Promise<Scrape> {
     const deadline = Date.now() + timeoutMs;
     let last: Scrape | undefined;
     while (Date.now() < deadline) {
       last = await this.scrape().catch(() => undefined);
       if (last && condition(last)) return last;
-      await sleep(50);
+      await sleep(intervalMs);
     }
     const mainSeries = last?.body
       .split('\n')
