@@ -332,7 +332,7 @@ export const CorosyncOneVoteFromQuorumLoss = defineCheck({
   labels: ['node', 'node_id'],
   summary: 'Losing {node} would lose quorum',
   impact:
-    'If {node} fails or reboots, the other nodes lose quorum, and Pacemaker or HA can stop the services that they manage.',
+    'If {node} fails or reboots, the cluster loses quorum, and Pacemaker or HA can stop the services that they manage.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   rebootRefusal: {
     kind: 'harmful',
