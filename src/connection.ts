@@ -1,5 +1,6 @@
 import { setImmediate } from 'node:timers/promises';
 import koffi from 'koffi';
+import { CallQueue } from './call-queue.ts';
 import { CorosyncError, CsError } from './cs-error.ts';
 import {
   bind,
@@ -12,7 +13,7 @@ import {
 } from './ffi.ts';
 import { shutdownSocket } from './libc.ts';
 import { interruptSharedPoll, joinSharedPoll } from './shared-poll.ts';
-import { type Dispatched, DispatchMode } from './types.ts';
+import { type Dispatched, DispatchMode, type WaitOptions } from './types.ts';
 
 declare const brand: unique symbol;
 /** A handle of corosync's libraries: 64 bits that only they understand. */
@@ -50,16 +51,24 @@ const directModes: readonly number[] = [CS_DISPATCH_ALL, CS_DISPATCH_ONE_NONBLOC
 const waitingModes: readonly number[] = [CS_DISPATCH_ONE, CS_DISPATCH_BLOCKING];
 /** libcpg does not check the mode and would wait forever. */
 const invalidMode = { code: CsError.CS_ERR_INVALID_PARAM, events: [] };
+/**
+ * A waiting dispatch lets the event loop run after so many events. Without a limit, a flood
+ * would starve the program. With one event per turn, a busy program would fall behind.
+ */
+const EVENTS_PER_TURN = 64;
 
 /**
- * A connection to one of corosync's services. It allows one call at a time; only
- * dispatch() can run beside it.
+ * A connection to one of corosync's services. It runs its calls one at a time, in the order
+ * in which they were made. One dispatch can run beside them.
  */
 export abstract class Connection<Event> {
   protected readonly handle: Handle;
+  /** Every call that can wait for corosync runs here: libqb mixes up concurrent requests. */
+  protected readonly queue = new CallQueue();
   readonly #calls: ServiceCalls;
   readonly #callbacks: Callbacks<Event>;
   #dispatching = false;
+  #dispatchCount = 0;
   #closed = false;
 
   constructor(calls: ServiceCalls, handle: Handle, callbacks: Callbacks<Event>) {
@@ -80,12 +89,13 @@ export abstract class Connection<Event> {
   /**
    * Waits for callbacks until one came or, with CS_DISPATCH_BLOCKING, until the connection
    * ends. endDispatch() and close() end it earlier. With `onEvent`, events go there as they
-   * come, and the promise resolves without them. An exception in `onEvent` ends the
-   * dispatch, and the promise rejects with it.
+   * come, and the promise resolves without them. An exception in `onEvent` rejects the
+   * promise, and with CS_DISPATCH_BLOCKING also ends the connection.
    */
   async dispatchWaiting(
     mode: typeof CS_DISPATCH_ONE | typeof CS_DISPATCH_BLOCKING,
     onEvent?: (event: Event) => void,
+    { signal }: WaitOptions = {},
   ): Promise<Dispatched<Event>> {
     if (!waitingModes.includes(mode)) return invalidMode;
     this.#assertNotDispatching();
@@ -95,13 +105,14 @@ export abstract class Connection<Event> {
     this.#dispatching = true;
     try {
       for (;;) {
-        const { code, events: next } = await this.#dispatchNext();
+        const { code, events: next } = await this.#dispatchNext(signal);
         for (const event of next) deliver(event);
         if (code !== CsError.CS_OK || mode === CS_DISPATCH_ONE) return { code, events };
       }
     } catch (error) {
       // Corosync would queue the further events without a limit.
-      if (mode === CS_DISPATCH_BLOCKING && !this.#closed) this.endDispatch();
+      if (mode === CS_DISPATCH_BLOCKING && !this.#closed && !signal?.aborted)
+        this.endDispatch();
       throw error;
     } finally {
       this.#dispatching = false;
@@ -109,8 +120,29 @@ export abstract class Connection<Event> {
   }
 
   /**
-   * Makes a waiting dispatch return CS_ERR_LIBRARY at once. The connection is dead
-   * afterwards and can only be closed.
+   * CS_DISPATCH_BLOCKING for `for await`. It takes an event from corosync only when the loop
+   * asks for one, so leaving the loop loses none. close() ends the loop. If the connection
+   * ends otherwise, it throws CorosyncError.
+   */
+  async *events({ signal }: WaitOptions = {}): AsyncGenerator<Event, void, undefined> {
+    this.#assertNotDispatching();
+    this.#dispatching = true;
+    try {
+      for (;;) {
+        const { code, events } = await this.#dispatchNext(signal);
+        yield* events;
+        if (this.#closed) return;
+        if (code !== CsError.CS_OK)
+          throw new CorosyncError(this.#calls.dispatch.symbol, code);
+      }
+    } finally {
+      this.#dispatching = false;
+    }
+  }
+
+  /**
+   * Shuts the connection down, without waiting for corosync. A waiting dispatch and the
+   * unfinished calls end with CS_ERR_LIBRARY. Afterwards, it can only be closed.
    */
   endDispatch(): void {
     shutdownSocket(this.fdGet());
@@ -139,17 +171,25 @@ export abstract class Connection<Event> {
   }
 
   /**
-   * Frees the connection, also if corosync has ended it. Call it after the last call
-   * has returned. Resolves with the result code of `*_finalize`; cpg_finalize waits for
-   * corosync.
+   * Ends a waiting dispatch, and frees the connection after the earlier calls, also if
+   * corosync has ended it. Resolves with the result code of `*_finalize`; cpg_finalize
+   * waits for corosync.
    */
-  async close(): Promise<number> {
-    if (this.#closed) return CsError.CS_OK;
+  close(): Promise<number> {
+    if (this.#closed) return this.queue.run(async () => CsError.CS_OK);
     this.#closed = true;
-    if (this.#dispatching) this.endDispatch();
-    const code = await this.#calls.finalize.code(this.handle);
-    this.#callbacks.release();
-    return code;
+    // Not endDispatch(): corosync would discard the messages that it has not read yet.
+    if (this.#dispatching) interruptSharedPoll();
+    return this.queue.run(async () => {
+      const code = await this.#calls.finalize.code(this.handle);
+      this.#callbacks.release();
+      return code;
+    });
+  }
+
+  /** Closes the connection at the end of the scope of `await using`. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.close();
   }
 
   #assertNotDispatching(): void {
@@ -161,13 +201,14 @@ export abstract class Connection<Event> {
    * Does what CS_DISPATCH_ONE does, but waits outside the library. There, each connection
    * would occupy a thread, whose callbacks deadlock with process.exit().
    */
-  async #dispatchNext(): Promise<Dispatched<Event>> {
-    // A flood of events must not starve the event loop.
-    await setImmediate();
+  async #dispatchNext(signal: AbortSignal | undefined): Promise<Dispatched<Event>> {
+    if (this.#dispatchCount % EVENTS_PER_TURN === 0) await setImmediate();
+    this.#dispatchCount += 1;
     while (!this.#closed) {
+      signal?.throwIfAborted();
       const result = this.#dispatchNow(CS_DISPATCH_ONE_NONBLOCKING);
       if (result.code !== CsError.CS_ERR_TRY_AGAIN) return result;
-      await joinSharedPoll(this.fdGet());
+      await joinSharedPoll(this.fdGet(), signal);
     }
     return { code: CsError.CS_ERR_LIBRARY, events: [] };
   }
@@ -230,7 +271,7 @@ export class Callbacks<Event> {
 }
 
 /** libqb creates handles without a lock: two at a time can break each other. */
-let opening: Promise<unknown> = Promise.resolve();
+const opening = new CallQueue();
 
 /** Opens a connection, after those before it. If that fails, nothing is left behind. */
 export async function openHandle<Event>(
@@ -239,10 +280,8 @@ export async function openHandle<Event>(
   open: (handle: Out<Wide>) => Promise<void>,
 ): Promise<Handle> {
   const handle: Out<Wide> = [null];
-  const opened = opening.then(() => open(handle));
-  opening = opened.catch(() => {});
   try {
-    await opened;
+    await opening.run(() => open(handle));
   } catch (error) {
     // Some calls leave the handle open if corosync answers with an error.
     if (handle[0]) await finalize.code(BigInt(handle[0]) as Handle);

@@ -78,7 +78,7 @@ export class Quorum extends Connection<QuorumEvent> {
   /** Whether this node's partition has quorum. */
   async getquorate(): Promise<boolean> {
     const quorate: Out<number> = [null];
-    await native().getquorate(this.handle, quorate);
+    await this.queue.run(() => native().getquorate(this.handle, quorate));
     return quorate[0] === 1;
   }
 
@@ -87,11 +87,11 @@ export class Quorum extends Connection<QuorumEvent> {
    * current nodelist and quorum are due when this resolves.
    */
   trackstart(flags: number): Promise<void> {
-    return native().trackstart(this.handle, flags);
+    return this.queue.run(() => native().trackstart(this.handle, flags));
   }
 
   trackstop(): Promise<void> {
-    return native().trackstop(this.handle);
+    return this.queue.run(() => native().trackstop(this.handle));
   }
 }
 

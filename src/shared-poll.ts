@@ -1,23 +1,31 @@
 // All waiting dispatches share one poll(2), so that they need only one thread of Node's pool.
-import { closeSync, writeSync } from 'node:fs';
+import { writeSync } from 'node:fs';
 import { setImmediate } from 'node:timers/promises';
-import { createEventFd, pollReadable } from './libc.ts';
+import { closeDescriptor, createEventFd, pollReadable } from './libc.ts';
 
 /** Frees the thread where no `exit` event does, as in a worker that is terminated. */
 const TIMEOUT_MS = 1_000;
 
 const descriptors = new Set<number>();
+const signals = new Set<AbortSignal>();
 let currentPoll: Promise<void> | undefined;
 /** An eventfd(2), which ends the current poll when it is written to. */
 let interruptFd: number | undefined;
 let isPolling = false;
 
-/** Waits until a descriptor is readable. It can resolve earlier, so call it in a loop. */
-export function joinSharedPoll(fd: number): Promise<void> {
+/**
+ * Waits until a descriptor is readable or the signal is aborted. It can resolve earlier, so
+ * call it in a loop.
+ */
+export function joinSharedPoll(fd: number, signal?: AbortSignal): Promise<void> {
   interruptFd ??= createEventFd();
   // A poll that has started does not watch this descriptor.
   if (isPolling) interruptSharedPoll();
   descriptors.add(fd);
+  if (signal) {
+    signal.addEventListener('abort', interruptSharedPoll);
+    signals.add(signal);
+  }
   currentPoll ??= poll(interruptFd);
   return currentPoll;
 }
@@ -37,10 +45,13 @@ async function poll(eventFd: number): Promise<void> {
     await pollReadable([eventFd, ...descriptors], TIMEOUT_MS);
   } finally {
     process.off('exit', interruptSharedPoll);
-    closeSync(eventFd);
+    for (const signal of signals)
+      signal.removeEventListener('abort', interruptSharedPoll);
+    closeDescriptor(eventFd);
     interruptFd = undefined;
     isPolling = false;
     currentPoll = undefined;
     descriptors.clear();
+    signals.clear();
   }
 }

@@ -30,6 +30,12 @@ export interface RingId {
   readonly seq: bigint;
 }
 
+/** The options of a dispatch that waits. */
+export interface WaitOptions {
+  /** Ends the wait, which then throws the signal's `reason`. The connection stays usable. */
+  readonly signal?: AbortSignal | undefined;
+}
+
 /** The result of a dispatch. */
 export interface Dispatched<Event> {
   /** A cs_error_t. */

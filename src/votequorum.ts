@@ -39,7 +39,7 @@ export class Votequorum extends Connection<never> {
    */
   async getinfo(nodeid: number): Promise<VotequorumInfo> {
     const info: Out<VotequorumInfo> = [null];
-    await native().getinfo(this.handle, nodeid, info);
+    await this.queue.run(() => native().getinfo(this.handle, nodeid, info));
     return info[0] as VotequorumInfo;
   }
 }

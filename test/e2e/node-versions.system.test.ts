@@ -2,6 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { compileGuideProgram, startProgram } from '../bindings/guide-programs.ts';
 import { EXPORTER_PATH, Exporter, isUp } from '../lab/exporter.ts';
 import { Lab } from '../lab/lab.ts';
 import { tempDir } from '../support/temp-dir.ts';
@@ -42,6 +43,18 @@ test.each(versions)('the exporter runs on Node.js %s', async (version) => {
     .toMatchObject({ code: 0, stdout: expect.stringMatching(/^Quorum: +quorate/m) });
   await exporter.stop('SIGTERM');
 });
+
+test.each(versions)(
+  "the library's iterator, AbortSignal and `await using` work on Node.js %s",
+  async (version) => {
+    const { file, lines } = compileGuideProgram('Exchange messages');
+    const node = join(tempDir, 'node_modules', `node-${version}`, 'bin/node');
+    const program = startProgram(lab, 1, file, node);
+    await expect.poll(program.readLines).not.toEqual([]);
+    expect(await program.stop()).toBe(0);
+    expect(program.readLines()).toEqual(lines.slice(0, 1));
+  },
+);
 
 const certificate = (name: string): string => resolve('test/http/certificates', name);
 const identify = (name: string): string[] => [
