@@ -8,46 +8,49 @@ beforeAll(async () => {
 });
 afterAll(() => lab?.down());
 
-test('getMany() returns what get() does, for every type and any number of keys', async () => {
-  const types = [
-    'i8',
-    'u8',
-    'i16',
-    'u16',
-    'i32',
-    'u32',
-    'i64',
-    'u64',
-    'flt',
-    'dbl',
-    'str',
-  ];
-  for (const [i, type] of types.entries()) {
-    const value =
-      type === 'str'
-        ? 'x'.repeat(2_000)
-        : `${type.startsWith('u') ? '' : '-'}${100 + i}`;
-    await lab.exec(1, 'corosync-cmapctl', ['-s', '--', `test.${type}`, type, value]);
-  }
-  const seen = await runOnNode(lab, 1, async ({ Cmap }) => {
-    const cmap = await Cmap.connect();
-    const names = await cmap.keys('test.');
-    const keys = Array.from({ length: 30 }, () => [
-      ...names,
-      'missing',
-      'totem.cluster_name',
-    ]).flat();
-    const describe = (value: unknown) => `${typeof value} ${value}`;
-    const single: string[] = [];
-    for (const key of keys) single.push(describe(await cmap.get(key)));
-    return {
-      count: names.length,
-      single,
-      many: (await cmap.getMany(keys)).map(describe),
-    };
-  });
-  expect(seen.count).toBe(types.length);
-  expect(seen.many).toEqual(seen.single);
+test('getMany() and concurrent get() calls return what corosync-cmapctl has stored, for every type', async () => {
+  const stored = {
+    i8: -128,
+    u8: 255,
+    i16: -32_768,
+    u16: 65_535,
+    i32: -(2 ** 31),
+    u32: 2 ** 32 - 1,
+    i64: -(2n ** 63n) + 1n,
+    u64: 2n ** 64n - 1n,
+    flt: -1.5,
+    dbl: 0.1,
+    str: 'x'.repeat(2_000),
+  };
+  for (const [type, value] of Object.entries(stored))
+    await lab.exec(1, 'corosync-cmapctl', [
+      '-s',
+      '--',
+      `test.${type}`,
+      type,
+      `${value}`,
+    ]);
+  const entries = Array.from({ length: 30 }, () =>
+    Object.entries({ ...stored, missing: undefined }),
+  ).flat();
+  const seen = await runOnNode(
+    lab,
+    1,
+    async ({ Cmap }, keys) => {
+      const cmap = await Cmap.connect();
+      const single = Promise.all(keys.map((key) => cmap.get(key)));
+      return Promise.all([single, cmap.getMany(keys), cmap.keys('test.')]);
+    },
+    entries.map(([type]) => `test.${type}`),
+  );
+  const [single, many, names] = seen;
+  const values = entries.map(([, value]) => value);
+  expect({ single, many }).toEqual({ single: values, many: values });
+  expect(names.sort()).toEqual(
+    Object.keys(stored)
+      .map((type) => `test.${type}`)
+      .sort(),
+  );
 });
 
 test('getMany() fails soon if Corosync dies while it runs, and returns no earlier values', async () => {
