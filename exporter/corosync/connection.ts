@@ -95,7 +95,7 @@ export class ReconnectingIpcConnection<
   #connectErrorCode: number | undefined;
   /**
    * The end of the queue of callbacks passed to `use()`: it settles when the last one is
-   * done. Apart from dispatch, Corosync's libraries allow one call at a time on a connection.
+   * done. The library orders single calls, but a callback also needs its connection to stay.
    */
   #queue: Promise<unknown> = Promise.resolve();
   #connects = 0;

@@ -21,5 +21,5 @@ export interface OfflineNode {
   readonly ranUnobservedAt?: number | undefined;
 }
 
-/** Reads the files of the local node. */
-export type OfflineNodeReader = () => Promise<OfflineNode>;
+/** Reads the files of the local node. `until` is a deadline on the monotonic clock. */
+export type OfflineNodeReader = (until?: number) => Promise<OfflineNode>;

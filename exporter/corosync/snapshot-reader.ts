@@ -5,9 +5,10 @@ import type { Node } from '../model/node.ts';
 import type { DuplicateNodeIdState, PeerExportersState } from '../model/peers.ts';
 import type { JoinedRing } from '../model/ring.ts';
 import {
-  type TaskWithDeadline,
+  type FreshTask,
   TIMED_OUT,
   withDeadline,
+  withFreshResult,
   withTimeoutExcludingOwnDelay,
 } from '../util/deadline.ts';
 import type { NamedStepExceptionGuard } from '../util/exception-guard.ts';
@@ -31,6 +32,8 @@ const PROBE_TIMEOUT_MS = 1_000;
 const DETAIL_TIMEOUT_MS = 2_000;
 /** The time that the details get even if the deadline of the read has already passed. */
 const MIN_DETAIL_WAIT_MS = 200;
+/** The end of a read is kept for the files that describe a node whose Corosync has stopped. */
+const FILE_RESERVE_MS = 100;
 /** Counts the shutdown announcements (`corosync-cfgtool -H`) that Corosync has received. */
 const SHUTDOWN_COUNT_KEY = 'runtime.services.cfg.2.rx';
 
@@ -129,18 +132,22 @@ export class CorosyncSnapshotReader {
   #flags: number | undefined;
   #lastReadAt = Number.NEGATIVE_INFINITY;
 
-  readonly #probeLiveness = withTimeoutExcludingOwnDelay(PROBE_TIMEOUT_MS, () =>
-    this.#askQuorum(),
+  readonly #probeLiveness = withFreshResult(
+    () => this.#askQuorum(),
+    (task) => withTimeoutExcludingOwnDelay(PROBE_TIMEOUT_MS, task),
   );
-  readonly #probeSync = withTimeoutExcludingOwnDelay(PROBE_TIMEOUT_MS, () =>
-    this.#session.waitUntilRequestsAreAccepted(),
+  readonly #probeSync = withDeadline(
+    Number.POSITIVE_INFINITY,
+    withTimeoutExcludingOwnDelay(PROBE_TIMEOUT_MS, () =>
+      this.#session.waitUntilRequestsAreAccepted(),
+    ),
   );
   readonly #configTask = createDetailTask(() => this.#readConfig());
   /**
    * The tasks that read the optional parts of a snapshot, such as links, CPG groups and
    * files. Each has its own deadline, so a slow one does not lose the others' results.
    */
-  readonly #detailTasks: readonly TaskWithDeadline<DetailResult>[];
+  readonly #detailTasks: readonly FreshTask<DetailResult>[];
 
   constructor(options: CorosyncSnapshotReaderOptions) {
     const { session, listener, statsPattern } = options;
@@ -209,20 +216,23 @@ export class CorosyncSnapshotReader {
   }
 
   /**
-   * Takes a snapshot, and omits the details that have not arrived after `timeoutMs`. The probes
-   * have timeouts of their own, because a probe that is cut short would report a fault.
-   * Concurrent reads share their calls to Corosync.
+   * Takes a snapshot of what Corosync confirms from now on, and omits the details and files
+   * that have not arrived by `until`. The liveness probe has a timeout of its own, because it
+   * would report a fault if it were cut short.
    */
-  async read(timeoutMs: number): Promise<CorosyncSnapshotWithErrors> {
-    this.#lastReadAt = performance.now();
-    const until = this.#lastReadAt + timeoutMs;
-    const probed = await this.#probeAndDrain();
+  async read(until: number): Promise<CorosyncSnapshotWithErrors> {
+    const since = performance.now();
+    this.#lastReadAt = since;
+    const detailsUntil = until - FILE_RESERVE_MS;
+    const probed = await this.#probeAndDrain(since);
     // During a membership change, no request may be sent except to votequorum.
     const wasSyncing =
       probed !== undefined &&
       (this.#isSyncing ||
-        (this.#session.isHoldingRequests && (await this.#probeSync()) === TIMED_OUT));
-    const results = probed && !wasSyncing ? await this.#readDetails(until) : [];
+        (this.#session.isHoldingRequests &&
+          (await this.#probeSync(detailsUntil - MIN_DETAIL_WAIT_MS)) === TIMED_OUT));
+    const results =
+      probed && !wasSyncing ? await this.#readDetails(since, detailsUntil) : [];
     // Corosync can have stopped meanwhile, or have begun a membership change.
     const response = this.#liveness.outage ? undefined : probed;
     const syncing = response !== undefined && (wasSyncing || this.#isSyncing);
@@ -235,7 +245,7 @@ export class CorosyncSnapshotReader {
     }
     const snapshot = this.#buildSnapshot(response, syncing, details);
     if (snapshot.up || !this.#options.readOfflineNode) return { snapshot, errors };
-    const offlineNode = await this.#options.readOfflineNode();
+    const offlineNode = await this.#options.readOfflineNode(until);
     return { snapshot: { ...snapshot, offlineNode }, errors };
   }
 
@@ -270,8 +280,8 @@ export class CorosyncSnapshotReader {
    * Checks that Corosync responds, and then handles the queued events. In this order, the
    * events are at least as recent as the response.
    */
-  async #probeAndDrain(): Promise<ProbeResponse | undefined> {
-    const response = await this.#probeLiveness();
+  async #probeAndDrain(since: number): Promise<ProbeResponse | undefined> {
+    const response = await this.#probeLiveness(since);
     this.#liveness.recordProbe(this.#classifyOutage(response));
     this.#session.drain();
     return response === TIMED_OUT ? undefined : response;
@@ -331,13 +341,17 @@ export class CorosyncSnapshotReader {
     this.#isDeviceVoting = isVoting;
   }
 
-  async #readDetails(deadline: number): Promise<readonly DetailResult[]> {
+  async #readDetails(
+    since: number,
+    deadline: number,
+  ): Promise<readonly DetailResult[]> {
     const until = Math.max(deadline, performance.now() + MIN_DETAIL_WAIT_MS);
     const isConfigCurrent = this.#config.isCurrent && this.#session.cmap.connected;
     const needsConfig = !isConfigCurrent || this.#localId === undefined;
     const results = [
-      ...(needsConfig ? [await this.#configTask(until)] : []),
-      ...(await Promise.all(this.#detailTasks.map((task) => task(until)))),
+      // An older run is as good: Corosync announces every change of the configuration.
+      ...(needsConfig ? [await this.#configTask(Number.NEGATIVE_INFINITY, until)] : []),
+      ...(await Promise.all(this.#detailTasks.map((task) => task(since, until)))),
     ];
     return results.filter((result) => typeof result === 'object');
   }
@@ -438,11 +452,13 @@ export class CorosyncSnapshotReader {
  */
 function createDetailTask(
   read: () => Promise<CorosyncDetails | undefined>,
-): TaskWithDeadline<DetailResult> {
-  return withDeadline<DetailResult>(DETAIL_TIMEOUT_MS, () =>
-    read().then(
-      (details) => ({ details }),
-      (error: unknown) => ({ error }),
-    ),
+): FreshTask<DetailResult> {
+  return withFreshResult<DetailResult>(
+    () =>
+      read().then(
+        (details) => ({ details }),
+        (error: unknown) => ({ error }),
+      ),
+    (task) => withDeadline(DETAIL_TIMEOUT_MS, task),
   );
 }

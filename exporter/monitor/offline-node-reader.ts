@@ -33,8 +33,8 @@ export function createOfflineNodeReader(
 ): OfflineNodeReader {
   const read = withDeadline(FILE_TIMEOUT_MS, () => readNode(remembered, configPath));
   let last: OfflineNode = { name: hostname() };
-  return async () => {
-    const node = await read();
+  return async (until) => {
+    const node = await read(until);
     if (node !== TIMED_OUT) last = node;
     return last;
   };

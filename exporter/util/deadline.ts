@@ -7,6 +7,12 @@ export const TIMED_OUT = Symbol('timed out');
  */
 export type TaskWithDeadline<T> = (until?: number) => Promise<T | typeof TIMED_OUT>;
 
+/** Like `TaskWithDeadline`, but the run starts no earlier than `since`. */
+export type FreshTask<T> = (
+  since: number,
+  until?: number,
+) => Promise<T | typeof TIMED_OUT>;
+
 /**
  * Limits the wait for a task that hangs while Corosync is frozen. Callers share the run in
  * progress, and get `TIMED_OUT` once it has taken `timeoutMs`. The task is not cancelled,
@@ -25,19 +31,47 @@ export function withDeadline<T>(
       }),
     };
     const { startedAt, result } = running;
-    const remainingMs = Math.min(startedAt + timeoutMs, until) - performance.now();
-    if (remainingMs <= 0) {
-      // If this process was paused, the result may have arrived long ago, so the event loop
-      // gets one turn. A callback on a run that never ends would leak memory.
-      await new Promise((resolve) => setImmediate(resolve));
-      return running?.result === result ? TIMED_OUT : result;
-    }
-    return new Promise((resolve, reject) => {
-      // After a pause of this process, timers run before I/O that has long completed.
-      // setImmediate() lets that result win.
-      const timer = setTimeout(() => setImmediate(resolve, TIMED_OUT), remainingMs);
-      result.then(resolve, reject).finally(() => clearTimeout(timer));
-    });
+    const deadline = Math.min(startedAt + timeoutMs, until);
+    if (performance.now() < deadline) return waitUntil(deadline, result);
+    // If this process was paused, the result may have arrived long ago, so the event loop
+    // gets one turn. A callback on a run that never ends would leak memory.
+    await new Promise((resolve) => setImmediate(resolve));
+    return running?.result === result ? TIMED_OUT : result;
+  };
+}
+
+/** Waits for a result until a time on the clock of `performance.now()`. */
+export function waitUntil<T>(
+  deadline: number,
+  result: Promise<T>,
+): Promise<T | typeof TIMED_OUT> {
+  return new Promise((resolve, reject) => {
+    // After a pause of this process, timers run before I/O that has long completed.
+    // setImmediate() lets that result win.
+    const timer = setTimeout(
+      () => setImmediate(resolve, TIMED_OUT),
+      Math.max(0, deadline - performance.now()),
+    );
+    result.then(resolve, reject).finally(() => clearTimeout(timer));
+  });
+}
+
+/**
+ * Limits the wait for a shared task, with `limit`, and keeps a caller from getting the result
+ * of a run that started before `since`. Such a caller waits for that run, and then for another.
+ */
+export function withFreshResult<T>(
+  task: () => Promise<T>,
+  limit: (task: () => Promise<T>) => TaskWithDeadline<T>,
+): FreshTask<T> {
+  let startedAt = Number.NEGATIVE_INFINITY;
+  const run = limit(() => {
+    startedAt = performance.now();
+    return task();
+  });
+  return async (since, until) => {
+    const result = run(until);
+    return startedAt >= since || (await result) === TIMED_OUT ? result : run(until);
   };
 }
 

@@ -55,12 +55,13 @@ test(
       const stopScraping = await startScraping();
       await sleep(200 * Math.random());
       lab.node(1).freeze();
-      // This scrape can share a read whose probe Corosync has answered before it froze.
-      const shared = await exporter.scrape();
-      const frozen = await exporter.scrape();
-      durationsMs.push(shared.durationMs, frozen.durationMs, ...(await stopScraping()));
-      expect(frozen.value('corosync_up')).toBe(0);
-      expect(frozen.body).not.toMatch(CONFIRMED_SERIES);
+      // The first scrape meets a read whose probe Corosync has answered before it froze.
+      for (const frozen of [await exporter.scrape(), await exporter.scrape()]) {
+        durationsMs.push(frozen.durationMs);
+        expect(frozen.value('corosync_up')).toBe(0);
+        expect(frozen.body).not.toMatch(CONFIRMED_SERIES);
+      }
+      durationsMs.push(...(await stopScraping()));
 
       // The calls that hang must not bring back the state from before the freeze.
       const isLinkUp = round % 2 === 1;

@@ -3,7 +3,8 @@ import { runInNewContext } from 'node:vm';
 import { expect, test, vi } from 'vitest';
 import { createDemoCorosync } from '../../exporter/demo/scenario.ts';
 import { ClusterMonitor } from '../../exporter/monitor/cluster-monitor.ts';
-import { CsError } from '../../src/index.ts';
+import { waitUntil } from '../../exporter/util/deadline.ts';
+import { type CmapMap, CsError } from '../../src/index.ts';
 import { createScraper } from '../support/expose-text.ts';
 import { slowTest } from '../support/quick-run.ts';
 import {
@@ -220,6 +221,88 @@ test.each([
   expect(await earlier).toMatch(/^corosync_membership_members 5$/m);
   expect(new Set(await Promise.all(later)).size).toBe(1);
   expect(report).toHaveBeenCalledTimes(2);
+});
+
+test.each([0, 1.4])(
+  'a scrape that begins %f s after Corosync froze in the middle of a read reports it as down',
+  async (seconds) => {
+    await pass(3);
+    corosync.delayMs = 100;
+    const earlier = cluster.read();
+    await pass(0.25);
+    corosync.condition = 'frozen';
+    await pass(seconds);
+    const value = await scrape();
+    expect(value('corosync_up')).toBe(0);
+    expect(value(member(2))).toBeUndefined();
+    await whileTimePasses(earlier);
+  },
+);
+
+test.each([
+  ['the probe', 'votequorum', 'getinfo'],
+  ['a detail', 'cmap', 'getMany'],
+] as const)(
+  'a read does not use the response to %s that Corosync gave before the read began',
+  async (_, service, method) => {
+    const other = createDemoCorosync();
+    const connect = other[service].bind(other);
+    /** How long a response takes to reach the exporter. */
+    let delayMs = 0;
+    other[service] = async (map?: CmapMap) => {
+      const connection = (await connect(map ?? 0)) as never;
+      const call: (argument: unknown) => Promise<unknown> = connection[method];
+      const delayed = async (argument: unknown) => {
+        const response = await call(argument);
+        if (delayMs > 0) await new Promise((resolve) => setTimeout(resolve, delayMs));
+        return response;
+      };
+      return Object.assign(connection, { [method]: delayed }) as never;
+    };
+    const monitor = new ClusterMonitor({
+      corosync: other,
+      joinsGroups: false,
+      statsPattern: /mtt_rx_token/,
+    });
+    await read(monitor);
+    delayMs = 900;
+    const earlier = monitor.read();
+    await pass(0.1);
+    delayMs = 0;
+    other.setStats({ 'stats.srp.mtt_rx_token': 77 });
+    if (service === 'votequorum') other.condition = 'frozen';
+    const value = await scrape(createScraper(monitor));
+    expect([
+      value('corosync_up'),
+      value('corosync_totem_token_interval_seconds'),
+    ]).toEqual(service === 'votequorum' ? [0, undefined] : [1, 0.077]);
+    await whileTimePasses(earlier);
+  },
+);
+
+test('a read ends in time if Corosync dies at its end, and the disk hangs', async () => {
+  const other = createDemoCorosync();
+  other.readChangeTime = async () => 1;
+  const hang = () => new Promise<never>(() => {});
+  const monitor = new ClusterMonitor({
+    corosync: other,
+    joinsGroups: false,
+    readOfflineNode: async (until = Number.POSITIVE_INFINITY) => {
+      await waitUntil(Math.min(until, performance.now() + 300), hang());
+      return { name: 'node1' };
+    },
+  });
+  void monitor.watch();
+  await pass(3);
+  other.delayMs = 950;
+  other.readChangeTime = hang;
+  const startedAt = performance.now();
+  const reading = monitor.read();
+  await pass(2.5);
+  other.condition = 'stopped';
+  expect(await whileTimePasses(reading)).toMatchObject({ up: false });
+  // The last 200 ms are for formatting the response.
+  expect(performance.now() - startedAt).toBeLessThanOrEqual(2_820);
 });
 
 test('if shared memory runs out for one connection, the others work and the outage is reported', async () => {

@@ -56,6 +56,11 @@ test.each([
   },
 );
 
+test('a read whose deadline has passed does not wait for the files', async () => {
+  const { read } = createNode(RECORD);
+  expect(await read(performance.now())).toEqual({ name: hostname() });
+});
+
 test.each([RECORD, undefined])(
   'a node without corosync.conf knows whether it was a member',
   async (record) => {

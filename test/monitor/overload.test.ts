@@ -40,6 +40,30 @@ test('concurrent callers share one read, and a later caller gets a new one', asy
   expect(report).toHaveBeenCalledTimes(2);
 });
 
+test.each([
+  // A read then takes 8 ms, and the last callers need one more.
+  ['responds in 2 ms', 'running', 2, 1_000 / 8 + 1],
+  ['freezes', 'frozen', 0, 3],
+] as const)(
+  'a flood of callers causes few reads if Corosync %s',
+  async (_, condition, delayMs, maxReads) => {
+    const report = vi.fn(() => ({}));
+    const corosync = createDemoCorosync();
+    const readers = [{ name: 'pacemaker', report }];
+    const monitor = new ClusterMonitor({ corosync, joinsGroups: true, readers });
+    await read(monitor);
+    report.mockClear();
+    Object.assign(corosync, { condition, delayMs });
+    const states: Promise<unknown>[] = [];
+    for (let caller = 0; caller < 1_000; caller += 1) {
+      states.push(monitor.read());
+      await vi.advanceTimersByTimeAsync(1);
+    }
+    await whileTimePasses(Promise.all(states));
+    expect(report.mock.calls.length).toBeLessThanOrEqual(maxReads);
+  },
+);
+
 test('a reboot is not decided on a read that began before the request', async () => {
   const report = vi.fn(() => ({}));
   const corosync = createDemoCorosync();
