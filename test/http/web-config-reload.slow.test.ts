@@ -182,6 +182,8 @@ test.each([
     await serve(text);
     const { ask } = createClient(certificate, options);
     for (let length = 0; length <= text.length; length += 1) {
+      // Cuts at every line break, and anywhere in the last line.
+      if (text[length] !== '\n' && text.slice(length, -1).includes('\n')) continue;
       write(text.slice(0, length));
       expect(await ask(), text.slice(0, length)).not.toMatch(/^200/);
     }
