@@ -1,5 +1,7 @@
 import { expect, test, vi } from 'vitest';
+import { MembershipTracker } from '../../exporter/corosync/membership.ts';
 import { buildDemoNodeCmapKeys } from '../../exporter/demo/scenario.ts';
+import type { JoinedRing } from '../../exporter/model/ring.ts';
 import { ClusterMonitor } from '../../exporter/monitor/cluster-monitor.ts';
 import { type QuorumEvent, VotequorumFlag } from '../../src/index.ts';
 import {
@@ -228,16 +230,48 @@ test('joins and leaves are counted with Corosync before 3.1.0, which sends no no
   expect(await formatJoinsAndLeaves(other)).toBe('0/0 0/0 0/0 1/1 0/1');
 });
 
+/** Without a quorum provider, Corosync sends one empty quorum event, and then only the members. */
+function createMonitorWithoutProvider() {
+  let isFirst = true;
+  return createMonitorWithEvents((event) => {
+    if (event.kind === 'nodelist') return [event];
+    if (!isFirst) return [];
+    isFirst = false;
+    return [{ ...event, ringId: { nodeid: 0, seq: 0n }, members: [] }];
+  }, false);
+}
+
 test('without a quorum provider, the local node and the members are known, but quorum is not', async () => {
-  const ringId = { nodeid: 0, seq: 0n };
-  const other = await createMonitorWithEvents(
-    (event) => [event.kind === 'quorum' ? { ...event, ringId, members: [] } : event],
-    false,
-  );
+  const other = await createMonitorWithoutProvider();
   const { localId, quorum, quorumTransitions, outage } = await read(other);
   expect({ localId, quorum, quorumTransitions, problem: outage }).toEqual({
     localId: 1,
   });
+});
+
+test('without a quorum provider, even the smaller side of a split records the others as gone', async () => {
+  const other = await createMonitorWithoutProvider();
+  corosync.join([1, 2]);
+  await read(other);
+  await pass(1);
+  const { events } = await read(other);
+  expect(events.map((event) => event.kind === 'loss' && event.node.id).sort()).toEqual([
+    3, 4, 5,
+  ]);
+});
+
+test('without a quorum provider, a Corosync that starts alone has lost no node', () => {
+  const rings: JoinedRing[] = [];
+  const tracker = new MembershipTracker(
+    { enter: (each) => rings.push(...each) },
+    () => {},
+  );
+  tracker.handleReconnect(1, false);
+  for (const [index, members] of [[1], [1, 2], [1]].entries()) {
+    const ringId = { nodeid: 1, seq: BigInt(4 * index) };
+    tracker.handle({ kind: 'nodelist', ringId, members, joined: [], left: [] });
+  }
+  expect(rings.map(({ quorate }) => quorate)).toEqual([false, true, true]);
 });
 
 test('a node that restarts within one membership change counts as leaving and joining', async () => {

@@ -74,8 +74,8 @@ export function deriveMembershipEvents(
 
 /**
  * Returns the rings of the primary partition: the side that had quorum. Two majorities
- * always share a node, but with `two_node` both sides of a split are quorate. The primary
- * side is then the one that lasted until the sides merged again.
+ * always share a node, but with `two_node` or without a quorum provider, both sides of a split
+ * are quorate. The primary side is then the one that lasted until the sides merged again.
  */
 function findPrimaryRings(
   rings: readonly ReconstructedRing[],
@@ -92,8 +92,10 @@ function findPrimaryRings(
     const overlapInTime =
       side.startedAt <= other.lastSeenAt && other.startedAt <= side.lastSeenAt;
     if (!overlapInTime || ringsShareAMember(side, other)) return false;
-    const lead = survivedUntil(side, other) - survivedUntil(other, side);
-    // If both sides lasted, the earlier ring wins.
+    // If both sides lasted, the larger ring wins, and then the earlier one.
+    const lead =
+      survivedUntil(side, other) - survivedUntil(other, side) ||
+      side.members.length - other.members.length;
     return lead === 0 ? side.index < other.index : lead > 0;
   };
   const quorate = rings.filter((ring) => ring.quorate);
