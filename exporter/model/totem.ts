@@ -15,4 +15,6 @@ export const TOTEM_ERROR_LOOKBACK_MS = 3 * 60_000;
 export interface RecentTotemErrors {
   readonly tokenLosses: number;
   readonly retransmits: number;
+  /** How long ago each token loss of the last hour was noticed. */
+  readonly tokenLossAgesMs?: readonly number[];
 }

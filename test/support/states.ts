@@ -276,3 +276,10 @@ export function buildResource(
     ...options,
   };
 }
+
+/** The totem errors of a node that has just lost enough tokens to report packet loss. */
+export const LOST_TOKENS = {
+  tokenLosses: 3,
+  retransmits: 0,
+  tokenLossAgesMs: [0, 0, 0],
+};

@@ -7,6 +7,7 @@ import {
   TOTEM_ERROR_LOOKBACK_MS,
   type TotemStats,
 } from '../../model/totem.ts';
+import { NETWORK_FAULT_LOOKBACK_SECONDS } from './quality/recurrence.ts';
 
 const TOTEM_KEYS: readonly (keyof TotemStats)[] = [
   'mtt_rx_token',
@@ -47,6 +48,9 @@ export class TotemStatsReader {
    * oldest first.
    */
   #samples: readonly { readonly at: number; readonly totem: TotemStats }[] = [];
+  #lastTokenLossCount: number | undefined;
+  /** When each token loss of the last hour was noticed, on the monotonic clock. */
+  #tokenLostAt: readonly number[] = [];
   readonly #onDelay: (delay: SchedulingDelay) => void;
 
   constructor(onDelay: (delay: SchedulingDelay) => void) {
@@ -87,7 +91,19 @@ export class TotemStatsReader {
     return {
       tokenLosses: totem.operational_token_lost - oldest.operational_token_lost,
       retransmits: totem.mcast_retx - oldest.mcast_retx,
+      tokenLossAgesMs: this.#trackTokenLosses(totem.operational_token_lost, at),
     };
+  }
+
+  /** Takes Corosync's count of lost tokens, and returns the ages of those within the last hour. */
+  #trackTokenLosses(count: number, now: number): readonly number[] {
+    // The count starts again when Corosync restarts.
+    const added = Math.max(0, count - (this.#lastTokenLossCount ?? count));
+    this.#lastTokenLossCount = count;
+    this.#tokenLostAt = this.#tokenLostAt
+      .filter((at) => now - at < 1000 * NETWORK_FAULT_LOOKBACK_SECONDS)
+      .concat(Array(added).fill(now));
+    return this.#tokenLostAt.map((at) => now - at);
   }
 }
 

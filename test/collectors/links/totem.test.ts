@@ -1,8 +1,8 @@
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import type { ClusterEvent } from '../../../exporter/model/event.ts';
 import { findProblems, listCheckIds } from '../../corosync/find-problems.ts';
 import { corosync, pass, read } from '../../support/simulation.ts';
-import { buildCluster } from '../../support/states.ts';
+import { buildCluster, LOST_TOKENS } from '../../support/states.ts';
 
 test('packet loss is a problem, unless a node has joined or left', async () => {
   const readCause = async () =>
@@ -19,14 +19,41 @@ test('packet loss is a problem, unless a node has joined or left', async () => {
   );
   await pass(180);
   expect(await readCause()).toBeUndefined();
-  corosync.setStats({ 'stats.srp.operational_token_lost': 1 });
+  corosync.setStats({ 'stats.srp.operational_token_lost': 3 });
   await pass(20);
-  expect(await readCause()).toMatch(/the token was lost$/);
+  expect(await readCause()).toMatch(/the token was lost again/);
   corosync.join([1, 2, 3, 4]);
   corosync.join([1, 2, 3, 4, 5]);
   await pass(2);
   expect(await readCause()).toBeUndefined();
 });
+
+test('a lost token is packet loss from the third time within an hour', async () => {
+  const isReportedAfterLoss = async (count: number, minutesLater: number) => {
+    // Unlike pass(), this skips the reads of the poll loop, which would take long.
+    vi.advanceTimersByTime(60_000 * minutesLater);
+    await read();
+    corosync.setStats({ 'stats.srp.operational_token_lost': count });
+    await pass(20);
+    return listCheckIds(await read()).includes('CorosyncNetworkTrouble');
+  };
+  expect(await isReportedAfterLoss(1, 10)).toBe(false);
+  expect(await isReportedAfterLoss(2, 1)).toBe(false);
+  expect(await isReportedAfterLoss(3, 20)).toBe(true);
+  expect(await isReportedAfterLoss(4, 50)).toBe(false);
+});
+
+test.each(['quorum', 'pause'])(
+  'a token that was lost during an earlier %s event does not count',
+  (kind) => {
+    const state = buildCluster({
+      recentTotemErrors: { ...LOST_TOKENS, tokenLossAgesMs: [1_800_000, 600_000, 0] },
+    });
+    const event = { kind, time: state.time - 595_000 } as ClusterEvent;
+    expect(listCheckIds(state)).toEqual(['CorosyncNetworkTrouble']);
+    expect(listCheckIds({ ...state, events: [event] })).toEqual([]);
+  },
+);
 
 test('a recent scheduling delay is reported for its node, with its length and the token timeout', () => {
   const state = buildCluster();
@@ -83,7 +110,7 @@ test('links to a node that was shut down, and links of peers, do not count as pa
 test('a lost token is not packet loss if quorum has just changed', () => {
   const state = {
     ...buildCluster(),
-    recentTotemErrors: { tokenLosses: 1, retransmits: 0 },
+    recentTotemErrors: LOST_TOKENS,
   };
   const back = { time: state.time, kind: 'quorum', quorate: true } as const;
   expect(listCheckIds(state)).toEqual(['CorosyncNetworkTrouble']);

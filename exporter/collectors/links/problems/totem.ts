@@ -19,6 +19,11 @@ const MAX_RETRANSMITS = 100;
  */
 const MAX_LINK_FAILURES = 3;
 /**
+ * The most lost tokens in an hour that are not reported as packet loss. Reloading the network
+ * of one node can cost a token.
+ */
+const MAX_TOKEN_LOSSES = 2;
+/**
  * The kinds of events after which lost tokens and retransmits are not reported as packet
  * loss, because these events cause them on a healthy network too.
  */
@@ -115,16 +120,31 @@ const isUnstableLinkKnown = (state: PacketLossInputs): boolean =>
       quality?.isLossRecurring && !state.members?.includes(node.id),
   );
 
-function* listTotemSymptoms({
-  recentTotemErrors,
-  totem,
-}: PacketLossInputs): Iterable<string> {
+function* listTotemSymptoms(state: PacketLossInputs): Iterable<string> {
+  const { recentTotemErrors, totem } = state;
   const { tokenLosses = 0, retransmits = 0 } = recentTotemErrors ?? {};
-  if (tokenLosses > 0) yield 'the token was lost';
+  if (tokenLosses > 0 && countUnexplainedTokenLosses(state) > MAX_TOKEN_LOSSES)
+    yield `the token was lost again (more than ${MAX_TOKEN_LOSSES} times within an hour)`;
   if (retransmits > MAX_RETRANSMITS)
     yield `more than ${MAX_RETRANSMITS} messages were retransmitted`;
   if (totem?.firewall_enabled_or_nic_failure === 1)
     yield 'Corosync could not send (firewall_enabled_or_nic_failure)';
+}
+
+/** Counts the lost tokens of the last hour that no membership change or scheduling delay explains. */
+function countUnexplainedTokenLosses({
+  recentTotemErrors,
+  events,
+  time,
+}: PacketLossInputs): number {
+  const causes = events.filter(
+    ({ kind }) => kind === 'pause' || MEMBERSHIP_EVENT_KINDS.has(kind),
+  );
+  return (recentTotemErrors?.tokenLossAgesMs ?? []).filter((ageMs) =>
+    causes.every(
+      (cause) => Math.abs(time - ageMs - cause.time) >= TOTEM_ERROR_LOOKBACK_MS,
+    ),
+  ).length;
 }
 
 /**

@@ -17,7 +17,7 @@ import { findBlockingProblems } from '../../../../exporter/reboot/failing-checks
 import { findProblems } from '../../../corosync/find-problems.ts';
 import { evaluate, listProblems } from '../../../support/evaluate.ts';
 import { scaleRuns } from '../../../support/quick-run.ts';
-import { buildCluster } from '../../../support/states.ts';
+import { buildCluster, LOST_TOKENS } from '../../../support/states.ts';
 
 /** Returns how a link differs from a healthy one, as the node `from` measures it. */
 type Measure = (
@@ -155,7 +155,7 @@ test('without Proxmox VE, the latency limit follows the token timeout of 3 s', (
 
 test('one exporter raises the alert for an unstable link, and none the unspecific one', () => {
   const state = buildMeasuredCluster(atNode(3, LOSSY), {
-    recentTotemErrors: { tokenLosses: 1, retransmits: 500 },
+    recentTotemErrors: { ...LOST_TOKENS, retransmits: 500 },
   });
   const alerts = [1, 2, 3].flatMap((localId) => {
     const seenThere = { ...state, localId };
@@ -167,7 +167,7 @@ test('one exporter raises the alert for an unstable link, and none the unspecifi
 test('the remaining nodes are not blamed after a node with an unstable link has dropped out', () => {
   const state = buildCluster({
     absent: [3],
-    recentTotemErrors: { tokenLosses: 1, retransmits: 0 },
+    recentTotemErrors: LOST_TOKENS,
   });
   const links = state.links?.map((link) =>
     link.node.id === 3 ? { ...link, quality: LOSSY } : link,
@@ -177,7 +177,7 @@ test('the remaining nodes are not blamed after a node with an unstable link has 
 });
 
 test('a token that is lost while a node gets no CPU time is not packet loss', () => {
-  const state = buildCluster({ recentTotemErrors: { tokenLosses: 1, retransmits: 0 } });
+  const state = buildCluster({ recentTotemErrors: LOST_TOKENS });
   const { time } = state;
   const pause = {
     kind: 'pause',
