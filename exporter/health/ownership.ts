@@ -30,13 +30,16 @@ export function selectProblemsReportedByThisNode<T extends Problem>(
 /**
  * Selects the problems that this node exports in the `corosync_health_check` metric. An alert
  * that keeps the `instance` label is not deduplicated across nodes, so only one exporter may
- * raise it.
+ * raise it. Any other is exported by every exporter that knows of it, if the owner might not.
  */
 export function selectProblemsAlertedByThisNode<T extends Problem>(
   state: ClusterState,
   problems: readonly T[],
 ): readonly T[] {
-  const owned = selectProblemsReportedByThisNode(state, problems);
+  const reported = new Set(selectProblemsReportedByThisNode(state, problems));
+  const owned = problems.filter(
+    (problem) => reported.has(problem) || isExportedByAllThatKnow(problem),
+  );
   if (owned.every(({ alertingNode }) => alertingNode === undefined)) return owned;
   const exporterIds = mapNamesToExporters(state);
   const lowestId = Math.min(...exporterIds.values());
@@ -47,6 +50,15 @@ export function selectProblemsAlertedByThisNode<T extends Problem>(
       (exporterIds.get(alertingNode) ?? lowestId) === state.localId,
   );
 }
+
+/**
+ * Whether a problem must not depend on its owner. The owner can have missed a past event, and
+ * can be unable to read its resource manager. It reports the latter, but only as a warning.
+ */
+const isExportedByAllThatKnow = (problem: Problem): boolean =>
+  !problem.check.perInstance &&
+  !('isHeld' in problem && problem.isHeld) &&
+  (problem.check.severity === 'critical' || problem.check.reportsPastEvent === true);
 
 /** Maps each name of a node that runs an exporter, this one included, to its node ID. */
 function mapNamesToExporters(state: ClusterState): ReadonlyMap<string, number> {

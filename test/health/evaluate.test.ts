@@ -228,6 +228,26 @@ describe('ownership', () => {
     }
   });
 
+  test.each([
+    ['PacemakerResourceRanTwice', [1, 2, 3]],
+    ['PacemakerResourceDown', [1, 2, 3]],
+    ['ProxmoxStorageLost', [1, 2, 3]],
+    ['PacemakerFailoverNotReady', [3]],
+  ])('%s is exported by the nodes %j, and `check` reports it once', (id, exporters) => {
+    const fields = {
+      check: allChecks.find((each) => each.id === id),
+      owners: ['node3'],
+    };
+    const all = [1, 2, 3];
+    expect(listReporters(selectProblemsAlertedByThisNode, fields, all)).toEqual(
+      exporters,
+    );
+    expect(listReporters(selectProblemsReportedByThisNode, fields, all)).toEqual([3]);
+    expect(
+      listReporters(selectProblemsAlertedByThisNode, { ...fields, isHeld: true }, all),
+    ).toEqual([3]);
+  });
+
   test('a per-instance alert is raised by exactly one exporter', () => {
     expect(
       listReporters(

@@ -8,7 +8,8 @@ const MAX_SHARED_EVENTS = 40;
 /**
  * Returns the most recent events that peers need, oldest first. Half of the room is reserved
  * for events that are not about a resource, because a failover can produce thousands of those.
- * The others are all included from `since` on.
+ * The others are all included from `since` on. Duplicate instances come before the other resource
+ * events, because the node that reports them can have missed them.
  */
 export function selectEventsToShare(
   events: readonly ClusterEvent[],
@@ -19,7 +20,10 @@ export function selectEventsToShare(
   );
   const observed = candidates.filter((event) => !('resource' in event));
   const selected = new Set(observed.slice(0, MAX_SHARED_EVENTS / 2));
-  for (const event of candidates)
+  const duplicates = candidates.filter(
+    ({ kind, time }) => kind === 'duplicate' && time >= since,
+  );
+  for (const event of [...duplicates, ...candidates])
     if (selected.size < MAX_SHARED_EVENTS) selected.add(event);
   for (const event of observed) if (event.time >= since) selected.add(event);
   return candidates.filter((event) => selected.has(event)).reverse();
