@@ -1,3 +1,4 @@
+import { findNodesInGroup } from '../corosync/cpg-groups.ts';
 import { findNodesOutsidePartition } from '../corosync/membership.ts';
 import { countSpareVotes } from '../corosync/votequorum.ts';
 import { reportsAbsentNode } from '../health/consequences.ts';
@@ -7,9 +8,10 @@ import {
 } from '../health/messages.ts';
 import type { ClusterState } from '../health/state.ts';
 import type { Severity } from '../model/check.ts';
+import { PEER_REPORT_CPG_GROUP } from '../model/peers.ts';
 import { needsOperatorAction, type Problem } from '../model/problem.ts';
 import type { ResourceManagerState } from '../model/service.ts';
-import { pluralize } from '../util/text.ts';
+import { formatList, pluralize } from '../util/text.ts';
 import { describeAbsentNodes, describeRecovery } from './recovery.ts';
 
 /** The headline and the problems at the top of the status page and of the `status` command. */
@@ -41,7 +43,9 @@ export function summarizeHealth(
   state: ClusterState,
   problems: readonly Problem[],
 ): HealthSummary {
-  const summary = summarizePresent(state, problems);
+  const present = summarizePresent(state, problems);
+  const text = [present.text, describeMissingReports(state)].filter(Boolean).join(' ');
+  const summary = { ...present, text };
   const [past] = summary.pastProblems;
   if (past === undefined || past.severity === 'info') return summary;
   const level = LEVELS[past.severity];
@@ -103,6 +107,19 @@ function summarizePresent(
     consequences,
     pastProblems,
   };
+}
+
+/** Names the members whose exporter runs, but whose report has not arrived, as after a join. */
+function describeMissingReports(state: ClusterState): string {
+  const { peerGroupStats, peerReports, members = [] } = state;
+  // An exporter outside the CPG group expects no reports.
+  if (peerGroupStats === undefined) return '';
+  const names = findNodesInGroup(state, PEER_REPORT_CPG_GROUP)
+    .filter(({ id }) => members.includes(id) && !(id in peerReports))
+    .map(({ name }) => name);
+  return names.length === 0
+    ? ''
+    : `No report has arrived from the exporter on ${formatList(names)}, so problems there can be missing.`;
 }
 
 function describeQuietState({ quorum, up, isStandalone }: ClusterState): string {

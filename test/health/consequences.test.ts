@@ -352,3 +352,21 @@ describe('a node that is usually off', () => {
     ]);
   });
 });
+
+test.each([
+  ['has not sent its report', { 1: 1, 2: 1, 3: 1 }, true],
+  ['is not running', { 1: 1, 2: 1, 3: 0 }, false],
+])(
+  'the status names a missing report only if one is expected: the exporter %s',
+  (_, members, isNamed) => {
+    const state = buildCluster({
+      groups: [{ name: 'corosync-exporter', members }],
+      peerGroupStats: { confchg: {}, deliveries: 0 },
+      peerReports: { 1: { quorate: true }, 2: { quorate: true } },
+    });
+    const { detail } = serializeStatusV1(state).health;
+    expect(/No report has arrived from the exporter on node3,/.test(detail)).toBe(
+      isNamed,
+    );
+  },
+);
