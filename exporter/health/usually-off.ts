@@ -4,8 +4,9 @@ import {
   CorosyncSplitBrainRisk,
 } from '../corosync/checks.ts';
 import { findOpenAbsence } from '../corosync/problems/departures.ts';
-import type { Problem } from '../model/problem.ts';
+import { createProblem, type Problem } from '../model/problem.ts';
 import { HOUR_SECONDS } from '../util/time.ts';
+import { applyAlertDelayOverrides } from './overrides.ts';
 import type { ClusterSnapshot } from './state.ts';
 
 /**
@@ -56,25 +57,39 @@ const mute = (problem: Problem): Problem => ({
   severity: 'info',
 });
 
-/** Drops the failure of a node after an hour if its absence is muted, because it may never return. */
+/**
+ * Drops the failure of a node after an hour if its absence is muted, because it may never return.
+ * If it does, that failure is not reported again.
+ */
 export function dropOldFailuresOfMutedNodes(
   problems: readonly Problem[],
-  { membershipStats }: ClusterSnapshot,
+  { membershipStats, settings: { usuallyOff = [], overrides } }: ClusterSnapshot,
 ): readonly Problem[] {
-  const isOld = (name: string | undefined): boolean =>
+  const isOld = ({ labels }: Problem): boolean =>
     membershipStats.some(
       ({ node, failureAgeSeconds = 0 }) =>
-        node.name === name && failureAgeSeconds >= HOUR_SECONDS,
+        node.name === labels.node && failureAgeSeconds >= HOUR_SECONDS,
     );
-  const isMuted = (name: string | undefined): boolean =>
-    problems.some(
-      ({ check, labels, forSeconds }) =>
-        check.id === CorosyncNodeMissing.id &&
-        labels.node === name &&
-        forSeconds === Infinity,
+  // The settings decide, because a node that is back has no problem that could be muted.
+  const isAbsenceMuted = ({
+    labels: { node = '', node_id = '' },
+  }: Problem): boolean => {
+    const absence = createProblem(
+      CorosyncNodeMissing,
+      { node, node_id },
+      { command: '' },
     );
+    return (
+      usuallyOff.includes(node) ||
+      applyAlertDelayOverrides(absence, overrides).forSeconds === Infinity
+    );
+  };
   return problems.filter(
-    ({ check, labels: { node } }) =>
-      !(check.id === CorosyncNodeVanished.id && isOld(node) && isMuted(node)),
+    (each) =>
+      !(
+        each.check.id === CorosyncNodeVanished.id &&
+        isOld(each) &&
+        isAbsenceMuted(each)
+      ),
   );
 }
