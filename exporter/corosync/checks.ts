@@ -40,7 +40,7 @@ export const CorosyncDown = defineCheckVariants(
     isLikelyCause: true,
     blocksRebootOf: 'all',
     rebootRefusal: { kind: 'harmful', permanent: false },
-    needs: ['up', 'localNodeName', 'manager', 'events'],
+    needs: ['up', 'localNodeName', 'manager', 'events', 'time'],
     uses: ['outage', 'localId', 'offlineNode'],
     find: findCorosyncDown,
   },
@@ -283,7 +283,7 @@ export const CorosyncNodeMissing = defineCheck({
       'Wait until {node} is back. If it is gone for good, see CorosyncNodeMissing in the alert reference.',
   },
   legacy: ['{node}', 'is missing'],
-  needs: ['configuration', 'members', 'events'],
+  needs: ['configuration', 'members', 'events', 'time'],
   uses: ['localId', 'links', 'localLinkFaults'],
   find: findMissingNodes,
 });

@@ -1,6 +1,10 @@
 import { CorosyncDown, CorosyncNodeMissing } from '../corosync/checks.ts';
 import type { OfflineNode } from '../corosync/offline-node.ts';
-import { findOpenAbsence, isFailedStart } from '../corosync/problems/departures.ts';
+import {
+  findOpenAbsence,
+  isFailedStart,
+  isStopLoop,
+} from '../corosync/problems/departures.ts';
 import { type Absence, explainAbsence } from '../model/absence.ts';
 import { type Problem, SHOW_VOTES_COMMAND } from '../model/problem.ts';
 import type { ResourceManagerState } from '../model/service.ts';
@@ -104,6 +108,9 @@ function findEndOfPlannedAbsence(
     return findEndOfOwnReboot(state.offlineNode, state.time);
   const absence = findReportedAbsence(problem, state);
   if (!absence || !explainAbsence(absence).isPlanned || absence.wasClusterStopped)
+    return undefined;
+  // The peers report a loop as a warning, so the node's critical CorosyncDown still waits.
+  if (problem.check.id === CorosyncNodeMissing.id && isStopLoop(absence, state.events))
     return undefined;
   if (state.rebootLockHolder?.id === absence.node.id) return state.rebootLockExpiresAt;
   return absence.approvedUntil === undefined

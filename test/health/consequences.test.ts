@@ -111,6 +111,71 @@ describe('a planned absence', () => {
   });
 });
 
+describe('a node that stops cleanly again and again', () => {
+  /** Lists what fires during each stop of node3. Both durations are in minutes. */
+  function stopRepeatedly(
+    count: number,
+    away: number,
+    back: number,
+    approved: boolean,
+  ) {
+    let events: ClusterEvent[] = [];
+    return Array.from({ length: count }, () => {
+      const time = Date.now();
+      const expiresAt = time + 600_000;
+      const evidence = approved ? { approvedUntil: expiresAt } : {};
+      const stop = { ...shutdown, time, evidence };
+      const lock = approved ? { ...LOCK, rebootLockExpiresAt: expiresAt } : {};
+      const options = { nodes: 5, absent: [3], events: [stop, ...events], ...lock };
+      const firing = listFiring(run(away, options));
+      events = [{ ...stop, until: Date.now() }, ...events];
+      run(0, { nodes: 5, events });
+      vi.advanceTimersByTime(60_000 * back);
+      return firing;
+    });
+  }
+
+  test.each([
+    [4, 0.5, false],
+    [4, 0.2, false],
+    [1, 10, false],
+    [9, 1, true],
+  ])(
+    'is reported from its fourth stop (away for %d min, back for %d min, approved: %s)',
+    (away, back, approved) => {
+      expect(stopRepeatedly(5, away, back, approved)).toEqual([
+        [],
+        [],
+        [],
+        [MISSING],
+        [MISSING],
+      ]);
+    },
+  );
+
+  test('is planned work while at most three stops fall within an hour', () => {
+    expect(stopRepeatedly(6, 4, 17, false).flat()).toEqual([]);
+  });
+
+  const stops = [0, 1, 2, 3].map((age) => ({
+    ...shutdown,
+    time: START - 120_000 * age,
+    ...(age > 0 && { until: START - 120_000 * age + 60_000 }),
+  }));
+
+  test('raises no critical alert on the node itself', () => {
+    expect(listFiring(run(4, { up: false, localId: 3, events: stops }))).toEqual([]);
+  });
+
+  test('is not confused with a reboot of each node in turn', () => {
+    const events = stops.map((stop, i) => ({
+      ...stop,
+      left: [{ id: 3 + i, name: `node${3 + i}` }],
+    }));
+    expect(listFiring(run(4, { nodes: 6, absent: [3], events }))).toEqual([]);
+  });
+});
+
 describe('a node that has booted without Corosync', () => {
   const booted = (evidence: Partial<OfflineNode>) => ({
     up: false,
@@ -343,6 +408,46 @@ describe('a node that is usually off', () => {
     expect(
       listFiring(run(1, { ...spare, events: [failure], membershipStats })),
     ).toEqual(firing);
+  });
+
+  test.each([
+    ['usually-off', spare.settings, []],
+    [
+      'a mute',
+      {
+        overrides: [{ key: '', selector: { checkId: MISSING }, forSeconds: Infinity }],
+      },
+      [],
+    ],
+    ['no setting', { overrides: [] }, ['on 2025-12-02 at 12:00 UTC']],
+  ])(
+    'with %s, a crash of 30 days ago does not read as new at its return',
+    (_, settings, moments) => {
+      const failureAgeSeconds = 30 * 86_400;
+      const time = START - 1000 * failureAgeSeconds;
+      const { problems } = run(1, {
+        settings,
+        events: [{ ...failure, time, until: START }],
+        membershipStats: [
+          { node: node3, joins: 1, leaves: 1, lastFailureAt: time, failureAgeSeconds },
+        ],
+      });
+      expect(
+        problems.filter(({ check }) => check.id === VANISHED).map(({ cause }) => cause),
+      ).toEqual(moments.map((each) => expect.stringContaining(each)));
+    },
+  );
+
+  test('does not shorten the wait for the approved reboot of another node', () => {
+    const settings = { overrides: [], usuallyOff: ['node2'] };
+    const rebooting = { nodes: 5, absent: [2, 3], events: [shutdown], settings };
+    expect(listFiring(run(9, { ...rebooting, ...LOCK }))).toEqual([]);
+    run(1, { ...rebooting, ...LOCK });
+    const { alerts } = run(0, rebooting);
+    expect(alerts.find(({ check }) => check.id === ONE_VOTE)).toMatchObject({
+      state: 'firing',
+      causedBy: { labels: { node: 'node3' } },
+    });
   });
 
   test('is pointed out if its name is misspelled', () => {

@@ -5,13 +5,13 @@ import type { FinderInputs } from '../check-inputs.ts';
 import { COROSYNC_CONF_PATH, SHOW_COROSYNC_LOG } from './commands.ts';
 import {
   describeAbsence,
+  describeMoment,
   findOpenAbsence,
-  formatUtcTime,
   isFailedStart,
 } from './departures.ts';
 
 type Inputs = FinderInputs<
-  'up' | 'localNodeName' | 'manager' | 'events',
+  'up' | 'localNodeName' | 'manager' | 'events' | 'time',
   'outage' | 'localId' | 'offlineNode'
 >;
 
@@ -40,6 +40,7 @@ function explainStop({
   localNodeName,
   events,
   manager,
+  time,
 }: Inputs): { readonly explanation: string; readonly command: string } | undefined {
   if (offlineNode?.lacksConfigFile && offlineNode.wasMember)
     return {
@@ -52,7 +53,7 @@ function explainStop({
     (absence && isFailedStart(absence, events) ? absence.time : undefined);
   if (ranAt !== undefined)
     return {
-      explanation: `Corosync was running at ${formatUtcTime(ranAt)}, and has exited`,
+      explanation: `Corosync was running ${describeMoment(ranAt, time)}, and has exited`,
       command: `${SHOW_COROSYNC_LOG}   # shows why, such as an outdated config_version`,
     };
   const start =
@@ -64,6 +65,6 @@ function explainStop({
       command: start,
     };
   return absence?.kind === 'shutDown'
-    ? { explanation: describeAbsence(absence), command: start }
+    ? { explanation: describeAbsence(absence, time), command: start }
     : undefined;
 }

@@ -7,10 +7,13 @@ import {
 } from '../../model/event.ts';
 import { wrapCommandInSshIfRemote } from '../../model/node.ts';
 import { sh } from '../../util/shell.ts';
+import { HOUR_SECONDS } from '../../util/time.ts';
 import type { CorosyncState } from '../state.ts';
 
 /** Corosync exits within this time of joining if its corosync.conf is older than the cluster's. */
 const FAILED_START_MS = 10_000;
+/** The most clean stops of one node within an hour that count as planned work. */
+export const MAX_PLANNED_STOPS = 3;
 
 /** Returns the last absence of a node, even if it is over. `events` is ordered newest first. */
 export function findLastAbsence(
@@ -62,6 +65,20 @@ export function isFailedStart(
   );
 }
 
+/** Whether a clean stop of a node follows too many others to be planned work, as in a reboot loop. */
+export function isStopLoop(absence: Absence, events: readonly ClusterEvent[]): boolean {
+  const isStopOfNode = (each: Absence): boolean =>
+    each.node.id === absence.node.id &&
+    explainAbsence(each).isPlanned &&
+    !each.wasClusterStopped;
+  const stops = events
+    .filter(({ time }) => Math.abs(absence.time - time) < 1000 * HOUR_SECONDS)
+    .filter(isNodeDeparture)
+    .map(getAbsence)
+    .filter(isStopOfNode);
+  return isStopOfNode(absence) && stops.length > MAX_PLANNED_STOPS;
+}
+
 /**
  * Whether a node is away after a clean shutdown of its Corosync. That evidence expires when the
  * local node leaves too, because it cannot know whether the other one has started meanwhile.
@@ -84,14 +101,17 @@ export function hasLeftUnexpectedly(
   return kind !== undefined && kind !== 'shutDown' && kind !== 'left';
 }
 
-/** Formats milliseconds since the epoch like "03:12 UTC". */
-export const formatUtcTime = (time: number): string =>
-  `${new Date(time).toISOString().slice(11, 16)} UTC`;
+/** Says when something happened, like "at 03:12 UTC". After a day, the date comes first. */
+export function describeMoment(time: number, now: number): string {
+  const iso = new Date(time).toISOString();
+  const date = now - time >= 24 * HOUR_SECONDS * 1000 ? `on ${iso.slice(0, 10)} ` : '';
+  return `${date}at ${iso.slice(11, 16)} UTC`;
+}
 
 /** Returns the explanation of an absence as the cause of a problem. */
-export function describeAbsence(absence: Absence): string {
+export function describeAbsence(absence: Absence, now: number): string {
   const { describe, detail } = explainAbsence(absence);
-  return `at ${formatUtcTime(absence.time)}, ${describe(absence.node.name)}${detail ? ` (${detail})` : ''}`;
+  return `${describeMoment(absence.time, now)}, ${describe(absence.node.name)}${detail ? ` (${detail})` : ''}`;
 }
 
 /**

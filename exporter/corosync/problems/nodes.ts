@@ -20,11 +20,13 @@ import { findNodesOutsidePartition } from '../membership.ts';
 import { SHOW_COROSYNC_LOG } from './commands.ts';
 import {
   describeAbsence,
+  describeMoment,
   findOpenAbsence,
   findRejoinTime,
-  formatUtcTime,
   hasLeftUnexpectedly,
   isFailedStart,
+  isStopLoop,
+  MAX_PLANNED_STOPS,
   suggestCommandForAbsence,
   wasShutDownCleanly,
 } from './departures.ts';
@@ -43,6 +45,8 @@ const JOIN_TOLERANCE_SECONDS = 5;
  * minutes sees the alert even if it has waited for the peers first.
  */
 const AFTER_RETURN_SECONDS = 7 * MINUTE_SECONDS;
+/** The alert delay for a node that keeps stopping. A restart of Corosync alone is shorter. */
+const STOP_LOOP_DELAY_SECONDS = 10;
 
 /**
  * Finds members that no local link reaches. Corosync removes them only after its timeouts,
@@ -83,7 +87,7 @@ export function* findUnresponsiveMembers(
 }
 
 type MissingNodeInputs = FinderInputs<
-  'configuration' | 'members' | 'events',
+  'configuration' | 'members' | 'events' | 'time',
   'localId' | 'links' | 'localLinkFaults'
 >;
 
@@ -105,7 +109,7 @@ export const findMissingNodes = (
 
 function explainMissingNode(
   node: Node,
-  { events, localId }: MissingNodeInputs,
+  { events, localId, time }: MissingNodeInputs,
 ): ProblemCauseCommandAndOptions {
   const absence = findOpenAbsence(node.id, events);
   if (absence === undefined)
@@ -116,11 +120,17 @@ function explainMissingNode(
     };
   if (isFailedStart(absence, events))
     return {
-      cause: `at ${formatUtcTime(absence.time)}, Corosync on ${node.name} stopped right after it had joined`,
+      cause: `${describeMoment(absence.time, time)}, Corosync on ${node.name} stopped right after it had joined`,
       command: `${wrapCommandInSshIfRemote(node, localId, SHOW_COROSYNC_LOG)}   # shows why, such as an outdated config_version`,
     };
+  if (isStopLoop(absence, events))
+    return {
+      cause: `it has stopped more than ${MAX_PLANNED_STOPS} times within an hour. Most recently, ${describeAbsence(absence, time)}`,
+      command: 'corosync-exporter history   # shows when it stopped and returned',
+      forSeconds: STOP_LOOP_DELAY_SECONDS,
+    };
   return {
-    cause: describeAbsence(absence),
+    cause: describeAbsence(absence, time),
     command: suggestCommandForAbsence(absence, localId),
   };
 }
@@ -166,7 +176,7 @@ export function* findRecentNodeFailures(
     const ageSeconds = Math.min(failureAgeSeconds, (state.time - rejoinedAt) / 1000);
     if (!isAway && ageSeconds >= AFTER_RETURN_SECONDS) continue;
     const details = {
-      cause: `${isMember ? `${node.name} is back. Earlier, ` : ''}${describeAbsence(absence)}`,
+      cause: `${isMember ? `${node.name} is back. Earlier, ` : ''}${describeAbsence(absence, state.time)}`,
       command: suggestCommandForAbsence(absence, state.localId, isMember),
     };
     yield createProblem(check, getNodeMetricLabels(node), {
