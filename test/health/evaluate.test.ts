@@ -195,13 +195,19 @@ describe('ownership', () => {
     select: typeof selectProblemsReportedByThisNode,
     fields: object,
     exporters: number[],
+    informed: number[] = [],
   ) {
     const problem = {
       ...findProblem(buildBannedVip(), 'PacemakerFailoverNotReady'),
       owners: undefined,
       ...fields,
     };
-    const views = Object.fromEntries(exporters.map((id) => [id, { quorate: true }]));
+    const views = Object.fromEntries(
+      exporters.map((id) => [
+        id,
+        { quorate: true, blockedResources: informed.includes(id) ? [] : undefined },
+      ]),
+    );
     return exporters.filter(
       (localId) =>
         select(buildCluster({ localId, peerReports: views }), [problem]).length > 0,
@@ -247,6 +253,24 @@ describe('ownership', () => {
       listReporters(selectProblemsAlertedByThisNode, { ...fields, isHeld: true }, all),
     ).toEqual([3]);
   });
+
+  test.each([
+    ['PacemakerResourceDown', [1, 2, 3], [1]],
+    ['PacemakerResourceDown', [2, 3], [1, 2]],
+    ['PacemakerResourceRanTwice', [2, 3], [1, 2]],
+    ['PacemakerFailoverNotReady', [2, 3], [1]],
+  ])(
+    'if %s belongs to node1, and the nodes %j can read Pacemaker, `check` leaves it to %j',
+    (id, informed, reporters) => {
+      const fields = {
+        check: allChecks.find((each) => each.id === id),
+        owners: ['node1'],
+      };
+      expect(
+        listReporters(selectProblemsReportedByThisNode, fields, [1, 2, 3], informed),
+      ).toEqual(reporters);
+    },
+  );
 
   test('a per-instance alert is raised by exactly one exporter', () => {
     expect(
