@@ -47,7 +47,11 @@ const LINK_LEGEND = '{{instance}} to {{node}}, link {{link}}';
 /** Selects the six links with the worst value in the time range. Large clusters have thousands. */
 function selectWorstLinks(metric: string, worst: 'max' | 'min'): string {
   const series = selectInCluster(metric);
-  return `${series} and ${worst === 'max' ? 'topk' : 'bottomk'}(6, ${worst}_over_time(${series}[$__range] @ end()))`;
+  const select = worst === 'max' ? 'topk' : 'bottomk';
+  const values = `${worst}_over_time(${series}[$__range] @ end())`;
+  const working = `${selectInCluster('corosync_link_connected')} @ end() == 1`;
+  // The links that are down have their own six places, or they would displace all that still work.
+  return `${series} and (${select}(6, ${values} and ${working}) or ${select}(6, ${values} unless ${working}))`;
 }
 
 /** The dashboard of one cluster: quorum, problems, nodes and links. */
@@ -158,9 +162,9 @@ export const clusterDashboard = createDashboard(
     createProblemTable('cluster="$cluster",'),
     createPanel({
       type: 'timeseries',
-      title: 'Link latency',
+      title: 'Latency of the 6 worst working links, and 6 failed ones',
       description:
-        'The recent round trip on the six slowest links. Exporters before 0.7.0 report only a long-term average.',
+        'The recent round trip. Exporters before 0.7.0 report only a long-term average.',
       queries: {
         [LINK_LEGEND]: `${selectWorstLinks('corosync_link_recent_latency_seconds', 'max')} or on (instance) ${selectWorstLinks('corosync_link_latency_seconds', 'max')} unless on (instance) ${selectInCluster('corosync_exporter_collector_success')}`,
       },
@@ -170,9 +174,8 @@ export const clusterDashboard = createDashboard(
     }),
     createPanel({
       type: 'timeseries',
-      title: 'Packet loss',
-      description:
-        'The share of unanswered pings within ten minutes, on the six worst links.',
+      title: 'Packet loss of the 6 worst working links, and 6 failed ones',
+      description: 'The share of unanswered pings within ten minutes.',
       queries: {
         [LINK_LEGEND]: selectWorstLinks('corosync_link_recent_loss_ratio', 'max'),
       },
@@ -208,9 +211,9 @@ export const clusterDashboard = createDashboard(
       }),
       createPanel({
         type: 'timeseries',
-        title: 'Link MTU',
+        title: 'MTU of the 6 worst working links, and 6 failed ones',
         description:
-          'The largest payload that knet can send, on the six links with the smallest MTU. It is the path MTU less all headers.',
+          'The largest payload that knet can send. It is the path MTU less all headers.',
         queries: { [LINK_LEGEND]: selectWorstLinks('corosync_link_mtu_bytes', 'min') },
         width: 12,
         height: 10,

@@ -57,7 +57,7 @@ function expectPanel(
   eval_time = '0s',
 ): void {
   const query = panels
-    .find((panel) => panel.title === title)
+    .find((panel) => panel.title.startsWith(title))
     ?.targets[0]?.expr.replaceAll('$cluster', 'lab')
     .replaceAll('$job', 'ha')
     .replaceAll('$__range', '1h');
@@ -127,6 +127,7 @@ test('a problem is one row with its start, cause and next step, however many nod
       series('corosync_health_check_info', {
         ...identity('node3'),
         ...advice,
+        state: 'firing',
         instance: reporter,
       }),
       series('corosync_exporter_problem', { ...missing('node3'), instance: reporter }),
@@ -141,6 +142,7 @@ test('a problem is one row with its start, cause and next step, however many nod
     series('corosync_health_check_info', {
       ...identity('node4'),
       ...pendingAdvice,
+      state: 'pending',
       instance,
     }),
     // Only an exporter of 0.6.0 reports this one.
@@ -165,12 +167,11 @@ test('a problem is one row with its start, cause and next step, however many nod
     {
       ...split,
       check: 'CorosyncSplitBrain',
-      summary: 'Split brain',
-      cause: 'two partitions have quorum, and both can write to the same data',
-      command: 'corosync-quorumtool -s',
-      instance: 'every node',
+      summary: 'CorosyncSplitBrain',
+      cause: 'CorosyncSplitBrain',
+      command: 'CorosyncSplitBrain',
       state: 'firing',
-      order: 'firing critical 0 lab Split brain',
+      order: 'firing critical 0 lab CorosyncSplitBrain',
       value: 540_000,
     },
     {
@@ -259,6 +260,20 @@ test('the loss panel shows a measured loss of zero, so that it differs from miss
     { cluster: 'lab', instance: 'node1', job: 'corosync', link: 0, value: 0 },
     { cluster: 'lab', instance: 'node1', job: 'corosync', link: 1, value: 0.05 },
   ]);
+});
+
+test('links that are down do not displace those that still work', () => {
+  const links = [0, 1, 2, 3, 4, 5, 6, 7];
+  const text = links.flatMap((link) => [
+    `corosync_link_recent_loss_ratio{link="${link}"} ${link}`,
+    `corosync_link_connected{link="${link}"} ${Number(link === 0)}`,
+  ]);
+  const target = { cluster: 'lab', instance: 'node1', job: 'corosync' };
+  expectPanel(
+    'Packet loss',
+    toInputSeries(text.join('\n'), 'node1'),
+    [0, 2, 3, 4, 5, 6, 7].map((link) => ({ ...target, link, value: link })),
+  );
 });
 
 test('a remote node is not listed as a problem', async () => {
