@@ -130,6 +130,7 @@ spec:
         # A node is without quorum for longer than its delay, and no node is quorate. A node counts as quorate until it
         # reports otherwise, or has been missing for 47s and two scrapes. A Prometheus that has just started first scrapes
         # all nodes once. When quorum returns, the alert waits up to 30s for the next scrape of the other nodes.
+        # If a node is still missing then, it overlaps with CorosyncNodeMissing for 35s.
         - alert: CorosyncQuorumLost
           expr: |-
             group by (cluster) (
@@ -155,6 +156,8 @@ spec:
               and on (cluster) corosync_health_check{check="CorosyncNodeWithoutQuorum", state="firing"}
               unless on (cluster) (corosync_quorum_quorate == 1 and corosync_quorum_quorate offset 30s == 1)
             )
+            or group by (cluster) (ALERTS{alertname="CorosyncQuorumLost", alertstate="firing"})
+              and on (cluster) (ALERTS{alertname=~"CorosyncNodeMissing"} unless on (cluster, alertname) ALERTS{alertname=~"CorosyncNodeMissing"} offset 35s)
           labels:
             severity: critical
             component: corosync
@@ -261,6 +264,7 @@ spec:
 
         # Service discovery can drop the targets of a dead cluster, so a cluster is remembered for a day.
         # If the first node returns without quorum, the alert lasts until CorosyncQuorumLost takes over.
+        # It overlaps with its successor for 35s.
         - alert: CorosyncSilent
           expr: |-
             group by (cluster) (
@@ -277,14 +281,16 @@ spec:
               group by (cluster) (ALERTS{alertname="CorosyncSilent", alertstate="firing"})
               and on (cluster) corosync_health_check{check=~"CorosyncNodeWithoutQuorum|CorosyncSyncStuck", state="pending"}
             )
+            or group by (cluster) (ALERTS{alertname="CorosyncSilent", alertstate="firing"})
+              and on (cluster) (ALERTS{alertname=~"CorosyncQuorumLost|CorosyncNodeMissing"} unless on (cluster, alertname) ALERTS{alertname=~"CorosyncQuorumLost|CorosyncNodeMissing"} offset 35s)
           for: 45s
           labels:
             severity: critical
             component: corosync
           annotations:
-            summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}no node is responding'
-            description: 'No node reports a working Corosync, so assume that quorum is lost. Next step, on any node: corosync-exporter status'
-            impact: No node reports a working Corosync, so assume that quorum is lost.
+            summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}no node reports a working Corosync'
+            description: 'The state of the cluster is unknown, so assume that quorum is lost. Next step, on any node: corosync-exporter status'
+            impact: The state of the cluster is unknown, so assume that quorum is lost.
             next_step: 'on any node: corosync-exporter status'
             runbook_url: https://example.org/corosync-exporter/blob/main/docs/alerts.md#corosyncsilent
             cause: |-

@@ -106,6 +106,15 @@ const UNHEARD_NODES = `last_over_time(corosync_quorum_quorate[${MEMORY}]) unless
 const prolongWhileUnheard = (alert: string): string =>
   `or group by (cluster) (ALERTS{alertname="${alert}", alertstate="firing"})\n  and on (cluster) (${UNHEARD_NODES})`;
 
+/**
+ * Keeps a cluster's alert firing while a successor is new. Alertmanager sends a new alert only after
+ * its `group_wait`, usually 30 seconds, so the receiver would have no open alert meanwhile.
+ */
+function overlapWithSuccessors(alert: string, successors: string): string {
+  const selector = `ALERTS{alertname=~"${successors}"}`;
+  return `or group by (cluster) (ALERTS{alertname="${alert}", alertstate="firing"})\n  and on (cluster) (${selector} unless on (cluster, alertname) ${selector} offset 35s)`;
+}
+
 /** Selects the report of a node whose own interface has failed. Its peers know only that it is gone. */
 const OWN_NETWORK_FAULT = "command=~'ip .*'";
 
@@ -120,7 +129,7 @@ const noQuorumLabels = {
 /** The alerts about nodes without quorum. */
 export const quorumRules: readonly Rule[] = [
   {
-    comment: `A node is without quorum for longer than its delay, and no node is quorate. A node counts as quorate until it\nreports otherwise, or has been missing for ${GRACE} and two scrapes. A Prometheus that has just started first scrapes\nall nodes once. When quorum returns, the alert waits up to 30s for the next scrape of the other nodes.`,
+    comment: `A node is without quorum for longer than its delay, and no node is quorate. A node counts as quorate until it\nreports otherwise, or has been missing for ${GRACE} and two scrapes. A Prometheus that has just started first scrapes\nall nodes once. When quorum returns, the alert waits up to 30s for the next scrape of the other nodes.\nIf a node is still missing then, it overlaps with CorosyncNodeMissing for 35s.`,
     alert: 'CorosyncQuorumLost',
     expr: [
       `group by (cluster) ${nest(
@@ -129,6 +138,7 @@ export const quorumRules: readonly Rule[] = [
       `and on (cluster) (${NODES_SCRAPED_TWICE})`,
       `unless on (cluster) ${nest(QUORATE_NODES)}`,
       `or ${nest(RECOVERING_CLUSTERS)}`,
+      overlapWithSuccessors('CorosyncQuorumLost', 'CorosyncNodeMissing'),
     ].join('\n'),
     labels: { ...noQuorumLabels, about: '{{ $labels.cluster }}' },
     annotations: annotateFromCheck(
@@ -246,17 +256,17 @@ const QUORATE_VIEWS = dedent(`
 export const reachabilityRules: readonly Rule[] = [
   {
     comment:
-      'Service discovery can drop the targets of a dead cluster, so a cluster is remembered for a day.\nIf the first node returns without quorum, the alert lasts until CorosyncQuorumLost takes over.',
+      'Service discovery can drop the targets of a dead cluster, so a cluster is remembered for a day.\nIf the first node returns without quorum, the alert lasts until CorosyncQuorumLost takes over.\nIt overlaps with its successor for 35s.',
     alert: 'CorosyncSilent',
-    expr: `${KNOWN_CLUSTERS}\nunless on (cluster) (${RESPONDING_NODES})\nor ${nest(STARTING_CLUSTERS)}`,
+    expr: `${KNOWN_CLUSTERS}\nunless on (cluster) (${RESPONDING_NODES})\nor ${nest(STARTING_CLUSTERS)}\n${overlapWithSuccessors('CorosyncSilent', 'CorosyncQuorumLost|CorosyncNodeMissing')}`,
     for: '45s',
     labels: { severity: 'critical', component: 'corosync' },
     annotations: {
       ...annotate(
         {
           alert: 'CorosyncSilent',
-          summary: `${CLUSTER_PREFIX}no node is responding`,
-          impact: 'No node reports a working Corosync, so assume that quorum is lost.',
+          summary: `${CLUSTER_PREFIX}no node reports a working Corosync`,
+          impact: 'The state of the cluster is unknown, so assume that quorum is lost.',
         },
         'on any node: corosync-exporter status',
       ),

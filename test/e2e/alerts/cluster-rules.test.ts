@@ -89,6 +89,10 @@ const missesNode1: Node = (_, id) => ({
   ...quorate(id, [2, 3]),
   'corosync_health_check{check="CorosyncNodeMissing",state="pending"}': 1,
 });
+const reportsNode1: Node = (_, id) => ({
+  ...quorate(id, [2, 3]),
+  'corosync_health_check{check="CorosyncNodeMissing",state="firing"}': 1,
+});
 const renamed: Node = () => ({
   up: 1,
   corosync_up: 1,
@@ -144,9 +148,10 @@ const CASES: readonly Case[] = [
   { name: 'all nodes lose power', nodes: [poweredOff, poweredOff, poweredOff], alerts: { CorosyncSilent: [60], CorosyncExporterDown: [315] } },
   { name: 'all nodes lose power during a restart', nodes: [poweredOff, poweredOff, poweredOff], restarts: true, alerts: { CorosyncSilent: [60], CorosyncExporterDown: [315] } },
   { name: 'all targets vanish', nodes: [unscraped, unscraped, unscraped], job: 'corosync', alerts: { CorosyncSilent: [120], CorosyncNoTargets: [210] } },
-  { name: 'one node returns from a power loss of all', nodes: [until(120, poweredOff, until(150, booted, inquorate)), poweredOff, poweredOff], alerts: { CorosyncSilent: [60, 150], [LOST]: [165], CorosyncExporterDown: [315] } },
+  { name: 'one node returns from a power loss of all', nodes: [until(120, poweredOff, until(150, booted, inquorate)), poweredOff, poweredOff], alerts: { CorosyncSilent: [60, 195], [LOST]: [165], CorosyncExporterDown: [315] } },
   { name: 'a node that restores quorum is scraped before the survivor', nodes: [poweredOff, until(105, inquorate, majority), until(90, poweredOff, majority)], alerts: { [LOST]: [45, 105], CorosyncExporterDown: [315] } },
-  { name: 'two nodes return together from a power loss of all', nodes: [poweredOff, until(120, poweredOff, missesNode1), until(120, poweredOff, missesNode1)], alerts: { CorosyncSilent: [60, 120], CorosyncNodeMissing: [135], CorosyncExporterDown: [315] } },
+  { name: 'two nodes return together from a power loss of all', nodes: [poweredOff, until(120, poweredOff, missesNode1), until(120, poweredOff, missesNode1)], alerts: { CorosyncSilent: [60, 165], CorosyncNodeMissing: [135], CorosyncExporterDown: [315] } },
+  { name: 'quorum returns without a node', nodes: [poweredOff, until(90, inquorate, reportsNode1), until(90, poweredOff, reportsNode1)], alerts: { [LOST]: [45, 135], CorosyncNodeMissing: [105], CorosyncExporterDown: [315] } },
   { name: 'a node is stopped', nodes: [crashed, missesNode1, missesNode1], alerts: {} },
   { name: 'an isolated node is reset', nodes: [until(60, inquorate, until(330, poweredOff, healthy)), majority, majority].map((node) => until(330, node, healthy)), alerts: { [ISOLATED]: [30, 210] } },
   { name: 'the only reporter of a fault stops answering', nodes: [until(60, blockedReplica, poweredOff), healthy, healthy], alerts: { DrbdBlocked: [15, 225], CorosyncExporterDown: [375] } },
@@ -163,7 +168,7 @@ const CASES: readonly Case[] = [
   { name: 'one side of a split brain pauses', nodes: [pause(forced), majority, majority], alerts: { CorosyncSplitBrain: [105] } },
   { name: 'a split brain heals', nodes: [forced, majority, majority].map((node) => until(150, node, healthy)), alerts: { CorosyncSplitBrain: [105, 150] } },
   { name: 'one scrape of a flapping cluster fails', nodes: [flapping, flapping, flapping].map((node) => until(180, node, until(195, poweredOff, node))), alerts: { CorosyncQuorumFlapping: [135] } },
-  { name: 'the only node that is back from an outage pauses', nodes: [poweredOff, until(90, poweredOff, until(120, missesNode1, until(150, poweredOff, missesNode1))), poweredOff], alerts: { CorosyncSilent: [60, 90], CorosyncNodeMissing: [105], CorosyncExporterDown: [315] } },
+  { name: 'the only node that is back from an outage pauses', nodes: [poweredOff, until(90, poweredOff, until(120, missesNode1, until(150, poweredOff, missesNode1))), poweredOff], alerts: { CorosyncSilent: [60, 150], CorosyncNodeMissing: [105], CorosyncExporterDown: [315] } },
   { name: 'a node is renamed during a restart', nodes: [renamed, healthy, healthy], restarts: true, alerts: {} },
   { name: 'two nodes claim one ID', nodes: [healthy, renamed, healthy], alerts: { CorosyncClusterLabelAmbiguous: [375] } },
   { name: 'an exporter is too old', nodes: [(_, id) => ({ ...quorate(id), 'corosync_exporter_build_info{version="0.5.0"}': 1 }), healthy, healthy], alerts: { CorosyncExporterOld: [315] } },

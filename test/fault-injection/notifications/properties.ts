@@ -33,8 +33,7 @@ export type Period = Situation & { readonly fromMs: number; untilMs: number };
 
 const QUORUM_ALERTS = ['CorosyncQuorumLost', 'CorosyncSilent'];
 /** The titles of those alerts, with the default templates and with ours. */
-const QUORUM_TITLE =
-  /CorosyncQuorumLost|CorosyncSilent|quorum lost|no node is responding/;
+const QUORUM_TITLE = /CorosyncQuorumLost|CorosyncSilent|quorum lost|a working Corosync/;
 const ABSENT_NODE_ALERTS = [
   'CorosyncDown',
   'CorosyncExporterDown',
