@@ -17,7 +17,7 @@ from .failure_log import log_failure, log_recovery
 from .system import EXPECTED_ERRORS, ToolFailed, publish_file, read_text
 
 VERIFY_TIMEOUT_SECONDS = 60
-# The exit status of crm_verify for a configuration with errors or warnings.
+# The exit status of crm_verify for a configuration with errors or warnings. Its XML output does not separate them either.
 INVALID_CONFIGURATION_STATUS = 78
 MAX_PUBLISHED_ERRORS = 20
 MAX_ERROR_LENGTH = 300
@@ -29,7 +29,7 @@ VERIFY_RETRY_SECONDS = 300
 # A line has the log level, and before that the name of the reporting function in some releases.
 LOGGED_LINE = re.compile(r'\s*(?:\(?\w+\)?\s+)?(crit|error|warning|notice|info): (.+)')
 ERRORS_SUMMARY = 'Errors found during check'
-WARNINGS_SUMMARY = re.compile('Warnings found during check|Configuration invalid .with warnings')
+WARNINGS_SUMMARY = 'Warnings found during check'
 SCHEMA_ERROR = 'CIB did not pass schema validation'
 
 # XML attributes with free text that Pacemaker only passes on.
@@ -101,15 +101,19 @@ def parse_crm_verify(exit_status: int, output: str) -> Optional[List[str]]:
     # has another summary.
     if SCHEMA_ERROR in output and ERRORS_SUMMARY in output:
         return None
-    errors = []
+    errors, levels = [], set()
     for line in filter(str.strip, output.splitlines()):
         logged = LOGGED_LINE.match(line)
+        if logged:
+            levels.add(logged.group(1))
         if logged and logged.group(1) == 'error' and logged.group(2) != SCHEMA_ERROR:
             errors.append(logged.group(2))
         # 2.1.7 prints errors and warnings without a level. Only its summary tells whether there is an error among them.
         elif not logged and ERRORS_SUMMARY in output and ERRORS_SUMMARY not in line:
             errors.append(line.strip())
-    return sorted(set(errors), key=errors.index) if errors or WARNINGS_SUMMARY.search(output) else None
+    # The summary of Pacemaker 3 differs between its releases, but each warning has a line with its level.
+    has_only_warnings = WARNINGS_SUMMARY in output or 'warning' in levels and levels.isdisjoint({'crit', 'error'})
+    return sorted(set(errors), key=errors.index) if errors or has_only_warnings else None
 
 
 def copy_without_history(root: Element) -> Element:

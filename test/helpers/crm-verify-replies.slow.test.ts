@@ -30,10 +30,15 @@ test.each(['2.0.5', '2.1.5', '2.1.7', '3.0.0'])(
   },
 );
 
+test('a reply with only warnings has no errors, whatever its summary says', () => {
+  expect(parse({ status: 78, output: 'warning: A\nA summary of the future\n' })).toEqual([]);
+});
+
 test.each([
   { status: 78, output: '' },
   { status: 78, output: 'A format of the future\n' },
   { status: 78, output: 'crm_verify: Errors found during check: config not valid\n' },
+  { status: 78, output: 'warning: A\nerror: CIB did not pass schema validation\n' },
   { status: 1, output: 'error: Out of memory\n' },
 ])('the result of $output with exit status $status is unknown', (reply) => {
   expect(parse(reply)).toBeNull();
