@@ -19,7 +19,7 @@ const DEFAULTS = {
  */
 function schedule(
   seconds: number,
-  describe: (second: number) => Partial<typeof DEFAULTS & { score: number }>,
+  describe: (second: number) => Partial<typeof DEFAULTS & { score: number | string }>,
 ): { predictions: string[]; generations: number[] } {
   const steps = Array.from({ length: seconds }, (_, second) => {
     const step = {
@@ -39,39 +39,34 @@ function schedule(
 
 test.each([
   ['a score', () => ({})],
-  ['a measurement', (pingd: number) => ({ pingd })],
   [
     'a permanent score',
-    (n: number) => ({ cib: `<nvpair id="a" name="master-db" value="${n}"/>\n` }),
+    (n: number) => ({ cib: `<nvpair id="a" name="master-db" value="${n + 1}"/>\n` }),
   ],
-])('a prediction is kept and renewed once a minute while %s changes', (_, describe) => {
-  expect(schedule(130, describe)).toEqual({
+])('a prediction is kept for ten minutes while %s stays positive', (_, describe) => {
+  expect(schedule(610, describe)).toEqual({
     generations: [0],
-    predictions: ['3 full', '63 renewal', '123 renewal'],
+    predictions: ['3 full', '603 full'],
   });
 });
 
-test('a single new value is simulated at once, and the reboot after ten minutes', () => {
-  const { predictions } = schedule(610, (second) => ({ score: second < 200 ? 5 : -1 }));
-  expect(predictions).toEqual(['3 full', '200 renewal', '603 full']);
+const LOSSES = [{ score: 0 }, { score: -1 }, { score: '-INFINITY' }, { pingd: 0 }];
+
+test.each([...LOSSES, { pingd: 500 }])('%j ends the prediction at once', (change) => {
+  const result = schedule(50, (second) => ({
+    cpuSeconds: 7,
+    ...(second >= 22 && change),
+  }));
+  expect(result).toEqual({ generations: [0, 22], predictions: ['3 full', '25 full'] });
 });
 
-test('expensive renewals are rarer, and do not delay the prediction for a ban', () => {
-  const result = schedule(560, (second) => ({
-    cpuSeconds: 4,
-    cib: second < 499 ? '' : '<rsc_location id="cli-ban"/>\n',
+test.each(LOSSES)('%j also ends a provisional prediction at once', (change) => {
+  const { generations, predictions } = schedule(81, (second) => ({
+    pingd: 1000 + second,
+    ...(second === 80 && change),
   }));
-  expect(result).toEqual({
-    generations: [0, 499],
-    predictions: ['3 full', '243 renewal', '483 renewal', '502 full'],
-  });
-});
-
-test('a prediction is withdrawn if its renewal fails', () => {
-  const { generations } = schedule(70, (second) => ({
-    exitStatus: Number(second > 60),
-  }));
-  expect(generations).toEqual([0, 64]);
+  expect(predictions).toEqual(['60 full']);
+  expect(generations.filter((second) => second > 60)).toEqual([80]);
 });
 
 test('the whole CPU time of a prediction counts towards the rate limit', () => {
@@ -86,17 +81,6 @@ test('a reboot decision starts from the current scores, and keeps them for two m
   const { generations } = schedule(160, (second) => ({ isRequested: second >= 25 }));
   expect(generations).toEqual([0, 25, 145]);
 });
-
-test.each([{ score: 0 }, { score: -1 }, { pingd: 500 }])(
-  'during a reboot decision, %j withdraws the prediction',
-  (change) => {
-    const { generations } = schedule(50, (second) => ({
-      isRequested: second === 25,
-      ...(second >= 42 && change),
-    }));
-    expect(generations).toEqual([0, 25, 42]);
-  },
-);
 
 test('after a crash, the reboot is not simulated until two minutes after the fencing', () => {
   const { predictions } = schedule(400, (second) => ({
