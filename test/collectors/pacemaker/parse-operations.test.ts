@@ -39,3 +39,39 @@ test('only completed fencing actions are events, and unfencing is not', () => {
     ),
   ).toEqual(['fenced', 'fencingFailed']);
 });
+
+test.each([
+  [
+    'a live migration',
+    'monitor@1 migrate_to@2 stop@4',
+    'migrate_from@3',
+    ['started node2'],
+  ],
+  [
+    'a live migration before Pacemaker 2.1.5',
+    'monitor@1 stop@4',
+    'migrate_from@3',
+    ['started node2'],
+  ],
+  [
+    'a stop after a return',
+    'migrate_to@1 monitor@4 stop@5',
+    'stop@3',
+    ['stopped node1', 'stopped node2'],
+  ],
+  ['a failed migration', 'monitor@1 migrate_to@2@1 stop@4', '', ['stopped node1']],
+])(
+  '%s has a stop only if the resource was interrupted',
+  (_, first, second, expected) => {
+    // An operation is written as TASK@SECOND, or TASK@SECOND@EXIT_CODE.
+    const nodes = [first, second].map((history, index) => {
+      const operations = history.split(' ').map((each) => {
+        const [task, time, rc = 0] = each.split('@');
+        return `<operation_history task="${task}" rc="${rc}" last-rc-change="2026-12-21 18:36:0${time}Z"/>`;
+      });
+      return `<node name="node${index + 1}"><resource_history id="vm">${operations.join('')}</resource_history></node>`;
+    });
+    const events = parseEvents(`<node_history>${nodes.join('')}</node_history>`);
+    expect(events.map(({ kind, node }) => `${kind} ${node}`)).toEqual(expected);
+  },
+);

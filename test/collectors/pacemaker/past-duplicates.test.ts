@@ -74,6 +74,10 @@ test('a second instance that Pacemaker stops between two statuses is found once'
   const after = parseStatus(['node1'], ['probe', 'stop']);
   expect(findsDuplicate(after, before)).toBe(true);
   expect(findsDuplicate(after, after)).toBe(false);
+  // A live migration after a refresh ends with a stop on its source.
+  expect(
+    findsDuplicate(parseStatus(['node1'], ['probe', 'migrate_to', 'stop']), before),
+  ).toBe(false);
   // A move after a refresh, and the old history of a node that rejoins.
   expect(findsDuplicate(after, parseStatus(['node2'], ['probe']))).toBe(false);
   expect(

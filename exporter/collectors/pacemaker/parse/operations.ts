@@ -1,4 +1,5 @@
 import type { ResourceManagerEvent } from '../../../model/service.ts';
+import { groupByKeys } from '../../../util/group-by.ts';
 import type { StrayInstance } from '../state.ts';
 import { isNonZeroDuration } from './values.ts';
 import {
@@ -37,6 +38,8 @@ export interface ResourceOperationHistory {
    * first.
    */
   readonly operations: readonly OperationHistoryAttributes[];
+  /** When a live migration last took the resource to another node; 0 if none is recorded. */
+  readonly migratedAwayAt: number;
 }
 
 /** Returns a copy of the events, sorted from the newest to the oldest. */
@@ -45,26 +48,51 @@ export const sortNewestFirst = (
 ): ResourceManagerEvent[] => [...events].sort((a, b) => b.time - a.time);
 
 /** Reads the section `node_history` of crm_mon's root element. */
-export const readResourceHistories = (
+export function readResourceHistories(
   root: XmlElement | undefined,
   names: ResourceAndNodeNameResolver,
-): ResourceOperationHistory[] =>
-  listChildren(findChild(root, 'node_history'), 'node').flatMap((nodeElement) => {
-    const node = names.resolveNode(nodeElement.attributes.name);
-    return listChildren(nodeElement).flatMap((element) => {
-      const { attributes } = element;
-      const resource = names.resolveResource(attributes.id);
-      if (!node || !resource) return [];
-      return {
-        resource,
-        node,
-        failCount: Number(attributes['fail-count'] ?? 0),
-        migrationThreshold: Number(attributes['migration-threshold'] ?? 0),
-        lastFailureAt: parseTime(attributes['last-failure']),
-        operations: listChildren(element).map((operation) => operation.attributes),
-      };
-    });
-  });
+): ResourceOperationHistory[] {
+  const histories = listChildren(findChild(root, 'node_history'), 'node').flatMap(
+    (nodeElement) => {
+      const node = names.resolveNode(nodeElement.attributes.name);
+      return listChildren(nodeElement).flatMap((element) => {
+        const { attributes } = element;
+        const resource = names.resolveResource(attributes.id);
+        if (!node || !resource) return [];
+        return {
+          resource,
+          node,
+          failCount: Number(attributes['fail-count'] ?? 0),
+          migrationThreshold: Number(attributes['migration-threshold'] ?? 0),
+          lastFailureAt: parseTime(attributes['last-failure']),
+          operations: listChildren(element).map((operation) => operation.attributes),
+        };
+      });
+    },
+  );
+  const byResource = groupByKeys(histories, ({ resource }) => [resource]);
+  return histories.map((history) => ({
+    ...history,
+    migratedAwayAt: findLastMigrationAway(
+      history.node,
+      byResource.get(history.resource),
+    ),
+  }));
+}
+
+function findLastMigrationAway(
+  source: string,
+  histories: readonly Pick<ResourceOperationHistory, 'node' | 'operations'>[] = [],
+): number {
+  let time = 0;
+  for (const { node, operations } of histories) {
+    // Before 2.1.5, the stop on the source replaces its migrate_to.
+    const task = node === source ? 'migrate_to' : 'migrate_from';
+    for (const each of operations)
+      if (each.task === task && each.rc === '0') time = Math.max(time, readTime(each));
+  }
+  return time;
+}
 
 /** Reads the starts, stops, failures and fencing actions that crm_mon lists, newest first. */
 export function readResourceAndFencingEvents(
@@ -87,16 +115,19 @@ export function readResourceAndFencingEvents(
 export const listStrayInstances = (
   histories: readonly ResourceOperationHistory[],
 ): StrayInstance[] =>
-  histories.flatMap(({ resource, node, operations: [first, ...later] }) =>
-    first?.task === 'probe' &&
-    first.rc === '0' &&
-    later.some(({ task }) => task === 'stop' || task === 'start')
-      ? { resource, node, foundAt: parseTime(first['last-rc-change']) }
-      : [],
+  histories.flatMap(
+    ({ resource, node, migratedAwayAt, operations: [first, ...later] }) =>
+      first?.task === 'probe' &&
+      first.rc === '0' &&
+      migratedAwayAt < readTime(first) &&
+      later.some(({ task }) => task === 'stop' || task === 'start')
+        ? { resource, node, foundAt: readTime(first) }
+        : [],
   );
 
 const EVENT_KIND_BY_TASK = new Map([
   ['start', 'started'],
+  ['migrate_from', 'started'],
   ['promote', 'promoted'],
   ['demote', 'demoted'],
   ['stop', 'stopped'],
@@ -104,18 +135,28 @@ const EVENT_KIND_BY_TASK = new Map([
 
 function readOperation(
   operation: OperationHistoryAttributes,
-  { resource, node }: ResourceOperationHistory,
+  history: ResourceOperationHistory,
 ): ResourceManagerEvent[] {
+  const { resource, node } = history;
   const kind = EVENT_KIND_BY_TASK.get(operation.task as 'start');
   if (kind === undefined || operation.rc !== '0') return [];
+  if (kind === 'stopped' && hasLeftByMigration(history)) return [];
   // An outage lasts from the beginning of the stop to the end of the start.
-  const beganAt = parseTime(operation['last-rc-change']);
+  const beganAt = readTime(operation);
   const beginsOutage = kind === 'stopped' || kind === 'demoted';
   const time = beginsOutage
     ? beganAt
     : beganAt + parseDurationMs(operation['exec-time']);
   return [{ time, kind, resource, node, call: parseCall(operation) }];
 }
+
+/** Whether a resource has not run on the node since a live migration. Its stop only cleans up. */
+const hasLeftByMigration = ({
+  operations,
+  migratedAwayAt,
+}: ResourceOperationHistory): boolean =>
+  migratedAwayAt > 0 &&
+  operations.every((each) => each.task === 'stop' || readTime(each) <= migratedAwayAt);
 
 function readFailure(
   { attributes }: XmlElement,
@@ -128,7 +169,7 @@ function readFailure(
   );
   const node = names.resolveNode(attributes.node);
   if (resource === undefined || node === undefined) return [];
-  const time = parseTime(attributes['last-rc-change']);
+  const time = readTime(attributes);
   const reason = formatReason(attributes);
   // Pacemaker dates a recurring operation at its result, and any other at its beginning.
   const durationMs = isNonZeroDuration(attributes.interval)
@@ -179,6 +220,10 @@ function parseTime(text: XmlAttributeValue): number {
   const hasTimeZone = /Z$|[+-]\d\d:?\d\d$/.test(`${text}`);
   return Date.parse(hasTimeZone ? `${text}` : `${text} UTC`) || 0;
 }
+
+/** Returns when an operation began or, if it recurs, when its result last changed. */
+export const readTime = (operation: OperationHistoryAttributes): number =>
+  parseTime(operation['last-rc-change']);
 
 /** Parses the number of an operation. One that the executor never ran has none. */
 const parseCall = ({ call }: OperationHistoryAttributes): number | undefined =>
