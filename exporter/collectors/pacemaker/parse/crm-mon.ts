@@ -16,6 +16,7 @@ import {
   readFenceTargets,
 } from './fence-devices.ts';
 import {
+  adoptRolesChangedByHand,
   dropFailedDuplicateInstances,
   dropMigrationSourceFromDuplicates,
   indexOperationsByResourceAndNode,
@@ -128,6 +129,7 @@ function readState(
   const resources = listed.resources
     .map((resource) => dropFailedDuplicateInstances(resource, { events }))
     .map((resource) => dropMigrationSourceFromDuplicates(resource, getOperations))
+    .map((resource) => adoptRolesChangedByHand(resource, getOperations))
     .map((resource) => markFailuresIgnoredByOnFail(resource, getOperations))
     .map((resource) => completeResource(resource, cib, getOperations));
   return {

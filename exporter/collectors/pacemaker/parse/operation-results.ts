@@ -1,14 +1,16 @@
 import { groupByKeys } from '../../../util/group-by.ts';
 import { findLastStartOrFailure } from '../lookup.ts';
+import { isUnmanaged } from '../resource-status.ts';
 import type {
   FailCount,
   PacemakerResource,
   PacemakerState,
   ResourceInstance,
 } from '../state.ts';
-import type {
-  OperationHistoryAttributes,
-  ResourceOperationHistory,
+import {
+  type OperationHistoryAttributes,
+  type ResourceOperationHistory,
+  readTime,
 } from './operations.ts';
 import { isNonZeroDuration } from './values.ts';
 
@@ -110,29 +112,56 @@ export function markFailuresIgnoredByOnFail(
   return { ...resource, failed: true, active };
 }
 
+/** Returns the role that an operation has left or found, or undefined if its result does not tell. */
+function readRole({
+  task,
+  rc,
+}: OperationHistoryAttributes): 'promoted' | 'unpromoted' | undefined {
+  if (Number(rc) === OCF_RUNNING_PROMOTED) return 'promoted';
+  if (Number(rc) !== OCF_SUCCESS && task !== 'start') return undefined;
+  return task === 'promote' ? 'promoted' : 'unpromoted';
+}
+
+/** Each role has its own monitor, so the newest result need not belong to the last call. */
+const sortByResultTime = (
+  operations: readonly OperationHistoryAttributes[],
+): OperationHistoryAttributes[] =>
+  [...operations].sort((a, b) => readTime(a) - readTime(b));
+
 /**
- * Lists the nodes on which a resource really is promoted. crm_mon can show a failed start
- * as "Promoted" for a moment, so a failed instance counts only if its history confirms
- * the role.
+ * Gives the instances of an unmanaged, promotable resource the roles that their monitors have
+ * found. After a takeover by hand, crm_mon shows both instances as failed and promoted.
+ */
+export function adoptRolesChangedByHand(
+  resource: PacemakerResource,
+  getOperations: OperationsByResourceAndNode,
+): PacemakerResource {
+  if (!resource.promotable || !isUnmanaged(resource)) return resource;
+  if (!resource.active.some(({ failed }) => failed)) return resource;
+  const active = resource.active.map((instance) => {
+    const newest = sortByResultTime(getOperations(resource.id, instance.node)).at(-1);
+    const role = instance.failed && newest?.task === 'monitor' && readRole(newest);
+    return role
+      ? { ...instance, failed: false, promoted: role === 'promoted' }
+      : instance;
+  });
+  return { ...resource, active, failed: active.some(({ failed }) => failed) };
+}
+
+/**
+ * Lists the nodes on which a resource really is promoted. crm_mon can show a failed start or
+ * a lost role as "Promoted", so a failed instance counts only if its newest known role agrees.
  */
 export function listPromotedNodes(
   { id, active }: PacemakerResource,
   getOperations: OperationsByResourceAndNode,
 ): string[] {
-  const hasReachedRole = (node: string): boolean => {
-    const operations = getOperations(id, node);
-    const lastStart = operations.map(({ task }) => task).lastIndexOf('start');
-    return operations
-      .slice(lastStart + 1)
-      .some(
-        ({ task, rc }) =>
-          Number(rc) === (task === 'promote' ? OCF_SUCCESS : OCF_RUNNING_PROMOTED),
-      );
-  };
+  const hasRole = (node: string): boolean =>
+    sortByResultTime(getOperations(id, node))
+      .flatMap((each) => readRole(each) ?? [])
+      .at(-1) === 'promoted';
   return active
-    .filter(
-      ({ node, promoted, failed }) => promoted && (!failed || hasReachedRole(node)),
-    )
+    .filter(({ node, promoted, failed }) => promoted && (!failed || hasRole(node)))
     .map(({ node }) => node);
 }
 
