@@ -90,7 +90,9 @@ export function* findRebootProblems(
   reported: readonly Problem[],
 ): Iterable<Problem> {
   if (state.reboot === undefined) return;
-  const { node, risks } = state.reboot;
+  const { node } = state.reboot;
+  // The risks of an earlier status may have ended. A reboot is refused until that is known.
+  const risks = state.isSimulationPending ? [] : state.reboot.risks;
   const refusing = reported.filter(
     ({ blocksRebootOf }) =>
       typeof blocksRebootOf !== 'string' && blocksRebootOf.includes(node),

@@ -44,6 +44,9 @@ function reportFinding(
   state: PacemakerState,
 ): Problem | undefined {
   const { kind, resource, node, otherNode } = finding;
+  // The harm of a reboot can have ended with the change that the helper has yet to simulate.
+  if (state.isSimulationPending && (kind === 'twin' || kind === 'stops'))
+    return undefined;
   switch (kind) {
     case 'twin':
       return createRebootWouldDuplicateProblem(resource, node, otherNode);
