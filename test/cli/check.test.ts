@@ -60,8 +60,8 @@ test('the worst problem sets the status, and each has a line with ID, impact, ca
   expect(status).toBe(2);
   expect(output.split('\n')).toEqual([
     'CRITICAL - mail is down [PacemakerResourceDown], vip cannot fail over [PacemakerFailoverNotReady] | critical=1;;0 warning=1;0',
-    `PacemakerResourceDown (critical): mail is down. Clients cannot use mail. Cause: ${down?.cause}. Next step: ${down?.command}`,
-    `PacemakerFailoverNotReady (warning): vip cannot fail over. The resource would stay down if node1 failed. Cause: ${banned?.cause}. Next step: ${banned?.command}`,
+    `PacemakerResourceDown (critical): mail is down. Clients may be unable to use mail. Cause: ${down?.cause}. Next step: ${down?.command}`,
+    `PacemakerFailoverNotReady (warning): vip cannot fail over. The resource could stay down if node1 failed. Cause: ${banned?.cause}. Next step: ${banned?.command}`,
   ]);
 });
 

@@ -31,7 +31,9 @@ test.each(['2.0.5', '2.1.5', '2.1.7', '3.0.0'])(
 );
 
 test('a reply with only warnings has no errors, whatever its summary says', () => {
-  expect(parse({ status: 78, output: 'warning: A\nA summary of the future\n' })).toEqual([]);
+  expect(
+    parse({ status: 78, output: 'warning: A\nA summary of the future\n' }),
+  ).toEqual([]);
 });
 
 test.each([

@@ -169,6 +169,10 @@ export interface ObstacleTextAndCommands {
   readonly fix?: string;
 }
 
+/** The next step for a node that corosync.conf no longer lists. Its removal replaces fencing. */
+export const SEE_STALE_NODE =
+  'crm_mon --one-shot   # then see PacemakerStaleNode in the alert reference';
+
 const SHOW_STATUS = 'crm_mon --one-shot';
 const SHOW_ATTRIBUTES = 'crm_mon --one-shot --show-node-attributes';
 const SHOW_SCORES = 'crm_simulate --live-check --show-scores';
@@ -236,6 +240,8 @@ export function describeSingleObstacle(
   const showConstraints = sh`crm_resource --constraints --resource ${name}`;
   const showFencingHistory = sh`stonith_admin --history ${name} --verbose`;
   const showTicket = sh`crm_ticket --info --ticket ${name}`;
+  const showElement = (id: string) =>
+    sh`cibadmin --query --xpath ${`//*[@id="${id}"]`}`;
   const readOnly = (text: string, firstStep: string) => ({ text, firstStep });
   switch (kind) {
     // Maintenance
@@ -295,10 +301,10 @@ export function describeSingleObstacle(
         'crm_simulate --live-check --show-utilization',
       );
     case 'removedNode':
-      return {
-        text: `${name} was removed from corosync.conf, but Pacemaker still waits to fence it`,
-        fix: sh`crm_node --force --remove ${name}`,
-      };
+      return readOnly(
+        `${name} was removed from corosync.conf, but Pacemaker still waits to fence it`,
+        SEE_STALE_NODE,
+      );
 
     // Fencing
     case 'unclean':
@@ -352,10 +358,7 @@ export function describeSingleObstacle(
         SHOW_SCORES,
       );
     case 'order':
-      return readOnly(
-        `constraint ${name} is not satisfied`,
-        sh`cibadmin --query --xpath ${`//*[@id="${name}"]`}`,
-      );
+      return readOnly(`constraint ${name} is not satisfied`, showElement(name));
     case 'schedule':
       return readOnly(
         `constraint ${detail} does not allow ${name} to run at this time`,
@@ -397,14 +400,19 @@ export function describeSingleObstacle(
     }
 
     // Disabled resources
-    case 'disabled':
-      return {
-        text: name ? `${name} is disabled` : 'resources are disabled by default',
-        // crm_resource cannot change a template or a resource default.
-        fix: detail
-          ? sh`cibadmin --delete --xpath ${`//*[@id="${detail}"]`}`
-          : sh`crm_resource --resource ${name} --meta --delete-parameter target-role`,
-      };
+    case 'disabled': {
+      const text = name ? `${name} is disabled` : 'resources are disabled by default';
+      // The setting is in a template or a resource default, or is a limit such as promoted-max=0.
+      return detail
+        ? readOnly(
+            text,
+            `${showElement(detail)}   # then see the runbook "Pacemaker's commands"`,
+          )
+        : {
+            text,
+            fix: sh`crm_resource --resource ${name} --meta --delete-parameter target-role`,
+          };
+    }
     case 'stopAll':
       return readOnly(
         'all resources are disabled (stop-all-resources=true)',
@@ -487,16 +495,3 @@ function manageResource({ name, isResourceMaintenance }: ResourceObstacle): Comm
     fix: sh`crm_resource --resource ${name} --meta --set-parameter ${attribute} --parameter-value ${value}`,
   };
 }
-
-/**
- * Returns the obstacle that stands for an unclean node which corosync.conf no longer lists,
- * but Pacemaker still waits to fence. The fix, removing the node from Pacemaker, takes the
- * place of fencing, so its command carries a warning.
- */
-export const createObstacleForNodeRemovedFromCorosync = (
-  name: string,
-): ResourceObstacle => ({
-  kind: 'removedNode',
-  name,
-  effects: `only if ${name} is powered off: starts the resources that wait for its fencing`,
-});

@@ -1,5 +1,4 @@
 import {
-  createObstacleForNodeRemovedFromCorosync,
   explainObstacleWithNextStep,
   isCausedByMaintenance,
   type ResourceObstacle,
@@ -195,7 +194,7 @@ function findRunningStart(
       : undefined;
   return createStatus(
     'starting',
-    unfenced ? createObstacleForNodeRemovedFromCorosync(unfenced) : cause,
+    unfenced ? { kind: 'removedNode', name: unfenced } : cause,
   );
 }
 

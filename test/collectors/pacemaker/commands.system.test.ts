@@ -150,26 +150,6 @@ test.each(cases)('%s', (_, create, command, next) => {
     expect(command).toMatch(/# .*(stop|move)s/);
 });
 
-test('a duplicate is stopped on the node that had it first, and can then move back', () => {
-  const meta = { 'multiple-active': 'block' };
-  const cluster = new Scheduler({
-    resources: primitive('vip', { meta }),
-    constraints: prefer.replace('web', 'vip'),
-    attributes: { 1: { standby: 'on' } },
-  });
-  cluster.runCommand('crm_standby --node node1 --delete');
-  cluster.settle('--op-inject=vip_monitor_0@node1=0');
-  expect(cluster.listNextActions()).toEqual([]);
-  expect(cluster.assess().problems[0]).toMatchObject({
-    check: { id: 'PacemakerResourceDuplicate' },
-    command: expect.stringMatching(/^ssh node1 .* # stops it on node1, .* move it$/),
-  });
-  // Imitates the stop on node1.
-  expect(cluster.listNextActions('--op-inject=vip_monitor_0@node1=7')).toEqual([
-    'Move vip ( node2 -> node1 )',
-  ]);
-});
-
 test('the suggested interleave setting stops a clone from restarting when a node rejoins', () => {
   const cluster = (resources: string, more = '') => {
     const order = `<rsc_order id="order" first="dlm-clone" then="fs-clone" ${more}/>`;

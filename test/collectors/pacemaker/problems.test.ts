@@ -1,7 +1,12 @@
 import { afterEach, describe, expect, test, vi } from 'vitest';
+import { PacemakerResourceFailing } from '../../../exporter/collectors/pacemaker/checks.ts';
 import { pacemakerCollector } from '../../../exporter/collectors/pacemaker/collector.ts';
 import { parsePacemakerStatus } from '../../../exporter/collectors/pacemaker/parse/crm-mon.ts';
-import { parseSimulatedResourceRisks } from '../../../exporter/collectors/pacemaker/parse/simulation.ts';
+import {
+  parseRebootSimulation,
+  parseSimulatedResourceRisks,
+} from '../../../exporter/collectors/pacemaker/parse/simulation.ts';
+import { findRepeatedFailures } from '../../../exporter/collectors/pacemaker/problems/resources.ts';
 import type {
   PacemakerResource,
   PacemakerState,
@@ -23,7 +28,7 @@ import {
 } from '../../support/states.ts';
 import { runCollectorChecks } from '../run-collector-checks.ts';
 import { assess, extractFix, formatIdentity } from './assess.ts';
-import { readRecordedXml } from './situation.ts';
+import { getResource, readRecordedXml } from './situation.ts';
 
 const listPacemakerProblems = (cluster: ClusterState): Problem[] =>
   listProblems(cluster).filter(({ check }) => check.id.startsWith('Pacemaker'));
@@ -55,26 +60,53 @@ describe('PacemakerResourceDuplicate', () => {
   );
   const promotedTwice = healthyXml.replace('"Unpromoted"', '"Promoted"');
 
-  test('suggests stopping a resource on the node that did not start it last', () => {
+  test('names the nodes of a resource, and stops it on none', () => {
     const problems = assessXml(activeTwice);
     expect(problems.map(formatIdentity)).toEqual([
       'PacemakerResourceDuplicate/active web',
     ]);
     expect(problems[0]).toMatchObject({
       cause: expect.stringContaining('node1 and node3'),
-      command:
-        "ssh node3 'crm_resource --resource vip --force-stop && crm_resource --resource web --refresh --node node3'   # stops it on node3, and Pacemaker can then move it",
+      command: expect.stringMatching(/^crm_mon .*# .*PacemakerResourceDuplicate/),
     });
   });
 
-  test('suggests demoting one of two primaries', () => {
-    const problems = assessXml(promotedTwice);
-    expect(problems.map(formatIdentity)).toEqual([
+  test('fails for two primaries', () => {
+    expect(assessXml(promotedTwice).map(formatIdentity)).toEqual([
       'PacemakerResourceDuplicate/promoted db',
     ]);
-    expect(problems[0]?.command).toBe(
-      "ssh node1 'crm_resource --resource db --force-demote && crm_resource --resource db --refresh --node node1'   # demotes it on node1, and Pacemaker can then move it",
-    );
+  });
+
+  describe('after a takeover by hand, which crm_mon shows as two failed primaries,', () => {
+    const takeover = readRecordedXml('takeover-unmanaged-status');
+    const list = (xml: string): string[] => assessXml(xml).map(formatIdentity);
+
+    test('an unmanaged database has one primary and no fault', () => {
+      const state = parsePacemakerStatus(takeover) as PacemakerState;
+      expect(getResource(state, 'db').active).toEqual([
+        { node: 'node1', promoted: false, failed: false },
+        { node: 'node2', promoted: true, failed: false },
+      ]);
+      const time = Date.UTC(2026, 11, 30, 6, 21);
+      expect([...findRepeatedFailures(state, time, PacemakerResourceFailing)]).toEqual(
+        [],
+      );
+      expect(list(takeover)).toEqual(['PacemakerUnattended/unmanaged db']);
+    });
+
+    test('a managed database has failed, but is no duplicate', () => {
+      expect(list(takeover.replaceAll('managed="false"', 'managed="true"'))).toEqual([
+        'PacemakerResourceDown/failed db',
+      ]);
+    });
+
+    test('the old primary is a duplicate if its newest result says so', () => {
+      const xml = takeover.replace(
+        /(call="19" task="monitor") rc="0"(.*):20:34/,
+        '$1 rc="8"$2:20:36',
+      );
+      expect(list(xml)).toContain('PacemakerResourceDuplicate/promoted db');
+    });
   });
 
   test('passes with promoted-max=2, and during a live migration', () => {
@@ -141,6 +173,23 @@ describe('findings of the simulation', () => {
       { check: { id }, labels: { resource: 'reader' }, blocksRebootOf: ['node1'] },
     ]);
   });
+
+  test.each(['stops', 'twin'])(
+    'the risk %s of an earlier status is not reported',
+    (kind) => {
+      const risk = `resource="reader" node="node1" other="node2"`;
+      const findings = parseSimulatedResourceRisks(`<${kind} ${risk}/>`);
+      const reboot = parseRebootSimulation(
+        `<proof node="node1" state="complete"><stops ${risk}/></proof>`,
+      );
+      expect(findProblems(buildPacemaker([], { findings, reboot }))).not.toEqual([]);
+      expect(
+        findProblems(
+          buildPacemaker([], { findings, reboot, isSimulationPending: true }),
+        ),
+      ).toEqual([]);
+    },
+  );
 
   test('a finding from a newer helper is ignored', () => {
     expect(
@@ -313,14 +362,14 @@ test('an unmanaged resource is reported, unless the cluster or its node is in ma
 });
 
 describe('a node that was removed from corosync.conf', () => {
-  test('is reported with the command that removes it from Pacemaker', () => {
+  test('is reported with a pointer to its reference entry', () => {
     const pacemaker = buildPacemaker([buildResource('vip', ['node1'])], {
       hasFencingDelay: true,
     });
     expect(listPacemakerProblems(buildCluster({ nodes: 2, pacemaker }))).toMatchObject([
       {
         check: { id: 'PacemakerStaleNode' },
-        command: expect.stringMatching(/^crm_node --force --remove node3 /),
+        command: expect.stringMatching(/^crm_mon .*# .*PacemakerStaleNode/),
       },
     ]);
   });
@@ -339,9 +388,7 @@ describe('a node that was removed from corosync.conf', () => {
       'PacemakerResourceStarting/starting web',
     ]);
     for (const { command } of problems)
-      expect(command).toMatch(
-        /^crm_node --force --remove node4 {3}# only if node4 is powered off/,
-      );
+      expect(command).toMatch(/^crm_mon .*# .*PacemakerStaleNode/);
   });
 });
 

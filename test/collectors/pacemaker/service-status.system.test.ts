@@ -419,8 +419,10 @@ test('a database with promoted-max=0 is unpromoted intentionally', () => {
   expect(cluster.getStatus('db')).toMatchObject(
     expectedStatus('unpromotedIntentionally', { kind: 'disabled', name: 'db-clone' }),
   );
-  cluster.runCommand(cluster.assess().services[0]?.status.command ?? '');
-  expect(cluster.listNextActions()).toEqual([expect.stringMatching(/^Promote db/)]);
+  const command = cluster.assess().services[0]?.status.command ?? '';
+  expect(command).toMatch(/^cibadmin --query /);
+  // It fails unless it finds the element.
+  cluster.runCommand(command);
 });
 
 test('a database whose replica is offline is not pinned', () => {

@@ -103,7 +103,7 @@ export const PacemakerUnattended = defineCheckVariants(
     standby: {
       isPlannedWork: true,
       summary: '{node} is in standby',
-      impact: 'The node runs no resources, and cannot take over any.',
+      impact: 'The node cannot take over resources.',
       blocksRebootOf: 'others',
       legacy: ['{node}', 'is in standby'],
     },

@@ -20,8 +20,7 @@ export const PacemakerResourceFailing = defineCheck({
   forSeconds: 0,
   labels: ['resource', 'node'],
   summary: '{resource} keeps failing on {node}',
-  impact:
-    'Each failure interrupts {resource}. If it has a migration-threshold, Pacemaker then moves it off {node}.',
+  impact: 'Each failure can interrupt {resource}.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   legacy: ['{resource} on {node}', 'keeps failing'],
   needs: ['status', 'time'],

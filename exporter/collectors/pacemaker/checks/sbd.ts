@@ -23,7 +23,7 @@ export const PacemakerSbdDown = defineCheck({
   labels: ['node', 'node_id', 'group'],
   summary: 'sbd has stopped on {node}',
   impact:
-    'Fencing {node} would appear to succeed while it keeps running, so resources could run twice.',
+    'Fencing {node} through SBD can appear to succeed while it keeps running, so resources could run twice.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   legacy: ['{node}', 'ignores fencing'],
   needs: ['mayBeInstalled', 'groups', 'members', 'configuration'],
@@ -55,9 +55,9 @@ export const PacemakerSbdCannotFence = defineCheck({
   severity: 'critical',
   forSeconds: 2 * MINUTE_SECONDS,
   labels: ['device', 'node'],
-  summary: '{node} cannot fence: SBD device {device} is lost',
+  summary: '{node} cannot fence through SBD: {device} is lost',
   impact:
-    'A fencing message must reach more than half of the SBD devices, so {node} can fence no other node.',
+    'A fencing message must reach more than half of the SBD devices, so {node} can fence no other node with them.',
   inhibitedBy: COROSYNC_UNAVAILABLE_INHIBITORS,
   perInstance: true,
   legacy: ['{device}', 'does not answer sbd'],
@@ -105,7 +105,7 @@ export const PacemakerSbdTimeoutConflict = defineCheckVariants(
     qdevice: {
       summary: 'The SBD watchdog of {node} is too fast',
       impact:
-        'Without a device, sbd relies on quorum, which can take longer than its watchdog. It distrusts that quorum, and resets {node}.',
+        'Without a device, sbd relies on quorum, which can take longer than its watchdog. It distrusts that quorum, and can reset {node}.',
     },
     // The time that the node needs to boot adds to the delay, so this never fires by default.
     startDelay: {

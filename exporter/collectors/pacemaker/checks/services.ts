@@ -14,7 +14,7 @@ export const PacemakerResourceDown = defineCheckVariants(
     forSeconds: 2 * MINUTE_SECONDS,
     labels: ['resource'],
     concernsService: true,
-    impact: 'Clients cannot use {resource}.',
+    impact: 'Clients may be unable to use {resource}.',
     inhibitedBy: [
       ...NO_STABLE_QUORUM_INHIBITORS,
       { id: 'PacemakerResourceStarting', equal: 'resource' },
@@ -66,7 +66,7 @@ export const PacemakerResourceStarting = defineCheckVariants(
     forSeconds: 15 * MINUTE_SECONDS,
     labels: ['resource'],
     concernsService: true,
-    impact: 'Clients cannot use {resource} until it has started.',
+    impact: 'Clients may be unable to use {resource} until it has started.',
     inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
     blocksRebootOf: 'all',
     rebootRefusal: { kind: 'harmful', permanent: false },
@@ -79,7 +79,7 @@ export const PacemakerResourceStarting = defineCheckVariants(
       legacy: ['{resource}', 'is starting'],
     },
     moving: {
-      summary: '{resource} is still moving',
+      summary: '{resource} may still be moving',
       legacy: ['{resource}', 'is moving'],
     },
   },
@@ -95,7 +95,7 @@ export const PacemakerFailoverNotReady = defineCheck({
   labels: ['resource', 'node'],
   concernsService: true,
   summary: '{resource} cannot fail over',
-  impact: 'The resource would stay down if {node} failed.',
+  impact: 'The resource could stay down if {node} failed.',
   inhibitedBy: [
     ...NO_STABLE_QUORUM_INHIBITORS,
     { id: 'PacemakerFailoverUnknown', equal: 'resource' },
@@ -116,8 +116,7 @@ export const PacemakerFailoverUnknown = defineCheck({
   labels: ['resource'],
   concernsService: true,
   summary: 'Failover of {resource} is uncertain',
-  impact:
-    'The resource might stay down if its node failed, and a reboot of that node is refused.',
+  impact: 'The resource might stay down if its node failed.',
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
   rebootRefusal: { kind: 'unknown', permanent: false },
   legacy: ['{resource}', 'might not fail over'],

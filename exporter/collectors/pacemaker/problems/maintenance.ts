@@ -38,17 +38,21 @@ export const findMaintenanceProblems = memoizeFinder(function* (
 function reportInactiveNode(node: PacemakerNode, check: UnattendedVariants): Problem {
   const { name, standby, standbyOnFail, maintenance, pending } = node;
   const variant = standby ? 'standby' : 'maintenance';
+  // crm_mon shows a pending node in standby, whatever its attributes say.
+  const setting =
+    pending && standby
+      ? 'it has not joined Pacemaker'
+      : `its node attribute ${variant} is set`;
   const endStandby = sh`crm_standby --node ${name} --delete`;
-  const standbyCommand = standbyOnFail
-    ? 'crm_mon --one-shot --failcounts'
-    : `crm_mon --one-shot   # when the work is done, run "${endStandby}", which can move resources to ${name}`;
+  const standbyCommand =
+    standbyOnFail || pending
+      ? 'crm_mon --one-shot --failcounts'
+      : `crm_mon --one-shot   # when the work is done, run "${endStandby}", which can move resources to ${name}`;
   return createProblem(
     check[variant],
     { node: name },
     {
-      cause: standbyOnFail
-        ? 'a resource with on-fail=standby failed there'
-        : `its node attribute ${variant} is set`,
+      cause: standbyOnFail ? 'a resource with on-fail=standby failed there' : setting,
       command: maintenance
         ? explainObstacleWithNextStep({ kind: 'maintenance', nodes: [name] }).command
         : standbyCommand,

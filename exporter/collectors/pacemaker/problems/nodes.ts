@@ -4,9 +4,9 @@ import { sh, wrapCommandInSsh } from '../../../util/shell.ts';
 import { formatList } from '../../../util/text.ts';
 import { memoizeFinder } from '../../component-checks.ts';
 import {
-  createObstacleForNodeRemovedFromCorosync,
   explainObstacleWithNextStep,
   type ResourceObstacle,
+  SEE_STALE_NODE,
 } from '../causes.ts';
 import { listResourcesOnNode } from '../failover.ts';
 import { listFenceDevices } from '../fencing.ts';
@@ -66,10 +66,10 @@ export function* findUncleanNodes(
 
 function adviseOnRemovedNode(node: string, state: PacemakerState): Advice {
   if (state.fencingEnabled && findNodeByName(state, node)?.unclean)
-    return advise(createObstacleForNodeRemovedFromCorosync(node));
+    return advise({ kind: 'removedNode', name: node });
   return {
     cause: `${node} is in the CIB, but no longer in corosync.conf, so it cannot rejoin`,
-    command: sh`crm_node --force --remove ${node}   # deletes the node from the CIB, and stops nothing`,
+    command: SEE_STALE_NODE,
   };
 }
 
@@ -156,7 +156,7 @@ function adviseOnShutdown(node: string, state: PacemakerState): Advice {
     const cleanup = sh`crm_resource --cleanup --resource ${stuck.id} --node ${node}`;
     return {
       cause: `Pacemaker cannot stop ${stuck.id} (${reason})`,
-      command: `${wrapCommandInSsh(node, 'journalctl -u pacemaker --since -1h')}   # fix the error first: "${cleanup}" only retries the stop`,
+      command: `${wrapCommandInSsh(node, 'journalctl -u pacemaker --since -1h')}   # fix the error first: "${cleanup}" only retries the stop, and can move resources`,
     };
   }
   return {

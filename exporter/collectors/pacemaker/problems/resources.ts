@@ -1,25 +1,28 @@
 import type { CheckDefinition } from '../../../model/check.ts';
 import type { ClusterEvent } from '../../../model/event.ts';
 import { createProblem, type Problem } from '../../../model/problem.ts';
-import { sh, wrapCommandInSsh } from '../../../util/shell.ts';
+import { sh } from '../../../util/shell.ts';
 import { formatList } from '../../../util/text.ts';
 import { HOUR_SECONDS } from '../../../util/time.ts';
 import { memoizeFinder } from '../../component-checks.ts';
 import type { ServiceAssessment } from '../assessment.ts';
 import { explainObstacleWithNextStep } from '../causes.ts';
-import { findLastFailure, findResourceById, listResourceEvents } from '../lookup.ts';
-import { sortNewestFirst } from '../parse/operations.ts';
+import { findLastFailure, findResourceById } from '../lookup.ts';
 import { SCORE_INFINITY } from '../parse/values.ts';
-import { isFenceDevice, isRemoteNodeConnection } from '../resource-status.ts';
+import {
+  isFenceDevice,
+  isRemoteNodeConnection,
+  isUnmanaged,
+} from '../resource-status.ts';
 import { getServiceName } from '../service-groups.ts';
-import type { PacemakerResource, PacemakerState } from '../state.ts';
+import type { PacemakerState } from '../state.ts';
 
 /**
  * Reports the services that are active or promoted on too many nodes. That happens after a
  * takeover without fencing, and with `multiple-active=block` Pacemaker does not correct it.
  */
 export const findMultipleActiveProblems = memoizeFinder(function* (
-  { state, services }: ServiceAssessment,
+  { services }: ServiceAssessment,
   check: Record<'active' | 'promoted', CheckDefinition<'resource'>>,
 ): Iterable<Problem> {
   for (const { name, resources, status } of services) {
@@ -28,37 +31,20 @@ export const findMultipleActiveProblems = memoizeFinder(function* (
     const nodes = [
       ...new Set(affected.flatMap((each) => each.duplicates ?? [])),
     ].sort();
-    // The node that started the service last has taken over, and keeps it.
-    const newNode = findLastStartNode(affected, state);
-    const oldNode = nodes.find((node) => node !== newNode);
-    if (oldNode === undefined) continue;
-    const [variant, action] = affected.some(({ promotable }) => promotable)
-      ? (['promoted', 'demote'] as const)
-      : (['active', 'stop'] as const);
-    const commands = [
-      ...affected
-        .map(({ id }) => sh`crm_resource --resource ${id} --force-${action}`)
-        .reverse(),
-      sh`crm_resource --resource ${name} --refresh --node ${oldNode}`,
-    ];
+    const variant = affected.some(({ promotable }) => promotable)
+      ? 'promoted'
+      : 'active';
     yield createProblem(
       check[variant],
       { resource: name },
       {
         cause: `it is ${variant} on ${formatList(nodes)} at the same time`,
-        command: `${wrapCommandInSsh(oldNode, sh`${commands.join(' && ')}`)}   # ${action}s it on ${oldNode}, and Pacemaker can then move it`,
+        command:
+          'crm_mon --one-shot   # then see PacemakerResourceDuplicate in the alert reference',
       },
     );
   }
 });
-
-const findLastStartNode = (
-  resources: readonly PacemakerResource[],
-  state: PacemakerState,
-): string | undefined =>
-  sortNewestFirst(resources.flatMap(({ id }) => listResourceEvents(state, id))).find(
-    ({ kind }) => kind === 'started' || kind === 'promoted',
-  )?.node;
 
 /** Long enough for the operator to find an incident of the night on the next day. */
 const PAST_DUPLICATE_MS = 24 * HOUR_SECONDS * 1000;
@@ -131,6 +117,8 @@ export function* findRepeatedFailures(
     const failure = findLastFailure(state, id, [node]);
     if (!failure || nowMs - failure.time > 1000 * HOUR_SECONDS) continue;
     const resource = findResourceById(state, id);
+    // Pacemaker also counts each stop and each change of role by the operator.
+    if (resource && isUnmanaged(resource)) continue;
     const { text, command } = explainObstacleWithNextStep({
       kind: 'failed',
       name: id,
