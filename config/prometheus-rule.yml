@@ -475,7 +475,7 @@ spec:
           annotations:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}Pacemaker on {{ $labels.node }} is not responding'
             description: |-
-              The node cannot run or take over resources.
+              The node may be unable to run or take over resources.
               {{- with query (printf "corosync_health_check_info{check='PacemakerDown', state=~'firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node | printf "%[1]s or on () last_over_time(%[1]s[3m])") }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
@@ -485,7 +485,7 @@ spec:
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
-            impact: The node cannot run or take over resources.
+            impact: The node may be unable to run or take over resources.
             next_step: |-
               {{- with query (printf "corosync_health_check_info{check='PacemakerDown', state=~'firing', cluster=%q, instance=%q, node=%q}" $labels.cluster $labels.instance $labels.node | printf "%[1]s or on () last_over_time(%[1]s[3m])") }}
               {{- with . | sortByLabel "instance" | first }}
@@ -501,7 +501,7 @@ spec:
           annotations:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ $labels.resource }} cannot fail over'
             description: |-
-              The resource would stay down if {{ $labels.node }} failed.
+              The resource could stay down if {{ $labels.node }} failed.
               {{- with query (printf "corosync_health_check_info{check='PacemakerFailoverNotReady', state=~'firing', cluster=%q, resource=%q, node=%q}" $labels.cluster $labels.resource $labels.node | printf "%[1]s or on () last_over_time(%[1]s[3m])") }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
@@ -511,7 +511,7 @@ spec:
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
-            impact: The resource would stay down if {{ $labels.node }} failed.
+            impact: The resource could stay down if {{ $labels.node }} failed.
             next_step: |-
               {{- with query (printf "corosync_health_check_info{check='PacemakerFailoverNotReady', state=~'firing', cluster=%q, resource=%q, node=%q}" $labels.cluster $labels.resource $labels.node | printf "%[1]s or on () last_over_time(%[1]s[3m])") }}
               {{- with . | sortByLabel "instance" | first }}
@@ -527,7 +527,7 @@ spec:
           annotations:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}Failover of {{ $labels.resource }} is uncertain'
             description: |-
-              The resource might stay down if its node failed, and a reboot of that node is refused.
+              The resource might stay down if its node failed.
               {{- with query (printf "corosync_health_check_info{check='PacemakerFailoverUnknown', state=~'firing', cluster=%q, resource=%q}" $labels.cluster $labels.resource | printf "%[1]s or on () last_over_time(%[1]s[3m])") }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
@@ -537,7 +537,7 @@ spec:
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
-            impact: The resource might stay down if its node failed, and a reboot of that node is refused.
+            impact: The resource might stay down if its node failed.
             next_step: |-
               {{- with query (printf "corosync_health_check_info{check='PacemakerFailoverUnknown', state=~'firing', cluster=%q, resource=%q}" $labels.cluster $labels.resource | printf "%[1]s or on () last_over_time(%[1]s[3m])") }}
               {{- with . | sortByLabel "instance" | first }}
@@ -839,7 +839,7 @@ spec:
           annotations:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ if eq $labels.variant "blocked" }}{{ $labels.resource }} is blocked{{ else if eq $labels.variant "failed" }}{{ $labels.resource }} has failed{{ else if eq $labels.variant "partial" }}{{ $labels.resource }} is only partly running{{ else if eq $labels.variant "unpromoted" }}{{ $labels.resource }} has no promoted instance{{ else }}{{ $labels.resource }} is down{{ end }}'
             description: |-
-              {{ if eq $labels.variant "blocked" }}Pacemaker cannot stop {{ $labels.resource }}, so it does not recover it.{{ else if eq $labels.variant "partial" }}Clients cannot use the members of {{ $labels.resource }} that are stopped.{{ else if eq $labels.variant "unpromoted" }}Clients that need the primary of {{ $labels.resource }} cannot use it.{{ else }}Clients cannot use {{ $labels.resource }}.{{ end }}
+              {{ if eq $labels.variant "blocked" }}Pacemaker cannot stop {{ $labels.resource }}, so it does not recover it.{{ else if eq $labels.variant "partial" }}Clients cannot use the members of {{ $labels.resource }} that are stopped.{{ else if eq $labels.variant "unpromoted" }}Clients that need the primary of {{ $labels.resource }} cannot use it.{{ else }}Clients may be unable to use {{ $labels.resource }}.{{ end }}
               {{- with query (printf "corosync_health_check_info{check='PacemakerResourceDown', state=~'firing', cluster=%q, resource=%q}" $labels.cluster $labels.resource | printf "%[1]s or on () last_over_time(%[1]s[3m])") }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
@@ -849,7 +849,7 @@ spec:
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
-            impact: '{{ if eq $labels.variant "blocked" }}Pacemaker cannot stop {{ $labels.resource }}, so it does not recover it.{{ else if eq $labels.variant "partial" }}Clients cannot use the members of {{ $labels.resource }} that are stopped.{{ else if eq $labels.variant "unpromoted" }}Clients that need the primary of {{ $labels.resource }} cannot use it.{{ else }}Clients cannot use {{ $labels.resource }}.{{ end }}'
+            impact: '{{ if eq $labels.variant "blocked" }}Pacemaker cannot stop {{ $labels.resource }}, so it does not recover it.{{ else if eq $labels.variant "partial" }}Clients cannot use the members of {{ $labels.resource }} that are stopped.{{ else if eq $labels.variant "unpromoted" }}Clients that need the primary of {{ $labels.resource }} cannot use it.{{ else }}Clients may be unable to use {{ $labels.resource }}.{{ end }}'
             next_step: |-
               {{- with query (printf "corosync_health_check_info{check='PacemakerResourceDown', state=~'firing', cluster=%q, resource=%q}" $labels.cluster $labels.resource | printf "%[1]s or on () last_over_time(%[1]s[3m])") }}
               {{- with . | sortByLabel "instance" | first }}
@@ -891,7 +891,7 @@ spec:
           annotations:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ $labels.resource }} keeps failing on {{ $labels.node }}'
             description: |-
-              Each failure interrupts {{ $labels.resource }}. If it has a migration-threshold, Pacemaker then moves it off {{ $labels.node }}.
+              Each failure can interrupt {{ $labels.resource }}.
               {{- with query (printf "corosync_health_check_info{check='PacemakerResourceFailing', state=~'firing', cluster=%q, resource=%q, node=%q}" $labels.cluster $labels.resource $labels.node | printf "%[1]s or on () last_over_time(%[1]s[3m])") }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
@@ -901,7 +901,7 @@ spec:
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
-            impact: Each failure interrupts {{ $labels.resource }}. If it has a migration-threshold, Pacemaker then moves it off {{ $labels.node }}.
+            impact: Each failure can interrupt {{ $labels.resource }}.
             next_step: |-
               {{- with query (printf "corosync_health_check_info{check='PacemakerResourceFailing', state=~'firing', cluster=%q, resource=%q, node=%q}" $labels.cluster $labels.resource $labels.node | printf "%[1]s or on () last_over_time(%[1]s[3m])") }}
               {{- with . | sortByLabel "instance" | first }}
@@ -942,9 +942,9 @@ spec:
             severity: critical
             component: pacemaker
           annotations:
-            summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ if eq $labels.variant "moving" }}{{ $labels.resource }} is still moving{{ else }}{{ $labels.resource }} is still starting{{ end }}'
+            summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ if eq $labels.variant "moving" }}{{ $labels.resource }} may still be moving{{ else }}{{ $labels.resource }} is still starting{{ end }}'
             description: |-
-              Clients cannot use {{ $labels.resource }} until it has started.
+              Clients may be unable to use {{ $labels.resource }} until it has started.
               {{- with query (printf "corosync_health_check_info{check='PacemakerResourceStarting', state=~'firing', cluster=%q, resource=%q}" $labels.cluster $labels.resource | printf "%[1]s or on () last_over_time(%[1]s[3m])") }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
@@ -954,7 +954,7 @@ spec:
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
-            impact: Clients cannot use {{ $labels.resource }} until it has started.
+            impact: Clients may be unable to use {{ $labels.resource }} until it has started.
             next_step: |-
               {{- with query (printf "corosync_health_check_info{check='PacemakerResourceStarting', state=~'firing', cluster=%q, resource=%q}" $labels.cluster $labels.resource | printf "%[1]s or on () last_over_time(%[1]s[3m])") }}
               {{- with . | sortByLabel "instance" | first }}
@@ -968,9 +968,9 @@ spec:
             severity: critical
             component: pacemaker
           annotations:
-            summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ $labels.node }} cannot fence: SBD device {{ $labels.device }} is lost'
+            summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ $labels.node }} cannot fence through SBD: {{ $labels.device }} is lost'
             description: |-
-              A fencing message must reach more than half of the SBD devices, so {{ $labels.node }} can fence no other node.
+              A fencing message must reach more than half of the SBD devices, so {{ $labels.node }} can fence no other node with them.
               {{- with query (printf "corosync_health_check_info{check='PacemakerSbdCannotFence', state=~'firing', cluster=%q, instance=%q, device=%q, node=%q}" $labels.cluster $labels.instance $labels.device $labels.node | printf "%[1]s or on () last_over_time(%[1]s[3m])") }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
@@ -980,7 +980,7 @@ spec:
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
-            impact: A fencing message must reach more than half of the SBD devices, so {{ $labels.node }} can fence no other node.
+            impact: A fencing message must reach more than half of the SBD devices, so {{ $labels.node }} can fence no other node with them.
             next_step: |-
               {{- with query (printf "corosync_health_check_info{check='PacemakerSbdCannotFence', state=~'firing', cluster=%q, instance=%q, device=%q, node=%q}" $labels.cluster $labels.instance $labels.device $labels.node | printf "%[1]s or on () last_over_time(%[1]s[3m])") }}
               {{- with . | sortByLabel "instance" | first }}
@@ -1022,7 +1022,7 @@ spec:
           annotations:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}sbd has stopped on {{ $labels.node }}'
             description: |-
-              Fencing {{ $labels.node }} would appear to succeed while it keeps running, so resources could run twice.
+              Fencing {{ $labels.node }} through SBD can appear to succeed while it keeps running, so resources could run twice.
               {{- with query (printf "corosync_health_check_info{check='PacemakerSbdDown', state=~'firing', cluster=%q, node=%q, node_id=%q, group=%q}" $labels.cluster $labels.node $labels.node_id $labels.group | printf "%[1]s or on () last_over_time(%[1]s[3m])") }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
@@ -1032,7 +1032,7 @@ spec:
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
-            impact: Fencing {{ $labels.node }} would appear to succeed while it keeps running, so resources could run twice.
+            impact: Fencing {{ $labels.node }} through SBD can appear to succeed while it keeps running, so resources could run twice.
             next_step: |-
               {{- with query (printf "corosync_health_check_info{check='PacemakerSbdDown', state=~'firing', cluster=%q, node=%q, node_id=%q, group=%q}" $labels.cluster $labels.node $labels.node_id $labels.group | printf "%[1]s or on () last_over_time(%[1]s[3m])") }}
               {{- with . | sortByLabel "instance" | first }}
@@ -1074,7 +1074,7 @@ spec:
           annotations:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ if eq $labels.variant "qdevice" }}The SBD watchdog of {{ $labels.node }} is too fast{{ else if eq $labels.variant "startDelay" }}The SBD start delay of {{ $labels.node }} is too short{{ else }}The SBD watchdog of {{ $labels.node }} is too slow{{ end }}'
             description: |-
-              {{ if eq $labels.variant "qdevice" }}Without a device, sbd relies on quorum, which can take longer than its watchdog. It distrusts that quorum, and resets {{ $labels.node }}.{{ else if eq $labels.variant "startDelay" }}After a reset, {{ $labels.node }} could rejoin before the other nodes have noticed its failure.{{ else }}The other nodes could start its resources before {{ $labels.node }} has reset itself. Pacemaker refuses to start there if its timeout is the shorter one.{{ end }}
+              {{ if eq $labels.variant "qdevice" }}Without a device, sbd relies on quorum, which can take longer than its watchdog. It distrusts that quorum, and can reset {{ $labels.node }}.{{ else if eq $labels.variant "startDelay" }}After a reset, {{ $labels.node }} could rejoin before the other nodes have noticed its failure.{{ else }}The other nodes could start its resources before {{ $labels.node }} has reset itself. Pacemaker refuses to start there if its timeout is the shorter one.{{ end }}
               {{- with query (printf "corosync_health_check_info{check='PacemakerSbdTimeoutConflict', state=~'firing', cluster=%q, node=%q}" $labels.cluster $labels.node | printf "%[1]s or on () last_over_time(%[1]s[3m])") }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
@@ -1084,7 +1084,7 @@ spec:
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
-            impact: '{{ if eq $labels.variant "qdevice" }}Without a device, sbd relies on quorum, which can take longer than its watchdog. It distrusts that quorum, and resets {{ $labels.node }}.{{ else if eq $labels.variant "startDelay" }}After a reset, {{ $labels.node }} could rejoin before the other nodes have noticed its failure.{{ else }}The other nodes could start its resources before {{ $labels.node }} has reset itself. Pacemaker refuses to start there if its timeout is the shorter one.{{ end }}'
+            impact: '{{ if eq $labels.variant "qdevice" }}Without a device, sbd relies on quorum, which can take longer than its watchdog. It distrusts that quorum, and can reset {{ $labels.node }}.{{ else if eq $labels.variant "startDelay" }}After a reset, {{ $labels.node }} could rejoin before the other nodes have noticed its failure.{{ else }}The other nodes could start its resources before {{ $labels.node }} has reset itself. Pacemaker refuses to start there if its timeout is the shorter one.{{ end }}'
             next_step: |-
               {{- with query (printf "corosync_health_check_info{check='PacemakerSbdTimeoutConflict', state=~'firing', cluster=%q, node=%q}" $labels.cluster $labels.node | printf "%[1]s or on () last_over_time(%[1]s[3m])") }}
               {{- with . | sortByLabel "instance" | first }}
@@ -1126,7 +1126,7 @@ spec:
           annotations:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ if eq $labels.variant "maintenance" }}{{ $labels.node }} is in maintenance{{ else if eq $labels.variant "cluster" }}The cluster is in maintenance mode{{ else if eq $labels.variant "unmanaged" }}{{ $labels.resource }} is unmanaged{{ else }}{{ $labels.node }} is in standby{{ end }}'
             description: |-
-              {{ if eq $labels.variant "maintenance" }}Pacemaker does not monitor or recover the resources on {{ $labels.node }}.{{ else if eq $labels.variant "cluster" }}Pacemaker does not monitor or recover any resource.{{ else if eq $labels.variant "unmanaged" }}Pacemaker does not recover {{ $labels.resource }} after a failure.{{ else }}The node runs no resources, and cannot take over any.{{ end }}
+              {{ if eq $labels.variant "maintenance" }}Pacemaker does not monitor or recover the resources on {{ $labels.node }}.{{ else if eq $labels.variant "cluster" }}Pacemaker does not monitor or recover any resource.{{ else if eq $labels.variant "unmanaged" }}Pacemaker does not recover {{ $labels.resource }} after a failure.{{ else }}The node cannot take over resources.{{ end }}
               {{- with query (printf "corosync_health_check_info{check='PacemakerUnattended', state=~'firing', cluster=%q, node=%q, resource=%q}" $labels.cluster $labels.node $labels.resource | printf "%[1]s or on () last_over_time(%[1]s[3m])") }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
@@ -1136,7 +1136,7 @@ spec:
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
-            impact: '{{ if eq $labels.variant "maintenance" }}Pacemaker does not monitor or recover the resources on {{ $labels.node }}.{{ else if eq $labels.variant "cluster" }}Pacemaker does not monitor or recover any resource.{{ else if eq $labels.variant "unmanaged" }}Pacemaker does not recover {{ $labels.resource }} after a failure.{{ else }}The node runs no resources, and cannot take over any.{{ end }}'
+            impact: '{{ if eq $labels.variant "maintenance" }}Pacemaker does not monitor or recover the resources on {{ $labels.node }}.{{ else if eq $labels.variant "cluster" }}Pacemaker does not monitor or recover any resource.{{ else if eq $labels.variant "unmanaged" }}Pacemaker does not recover {{ $labels.resource }} after a failure.{{ else }}The node cannot take over resources.{{ end }}'
             next_step: |-
               {{- with query (printf "corosync_health_check_info{check='PacemakerUnattended', state=~'firing', cluster=%q, node=%q, resource=%q}" $labels.cluster $labels.node $labels.resource | printf "%[1]s or on () last_over_time(%[1]s[3m])") }}
               {{- with . | sortByLabel "instance" | first }}

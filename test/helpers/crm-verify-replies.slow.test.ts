@@ -13,7 +13,7 @@ function parse({ status, output }: Reply): readonly string[] | null {
   return JSON.parse(execFileSync('python3', args, { input: output, encoding: 'utf8' }));
 }
 
-test.each(['2.0.5', '2.1.5', '2.1.7', '3.0.0'])(
+test.each(['2.0.5', '2.1.5', '2.1.7', '3.0.0', '3.0.2'])(
   'the helper finds exactly the errors in the recorded replies of crm_verify %s',
   (version) => {
     const replies: Record<string, Reply> = JSON.parse(
