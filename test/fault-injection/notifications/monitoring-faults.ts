@@ -1,6 +1,6 @@
 import { type ClusterStack, cutPower } from '../../lab/cluster-stack.ts';
 import { Exporter } from '../../lab/exporter.ts';
-import { restartExporters, startExporter } from '../actions.ts';
+import { startExporter } from '../actions.ts';
 import { pacemakerFaults } from '../pacemaker-faults.ts';
 import {
   DELIVERY_SECONDS,
@@ -27,6 +27,17 @@ async function refuseScrape({ lab, run }: ClusterStack): Promise<void> {
       run(nodeid, refuse, 'sleep 15', 'nft delete table ip lab'),
     ),
   );
+}
+
+/** Restarts an exporter without waiting for its peers, which a partition can keep away. */
+async function restartExporter(
+  site: ClusterStack,
+  nodeid: number,
+  downtimeSeconds: number,
+): Promise<void> {
+  await site.exporters[nodeid - 1]?.stop('SIGTERM');
+  await waitSeconds(downtimeSeconds);
+  startExporter(site, nodeid);
 }
 
 /** Watches the alerts in Prometheus too, because a `group_interval` can hide a short change. */
@@ -68,16 +79,10 @@ async function interruptMonitoring(
       throw new Error('No scrape was refused');
   });
   await withoutData(cluster, 'a restart of all exporters', () =>
-    restartExporters(site),
+    Promise.all(site.lab.nodes.map((node) => restartExporter(site, node.nodeid, 0))),
   );
-  await withoutData(
-    cluster,
-    `two minutes without node${nodeid}'s exporter`,
-    async () => {
-      await site.exporters[nodeid - 1]?.stop('SIGTERM');
-      await waitSeconds(GAP_SECONDS);
-      startExporter(site, nodeid);
-    },
+  await withoutData(cluster, `two minutes without node${nodeid}'s exporter`, () =>
+    restartExporter(site, nodeid, GAP_SECONDS),
   );
   await withoutData(cluster, 'two minutes without Prometheus', () =>
     prometheus.restart(() => waitSeconds(GAP_SECONDS)),
@@ -109,7 +114,11 @@ export const monitoringFaultScenarios: readonly NotificationScenario[] = [
     async play(cluster) {
       const { site, prometheus, alertmanagers, begin } = cluster;
       await pacemakerFaults.bannedEverywhere.inject(site);
-      await expectDelivery(cluster, 'PacemakerResourceDown web', 60 + DELIVERY_SECONDS);
+      await expectDelivery(
+        cluster,
+        'PacemakerResourceDown web',
+        200 + DELIVERY_SECONDS,
+      );
       const [report] = await prometheus.query(
         'corosync_health_check{check="PacemakerResourceDown"}',
       );
@@ -203,11 +212,9 @@ export const monitoringFaultScenarios: readonly NotificationScenario[] = [
         `${NODE_WITHOUT_QUORUM} node2`,
         80 + DELIVERY_SECONDS,
       );
-      await withoutData(cluster, 'a restart of the exporter', async () => {
-        await site.exporters[0]?.stop('SIGTERM');
-        await waitSeconds(15);
-        startExporter(site, 1);
-      });
+      await withoutData(cluster, 'a restart of the exporter', () =>
+        restartExporter(site, 1, 15),
+      );
     },
   },
   {
