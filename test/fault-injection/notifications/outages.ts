@@ -18,6 +18,8 @@ const PAGE_SECONDS = 75;
 const SILENT_PAGE_SECONDS = 100;
 /** The required time from the return of quorum to the end of its alert. */
 const RESOLUTION_SECONDS = 35;
+/** How much longer the alert lasts if a node stays away, so that CorosyncNodeMissing arrives first. */
+const OVERLAP_SECONDS = 45;
 
 /** Sleeps until `phaseSeconds` after a scrape of node1. */
 async function waitForScrapePhase(
@@ -46,7 +48,8 @@ async function loseMajority(
   endLoss();
   await bootNodes(site, ...returning);
   await site.lab.waitForQuorum(1);
-  await expectResolution(cluster, QUORUM_LOST, RESOLUTION_SECONDS);
+  const overlapSeconds = returning.length < 2 ? OVERLAP_SECONDS : 0;
+  await expectResolution(cluster, QUORUM_LOST, RESOLUTION_SECONDS + overlapSeconds);
 }
 
 const createMajorityLoss = (phaseSeconds: number): NotificationScenario => ({
