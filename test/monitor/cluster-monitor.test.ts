@@ -241,7 +241,7 @@ test.each([0, 1.4])(
 
 test.each([
   ['the probe', 'votequorum', 'getinfo'],
-  ['a detail', 'cmap', 'getMany'],
+  ['a detail', 'cmap', 'get'],
 ] as const)(
   'a read does not use the response to %s that Corosync gave before the read began',
   async (_, service, method) => {
@@ -254,16 +254,13 @@ test.each([
       const call: (argument: unknown) => Promise<unknown> = connection[method];
       const delayed = async (argument: unknown) => {
         const response = await call(argument);
-        if (delayMs > 0) await new Promise((resolve) => setTimeout(resolve, delayMs));
+        if (delayMs > 0 && (method === 'getinfo' || /mtt_rx_token/.test(`${argument}`)))
+          await new Promise((resolve) => setTimeout(resolve, delayMs));
         return response;
       };
       return Object.assign(connection, { [method]: delayed }) as never;
     };
-    const monitor = new ClusterMonitor({
-      corosync: other,
-      joinsGroups: false,
-      statsPattern: /mtt_rx_token/,
-    });
+    const monitor = new ClusterMonitor({ corosync: other, joinsGroups: false });
     await read(monitor);
     delayMs = 900;
     const earlier = monitor.read();
