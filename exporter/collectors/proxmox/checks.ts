@@ -370,8 +370,7 @@ export const ProxmoxGuestsOutsideHaDown = defineCheckVariants(
     forSeconds: 5 * MINUTE_SECONDS,
     isRecordedInHistory: true,
     labels: ['node'],
-    impact:
-      'No other node starts them. They are still running only if {node} has merely lost its connection to the cluster.',
+    impact: 'No other node starts them. They may still be running on {node}.',
     inhibitedBy: NO_STABLE_QUORUM_INHIBITORS,
     needs: ['status', 'events'],
     uses: ['interruptedGuestIds'],
