@@ -1335,7 +1335,7 @@ spec:
           annotations:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ if eq $labels.variant "notRestarted" }}Guests outside HA are stopped on {{ $labels.node }}{{ else }}{{ $labels.node }} left the cluster with guests outside HA{{ end }}'
             description: |-
-              {{ if eq $labels.variant "notRestarted" }}HA does not start them.{{ else }}No other node starts them. They are still running only if {{ $labels.node }} has merely lost its connection to the cluster.{{ end }}
+              {{ if eq $labels.variant "notRestarted" }}HA does not start them.{{ else }}No other node starts them. They may still be running on {{ $labels.node }}.{{ end }}
               {{- with query (printf "corosync_health_check_info{check='ProxmoxGuestsOutsideHaDown', state=~'firing', cluster=%q, node=%q}" $labels.cluster $labels.node | printf "%[1]s or on () last_over_time(%[1]s[3m])") }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
@@ -1345,7 +1345,7 @@ spec:
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
-            impact: '{{ if eq $labels.variant "notRestarted" }}HA does not start them.{{ else }}No other node starts them. They are still running only if {{ $labels.node }} has merely lost its connection to the cluster.{{ end }}'
+            impact: '{{ if eq $labels.variant "notRestarted" }}HA does not start them.{{ else }}No other node starts them. They may still be running on {{ $labels.node }}.{{ end }}'
             next_step: |-
               {{- with query (printf "corosync_health_check_info{check='ProxmoxGuestsOutsideHaDown', state=~'firing', cluster=%q, node=%q}" $labels.cluster $labels.node | printf "%[1]s or on () last_over_time(%[1]s[3m])") }}
               {{- with . | sortByLabel "instance" | first }}

@@ -2,131 +2,128 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { parseAst } from 'vitest/node';
-import {
-  EXPORTER_DETECTED_OBSTACLE_KINDS,
-  explainObstacleWithNextStep,
-  SIMULATED_OBSTACLE_KINDS,
-} from '../../exporter/collectors/pacemaker/causes.ts';
+import { parse as parseYaml } from 'yaml';
 
-// These tests read the source, because no single cluster has every problem.
+// A next step never stops, demotes, disconnects, fences or removes anything, discards data or
+// lowers votes. These tests read the source, because no fixture reaches every branch.
+
+/** The commands that a message may suggest. `…` is a value that is only known at run time. */
+const ALLOWED_FORMS = [
+  // Read
+  '(cat|df|diff|findmnt|grep|journalctl|less|ls|modinfo|sha256sum|uptime|vmstat)( .*)?',
+  '(corosync-exporter|crm_mon|crm_simulate|crm_verify|ping) .*',
+  '(dkms|drbdadm|drbdsetup|ha-manager|pvecm|pvesm|pvesr|systemctl) status( .*)?',
+  'systemctl (cat \\S+|--failed)',
+  'ip (-\\w+ )*(address|link|(link|neighbour) show …)',
+  'corosync -t|corosync-(cfgtool -[ns]|quorumtool -s|qdevice-tool -sv?)',
+  'corosync-cmapctl( -m stats| -g \\S+|( [a-z]\\S+)+)',
+  'cibadmin --query .*|crm_attribute .* --query|crm_ticket --info --ticket …',
+  'crm_resource (--(constraints|query-xml|why) --resource …|--resource … --get-parameter \\w+)',
+  'stonith_admin --(list-registered|list …|history … --verbose)',
+  'pvecm nodes|pvenode task list .*|dlm_tool (ls|status)|ceph osd (tree.*|pool ls detail)',
+  // Start or reload
+  'systemctl (start|enable) .*|(pcs|crm) cluster start.*|corosync-cfgtool -R',
+  'systemctl restart( (pve-cluster|corosync-exporter\\S*))+',
+  'drbdadm resume-sync …|qm resume …|ha-manager crm-command arm-ha',
+  // Refresh, or clear a failure, a ban or a mode
+  'crm_resource --(refresh|cleanup|clear)( --(resource|node) …)*',
+  'stonith_admin --cleanup --history …|crm_standby --node … --delete',
+  'crm_attribute .*--name (maintenance|maintenance-mode|is-managed) --delete',
+  'crm_resource --resource … --meta --delete-parameter target-role',
+  // Set an option that stops no service. The one without a name ends the unmanaged mode.
+  'crm_resource --resource … (--meta )?--set-parameter (…|interleave|pcmk_\\w+) --parameter-value.*',
+].map((form) => new RegExp(`^(timeout \\d+ )?(${form})$`));
+
+/** Matches a call of a program that can change a cluster, also inside a sentence or a comment. */
+const CALL_IN_TEXT =
+  /(?<![\w./=-])(?=((?:crm\w*|cibadmin|stonith_admin|attrd_updater|pcs|corosync-\w*(?:tool|ctl|-tool)|drbd(?:adm|setup|meta)|ha-manager|pve(?:cm|node|sh|sm|sr)|qm|pct|dlm_tool|ceph osd|systemctl|ip|ifdown|nft|iptables|p?kill|killall|rm|rmmod|mv|umount) [^ ].*?)(?: {3}#| &&|[;")]|[,.] |\.?$))/gm;
+
+/** Names a possible cause, and is no suggestion. */
+const MENTIONS = ['drbdadm suspend-io'];
+
+/** The functions whose commands only `may-reboot` prints, as a procedure for that reboot. */
+const REBOOT_PROCEDURES = ['formatStopGuestCommand', 'suggestFallback'];
 
 // biome-ignore lint/suspicious/noExplicitAny: each kind of syntax node has other fields
 type Syntax = any;
 
-/** Stands for a value that is only known at run time. */
-const UNKNOWN = '…';
-
-/** Returns the text of a string expression. A call such as wrapCommandInSsh() ends in the command. */
-function flatten(node: Syntax): string {
-  if (node?.type === 'Literal' && typeof node.value === 'string') return node.value;
-  if (node?.type === 'TaggedTemplateExpression') return flatten(node.quasi);
-  if (node?.type === 'CallExpression') return flatten(node.arguments.at(-1));
-  if (node?.type !== 'TemplateLiteral') return UNKNOWN;
-  return node.quasis
-    .map(
-      ({ value, tail }: Syntax, i: number) =>
-        value.raw + (tail ? '' : flatten(node.expressions[i])),
-    )
-    .join('');
+function listNodes(node: Syntax, found: Syntax[] = []): Syntax[] {
+  if (typeof node !== 'object' || node === null) return found;
+  if (REBOOT_PROCEDURES.includes(node.id?.name)) return found;
+  found.push(node);
+  for (const child of Object.values(node)) listNodes(child, found);
+  return found;
 }
 
-/** Lists the outermost string expressions in a syntax tree. */
-function listStrings(node: Syntax): string[] {
-  if (typeof node !== 'object' || node === null) return [];
-  if (node.type === 'Literal' || node.type === 'TemplateLiteral')
-    return [flatten(node)];
-  return Object.values(node).flatMap(listStrings);
+/** Lists the texts that a string literal, or a choice between such literals, can have. */
+function listTexts(node: Syntax): string[] {
+  if (node?.type === 'ConditionalExpression')
+    return [node.consequent, node.alternate].flatMap(listTexts);
+  if (node?.type === 'LogicalExpression') return listTexts(node.right);
+  if (node?.type === 'TemplateLiteral')
+    return [node.quasis.map(({ value }: Syntax) => value.cooked).join('…')];
+  return node?.type === 'Literal' && typeof node.value === 'string' ? [node.value] : [];
 }
 
-/** The top-level declarations of the source files that can suggest commands. */
-const declarations = [
-  'corosync',
-  'collectors',
-  'reboot',
-  'status',
-  'health',
-  'history',
-  'model',
-  'peers',
-]
-  .flatMap((name) =>
-    readdirSync(join('exporter', name), { recursive: true, encoding: 'utf8' })
-      .filter((file) => file.endsWith('.ts'))
-      .map((file) => join('exporter', name, file)),
-  )
-  .flatMap((file) => {
-    const source = readFileSync(file, 'utf8');
-    return parseAst(source, { lang: 'ts' }).body.map((node: Syntax) => ({
-      file,
-      source: source.slice(node.start, node.end),
-      strings: listStrings(node),
-    }));
-  });
+/** Returns the part of an expression that is a shell line, whichever program it calls. */
+function findShellLine(node: Syntax): Syntax {
+  if (node.tag?.name === 'sh') return node.quasi;
+  if (node.callee?.name?.startsWith('wrapCommandInSsh')) return node.arguments.at(-1);
+  if (/command$|^SHOW_|^fix$|^firstStep$/i.test((node.key ?? node.id)?.name ?? ''))
+    return node.value ?? node.init?.body ?? node.init;
+  return listTexts(node).some((text) => text.includes('   # ')) ? node : undefined;
+}
 
-const STARTS_WITH_TOOL =
-  /^(ssh|timeout \d+|systemctl|journalctl|crm_\w+|crmadmin|cibadmin|stonith_admin|attrd_updater|corosync-(cfgtool|cmapctl|quorumtool|qdevice-tool)|drbd(adm|setup)|ha-manager|pve(cm|sr|sm|sh)|qm|pct|rm|mv|cp|modprobe|dkms|dlm_tool) /;
+const nodes = readdirSync('exporter', { recursive: true, encoding: 'utf8' })
+  // `doctor` and the procedures of `may-reboot` answer an explicit question.
+  .filter((file) => file.endsWith('.ts') && !/^cli\/|reboot[/-]procedure/.test(file))
+  .flatMap((file) =>
+    listNodes(parseAst(readFileSync(join('exporter', file), 'utf8'), { lang: 'ts' })),
+  );
 
-/** The commands that change nothing that is running. */
-const HARMLESS = [
-  /^(ssh \w+ )?(journalctl|ping) /,
-  /^(crm_mon|crm_simulate|crm_verify) /,
-  /^(systemctl|drbdadm|drbdsetup|ha-manager|pvecm|pvesr|pvesm|dkms|dlm_tool) (status|cat|ls|config|nodes|--failed)\b/,
-  /^corosync-(cfgtool -[ns]|cmapctl (-m stats|-g|[a-z])|qdevice-tool -s|quorumtool -s)/,
-  /^stonith_admin --(list|history)/,
-  /^(crm_resource --(constraints|why)|crm_ticket --info|cibadmin --query) /,
-  /^crm_attribute .* --query$/,
-  /^crm_resource --resource \S+ --get-parameter /,
-  // Suggested only if the votes that are present are enough afterwards.
-  /^corosync-quorumtool -e /,
-  // The node is no longer in corosync.conf.
-  /^crm_node --force --remove /,
-  / --set-parameter interleave --parameter-value true$/,
-];
+const annotations = ['config/alerts.yml', 'config/legacy-alerts-0.6.0.yml']
+  .flatMap((file) => parseYaml(readFileSync(file, 'utf8')).groups)
+  .flatMap(({ rules }) => rules)
+  .flatMap((rule): string[] => Object.values(rule.annotations ?? {}));
+/** The texts of notifications, with each action of a template as a value. */
+const notifications = [
+  ...annotations,
+  readFileSync('config/corosync.tmpl', 'utf8'),
+].map((text) => text.replace(/\{\{.*?\}\}/gs, '…'));
 
-const isHarmless = (command: string): boolean =>
-  HARMLESS.some((pattern) => pattern.test(command));
+const texts = [...nodes.flatMap(listTexts), ...notifications];
 
-test('code that suggests a command with side effects also adds a comment to it', () => {
-  const uncommented = declarations
-    // The next test covers this file, which assembles its commands in several steps.
-    .filter(({ file }) => !file.endsWith('pacemaker/causes.ts'))
-    // These files list numbered steps, which state their risks in prose.
-    .filter(({ file }) => !/reboot[/-]procedure\.ts$/.test(file))
-    // These DRBD functions add the comment, or return only a part of a command or comment.
-    .filter(
-      ({ source }) =>
-        !/formatCommandToRunOnNode\(|function (formatReconnect|suggestDataRecovery)/.test(
-          source,
-        ),
-    )
-    .filter(({ strings }) => !strings.some((text) => text.includes('   # ')))
-    .flatMap(({ strings }) => strings)
-    .map((text) => text.replace(/^((ssh (-- )?…|timeout \d+) )+/, ''))
-    .filter((text) => STARTS_WITH_TOOL.test(text));
-  expect(uncommented.length).toBeGreaterThan(20);
-  expect(uncommented.filter((text) => !isHarmless(text))).toEqual([]);
+const listForbidden = (commands: readonly string[]): string[] =>
+  [...new Set(commands)].filter(
+    (command) => !ALLOWED_FORMS.some((form) => form.test(command)),
+  );
+
+test('every next step consists of allowed commands', () => {
+  const nextSteps = notifications.flatMap(
+    (text) => /Next step, on [^:]+: ([^…\n]+)/.exec(text)?.[1] ?? [],
+  );
+  const commands = [...nodes.map(findShellLine).flatMap(listTexts), ...nextSteps]
+    .flatMap((line) => line.replace(/ {3}# .*/, '').split(/; | && /))
+    // What starts with a value or a variable is checked where that is defined.
+    .filter((command) => !/^(…*$|… '|\$)/.test(command));
+  expect(commands.length).toBeGreaterThan(100);
+  expect(listForbidden(commands)).toEqual([]);
 });
 
-test('the command for each Pacemaker cause is harmless, or has a comment', () => {
-  const uncommented = [...SIMULATED_OBSTACLE_KINDS, ...EXPORTER_DETECTED_OBSTACLE_KINDS]
-    .map(
-      (kind) =>
-        explainObstacleWithNextStep({ kind, name: 'a', detail: 'b', nodes: ['c'] })
-          .command,
-    )
-    .filter((command) => !command.includes('   # '));
-  expect(uncommented.filter((command) => !isHarmless(command))).toEqual([]);
+test('no cause, comment or notification suggests another command', () => {
+  const calls = texts.flatMap((text) =>
+    Array.from(text.matchAll(CALL_IN_TEXT), ([, call = '']) => call),
+  );
+  expect(calls.length).toBeGreaterThan(100);
+  expect(listForbidden(calls)).toEqual(MENTIONS);
 });
 
 test('no suggested command contains a pipe, which check could not print', () => {
-  const strings = declarations.flatMap((declaration) => declaration.strings);
-  expect(strings.filter((text) => text.includes(' | '))).toEqual([]);
+  expect(texts.filter((text) => text.includes(' | '))).toEqual([]);
 });
 
 test('every suggested ping has a count, so that it ends by itself', () => {
-  const pings = declarations
-    .flatMap(({ strings }) => strings)
-    .filter((text) => text.startsWith('ping '));
+  const pings = texts.filter((text) => text.startsWith('ping '));
   expect(pings.length).toBeGreaterThan(3);
   expect(pings.filter((text) => !text.includes(' -c '))).toEqual([]);
 });
