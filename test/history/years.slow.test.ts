@@ -61,7 +61,7 @@ test.each([3, 16])(
         'pause',
       ]);
       expect(store.events.filter(({ time }) => time >= evening)).toHaveLength(size + 3);
-      expect(timeline.some(({ kind }) => kind === 'fenced')).toBe(night <= 400);
+      expect(timeline.some(({ kind }) => kind === 'fenced')).toBe(true);
     }
     expect(store.events.length).toBeLessThanOrEqual(1_501);
     expect(formatHistoryFile(store).length).toBeLessThan(600_000);

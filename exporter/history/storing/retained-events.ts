@@ -12,11 +12,10 @@ import { mergeLinkEvents } from './merge-links.ts';
 const MAX_RETAINED_RESOURCE_EVENTS = 5_000;
 /** The most events of one resource, so that a crash loop evicts only its own. */
 const MAX_EVENTS_PER_RESOURCE = 100;
-/** How many of the latest other events are kept, whatever their kind and age. */
+/** How many of the latest other events are kept, whatever their kind. */
 const MAX_RECENT_EVENTS = 1_000;
 /** How many important events are preserved when they are no longer among those. */
 const MAX_PRESERVED_EVENTS = 500;
-const MAX_PRESERVED_AGE_MS = 400 * 86_400_000;
 /** The importance, on the scale of `getEventImportance`, from which an event is kept longer. */
 const PROTECTED_IMPORTANCE = 3;
 
@@ -29,7 +28,7 @@ export const createGeneralEvictionNote = (time: number): ClusterEvent => ({
 });
 
 /**
- * The stored events, limited in number and age. Resource events have a limit of their
+ * The stored events, limited in number. Resource events have a limit of their
  * own, so that a failover of thousands of guests evicts no node or link event.
  */
 export class SizeLimitedEventCollection {
@@ -61,7 +60,7 @@ export class SizeLimitedEventCollection {
     if ('resource' in event && event.kind !== 'duplicate')
       this.#limitResourceEvents(id, event.resource, event);
     else if (event.kind !== 'evicted' && !this.#preservedIds.has(id))
-      this.#limitOtherEvents(id, event);
+      this.#limitOtherEvents(id);
   }
 
   /** Replaces each event with the result of `change`, which must not change its kind. */
@@ -97,17 +96,13 @@ export class SizeLimitedEventCollection {
     return false;
   }
 
-  #limitOtherEvents(newId: string, newest: ClusterEvent): void {
+  #limitOtherEvents(newId: string): void {
     if (this.#recentIds.add(newId).size <= MAX_RECENT_EVENTS) return;
     const [oldestId = ''] = this.#recentIds;
     this.#recentIds.delete(oldestId);
     this.#preservedIds.add(oldestId);
-    for (const id of this.#preservedIds) {
-      const event = this.find(id) as ClusterEvent;
-      const hasExpired = newest.time - event.time > MAX_PRESERVED_AGE_MS;
-      if (hasExpired || getEventImportance(event) < PROTECTED_IMPORTANCE)
-        this.#evictOtherEvent(id);
-    }
+    if (getEventImportance(this.find(oldestId) as ClusterEvent) < PROTECTED_IMPORTANCE)
+      this.#evictOtherEvent(oldestId);
     if (this.#preservedIds.size <= MAX_PRESERVED_EVENTS) return;
     // The most frequent kind gives way, so that nightly warnings evict no fencing.
     const idsByKind = groupBy([...this.#preservedIds], (id) => this.find(id)?.kind);
