@@ -1,3 +1,5 @@
+import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { formatHistoryFile } from '../../exporter/formats/history-file.ts';
 import { EventHistory } from '../../exporter/history/history.ts';
@@ -5,6 +7,8 @@ import { groupEventsIntoIncidents } from '../../exporter/history/incidents/incid
 import { HistoryStore } from '../../exporter/history/storing/store.ts';
 import type { CheckDefinition } from '../../exporter/model/check.ts';
 import { type Alert, createProblem } from '../../exporter/model/problem.ts';
+import { log } from '../../exporter/util/log.ts';
+import { tempDir } from '../support/temp-dir.ts';
 import { exchange } from './builders.ts';
 
 beforeEach(() =>
@@ -89,6 +93,30 @@ test('a period continues across a restart of the exporter', () => {
   keep([restarted], [buildAlert('vm1')], 27);
   keep([restarted], [], 3);
   expect(listEntries(restarted)).toEqual(ONE_HOUR);
+});
+
+test('the periods in a file that is read late end too', async () => {
+  vi.useRealTimers().useFakeTimers({ toFake: ['Date', 'performance', 'setTimeout'] });
+  vi.spyOn(log, 'warn').mockReturnValue();
+  const earlier = new HistoryStore();
+  keep(
+    [new EventHistory({ store: earlier })],
+    ['vm1', 'vm2'].map((each) => buildAlert(each)),
+    1,
+  );
+  const directory = mkdtempSync(join(tempDir, 'late-'));
+  const file = join(directory, 'story');
+  // Reading a link to itself fails even for root.
+  symlinkSync(file, file);
+  const store = await HistoryStore.open(directory);
+  const history = new EventHistory({ store });
+  rmSync(file);
+  writeFileSync(file, formatHistoryFile(earlier));
+  keep([history], [buildAlert('vm1')], 1);
+  await vi.waitFor(() => expect(store.events).toHaveLength(3));
+  keep([history], [], 3);
+  expect(store.events).toMatchObject(Array(3).fill({ durationMs: expect.any(Number) }));
+  await store.pendingWrite;
 });
 
 test('an alert of two exporters appears once on every node, with its end', () => {

@@ -24,21 +24,17 @@ export class AlertPeriodRecorder {
   readonly #store: HistoryStore;
   readonly #onEvent: (event: ClusterEvent) => void;
   readonly #openPeriodsByKey = new Map<string, OpenPeriod>();
+  /** The beginning of the history whose open periods were continued. Reading the file changes it. */
+  #continuedSince: number | undefined;
 
-  /** Creates a recorder that continues the periods which were open when the exporter stopped. */
   constructor(store: HistoryStore, onEvent: (event: ClusterEvent) => void) {
     this.#store = store;
     this.#onEvent = onEvent;
-    for (const event of store.events)
-      if (event.kind === 'alert' && !event.from && event.durationMs === undefined)
-        this.#openPeriodsByKey.set(event.key, {
-          eventId: getEventId(event),
-          checkId: event.check,
-        });
   }
 
   /** Opens and closes periods. `alerts` are all pending and firing alerts of this exporter. */
   update(alerts: readonly Alert[], localNodeId: number | undefined): void {
+    if (this.#continuedSince !== this.#store.since) this.#continueStoredPeriods();
     const activeKeys = new Set<string>();
     const unnamedByCheck = new Map<string, Alert[]>();
     for (const alert of alerts) {
@@ -67,6 +63,23 @@ export class AlertPeriodRecorder {
       this.#open(checkId, first, `${formatProblemSummary(first)}${others}`);
     }
     this.#closePeriodsExcept(activeKeys);
+  }
+
+  /** Continues the periods that were open when the exporter stopped. */
+  #continueStoredPeriods(): void {
+    this.#continuedSince = this.#store.since;
+    for (const event of this.#store.events) {
+      if (event.kind !== 'alert' || event.from || event.durationMs !== undefined)
+        continue;
+      const eventId = getEventId(event);
+      const open = this.#openPeriodsByKey.get(event.key);
+      if (open?.eventId === eventId) continue;
+      // An alert can have fired again before the file was read. Its earlier period then ends.
+      this.#openPeriodsByKey.set(open ? eventId : event.key, {
+        eventId,
+        checkId: event.check,
+      });
+    }
   }
 
   /** The rings show a loss of quorum, but a node that has had none since its start lost none. */
