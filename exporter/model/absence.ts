@@ -18,8 +18,7 @@ export interface Absence extends AbsenceEvidence {
  *
  * - `crashed`: it came back with a new boot ID, without a clean shutdown.
  * - `isolated`: the cluster continued without it, and it came back in the same boot.
- * - `leftUnexpectedly`: there was no clean shutdown, and the node is still offline or runs no
- *   exporter.
+ * - `leftUnexpectedly`: it announced no shutdown, and nothing shows that the machine failed.
  * - `shutDown`: Corosync was stopped cleanly, with or without the rest of the node.
  * - `left`: no quorate partition saw it leave, so it may or may not have failed.
  */
@@ -36,8 +35,8 @@ export interface AbsenceEvidence {
    * What the node's own records show.
    *
    * - `isolated`: it ran on in a ring of its own.
-   * - `paused`: it left the old ring only when it came back.
-   * - `corosyncExited`: Corosync started anew in the same boot.
+   * - `paused`: its Corosync left the old ring only when it came back.
+   * - `corosyncExited`: its next ring was that of a new Corosync, in the same boot.
    * - `missing`: its exporter did not run meanwhile.
    */
   readonly ownRecord?: 'isolated' | 'paused' | 'corosyncExited' | 'missing' | undefined;
@@ -95,9 +94,9 @@ const PHRASES = {
   clusterStopped: ({ nodes }) => `Corosync stopped on ${nodes}`,
   shutDown: ({ nodes }) => `Corosync stopped on ${nodes}`,
   fencedAfterFailedStop: ({ nodes, was, fencedBy, failedStop }) =>
-    `${nodes} ${was} fenced by ${fencedBy} because ${failedStop} did not stop`,
-  fencedDuringShutdown: ({ nodes, was, its, fencedBy }) =>
-    `${nodes} ${was} fenced by ${fencedBy} during ${its} shutdown`,
+    `${nodes} ${was} fenced by ${fencedBy} after ${failedStop} did not stop`,
+  stoppedAndFenced: ({ nodes, was, fencedBy }) =>
+    `Corosync stopped on ${nodes}, which ${was} fenced by ${fencedBy}`,
   isolatedAndFenced: ({ nodes, was, fencedBy }) =>
     `${nodes} ${was} isolated, then fenced by ${fencedBy}`,
   fenced: ({ nodes, was, fencedBy }) => `${nodes} ${was} fenced by ${fencedBy}`,
@@ -109,7 +108,7 @@ const PHRASES = {
     `${nodes} ${was} isolated, then reset or lost power`,
   crashed: ({ nodes }) => `${nodes} crashed or lost power`,
   isolated: ({ nodes, was }) => `${nodes} ${was} isolated`,
-  paused: ({ nodes, was }) => `${nodes} ${was} paused`,
+  paused: ({ nodes }) => `Corosync on ${nodes} was paused`,
   corosyncExited: ({ nodes }) => `${nodes} left because Corosync exited`,
   leftUnexpectedly: ({ nodes }) => `${nodes} left unexpectedly`,
   left: ({ nodes }) => `${nodes} left`,
@@ -140,7 +139,7 @@ function findReason(absence: Absence): AbsenceReason {
     // A node without quorum stops its resources, so a failed stop can be a consequence.
     if (ownRecord === 'isolated') return 'isolatedAndFenced';
     if (absence.failedStop !== undefined) return 'fencedAfterFailedStop';
-    if (kind === 'shutDown') return 'fencedDuringShutdown';
+    if (kind === 'shutDown') return 'stoppedAndFenced';
     return absence.wasFencedAsMember ? 'fenced' : 'silentAndFenced';
   }
   if (kind === 'shutDown' || (kind === 'left' && absence.wasShutdownRequested)) {
@@ -158,7 +157,7 @@ function findReason(absence: Absence): AbsenceReason {
 
 function describeObservation(
   reason: AbsenceReason,
-  { kind, approvedUntil = 0, failedLinks = [], pressure = {} }: Absence,
+  { approvedUntil = 0, failedLinks = [], pressure = {} }: Absence,
 ): string | undefined {
   const links =
     failedLinks.length > 0
@@ -179,8 +178,6 @@ function describeObservation(
       return 'it was not running, like a paused virtual machine';
     case 'corosyncExited':
       return 'Corosync was not shut down cleanly, and has been restarted';
-    case 'leftUnexpectedly':
-      return kind === 'isolated' ? undefined : 'Corosync was not shut down cleanly';
     case 'crashed': {
       const stalls = Object.entries(pressure).map(
         ([resource, percent]) => `${percent} % of the time for ${resource}`,

@@ -85,7 +85,7 @@ function formatDetail(event: ClusterEvent): string | undefined {
   const { detail } = explainAbsence(absence);
   const { kind, time, until } = absence;
   if (kind !== 'isolated' || until === undefined) return detail;
-  return `for ${formatDuration(until - time)}, without a reboot${detail ? `: ${detail}` : ''}`;
+  return `for ${formatDuration(until - time)}${detail ? `: ${detail}` : ''}`;
 }
 
 const formatNames = (nodes: readonly Node[]): string =>

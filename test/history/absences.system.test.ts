@@ -137,7 +137,7 @@ const scenarios: Record<string, Scenario> = {
       );
       await bootNode3AfterFencing(site);
     },
-    title: /^node3 was fenced by node[12] because fs did not stop$/,
+    title: /^node3 was fenced by node[12] after fs did not stop$/,
   },
   'a crash with fencing': {
     stack: { pacemaker: true },
@@ -180,7 +180,7 @@ const scenarios: Record<string, Scenario> = {
       lab.node(3).thaw();
       getExporter(site, 3).process.kill('SIGCONT');
     },
-    title: /^node3 was paused$/,
+    title: /^Corosync on node3 was paused$/,
   },
   'a power failure of all nodes with armed watchdogs': {
     stack: { proxmox: true },

@@ -149,6 +149,8 @@ function collectEvidence(
   const earlier = events.others.filter(
     (event) => event.time < Math.min(time + NOTICE_DELAY_MS, until),
   );
+  const isSincePrevious = (event: ClusterEvent) =>
+    event.time > (previous?.time ?? -Infinity);
   const listRecent = (windowMs: number) =>
     earlier.filter((event) => event.time > Math.max(time - windowMs, joinedAt));
   const fencing = findFencing(departure, events, allDepartures);
@@ -156,12 +158,7 @@ function collectEvidence(
     fencedBy: fencing?.by,
     wasFencedAsMember: fencing && fencing.time + FENCING_TIME_ERROR_MS < time,
     failedStop:
-      fencing &&
-      findFailedStop(
-        listRecent(SHUTDOWN_WINDOW_MS).filter(
-          (event) => event.time > (previous?.time ?? -Infinity),
-        ),
-      ),
+      fencing && findFailedStop(listRecent(SHUTDOWN_WINDOW_MS).filter(isSincePrevious)),
     failedLinks:
       departure.evidence?.ownRecord === 'isolated'
         ? listFailedLinks(listRecent(RECENT_MS))
@@ -169,11 +166,13 @@ function collectEvidence(
     wasShutdownRequested:
       departure.kind === 'membership' &&
       listRecent(SHUTDOWN_WINDOW_MS).some(
-        (event) =>
-          isShutdownRequest(event) && event.time > (previous?.time ?? -Infinity),
+        (event) => isShutdownRequest(event) && isSincePrevious(event),
       ),
+    // A mode that was set until the next reboot ends without an event.
     mode: (['maintenance', 'standby'] as const).find(
-      (mode) => findLastAction(earlier, [`${mode}On`, `${mode}Off`]) === `${mode}On`,
+      (mode) =>
+        findLastAction(earlier.filter(isSincePrevious), [`${mode}On`, `${mode}Off`]) ===
+        `${mode}On`,
     ),
     configuration: findLastAction(listRecent(RECENT_MS), [
       'reloadRefused',

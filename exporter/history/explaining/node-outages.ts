@@ -330,6 +330,12 @@ function classifyRestart(
     before.record.corosyncStopped ||
     signals.includes('corosync') ||
     (before.record.exitedForShutdown && (!witnessRing || signals.length > 0));
+  // If only Corosync had failed, the exporter has seen the machine shut down afterwards.
+  const wasShutDownLater =
+    before.record.exitedForShutdown &&
+    before.ring.startedAt + before.record.durationMs >
+      (witnessRing?.startedAt ?? Infinity);
+  const failureKind = wasShutDownLater ? 'leftUnexpectedly' : 'crashed';
   const { outsideMs, leftAt, ...evidence } =
     hasRebooted && !wasShutDown
       ? readRecordsOfEndedBoot(
@@ -347,7 +353,7 @@ function classifyRestart(
     evidence.ownRecord === 'isolated' && !evidence.wasWatchdogDue ? leftAt : undefined;
   return {
     nodeId,
-    kind: wasShutDown ? 'shutDown' : hasRebooted ? 'crashed' : 'left',
+    kind: wasShutDown ? 'shutDown' : hasRebooted ? failureKind : 'left',
     bootId: hasRebooted ? bootId : undefined,
     lastRing: before.ring,
     rejoinRing: primaryRings.find(
@@ -451,13 +457,15 @@ function mergeGapWithReboot(
   gap: NodeOutage,
   reboot: NodeOutage,
 ): readonly NodeOutage[] {
-  if (coincide(gap, reboot)) {
+  // A clean shutdown in a ring of its own does not explain why the node had left.
+  const wasShutDownInIsolation = gap.kind === 'isolated' && reboot.kind === 'shutDown';
+  if (coincide(gap, reboot) && !wasShutDownInIsolation) {
     const startedAt = Math.min(gap.detectedAt, reboot.startedAt);
     const approvedUntil = gap.evidence.approvedUntil ?? reboot.evidence.approvedUntil;
     const evidence = { ...reboot.evidence, approvedUntil };
     return [{ ...reboot, ...gap, kind: reboot.kind, startedAt, evidence }];
   }
-  // The node was isolated first and went down much later. The cluster already knew that it
+  // The node was isolated first and went down later. The cluster already knew that it
   // was missing, so the reboot must not look newly detected.
   return [
     { ...gap, kind: 'isolated', evidence: { ownRecord: 'isolated' } },

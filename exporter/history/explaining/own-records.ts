@@ -22,8 +22,9 @@ export function readRecordsOfReturnedNode(
   rejoinRing: ReconstructedRing,
 ): NonNullable<AbsenceEvidence['ownRecord']> {
   const untilReturn = later.filter(({ ring }) => ring.index <= rejoinRing.index);
+  // A restart after a ring of its own did not cause the absence.
   if (untilReturn.some(({ record }) => record.corosyncRestarted))
-    return 'corosyncExited';
+    return untilReturn[0]?.record.corosyncRestarted ? 'corosyncExited' : 'isolated';
   // A running node forms its own ring. A paused node leaves the old one only on resuming.
   const runningMs = untilReturn
     .filter(({ ring }) => ring !== rejoinRing)
