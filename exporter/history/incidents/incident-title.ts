@@ -18,6 +18,11 @@ import {
   type SimilarEventGroup,
 } from './similar-events.ts';
 
+/** How far apart other nodes can notice departures that happened together. */
+const WITNESSED_WINDOW_MS = 20_000;
+/** The same for departures without a witness, which are dated by their last heartbeat. */
+const HEARTBEAT_WINDOW_MS = 60_000;
+
 /** The order in which a title lists the ways in which nodes left. */
 const TITLE_ORDER: readonly NodeDepartureKind[] = [
   'crashed',
@@ -43,16 +48,23 @@ export function describeNodeDeparturesForTitle(
         ? clusterSize
         : undefined;
       const text = describeSimilarEventGroup(group as SimilarEventGroup, size);
-      return groupSimilarEvents(group).length === 1
-        ? text
-        : `${text} one after another`;
+      return haveLeftInTurn(group) ? `${text} one after another` : text;
     })
     .join(', ');
 }
 
+const haveLeftInTurn = (departures: readonly NodeDepartureEvent[]): boolean =>
+  departures.some((later, i) =>
+    departures.slice(0, i).some((earlier) => {
+      const wereWitnessed = earlier.ring !== undefined && later.ring !== undefined;
+      const windowMs = wereWitnessed ? WITNESSED_WINDOW_MS : HEARTBEAT_WINDOW_MS;
+      return later.time >= Math.min(earlier.time + windowMs, getReturnTime(earlier));
+    }),
+  );
+
 /**
  * Returns the key of the departures that an incident's title names. It is undefined if no
- * single entry can stand for them, because the nodes left in different ways or one after another.
+ * single entry can stand for them, because the nodes left in different ways or at different times.
  */
 export function findTitleDepartureKey(
   events: readonly ClusterEvent[],
