@@ -118,7 +118,7 @@ test('after a node has lost power, status names it, and history has the downtime
     );
     expect((await fetchJson('history?since=1h')).incidents).toEqual(history.incidents);
   }, RETRY);
-  await expectText(['history'], /Still offline: node1$/m, /^ +web +\d+ .* in total/m);
+  await expectText(['history'], /Still offline: node1$/m, /^ +web +at most \d+ /m);
 });
 
 test('without quorum, status and check --json report that', async () => {

@@ -8,6 +8,7 @@ import { Lab } from '../lab/lab.ts';
 import { Pacemaker } from '../lab/pacemaker.ts';
 import { pollUntil } from '../lab/processes.ts';
 import { startPacemakerHelper } from '../lab/services.ts';
+import { readHistoryFile } from './lab-history.ts';
 
 // Compares the downtime in every node's history with Pacemaker's own log. The tests build on
 // each other. ALL_CASES=1 adds the slower ones.
@@ -140,11 +141,12 @@ async function expectMeasured(
   );
 }
 
-/** Waits until the history of each running node has a line exactly once. */
-async function expectListedOnce(line: string): Promise<void> {
+/** Waits until the history of each running node has a line exactly once after `since`. */
+async function expectListedOnce(line: string, since = 0): Promise<void> {
   const count = ({ incidents }: HistoryJsonV1) =>
-    incidents.flatMap(({ events }) => events).filter(({ text }) => text === line)
-      .length;
+    incidents
+      .flatMap(({ events }) => events)
+      .filter(({ text, time }) => text === line && Date.parse(time) >= since).length;
   await expect
     .poll(async () => (await readHistories()).map(count), {
       ...WAIT,
@@ -183,6 +185,40 @@ test('a failed monitor is measured, also by an exporter that was suspended meanw
     return (await waitForStart(now)) - failure.time;
   }));
 
+test('an upgrade in maintenance mode is no downtime, neither meanwhile nor afterwards', async () => {
+  const readDowntimes = async () =>
+    (await readHistories()).map(({ incidents }) =>
+      incidents.flatMap(({ downtimes, unknownDowntimes = [] }) => [
+        ...downtimes.filter(
+          ({ startedAt, ongoing }) => ongoing || Date.parse(startedAt) >= since,
+        ),
+        ...unknownDowntimes,
+      ]),
+    );
+  const [id, since] = [activeId, Date.now()];
+  await run('crm_attribute --name maintenance-mode --update true');
+  await expectListedOnce('The cluster was put in maintenance mode');
+  runningIds.delete(id);
+  pacemakers[id - 1]?.beginShutdown();
+  await waitForLogLine(/pacemakerd.*Shutdown complete/, since);
+  await lab.node(id).stop();
+  await expectListedOnce(`Corosync stopped on node${id}`);
+  expect(await readDowntimes()).toEqual([[], []]);
+
+  // The shutdown can have killed a monitor, whose lock file would make the probe fail.
+  rmSync(`${getStateFile()}.serialized`, { force: true });
+  await lab.node(id).start();
+  pacemakers[id - 1] = new Pacemaker(lab, id);
+  runningIds.add(id);
+  await expect
+    .poll(() => readHistoryFile(lab, (id % 3) + 1), WAIT)
+    .toMatch(/"isLate":true.*"resource":"web"/);
+  await exporters[id - 1]?.scrapeUntil(({ value }) => value('pacemaker_up') === 1);
+  await run('crm_attribute --name maintenance-mode --delete');
+  await expectListedOnce('The cluster was taken out of maintenance mode');
+  expect(await readDowntimes()).toEqual([[], [], []]);
+});
+
 longTest('an unmanaged service is down until its monitor succeeds again', async () => {
   const setManaged = (value: boolean) =>
     run(
@@ -206,11 +242,7 @@ longTest('an unmanaged service is down until its monitor succeeds again', async 
   await setManaged(true);
 });
 
-longTest('maintenance mode and changes to Corosync are listed once', async () => {
-  await run('crm_attribute --name maintenance-mode --update true');
-  await expectListedOnce('The cluster was put in maintenance mode');
-  await run('crm_attribute --name maintenance-mode --delete');
-  await expectListedOnce('The cluster was taken out of maintenance mode');
+longTest('changes to Corosync are listed once', async () => {
   await run('corosync-quorumtool -e 4');
   await expectListedOnce('The expected votes were set to 4');
   await run('corosync-quorumtool -e 3');
@@ -282,9 +314,11 @@ longTest('a loss of quorum is measured until the next start', () =>
 );
 
 test('the shutdown requests of all nodes are listed, and the downtime outlasts Pacemaker', async () => {
+  // The upgrade has caused an earlier request.
+  const since = Date.now() - 1000 * TOLERANCE_SECONDS;
   for (const id of runningIds) pacemakers[id - 1]?.beginShutdown();
   for (const id of runningIds)
-    await expectListedOnce(`Pacemaker on node${id} was asked to shut down`);
+    await expectListedOnce(`Pacemaker on node${id} was asked to shut down`, since);
   for (const id of runningIds)
     await exporters[id - 1]?.scrapeUntil(({ value }) => value('pacemaker_up') !== 1);
   expect(Math.min(...(await readTotalDowntimes()))).toBeGreaterThan(0);

@@ -60,7 +60,7 @@ test('a failover is listed in order, with the downtime of the service', async ()
       (file) => statSync(file, { throwIfNoEntry: false })?.mtimeMs ?? 0,
     ),
   );
-  const downtime = /node1 left unexpectedly web down for (\d+) (s|min)/;
+  const downtime = /node1 left unexpectedly web down for at most (\d+) (s|min)/;
   await expect
     .poll(readEventTitles)
     .toMatch(/node1 left unexpectedly.* nginx started on node[23]/);

@@ -43,8 +43,20 @@ test('an incident has every event and the downtime of every service', () => {
   expect(incident?.entries).toHaveLength(39);
   expect(incident?.downtimes).toHaveLength(20);
   expect(incident?.downtimes.slice(0, 2)).toEqual([
-    { serviceName: 'vm0', startedAt: 1_000, durationMs: 20_000, isStillDown: true },
-    { serviceName: 'vm1', startedAt: 1_000, durationMs: 8_000, isStillDown: false },
+    {
+      serviceName: 'vm0',
+      startedAt: 1_000,
+      durationMs: 20_000,
+      isStillDown: true,
+      isUpperBound: false,
+    },
+    {
+      serviceName: 'vm1',
+      startedAt: 1_000,
+      durationMs: 8_000,
+      isStillDown: false,
+      isUpperBound: false,
+    },
   ]);
 });
 
@@ -70,14 +82,14 @@ const buildStart = (node: string, time: number): ClusterEvent => ({
 });
 
 /** Returns the last incident of events that are oldest first. A failure takes 11 s to detect. */
-const buildIncident = (events: readonly ClusterEvent[]) =>
+const buildIncident = (events: readonly ClusterEvent[], isUnavailable = false) =>
   groupEventsIntoIncidents(
     {
       time: 200_000,
       events: events.toReversed(),
       configuration: { nodes: [], tokenTimeoutSeconds: 5 },
     },
-    { services: [buildService('web')] },
+    { services: [buildService('web', isUnavailable)] },
   )[0];
 
 const node1Left = buildDeparture(1, 100_500, ['web']);
@@ -95,10 +107,16 @@ test.each([
     10_500,
   ],
 ])(
-  'a service that failed over was down since its node stopped responding, if %s',
+  'a service that failed over was down at most since its node stopped responding, if %s',
   (_, events, durationMs) => {
     expect(buildIncident(events)?.downtimes).toEqual([
-      { serviceName: 'web', startedAt: 89_500, durationMs, isStillDown: false },
+      {
+        serviceName: 'web',
+        startedAt: 89_500,
+        durationMs,
+        isStillDown: false,
+        isUpperBound: true,
+      },
     ]);
   },
 );
@@ -118,14 +136,89 @@ test.each([
   expect(buildIncident(events)?.downtimes).toEqual([]);
 });
 
-test.each<ClusterEvent>([
-  { time: 103_000, kind: 'fenced', node: 'node1', by: 'node2' },
-  buildStart('node2', 103_000),
-])('two departures keep their own times if a $kind event separates them', (event) => {
-  const incident = buildIncident([node1Left, event, buildDeparture(2, 111_000)]);
-  expect(incident?.entries.map(({ time }) => time)).toEqual([
-    100_500, 103_000, 111_000,
-  ]);
+const node1Stopped = { ...node1Left, ...CLEAN_SHUTDOWN_MARKER };
+const node1Lost: ClusterEvent = {
+  time: 100_500,
+  kind: 'loss',
+  node: { id: 1, name: 'node1' },
+  resources: ['web'],
+};
+const foundRunning: ClusterEvent = {
+  time: 150_000,
+  kind: 'available',
+  resource: 'web',
+  node: 'node1',
+};
+
+test.each<[string, ClusterEvent[], boolean, string]>([
+  ['is stopped in maintenance mode', [node1Stopped], true, ''],
+  ['returns from an upgrade', [node1Stopped, foundRunning], false, ''],
+  [
+    'returns from an isolation',
+    [node1Lost, { ...foundRunning, isLate: true }],
+    false,
+    '',
+  ],
+  ['is cut off', [node1Lost], true, 'web down for at most 111 s'],
+  [
+    'crashes',
+    [{ ...node1Lost, died: true }, foundRunning],
+    false,
+    'downtime of web unknown',
+  ],
+])(
+  'if a node %s, no downtime is claimed that was not observed',
+  (_, events, isUnavailable, impact) => {
+    const incident = buildIncident([buildStart('node1', 0), ...events], isUnavailable);
+    expect(incident?.impact).toBe(impact);
+  },
+);
+
+test.each<[string, ClusterEvent, string[]]>([
+  ['at once', buildDeparture(2, 100_500), ['100500 node1 and node2 left']],
+  ['in turn', buildDeparture(2, 111_000), ['100500 node1 left', '111000 node2 left']],
+  [
+    'in different modes',
+    { ...buildDeparture(2, 100_500), evidence: { mode: 'standby' } },
+    ['100500 node1 left', '100500 node2 left'],
+  ],
+])('the lines of nodes that leave %s are true of each node', (_, second, lines) => {
+  const incident = buildIncident([node1Left, second]);
+  expect(incident?.entries.map(({ time, text }) => `${time} ${text}`)).toEqual(lines);
+});
+
+// An event is its observer, the other end, the link and the change.
+test.each([
+  [
+    ['1 3 0 down', '3 2 0 down', '3 1 0 down'],
+    ['Link 0 from node3 to node1 and node2 down'],
+  ],
+  [
+    ['1 2 0 down', '1 3 1 down'],
+    ['Link 0 between node1 and node2 down', 'Link 1 between node1 and node3 down'],
+  ],
+  [
+    ['1 2 0 down', '3 4 0 down'],
+    ['Link 0 between node1 and node2 down', 'Link 0 between node3 and node4 down'],
+  ],
+  [
+    ['1 2 0 down', '1 2 0 up', '1 2 0 down'],
+    ['down', 'up', 'down'].map((change) => `Link 0 between node1 and node2 ${change}`),
+  ],
+])('the link events %j are merged only as far as that is true', (changes, lines) => {
+  const events = changes.map((text, time): ClusterEvent => {
+    const [from, to, number, change] = text.split(' ');
+    return {
+      time,
+      kind: 'links',
+      from: { id: Number(from), name: `node${from}`, time },
+      node: { id: Number(to), name: `node${to}` },
+      others: [],
+      numbers: [Number(number)],
+      connected: change === 'up',
+    };
+  });
+  expect(buildIncident(events)?.entries.map(({ text }) => text)).toEqual(lines);
 });
 
 test('an event whose text begins like the title does not replace the title', () => {

@@ -87,6 +87,30 @@ test('maintenance mode and a guest that has exited are recorded in Proxmox VE', 
   ]);
 });
 
+test('a frozen guest that is reported as stopped is recorded in Proxmox VE', () => {
+  const before = readState(status({ 'vm:100': { node: 'node1', state: 'freeze' } }));
+  const guests = before.guests.map((guest) => ({ ...guest, running: false }));
+  expect(listProxmoxChanges(before, { ...before, guests }, 1)).toMatchObject([
+    { kind: 'unavailable', resource: 'vm:100' },
+  ]);
+});
+
+test('a standby is named only for the next absence, because it can end with a reboot', () => {
+  const history = new EventHistory();
+  history.record({ kind: 'operator', action: 'standbyOn', node: 'node1', time: 1 });
+  for (const time of [1e6, 2e6])
+    history.record({
+      kind: 'loss',
+      node: { id: 1, name: 'node1' },
+      resources: [],
+      time,
+    });
+  expect(history.timeline.slice(0, 2).map(({ evidence }) => evidence?.mode)).toEqual([
+    undefined,
+    'standby',
+  ]);
+});
+
 test('an action that two exporters saw is listed once, and again if it is repeated', () => {
   const [local, peer] = [new EventHistory(), new EventHistory()];
   const event = { kind: 'operator', action: 'standbyOn', node: 'node1' } as const;

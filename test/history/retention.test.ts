@@ -81,7 +81,7 @@ test('a resource in a crash loop evicts only its own events', () => {
   startGuests(history, ['web'], START + HOUR_MS + 90_000);
   for (let i = 0; i < 6_000; i += 1)
     startGuests(history, ['loop'], START + 2 * HOUR_MS + 60_000 * (i % 100) + i);
-  expect(listIncidents(history, ['web'])[0]?.impact).toBe('web down for 90 s');
+  expect(listIncidents(history, ['web'])[0]?.impact).toBe('web down for at most 90 s');
   expect(history.timeline.length).toBeLessThan(110);
 });
 
@@ -124,7 +124,7 @@ test('a node that crashed counts all its guests, although peers send it only the
   vi.advanceTimersByTime(HOUR_MS);
   startGuests(history, guests.slice(-40), START + 90_000);
   expect(listIncidents(history, guests)[0]?.impact).toBe(
-    '333 services down, 40 of them for up to 90 s',
+    '40 services down for up to 90 s, downtime of 293 services unknown',
   );
 });
 
@@ -160,6 +160,15 @@ test.each([1, 2, 3])(
     expect(findCompleteSince(restarted.timeline, restarted.since)).toBe(START);
   },
 );
+
+test('an event with a wrong date evicts no preserved fencing', () => {
+  const store = new HistoryStore();
+  store.putEvent({ time: START, kind: 'fenced', node: '3', by: '1' });
+  for (let i = 1; i <= 1_000; i += 1)
+    store.putEvent({ time: START + i, kind: 'pause', seconds: 2 });
+  store.putEvent({ time: START + 2 * 365 * 24 * HOUR_MS, kind: 'up' });
+  expect(store.events.filter(({ kind }) => kind === 'fenced')).toHaveLength(1);
+});
 
 test('the limit of membership records also applies to those of peers', () => {
   const store = new HistoryStore();

@@ -426,7 +426,7 @@ test('a clock that is an hour ahead or behind does not change the downtime of a 
   await cluster.poll();
   for (const id of [2, 3])
     expect((await cluster.getIncidents(id))[0]).toMatch(
-      /node1 left unexpectedly web down for 1[5-9] s/,
+      /node1 left unexpectedly web down for at most 1[5-9] s/,
     );
 });
 
@@ -442,7 +442,7 @@ test('without quorum, services are down, and the last node reports no failures o
   cluster.startResource('web', 1);
   await cluster.poll();
   expect(await getAgreedIncidents(cluster)).toEqual([
-    '03:00 node2 and node3 crashed, quorum lost web down for 65 s',
+    '03:00 node2 and node3 crashed, quorum lost web down for at most 65 s',
   ]);
 });
 
@@ -461,7 +461,9 @@ test('a rolling reboot is not reported as a shutdown of all nodes', async () => 
     expect(page).not.toMatch(/All 3 nodes were/);
   }
   await cluster.run('23:00, shutDown 2 3');
-  expect(await cluster.renderPage(1)).toContain('Corosync stopped on node2 and node3');
+  expect(await cluster.renderPage(1)).toMatch(
+    /Corosync stopped on node2.*Corosync stopped on node3/s,
+  );
 });
 
 test('a node that returns after hours does not join the incidents that happened meanwhile', async () => {
@@ -509,7 +511,7 @@ test('after a two-node split, the node that was reset is the one reported as fai
   await cluster.crash(2);
   cluster.startResource('web', 1);
   await cluster.poll();
-  const downtime = 'web down for 30 s';
+  const downtime = 'web down for at most 30 s';
   expect(await getAgreedIncidents(cluster)).toEqual([
     `03:00 node2 left unexpectedly ${downtime}, node2 is still offline`,
   ]);
@@ -629,7 +631,9 @@ test('a reboot of all nodes counts as downtime, and a shutdown after a service h
   cluster.startResource('web', 2);
   await cluster.boot(1);
   expect(await getAgreedIncidents(cluster)).toEqual([
-    expect.stringMatching(/^02:00 The cluster was stopped web down for \d\d s$/),
+    expect.stringMatching(
+      /^02:00 The cluster was stopped web down for at most \d\d s$/,
+    ),
   ]);
   await cluster.run('04:00');
   cluster.startResource('web', 3);
@@ -682,7 +686,7 @@ test('a machine that was paused soon after its boot shows the same history as th
   cluster.now += 10 * minutes;
   await cluster.heal();
   expect(await getAgreedIncidents(cluster)).toEqual([
-    '02:40 node2 left unexpectedly, node3 was paused node2 is still offline',
+    '02:40 node2 left unexpectedly, Corosync on node3 was paused node2 is still offline',
     '02:25 node3 crashed',
   ]);
 });
@@ -794,6 +798,28 @@ test('a Corosync restart on an isolated node that is then reset is reported as o
   expect(
     events.filter(isNodeDeparture).map((event) => describeEvent(event)[0]),
   ).toEqual(['node3 was isolated, then reset or lost power']);
+});
+
+test.each([
+  [
+    'a cut-off node restarts Corosync',
+    'partition 1 2 | 3, 1 min, stopCorosync 3, restartCorosync 3 1, heal',
+    ['01:00 node3 was isolated'],
+  ],
+  [
+    'a cut-off node is rebooted',
+    'partition 1 2 | 3, 70 s, shutDown 3, heal, boot 3',
+    ['01:01 Corosync stopped on node3', '01:00 node3 was isolated'],
+  ],
+  [
+    'a node is rebooted after its Corosync has crashed',
+    'killCorosync 3, 1 min, shutDown 3, heal, boot 3',
+    ['01:00 node3 left unexpectedly'],
+  ],
+])('the repair is not taken for the cause if %s', async (_, script, departures) => {
+  const cluster = await SimulatedCluster.start();
+  await cluster.run(`01:00, ${script}`);
+  for (const id of [1, 3]) expect(await getDepartures(cluster, id)).toEqual(departures);
 });
 
 test('three shutdowns are titled as a loss of quorum if one node kept running', async () => {
@@ -1036,7 +1062,9 @@ test('a clock that is 20 s ahead does not change the downtime of a service', asy
     'boot 1 2 3, 03:00, crash 1, 10 s, poll, startResource web 2, poll',
   );
   for (const id of [2, 3])
-    expect((await cluster.getIncidents(id))[0]).toMatch(/web down for (19|20) s/);
+    expect((await cluster.getIncidents(id))[0]).toMatch(
+      /web down for at most (19|20) s/,
+    );
 });
 
 test('a node that returns does not log the old link events of its peers', async () => {

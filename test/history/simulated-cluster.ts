@@ -630,7 +630,7 @@ export class SimulatedCluster {
 
   /**
    * The headlines of the incidents on a node's status page, such as
-   * "15 Jul, 03:30 node3 crashed web down for 30 s".
+   * "15 Jul, 03:30 node3 crashed web down for at most 30 s".
    */
   async getIncidents(id: number): Promise<string[]> {
     const html = await this.renderPage(id);
@@ -685,7 +685,7 @@ export const at = (clock: string, date = '2026-07-15') =>
 const toHeadline = (html: string) =>
   html
     .replace(
-      /(no fencing or|it could not reach|Corosync was not shut down|for \d+ (s|min|h), without a reboot|the whole cluster was).*/,
+      /(no fencing or|it could not reach|(?<=<small>)for \d+ (s|min|h)|the whole cluster was).*/,
       '',
     )
     .replaceAll('crashed or lost power', 'crashed')

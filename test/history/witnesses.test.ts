@@ -72,7 +72,7 @@ test('a node without quorum is no witness of downtime, even in a file of version
 
 test.each([
   ['a member', 'node2', 'downtime of web unknown'],
-  ['the failed node', 'node3', 'web down for 11 min'],
+  ['the failed node', 'node3', 'web down for at most 11 min'],
 ])(
   'a service that is listed on %s (%s) before its next start: %s',
   (_, node, impact) => {
@@ -95,8 +95,8 @@ test('an ongoing downtime grows without regrouping, and is unknown without quoru
   vi.advanceTimersByTime(2_000);
   const [after] = listIncidents(buildManager());
   expect([before?.impact, after?.impact]).toEqual([
-    'web down for 60 s',
-    'web down for 62 s',
+    'web down for at most 60 s',
+    'web down for at most 62 s',
   ]);
   expect(after?.entries).toBe(before?.entries);
   expect(listIncidents(buildManager(), false)[0]?.impact).toBe(

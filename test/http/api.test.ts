@@ -128,6 +128,13 @@ describe('docs/api.md describes exactly the keys and types', () => {
         node: 'node1',
       },
       ...buildOutage('vip', 5),
+      { time: NOW - 6 * HOUR_MS, kind: 'started', resource: 'vip', node: 'node1' },
+      {
+        time: NOW - 7 * HOUR_MS,
+        kind: 'loss',
+        node: { id: 2, name: 'node2' },
+        resources: ['vip'],
+      },
     ];
     const collectorErrors = { history: 'ENOSPC' };
     const history = serializeHistoryV1(

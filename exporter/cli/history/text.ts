@@ -47,9 +47,11 @@ function formatIncident(
   const formatTime = (time: string): string =>
     time.slice(isOneDay ? 11 : 0, 19).replace('T', ' ');
   const downtimeRows = incident.downtimes.map(
-    ({ service, startedAt, seconds, ongoing }) => [
+    ({ service, startedAt, seconds, ongoing, upperBound }) => [
       service,
-      `${formatSecondsExactly(seconds)} in total, first down at ${formatTime(startedAt)}${ongoing ? ', still down' : ''}`,
+      upperBound
+        ? `at most ${formatSecondsExactly(seconds)} ${ongoing ? 'so far' : 'in total'}, counted from ${formatTime(startedAt)}`
+        : `${formatSecondsExactly(seconds)} in total, first down at ${formatTime(startedAt)}${ongoing ? ', still down' : ''}`,
     ],
   );
   for (const service of incident.unknownDowntimes ?? [])

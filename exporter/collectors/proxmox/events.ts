@@ -46,7 +46,7 @@ export function listStatusChanges(
         previousById.get(guest.id)?.node === guest.node &&
         !guest.running &&
         // In the other states, the HA manager is moving the guest, or its node has failed.
-        guest.state === 'started' &&
+        (guest.state === 'started' || guest.state === 'freeze') &&
         isGuestRequestedToRun(guest) &&
         current.nodes.some(({ name, online }) => name === guest.node && online),
     )

@@ -34,6 +34,8 @@ export interface ServiceDowntime {
   readonly durationMs: number;
   /** The service has not recovered, so `durationMs` reaches to the present. */
   readonly isStillDown: boolean;
+  /** It is counted from the loss of a node or of quorum, and the service may have run on. */
+  readonly isUpperBound: boolean;
 }
 
 interface Interval {
@@ -41,6 +43,8 @@ interface Interval {
   readonly end: number;
   /** `unknown`: the end was not observed. `unproven`: the resource may have kept running. */
   readonly ending: 'recovered' | 'stillDown' | 'unknown' | 'unproven';
+  /** The resource itself was seen to stop or fail at `start`. */
+  readonly isObserved: boolean;
 }
 
 /**
@@ -62,7 +66,7 @@ const DETECTION_MS_PER_TOKEN_SECOND = 2_200;
 /** The services that were down because of one incident. */
 export interface IncidentServiceDowntimes {
   readonly downtimes: readonly ServiceDowntime[];
-  /** The services that went down, but whose recovery was not observed. */
+  /** The services that may have been down, but whose recovery was not observed. */
   readonly unmeasuredServiceNames: readonly string[];
 }
 
@@ -125,6 +129,7 @@ export class ServiceDowntimeCalculator {
           startedAt: Math.min(...intervals.map(({ start }) => start)),
           durationMs,
           isStillDown,
+          isUpperBound: intervals.some((each) => addsInferredTime(each, intervals)),
         });
     }
     return { downtimes, unmeasuredServiceNames };
@@ -152,6 +157,7 @@ export class ServiceDowntimeCalculator {
         (event) => isLostWithNode(event) || interruptsResource(event, part, recoveries),
       )
       .map((event): Interval => {
+        const isObserved = 'resource' in event;
         // A stop interrupts the service as soon as it begins, even if it then fails.
         const isFailedStop =
           event.kind === 'failed' && (event.task === 'stop' || event.task === 'demote');
@@ -171,20 +177,30 @@ export class ServiceDowntimeCalculator {
               (mayEndLater || incidentEvents.includes(recovery)),
           )
           .at(-1);
-        if (firstRecovery?.isLate) return { start, end: start, ending: 'unknown' };
+        const unmeasured = { start, end: start, isObserved };
+        const hasCrashed = event.kind === 'loss' && event.died;
+        if (firstRecovery && !isObserved && firstRecovery.kind === 'available') {
+          // Unmanaged resources, and those of a node that is only cut off, keep running.
+          const hasMoved =
+            isNodeDeparture(event) &&
+            firstRecovery.node !== getDepartedNode(event).name;
+          return {
+            ...unmeasured,
+            ending: hasCrashed || hasMoved ? 'unknown' : 'unproven',
+          };
+        }
+        if (firstRecovery?.isLate) return { ...unmeasured, ending: 'unknown' };
         if (firstRecovery)
-          return { start, end: firstRecovery.time, ending: 'recovered' };
+          return { start, end: firstRecovery.time, ending: 'recovered', isObserved };
+        // A resource that outlasts a clean shutdown of its node is listed as stopped too.
         const isOpen =
           part.isUnavailable &&
           isComplete &&
+          event.kind !== 'membership' &&
           !recoveries.some(({ time }) => time >= start);
-        if (isOpen && !lacksQuorum) return { start, end: now, ending: 'stillDown' };
-        const hasCrashed = event.kind === 'loss' && event.died;
-        return {
-          start,
-          end: start,
-          ending: isOpen || hasCrashed ? 'unknown' : 'unproven',
-        };
+        if (isOpen && !lacksQuorum)
+          return { start, end: now, ending: 'stillDown', isObserved };
+        return { ...unmeasured, ending: isOpen || hasCrashed ? 'unknown' : 'unproven' };
       });
   }
 }
@@ -219,24 +235,23 @@ export function describeServiceDowntimes(
   downtimes: readonly ServiceDowntime[],
   unmeasuredServiceNames: readonly string[],
 ): string {
-  const unmeasuredCount = unmeasuredServiceNames.length;
-  const count = downtimes.length + unmeasuredCount;
-  if (count > MAX_NAMED_SERVICES) {
-    if (downtimes.length === 0) return `${count} services down`;
-    const longest = formatDuration(
-      Math.max(...downtimes.map(({ durationMs }) => durationMs)),
-    );
-    const measured = unmeasuredCount > 0 ? `, ${downtimes.length} of them` : '';
-    return `${count} services down${measured} for up to ${longest}`;
-  }
-  return downtimes
-    .map(
-      ({ serviceName, durationMs }) =>
-        `${serviceName} down for ${formatDuration(durationMs)}`,
-    )
-    .concat(unmeasuredServiceNames.map((name) => `downtime of ${name} unknown`))
-    .join(', ');
+  const longestMs = Math.max(...downtimes.map(({ durationMs }) => durationMs));
+  const measured =
+    downtimes.length > MAX_NAMED_SERVICES
+      ? [`${downtimes.length} services down for up to ${formatDuration(longestMs)}`]
+      : downtimes.map((each) => `${each.serviceName} down for ${formatDowntime(each)}`);
+  const unmeasured =
+    unmeasuredServiceNames.length > MAX_NAMED_SERVICES
+      ? [`${unmeasuredServiceNames.length} services`]
+      : unmeasuredServiceNames;
+  return [...measured, ...unmeasured.map((name) => `downtime of ${name} unknown`)].join(
+    ', ',
+  );
 }
+
+/** Formats a downtime as "25 s" or "at most 25 s". */
+export const formatDowntime = ({ durationMs, isUpperBound }: ServiceDowntime): string =>
+  `${isUpperBound ? 'at most ' : ''}${formatDuration(durationMs)}`;
 
 /**
  * Whether a node left for an unknown reason, and another node took over its resource while it
@@ -285,6 +300,14 @@ function interruptsResource(
   if (event.kind === 'failed') return wasServing || previous === undefined;
   return event.kind === 'demoted' || event.kind === 'unavailable';
 }
+
+/** Whether an interval counts towards a downtime, although no observed interval covers it. */
+const addsInferredTime = (
+  { start, end, ending }: Interval,
+  all: readonly Interval[],
+): boolean =>
+  (ending === 'recovered' || ending === 'stillDown') &&
+  !all.some((other) => other.isObserved && other.start <= start && end <= other.end);
 
 /** The total time that the intervals cover, counting overlaps once. */
 function measureUnionMs(intervals: readonly Interval[]): number {

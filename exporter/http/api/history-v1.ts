@@ -39,6 +39,8 @@ export interface IncidentJsonV1 {
     readonly startedAt: string;
     readonly seconds: number;
     readonly ongoing: boolean;
+    /** `startedAt` is inferred, so the service was down for at most `seconds`. Absent if not. */
+    readonly upperBound?: true | undefined;
   }[];
   /** The services whose downtime is unknown. Absent if there are none. */
   readonly unknownDowntimes?: readonly string[] | undefined;
@@ -101,6 +103,7 @@ const serializeIncident = (incident: Incident): IncidentJsonV1 => ({
     startedAt: formatRfc3339Time(downtime.startedAt),
     seconds: Math.round(downtime.durationMs / 1000),
     ongoing: downtime.isStillDown,
+    upperBound: downtime.isUpperBound || undefined,
   })),
   unknownDowntimes:
     incident.unmeasuredServiceNames.length > 0

@@ -1,5 +1,6 @@
 import type { ClusterState } from '../../health/state.ts';
 import {
+  formatDowntime,
   MAX_NAMED_SERVICES,
   type ServiceDowntime,
 } from '../../history/incidents/downtime.ts';
@@ -11,7 +12,6 @@ import {
   type IncidentTimelineEntry,
 } from '../../history/incidents/incidents.ts';
 import { getStatusIfAvailable } from '../../model/component.ts';
-import { formatDuration } from '../../model/event-text.ts';
 import { type Html, html } from './html.ts';
 
 const MAX_INCIDENTS = 10;
@@ -100,12 +100,8 @@ function renderIncident(
 const renderEvent = ({ time, text, detail }: IncidentTimelineEntry): Html =>
   html`<li><time>${formatTimeOfDay(time)}</time> <span>${text} <small>${detail}</small></span></li>`;
 
-const renderDowntime = ({
-  serviceName,
-  durationMs,
-  isStillDown,
-}: ServiceDowntime): Html =>
-  html`<li><small>Downtime</small> <span>${serviceName}: ${formatDuration(durationMs)}${isStillDown && ', still down'}</span></li>`;
+const renderDowntime = (downtime: ServiceDowntime): Html =>
+  html`<li><small>Downtime</small> <span>${downtime.serviceName}: ${formatDowntime(downtime)}${downtime.isStillDown && ' so far'}</span></li>`;
 
 /** Formats a time as "03:12:40", in UTC. */
 export const formatTimeOfDay = (timeMs: number): string =>

@@ -58,7 +58,7 @@ describe('the history section', () => {
       },
     ];
     expect(readHistory(events)).toMatch(
-      /03:08 node1 left unexpectedly web down for 26 s 03:08:07 Links 0 and 1 to node1 down 03:08:10 node1 left unexpectedly Corosync was not shut down cleanly 03:08:31 node3 fenced node1 03:08:33 vip started .* node1 joined/,
+      /03:08 node1 left unexpectedly web down for at most 26 s 03:08:07 Links 0 and 1 to node1 down 03:08:10 node1 left unexpectedly 03:08:31 node3 fenced node1 03:08:33 vip started .* node1 joined/,
     );
   });
 
@@ -97,7 +97,7 @@ describe('the history section', () => {
       { time: at('03:00:00'), kind: 'quorum', quorate: false, resources: ['vip'] },
       { time: at('03:00:00'), kind: 'membership', joined: [], left: [node(2)] },
     ];
-    expect(readHistory(events)).toMatch(/03:00 Quorum lost web down for 40 s/);
+    expect(readHistory(events)).toMatch(/03:00 Quorum lost web down for at most 40 s/);
     expect(readPage(buildCluster({ absent: [2], events })).history).toMatch(
       /03:00 Quorum lost node2 is still offline/,
     );
@@ -137,7 +137,7 @@ describe('the history section', () => {
     expect(findExpanded(changes.slice(4))).toContain('node2 crashed');
   });
 
-  test('merges nodes that crash within a minute into one line', () => {
+  test('names nodes that crash within a minute together in the title', () => {
     const crash = (clock: string, id: number): ClusterEvent => {
       return {
         time: at(clock),
@@ -153,7 +153,7 @@ describe('the history section', () => {
     expect(readHistory([crash('01:00:44', 10), crash('01:00:00', 2)])).toContain(
       'node2 and node10 crashed',
     );
-    // Crashes further apart have their own lines, and the title names both.
+    // Crashes further apart did not happen together.
     expect(readHistory([crash('01:05:00', 3), crash('01:00:00', 1)])).toMatch(
       /01:00 node1 and node3 crashed or lost power one after another 01:00:00 node1 crashed .* 01:05:00 node3 crashed/,
     );
