@@ -269,7 +269,7 @@ export const CorosyncNodeMissing = defineCheck({
   isPlannedWork: true,
   labels: ['node', 'node_id'],
   summary: '{node} is offline',
-  impact: 'Its votes do not count, and no service can fail over to it.',
+  impact: 'No service can fail over to it.',
   // The node that restores quorum can look unresponsive, because knet reports its links late.
   inhibitedBy: NO_STABLE_QUORUM_INHIBITORS.filter(
     (id) => id !== 'CorosyncNodeUnresponsive',
