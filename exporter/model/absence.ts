@@ -54,6 +54,8 @@ export interface AbsenceEvidence {
   readonly wasShutdownRequested?: boolean | undefined;
   /** When its Corosync was first seen to run again, with or without quorum. */
   readonly restartedAt?: number | undefined;
+  /** No node that saw it leave has reported, so it can have left long before its `time`. */
+  readonly wasUnseen?: boolean | undefined;
   /** No other node kept running. */
   readonly wasClusterStopped?: boolean | undefined;
   /** The mode in which the operator had put the node. */
@@ -199,10 +201,14 @@ const CONFIGURATION_CLAUSES = {
 };
 
 const listCircumstances = ({
+  wasUnseen,
   ranUntil,
   mode,
   configuration,
 }: Absence): (string | undefined)[] => [
+  wasUnseen
+    ? 'at that time or earlier: the other nodes missed it after their boot'
+    : undefined,
   ranUntil === undefined ? undefined : `its records end at ${formatClock(ranUntil)}`,
   mode && `it was in ${mode}`,
   configuration && CONFIGURATION_CLAUSES[configuration],

@@ -1134,6 +1134,16 @@ test('nodes that restart in turn without quorum have not stopped the cluster', a
   expect(page).not.toMatch(/cluster was stopped|all 3 nodes/i);
 });
 
+test('a departure that no node has seen is not dated by the return of the others', async () => {
+  const cluster = await SimulatedCluster.start();
+  await cluster.run('02:00, shutDown 2 3, 1 min, crash 1, 03:00, boot 2 3, 1 min');
+  const { problems } = await cluster.readState(2);
+  const missing = problems.find(({ check }) => check.id === 'CorosyncNodeMissing');
+  expect(missing?.cause).toMatch(
+    /^at 03:00 UTC, node1 left.* \(at that time or earlier/,
+  );
+});
+
 test('a stop of the cluster does not explain a spare that stays off', async () => {
   const cluster = await SimulatedCluster.start(2);
   await cluster.run('02:00, shutDown 2, 20 s, shutDown 1, 20 s, boot 1');

@@ -237,7 +237,11 @@ function classifyGap(gap: Gap, inputs: OutageInputs): NodeOutage | undefined {
   if (!confirmingRing)
     return isBackInSameBoot ? undefined : { ...outage, kind: 'left' };
   const failure = { ...outage, detectedAt: confirmingRing.startedAt };
-  if (!isBackInSameBoot) return { ...failure, kind: 'leftUnexpectedly' };
+  if (!isBackInSameBoot) {
+    const wasUnseen = !witnessRing && !ringsShareABootId(lastRing, firstRingWithout);
+    const evidence = { approvedUntil, ...(wasUnseen && { wasUnseen }) };
+    return { ...failure, kind: 'leftUnexpectedly', evidence };
+  }
 
   const othersKeptQuorum = rings
     .slice(lastRing.index, firstRingWithout.index)
