@@ -8,6 +8,7 @@ import { findFencingObstacle, isCertain } from './fencing.ts';
 import type { ObstaclesByResourceId } from './parse/simulation.ts';
 import {
   addStatusDetailsToObstacle,
+  createUnmanagedResourceObstacle,
   isFenceDevice,
   listInstancesServingClients,
 } from './resource-status.ts';
@@ -125,6 +126,9 @@ function findFailoverCause(
     return fencingObstacle;
   if (cause?.kind === 'maintenance' && cause.name === failedNode)
     return { kind: 'hostMaintenance', name: failedNode };
+  // After a takeover by hand, the scheduler takes the old primary for a promoted instance.
+  if (!cause && resource.promotable && resource.unmanagedBy)
+    return createUnmanagedResourceObstacle(resource);
   return cause && addStatusDetailsToObstacle(cause, resource, state);
 }
 

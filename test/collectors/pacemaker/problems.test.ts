@@ -1,6 +1,7 @@
 import { afterEach, describe, expect, test, vi } from 'vitest';
 import { PacemakerResourceFailing } from '../../../exporter/collectors/pacemaker/checks.ts';
 import { pacemakerCollector } from '../../../exporter/collectors/pacemaker/collector.ts';
+import { findFailoverBlockers } from '../../../exporter/collectors/pacemaker/failover.ts';
 import { parsePacemakerStatus } from '../../../exporter/collectors/pacemaker/parse/crm-mon.ts';
 import {
   parseRebootSimulation,
@@ -92,6 +93,14 @@ describe('PacemakerResourceDuplicate', () => {
         [],
       );
       expect(list(takeover)).toEqual(['PacemakerUnattended/unmanaged db']);
+    });
+
+    test('an unmanaged database cannot fail over, although the simulation finds a primary', () => {
+      const parsed = parsePacemakerStatus(takeover) as PacemakerState;
+      const simulation = { node: 'node2', causes: new Map(), quorate: true };
+      expect(
+        findFailoverBlockers({ ...parsed, fencingEnabled: false }, simulation),
+      ).toMatchObject([{ resources: ['db'], cause: 'db is unmanaged' }]);
     });
 
     test('a managed database has failed, but is no duplicate', () => {
