@@ -65,13 +65,16 @@ const createMajorityLoss = (phaseSeconds: number): NotificationScenario => ({
   },
 });
 
-/** Cuts the power of all nodes, and boots one group of them every 110 s. node3 stays away. */
+/**
+ * Cuts the power of all nodes, and boots one group of them every 140 s, so that the slowest setup
+ * has paged before. node3 stays away.
+ */
 const createTotalLoss = (
   recovery: string,
   ...groups: readonly (readonly number[])[]
 ): NotificationScenario => ({
   name: `outage: all nodes lose power, and two return ${recovery}`,
-  estimatedSeconds: 110 * groups.length + 150,
+  estimatedSeconds: 140 * groups.length + 150,
   async play(cluster) {
     const { site, begin } = cluster;
     begin({ kind: 'node away', node: 'node3' });
@@ -81,7 +84,7 @@ const createTotalLoss = (
     });
     await cutPower(site, 1, 2, 3);
     for (const nodeids of groups) {
-      await waitSeconds(110);
+      await waitSeconds(140);
       await bootNodes(site, ...nodeids);
     }
     endLoss();
