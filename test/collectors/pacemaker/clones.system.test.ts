@@ -130,16 +130,19 @@ const template = primitive('all', { meta: stopped }).replaceAll(
 test.each([
   ['resources are disabled by default', primitive('web'), stopped],
   ['all is disabled', `${template}<primitive id="web" template="all"/>`, undefined],
-])('the suggested command enables a resource if %s', (cause, resources, defaults) => {
-  const cluster = new Scheduler({ nodes: 1, resources, defaults });
-  const { disabledBy } = cluster.readState().resources[0] ?? {};
-  const { text, command } = explainObstacleWithNextStep(
-    disabledBy ?? { kind: 'noNode' },
-  );
-  expect(text).toBe(cause);
-  cluster.runCommand(command);
-  expect(cluster.listNextActions()).toEqual(['Start web ( node1 )']);
-});
+])(
+  'the suggested command shows the shared setting if %s',
+  (cause, resources, defaults) => {
+    const cluster = new Scheduler({ nodes: 1, resources, defaults });
+    const { disabledBy } = cluster.readState().resources[0] ?? {};
+    const { text, command } = explainObstacleWithNextStep(
+      disabledBy ?? { kind: 'noNode' },
+    );
+    expect(text).toBe(cause);
+    expect(cluster.runCommand(command)).toMatch(/name="target-role" value="Stopped"/);
+    expect(cluster.listNextActions()).toEqual([]);
+  },
+);
 
 test('a resource is down while its only node shuts down', () => {
   const cluster = new Scheduler({

@@ -125,11 +125,15 @@ export class Scheduler {
   }
 
   /** Runs a shell command whose Pacemaker tools operate on the file. */
-  runCommand(command: string): void {
+  runCommand(command: string): string {
     // There are no agents to probe, so a cleanup or refresh is imitated.
-    if (/--(cleanup|refresh)/.test(command)) return this.#clearFailures();
-    const { status, stderr } = this.#run('sh', ['-c', command]);
+    if (/--(cleanup|refresh)/.test(command)) {
+      this.#clearFailures();
+      return '';
+    }
+    const { status, stdout, stderr } = this.#run('sh', ['-c', command]);
     if (status !== 0) throw new Error(`${command}\n${stderr}`);
+    return stdout;
   }
 
   /** Sets the fail count of a resource on a node to INFINITY. */
