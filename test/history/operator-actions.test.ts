@@ -55,6 +55,18 @@ test('a resource is recorded as down once the simulation has confirmed it, and a
   expect(listPacemakerChanges(down, running)).toMatchObject([{ kind: 'available' }]);
 });
 
+test.each([
+  ['is unmanaged', { managed: false }],
+  ['waits for an unmanaged one', { cause: { kind: 'unmanaged', name: 'db' } }],
+] as const)(
+  'a resource that %s is not recorded as down after a refresh',
+  (_, details) => {
+    const running = buildPacemaker([buildResource('web', ['node1'])]);
+    const unprobed = buildPacemaker([buildResource('web', [], details)]);
+    expect(listPacemakerChanges(running, unprobed)).toEqual([]);
+  },
+);
+
 test('an unmanaged resource that has stopped is dated by its fail count', () => {
   const failures = [
     { resource: 'web', node: 'node1', count: 1, threshold: 0, lastFailureAt: -5_000 },

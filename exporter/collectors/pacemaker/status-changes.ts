@@ -1,11 +1,13 @@
 import { listModeChange, type OperatorEvent } from '../../model/operator-event.ts';
 import type { ObservedChange } from '../../model/service.ts';
+import { isCausedByMaintenance } from './causes.ts';
 import {
   findLastStartOrFailure,
   findNodeByName,
   listResourceEvents,
 } from './lookup.ts';
 import {
+  findWhyResourceIsDown,
   isFenceDevice,
   isResourceConfirmedDown,
   listInstancesServingClients,
@@ -62,19 +64,25 @@ export class StatusChangeDetector {
     if (this.#downIds.has(id)) return [];
     const failedAt =
       instances.length === 0 ? findUnlistedFailure(resource, state, time) : undefined;
-    // A failed instance has an event already. After a cleanup, a running resource looks stopped
-    // until it has been probed, so only the simulation can confirm that it is down.
+    // A failed instance has an event already.
     const isDown =
       failedAt !== undefined ||
-      (instances.length === 0 &&
-        !disabledBy &&
-        isResourceConfirmedDown(resource, state));
+      (instances.length === 0 && !disabledBy && isUnableToRun(resource, state));
     if (isDown || instances.length > 0) this.#downIds.add(id);
     return isDown
       ? [{ kind: 'unavailable', time: failedAt ?? time, resource: id, node: '' }]
       : [];
   }
 }
+
+/**
+ * After a refresh, a running resource looks stopped until it has been probed. Only the simulation
+ * can confirm that it is down, and during maintenance, the simulation starts nothing.
+ */
+const isUnableToRun = (resource: PacemakerResource, state: PacemakerState): boolean =>
+  resource.managed &&
+  isResourceConfirmedDown(resource, state) &&
+  !isCausedByMaintenance(findWhyResourceIsDown(resource, state));
 
 /**
  * Returns when a monitor has just found an unmanaged resource stopped. Pacemaker counts that as
