@@ -2,7 +2,7 @@
 //
 //   npm run bench:network -- [FLAG...] [PART...]
 //
-// Parts: loss, loss-pacemaker, datagram, sync, idle, mixed. The default is all of them.
+// Parts: loss, loss-pacemaker, idle, mixed. The default is all of them.
 // idle and mixed run in the background, and the others in the given order.
 //
 //   --release 0.7.0    Measures an earlier release.
@@ -11,22 +11,13 @@
 //   --idle-minutes 60  The duration of idle. mixed takes the same, but at most five minutes.
 import { parseArgs } from 'node:util';
 import { buildRelease, isRelease } from '../test/lab/releases.ts';
-import { datagramPart } from './network/datagram.ts';
 import { idlePart } from './network/idle.ts';
 import { lossPart, pacemakerLossPart } from './network/loss.ts';
 import { buildOldReleases, mixedPart } from './network/mixed.ts';
 import type { Part, PartOptions } from './network/part.ts';
-import { syncPart } from './network/sync.ts';
 import { describeOrigin, runPart } from './report.ts';
 
-const PARTS = [
-  lossPart,
-  pacemakerLossPart,
-  datagramPart,
-  syncPart,
-  idlePart,
-  mixedPart,
-];
+const PARTS = [lossPart, pacemakerLossPart, idlePart, mixedPart];
 
 const { values, positionals } = parseArgs({
   options: {

@@ -7,7 +7,7 @@ import {
   listPacemakerHelperPids,
   startPacemakerHelper,
 } from '../../test/lab/services.ts';
-import { startExportersWithFlags } from '../exporters.ts';
+import { startExporters } from '../network/cluster.ts';
 import { EXPORTER_PORT, type PacedScrape, startScraping } from '../scraping.ts';
 
 const SUBREAPER = fileURLToPath(new URL('subreaper.py', import.meta.url));
@@ -38,7 +38,7 @@ export async function startOwnExporter(
       startPacemakerHelper(lab, nodeid, ['python3', SUBREAPER]),
     ),
   );
-  const exporters = await startExportersWithFlags(lab, 'current', []);
+  const exporters = await startExporters(lab, 'current');
   if (hasPacemaker) await waitForSample(lab, EXPORTER_PORT, 'pacemaker_failover_ready');
   const urls = Array(WARM_UP_SCRAPES).fill(`localhost:${EXPORTER_PORT}/metrics`);
   for (const { nodeid } of lab.nodes)

@@ -32,11 +32,7 @@ export const readCpgMessageCount = (lab: Lab, nodeid: number): Promise<number> =
   readCmapNumber(lab, nodeid, 'runtime.services.cpg.3.tx');
 
 /** Reads a number from a node's cmap, or from its statistics. Throws if the key is missing. */
-export async function readCmapNumber(
-  lab: Lab,
-  nodeid: number,
-  key: string,
-): Promise<number> {
+async function readCmapNumber(lab: Lab, nodeid: number, key: string): Promise<number> {
   const map = key.startsWith('stats.') ? ['-m', 'stats'] : [];
   const args = [...map, '-g', key];
   const { stdout, stderr } = await lab.exec(nodeid, 'corosync-cmapctl', args);

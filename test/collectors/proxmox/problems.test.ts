@@ -76,6 +76,15 @@ test.each<Case>([
     expected: {},
   },
   {
+    title: 'without HA guests, the operator may mask the HA services',
+    files: status({}, twentyDaysOld, {
+      node1: { ...IDLE_LRM, timestamp: 0 },
+      node2: { ...IDLE_LRM, timestamp: 0 },
+      node3: { ...IDLE_LRM, timestamp: 0 },
+    }),
+    expected: {},
+  },
+  {
     title: 'a guest that was just added needs no action',
     files: { ...status(THREE_GUESTS), ...buildResources('vm:200') },
     expected: {},
