@@ -6,10 +6,11 @@ import type { Collector } from '../../exporter/collectors/collector.ts';
 import { collectors } from '../../exporter/collectors/index.ts';
 import { tempDir } from '../support/temp-dir.ts';
 
+const [, code = ''] =
+  /```ts\n(.*?)```/s.exec(readFileSync('CONTRIBUTING.md', 'utf8')) ?? [];
+
 /** Saves the example of CONTRIBUTING.md, with its sysfs directory replaced. */
 function saveExample(sysfs: string): string {
-  const [, code = ''] =
-    /```ts\n(.*?)```/s.exec(readFileSync('CONTRIBUTING.md', 'utf8')) ?? [];
   const file = join(tempDir, 'collector.mts');
   const source = code
     .replace(
@@ -20,6 +21,15 @@ function saveExample(sysfs: string): string {
   writeFileSync(file, source);
   return file;
 }
+
+test('the collector in CONTRIBUTING.md is formatted', () => {
+  const args = ['check', '--write', '--stdin-file-path=exporter/collector.ts'];
+  const { stdout } = spawnSync('node_modules/.bin/biome', args, {
+    input: code,
+    encoding: 'utf8',
+  });
+  expect(stdout).toBe(code);
+});
 
 test('the collector in CONTRIBUTING.md has no type errors', () => {
   const project = join(tempDir, 'tsconfig.json');

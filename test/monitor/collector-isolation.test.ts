@@ -3,6 +3,7 @@ import type { Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import type { ComponentStatusReader } from '../../exporter/collectors/collector.ts';
+import { collectors } from '../../exporter/collectors/index.ts';
 import { pacemakerCheckInputs } from '../../exporter/collectors/pacemaker/check-inputs.ts';
 import { pacemakerCollector } from '../../exporter/collectors/pacemaker/collector.ts';
 import { createDemoCorosync } from '../../exporter/demo/scenario.ts';
@@ -16,12 +17,9 @@ import {
 import { log } from '../../exporter/util/log.ts';
 
 const ALL_SUCCEED = {
-  corosync: 1,
-  drbd: 1,
+  ...Object.fromEntries(collectors.map(({ name }) => [name, 1])),
   health: 1,
   history: 1,
-  pacemaker: 1,
-  proxmox: 1,
 };
 
 let server: Server | undefined;

@@ -243,7 +243,7 @@ async function listCases(): Promise<Readonly<Record<string, Case>>> {
   const override = (names: RegExp, value: SeriesValue): Series =>
     Object.fromEntries(Object.keys(keep(current, names)).map((name) => [name, value]));
   const firstMinute = override(/^corosync_exporter_alert/, 0);
-  const { legacy: _, ...newCheck } = { ...resourceDown, id: 'DlmLockspaceStopped' };
+  const { legacy: _, ...newCheck } = { ...resourceDown, id: 'CheckOfALaterRelease' };
   const shared = allChecks
     .filter(
       ({ id, variant }) =>
