@@ -1,0 +1,15 @@
+import { defineConfig } from 'vitest/config';
+
+// The unit tests whose paths begin with a word of MUTATION_TESTS. Many errors make a test
+// wait forever, so the timeouts are short.
+export default defineConfig({
+  test: {
+    testTimeout: 15_000,
+    expect: { poll: { timeout: 5_000 } },
+    env: { TZ: 'Asia/Kathmandu', QUICK_TESTS: '1' },
+    isolate: false,
+    setupFiles: ['test/support/reset-worker.ts'],
+    include: process.env.MUTATION_TESTS?.split(' ').map((path) => `${path}*.test.ts`),
+    exclude: ['test/**/*.slow.test.ts', 'test/**/*.system.test.ts'],
+  },
+});
