@@ -837,7 +837,7 @@ spec:
             severity: critical
             component: pacemaker
           annotations:
-            summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ if eq $labels.variant "blocked" }}{{ $labels.resource }} is blocked{{ else if eq $labels.variant "failed" }}{{ $labels.resource }} has failed{{ else if eq $labels.variant "partial" }}{{ $labels.resource }} is only partly running{{ else if eq $labels.variant "unpromoted" }}{{ $labels.resource }} has no promoted instance{{ else }}{{ $labels.resource }} is down{{ end }}'
+            summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ if eq $labels.variant "blocked" }}{{ $labels.resource }} is blocked{{ else if eq $labels.variant "failed" }}{{ $labels.resource }} has failed{{ else if eq $labels.variant "partial" }}{{ $labels.resource }} is only partly running{{ else if eq $labels.variant "unpromoted" }}{{ $labels.resource }} has no promoted instance{{ else }}{{ $labels.resource }} is not running on any online node{{ end }}'
             description: |-
               {{ if eq $labels.variant "blocked" }}Pacemaker cannot stop {{ $labels.resource }}, so it does not recover it.{{ else if eq $labels.variant "partial" }}Clients cannot use the members of {{ $labels.resource }} that are stopped.{{ else if eq $labels.variant "unpromoted" }}Clients that need the primary of {{ $labels.resource }} cannot use it.{{ else }}Clients may be unable to use {{ $labels.resource }}.{{ end }}
               {{- with query (printf "corosync_health_check_info{check='PacemakerResourceDown', state=~'firing', cluster=%q, resource=%q}" $labels.cluster $labels.resource | printf "%[1]s or on () last_over_time(%[1]s[3m])") }}
@@ -1124,7 +1124,7 @@ spec:
             severity: warning
             component: pacemaker
           annotations:
-            summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ if eq $labels.variant "maintenance" }}{{ $labels.node }} is in maintenance{{ else if eq $labels.variant "cluster" }}The cluster is in maintenance mode{{ else if eq $labels.variant "unmanaged" }}{{ $labels.resource }} is unmanaged{{ else }}{{ $labels.node }} is in standby{{ end }}'
+            summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ if eq $labels.variant "pending" }}{{ $labels.node }} has not joined Pacemaker{{ else if eq $labels.variant "maintenance" }}{{ $labels.node }} is in maintenance{{ else if eq $labels.variant "cluster" }}The cluster is in maintenance mode{{ else if eq $labels.variant "unmanaged" }}{{ $labels.resource }} is unmanaged{{ else }}{{ $labels.node }} is in standby{{ end }}'
             description: |-
               {{ if eq $labels.variant "maintenance" }}Pacemaker does not monitor or recover the resources on {{ $labels.node }}.{{ else if eq $labels.variant "cluster" }}Pacemaker does not monitor or recover any resource.{{ else if eq $labels.variant "unmanaged" }}Pacemaker does not recover {{ $labels.resource }} after a failure.{{ else }}The node cannot take over resources.{{ end }}
               {{- with query (printf "corosync_health_check_info{check='PacemakerUnattended', state=~'firing', cluster=%q, node=%q, resource=%q}" $labels.cluster $labels.node $labels.resource | printf "%[1]s or on () last_over_time(%[1]s[3m])") }}

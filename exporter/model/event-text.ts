@@ -59,7 +59,7 @@ function formatTitle(event: ClusterEvent): string {
     case 'unavailable':
       return `${event.resource} was found to be down`;
     case 'available':
-      return `${event.resource} is running again on ${event.node}`;
+      return `${event.resource} was found running on ${event.node}`;
     case 'operator':
       return describeOperatorEvent(event);
     case 'note':

@@ -22,7 +22,7 @@ export interface ServiceOverview {
   readonly promoted: readonly string[];
   /** The level of `failover` if the service is running, and otherwise that of `state`. */
   readonly level: HaServiceStatus['level'];
-  /** The column "State", such as "running", "down" or "disabled". */
+  /** The column "State", such as "running", "failed" or "disabled". */
   readonly state: string;
   /** The column "Nodes", such as "node2 (promoted), node3". Empty if it is not active. */
   readonly location: string;

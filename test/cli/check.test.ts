@@ -59,8 +59,8 @@ test('the worst problem sets the status, and each has a line with ID, impact, ca
   const { status, output } = checkNow(state);
   expect(status).toBe(2);
   expect(output.split('\n')).toEqual([
-    'CRITICAL - mail is down [PacemakerResourceDown], vip cannot fail over [PacemakerFailoverNotReady] | critical=1;;0 warning=1;0',
-    `PacemakerResourceDown (critical): mail is down. Clients may be unable to use mail. Cause: ${down?.cause}. Next step: ${down?.command}`,
+    'CRITICAL - mail is not running on any online node [PacemakerResourceDown], vip cannot fail over [PacemakerFailoverNotReady] | critical=1;;0 warning=1;0',
+    `PacemakerResourceDown (critical): mail is not running on any online node. Clients may be unable to use mail. Cause: ${down?.cause}. Next step: ${down?.command}`,
     `PacemakerFailoverNotReady (warning): vip cannot fail over. The resource could stay down if node1 failed. Cause: ${banned?.cause}. Next step: ${banned?.command}`,
   ]);
 });
@@ -91,7 +91,9 @@ describe('alert states', () => {
     expect(getFirstLine(pending)).toBe(
       'OK - no firing alerts (pending for 40 s: PacemakerResourceDown web)',
     );
-    expect(pending.output).toContain('\nPacemakerResourceDown (pending): web is down.');
+    expect(pending.output).toContain(
+      '\nPacemakerResourceDown (pending): web is not running on any online node.',
+    );
     const firing = buildNagiosCheckResult({ ...state, alerts: toAlerts(state) });
     expect(firing.status).toBe(2);
     expect(firing.output).not.toContain('pending');
@@ -124,7 +126,7 @@ describe('alert states', () => {
       );
       expect(status).toBe(2);
       expect(output).toMatch(
-        /^CRITICAL - .* \[CorosyncLinkDown\], web is down \[PacemakerResourceDown, not confirmed now\] \|.*\nCorosyncLinkDown .*\nPacemakerResourceDown \(critical, not confirmed now\)/,
+        /^CRITICAL - .* \[CorosyncLinkDown\], web is not running on any online node \[PacemakerResourceDown, not confirmed now\] \|.*\nCorosyncLinkDown .*\nPacemakerResourceDown \(critical, not confirmed now\)/,
       );
     }
   });

@@ -95,7 +95,7 @@ describe('the section checks', () => {
       const text = `checks:\n  PacemakerResourceDown: ${delay}`;
       const state = await configure(buildStopped('web'), text);
       const alerts = new AlertTracker().update(evaluateChecks(state));
-      expect(renderPage(state)).toContain('web is down');
+      expect(renderPage(state)).toContain('web is not running on any online node');
       return [alerts[0]?.state, buildNagiosCheckResult({ ...state, alerts }).status];
     };
     expect(await getStatus('0')).toEqual(['firing', 2]);

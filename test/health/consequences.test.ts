@@ -308,7 +308,7 @@ describe('after a node failure', () => {
 
   test('a service that stays down is the headline, with its last node', () => {
     const { health, services } = serializeStatusV1(run(1, buildFailure([])));
-    expect(health.summary).toBe('web is down');
+    expect(health.summary).toBe('web is not running on any online node');
     expect(health.detail).toMatch(
       /^node3 left unexpectedly\. Possibly unavailable: web\./,
     );

@@ -174,6 +174,14 @@ test.each<[string, ClusterEvent[], boolean, string]>([
   },
 );
 
+test('a downtime does not begin with an absence that the service has outlasted', () => {
+  const lostAgain = { ...node1Lost, time: 190_000 };
+  const events = [buildStart('node1', 0), node1Lost, foundRunning, lostAgain];
+  expect(buildIncident(events, true)?.downtimes).toMatchObject([
+    { startedAt: 179_000, durationMs: 21_000 },
+  ]);
+});
+
 test.each<[string, ClusterEvent, string[]]>([
   ['at once', buildDeparture(2, 100_500), ['100500 node1 and node2 left']],
   ['in turn', buildDeparture(2, 111_000), ['100500 node1 left', '111000 node2 left']],

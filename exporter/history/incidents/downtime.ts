@@ -126,7 +126,7 @@ export class ServiceDowntimeCalculator {
       else if (isStillDown || durationMs >= MIN_DOWNTIME_MS)
         downtimes.push({
           serviceName,
-          startedAt: Math.min(...intervals.map(({ start }) => start)),
+          startedAt: Math.min(...intervals.filter(isCounted).map(({ start }) => start)),
           durationMs,
           isStillDown,
           isUpperBound: intervals.some((each) => addsInferredTime(each, intervals)),
@@ -301,13 +301,16 @@ function interruptsResource(
   return event.kind === 'demoted' || event.kind === 'unavailable';
 }
 
+const isCounted = ({ ending }: Interval): boolean =>
+  ending === 'recovered' || ending === 'stillDown';
+
 /** Whether an interval counts towards a downtime, although no observed interval covers it. */
-const addsInferredTime = (
-  { start, end, ending }: Interval,
-  all: readonly Interval[],
-): boolean =>
-  (ending === 'recovered' || ending === 'stillDown') &&
-  !all.some((other) => other.isObserved && other.start <= start && end <= other.end);
+const addsInferredTime = (interval: Interval, all: readonly Interval[]): boolean =>
+  isCounted(interval) &&
+  !all.some(
+    ({ isObserved, start, end }) =>
+      isObserved && start <= interval.start && interval.end <= end,
+  );
 
 /** The total time that the intervals cover, counting overlaps once. */
 function measureUnionMs(intervals: readonly Interval[]): number {

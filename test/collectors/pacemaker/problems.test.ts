@@ -17,7 +17,7 @@ import { evaluateChecks } from '../../../exporter/health/evaluate.ts';
 import { selectProblemsReportedByThisNode } from '../../../exporter/health/ownership.ts';
 import type { ClusterState } from '../../../exporter/health/state.ts';
 import type { NoStatusReason } from '../../../exporter/model/component.ts';
-import type { Problem } from '../../../exporter/model/problem.ts';
+import { formatProblemSummary, type Problem } from '../../../exporter/model/problem.ts';
 import { HOUR_SECONDS } from '../../../exporter/util/time.ts';
 import { VotequorumFlag } from '../../../src/index.ts';
 import { listProblems } from '../../support/evaluate.ts';
@@ -527,4 +527,14 @@ describe('unknown checks', () => {
     expect(down?.check.id).toBe('PacemakerResourceDown');
     expect([isUnknownOn([]), isUnknownOn(['node1'])]).toEqual([true, false]);
   });
+});
+
+test('a node on which Pacemaker is stopped is not said to be in standby', () => {
+  const stopped = buildPacemakerNode(3, { standby: true, pending: true });
+  const nodes = [buildPacemakerNode(1), buildPacemakerNode(2), stopped];
+  const problems = findProblems(buildPacemaker([], { nodes }));
+  expect(problems.map(formatProblemSummary)).toEqual([
+    'node3 has not joined Pacemaker',
+  ]);
+  expect(problems).toMatchObject([{ forSeconds: Infinity, blocksRebootOf: 'others' }]);
 });

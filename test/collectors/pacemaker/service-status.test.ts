@@ -39,7 +39,10 @@ test('between the steps of a failover, a service is moving, not down', () => {
     assess(buildPacemaker([service], { isSimulationPending: settling }), () => ({}))
       .services[0]?.status;
   expect(getStatus(true)).toMatchObject({ level: 'warning', text: 'moving' });
-  expect(getStatus(false)).toMatchObject({ level: 'bad', text: 'down' });
+  expect(getStatus(false)).toMatchObject({
+    level: 'bad',
+    text: 'not running on any online node',
+  });
   // The agent of a database decides only later which replica can take over.
   const db = buildResource('db', ['node2'], { promotable: true });
   expect(getStatus(true, db)).toMatchObject({ level: 'warning', text: 'moving' });

@@ -70,7 +70,9 @@ test('the playbook stops before the update if a service fails to start on the ot
     'node3',
   );
   const { code, stdout } = await runPlaybook(['node3', 'node1']);
-  expect(stdout).toMatch(/Do not reboot node3. shop is down: shop failed on node/);
+  expect(stdout).toMatch(
+    /Do not reboot node3. shop is not running on any online node: shop failed on node/,
+  );
   expect(stdout).toContain('node3 was not updated');
   expect(code).not.toBe(0);
   expect(nodes.reboots).toEqual([]);

@@ -172,7 +172,7 @@ describe('services', () => {
     const { title, level, services } = readPage(
       buildCluster({ pacemaker, notReady: { 1: ['vip'] } }),
     );
-    expect([title, level]).toEqual(['mail is down', 'bad']);
+    expect([title, level]).toEqual(['mail is not running on any online node', 'bad']);
     expect(services).toMatch(/Failover mail down .*failed .* web .* old disabled$/);
   });
 
@@ -182,7 +182,7 @@ describe('services', () => {
     ];
     const pacemaker = buildPacemaker([buildResource('vip', [])], { failures });
     const { title, summary } = readPage(buildCluster({ pacemaker }));
-    expect(title).toBe('vip is down');
+    expect(title).toBe('vip is not running on any online node');
     expect(summary).toContain('Next step: crm_simulate --live-check --show-scores');
   });
 
@@ -306,7 +306,9 @@ describe('Pacemaker and fencing', () => {
       'PacemakerNodeUnclean',
       'PacemakerResourceDown',
     ]);
-    expect(page.summary).toMatch(/vip is down .* Cause: node3 is unclean/);
+    expect(page.summary).toMatch(
+      /vip is not running on any online node .* Cause: node3 is unclean/,
+    );
   });
 
   test('a node without sbd comes first, and is reported once', () => {

@@ -107,6 +107,13 @@ export const PacemakerUnattended = defineCheckVariants(
       blocksRebootOf: 'others',
       legacy: ['{node}', 'is in standby'],
     },
+    pending: {
+      isPlannedWork: true,
+      summary: '{node} has not joined Pacemaker',
+      impact: 'The node cannot take over resources.',
+      blocksRebootOf: 'others',
+      legacy: ['{node}', 'is in standby'],
+    },
     maintenance: {
       isPlannedWork: true,
       summary: '{node} is in maintenance',

@@ -29,7 +29,8 @@ export const PacemakerResourceDown = defineCheckVariants(
   },
   {
     stopped: {
-      summary: '{resource} is down',
+      // It can still run on a node that is cut off, or has left in maintenance mode.
+      summary: '{resource} is not running on any online node',
       legacy: ['{resource}', 'is down'],
     },
     blocked: {

@@ -8,7 +8,7 @@ import { createUnmanagedResourceObstacle, isUnmanaged } from '../resource-status
 import type { PacemakerNode, PacemakerResource, PacemakerState } from '../state.ts';
 
 interface UnattendedVariants
-  extends Record<'standby' | 'maintenance', CheckDefinition<'node'>> {
+  extends Record<'standby' | 'pending' | 'maintenance', CheckDefinition<'node'>> {
   readonly cluster: CheckDefinition<never>;
   readonly unmanaged: CheckDefinition<'resource'>;
 }
@@ -37,11 +37,11 @@ export const findMaintenanceProblems = memoizeFinder(function* (
 
 function reportInactiveNode(node: PacemakerNode, check: UnattendedVariants): Problem {
   const { name, standby, standbyOnFail, maintenance, pending } = node;
-  const variant = standby ? 'standby' : 'maintenance';
   // crm_mon shows a pending node in standby, whatever its attributes say.
+  const variant = standby ? (pending ? 'pending' : 'standby') : 'maintenance';
   const setting =
-    pending && standby
-      ? 'it has not joined Pacemaker'
+    variant === 'pending'
+      ? 'it is a member of Corosync, and Pacemaker lists it as pending'
       : `its node attribute ${variant} is set`;
   const endStandby = sh`crm_standby --node ${name} --delete`;
   const standbyCommand =
