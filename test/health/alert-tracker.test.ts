@@ -12,6 +12,10 @@ import { setTimeout } from 'node:timers/promises';
 import { anything, assert, property } from 'fast-check';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { parseAlertTimerFile } from '../../exporter/formats/timer-file.ts';
+import {
+  dropProblemsBeyondAlertLimit,
+  findAlertLimitProblems,
+} from '../../exporter/health/alert-limit.ts';
 import { AlertTimerStore } from '../../exporter/health/alert-store.ts';
 import { AlertTracker } from '../../exporter/health/alert-tracker.ts';
 import type { CheckDefinition } from '../../exporter/model/check.ts';
@@ -145,6 +149,128 @@ test('time under a long delay does not count once the delay is short again', () 
   expect(run(tracker, down, 130)).toEqual([...times(12, 'pending'), 'firing']);
 });
 
+test('a firing alert that ignores flapping is kept while its check is unknown', () => {
+  const tracker = new AlertTracker();
+  run(tracker, { ...down, check: { ...check, ignoresFlapping: true } }, 200);
+  expect(run(tracker, 'unknown', 20)).toEqual(times(2, 'firing'));
+});
+
+test('an alert is marked as held only while its check is unknown', () => {
+  const tracker = new AlertTracker();
+  const isHeld = (...problems: Problem[]) =>
+    tracker.update({ problems, isUnknown: () => true }).map((each) => each.isHeld);
+  expect(isHeld(down, { ...down })).toEqual([false]);
+  expect(isHeld({ ...down, forSeconds: 60 })).toEqual([false]);
+  expect(isHeld()).toEqual([true]);
+});
+
+test.each<[string, [Problem | 'passing', number][], string]>([
+  [
+    'it has passed for two minutes',
+    [
+      [down, 200],
+      ['passing', 120],
+      [down, 10],
+    ],
+    'pending',
+  ],
+  [
+    'it returns at once with another delay',
+    [
+      [down, 200],
+      ['passing', 10],
+      [{ ...down, forSeconds: 150 }, 10],
+    ],
+    'pending',
+  ],
+  [
+    'its delay becomes longer',
+    [
+      [down, 100],
+      [{ ...down, forSeconds: 150 }, 60],
+    ],
+    'firing',
+  ],
+  [
+    'its long delay has been short for a while',
+    [
+      [{ ...down, forSeconds: 3600 }, 10],
+      [{ ...down, forSeconds: 20 }, 40],
+      [{ ...down, forSeconds: 3600 }, 20],
+    ],
+    'firing',
+  ],
+])('the state of an alert after %s', (_, steps, state) => {
+  const tracker = new AlertTracker();
+  const states = steps.flatMap(([result, seconds]) => run(tracker, result, seconds));
+  expect(states.at(-1)).toBe(state);
+});
+
+describe('a check that takes over from another', () => {
+  const successor = {
+    ...down,
+    check: { ...check, id: 'Next', takesOverFrom: check.id },
+  };
+  const unrelated = { ...down, check: { ...check, id: 'Other' } };
+
+  test.each([
+    ['has just been firing', down, 200, 30, successor, 'firing'],
+    ['ended a minute ago', down, 200, 50, successor, 'pending'],
+    ['was only pending', down, 60, 0, successor, 'pending'],
+    ['is not the one that fired', unrelated, 200, 0, successor, 'pending'],
+    [
+      'has just been firing, but the operator has set a delay',
+      down,
+      200,
+      0,
+      { ...successor, forSeconds: 3600 },
+      'pending',
+    ],
+  ])('if that %s', (_, earlier, seconds, gapSeconds, problem, state) => {
+    const tracker = new AlertTracker();
+    run(tracker, earlier, seconds);
+    run(tracker, 'passing', gapSeconds);
+    expect(run(tracker, problem, 10)).toEqual([state]);
+  });
+});
+
+describe('the limit on the number of alerts', () => {
+  const create = (count: number, fields: Partial<Problem> = {}): Problem[] =>
+    Array.from({ length: count }, (_, i) => ({
+      ...down,
+      labels: { resource: `r${i}` },
+      ...fields,
+    }));
+  const other = { check: { ...check, id: 'Other' } };
+
+  test.each([
+    ['6,000 problems', create(6_000), 6_000, false],
+    [
+      '6,000 problems and a note',
+      [...create(6_000), ...create(1, { ...other, forSeconds: Infinity })],
+      6_000,
+      false,
+    ],
+    [
+      '6,000 problems and those of another check',
+      [...create(6_000), ...create(1_000, other)],
+      2_000,
+      true,
+    ],
+  ])('with %s', (_, problems, count, isReported) => {
+    expect(
+      dropProblemsBeyondAlertLimit(problems).filter(
+        ({ forSeconds }) => forSeconds < Infinity,
+      ),
+    ).toHaveLength(count);
+    expect(
+      findAlertLimitProblems({} as never, problems).map(({ cause }) => cause),
+    ).toEqual(
+      isReported ? [expect.stringContaining('each of WebDown have an alert')] : [],
+    );
+  });
+});
+
 describe('after a restart of the exporter', () => {
   /** Returns a state directory in which the problem has been active for this long. */
   async function saveTimers(problem: Problem, seconds: number) {
@@ -159,6 +285,8 @@ describe('after a restart of the exporter', () => {
 
   test('the tracker has saved its timers, and continues them', async () => {
     const directory = mkdtempSync(join(tempDir, 'timers-'));
+    vi.advanceTimersByTime(3_600_000);
+    const startedAt = performance.now() / 1000;
     const tracker = restart(directory);
     const readSavedSeconds = () => {
       run(tracker, down, 40);
@@ -166,6 +294,7 @@ describe('after a restart of the exporter', () => {
       return parseAlertTimerFile(text)[0]?.activeSeconds;
     };
     await expect.poll(readSavedSeconds).toBeGreaterThan(120);
+    expect(readSavedSeconds()).toBeLessThan(performance.now() / 1000 - startedAt);
     expect(run(restart(directory), down, 10)).toEqual(['firing']);
   });
 
@@ -186,6 +315,16 @@ describe('after a restart of the exporter', () => {
     }
     expect(writeFile).not.toHaveBeenCalled();
     await expect.poll(() => countSavedTimers(down), options).toBe(1);
+  });
+
+  test.each([
+    ['pending continues', 120, 100, 0, 'firing'],
+    ['firing under a longer delay continues', 300, 300, 0, 'firing'],
+    ['gone for two minutes starts again', 120, 600, 120, 'pending'],
+  ])('a timer that was %s', async (_, forSeconds, seconds, goneSeconds, state) => {
+    const tracker = restart(await saveTimers({ ...down, forSeconds }, seconds));
+    run(tracker, 'passing', goneSeconds);
+    expect(run(tracker, down, 30).at(-1)).toBe(state);
   });
 
   test('a problem that is gone raises no alert', async () => {

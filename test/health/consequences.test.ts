@@ -2,15 +2,19 @@ import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { formatStatusText } from '../../exporter/cli/status/text.ts';
 import type { OfflineNode } from '../../exporter/corosync/offline-node.ts';
 import { AlertTracker } from '../../exporter/health/alert-tracker.ts';
+import { attributeToAbsentNodes } from '../../exporter/health/consequences.ts';
 import { evaluateChecks } from '../../exporter/health/evaluate.ts';
 import type { ClusterState } from '../../exporter/health/state.ts';
+import { acceptUsuallyOffNodes } from '../../exporter/health/usually-off.ts';
 import { serializeStatusV1 } from '../../exporter/http/api/status-v1.ts';
 import { renderPage } from '../../exporter/http/status-page/page.ts';
 import {
   CLEAN_SHUTDOWN_MARKER,
   type ClusterEvent,
 } from '../../exporter/model/event.ts';
+import type { Problem } from '../../exporter/model/problem.ts';
 import { findBlockingProblems } from '../../exporter/reboot/failing-checks.ts';
+import { VotequorumFlag } from '../../src/index.ts';
 import { buildCluster, buildPacemaker, buildResource } from '../support/states.ts';
 
 const START = Date.UTC(2026, 0, 1, 12);
@@ -97,6 +101,58 @@ describe('a planned absence', () => {
     ],
   ])('does not defer %s', (_, options, id) => {
     expect(listFiring(run(5, { ...rebooting, ...options }))).toContain(id);
+  });
+
+  test.each([
+    ['a frozen Corosync', { outage: 'frozen' }],
+    ['a Corosync that refuses the exporter', { outage: 'refused' }],
+  ] as const)('does not defer %s', (_, options) => {
+    const stopped = { up: false, localId: 3, events: [shutdown], ...LOCK };
+    expect(listFiring(run(5, { ...stopped, ...options }))).toEqual(['CorosyncDown']);
+  });
+
+  test('defers the consequences only as long as each absence', () => {
+    const later = { ...shutdown, left: [{ id: 2, name: 'node2' }] };
+    const options = { nodes: 5, absent: [2, 3], events: [later, shutdown], ...LOCK };
+    for (const id of [2, 3]) {
+      const rebootLockHolder = { id, name: `node${id}` };
+      const { problems } = run(0, { ...options, rebootLockHolder });
+      expect(problems.find(({ check }) => check.id === ONE_VOTE)).toMatchObject({
+        deferredUntil: START + 300_000,
+      });
+    }
+  });
+
+  test('is over when an approved reboot has lost its lock', () => {
+    const approved = { ...shutdown, evidence: { approvedUntil: START + 60_000 } };
+    const stopped = { up: false, localId: 3, events: [approved] };
+    expect(listFiring(run(1, stopped))).toEqual(['CorosyncDown']);
+  });
+
+  test('defers what follows from it under the name that Pacemaker has for the node', () => {
+    const state = buildCluster({ ...rebooting, time: START });
+    const nodes = [1, 2, 3].map((id) => ({ id, name: `pcmk${id}` }));
+    const [missing] = state.problems as [Problem];
+    const check = { ...missing.check, id: 'Other', followsAbsenceOf: 'node' } as const;
+    const problems = nodes.map(({ name }) => ({
+      ...missing,
+      check,
+      labels: { node: name },
+      deferredUntil: undefined,
+    }));
+    expect(
+      attributeToAbsentNodes([missing, ...problems], state, {
+        services: [],
+        nodes,
+      }).map(({ deferredUntil }) => deferredUntil !== undefined),
+    ).toEqual([true, false, false, true]);
+  });
+
+  test("does not outlast the operator's own delay", () => {
+    const overrides = [{ key: '', selector: { checkId: MISSING }, forSeconds: 60 }];
+    expect(listFiring(run(1, { ...rebooting, settings: { overrides } }))).toEqual([
+      MISSING,
+    ]);
   });
 
   test('is ended by starting Corosync', () => {
@@ -190,6 +246,11 @@ describe('a node that has booted without Corosync', () => {
     ['an approved reboot', 10, approved],
     ['a crash under the lock', 1, { ...approved, shutDownAt: undefined }],
     ['a failed start under the lock', 1, { ...approved, ranUnobservedAt: START }],
+    [
+      'a reboot that a wrong clock has dated ahead',
+      1,
+      { shutDownAt: START + 3_600_000, approvedUntil: START + 4_200_000 },
+    ],
     ['the loss of corosync.conf', 1, { ...approved, lacksConfigFile: true }],
   ])('after %s, raises CorosyncDown in minute %i', (_, minutes, evidence) => {
     expect(listFiring(run(minutes - 1, booted(evidence)))).toEqual([]);
@@ -398,6 +459,92 @@ describe('a node that is usually off', () => {
     ).toEqual(['PacemakerFailoverNotReady']);
   });
 
+  describe('in a cluster of two without fencing', () => {
+    const node2 = { id: 2, name: 'node2' };
+    const stop = { ...shutdown, left: [node2] };
+    // After its own restart, the local node cannot know whether node2 has started meanwhile.
+    const restart = {
+      ...shutdown,
+      time: START + 1,
+      until: START + 2,
+      left: [{ id: 1, name: 'node1' }],
+    };
+    const SPLIT = ['CorosyncSplitBrainRisk'];
+
+    test.each([
+      ['has shut down', 'node2', [restart, stop], []],
+      ['has failed', 'node2', [{ ...failure, node: node2 }], SPLIT],
+      ['has left without a record', 'node2', [], SPLIT],
+      [
+        'is not the one that has shut down',
+        'node1',
+        [restart, stop],
+        [MISSING, ONE_VOTE, ...SPLIT],
+      ],
+    ])(
+      'is a possible split brain unless it has shut down: it %s',
+      (_, name, events, firing) => {
+        const state = run(20, {
+          nodes: 2,
+          absent: [2],
+          needed: 1,
+          flags: VotequorumFlag.VOTEQUORUM_INFO_TWONODE,
+          pacemaker: buildPacemaker(
+            [buildResource('web', ['node1'])],
+            { fencingEnabled: false },
+            2,
+          ),
+          notReady: { 1: ['web'] },
+          settings: { overrides: [], usuallyOff: [name] },
+          events,
+        });
+        expect(listFiring(state).filter((id) => !/^PacemakerFencing/.test(id))).toEqual(
+          firing,
+        );
+      },
+    );
+  });
+
+  test.each([
+    ['the spare', 'node3', 'node', [3, 4], true],
+    ['another node', 'node4', 'node', [3, 4], false],
+    ['all nodes together', 'node3', 'anyNode', [3, 4], false],
+  ] as const)(
+    'mutes only its own consequences, not those of %s',
+    (_, node, followsAbsenceOf, absent, isMuted) => {
+      const state = buildCluster({ ...spare, nodes: 7, absent });
+      const causedBy = state.problems.find(
+        ({ labels }) => labels.node === node,
+      ) as Problem;
+      const check = { ...causedBy.check, id: 'Other', followsAbsenceOf };
+      const consequence = { ...causedBy, check, causedBy, forSeconds: 60 };
+      const [result] = acceptUsuallyOffNodes([consequence, ...state.problems], state);
+      expect(result?.forSeconds).toBe(isMuted ? Infinity : 60);
+    },
+  );
+
+  test('has its own old crash forgotten, and nothing else', () => {
+    const node4 = { id: 4, name: 'node4' };
+    const { problems } = run(0, {
+      nodes: 7,
+      absent: [3, 4],
+      settings: { overrides: [], usuallyOff: ['node3', 'node4'] },
+      events: [failure, { ...failure, node: node4 }],
+      membershipStats: [node3, node4].map((node) => ({
+        node,
+        joins: 0,
+        leaves: 1,
+        lastFailureAt: START,
+        failureAgeSeconds: node === node3 ? 3600 : 60,
+      })),
+    });
+    expect(problems.map(({ check, labels }) => `${check.id} ${labels.node}`)).toEqual([
+      `${VANISHED} node4`,
+      `${MISSING} node3`,
+      `${MISSING} node4`,
+    ]);
+  });
+
   test.each([
     [60, [VANISHED]],
     [3600, []],
@@ -451,7 +598,9 @@ describe('a node that is usually off', () => {
   });
 
   test('is pointed out if its name is misspelled', () => {
-    const { problems } = run(0, { settings: { overrides: [], usuallyOff: ['Node3'] } });
+    const { problems } = run(0, {
+      settings: { overrides: [], usuallyOff: ['node2', 'Node3'] },
+    });
     expect(problems.map(({ labels }) => labels)).toEqual([
       { setting: 'usually-off: Node3' },
     ]);

@@ -1,10 +1,13 @@
-import { describe, expect, test } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import {
   PacemakerResourceDown,
   PacemakerResourceStarting,
 } from '../../exporter/collectors/pacemaker/checks.ts';
+import { pacemakerCollector } from '../../exporter/collectors/pacemaker/collector.ts';
 import { parseLegacyOverrideKey } from '../../exporter/compat/phrases.ts';
+import { AlertTracker } from '../../exporter/health/alert-tracker.ts';
 import { allChecks } from '../../exporter/health/catalog.ts';
+import { exporterCheckInputs } from '../../exporter/health/check-inputs.ts';
 import { evaluateChecks } from '../../exporter/health/evaluate.ts';
 import { createIsInhibitedPredicate } from '../../exporter/health/inhibition.ts';
 import { groupProblemsIntoMessages } from '../../exporter/health/messages.ts';
@@ -13,10 +16,17 @@ import {
   selectProblemsAlertedByThisNode,
   selectProblemsReportedByThisNode,
 } from '../../exporter/health/ownership.ts';
+import { listAllNamesOfNode } from '../../exporter/health/resource-managers.ts';
 import type { ClusterState } from '../../exporter/health/state.ts';
 import { createProblem, type Problem } from '../../exporter/model/problem.ts';
+import { readState, status } from '../collectors/proxmox/pve.ts';
 import { decideReboot } from '../support/reboot.ts';
-import { buildCluster, buildPacemaker, buildResource } from '../support/states.ts';
+import {
+  buildCluster,
+  buildPacemaker,
+  buildPacemakerNode,
+  buildResource,
+} from '../support/states.ts';
 
 const listIds = (state: ClusterState) =>
   evaluateChecks(state).problems.map(({ check }) => check.id);
@@ -106,6 +116,17 @@ describe('overrides', () => {
     expect(getDelay(general, ...byPhrase('node2 and node3 are missing', 4))).toBe(4);
   });
 
+  test('a delay turns a note into a warning, once it has elapsed', () => {
+    const settings = {
+      overrides: [byId('CorosyncExporterUnusedOverride', 0)],
+      usuallyOff: ['node9'],
+    };
+    const results = evaluateChecks(buildCluster({ settings }));
+    expect(new AlertTracker().update(results)).toMatchObject([
+      { state: 'firing', severity: 'warning' },
+    ]);
+  });
+
   test('a muted problem is informational, and still blocks reboots', () => {
     const state = buildCluster({
       nodes: 5,
@@ -157,9 +178,17 @@ describe('overrides', () => {
       byId('PacemakerResourceDown', 60, name),
     );
     expect(
-      listUnused([...overrides, byId('PacemakerResourceFailing', 60, 'vip')], {
-        pacemaker,
-      }),
+      listUnused(
+        [
+          ...overrides,
+          byId('PacemakerResourceFailing', 60, 'vip'),
+          byId('PacemakerFailoverNotReady', 60, 'node2'),
+          byId('CorosyncExporterCollectorFailed', 60, 'drbd'),
+        ],
+        {
+          pacemaker,
+        },
+      ),
     ).toEqual(['PacemakerResourceDown vip', 'PacemakerResourceDown node1']);
   });
 
@@ -169,6 +198,7 @@ describe('overrides', () => {
     );
     expect(listUnused(overrides)).toEqual(['PacemakerResourceDown VIP']);
     expect(listUnused(overrides, { pacemaker: 'silent' })).toEqual([]);
+    expect(listUnused(overrides, { collectorErrors: { drbd: 'a bug' } })).toEqual([]);
   });
 });
 
@@ -189,6 +219,60 @@ test('a setting that selects nothing is reported', () => {
   expect(listSettings({ pacemaker })).toEqual([]);
 });
 
+describe('an exception', () => {
+  const throwBug = () => {
+    throw new Error('a bug');
+  };
+
+  test.each([
+    [
+      'pacemaker',
+      'PacemakerResourceDown',
+      () => vi.spyOn(pacemakerCollector, 'describeServices'),
+    ],
+    [
+      'health',
+      'CorosyncExporterUnusedOverride',
+      () => vi.spyOn(exporterCheckInputs, 'unusedOverrideKeys'),
+    ],
+  ])('in %s is reported, and makes %s unknown', (collector, id, spy) => {
+    const state = buildCluster();
+    const mock = spy().mockImplementation(throwBug);
+    onTestFinished(() => mock.mockRestore());
+    const { problems, unknownChecks } = evaluateChecks(state);
+    expect(problems).toMatchObject([
+      { check: { id: 'CorosyncExporterCollectorFailed' }, labels: { collector } },
+    ]);
+    expect([...unknownChecks.keys()]).toContain(id);
+  });
+});
+
+test('an input that is too large is reported', () => {
+  const exceededLimits = [{ input: 'DRBD status', cause: '', command: '' }];
+  expect(listIds(buildCluster({ exceededLimits }))).toEqual([
+    'CorosyncExporterLimitExceeded',
+  ]);
+});
+
+test('Pacemaker can cause a split brain beside Proxmox VE, if it ignores quorum', () => {
+  const pacemaker = buildPacemaker([], {
+    noQuorumPolicy: 'ignore',
+    fencingEnabled: false,
+  });
+  const proxmox = readState(status({}));
+  expect(listIds(buildCluster({ absent: [3], pacemaker, proxmox }))).toContain(
+    'CorosyncSplitBrainRisk',
+  );
+});
+
+test('a node is known by its names in Corosync and Pacemaker', () => {
+  const nodes = [1, 2, 3].map((id) => buildPacemakerNode(id, { name: `pcmk${id}` }));
+  const state = buildCluster({ pacemaker: buildPacemaker([], { nodes }) });
+  expect(
+    [undefined, 'pcmk2', 'node9'].map((name) => listAllNamesOfNode(state, name)),
+  ).toEqual([['node1', 'pcmk1'], ['node2', 'pcmk2'], []]);
+});
+
 describe('ownership', () => {
   /** Lists the nodes that report a problem, when only these run an exporter. */
   function listReporters(
@@ -197,21 +281,28 @@ describe('ownership', () => {
     exporters: number[],
     informed: number[] = [],
   ) {
-    const problem = {
+    const general = {
       ...findProblem(buildBannedVip(), 'PacemakerFailoverNotReady'),
       owners: undefined,
-      ...fields,
+      isHeld: false,
     };
+    const problem = { ...general, ...fields };
     const views = Object.fromEntries(
       exporters.map((id) => [
         id,
         { quorate: true, blockedResources: informed.includes(id) ? [] : undefined },
       ]),
     );
-    return exporters.filter(
-      (localId) =>
-        select(buildCluster({ localId, peerReports: views }), [problem]).length > 0,
-    );
+    return exporters.filter((localId) => {
+      const state = buildCluster({ localId, peerReports: views });
+      const held = { ...general, isHeld: true };
+      const selected = select(state, [general, held, problem]);
+      expect(selected.slice(0, 2), 'problems without an owner').toEqual([
+        general,
+        held,
+      ]);
+      return selected.includes(problem);
+    });
   }
 
   test("a service's problem is reported by its node, or by all if that has no exporter", () => {
@@ -224,6 +315,41 @@ describe('ownership', () => {
     expect(
       listReporters(selectProblemsReportedByThisNode, { owners: ['remote1'] }, [1, 2]),
     ).toEqual([1, 2]);
+  });
+
+  test.each([false, true])(
+    'a problem with two owners is reported by both (held: %s)',
+    (isHeld) => {
+      const fields = { owners: ['node2', 'node3'], isHeld };
+      expect(
+        listReporters(selectProblemsReportedByThisNode, fields, [1, 2, 3]),
+      ).toEqual([2, 3]);
+    },
+  );
+
+  test('`check` leaves a critical problem to its owners if one of them can read Pacemaker', () => {
+    const fields = { check: PacemakerResourceDown.stopped, owners: ['node2', 'node3'] };
+    expect(
+      listReporters(selectProblemsReportedByThisNode, fields, [1, 2, 3], [1, 3]),
+    ).toEqual([2, 3]);
+  });
+
+  test.each([
+    [
+      'has no report of its own yet',
+      { peerReports: { 2: { quorate: true } } },
+      'node1',
+    ],
+    ['knows no node', { peerReports: {}, localId: undefined }, 'node2'],
+  ])('an exporter that %s raises a per-instance alert', (_, options, alertingNode) => {
+    const problem = {
+      ...findProblem(buildBannedVip(), 'PacemakerFailoverNotReady'),
+      alertingNode,
+      owners: undefined,
+    };
+    expect(selectProblemsAlertedByThisNode(buildCluster(options), [problem])).toEqual([
+      problem,
+    ]);
   });
 
   test('a node that has lost its peers does not take over their held alerts', () => {
