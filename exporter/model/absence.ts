@@ -210,6 +210,6 @@ const listCircumstances = ({
     ? 'at that time or earlier: the other nodes missed it after their boot'
     : undefined,
   ranUntil === undefined ? undefined : `its records end at ${formatClock(ranUntil)}`,
-  mode && `it was in ${mode}`,
+  mode && `while in ${mode}`,
   configuration && CONFIGURATION_CLAUSES[configuration],
 ];
