@@ -1,17 +1,26 @@
 import { describe, expect, test } from 'vitest';
+import type { ComponentStatusReader } from '../../exporter/collectors/collector.ts';
 import { createDemoCorosync } from '../../exporter/demo/scenario.ts';
 import type { CephDaemon } from '../../exporter/model/ceph.ts';
 import { REBOOT_LOCK_CPG_GROUP } from '../../exporter/model/peers.ts';
 import { ClusterMonitor } from '../../exporter/monitor/cluster-monitor.ts';
+import { RebootApprover } from '../../exporter/reboot/approver.ts';
+import { buildCluster } from '../support/states.ts';
 
 const AGREED = { daemons: ['osd.0'] };
 
 /** Monitors node1 of the simulated cluster, whose other exporters are older than 0.6.0. */
 function createMonitor(
   listCephDaemons: () => CephDaemon[] = () => [{ type: 'osd', id: '0' }],
+  readers: ComponentStatusReader[] = [],
 ) {
   const corosync = createDemoCorosync();
-  const monitor = new ClusterMonitor({ corosync, joinsGroups: true, listCephDaemons });
+  const monitor = new ClusterMonitor({
+    corosync,
+    joinsGroups: true,
+    listCephDaemons,
+    readers,
+  });
   return { corosync, monitor, reboots: monitor.reboots };
 }
 
@@ -69,4 +78,87 @@ test("another node's request is refused, even just after Ceph has agreed to a lo
   await expect
     .poll(() => sent.find((text) => text.startsWith('{"question":"a"')))
     .toMatch(/It runs Ceph.*"permanent":true/);
+});
+
+describe('without Ceph', () => {
+  const createRefreshing = (refresh = async () => '') =>
+    createMonitor(
+      () => [],
+      [{ name: 'drbd', report: () => ({ state: {} as never }), refresh }],
+    );
+
+  test('an approval names the end of its lock, and a dry run says that it has none', async () => {
+    const { reboots } = createRefreshing();
+    expect(await reboots.decide({})).toMatchObject({
+      yes: true,
+      dryRun: undefined,
+      lockExpiresAt: expect.any(String),
+    });
+    expect(await reboots.decide({ dryRun: true })).toMatchObject({
+      yes: true,
+      dryRun: true,
+      lockExpiresAt: undefined,
+    });
+    expect(await reboots.decide({ node: 'node2' })).toMatchObject({
+      yes: false,
+      lockExpiresAt: undefined,
+    });
+  });
+
+  test('the lock is released only for the node that holds it', async () => {
+    const { reboots } = createRefreshing();
+    await reboots.decide({});
+    expect((await reboots.release('node9', true)).yes).toBe(false);
+    await reboots.release('node2', true);
+    expect((await reboots.decide({ node: 'node2' })).yes).toBe(false);
+    expect((await reboots.release('node1', true)).yes).toBe(true);
+    expect((await reboots.decide({ node: 'node2' })).yes).toBe(true);
+    expect((await reboots.release(undefined, true)).yes).toBe(true);
+    expect((await reboots.decide({})).yes).toBe(true);
+  });
+
+  test('without Corosync, no lock is said to be released', async () => {
+    const { corosync, reboots } = createRefreshing();
+    corosync.condition = 'stopped';
+    expect(await reboots.release(undefined, true)).toMatchObject({
+      yes: false,
+      reason: expect.stringContaining('not connected'),
+    });
+  });
+
+  test('a refresh that throws refuses the reboot, and accepting that does not make it safe', async () => {
+    const { reboots } = createRefreshing(async () => expect.fail('a bug'));
+    expect(await reboots.decide({})).toMatchObject({
+      yes: false,
+      code: 'RefreshFailed',
+    });
+    expect(await reboots.decide({ acceptsUnknown: true })).toMatchObject({
+      yes: true,
+      verdict: 'unknown',
+      reason: 'node1 may reboot. This is not proven to be safe.',
+    });
+  });
+
+  test('a node without an ID has no lock, so an unknown result cannot be accepted', async () => {
+    const state = buildCluster({ up: false, localId: undefined, groups: [] });
+    const approver = new RebootApprover({
+      read: async () => ({
+        ...state,
+        problems: [],
+        collectorErrors: { health: 'a bug' },
+      }),
+      joinsGroups: true,
+      listCephDaemons: () => [],
+    } as never);
+    expect(await approver.decide({ acceptsUnknown: true })).toMatchObject({
+      yes: false,
+      verdict: 'unknown',
+    });
+  });
+
+  test('a peer gets the verdict about any node, but the effects only for this one', async () => {
+    const { reboots } = createRefreshing();
+    expect(await reboots.judge(1)).toMatchObject({ kind: 'safe', services: [] });
+    expect(await reboots.judge(2)).toEqual({ kind: 'safe' });
+  });
 });

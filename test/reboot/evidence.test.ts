@@ -13,11 +13,24 @@ test('a reboot is refused for a corosync.conf that was damaged since the last sc
   expect(await judge()).toContain('CorosyncConfig');
 });
 
-test('a reboot is refused if a check that can forbid it has thrown an exception', () => {
-  const check = corosyncCollector.checks.find(({ rebootRefusal }) => rebootRefusal);
-  const unknownChecks = new Map(check && [[check.id, { check, missingInputs: [] }]]);
-  expect(decideReboot({ ...buildCluster(), unknownChecks })).toMatchObject({
-    yes: false,
-    code: 'ChecksUnknown',
-  });
-});
+test.each([
+  ['has thrown an exception', [], {}],
+  ['lacks a dispensable input and another', ['groups', 'members'], {}],
+  [
+    'lacks the votes while Corosync is frozen',
+    ['votes'],
+    { quorumTransitions: undefined, outage: 'frozen' },
+  ],
+] as const)(
+  'a reboot is refused if a check that can forbid it %s',
+  (_, missingInputs, changes) => {
+    const check = corosyncCollector.checks.find(({ rebootRefusal }) => rebootRefusal);
+    const unknownChecks = new Map(check && [[check.id, { check, missingInputs }]]);
+    expect(
+      decideReboot({ ...buildCluster(), ...changes, unknownChecks }),
+    ).toMatchObject({
+      yes: false,
+      code: 'ChecksUnknown',
+    });
+  },
+);

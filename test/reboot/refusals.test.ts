@@ -5,6 +5,7 @@ import { collectors } from '../../exporter/collectors/index.ts';
 import * as exporterChecks from '../../exporter/health/checks.ts';
 import type { ClusterState } from '../../exporter/health/state.ts';
 import { listCheckDefinitionsInModule } from '../../exporter/model/check.ts';
+import { UNKNOWN_COMPONENT } from '../../exporter/model/component.ts';
 import { createProblem } from '../../exporter/model/problem.ts';
 import type { RebootRefusal } from '../../exporter/model/reboot.ts';
 import { buildRebootAnswer } from '../../exporter/reboot/answer.ts';
@@ -215,6 +216,55 @@ test('every health check that can block a reboot says whether waiting helps, and
   }
 });
 
+test.each([
+  ['a node is offline', { absent: [3] }],
+  ['the quorum device does not vote', { nodes: 2, device: 1 }],
+])('lowering the votes is no way out while %s', (_, cluster) => {
+  expect(decideReboot(buildCluster(cluster))).toMatchObject({
+    yes: false,
+    permanent: false,
+    procedure: undefined,
+  });
+});
+
+test.each<[Situation, string]>([
+  [{ corosyncTest: { outcome: 'accepted' } }, ''],
+  [{}, 'accepts its files on node1'],
+  [
+    { node: 'node2', cluster: { absent: [2] }, corosyncTest: { outcome: 'accepted' } },
+    'accepts its files on node2',
+  ],
+  [{ node: 'node2', cluster: { keyFile: { path: '/key', hasChanged: true } } }, ''],
+  [
+    {
+      corosyncTest: { outcome: 'accepted' },
+      cluster: { keyFile: { path: '/key', hasChanged: undefined } },
+    },
+    'key file',
+  ],
+  [
+    {
+      corosyncTest: { outcome: 'accepted' },
+      cluster: {
+        keyFile: { path: '/key', hasChanged: false },
+        areQdeviceSettingsUnknown: true,
+      },
+    },
+    'corosync-qdevice',
+  ],
+])('the approval for %j lists "%s" as not checked', (situation, topic) => {
+  const { cluster, node, ...circumstances } = situation;
+  const { yes, notChecked = [] } = decideReboot(
+    buildState({ cluster: { ...cluster, ...withPeerReport() } }),
+    node,
+    circumstances,
+  );
+  const general = buildRebootAnswer('node1', { kind: 'safe' }).notChecked;
+  expect([yes, ...notChecked.filter((each) => !general?.includes(each))]).toEqual(
+    topic ? [true, expect.stringContaining(topic)] : [true],
+  );
+});
+
 test('the only node with votes is not advised to lower the expected votes', () => {
   const { permanent, procedure } = decideReboot(buildCluster({ nodes: 1 }));
   expect(permanent).toBe(true);
@@ -226,6 +276,13 @@ test.each<[string, Situation['cluster']]>([
   ['the links', { links: undefined }],
   ['the votes', { votes: undefined, quorum: undefined }],
   ['the files', { pendingChanges: undefined }],
+  [
+    'the data of a disabled collector',
+    {
+      drbd: UNKNOWN_COMPONENT,
+      settings: { overrides: [], disabledCollectors: ['drbd'] },
+    },
+  ],
 ])('a reboot is unknown while %s are missing', (_, cluster) => {
   expect(decideReboot(buildState({ cluster }))).toMatchObject({
     yes: false,

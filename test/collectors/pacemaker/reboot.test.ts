@@ -4,11 +4,13 @@ import {
   parseRebootSimulation,
   parseSimulatedResourceRisks,
 } from '../../../exporter/collectors/pacemaker/parse/simulation.ts';
+import { pacemakerReboot } from '../../../exporter/collectors/pacemaker/reboot-blocker.ts';
 import type { PacemakerState } from '../../../exporter/collectors/pacemaker/state.ts';
+import type { ClusterState } from '../../../exporter/health/state.ts';
 import { createReading } from '../../../exporter/model/component.ts';
 import type { RebootAnswer } from '../../../exporter/model/reboot.ts';
 import { evaluate } from '../../support/evaluate.ts';
-import { decideReboot } from '../../support/reboot.ts';
+import { buildRebootQuestion, decideReboot } from '../../support/reboot.ts';
 import {
   buildCluster,
   buildPacemaker,
@@ -129,6 +131,9 @@ function decide(
   );
 }
 
+const judgeSimulation = (state: ClusterState, node: string) =>
+  pacemakerReboot.blockers[0]?.judge(state, buildRebootQuestion(state, node));
+
 test('an approval lists each interruption by its service, and the assumptions', () => {
   const answer = decide(
     renderProof(`
@@ -137,15 +142,22 @@ test('an approval lists each interruption by its service, and the assumptions', 
       <moves resource="queue:1" phase="shutdown" nodes="node1" to="node3"/>
       <down resource="cache" phase="shutdown" nodes="node2" partial="true"/>
       <restarts resource="gfs2" phase="return" nodes="node2 node3"/>
+      <mayMove resource="vip"/>
+      <mayMove resource="cron"/>
+      <down resource="backup" phase="shutdown" nodes="node1"/>
       <assumes kind="attribute" name="pingd"/>`),
   );
-  expect(answer.yes).toBe(true);
+  expect(answer.reason).toBe(
+    'node1 may reboot. cache on node2 and backup will be down until it returns.',
+  );
   expect(answer.services).toEqual([
     { name: 'web', effect: 'moves', node: 'node2' },
     { name: 'queue:1', effect: 'moves', node: 'node3' },
     { name: 'cache', effect: 'down', node: 'node2' },
     { name: 'gfs2', effect: 'restarts', node: 'node2' },
     { name: 'gfs2', effect: 'restarts', node: 'node3' },
+    { name: 'cron', effect: 'mayMove' },
+    { name: 'backup', effect: 'down' },
   ]);
   expect(answer.assumptions).toEqual([expect.stringContaining('pingd')]);
 });
@@ -169,6 +181,27 @@ test.each([
     permanent,
   });
   expect(decide(xml, {}, 'node2').yes).toBe(true);
+});
+
+test.each([
+  [{ exceededSimulationLimit: 'it is too large' }, 'PacemakerSimulationLimit'],
+  [{ isHelperOutdated: true }, 'PacemakerHelperVersionDiffers'],
+])('with %j, no node is proven', (changes, code) => {
+  const state = buildCluster({ pacemaker: buildPacemaker([], changes) });
+  for (const node of ['node1', 'node2'])
+    expect(judgeSimulation(state, node)).toMatchObject({ kind: 'unknown', code });
+});
+
+test('the reboot of the local node waits for its own failover prediction', () => {
+  const state = buildCluster({
+    pacemaker: buildPacemaker([], { reboot: parseRebootSimulation(HARMLESS) }),
+    peerReports: { 1: { quorate: true } },
+  });
+  expect(judgeSimulation(state, 'node1')).toMatchObject({
+    code: 'PacemakerSimulationRunning',
+    permanent: false,
+  });
+  expect(judgeSimulation(state, 'node2')?.kind).toBe('safe');
 });
 
 test.each([

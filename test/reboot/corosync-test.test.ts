@@ -1,0 +1,53 @@
+import { mkdtempSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterEach, expect, test, vi } from 'vitest';
+import { ConfigPathFinder } from '../../exporter/collectors/config/config-path.ts';
+import { testCorosyncFiles } from '../../exporter/reboot/corosync-test.ts';
+import { tempDir } from '../support/temp-dir.ts';
+
+afterEach(() => {
+  vi.restoreAllMocks();
+  vi.unstubAllEnvs();
+});
+
+const QUORUM = 'quorum {\nprovider: corosync_votequorum\n}\n';
+const VALID = QUORUM.replace('}', 'expected_votes: 3\n}');
+const rejected = (message: unknown) => ({ outcome: 'rejected', message });
+
+// The script stands in for `corosync -t -c FILE`. rejoin.system.test.ts uses the real program.
+test.each([
+  ['accepts the file', 0, VALID, 'exit 0', { outcome: 'accepted' }],
+  ['is not asked without root', 1, VALID, 'exit 0', undefined],
+  ['lacks the option -c', 0, VALID, 'echo "usage:" >&2; exit 1', undefined],
+  ['is killed', 0, VALID, 'kill -KILL $$', rejected('exit status SIGKILL')],
+  [
+    'rejects the file',
+    0,
+    VALID,
+    'printf "error [MAIN  ] No key.\\nerror [MAIN  ] Engine exiting\\n" >&2; exit 8',
+    rejected('No key'),
+  ],
+  [
+    'accepts a file with which votequorum would end it',
+    0,
+    QUORUM,
+    'exit 0',
+    rejected(expect.stringContaining('expected_votes')),
+  ],
+  [
+    'tests a copy that logs only to the terminal',
+    0,
+    `${VALID}logging {\n  to_logfile: yes\n  to_stderr: no\n}\n`,
+    'echo $(grep to_ "$3"); exit 8',
+    rejected('to_logfile: no to_stderr: yes to_syslog: no'),
+  ],
+])('Corosync %s', async (_, uid, text, script, result) => {
+  const directory = mkdtempSync(join(tempDir, 'corosync-'));
+  const file = join(directory, 'corosync.conf');
+  writeFileSync(file, text);
+  writeFileSync(join(directory, 'corosync'), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
+  vi.stubEnv('PATH', `${directory}:${process.env.PATH}`);
+  vi.spyOn(process, 'geteuid').mockReturnValue(uid);
+  vi.spyOn(ConfigPathFinder.prototype, 'find').mockResolvedValue(file);
+  expect(await testCorosyncFiles()).toEqual(result);
+});
