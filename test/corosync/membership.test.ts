@@ -274,6 +274,51 @@ test('without a quorum provider, a Corosync that starts alone has lost no node',
   expect(rings.map(({ quorate }) => quorate)).toEqual([false, true, true]);
 });
 
+// A step is an event, "KIND RING MEMBERS", or a new connection. A ring is "RING MEMBERS", with a
+// star if it is quorate.
+test.each([
+  ['one change', 'members 8 12, quorate 8 12', '8 12*'],
+  ['a repeated report', 'quorate 4 123', ''],
+  ['a quorum device that withdraws its vote', 'inquorate 4 123', '4 123'],
+  ['a loss of quorum', 'members 8 1, inquorate 8 1', '8 1'],
+  ['a late report about the previous ring', 'members 8 1, quorate 4 123', ''],
+  [
+    'a short ring with half of the final members',
+    'members 8 12, members 12 1234, quorate 12 1234',
+    '8 12, 12 1234*',
+  ],
+  [
+    'a short ring with most of them',
+    'members 8 12, members 12 123, quorate 12 123',
+    '8 12*, 12 123*',
+  ],
+  [
+    'a restart of Corosync',
+    'connect, members 8 1, inquorate 8 1, members 12 12, quorate 12 12',
+    '8 1 old restart, 12 12*',
+  ],
+])('the history gets the rings of %s', (_, steps, expected) => {
+  const rings: string[] = [];
+  const format = (ring: JoinedRing) =>
+    `${ring.sequence} ${ring.members.join('')}${ring.quorate ? '*' : ''}${ring.predatesConnection ? ' old' : ''}${ring.followsRestart ? ' restart' : ''}`;
+  const tracker = new MembershipTracker(
+    { enter: (each) => rings.push(...each.map(format)) },
+    () => {},
+  );
+  for (const step of `connect, members 4 123, quorate 4 123, ${steps}`.split(', ')) {
+    const [kind, seq = '0', ids = ''] = step.split(' ');
+    const ring = {
+      ringId: { nodeid: 1, seq: BigInt(seq) },
+      members: [...ids].map(Number),
+    };
+    if (kind === 'connect') tracker.handleReconnect(1, true);
+    else if (kind === 'members')
+      tracker.handle({ kind: 'nodelist', ...ring, joined: [], left: [] });
+    else tracker.handle({ kind: 'quorum', ...ring, quorate: kind === 'quorate' });
+  }
+  expect([rings[0], rings.slice(1).join(', ')]).toEqual(['4 123* old', expected]);
+});
+
 test('a node that restarts within one membership change counts as leaving and joining', async () => {
   let both: readonly number[] = [];
   const other = await createMonitorWithEvents((event) => [
@@ -283,6 +328,11 @@ test('a node that restarts within one membership change counts as leaving and jo
   corosync.announceMembers([1, 2, 3, 4, 5]);
   corosync.announceQuorum();
   expect(await formatJoinsAndLeaves(other)).toBe('0/0 1/1 0/0 0/0 0/0');
+  await pass(1);
+  expect((await read(other)).events).toMatchObject([
+    { joined: [{ id: 2 }] },
+    { until: expect.any(Number) },
+  ]);
 });
 
 test('a node that joins right after the reload that added it is counted and logged under its name', async () => {

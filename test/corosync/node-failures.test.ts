@@ -1,14 +1,19 @@
-import { expect, test, vi } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import type { NodeJoinLeaveStats } from '../../exporter/corosync/membership.ts';
 import { suggestCommandForAbsence } from '../../exporter/corosync/problems/departures.ts';
 import { createDemoCorosync } from '../../exporter/demo/scenario.ts';
 import type { SimulatedCorosync } from '../../exporter/demo/simulated-corosync.ts';
 import { createDemoPacemakerReader } from '../../exporter/demo/simulated-pacemaker.ts';
+import {
+  CLEAN_SHUTDOWN_MARKER,
+  type ClusterEvent,
+} from '../../exporter/model/event.ts';
+import type { Node } from '../../exporter/model/node.ts';
 import type { NodeReportSharedWithPeers } from '../../exporter/model/peers.ts';
 import { ClusterMonitor } from '../../exporter/monitor/cluster-monitor.ts';
 import { createScraper } from '../support/expose-text.ts';
 import { buildCluster } from '../support/states.ts';
-import { findProblems } from './find-problems.ts';
+import { findProblems, listCheckIds } from './find-problems.ts';
 
 /** Plays events in a cluster of five, and returns what the exporter on node1 records. */
 async function playEvents(...events: ((corosync: SimulatedCorosync) => void)[]) {
@@ -206,4 +211,125 @@ test('the cause of a missing node says whether it left unexpectedly', () => {
       ?.cause;
   expect(getCause([failure])).toContain('node2 left unexpectedly');
   expect(getCause([])).toContain('does not show how it left');
+});
+
+test.each([
+  ['all its links are down', [0, 1], undefined, ['critical node2']],
+  ['its links have been losing packets', [0, 1], 2, ['warning node2']],
+  ["another node's links have been losing packets", [0, 1], 3, ['critical node2']],
+  ['one of its links works', [0], undefined, []],
+])(
+  'a member is reported as unresponsive, or not, if %s',
+  (_, numbers, lossyId, expected) => {
+    const links = buildCluster().links?.map((link) => ({
+      ...link,
+      connected: link.node.id !== 2 || !numbers.includes(link.number),
+      ...(link.node.id === lossyId && { quality: { lossRatio: 0.1 } as never }),
+    }));
+    expect(
+      findProblems(buildCluster({ links }), 'CorosyncNodeUnresponsive').map(
+        ({ severity, labels }) => `${severity} ${labels.node}`,
+      ),
+    ).toEqual(expected);
+  },
+);
+
+describe('a node that failed an hour ago', () => {
+  const NOW = 3_600_000;
+  const [node2, node3] = [2, 3].map((id) => ({ id, name: `node${id}` })) as [
+    Node,
+    Node,
+  ];
+  const failure: ClusterEvent = { kind: 'loss', time: 0, node: node3, resources: [] };
+  const change = (time: number, joined: Node[], left: Node[] = []) =>
+    ({ kind: 'membership', time, joined, left }) as const;
+  const stop = { ...change(2_000_000, [], [node3]), ...CLEAN_SHUTDOWN_MARKER };
+  const returned = { ...failure, until: 1_000 };
+  const build = (
+    options: Parameters<typeof buildCluster>[0],
+    failureAgeSeconds = 3600,
+  ) =>
+    buildCluster({
+      nodes: 5,
+      time: NOW,
+      membershipStats: [
+        { node: node3, joins: 0, leaves: 1, lastFailureAt: 0, failureAgeSeconds },
+      ],
+      ...options,
+    });
+
+  // Versions before 0.6.0 stored a return only as an event of its own.
+  test.each<[string, ClusterEvent[], number[], boolean]>([
+    ['is still away', [failure], [3], true],
+    ['is still away, and had joined before', [failure, change(-1, [node3])], [3], true],
+    [
+      'is still away, while another node has joined',
+      [change(1_000, [node2]), failure],
+      [3],
+      true,
+    ],
+    [
+      'has just returned with another node',
+      [change(NOW, [node2, node3]), failure],
+      [],
+      true,
+    ],
+    [
+      'has just returned from a second failure',
+      [
+        { ...failure, until: NOW },
+        { ...failure, time: -9, until: -8 },
+      ],
+      [],
+      true,
+    ],
+    [
+      'has just returned, after another node',
+      [
+        { ...returned, node: node2 },
+        { ...failure, until: NOW },
+      ],
+      [],
+      true,
+    ],
+    [
+      'returned at once, and has joined again now',
+      [change(NOW, [node3]), change(1_000, [node3]), failure],
+      [],
+      false,
+    ],
+    ['is a member, without a record of its return', [failure], [], false],
+    ['returned at once, and is away without a record', [returned], [3], false],
+    ['returned at once, and has shut down', [stop, returned], [3], false],
+    [
+      'returned at once, and has left for an unknown reason',
+      [change(2_000_000, [], [node3]), returned],
+      [3],
+      false,
+    ],
+  ])('and %s', (_, events, absent, isReported) => {
+    expect(
+      listCheckIds(build({ events, absent })).includes('CorosyncNodeVanished'),
+    ).toBe(isReported);
+  });
+
+  test('is not reported once it has been removed from corosync.conf', () => {
+    expect(listCheckIds(build({ events: [failure], nodes: 2 }))).not.toContain(
+      'CorosyncNodeVanished',
+    );
+  });
+
+  test.each([
+    [
+      'was detected while a peer has yet to send its history',
+      { peerHistoryWaitSeconds: 20 },
+      24,
+      90,
+    ],
+    ['was detected before that wait', { peerHistoryWaitSeconds: 20 }, 26, 10],
+    ['has left this node alone', { nodes: [3, 1, 1], absent: [2, 3] }, 1, 10],
+  ])('has the right delay if the failure %s', (_, options, ageSeconds, forSeconds) => {
+    const state = build({ events: [failure], absent: [3], ...options }, ageSeconds);
+    expect(findProblems(state, 'CorosyncNodeVanished')).toMatchObject([{ forSeconds }]);
+  });
 });

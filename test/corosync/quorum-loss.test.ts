@@ -58,6 +58,11 @@ test('a lone survivor states the votes, and blames neither its network nor the o
   expect(command).not.toMatch(/restart|undo|diff/);
 });
 
+test('a loss of quorum is also reported if the votes are unknown', () => {
+  const state = buildCluster({ nodes: 2, device: 1, absent: [2], votes: undefined });
+  expect(explain(state).cause).toContain('The votes are unknown');
+});
+
 test('without knet, the cause says nothing about links', () => {
   const { cause } = explain(buildCluster({ absent: [2, 3], links: undefined }));
   expect(cause).toContain('node1 reaches no other node');

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { corosyncCollector } from '../../exporter/collectors/corosync.ts';
 import type { RunningCorosyncConfig } from '../../exporter/corosync/config.ts';
+import { findLowestNodeWithExporter } from '../../exporter/corosync/membership.ts';
 import {
   allowsTwoQuoratePartitions,
   keepsQuorumWithoutNode,
@@ -192,6 +193,9 @@ test('an unreachable node that keeps quorum and is not fenced is a split-brain r
   expect(hasRisk({ nodes: 2, flags, needed: 1 })).toBe(true);
   expect(hasRisk({ nodes: 2, flags, needed: 1 }, true)).toBe(false);
   expect(hasRisk({ nodes: 3 })).toBe(false);
+  // With last_man_standing, the other side has kept its higher number of expected votes.
+  const lastMan = Flag.VOTEQUORUM_INFO_LAST_MAN_STANDING;
+  expect(hasRisk({ nodes: 2, flags: lastMan, needed: 1 })).toBe(false);
   // A node that was shut down cleanly runs no services.
   const shutdown = {
     time: 1,
@@ -203,6 +207,9 @@ test('an unreachable node that keeps quorum and is not fenced is a split-brain r
   expect(hasRisk({ nodes: 2, flags, needed: 1, events: [shutdown as never] })).toBe(
     false,
   );
+  // It has been a member since.
+  const events = [{ ...shutdown, until: 2 } as never];
+  expect(hasRisk({ nodes: 2, flags, needed: 1, events })).toBe(true);
 });
 
 test('a watchdog does not prevent a split brain after the expected votes were lowered', () => {
@@ -287,4 +294,82 @@ test('the vote of the quorum device is unknown, not missing, if votequorum does 
   expect(runCollectorChecks(corosyncCollector, withoutVotes).unknownIds).toContain(
     'CorosyncQdeviceNotVoting',
   );
+});
+
+test.each([
+  ['the votes differ from corosync.conf', { total: 5 }, ['node2', 'node3']],
+  ['votequorum does not respond', { votes: undefined }, ['node1', 'node2', 'node3']],
+  ['quorum is changing', { total: 5, quorum: undefined }, ['node2', 'node3']],
+  ['there is no quorum provider', { votes: undefined, quorum: undefined }, []],
+])('if %s, the margin of quorum is unknown for some nodes', (_, options, names) => {
+  const state = buildCluster(options);
+  const { failing } = runChecks([corosyncCollector], state, state.manager);
+  expect(
+    failing
+      .filter(({ check }) => check.id === 'CorosyncQuorumMarginUnknown')
+      .flatMap(({ blocksRebootOf }) => blocksRebootOf),
+  ).toEqual(names);
+});
+
+const group = (name: string, count = 1) => ({ name, members: { 1: count, 2: 0 } });
+
+test.each([
+  ['nothing needs quorum', {}, {}, false],
+  [
+    'a group is empty',
+    { groups: [group('crmd'), group('dlm:controld', 0)] },
+    {},
+    false,
+  ],
+  ['one node uses DLM', { groups: [group('crmd'), group('dlm:controld')] }, {}, true],
+  ['the groups are unknown', { groups: undefined }, {}, true],
+  ['there is a third node', { nodes: 3, absent: [3] }, {}, true],
+  ['there is a watchdog', {}, { watchdog: 'It resets this node.' }, true],
+  ['Pacemaker needs quorum', {}, { ignoresQuorum: false }, true],
+])(
+  'one of two nodes may reboot only if quorum does not matter: %s',
+  (_, options, manager, isBlocked) => {
+    const state = buildCluster({
+      nodes: 2,
+      groups: [group('crmd'), group('corosync-exporter')],
+      ...options,
+    });
+    const { failing } = runChecks([corosyncCollector], state, {
+      services: [],
+      nodes: [],
+      ignoresQuorum: true,
+      ...manager,
+    });
+    expect(
+      failing.find(({ check }) => check.id === 'CorosyncOneVoteFromQuorumLoss')
+        ?.blocksRebootOf,
+    ).toEqual(isBlocked ? ['node1'] : []);
+  },
+);
+
+test('a node that runs the server of the quorum device raises an alert', () => {
+  const flags = Flag.VOTEQUORUM_INFO_QDEVICE_CAST_VOTE;
+  const state = buildCluster({ nodes: 2, flags, device: 1 });
+  const configuration = {
+    ...(state.configuration as RunningCorosyncConfig),
+    qnetdHost: 'node2',
+  };
+  expect(
+    findProblems({ ...state, configuration }, 'CorosyncOneVoteFromQuorumLoss'),
+  ).toMatchObject([{ labels: { node: 'node2' }, forSeconds: 300 }]);
+});
+
+test('the member with the lowest ID and an exporter speaks for the others', () => {
+  const report = { quorate: true };
+  const state = buildCluster({
+    nodes: 5,
+    absent: [1],
+    peerReports: { 1: report, 3: report, 4: report },
+  });
+  const configuration = {
+    ...(state.configuration as RunningCorosyncConfig),
+    nodes: state.configuration?.nodes.toReversed() ?? [],
+  };
+  expect(findLowestNodeWithExporter({ ...state, configuration })?.id).toBe(3);
+  expect(findLowestNodeWithExporter(state, { id: 3, name: 'node3' })?.id).toBe(4);
 });
