@@ -252,6 +252,87 @@ describe('a failover needs working fencing', () => {
     expect(getStatus([['b']], everywhere)).toEqual(['can fail over', undefined]);
   });
 
+  const failed = (node: string) =>
+    ({ kind: 'fencingFailed', time: 1, node, by: 'node3' }) as const;
+
+  test.each<[string, string[][], Partial<PacemakerState>, string | undefined]>([
+    ['fencing is disabled', [], { fencingEnabled: false }, undefined],
+    ['the watchdog fences', [], { watchdogFencing: true }, undefined],
+    [
+      'there is no device, which the simulation reports',
+      [],
+      { resources: [vip] },
+      undefined,
+    ],
+    [
+      'its device is disabled, and has failed before',
+      [['b']],
+      { events: [failed('node1')] },
+      'disabled',
+    ],
+    [
+      'its first level is disabled, and the second uncertain',
+      [['b'], ['c']],
+      {},
+      'unknownTargets',
+    ],
+    [
+      'one of its devices has failed for another node',
+      [['fence', 'a']],
+      { events: [failed('node2')] },
+      'fencingFailed',
+    ],
+    [
+      'it has only the watchdog, and a device has failed',
+      [],
+      { watchdogFencing: true, events: [failed('node2')] },
+      undefined,
+    ],
+    [
+      'a retry has worked within the second',
+      [['a']],
+      { events: [{ ...failed('node1'), kind: 'fenced' }, failed('node1')] },
+      undefined,
+    ],
+  ])('the obstacle to fencing a node if %s', (_, fencedBy, options, kind) => {
+    const state = buildPacemaker(
+      [device('a'), disabled, device('c', { targets: 'unknown' })],
+      {
+        nodes: [buildPacemakerNode(1, { fencedBy }), buildPacemakerNode(2)],
+        ...options,
+      },
+    );
+    expect(findFencingObstacle('node1', state)?.kind).toBe(kind);
+  });
+
+  test.each([
+    [{}, true],
+    [{ fencingEnabled: false }, false],
+    [{ maintenance: true }, false],
+  ])('with %j, a disabled device is reported: %s', (options, isReported) => {
+    const identities = assess(buildPacemaker([disabled], options)).problems.map(
+      formatIdentity,
+    );
+    expect(identities.includes('PacemakerFenceDeviceUnavailable b')).toBe(isReported);
+  });
+
+  test('a device that keeps a service from failing over is not reported again', () => {
+    const nodes = [buildPacemakerNode(1, { fencedBy: [['b']] }), buildPacemakerNode(2)];
+    const state = buildPacemaker([disabled, vip], { nodes });
+    const failoverBlockers = findFailoverBlockers(state, {
+      node: 'node1',
+      causes: new Map(),
+      quorate: true,
+    });
+    const { problems } = assess(state, () => ({
+      blockedResources: ['vip'],
+      failoverBlockers,
+    }));
+    expect(problems.map(formatIdentity)).toEqual([
+      'PacemakerFailoverNotReady vip node1',
+    ]);
+  });
+
   test('a stopped device is down only if it cannot run, because Pacemaker still uses it', () => {
     const cause = { kind: 'failed', name: 'b' } as const;
     const state = buildPacemaker([]);

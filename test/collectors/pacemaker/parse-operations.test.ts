@@ -4,8 +4,8 @@ import { parseXml } from '../../../exporter/collectors/pacemaker/parse/xml.ts';
 
 const parseEvents = (xml: string) =>
   readResourceAndFencingEvents(parseXml(`<r>${xml}</r>`)[0], {
-    resolveResource: String,
-    resolveNode: String,
+    resolveResource: (id) => (id === 'deleted' ? undefined : `${id}`),
+    resolveNode: (name) => (name === 'removed' ? undefined : `${name}`),
   });
 
 test('the date formats of all Pacemaker versions are read independently of the local time zone', () => {
@@ -14,6 +14,7 @@ test('the date formats of all Pacemaker versions are read independently of the l
     'Mon Dec 21 18:36:07 2026',
     '2026-12-21 18:36:07Z',
     '2026-12-21 19:36:07 +01:00',
+    '2026-12-21 19:36:07 +0100',
   ]) {
     const history = `<operation_history task="start" rc="0" last-rc-change="${date}" exec-time="40ms"/>`;
     const node = `<node name="node1"><resource_history id="web">${history}</resource_history></node>`;
@@ -34,10 +35,11 @@ test('only completed fencing actions are events, and unfencing is not', () => {
       `<fence_event action="${action}" status="${status}" target="node2" delegate="node1" completed="2026-12-21 18:36:07Z"/>`,
   );
   expect(
-    parseEvents(`<fence_history>${events.join('')}</fence_history>`).map(
-      ({ kind }) => kind,
-    ),
-  ).toEqual(['fenced', 'fencingFailed']);
+    parseEvents(`<fence_history>${events.join('')}</fence_history>`),
+  ).toMatchObject([
+    { kind: 'fenced', by: 'node1' },
+    { kind: 'fencingFailed', by: 'node1' },
+  ]);
 });
 
 test.each([
@@ -59,6 +61,19 @@ test.each([
     'stop@3',
     ['stopped node1', 'stopped node2'],
   ],
+  [
+    'a migration within one second',
+    'monitor@1 migrate_to@2 stop@2',
+    'migrate_from@2',
+    ['started node2'],
+  ],
+  [
+    'a migration after a start',
+    'start@1 migrate_to@2 stop@4',
+    'migrate_from@3',
+    ['started node2', 'started node1'],
+  ],
+  ['a failed start', 'start@1@1 stop@4', '', ['stopped node1']],
   ['a failed migration', 'monitor@1 migrate_to@2@1 stop@4', '', ['stopped node1']],
 ])(
   '%s has a stop only if the resource was interrupted',
@@ -73,5 +88,35 @@ test.each([
     });
     const events = parseEvents(`<node_history>${nodes.join('')}</node_history>`);
     expect(events.map(({ kind, node }) => `${kind} ${node}`)).toEqual(expected);
+  },
+);
+
+test('an outage lasts from the beginning of a stop or demotion to the end of a start', () => {
+  const operations = ['demote', 'stop', 'start'].map(
+    (task, i) =>
+      `<operation_history call="${i + 1}" task="${task}" rc="0" last-rc-change="1970-01-01 00:00:0${i + 1}Z" exec-time="500ms"/>`,
+  );
+  const history = `<resource_history id="db">${operations.join('')}<operation_history task="promote" rc="0"/></resource_history>`;
+  expect(
+    parseEvents(`<node_history><node name="node1">${history}</node></node_history>`),
+  ).toMatchObject([
+    { kind: 'started', time: 3_500, call: 3 },
+    { kind: 'stopped', time: 2_000, call: 2 },
+    { kind: 'demoted', time: 1_000, call: 1 },
+  ]);
+});
+
+test.each([
+  ['web', 'node1', 'complete', ['start: error']],
+  ['web', 'node1', 'Timed Out', ['start: Timed Out']],
+  ['deleted', 'node1', 'complete', []],
+  ['web', 'removed', 'complete', []],
+])(
+  'a failure of %s on %s with the status "%s" has the reasons %j',
+  (id, node, status, reasons) => {
+    const failure = `<failure op_key="${id}_start_0" node="${node}" task="start" status="${status}" exitstatus="error" last-rc-change="2026-12-21 18:36:07Z"/>`;
+    expect(parseEvents(`<failures>${failure}</failures>`)).toMatchObject(
+      reasons.map((reason) => ({ reason })),
+    );
   },
 );

@@ -1,8 +1,12 @@
 import { expect, test } from 'vitest';
 import { buildNagiosCheckResult } from '../../../exporter/cli/check/check.ts';
 import { parsePacemakerStatus } from '../../../exporter/collectors/pacemaker/parse/crm-mon.ts';
+import { dropFailedDuplicateInstances } from '../../../exporter/collectors/pacemaker/parse/operation-results.ts';
 import { addEventsMissingFromCrmMon } from '../../../exporter/collectors/pacemaker/retained-events.ts';
-import type { PacemakerState } from '../../../exporter/collectors/pacemaker/state.ts';
+import type {
+  PacemakerResource,
+  PacemakerState,
+} from '../../../exporter/collectors/pacemaker/state.ts';
 import type { ClusterState } from '../../../exporter/health/state.ts';
 import { summarizeHealth } from '../../../exporter/status/summary.ts';
 import { buildCluster, buildPacemaker, buildResource } from '../../support/states.ts';
@@ -41,13 +45,16 @@ test('a service that still runs twice has only the critical problem', () => {
   ]);
 });
 
-/** Parses a status in which `vm` is active on these nodes, after these operations on node2. */
+/** Parses a status in which `vm` is active on these nodes, after these operations (TASK or TASK=CODE) on node2. */
 function parseStatus(nodes: string[], tasks: string[], ageMs = 0): PacemakerState {
   const time = new Date(Date.now() - ageMs).toISOString();
   const active = nodes.map((name) => `<node name="${name}" cached="true"/>`);
-  const operations = tasks.map(
-    (task) => `<operation_history task="${task}" rc="0" last-rc-change="${time}"/>`,
-  );
+  const operations = tasks
+    .map((each) => each.split('='))
+    .map(
+      ([task, rc = 0]) =>
+        `<operation_history task="${task}" rc="${rc}" last-rc-change="${time}"/>`,
+    );
   return parsePacemakerStatus(`<pacemaker-result><nodes><node name="node1"/></nodes>
     <resources><resource id="vm" role="Started" active="true" managed="true">${active.join('')}</resource></resources>
     <node_history><node name="node2"><resource_history id="vm">${operations.join('')}</resource_history></node></node_history>
@@ -83,4 +90,86 @@ test('a second instance that Pacemaker stops between two statuses is found once'
   expect(
     findsDuplicate(parseStatus(['node1'], ['probe', 'stop'], 600_000), before),
   ).toBe(false);
+});
+
+test.each([
+  ['is restarted there', 'probe start monitor', true],
+  ['is found stopped', 'probe=7 start', false],
+  ['is left alone', 'probe monitor', false],
+])('an instance that is probed, and %s', (_, tasks, isDuplicate) => {
+  expect(
+    findsDuplicate(
+      parseStatus(['node1'], tasks.split(' ')),
+      parseStatus(['node1'], []),
+    ),
+  ).toBe(isDuplicate);
+});
+
+const stray = (resource: string, node: string) => ({
+  resource,
+  node,
+  foundAt: Date.now(),
+});
+
+test.each<
+  [string, Partial<PacemakerResource>, PacemakerState['strayInstances'], boolean]
+>([
+  ['was running nowhere else', { active: [] }, [], false],
+  ['had failed on its node', { failed: true }, [], false],
+  ['is a clone', { clone: 'all' }, [], false],
+  ['is part of a bundle', { bundle: 'all' }, [], false],
+  ['is a fence device', { agent: 'stonith:fence_ipmilan' }, [], false],
+  ['was found on another node before', {}, [stray('vm', 'node3')], true],
+  ['follows another on that node', {}, [stray('db', 'node2')], true],
+])(
+  'a stopped second instance of a resource that %s',
+  (_, details, strayInstances, isDuplicate) => {
+    const before = buildPacemaker([buildResource('vm', ['node1'], details)], {
+      strayInstances,
+    });
+    expect(
+      findsDuplicate({ ...before, strayInstances: [stray('vm', 'node2')] }, before),
+    ).toBe(isDuplicate);
+  },
+);
+
+test('each further node of a duplicate is an event, which keeps its time', () => {
+  const build = (...duplicates: string[]) =>
+    buildPacemaker([buildResource('vm', duplicates, { duplicates })]);
+  const first = {
+    kind: 'duplicate',
+    time: 1,
+    resource: 'vm',
+    node: 'node1',
+    other: 'node2',
+  } as const;
+  const previous = { ...build('node1', 'node2'), events: [first] };
+  expect(
+    addEventsMissingFromCrmMon(build('node3', 'node2', 'node1'), previous).events,
+  ).toEqual([{ ...first, time: expect.any(Number), other: 'node3' }, first]);
+});
+
+test('the source of a migration, or a node whose probe has failed, leaves no duplicate behind', () => {
+  const vm = buildResource('vm', ['node1', 'node2'], {
+    duplicates: ['node1', 'node2'],
+    failed: true,
+  });
+  const events = [
+    { kind: 'failed', time: 1, resource: 'vm', node: 'node2', reason: '' },
+  ] as const;
+  expect(dropFailedDuplicateInstances(vm, { events }).duplicates).toEqual([]);
+  expect(
+    parseStatus(['node1', 'node2'], ['probe', 'monitor', 'migrate_to']).resources[0]
+      ?.duplicates,
+  ).toEqual([]);
+});
+
+test('no other event, and no duplicate of a deleted resource, says that a service ran twice', () => {
+  const state = buildAfterDuplicate(1);
+  const pacemaker = buildPacemaker([buildResource('web', ['node1'])]);
+  const events = [
+    ...state.events,
+    { kind: 'started', time: state.time, resource: 'web', node: 'node1' } as const,
+  ];
+  expect(buildCluster({ pacemaker, events }).problems).toEqual([]);
 });

@@ -76,6 +76,7 @@ describe('PacemakerResourceDuplicate', () => {
     expect(assessXml(promotedTwice).map(formatIdentity)).toEqual([
       'PacemakerResourceDuplicate/promoted db',
     ]);
+    expect(assessXml(promotedTwice)[0]?.cause).toMatch(/promoted on node\d and node\d/);
   });
 
   describe('after a takeover by hand, which crm_mon shows as two failed primaries,', () => {
@@ -107,6 +108,16 @@ describe('PacemakerResourceDuplicate', () => {
       expect(list(takeover.replaceAll('managed="false"', 'managed="true"'))).toEqual([
         'PacemakerResourceDown/failed db',
       ]);
+    });
+
+    test('an instance whose newest monitor has failed is still a fault', () => {
+      const xml = takeover.replace(
+        /(call="19" task="monitor") rc="0"(.*):20:34/,
+        '$1 rc="1"$2:20:36',
+      );
+      expect(
+        getResource(parsePacemakerStatus(xml) as PacemakerState, 'db').failed,
+      ).toBe(true);
     });
 
     test('the old primary is a duplicate if its newest result says so', () => {

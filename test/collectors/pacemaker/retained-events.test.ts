@@ -36,3 +36,12 @@ test('a service whose failed start Pacemaker retries is down until it runs', () 
     'starting: sap is starting on node2',
   ]);
 });
+
+test('only the failures of existing resources are kept', () => {
+  const events = [
+    { kind: 'started', time: 1, resource: 'web', node: 'node1' },
+    { kind: 'failed', time: 1, resource: 'deleted', node: 'node1', reason: '' },
+  ] as const;
+  const state = buildPacemaker([buildResource('web', [])]);
+  expect(addEventsMissingFromCrmMon(state, { ...state, events }).events).toEqual([]);
+});

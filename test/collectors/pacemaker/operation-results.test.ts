@@ -1,0 +1,69 @@
+import { expect, test } from 'vitest';
+import { PacemakerResourceFailing } from '../../../exporter/collectors/pacemaker/checks.ts';
+import {
+  adoptRolesChangedByHand,
+  listFailCounts,
+  markFailuresIgnoredByOnFail,
+} from '../../../exporter/collectors/pacemaker/parse/operation-results.ts';
+import { findRepeatedFailures } from '../../../exporter/collectors/pacemaker/problems/resources.ts';
+import { buildPacemaker, buildResource } from '../../support/states.ts';
+
+const monitor = (rc: number) => ({ task: 'monitor', interval: '10000ms', rc: `${rc}` });
+
+test.each([
+  [1, true, true],
+  [1, false, false],
+  [8, true, false],
+  [190, true, false],
+])(
+  'a monitor that returns %i, with on-fail=ignore %s, is a failure: %s',
+  (rc, failureIgnored, failed) => {
+    const web = buildResource('web', [], {
+      active: [{ node: 'node1', promoted: false, failureIgnored }],
+    });
+    expect(markFailuresIgnoredByOnFail(web, () => [monitor(rc)]).failed).toBe(failed);
+  },
+);
+
+test('a failed start of an unmanaged database is no change of its role', () => {
+  const active = [{ node: 'node1', promoted: true, failed: true }];
+  const db = buildResource('db', ['node1*'], { managed: false, failed: true, active });
+  expect(adoptRolesChangedByHand(db, () => [{ task: 'start', rc: '1' }]).failed).toBe(
+    true,
+  );
+});
+
+test.each([
+  ['a missing program', monitor(5), true],
+  ['an unimplemented start', { task: 'start', rc: '3' }, true],
+  ['an unimplemented monitor', monitor(3), false],
+  ['a success', monitor(0), false],
+])(
+  '%s without a fail count keeps a resource from its node, or not',
+  (_, operation, isBanned) => {
+    const history = {
+      resource: 'web',
+      node: 'node1',
+      failCount: 0,
+      migrationThreshold: 0,
+      lastFailureAt: 0,
+      migratedAwayAt: 0,
+    };
+    const operations = [{ ...operation, rc_text: 'error' }];
+    expect(listFailCounts([{ ...history, operations }])).toHaveLength(Number(isBanned));
+  },
+);
+
+test.each([
+  [1, 0],
+  [2, 1],
+])('%i failures of a resource are %i problems', (count, length) => {
+  const where = { resource: 'web', node: 'node1' };
+  const state = buildPacemaker([], {
+    failures: [{ ...where, count, threshold: 0 }],
+    events: [{ ...where, kind: 'failed', time: 1, reason: '' }],
+  });
+  expect([...findRepeatedFailures(state, 2, PacemakerResourceFailing)]).toHaveLength(
+    length,
+  );
+});
