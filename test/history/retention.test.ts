@@ -1,12 +1,16 @@
-import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { formatHistoryFile } from '../../exporter/formats/history-file.ts';
 import { EventHistory } from '../../exporter/history/history.ts';
 import {
   findCompleteSince,
   groupEventsIntoIncidents,
 } from '../../exporter/history/incidents/incidents.ts';
+import { SizeLimitedEventCollection } from '../../exporter/history/storing/retained-events.ts';
+import { findLastPositionToPrune } from '../../exporter/history/storing/retained-records.ts';
 import { HistoryStore } from '../../exporter/history/storing/store.ts';
+import type { ClusterEvent } from '../../exporter/model/event.ts';
 import type { HaService } from '../../exporter/model/service.ts';
+import { groupBy } from '../../exporter/util/group-by.ts';
 import { slowTest } from '../support/quick-run.ts';
 import { buildEntry, buildPeerRecord, buildSync, exchange } from './builders.ts';
 
@@ -184,4 +188,123 @@ test('the limit of membership records also applies to those of peers', () => {
     expect(store.records.length).toBeLessThanOrEqual(1_000);
   }
   expect(store.currentRecord?.position).toBe(400);
+});
+
+describe('a full history', () => {
+  const node = (id: number) => ({ id, name: `node${id}` });
+  const kinds: Readonly<Record<string, (i: number) => object>> = {
+    pause: () => ({ kind: 'pause', seconds: 2 }),
+    fenced: () => ({ kind: 'fenced', node: '3', by: '1' }),
+    quorum: () => ({ kind: 'quorum', quorate: false }),
+    duplicate: () => ({ kind: 'duplicate', resource: 'web', node: '1', other: '2' }),
+    loop: () => ({ kind: 'started', resource: 'web', node: '1' }),
+    started: (i) => ({ kind: 'started', resource: `vm:${i}`, node: '1' }),
+    failed: (i) => ({ kind: 'failed', resource: `vm:${i}`, node: '1', reason: '' }),
+  };
+
+  // The events are numbered in their order. `evicted` is the number of the last one that is gone.
+  test.each([
+    ['1000 pause', '1000 pause'],
+    ['1001 pause', '1000 pause, evicted 0'],
+    ['500 fenced, 1001 pause', '500 fenced, 1000 pause, evicted 500'],
+    ['1 fenced, 500 quorum, 1000 pause', '1 fenced, 499 quorum, 1000 pause, evicted 1'],
+    [
+      '500 quorum, 1 pause, 1 fenced, 1000 pause',
+      '499 quorum, 1 fenced, 1000 pause, evicted 500',
+    ],
+    ['1 duplicate, 100 loop', '1 duplicate, 100 started'],
+    ['1 duplicate, 102 loop', '1 duplicate, 100 started, evicted 2'],
+    ['1 failed, 4999 started', '1 failed, 4999 started'],
+    ['1 failed, 5000 started', '1 failed, 4999 started, evicted 1'],
+    ['1 started, 5000 failed', '1 started, 4999 failed, evicted 1'],
+    ['101 loop, 4901 failed', '100 started, 4900 failed, evicted 0, evicted 101'],
+  ])('of %s keeps %s', (input, expected) => {
+    const events = new SizeLimitedEventCollection();
+    let time = 0;
+    for (const [count, kind = ''] of input.split(', ').map((each) => each.split(' ')))
+      for (let i = 0; i < Number(count); i += 1, time += 1)
+        events.put({ time, ...kinds[kind]?.(time) } as ClusterEvent);
+    const kept = events.list().filter(({ kind }) => kind !== 'evicted');
+    expect(
+      [
+        ...Array.from(
+          groupBy(kept, ({ kind }) => kind),
+          ([kind, { length }]) => `${length} ${kind}`,
+        ),
+        ...events
+          .list()
+          .flatMap(({ kind, time }) => (kind === 'evicted' ? `evicted ${time}` : [])),
+      ].join(', '),
+    ).toBe(expected);
+  });
+
+  const link = (from: number, to: number, connected = false) =>
+    ({
+      kind: 'links',
+      time: 1,
+      from: node(from),
+      node: node(to),
+      others: [],
+      numbers: [0],
+      connected,
+    }) as ClusterEvent;
+  const alert = (from: number | undefined, durationMs?: number) =>
+    ({
+      id: `${from}`,
+      kind: 'alert',
+      time: 1,
+      check: 'A',
+      key: 'a',
+      summary: 'a',
+      from: from && node(from),
+      durationMs,
+    }) as ClusterEvent;
+
+  test.each([
+    [
+      'the links of one node, across other events',
+      [link(2, 3), link(4, 5), alert(2), link(2, 5)],
+      3,
+    ],
+    ['no link of another node', [link(2, 3), link(4, 3)], 2],
+    [
+      'no link that has come back',
+      [link(2, 3), link(2, 3, true), { ...link(2, 3), time: 2 }],
+      3,
+    ],
+    [
+      'an alert that has ended on two peers',
+      [alert(2, 5), link(2, 3), alert(3), alert(3, 5)],
+      2,
+    ],
+    ['no alert that is open on a peer', [alert(2), alert(3, 5), alert(4)], 3],
+    [
+      'no alert of its own',
+      [alert(undefined, 5), alert(2, 5), { ...alert(undefined, 5), id: 'later' }],
+      3,
+    ],
+    ['no alert with its own earlier version', [alert(2, 5), alert(2, 9)], 1],
+  ])('merges %s', (_, input, count) => {
+    const events = new SizeLimitedEventCollection();
+    for (const event of input) events.put(event);
+    expect(events.list()).toHaveLength(count);
+  });
+
+  test.each([
+    [1_000, 0, undefined],
+    [1_001, 0, 250],
+    [100, 500, undefined],
+    [101, 500, 25],
+  ])(
+    'of %i records with %i services prunes up to record %s',
+    (length, count, position) => {
+      const services = listGuests(count);
+      const records = Array.from({ length }, (_, i) => ({
+        ...buildPeerRecord(2, i, [], 'a'),
+        services,
+        departures: { 3: { services } },
+      }));
+      expect(findLastPositionToPrune(records)).toBe(position);
+    },
+  );
 });

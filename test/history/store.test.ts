@@ -10,9 +10,10 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import fc from 'fast-check';
 import { expect, test, vi } from 'vitest';
+import { formatHistoryFile } from '../../exporter/formats/history-file.ts';
 import { parsePeerHistory } from '../../exporter/formats/history-message.ts';
 import { bootId } from '../../exporter/history/clock.ts';
 import { EventHistory } from '../../exporter/history/history.ts';
@@ -256,6 +257,112 @@ test('a failed write is logged once, and the next write restores the missing eve
     expect(readHistoryFile(path)).toMatch(/quorum.*\n.*"up".*\n.*pause/s),
   );
   expect(warn).toHaveBeenCalledOnce();
+});
+
+test('a failed write is reported until its repetition succeeds, which needs no new event', async () => {
+  vi.spyOn(log, 'warn').mockReturnValue();
+  const path = createStateDir();
+  const store = await HistoryStore.open(path);
+  vi.useFakeTimers({ toFake: ['setTimeout'] });
+  rmSync(path, { recursive: true });
+  store.putEvent({ time: 1, kind: 'up' });
+  await store.pendingWrite;
+  const { error } = store;
+  mkdirSync(path);
+  vi.advanceTimersByTime(30_000).useRealTimers();
+  await store.pendingWrite;
+  expect([error, store.error]).toEqual([expect.stringContaining('ENOENT'), undefined]);
+  expect(readHistoryFile(path)).toContain('"up"');
+});
+
+const ownRecord = (position: number, boot = bootId) => ({
+  ...buildPeerRecord(1, position, [1], boot),
+  startedAt: 5,
+  startUptimeSeconds: 1,
+});
+
+test.each<[string, (store: HistoryStore) => void, string]>([
+  [
+    'two events',
+    (store) => [2, 3].map((time) => store.putEvent({ time, kind: 'up' })),
+    '1 2 3; 4 8',
+  ],
+  [
+    'a deletion',
+    (store) => store.deleteRecords(({ position }) => position === 4),
+    '1; 8',
+  ],
+  ['the start of the same node', (store) => store.discardIfForeign(1), '1; 4 8'],
+  ['the start of a clone', (store) => store.discardIfForeign(2), '; '],
+])('the file is up to date after %s', async (_, change, expected) => {
+  const path = createStateDir();
+  const store = await HistoryStore.open(path);
+  store.putEvent({ time: 1, kind: 'up' });
+  for (const position of [4, 8]) store.putRecord(ownRecord(position));
+  await store.pendingWrite;
+  change(store);
+  await store.pendingWrite;
+  const { events, records } = new HistoryStore(readHistoryFile(path));
+  expect(
+    `${events.map(({ time }) => time).join(' ')}; ${records.map(({ position }) => position).join(' ')}`,
+  ).toBe(expected);
+});
+
+test('a corrected clock moves only the times of this boot', () => {
+  vi.useFakeTimers({ toFake: ['Date', 'performance'], now: 10 * minute });
+  const store = new HistoryStore();
+  store.putEvent({ time: 5, kind: 'up', clock: bootId });
+  store.putEvent({ time: 6, kind: 'up', clock: 'earlier' });
+  for (const record of [ownRecord(4, 'earlier'), ownRecord(8)]) store.putRecord(record);
+  vi.setSystemTime(9 * minute);
+  store.applyClockCorrection();
+  vi.useRealTimers();
+  expect(store.events.map(({ time }) => time)).toEqual([5 - minute, 6]);
+  expect(store.records).toMatchObject([
+    { startedAt: 5 },
+    { startedAt: 5 - minute, clockCorrections: 1 },
+  ]);
+});
+
+test.each([true, false])(
+  'an exit is recorded as a possible shutdown, unless the node keeps running: %s',
+  async (keepsRunning) => {
+    const store = new HistoryStore();
+    store.putRecord(ownRecord(8));
+    await store.recordExit(Promise.resolve(keepsRunning));
+    expect(store.currentRecord?.exitedForShutdown).toBe(!keepsRunning);
+  },
+);
+
+test('a record that was made before the file could be read continues the stored one', async () => {
+  vi.spyOn(log, 'warn').mockReturnValue();
+  const earlier = new HistoryStore();
+  earlier.putRecord({ ...ownRecord(8), durationMs: 10, exitedForShutdown: true });
+  const file = join(createStateDir(), 'story');
+  symlinkSync(file, file);
+  vi.useFakeTimers({ toFake: ['setTimeout'] });
+  const store = await HistoryStore.open(dirname(file));
+  store.putRecord({
+    ...ownRecord(8),
+    startedAt: 105,
+    durationMs: 20,
+    corosyncStopped: true,
+  });
+  store.putRecord(ownRecord(12));
+  rmSync(file);
+  writeFileSync(file, formatHistoryFile(earlier));
+  vi.advanceTimersByTime(30_000).useRealTimers();
+  await eventually(() => expect(store.error).toBeUndefined());
+  await store.pendingWrite;
+  expect(store.records).toMatchObject([
+    {
+      startedAt: 5,
+      durationMs: 120,
+      corosyncStopped: true,
+      exitedForShutdown: undefined,
+    },
+    { position: 12 },
+  ]);
 });
 
 test('events that are recorded during a brief write failure are stored once', async () => {
