@@ -92,6 +92,20 @@ describe('the dispatch modes', () => {
     ]);
   });
 
+  test('a mode that never waits is invalid for dispatchWaiting()', async () => {
+    deliver('a');
+    expect(await cpg.dispatchWaiting(CS_DISPATCH_ALL as never)).toEqual({
+      code: CsError.CS_ERR_INVALID_PARAM,
+      events: [],
+    });
+  });
+
+  test('an event that cannot be decoded is an error, and not just missing', () => {
+    handle.push('cpg_deliver_fn', undefined);
+    expect(() => cpg.dispatch(CS_DISPATCH_ALL)).toThrow(TypeError);
+    expect(cpg.dispatch(CS_DISPATCH_ALL).code).toBe(CS_OK);
+  });
+
   test('CS_DISPATCH_ONE waits for one event, and returns none for a fragment', async () => {
     const first = cpg.dispatchWaiting(CS_DISPATCH_ONE);
     await passTurns();
@@ -357,6 +371,7 @@ describe('closing', () => {
     expect(handle.code).toBe(code);
     await expect(cpg.mcastJoined('a')).rejects.toMatchObject({ code });
     expect(await cpg.dispatchWaiting(CS_DISPATCH_ONE)).toEqual({ code, events: [] });
+    expect(() => cpg.contextGet()).toThrow('CS_ERR_BAD_HANDLE');
   });
 
   test.each(['runs', 'has died'])(
