@@ -315,6 +315,7 @@ describe('after a restart of the exporter', () => {
     }
     expect(writeFile).not.toHaveBeenCalled();
     await expect.poll(() => countSavedTimers(down), options).toBe(1);
+    await expect.poll(() => countSavedTimers('passing'), options).toBe(0);
   });
 
   test.each([

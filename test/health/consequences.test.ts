@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { formatStatusText } from '../../exporter/cli/status/text.ts';
+import { ProxmoxHaDown } from '../../exporter/collectors/proxmox/checks.ts';
 import type { OfflineNode } from '../../exporter/corosync/offline-node.ts';
 import { AlertTracker } from '../../exporter/health/alert-tracker.ts';
 import { attributeToAbsentNodes } from '../../exporter/health/consequences.ts';
@@ -12,7 +13,7 @@ import {
   CLEAN_SHUTDOWN_MARKER,
   type ClusterEvent,
 } from '../../exporter/model/event.ts';
-import type { Problem } from '../../exporter/model/problem.ts';
+import { createProblem, type Problem } from '../../exporter/model/problem.ts';
 import { findBlockingProblems } from '../../exporter/reboot/failing-checks.ts';
 import { VotequorumFlag } from '../../src/index.ts';
 import { buildCluster, buildPacemaker, buildResource } from '../support/states.ts';
@@ -153,6 +154,21 @@ describe('a planned absence', () => {
     expect(listFiring(run(1, { ...rebooting, settings: { overrides } }))).toEqual([
       MISSING,
     ]);
+  });
+
+  test('does not defer another component that is unresponsive', () => {
+    const state = buildCluster({
+      up: false,
+      localId: 3,
+      events: [shutdown],
+      time: START,
+    });
+    const problem = createProblem(
+      ProxmoxHaDown.unresponsive,
+      { node: 'node3' },
+      { command: '' },
+    );
+    expect(attributeToAbsentNodes([problem], state, state.manager)).toEqual([problem]);
   });
 
   test('is ended by starting Corosync', () => {

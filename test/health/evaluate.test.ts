@@ -301,6 +301,7 @@ describe('ownership', () => {
         general,
         held,
       ]);
+      expect(select(state, [problem]), 'the problem alone').toEqual(selected.slice(2));
       return selected.includes(problem);
     });
   }
