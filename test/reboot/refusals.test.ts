@@ -304,3 +304,25 @@ test('data that a healthy cluster never has does not block a reboot', () => {
   ])
     expect(decideReboot(buildState({ cluster })).reason).toBe('node1 may reboot.');
 });
+
+test('an exporter with metrics-only refuses, whatever cpg.join says', () => {
+  const settings = { overrides: [], isMetricsOnly: true };
+  expect(decideReboot(buildCluster({ settings })).code).toBe('LockUnavailable');
+});
+
+test('a service that needs each of two nodes is announced as down for both', () => {
+  const state = buildState({});
+  const service = {
+    names: ['db'],
+    parts: [],
+    nodes: [],
+    pinnedNodes: ['node1', 'node2'],
+    status: { level: 'off', text: '' },
+  } as const;
+  const manager = { ...state.manager, services: [service] };
+  expect(
+    ['node1', 'node2', 'node3'].map(
+      (node) => decideReboot({ ...state, manager }, node).services?.length,
+    ),
+  ).toEqual([1, 1, 0]);
+});
