@@ -11,6 +11,9 @@ let lab: Lab;
 let pacemakers: Pacemaker[];
 beforeAll(async () => {
   lab = await Lab.up({ nodes: 3 });
+  // crmsh 5.1 skips a node whose SSH port is closed.
+  const listen = 'net.createServer((socket) => socket.destroy()).listen(22)';
+  lab.spawn(3, process.execPath, ['-e', listen], { stdio: 'ignore' });
   pacemakers = await startPacemakerWithResources(lab);
   await run(
     'cibadmin --create --scope resources --xml-text \'<primitive id="fence" class="stonith" type="fence_legacy"/>\'',
