@@ -147,6 +147,18 @@ test('the exporter reconnects after Corosync dies during a membership change', a
   expect((await scrape())('corosync_up')).toBe(1);
 });
 
+test('the history has the outage of Corosync and its end', async () => {
+  for (const condition of ['stopped', 'running'] as const) {
+    corosync.condition = condition;
+    await pass(5);
+  }
+  const kinds = (await read()).events.map(({ kind }) => kind);
+  expect(kinds.filter((kind) => kind === 'up' || kind === 'down')).toEqual([
+    'up',
+    'down',
+  ]);
+});
+
 test('a briefly full send queue is not taken for a membership change', async () => {
   await pass(2);
   corosync.condition = 'syncing';

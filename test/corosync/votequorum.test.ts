@@ -193,6 +193,11 @@ test('an unreachable node that keeps quorum and is not fenced is a split-brain r
   expect(hasRisk({ nodes: 2, flags, needed: 1 })).toBe(true);
   expect(hasRisk({ nodes: 2, flags, needed: 1 }, true)).toBe(false);
   expect(hasRisk({ nodes: 3 })).toBe(false);
+  const ignoring = buildPacemaker(web, {
+    fencingEnabled: false,
+    noQuorumPolicy: 'ignore',
+  });
+  expect(hasRisk({ pacemaker: ignoring, votes: undefined })).toBe(true);
   // With last_man_standing, the other side has kept its higher number of expected votes.
   const lastMan = Flag.VOTEQUORUM_INFO_LAST_MAN_STANDING;
   expect(hasRisk({ nodes: 2, flags: lastMan, needed: 1 })).toBe(false);

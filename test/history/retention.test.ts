@@ -197,6 +197,8 @@ describe('a full history', () => {
     fenced: () => ({ kind: 'fenced', node: '3', by: '1' }),
     quorum: () => ({ kind: 'quorum', quorate: false }),
     duplicate: () => ({ kind: 'duplicate', resource: 'web', node: '1', other: '2' }),
+    device: () => ({ kind: 'device', votes: false }),
+    other: () => ({ kind: 'started', resource: 'db', node: '1' }),
     loop: () => ({ kind: 'started', resource: 'web', node: '1' }),
     started: (i) => ({ kind: 'started', resource: `vm:${i}`, node: '1' }),
     failed: (i) => ({ kind: 'failed', resource: `vm:${i}`, node: '1', reason: '' }),
@@ -212,6 +214,8 @@ describe('a full history', () => {
       '500 quorum, 1 pause, 1 fenced, 1000 pause',
       '499 quorum, 1 fenced, 1000 pause, evicted 500',
     ],
+    ['1 device, 1000 pause', '1 device, 1000 pause'],
+    ['101 loop, 101 other', '200 started, evicted 0, evicted 101'],
     ['1 duplicate, 100 loop', '1 duplicate, 100 started'],
     ['1 duplicate, 102 loop', '1 duplicate, 100 started, evicted 2'],
     ['1 failed, 4999 started', '1 failed, 4999 started'],
@@ -288,6 +292,19 @@ describe('a full history', () => {
     const events = new SizeLimitedEventCollection();
     for (const event of input) events.put(event);
     expect(events.list()).toHaveLength(count);
+  });
+
+  test('names all nodes in a merged link event', () => {
+    const events = new SizeLimitedEventCollection();
+    for (const to of [3, 4]) events.put(link(2, to));
+    expect(events.list()).toMatchObject([{ node: node(3), others: [node(4)] }]);
+  });
+
+  test('is complete only after the last event that it has evicted', () => {
+    const history = new EventHistory();
+    for (let i = 1; i <= 1_001; i += 1)
+      history.record({ time: START + i, kind: 'pause', seconds: i });
+    expect(findCompleteSince(history.timeline, START)).toBe(START + 1);
   });
 
   test.each([

@@ -203,6 +203,22 @@ test('a restart changes neither the history nor the age of a node failure', asyn
   vi.useRealTimers();
 });
 
+test('a new membership is in the timeline and in the next message, also after both were read', () => {
+  const history = new EventHistory({ resolveNode: node });
+  history.setLocalNodeId(1);
+  const rings = [
+    [1, 2, 3],
+    [1, 2, 3],
+    [1, 2],
+    [1, 2],
+  ].map((members, i) => {
+    history.recordMembership(buildEntry(8 + 4 * i, members));
+    return exchange(history).stays?.[0]?.ring;
+  });
+  expect(rings).toEqual([8, 12, 16, 20]);
+  expect(history.timeline).toMatchObject([{ kind: 'loss' }]);
+});
+
 test("a local event reaches a peer once, converted to the peer's clock", () => {
   const [sender, receiver] = [
     new EventHistory(),
@@ -243,7 +259,7 @@ slowTest('the file stays small after 8,000 events without a restart', async () =
 });
 
 test('a failed write is logged once, and the next write restores the missing events', async () => {
-  const warn = vi.spyOn(log, 'warn').mockReturnValue();
+  const warn = vi.spyOn(log, 'warn').mockClear().mockReturnValue();
   const path = createStateDir();
   const history = new EventHistory({ store: await HistoryStore.open(path) });
   history.record({ time: 1, kind: 'quorum', quorate: false });
@@ -301,6 +317,7 @@ test.each<[string, (store: HistoryStore) => void, string]>([
   for (const position of [4, 8]) store.putRecord(ownRecord(position));
   await store.pendingWrite;
   change(store);
+  expect(store.error).toBeUndefined();
   await store.pendingWrite;
   const { events, records } = new HistoryStore(readHistoryFile(path));
   expect(

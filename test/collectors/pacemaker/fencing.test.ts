@@ -294,6 +294,12 @@ describe('a failover needs working fencing', () => {
       { events: [{ ...failed('node1'), kind: 'fenced' }, failed('node1')] },
       undefined,
     ],
+    [
+      'that retry is listed last',
+      [['a']],
+      { events: [failed('node1'), { ...failed('node1'), kind: 'fenced' }] },
+      undefined,
+    ],
   ])('the obstacle to fencing a node if %s', (_, fencedBy, options, kind) => {
     const state = buildPacemaker(
       [device('a'), disabled, device('c', { targets: 'unknown' })],

@@ -25,6 +25,15 @@ test.each([
   },
 );
 
+test('a promotion by hand is no fault, also while the other instance is unchanged', () => {
+  const active = [
+    { node: 'node1', promoted: true, failed: true },
+    { node: 'node2', promoted: false },
+  ];
+  const db = buildResource('db', ['node1*'], { managed: false, failed: true, active });
+  expect(adoptRolesChangedByHand(db, () => [monitor(8)]).failed).toBe(false);
+});
+
 test('a failed start of an unmanaged database is no change of its role', () => {
   const active = [{ node: 'node1', promoted: true, failed: true }];
   const db = buildResource('db', ['node1*'], { managed: false, failed: true, active });
