@@ -173,7 +173,9 @@ describe('services', () => {
       buildCluster({ pacemaker, notReady: { 1: ['vip'] } }),
     );
     expect([title, level]).toEqual(['mail is not running on any online node', 'bad']);
-    expect(services).toMatch(/Failover mail down .*failed .* web .* old disabled$/);
+    expect(services).toMatch(
+      /Failover mail not running on any online node .*failed .* web .* old disabled$/,
+    );
   });
 
   test('an old failure is not given as the reason why a service is down', () => {
