@@ -146,7 +146,7 @@ describe('status', () => {
       const text = formatStatus(buildLargeCluster(), { columns: 100 });
       expect(text.split('\n').length).toBeLessThanOrEqual(45);
       expect(text).toMatch(/^ +offline: node7$/m);
-      expect(text).toMatch(/^app-0 and 999 more +down/m);
+      expect(text).toMatch(/^app-0 and 999 more +on no online node/m);
       expect(text).toMatch(/^app-\d+ and 1999 more +running/m);
       expect(text).toContain('Not shown: 999 PacemakerResourceDown');
       // A thousand critical results do not push out the warning that may explain them.

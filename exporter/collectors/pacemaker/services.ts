@@ -26,7 +26,7 @@ export const LEVEL_AND_TEXT_BY_STATUS_KIND: Readonly<
   Record<ServiceStatusKind, Pick<HaServiceStatus, 'level' | 'text' | 'failover'>>
 > = {
   duplicate: { level: 'bad', text: 'running on several nodes' },
-  stopped: { level: 'bad', text: 'not running on any online node' },
+  stopped: { level: 'bad', text: 'on no online node' },
   blocked: { level: 'bad', text: 'blocked' },
   failed: { level: 'bad', text: 'failed' },
   partial: { level: 'bad', text: 'partly running' },

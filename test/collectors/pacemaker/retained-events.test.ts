@@ -29,9 +29,9 @@ test('a service whose failed start Pacemaker retries is down until it runs', () 
   });
   expect(texts).toEqual([
     'starting: sap is starting on node1',
-    'not running on any online node: sap failed on node1 (start: error)',
-    'not running on any online node: sap failed on node1 (start: error)',
-    'not running on any online node: sap failed on node1 (start: error), and Pacemaker is retrying',
+    'on no online node: sap failed on node1 (start: error)',
+    'on no online node: sap failed on node1 (start: error)',
+    'on no online node: sap failed on node1 (start: error), and Pacemaker is retrying',
     'can fail over: undefined',
     'starting: sap is starting on node2',
   ]);

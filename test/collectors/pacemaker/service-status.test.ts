@@ -41,7 +41,7 @@ test('between the steps of a failover, a service is moving, not down', () => {
   expect(getStatus(true)).toMatchObject({ level: 'warning', text: 'moving' });
   expect(getStatus(false)).toMatchObject({
     level: 'bad',
-    text: 'not running on any online node',
+    text: 'on no online node',
   });
   // The agent of a database decides only later which replica can take over.
   const db = buildResource('db', ['node2'], { promotable: true });

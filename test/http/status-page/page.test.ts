@@ -174,7 +174,7 @@ describe('services', () => {
     );
     expect([title, level]).toEqual(['mail is not running on any online node', 'bad']);
     expect(services).toMatch(
-      /Failover mail not running on any online node .*failed .* web .* old disabled$/,
+      /Failover mail on no online node .*failed .* web .* old disabled$/,
     );
   });
 
