@@ -1,8 +1,13 @@
 import type { ResourceManagerEvent } from '../../model/service.ts';
-import { findLastFailure, findResourceById, listResourceEvents } from './lookup.ts';
+import {
+  findLastFailure,
+  findNodeByName,
+  findResourceById,
+  listResourceEvents,
+} from './lookup.ts';
 import { sortNewestFirst } from './parse/operations.ts';
 import { isFenceDevice, isWantedButNotServing } from './resource-status.ts';
-import type { PacemakerState } from './state.ts';
+import type { PacemakerState, VanishedInstance } from './state.ts';
 
 /**
  * Returns the Pacemaker status with the events added that crm_mon does not list. These are
@@ -14,6 +19,7 @@ export const addEventsMissingFromCrmMon = (
   previous: PacemakerState | undefined,
 ): PacemakerState => ({
   ...state,
+  vanishedInstances: previous ? listVanishedInstances(state, previous) : [],
   events: sortNewestFirst([
     ...state.events,
     ...listDuplicateEvents(state, previous),
@@ -46,6 +52,31 @@ function listDuplicateEvents(
 const MAX_PROBE_AGE_MS = 60_000;
 
 /**
+ * Lists the instances that have disappeared from an online node without a stop. While a node
+ * joins, the DC replaces the operation history, and a status can fall into that moment.
+ */
+function listVanishedInstances(
+  state: PacemakerState,
+  previous: PacemakerState,
+): VanishedInstance[] {
+  const isInactive = (id: string): boolean =>
+    findResourceById(state, id)?.active.length === 0;
+  const vanishedAt = Date.now();
+  return previous.resources
+    .filter(({ id }) => isInactive(id))
+    .flatMap(({ id, active }) =>
+      active.map(({ node }) => ({ resource: id, node, vanishedAt })),
+    )
+    .concat(previous.vanishedInstances ?? [])
+    .filter(
+      ({ resource, node }) =>
+        isInactive(resource) &&
+        findNodeByName(state, node)?.online &&
+        listResourceEvents(state, resource).every((event) => event.node !== node),
+    );
+}
+
+/**
  * Lists the second instances that Pacemaker has found and stopped between two statuses, such
  * as a service that systemd has started at boot.
  */
@@ -59,7 +90,11 @@ function listCorrectedDuplicates(
     if (!before?.managed || Math.abs(time - foundAt) > MAX_PROBE_AGE_MS) return [];
     if (before.failed || before.clone || before.bundle || isFenceDevice(before))
       return [];
-    const activeNodes = before.active.map(({ node }) => node);
+    const vanished = (previous.vanishedInstances ?? []).filter(
+      (each) =>
+        each.resource === resource && time - each.vanishedAt <= MAX_PROBE_AGE_MS,
+    );
+    const activeNodes = [...before.active, ...vanished].map(({ node }) => node);
     const isKnown =
       activeNodes.includes(strayNode) ||
       previous.strayInstances?.some(

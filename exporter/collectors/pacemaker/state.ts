@@ -117,6 +117,8 @@ export interface PacemakerState {
   readonly reboot?: RebootSimulation | undefined;
   readonly failures: readonly FailCount[];
   readonly strayInstances?: readonly StrayInstance[];
+  /** The instances that earlier statuses have shown, and that this one omits without a stop. */
+  readonly vanishedInstances?: readonly VanishedInstance[];
   readonly bans: readonly LocationBan[];
   /**
    * Pacemaker's operation and fencing history, the newest event first. Pacemaker keeps only
@@ -370,6 +372,14 @@ export interface RebootAssumption {
   readonly kind: (typeof REBOOT_ASSUMPTION_KINDS)[number];
   /** The attribute, the owner of the rule with the date, or the promoted resource. */
   readonly name: string;
+}
+
+/** An instance that looks stopped, because Pacemaker has deleted its operation history. */
+export interface VanishedInstance {
+  readonly resource: string;
+  readonly node: string;
+  /** When a status first omitted it, in milliseconds since the epoch. */
+  readonly vanishedAt: number;
 }
 
 /** An instance that a probe has found running, and that Pacemaker has stopped since. */

@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { buildNagiosCheckResult } from '../../../exporter/cli/check/check.ts';
 import { parsePacemakerStatus } from '../../../exporter/collectors/pacemaker/parse/crm-mon.ts';
 import { dropFailedDuplicateInstances } from '../../../exporter/collectors/pacemaker/parse/operation-results.ts';
@@ -9,7 +9,12 @@ import type {
 } from '../../../exporter/collectors/pacemaker/state.ts';
 import type { ClusterState } from '../../../exporter/health/state.ts';
 import { summarizeHealth } from '../../../exporter/status/summary.ts';
-import { buildCluster, buildPacemaker, buildResource } from '../../support/states.ts';
+import {
+  buildCluster,
+  buildPacemaker,
+  buildPacemakerNode,
+  buildResource,
+} from '../../support/states.ts';
 import { formatIdentity } from './assess.ts';
 
 /** Builds a cluster in which both members of the group db were found on node2 and node3. */
@@ -172,4 +177,34 @@ test('no other event, and no duplicate of a deleted resource, says that a servic
     { kind: 'started', time: state.time, resource: 'web', node: 'node1' } as const,
   ];
   expect(buildCluster({ pacemaker, events }).problems).toEqual([]);
+});
+
+// While a node joins, the DC replaces the operation history, and a status can fall into that.
+test.each<[string, Partial<PacemakerState>, number, boolean]>([
+  ['had no history for a moment', {}, 5_000, true],
+  ['had no history for minutes', {}, 120_000, false],
+  [
+    'was stopped',
+    { events: [{ kind: 'stopped', time: 1, resource: 'vm', node: 'node1' }] },
+    5_000,
+    false,
+  ],
+  [
+    'was lost with its node',
+    { nodes: [buildPacemakerNode(1, { online: false })] },
+    5_000,
+    false,
+  ],
+])('a second instance of a resource that %s', (_, changes, gapMs, isDuplicate) => {
+  const running = buildPacemaker([buildResource('vm', ['node1'])]);
+  const gap = buildPacemaker([buildResource('vm', [])], changes);
+  const before = addEventsMissingFromCrmMon(
+    gap,
+    addEventsMissingFromCrmMon(gap, running),
+  );
+  vi.setSystemTime(Date.now() + gapMs);
+  onTestFinished(() => void vi.useRealTimers());
+  expect(
+    findsDuplicate({ ...running, strayInstances: [stray('vm', 'node2')] }, before),
+  ).toBe(isDuplicate);
 });
