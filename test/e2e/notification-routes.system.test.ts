@@ -19,18 +19,15 @@ afterAll(() => lab?.down());
 /** Less than the `group_interval` of other alerts, in either configuration. */
 const WAIT = { timeout: 100_000, interval: 200 };
 
-/** An alert that began before the `group_wait` is sent at once. */
+/** Begins now, as in Prometheus. An older alert would skip the `group_wait`, and leave others behind. */
 const createAlert = (alertname: string, severity: string, labels: object = {}) => ({
   labels: { alertname, severity, cluster: 'production', ...labels },
   annotations: { summary: alertname },
-  startsAt: new Date(Date.now() - 60_000),
+  startsAt: new Date(),
 });
 
 const QUORUM_LOST = 'CorosyncQuorumLost';
-const createQuorumLoss = () => ({
-  ...createAlert(QUORUM_LOST, 'critical'),
-  startsAt: new Date(),
-});
+const createQuorumLoss = () => createAlert(QUORUM_LOST, 'critical');
 const createResourceDown = (resource: string) =>
   createAlert('PacemakerResourceDown', 'critical', { resource });
 
