@@ -35,9 +35,9 @@ export interface AbsenceEvidence {
    * What the node's own records show.
    *
    * - `isolated`: it ran on in a ring of its own.
-   * - `paused`: its Corosync left the old ring only when it came back.
+   * - `paused`: its Corosync reported that it was not scheduled, or its uptime stood still.
    * - `corosyncExited`: its next ring was that of a new Corosync, in the same boot.
-   * - `missing`: its exporter did not run meanwhile.
+   * - `missing`: its exporter did not run meanwhile, or noticed the rings too late.
    */
   readonly ownRecord?: 'isolated' | 'paused' | 'corosyncExited' | 'missing' | undefined;
   /** When the records of an isolated node end, because it was then reset. */

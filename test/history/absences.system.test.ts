@@ -182,6 +182,20 @@ const scenarios: Record<string, Scenario> = {
     },
     title: /^Corosync on node3 was paused$/,
   },
+  'an isolation during which the exporter gets no CPU time': {
+    async run(site) {
+      const { lab } = site;
+      await waitUntilStored(site, 1, '"by":3');
+      getExporter(site, 3).process.kill('SIGSTOP');
+      lab.partition([1, 2], [3]);
+      await lab.waitForMembership(1, [1, 2]);
+      await sleep(20_000);
+      lab.heal();
+      await lab.waitForMembership(3, ALL);
+      getExporter(site, 3).process.kill('SIGCONT');
+    },
+    title: /^node3 left unexpectedly$/,
+  },
   'a power failure of all nodes with armed watchdogs': {
     stack: { proxmox: true },
     async run(site) {

@@ -538,24 +538,42 @@ export class SimulatedCluster {
   async pause(id: number, meanwhile: () => Promise<void>): Promise<void> {
     const machine = this.machine(id);
     const { corosync, monitor, store } = machine;
+    const pausedAt = this.now;
     await this.crash(id);
     await meanwhile();
     Object.assign(machine, { isOn: true, corosync, monitor, store });
+    this.reportSchedulingDelay(id, this.now - pausedAt);
     this.#ring += 4n;
     corosync?.enter([id], this.#ring);
     this.#formRings();
     await this.poll();
   }
 
-  /** Gives an exporter no CPU time for a while, so that it reads its messages late. */
-  async suspendExporter(id: number, durationMs: number): Promise<void> {
+  /** Lets a Corosync report that it has not been scheduled until now. */
+  reportSchedulingDelay(id: number, durationMs: number): void {
+    const { corosync, clockErrorMs } = this.machine(id);
+    corosync?.setStats({
+      'stats.schedmiss.0.timestamp': BigInt(Math.round(this.now + clockErrorMs)),
+      'stats.schedmiss.0.delay': durationMs,
+    });
+  }
+
+  /** Gives an exporter no CPU time until `meanwhile` has finished. Its Corosync keeps running. */
+  async starveExporter(id: number, meanwhile: () => Promise<void>): Promise<void> {
     const machine = this.machine(id);
     const { monitor } = machine;
     machine.monitor = undefined;
-    this.now += durationMs / 2;
-    await this.poll(1);
-    this.now += durationMs / 2;
+    await meanwhile();
     machine.monitor = monitor;
+  }
+
+  /** Gives an exporter no CPU time for a while, so that it reads its messages late. */
+  suspendExporter(id: number, durationMs: number): Promise<void> {
+    return this.starveExporter(id, async () => {
+      this.now += durationMs / 2;
+      await this.poll(1);
+      this.now += durationMs / 2;
+    });
   }
 
   /** Shuts nodes down cleanly: first the exporter, then Corosync, which announces it. */

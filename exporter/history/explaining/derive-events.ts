@@ -103,7 +103,7 @@ function findPrimaryRings(
 }
 
 /** The released values of the key `why` in /api/v1/state. */
-const WHY_BY_OWN_RECORD = {
+export const WHY_BY_OWN_RECORD = {
   isolated: 'it could not reach the other nodes',
   paused: 'it was not running, like a paused virtual machine',
   corosyncExited: 'Corosync exited and was restarted',

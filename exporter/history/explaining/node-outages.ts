@@ -248,7 +248,12 @@ function classifyGap(gap: Gap, inputs: OutageInputs): NodeOutage | undefined {
     .every((ring) => ring.quorate || ring.members.includes(nodeId));
   if (!othersKeptQuorum && rejoinRing.startedAt - outage.detectedAt < REJOIN_GRACE_MS)
     return undefined;
-  const ownRecord = readRecordsOfReturnedNode(later, outage.startedAt, rejoinRing);
+  const ownRecord = readRecordsOfReturnedNode(
+    earlier.filter(({ record }) => record.bootId === bootId),
+    later,
+    outage.startedAt,
+    rejoinRing,
+  );
   return { ...failure, kind: 'isolated', evidence: { approvedUntil, ownRecord } };
 }
 

@@ -1,6 +1,7 @@
 // Reads from a node's own membership records what happened to it while it was absent.
 
 import type { AbsenceEvidence } from '../../model/absence.ts';
+import { CLOCK_SKEW_TOLERANCE_MS } from '../exchanging/clock-offset.ts';
 import type { RingWithNodeRecord } from './node-restarts.ts';
 import type { ReconstructedRing } from './rings.ts';
 
@@ -14,9 +15,10 @@ export const WATCHDOG_LAG_MS = 30_000;
 
 /**
  * Returns what a node did while the cluster ran without it, if it came back in the same boot.
- * `later` are the records that it has made since it left.
+ * `earlier` and `later` are the records that it made before and after it left.
  */
 export function readRecordsOfReturnedNode(
+  earlier: readonly RingWithNodeRecord[],
   later: readonly RingWithNodeRecord[],
   leftAt: number,
   rejoinRing: ReconstructedRing,
@@ -25,15 +27,38 @@ export function readRecordsOfReturnedNode(
   // A restart after a ring of its own did not cause the absence.
   if (untilReturn.some(({ record }) => record.corosyncRestarted))
     return untilReturn[0]?.record.corosyncRestarted ? 'corosyncExited' : 'isolated';
-  // A running node forms its own ring. A paused node leaves the old one only on resuming.
-  const runningMs = untilReturn
-    .filter(({ ring }) => ring !== rejoinRing)
-    .reduce((sum, { record }) => sum + record.durationMs, 0);
-  if (2 * runningMs > rejoinRing.startedAt - leftAt) return 'isolated';
+  const absentMs = rejoinRing.startedAt - leftAt;
+  const runningMs = sumDurations(untilReturn.filter(({ ring }) => ring !== rejoinRing));
+  if (2 * runningMs > absentMs) return 'isolated';
+  // A short ring of its own proves no pause, because the exporter can have noticed it late.
   const hasWatched =
     untilReturn.length > 0 && untilReturn.every(({ record }) => !record.startMissed);
-  return hasWatched ? 'paused' : 'missing';
+  return hasWatched && didUptimeStandStill(earlier, leftAt, absentMs)
+    ? 'paused'
+    : 'missing';
 }
+
+/**
+ * Whether the `earlier` records end at about the time when the node left, and so lack the absence
+ * too. An exporter that notices the next ring late makes them longer.
+ */
+function didUptimeStandStill(
+  earlier: readonly RingWithNodeRecord[],
+  leftAt: number,
+  absentMs: number,
+): boolean {
+  // A slow exporter can have noticed a short ring together with the next one.
+  const start = earlier
+    .filter(({ record }) => record.durationMs > CLOCK_SKEW_TOLERANCE_MS)
+    .at(-1);
+  if (!start || absentMs <= CLOCK_SKEW_TOLERANCE_MS) return false;
+  const endedAt =
+    start.ring.startedAt + sumDurations(earlier.slice(earlier.indexOf(start)));
+  return 2 * Math.abs(endedAt - leftAt) < absentMs;
+}
+
+const sumDurations = (recorded: readonly RingWithNodeRecord[]): number =>
+  recorded.reduce((sum, { record }) => sum + record.durationMs, 0);
 
 /**
  * Returns what the last records of a boot show about its end. `recorded` are the node's records
@@ -58,7 +83,7 @@ export function readRecordsOfEndedBoot(
   const journalBootId = ofBoot.find(({ record }) => record.journalBootId)?.record
     .journalBootId;
   if (!last || !lastInCluster || outside.length === 0) return { journalBootId };
-  const outsideMs = outside.reduce((sum, { record }) => sum + record.durationMs, 0);
+  const outsideMs = sumDurations(outside);
   const remainingMs = 1000 * (last.watchdogSeconds ?? Number.NaN) - outsideMs;
   const wasIsolated =
     !outside[0]?.record.corosyncRestarted &&

@@ -15,6 +15,7 @@ import { mergeAlertPeriodsOfAllExporters } from '../storing/merge-alerts.ts';
 import type { DerivedMembershipEvents } from './derive-events.ts';
 import { correctOperationTimes, orderOperationsByCall } from './operation-times.ts';
 import { dropRepeatedOperatorActions } from './operator-actions.ts';
+import { markPausedNodes } from './pauses.ts';
 import type { ReconstructedRing } from './rings.ts';
 
 type ResourceEvent = Extract<ClusterEvent, { readonly resource: string }>;
@@ -58,7 +59,7 @@ export function buildTimeline(
     unique.map((event) => dateFailoverAfterItsCause(event, departures, fencings)),
   );
   return sortNewestFirst([
-    ...mergeStoredAndDerivedDepartures(ordered, departures),
+    ...markPausedNodes(mergeStoredAndDerivedDepartures(ordered, departures)),
     ...derived,
   ]);
 }
