@@ -73,6 +73,18 @@ test('quorum changes within one ring, as a quorum device causes them, are record
   ]);
 });
 
+test('peers get the duration of a ring that was noticed together with the current one', () => {
+  const history = new EventHistory();
+  const startedAt = Date.now() - 15_000;
+  history.setLocalNodeId(1);
+  history.recordMembership({ ...buildEntry(8, [1]), startedAt });
+  history.recordMembership({ ...buildEntry(12, [1, 2]), startedAt });
+  expect(history.getSharedHistory().stays).toMatchObject([
+    { ring: 12, lasted: 0 },
+    { ring: 8, lasted: expect.toSatisfy((ms) => ms > 14_000) },
+  ]);
+});
+
 test('crashes are exchanged with an exporter of version 0.5.0 in both directions', () => {
   const history = new EventHistory();
   const titles = () => history.timeline.map((event) => describeEvent(event)[0]);

@@ -6,6 +6,7 @@ import { bootId, journalBootId } from '../clock.ts';
 import { WATCHDOG_LAG_MS } from '../explaining/own-records.ts';
 import {
   extendRecordDurationToNow,
+  getMembershipRecordKey,
   isRecordedByLocalNode,
   type MembershipRecord,
   type NodeDepartureObservation,
@@ -99,9 +100,9 @@ export class MembershipLog {
       startUptimeSeconds: undefined,
       shutdownCount: undefined,
     };
+    const current = this.#store.currentRecord;
     const isCurrent =
-      record.bootId === bootId &&
-      record.startedAt === this.#store.currentRecord?.startedAt;
+      current && getMembershipRecordKey(record) === getMembershipRecordKey(current);
     // Without the fields that a heartbeat updates, a heartbeat causes no new message.
     return isCurrent
       ? { ...shared, durationMs: 0, services: undefined, pressure: undefined }
