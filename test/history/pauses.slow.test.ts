@@ -108,3 +108,12 @@ test.for([
     await expectOnEveryNode(cluster, ISOLATED);
   },
 );
+
+test('a crash is not explained by a scheduling delay before it', async () => {
+  const cluster = await startCluster();
+  await cluster.run('partition 1 2 | 3, 1 min');
+  cluster.reportSchedulingDelay(3, 70 * seconds);
+  await cluster.run('1 s, crash 3, boot 3, heal');
+  const { events } = await cluster.readState(3);
+  expect(events.filter(isNodeFailure)).toMatchObject([{ died: true, why: undefined }]);
+});
