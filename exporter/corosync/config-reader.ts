@@ -122,26 +122,23 @@ export class CorosyncConfigReader {
   };
 }
 
-/** The prefixes of the cmap keys that `readConfiguration()` depends on. */
-const TRACKED_PREFIXES = [
-  'nodelist.',
-  'totem.',
-  'quorum.',
-  'system.',
-  'config.',
+/**
+ * The cmap keys that announce a reload, and the values that Corosync changes by itself. A
+ * tracker of a prefix can crash Corosync: see docs/design/corosync-ipc.md.
+ */
+const TRACKED_KEYS = [
+  'config.reload_in_progress',
+  // The reload of a file that Corosync cannot parse sets only this key.
+  'config.totemconfig_reload_in_progress',
   'runtime.config.totem.token',
   'runtime.config.totem.consensus',
   'runtime.votequorum.wait_for_all_status',
 ];
-const TRACK_ANY_CHANGE =
-  CmapTrack.CMAP_TRACK_ADD |
-  CmapTrack.CMAP_TRACK_DELETE |
-  CmapTrack.CMAP_TRACK_MODIFY |
-  CmapTrack.CMAP_TRACK_PREFIX;
 
-/** Subscribes a cmap connection to every change of the configuration. */
+/** Subscribes a cmap connection to the changes of the configuration. */
 export async function subscribeToConfigChanges(cmap: CmapConnection): Promise<void> {
-  for (const prefix of TRACKED_PREFIXES) await cmap.track(prefix, TRACK_ANY_CHANGE);
+  for (const key of TRACKED_KEYS)
+    await cmap.track(key, CmapTrack.CMAP_TRACK_ADD | CmapTrack.CMAP_TRACK_MODIFY);
 }
 
 /**

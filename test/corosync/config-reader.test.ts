@@ -25,13 +25,13 @@ test('the old configuration is not exported while a new one is being read', asyn
   expect(value('corosync_config_version')).toBeUndefined();
 });
 
-test('every cmap key that the configuration depends on is tracked', async () => {
+test('every cmap key that Corosync changes without a reload is tracked', async () => {
   const cmap = await corosync.cmap(0);
   const [get, track] = [vi.spyOn(cmap, 'get'), vi.spyOn(cmap, 'track')];
   vi.spyOn(corosync, 'cmap').mockResolvedValueOnce(cmap);
   await read(new ClusterMonitor({ corosync, joinsGroups: false }));
   const isTracked = (key: string) =>
-    track.mock.calls.some(([prefix]) => key.startsWith(prefix));
+    !key.startsWith('runtime.') || track.mock.calls.some(([name]) => name === key);
   // These keys identify the release, or change only with the membership.
   const others = /^runtime\.(config\.totem\.knet_pmtud_interval|services|members)/;
   const missed = get.mock.calls

@@ -28,9 +28,8 @@ test('counts the dispatch error when a scrape is the first to notice that Corosy
   const counts: (number | undefined)[][] = [];
   for (let round = 1; round <= ROUNDS; round += 1) {
     await exporter.scrapeUntil(isFullyConnected);
-    // The exporter tracks this key, so the change wakes the poll loop.
-    const change = ['-s', 'totem.test_round', 'u32', `${round}`];
-    expect((await lab.exec(1, 'corosync-cmapctl', change)).code).toBe(0);
+    // The reload wakes the poll loop.
+    expect((await lab.exec(1, 'corosync-cfgtool', ['-R'])).code).toBe(0);
     await lab.node(1).kill();
     const scrape = await exporter.scrape();
     expect(scrape.value('corosync_up')).toBe(0);

@@ -5,7 +5,14 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 /** The working tree, or a published version of this project. */
-export type Release = 'current' | '0.9.0' | '0.8.0' | '0.7.0' | '0.6.0' | '0.5.0';
+export type Release =
+  | 'current'
+  | '1.0.0'
+  | '0.9.0'
+  | '0.8.0'
+  | '0.7.0'
+  | '0.6.0'
+  | '0.5.0';
 
 /** The paths of the executables of one release. */
 export interface ReleaseBuild {
@@ -22,6 +29,7 @@ interface ReleaseSource {
 }
 
 const SOURCES: Readonly<Record<Exclude<Release, 'current'>, ReleaseSource>> = {
+  '1.0.0': { commit: '491a1860', helperDirectory: 'dist/helpers' },
   '0.9.0': { commit: '08a58e0c', helperDirectory: 'dist/helpers' },
   '0.8.0': { commit: '2f4f5fa9', helperDirectory: 'dist/helpers' },
   '0.7.0': { commit: '964c8a6e', helperDirectory: 'dist/helpers' },
