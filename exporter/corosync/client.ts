@@ -33,10 +33,13 @@ export type CpgConnection = Pick<
   | 'membershipGet'
 >;
 
-/** The calls of libcmap that the exporter uses. */
+/**
+ * The calls of libcmap that the exporter uses. `keys` is not among them, because an iteration
+ * can change the result of a reload.
+ */
 export type CmapConnection = Pick<
   Cmap,
-  CommonConnectionMethodName | 'get' | 'getMany' | 'keys' | 'track'
+  CommonConnectionMethodName | 'get' | 'getMany' | 'track'
 >;
 
 /** Shows whether Corosync holds back requests, without sending one. */
@@ -71,6 +74,13 @@ export const UNKNOWN_FILE: unique symbol = Symbol('unknown file');
 /** The text of corosync.conf. Undefined if there is no such file, as in a container. */
 export type ConfigFile = string | undefined | typeof UNKNOWN_FILE;
 
+/** The cmap keys that corosync.conf names in the sections `totem` and `quorum`. */
+export interface ConfigFileKeys {
+  readonly keys: readonly string[];
+  /** When the file last changed, in milliseconds since the epoch. */
+  readonly changedAt: number;
+}
+
 /** The local end of a UDP socket. */
 export interface UdpSocket {
   /** The IP address, in its shortest form. */
@@ -94,6 +104,8 @@ export interface CorosyncFileAccess {
   isStateDirWritable(stateDir: string): Promise<boolean | undefined>;
   /** Reads the corosync.conf that Corosync was started with. */
   readConfigFile(): Promise<ConfigFile>;
+  /** Reads the keys in that file. Resolves to undefined if it is unreadable or invalid. */
+  readConfigFileKeys(isCorosync2: boolean): Promise<ConfigFileKeys | undefined>;
   /** Lists the DLM lockspaces that the kernel uses. */
   listDlmLockspaces(): readonly string[];
   /** Lists the bound UDP sockets. Resolves to undefined if they are unknown. */

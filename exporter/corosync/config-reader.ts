@@ -2,7 +2,11 @@ import { createHash } from 'node:crypto';
 import { type CmapEvent, CmapTrack, CsError } from '../../src/index.ts';
 import type { Node } from '../model/node.ts';
 import { listChangedCmapKeys } from './changed-keys.ts';
-import type { CmapConnection } from './client.ts';
+import {
+  type CmapConnection,
+  COROSYNC_PID_FILE,
+  type CorosyncFileAccess,
+} from './client.ts';
 import type {
   ConfiguredNode,
   RunningCmapSettings,
@@ -17,6 +21,7 @@ import {
   parseNodelist,
   readMemberAddresses,
 } from './nodelist.ts';
+import { isSettingKey, KNOWN_SETTING_KEYS, VOTEQUORUM_KEYS } from './setting-keys.ts';
 
 /** The raw settings from cmap, and the configuration that was parsed from them. */
 interface LoadedConfiguration extends RunningCmapSettings {
@@ -31,6 +36,8 @@ interface LoadedConfiguration extends RunningCmapSettings {
 export class CorosyncConfigReader {
   /** The last configuration that was read. It is kept while Corosync is down. */
   value: RunningCorosyncConfig | undefined;
+  /** When the exporter last saw a reload, in milliseconds since the epoch. */
+  reloadedAt: number | undefined;
   /**
    * The settings and parsed configuration that were last read on the current cmap connection.
    */
@@ -43,8 +50,19 @@ export class CorosyncConfigReader {
   /** Increases whenever the configuration may have changed. */
   #revision = 1;
   #loadedRevision = 0;
+  /** The last revision that may have added keys to cmap. */
+  #revisionWithNewKeys = 1;
+  /** The keys that corosync.conf named when the settings were last read. */
+  #fileKeys: readonly string[] = [];
+  /** Whether the keys have been read from the very file that Corosync has loaded. */
+  #areAllKeysKnown = false;
+  readonly #files: CorosyncFileAccess;
   readonly #names = new Map<number, string>();
   readonly #resolvedNodes = new Map<number, Node>();
+
+  constructor(files: CorosyncFileAccess) {
+    this.#files = files;
+  }
 
   /**
    * The running configuration with its raw cmap settings. Undefined until it has been read on
@@ -59,14 +77,38 @@ export class CorosyncConfigReader {
     return this.#loadedRevision === this.#revision;
   }
 
-  /** Marks the cached configuration as stale. */
-  invalidate(): void {
+  /** Marks the cached configuration as stale after a quorum event. */
+  invalidateMembers(): void {
     this.#revision += 1;
+  }
+
+  /** Marks the cached configuration as stale after a tracked key has changed. */
+  handleChange(key: string): void {
+    if (key === 'config.reload_in_progress') {
+      this.reloadedAt = Date.now();
+      this.#areAllKeysKnown = false;
+    }
+    // Votequorum changes its status along with the membership.
+    if (key.startsWith('runtime.votequorum.')) this.invalidateMembers();
+    else this.#invalidateKeys();
+  }
+
+  /**
+   * Whether the settings have these keys of corosync.conf if cmap has them. If not, as when the
+   * file has just become readable, the settings are read again.
+   */
+  confirmKeysWereRead(keys: readonly string[]): boolean {
+    const wasRead = (key: string) =>
+      KNOWN_SETTING_KEYS.has(key) || this.#fileKeys.includes(key);
+    if (this.#areAllKeysKnown || keys.every(wasRead)) return true;
+    this.#invalidateKeys();
+    return false;
   }
 
   /** Discards the settings, because a restarted Corosync can have different ones. */
   reset(): void {
-    this.invalidate();
+    this.#invalidateKeys();
+    this.#areAllKeysKnown = false;
     this.#loaded = undefined;
   }
 
@@ -77,9 +119,10 @@ export class CorosyncConfigReader {
   ): Promise<void> {
     while (!this.isCurrent && cmap.connected) {
       const revision = this.#revision;
-      const loaded = await cmap.use((connection) =>
+      const loaded = await cmap.use(async (connection) =>
         readConfiguration(
           connection,
+          await this.#selectKeys(connection),
           { ...getObservedNodes(), names: this.#names },
           this.#loaded,
         ),
@@ -93,6 +136,26 @@ export class CorosyncConfigReader {
     }
   }
 
+  #invalidateKeys(): void {
+    this.#revision += 1;
+    this.#revisionWithNewKeys = this.#revision;
+  }
+
+  /** Returns the keys of `totem` and `quorum` to ask for, because cmap must not be listed. */
+  async #selectKeys(cmap: CmapConnection): Promise<readonly string[]> {
+    const present = [...(this.#loaded?.settings.keys() ?? [])].filter(isSettingKey);
+    // Asking for all keys would add requests while the cluster is in trouble.
+    if (this.#revisionWithNewKeys <= this.#loadedRevision)
+      return [...present, ...VOTEQUORUM_KEYS];
+    const file = await this.#files.readConfigFileKeys(await detectCorosync2(cmap));
+    const startedAt = await this.#files.readChangeTime(COROSYNC_PID_FILE);
+    const loadedAt = Math.max(startedAt || 0, this.reloadedAt ?? 0);
+    if (file && file.changedAt <= loadedAt) this.#areAllKeysKnown = true;
+    const earlierKeys = this.#fileKeys;
+    this.#fileKeys = file?.keys ?? [];
+    return [...present, ...earlierKeys, ...this.#fileKeys, ...KNOWN_SETTING_KEYS];
+  }
+
   #store(loaded: LoadedConfiguration, members: readonly number[]): void {
     const { settings, value } = loaded;
     this.#loaded = loaded;
@@ -100,7 +163,8 @@ export class CorosyncConfigReader {
     const keysChangedSinceLastContact =
       this.#settingsAtLastContact &&
       listChangedCmapKeys(this.#settingsAtLastContact, settings);
-    this.value = { ...value, keysChangedSinceLastContact };
+    const isHashComplete = this.#areAllKeysKnown;
+    this.value = { ...value, keysChangedSinceLastContact, isHashComplete };
     for (const { id, name } of value.nodes) this.#names.set(id, name);
   }
 
@@ -147,19 +211,23 @@ export async function subscribeToConfigChanges(cmap: CmapConnection): Promise<vo
  */
 async function readConfiguration(
   cmap: CmapConnection,
+  keys: readonly string[],
   observed: KnownMemberIdsAndNames,
   previous: LoadedConfiguration | undefined,
 ): Promise<LoadedConfiguration> {
   const { wasRejected, reloadFailed } = await readReloadStatus(cmap);
-  const settings = (wasRejected && previous?.settings) || (await readSettings(cmap));
+  const settings =
+    (wasRejected && previous?.settings) || (await readSettings(cmap, keys));
   const listed = parseNodelist(settings);
-  const isCorosync2 = !(await cmap.get('runtime.config.totem.knet_pmtud_interval'));
+  const isCorosync2 = await detectCorosync2(cmap);
+  const known = new Map([...settings].filter(([key]) => KNOWN_SETTING_KEYS.has(key)));
   const readAddresses = (id: number) => readMemberAddresses(cmap, id, isCorosync2);
   const value = {
     ...parseOptions(settings, previous?.value, isCorosync2),
     nodes: await addResolvedIpsAndUnlistedMembers(listed, observed, readAddresses),
     hasNodeList: listed.length > 0,
     hash: wasRejected ? undefined : hashSettings(settings, listed),
+    knownKeysHash: wasRejected ? undefined : hashSettings(known, listed),
     reloadFailed,
     waitingForAll: (await cmap.get('runtime.votequorum.wait_for_all_status')) === 1,
   };
@@ -168,6 +236,9 @@ async function readConfiguration(
   const startupSettings = wasReloaded ? previous?.startupSettings : settings;
   return { settings, value, isCorosync2, wasReloaded, startupSettings };
 }
+
+const detectCorosync2 = async (cmap: CmapConnection): Promise<boolean> =>
+  !(await cmap.get('runtime.config.totem.knet_pmtud_interval'));
 
 const DEFAULT_QDEVICE_SYNC_TIMEOUT_MS = 30_000;
 
@@ -223,20 +294,19 @@ async function readReloadStatus(cmap: CmapConnection): Promise<ReloadStatus> {
   return { wasRejected, reloadFailed: wasRejected || Boolean(message) || isReloading };
 }
 
-async function readSettings(cmap: CmapConnection): Promise<CmapSettings> {
+async function readSettings(
+  cmap: CmapConnection,
+  keys: readonly string[],
+): Promise<CmapSettings> {
   const settings = new Map<string, string>();
   const add = async (key: string) => {
     const value = await cmap.get(key);
     if (value !== undefined) settings.set(key, `${value}`);
   };
-  const keys = [...(await cmap.keys('totem.')), ...(await cmap.keys('quorum.'))];
-  // totem.key is a secret.
-  for (const key of keys.filter((each) => each !== 'totem.key').sort()) await add(key);
+  for (const key of [...new Set(keys)].sort()) await add(key);
   await add('runtime.config.totem.token');
   await add('runtime.config.totem.consensus');
   await add('system.state_dir');
-  // The nodes are read by position. If a reload happens while a client iterates over
-  // `nodelist.`, Corosync loses a key.
   for (let position = 0, size = -1; size < settings.size; position += 1) {
     size = settings.size;
     for (const key of NODELIST_ENTRY_KEYS)

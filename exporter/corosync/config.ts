@@ -73,6 +73,10 @@ export interface RunningCorosyncConfig {
    * rejected reload, which deletes keys from cmap.
    */
   readonly hash?: number | undefined;
+  /** Whether `hash` is certain to cover all keys that Corosync has loaded from its file. */
+  readonly isHashComplete?: boolean;
+  /** Like `hash`, but only of the keys that the exporter knows without corosync.conf. */
+  readonly knownKeysHash?: number | undefined;
   /** The last reload failed. Undefined before Corosync 3.1.0, which does not report it. */
   readonly reloadFailed?: boolean | undefined;
   /** The token timeout that is in effect, in seconds. */

@@ -27,7 +27,12 @@ export interface CorosyncDetailReader {
 export interface CorosyncDetailContext {
   readonly session: CorosyncSession;
   readonly files: CorosyncFileAccess;
-  readonly config: Readonly<Pick<CorosyncConfigReader, 'value' | 'running'>>;
+  readonly config: Readonly<
+    Pick<
+      CorosyncConfigReader,
+      'value' | 'running' | 'reloadedAt' | 'confirmKeysWereRead'
+    >
+  >;
   readonly membership: Readonly<Pick<MembershipTracker, 'members' | 'countsByNode'>>;
   getLocalId(): number | undefined;
   /** Returns votequorum's flags at the last probe. Undefined without votequorum. */

@@ -18,7 +18,8 @@ export interface KnownMemberIdsAndNames {
   readonly names: ReadonlyMap<number, string>;
 }
 
-const LINK_NUMBERS = [0, 1, 2, 3, 4, 5, 6, 7];
+/** The numbers that a knet link can have. */
+export const LINK_NUMBERS: readonly number[] = [0, 1, 2, 3, 4, 5, 6, 7];
 
 /** The keys that are read for each entry of the `nodelist`. */
 export const NODELIST_ENTRY_KEYS: readonly string[] = [

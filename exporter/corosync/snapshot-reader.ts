@@ -25,7 +25,8 @@ import { MembershipTracker } from './membership.ts';
 import type { OfflineNodeReader } from './offline-node.ts';
 import type { CorosyncSession, CorosyncSessionListener } from './session.ts';
 import type { CorosyncState } from './state.ts';
-import { readStatsMatchingPattern } from './stats.ts';
+import { readNumericStats } from './stats.ts';
+import { listStatsKeys } from './stats-keys.ts';
 import { hasVotequorumFlag } from './votequorum.ts';
 
 const PROBE_TIMEOUT_MS = 1_000;
@@ -123,7 +124,7 @@ export class CorosyncSnapshotReader {
   readonly #session: CorosyncSession;
   readonly #liveness: CorosyncLivenessTracker;
   readonly #membership: MembershipTracker;
-  readonly #config = new CorosyncConfigReader();
+  readonly #config: CorosyncConfigReader;
   readonly #detailReaders: readonly CorosyncDetailReader[];
   #localId: number | undefined;
   /** Whether the quorum device voted for this node at the last probe. */
@@ -153,6 +154,7 @@ export class CorosyncSnapshotReader {
     const { session, listener, statsPattern } = options;
     this.#options = options;
     this.#session = session;
+    this.#config = new CorosyncConfigReader(options.files);
     this.#liveness = new CorosyncLivenessTracker((event, isStart) =>
       listener.onLivenessChange(event, isStart),
     );
@@ -267,12 +269,12 @@ export class CorosyncSnapshotReader {
       onQuorumEvent: (event) => {
         this.#options.guard.run(event.kind, () => this.#membership.handle(event));
         // The members' addresses are in cmap, and a reload may have just added them.
-        this.#config.invalidate();
+        this.#config.invalidateMembers();
       },
       // Corosync might be running again before the next probe.
       onQuorumDisconnected: () => this.#liveness.recordProbe('stopped'),
       onCmapConnected: () => this.#config.reset(),
-      onConfigChange: () => this.#config.invalidate(),
+      onConfigChange: ({ key }) => this.#config.handleChange(key),
     };
   }
 
@@ -384,11 +386,14 @@ export class CorosyncSnapshotReader {
     };
   }
 
-  async #readSelectedStats(statsPattern: RegExp): Promise<CorosyncDetails> {
+  async #readSelectedStats(pattern: RegExp): Promise<CorosyncDetails | undefined> {
+    const { running } = this.#config;
+    if (!running) return undefined;
+    const keys = listStatsKeys(running.value.nodes, this.#localId).filter((key) =>
+      pattern.test(key),
+    );
     return {
-      stats: await this.#session.stats.use((map) =>
-        readStatsMatchingPattern(map, statsPattern),
-      ),
+      stats: await this.#session.stats.use((map) => readNumericStats(map, keys)),
     };
   }
 

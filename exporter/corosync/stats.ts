@@ -55,31 +55,17 @@ export class CmapStatsReader {
   }
 }
 
-/**
- * The prefixes that are safe to iterate over. Keys below `stats.ipcs.service` come and go
- * with clients, and Corosync before 3.1.4 can crash if one is deleted during an iteration.
- */
-const STABLE_PREFIXES = [
-  'stats.pg.',
-  'stats.srp.',
-  'stats.knet.',
-  'stats.ipcs.global.',
-];
-
-/** Reads every numeric key of the stats map that matches a pattern. */
-export async function readStatsMatchingPattern(
+/** Reads keys of the stats map, and returns those that exist and are numeric. */
+export async function readNumericStats(
   connection: CmapConnection,
-  pattern: RegExp,
+  keys: readonly string[],
 ): Promise<Record<string, number>> {
   const values: Record<string, number> = {};
-  for (const prefix of STABLE_PREFIXES) {
-    const keys = (await connection.keys(prefix)).filter((key) => pattern.test(key));
-    const results = keys.length > 0 ? await connection.getMany(keys) : [];
-    for (const [i, key] of keys.entries()) {
-      const value = results[i];
-      if (typeof value === 'number' || typeof value === 'bigint')
-        values[key] = Number(value);
-    }
+  const results = await connection.getMany(keys);
+  for (const [i, key] of keys.entries()) {
+    const value = results[i];
+    if (typeof value === 'number' || typeof value === 'bigint')
+      values[key] = Number(value);
   }
   return values;
 }

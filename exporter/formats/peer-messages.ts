@@ -47,6 +47,7 @@ interface WireReport extends WirePeerHistory {
   readonly losses?: readonly WireFailoverBlocker[] | undefined;
   readonly age?: number | undefined;
   readonly hash?: number | undefined;
+  readonly knownHash?: number | undefined;
   readonly canWrite?: boolean | undefined;
   readonly unread?: readonly string[] | undefined;
   readonly dryRun?: boolean | undefined;
@@ -169,6 +170,7 @@ function fromWireReport(message: unknown): NodeReportSharedWithPeers | undefined
     failoverBlockers: message.losses?.map(fromWireBlocker),
     uptimeAtJoinSeconds: message.age,
     configHash: message.hash,
+    knownKeysHash: message.knownHash,
     isStateDirWritable: message.canWrite,
     pendingChanges: message.unread,
     clockSteps: message.steps,
@@ -273,6 +275,7 @@ export const toWireReport = (report: NodeReportSharedWithPeers): WireReport => (
   boot: report.boot,
   age: report.uptimeAtJoinSeconds,
   hash: report.configHash,
+  knownHash: report.knownKeysHash,
   canWrite: report.isStateDirWritable,
   unread: report.pendingChanges,
   dryRun: report.answersDryRun,
@@ -328,6 +331,7 @@ const REPORT_VALIDATORS: Readonly<Record<keyof WireReport, Validator>> = {
   losses: isListOf(isWireBlocker),
   age: Number.isFinite,
   hash: Number.isInteger,
+  knownHash: Number.isInteger,
   canWrite: isBoolean,
   unread: isStringList,
   dryRun: isBoolean,

@@ -61,6 +61,8 @@ export interface NodeReportSharedWithPeers
   readonly isStateDirWritable?: boolean | undefined;
   /** A hash of the running configuration, equal on nodes with the same corosync.conf. */
   readonly configHash?: number | undefined;
+  /** A hash of the known keys only, which a node can compute without corosync.conf. */
+  readonly knownKeysHash?: number | undefined;
   /**
    * Pending changes on the node: corosync.conf keys that differ from the running
    * configuration, `certificates` if the qdevice certificates changed, and `drbd` if the

@@ -4,7 +4,7 @@ import {
   findPendingQdeviceAndDrbdChanges,
   readChangeTime,
 } from '../collectors/config/changed-files.ts';
-import { createConfigFileReader } from '../collectors/config/config-file.ts';
+import { createConfigFileReaders } from '../collectors/config/config-file.ts';
 import { listKernelDlmLockspaces } from '../collectors/cpg/dlm-lockspaces.ts';
 import { realKernelNetworkFiles } from '../collectors/links/local-addresses.ts';
 import type { CorosyncClient } from '../corosync/client.ts';
@@ -22,7 +22,7 @@ export const nativeCorosyncClient: CorosyncClient = {
   isStateDirWritable,
   findChangedFiles: findPendingQdeviceAndDrbdChanges,
   readChangeTime,
-  readConfigFile: createConfigFileReader(),
+  ...createConfigFileReaders(),
   network: realKernelNetworkFiles,
   listUdpSockets,
   listDlmLockspaces: listKernelDlmLockspaces,

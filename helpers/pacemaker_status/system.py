@@ -46,7 +46,7 @@ def run_tool(*command: str, stdin: Optional[bytes] = None, timeout_seconds: floa
     if is_limited and result.returncode and getrusage(RUSAGE_CHILDREN).ru_maxrss > 0.8 * 1024 * MAX_PREDICTION_PROCESS_MIB:
         raise LimitExceeded('memory')
     if result.returncode:
-        raise ToolFailed(result.returncode, command, stderr=result.stderr)
+        raise ToolFailed(result.returncode, command, output=result.stdout, stderr=result.stderr)
     return result.stdout
 
 

@@ -111,6 +111,28 @@ test('only the client library loads native code, and it needs nothing but koffi 
   }
 });
 
+test('the exporter and its helpers track no prefix of cmap, and list no keys', () => {
+  const helpers = readdirSync('helpers', { recursive: true, encoding: 'utf8' })
+    .filter((name) => name.endsWith('.py'))
+    .map((name) => join('helpers', name));
+  const findAll = (paths: string[], pattern: RegExp) =>
+    paths.flatMap((path) =>
+      (readFileSync(path, 'utf8').match(pattern) ?? []).map((use) => `${path}: ${use}`),
+    );
+  const sources = files.filter((file) => file.startsWith('exporter/'));
+  const flag = 'CmapTrack\\.CMAP_TRACK_(ADD|MODIFY)';
+  const otherTracker = `\\.track\\((?!\\w+, ${flag}( \\| ${flag})*\\)).*`;
+  expect([
+    ...findAll(sources, new RegExp(otherTracker, 'g')),
+    ...findAll(sources, /(?<!Object)\.keys\((?!\)).*/g),
+    // An argument of its own is executed. In a longer text, the name is a next step.
+    ...findAll([...sources, ...helpers], /['"/]corosync-cmapctl['"](?!, '-g',).*/g),
+    // These tools list the nodelist.
+    ...findAll([...sources, ...helpers], /['"/]corosync-(quorum|cfg)tool['"].*/g),
+    ...findAll(helpers, /['"]corosync-\w+ .*|libcmap.*/g),
+  ]).toEqual([]);
+});
+
 test('the shebang line of the packaged program fits the 127-character limit of old kernels', () => {
   const [line = ''] = readFileSync('exporter/main.ts', 'utf8')
     .replace(' node ', ' /usr/bin/node ')

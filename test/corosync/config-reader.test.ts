@@ -244,3 +244,83 @@ test('settings that change while the node is alone are listed until it reaches a
   corosync.join([1, 2]);
   expect(await readChangedKeys()).toEqual([]);
 });
+
+/** Starts a monitor whose corosync.conf names these keys, and returns the keys that it asks for. */
+async function startWithFile(keys: string[] | undefined, changedAt = 0) {
+  const cmap = await corosync.cmap(0);
+  const get = vi.spyOn(cmap, 'get');
+  vi.spyOn(corosync, 'cmap').mockResolvedValueOnce(cmap);
+  const file = vi
+    .spyOn(corosync, 'readConfigFileKeys')
+    .mockResolvedValue(keys && { keys, changedAt });
+  const monitor = new ClusterMonitor({ corosync, joinsGroups: false });
+  const readConfig = async () => (await read(monitor)).configuration;
+  return { get, file, monitor, readConfig, first: await readConfig() };
+}
+
+const HEURISTIC = 'quorum.device.heuristics.exec_ping';
+
+test('a key that only corosync.conf names stays in the hash when the file loses it', async () => {
+  const without = (await read()).configuration;
+  corosync.configure({ [HEURISTIC]: 'ping' });
+  const { first, file, readConfig } = await startWithFile([HEURISTIC]);
+  expect(first?.hash).not.toBe(without?.hash);
+  expect(first?.knownKeysHash).toBe(without?.hash);
+  file.mockResolvedValue({ keys: [], changedAt: Date.now() });
+  for (const token of [4000, 5000]) {
+    corosync.configure({ 'runtime.config.totem.token': token });
+    expect(await readConfig()).toMatchObject({
+      hash: first?.hash,
+      isHashComplete: true,
+    });
+  }
+});
+
+test.each([
+  ['is unreadable', undefined, 0],
+  ['has changed since Corosync read it', [], 1],
+])(
+  'if corosync.conf %s, the hash is incomplete until a reload',
+  async (_, keys, changedAt) => {
+    const { first, file, readConfig } = await startWithFile(keys, changedAt);
+    expect(first?.isHashComplete).toBe(false);
+    file.mockResolvedValue({ keys: [], changedAt });
+    corosync.configure({ 'config.reload_in_progress': 0 });
+    expect((await readConfig())?.isHashComplete).toBe(true);
+  },
+);
+
+test('the keys of a file that becomes readable are read, and are not reported as changed', async () => {
+  corosync.configure({ [HEURISTIC]: 'ping' });
+  const { file, monitor } = await startWithFile(undefined);
+  corosync.file = `${HEURISTIC}: ping`;
+  file.mockResolvedValue({ keys: [HEURISTIC], changedAt: 1 });
+  await pass(60);
+  expect((await read(monitor)).pendingChanges).toBeUndefined();
+  const { pendingChanges } = await read(monitor);
+  expect(pendingChanges).toContain('cluster_name');
+  expect(pendingChanges).not.toContain('exec_ping');
+});
+
+test('a membership change rereads the existing keys and the votes, but not all known keys', async () => {
+  const { get, readConfig } = await startWithFile([]);
+  get.mockClear();
+  corosync.join([1, 2, 3, 4]);
+  await readConfig();
+  const keys = get.mock.calls.map(([key]) => key);
+  expect(keys).toContain('totem.config_version');
+  expect(keys).toContain('quorum.expected_votes');
+  expect(keys).not.toContain('totem.window_size');
+});
+
+test('nodes that cannot compute the whole hash are compared by that of the known keys', async () => {
+  await pass(30);
+  const knownHash = (await read()).configuration?.knownKeysHash;
+  for (const id of [2, 3, 4])
+    corosync.deliver(
+      id,
+      JSON.stringify({ quorate: true, knownHash: id === 4 ? 7 : knownHash }),
+    );
+  const problems = findProblems(await read(), 'CorosyncConfigDiffers');
+  expect(problems.map(({ labels }) => labels.node)).toEqual(['node4']);
+});

@@ -1,9 +1,6 @@
-import { expect, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
 import { ReconnectingIpcConnection } from '../../exporter/corosync/connection.ts';
-import {
-  CmapStatsReader,
-  readStatsMatchingPattern,
-} from '../../exporter/corosync/stats.ts';
+import { CmapStatsReader } from '../../exporter/corosync/stats.ts';
 import { createDemoPacemakerReader } from '../../exporter/demo/simulated-pacemaker.ts';
 import { ClusterMonitor } from '../../exporter/monitor/cluster-monitor.ts';
 import { CorosyncError, CsError } from '../../src/index.ts';
@@ -23,15 +20,6 @@ test('a notification that arrives during the first read of a key takes precedenc
   };
   const statistics = new CmapStatsReader(map as never, announced as never);
   expect(await statistics.getTracked('a')).toBe(2);
-});
-
-test('per-client keys are never listed, because that can crash Corosync before 3.1.4', async () => {
-  const keys = vi.fn(async (_: string) => [] as string[]);
-  await readStatsMatchingPattern({ keys } as never, /./);
-  expect(keys).toHaveBeenCalled();
-  expect(
-    keys.mock.calls.filter(([prefix]) => 'stats.ipcs.service0.1'.startsWith(prefix)),
-  ).toEqual([]);
 });
 
 test('a link that was removed has no latency, and is not shown', async () => {

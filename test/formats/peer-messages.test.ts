@@ -63,6 +63,7 @@ const peerReport = fc.record<NodeReportSharedWithPeers>({
   failoverBlockers: optional(fc.array(failoverBlocker, { maxLength: 3 })),
   uptimeAtJoinSeconds: optional(fc.nat()),
   configHash: optional(fc.nat()),
+  knownKeysHash: optional(fc.nat()),
   isStateDirWritable: optional(fc.boolean()),
   pendingChanges: optional(texts),
   news: optional(fc.array(pauseEvent)),

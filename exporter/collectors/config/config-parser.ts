@@ -1,4 +1,5 @@
 import { type CmapSettings, NODELIST_ENTRY_KEYS } from '../../corosync/nodelist.ts';
+import { addSection } from '../../corosync/setting-keys.ts';
 
 /**
  * The length of the longest corosync.conf line that Corosync accepts. It reads a line into
@@ -16,9 +17,6 @@ const DECIMAL_INTEGER = /^[+-]?\d+$/;
 
 const INTERFACE = 'totem.interface';
 const NODE = 'nodelist.node';
-
-const addSection = (section: string, names: string): readonly string[] =>
-  names.split(/\s+/).map((name) => `${section}.${name}`);
 
 /** The keys that cmap stores as numbers, without the index of their interface or node. */
 const INTEGER_KEYS: ReadonlySet<string> = new Set([

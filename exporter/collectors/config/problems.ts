@@ -50,14 +50,13 @@ export function* findNodesWithDifferingConfig(
   state: FinderInputs<'configuration' | 'peerReports', 'localId'>,
   check: CheckDefinition<'node'>,
 ): Iterable<Problem> {
-  const getHash = ({ id }: Node) => state.peerReports[id]?.configHash;
-  const nodes = state.configuration.nodes.filter(getHash);
-  if (new Set(nodes.map(getHash)).size < 2) return;
-  const countEqual = (node: Node) =>
-    nodes.filter((other) => getHash(other) === getHash(node)).length;
-  const [reference] = [...nodes].sort((a, b) => countEqual(b) - countEqual(a));
-  for (const node of nodes) {
-    if (reference === undefined || getHash(node) === getHash(reference)) continue;
+  const { configuration, peerReports } = state;
+  // A node can have either hash without the other.
+  const references = new Map([
+    ...findOutliers(configuration.nodes, ({ id }) => peerReports[id]?.knownKeysHash),
+    ...findOutliers(configuration.nodes, ({ id }) => peerReports[id]?.configHash),
+  ]);
+  for (const [node, reference] of references) {
     const diff = formatConfigDiffCommand(node.id === state.localId ? reference : node);
     yield createProblem(
       check,
@@ -68,6 +67,20 @@ export function* findNodesWithDifferingConfig(
       },
     );
   }
+}
+
+/** Pairs each node whose hash is not the most common one with a node that has that hash. */
+function findOutliers(
+  allNodes: readonly Node[],
+  getHash: (node: Node) => number | undefined,
+): readonly (readonly [node: Node, reference: Node])[] {
+  const nodes = allNodes.filter(getHash);
+  const countEqual = (node: Node) =>
+    nodes.filter((other) => getHash(other) === getHash(node)).length;
+  const [reference] = [...nodes].sort((a, b) => countEqual(b) - countEqual(a));
+  return nodes.flatMap((node) =>
+    reference && getHash(node) !== getHash(reference) ? [[node, reference]] : [],
+  );
 }
 
 /** Finds the nodes on which corosync.conf was not loaded. */

@@ -8,6 +8,7 @@ import type {
 import { QDEVICE_SETTINGS_CHANGED_MARKER } from '../../model/pending-changes.ts';
 import { memoizeLast } from '../../util/memoize.ts';
 import { findChangedAddresses, findUnappliedConfigKeys } from './config-drift.ts';
+import { listSettingKeys } from './config-file.ts';
 import { readKeyFileStatus } from './key-file.ts';
 import { QDEVICE_RUN_DIRECTORY, QdeviceSettingsTracker } from './qdevice-settings.ts';
 
@@ -15,7 +16,6 @@ const DRIFT_CHECK_INTERVAL_MS = 60_000;
 
 /** Creates the reader of the changes on disk that would take effect at a restart. */
 export function createConfigDriftReader({
-  session,
   files,
   config,
   getLocalId,
@@ -23,13 +23,7 @@ export function createConfigDriftReader({
 }: CorosyncDetailContext): CorosyncDetailReader {
   const qdevice = new QdeviceSettingsTracker();
   const createdAt = Date.now();
-  let reloadedAt: number | undefined;
   let discardCount = 0;
-  session.subscribe({
-    onConfigChange({ key }) {
-      if (key === 'config.reload_in_progress') reloadedAt = Date.now();
-    },
-  });
 
   /**
    * Lists the changes that would take effect when the local node restarts. The result is cached
@@ -42,14 +36,16 @@ export function createConfigDriftReader({
       flags: number | undefined,
       _interval: number,
       _discardCount: number,
-    ): Promise<CorosyncDetails> => {
+    ): Promise<CorosyncDetails | undefined> => {
       const file = await files.readConfigFile();
+      const keys = listSettingKeys(file, running.isCorosync2);
+      if (keys && !config.confirmKeysWereRead(keys)) return undefined;
       const text = file === UNKNOWN_FILE ? undefined : file;
       const sockets = running.wasReloaded ? await files.listUdpSockets() : undefined;
       const qdeviceStartedAt = await files.readChangeTime(QDEVICE_RUN_DIRECTORY);
       // Corosync before 3.1.0 neither reports the result of a reload, nor reads the key again.
       const keyReloadedAt =
-        config.value?.reloadFailed === false ? reloadedAt : undefined;
+        config.value?.reloadFailed === false ? config.reloadedAt : undefined;
       return {
         pendingChanges: [
           ...findUnappliedConfigKeys(text, running, {
