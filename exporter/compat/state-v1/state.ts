@@ -63,7 +63,7 @@ export function serializePeerReportsV1(
 ): object {
   return Object.fromEntries(
     Object.entries(reports).map(([nodeId, report]) => {
-      const { stays, dryRun, links, paced, steps, ahead, ...view } =
+      const { stays, dryRun, links, paced, steps, ahead, knownHash, ...view } =
         toWireReport(report);
       const news = view.news && listEventsV1(view.news);
       const hasOnlyNewKinds = news?.length === 0 && view.news?.length !== 0;
