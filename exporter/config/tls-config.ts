@@ -1,3 +1,4 @@
+import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 import { createSecureContext, type SecureContextOptions } from 'node:tls';
@@ -72,9 +73,14 @@ export async function readTlsConfig(
     cert: await read(cert, 'CERTIFICATE'),
     key: await read(key, 'PRIVATE KEY'),
   };
-  const anchors = ca && parseClientCa(await read(ca, 'CERTIFICATE'), ca);
+  const caSource = ca && namesFile(ca) ? resolvePath(ca) : 'the text';
+  const anchors = ca && parseClientCa(await read(ca, 'CERTIFICATE'), caSource, ca);
   try {
     createSecureContext(options);
+    // OpenSSL has compared the key only with a certificate of the same type, such as RSA.
+    const privateKey = createPrivateKey(options.key);
+    if (!new X509Certificate(options.cert).checkPrivateKey(privateKey))
+      throw new Error('key type mismatch');
   } catch (error) {
     throw key.error(explainTlsError(`${error}`, options.key));
   }
@@ -86,11 +92,15 @@ export async function readTlsConfig(
   };
 }
 
-function parseClientCa(pem: string, { error }: YamlSetting): TrustAnchors {
+function parseClientCa(
+  pem: string,
+  source: string,
+  { error }: YamlSetting,
+): TrustAnchors {
   try {
     return createTrustAnchors(pem);
   } catch {
-    throw error('the first certificate is damaged or incomplete. Copy it again');
+    throw error(`a certificate in ${source} is damaged or incomplete. Copy it again`);
   }
 }
 

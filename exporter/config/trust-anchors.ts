@@ -1,6 +1,9 @@
 import { X509Certificate } from 'node:crypto';
 
-const PEM_CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
+const PEM_CERTIFICATE = /^-----BEGIN (\w+ )?CERTIFICATE-----[^-]+-----END .*/gm;
+const PEM_BOUNDARY = /^-+(BEGIN|END) (\w+ )?CERTIFICATE-/gm;
+/** The OIDs of the extended key usages clientAuth and anyExtendedKeyUsage. */
+const CLIENT_USAGES: readonly string[] = ['1.3.6.1.5.5.7.3.2', '2.5.29.37.0'];
 /**
  * What `openssl x509 -addtrust clientAuth` appends to a certificate, in DER: a list of trusted
  * uses with the OID of client authentication.
@@ -15,33 +18,41 @@ export interface TrustAnchors {
 }
 
 /**
- * Makes each certificate in a PEM text a trust anchor, as it is in Go. OpenSSL otherwise ends a
- * chain only at a root, which would also admit the clients of that root's other CAs. The option
- * `allowPartialTrustChain` of Node.js does not help. Throws if there is no usable certificate.
+ * Makes each CA in a PEM text a trust anchor, as it is in Go. OpenSSL otherwise ends a chain
+ * only at a root, which would also admit the clients of that root's other CAs. The option
+ * `allowPartialTrustChain` of Node.js does not help. Throws if a certificate is damaged.
  */
 export function createTrustAnchors(text: string): TrustAnchors {
-  new X509Certificate(text);
   const nowMs = Date.now();
   const changesAtMs: number[] = [];
-  const pem = text.replace(PEM_CERTIFICATE, (block) => {
-    const certificate = parseCertificate(block);
-    if (!certificate || certificate.subject === certificate.issuer) return block;
+  const anchors = splitCertificates(text).map((block) => {
+    const certificate = new X509Certificate(block);
+    const hasOwnTrust = block.startsWith('-----BEGIN TRUSTED');
+    const isRoot = certificate.subject === certificate.issuer;
+    if (hasOwnTrust || isRoot || !mayIssueToClients(certificate)) return block;
     // OpenSSL does not check the dates of an anchor that is not a root.
     const fromMs = Date.parse(certificate.validFrom);
     const toMs = Date.parse(certificate.validTo);
     changesAtMs.push(...[fromMs, toMs].filter((timeMs) => timeMs >= nowMs));
     return fromMs <= nowMs && nowMs <= toMs ? formatAsTrusted(certificate) : block;
   });
-  return { pem, validUntilMs: Math.min(...changesAtMs) };
+  return { pem: anchors.join('\n'), validUntilMs: Math.min(...changesAtMs) };
 }
 
-function parseCertificate(pem: string): X509Certificate | undefined {
-  try {
-    return new X509Certificate(pem);
-  } catch {
-    return undefined;
-  }
+/** Returns only the certificates, because Node.js silently stops at any damaged PEM block. */
+function splitCertificates(text: string): string[] {
+  const blocks = text.match(PEM_CERTIFICATE) ?? [];
+  if (text.match(PEM_BOUNDARY)?.length !== 2 * blocks.length)
+    throw new Error('A certificate is incomplete');
+  return blocks;
 }
+
+/**
+ * Checks what explicit trust overrides. OpenSSL still enforces an anchor's name constraints and
+ * path length. In Node.js, `keyUsage` is the extended key usage.
+ */
+const mayIssueToClients = ({ ca, keyUsage }: X509Certificate): boolean =>
+  ca && (keyUsage?.some((usage) => CLIENT_USAGES.includes(usage)) ?? true);
 
 function formatAsTrusted({ raw }: X509Certificate): string {
   const base64 = Buffer.concat([raw, TRUST_FOR_CLIENTS]).toString('base64');

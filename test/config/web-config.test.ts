@@ -1,4 +1,4 @@
-import { copyFileSync, writeFileSync } from 'node:fs';
+import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import {
   array,
@@ -85,7 +85,7 @@ test.each([
   [`${tls}  min_version: TLS13\n  max_version: TLS12`, /^:5: .*write TLS13/],
   [
     mutualTls.replace('_file: ca.pem', ': "-----BEGIN CERTIFICATE-----\\nMIID"'),
-    /^:4: .*client_ca: the first certificate is damaged or incomplete/,
+    /^:4: .*client_ca: a certificate in the text is damaged or incomplete/,
   ],
   [tls.replace('key_file', 'key'), /^:3: .*use tls_server_config.key_file$/],
   [
@@ -165,6 +165,28 @@ test.each([
     );
   },
 );
+
+const ca = readFileSync(join(tempDir, 'ca.pem'), 'utf8');
+
+function readWithBundle(bundle: string): Promise<WebConfig> {
+  writeFileSync(join(tempDir, 'bundle.pem'), bundle);
+  writeFileSync(join(tempDir, 'web.yml'), mutualTls.replace('ca.pem', 'bundle.pem'));
+  return readWebConfig(join(tempDir, 'web.yml'));
+}
+
+test.each([
+  ['has lost a line', ca.replace(/\n.*\n/, '\n')],
+  ['has lost its first line', ca.replace(/.*\n/, '')],
+  ['has lost its last line', ca.replace(/.*\n$/, '')],
+  ['has lost its last dash', ca.replace(/-\n$/, '\n')],
+  ['has a character that is not Base64', ca.replace('\nMII', '\nM-I')],
+  ['has no line break before the next', `${ca.trim()}${ca}`],
+])('a CA in a bundle that %s is an error that names the file', async (_, damaged) => {
+  for (const bundle of [damaged + ca, ca + damaged + ca, ca + damaged])
+    await expect(readWithBundle(bundle)).rejects.toThrow(
+      `:4: tls_server_config.client_ca_file: a certificate in ${tempDir}/bundle.pem is damaged or incomplete`,
+    );
+});
 
 test('a malformed user entry never results in a server without authentication', async () => {
   const file = join(tempDir, 'web.yml');

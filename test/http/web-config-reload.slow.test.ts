@@ -1,3 +1,4 @@
+import { generateKeyPairSync } from 'node:crypto';
 import { once } from 'node:events';
 import { copyFileSync, cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import type { IncomingMessage } from 'node:http';
@@ -217,6 +218,22 @@ test.each([
     expect(await checkWebServer(FILE, web.status)).toMatchObject([{ level: 'ok' }]);
   },
 );
+
+test('a key of another type than the certificate changes nothing, and fails doctor', async () => {
+  const web = await serve(TLS);
+  const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
+  writeFileSync(
+    join(tempDir, 'server.key'),
+    privateKey.export({ type: 'pkcs8', format: 'pem' }),
+  );
+  expect(await createClient(undefined).ask()).toBe('200 new');
+  const error = `${FILE}:3: tls_server_config.key_file: write the key that belongs to cert_file`;
+  expect(listWarnings()).toEqual([{ error }]);
+  expect(await checkWebServer(FILE, web.status)).toContainEqual({
+    level: 'FAIL',
+    text: error,
+  });
+});
 
 test('an edit takes effect when the file that it names appears', async () => {
   await serve(TLS);
