@@ -58,6 +58,11 @@ export class FlowControl {
     if (this.#connection !== undefined) native().disconnect(this.#connection);
     this.#connection = undefined;
   }
+
+  /** Closes the connection at the end of the scope of `await using`. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.close();
+  }
 }
 
 const native = lazily(() => {

@@ -47,6 +47,19 @@ test('the program that watches quorum prints the documented output', async () =>
   await program.stop();
 });
 
+test('`await using` closes a FlowControl', async () => {
+  const source = `import { readdirSync } from 'node:fs';
+    import { FlowControl } from 'corosync-exporter';
+    async function countWhileOpen(): Promise<number> {
+      await using _flowControl = await FlowControl.connect();
+      return readdirSync('/proc/self/fd').length;
+    }
+    console.log((await countWhileOpen()) - readdirSync('/proc/self/fd').length);`;
+  const options = { target: 'es2022', types: ['node'], skipLibCheck: true };
+  const file = compileProgram(source, options);
+  expect(await lab.exec(1, process.execPath, [file])).toMatchObject({ stdout: '1\n' });
+});
+
 test.each([
   { target: 'es2015', lib: ['es2015'], types: [] },
   { target: 'es2020', lib: ['es2020'], types: ['node'] },
