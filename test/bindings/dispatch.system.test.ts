@@ -226,6 +226,33 @@ test.each([
   await expect(task).rejects.toThrow('exit status 3');
 });
 
+test('an abort ends events() while calls to a frozen Corosync block the thread pool', async () => {
+  const result = await runOnNode(
+    lab,
+    1,
+    async ({ Cmap, Quorum }, corosync) => {
+      const { getEventListeners } = process.getBuiltinModule('node:events');
+      const { setTimeout: sleep } = process.getBuiltinModule('node:timers/promises');
+      const maps = await Promise.all([1, 2, 3, 4].map(() => Cmap.connect()));
+      const quorum = await Quorum.connect();
+      process.kill(corosync, 'SIGSTOP');
+      for (const cmap of maps) void cmap.get('totem.version');
+      const signal = AbortSignal.timeout(100);
+      const ended = await Promise.race([
+        quorum
+          .events({ signal })
+          .next()
+          .catch(({ name }) => name),
+        sleep(20_000, 'still waits', { ref: false }),
+      ]);
+      process.kill(corosync, 'SIGCONT');
+      return [ended, getEventListeners(signal, 'abort').length];
+    },
+    lab.node(1).pid as number,
+  );
+  expect(result).toEqual(['TimeoutError', 0]);
+});
+
 test('a waiting dispatch of each service returns CS_ERR_LIBRARY when Corosync dies', async () => {
   const codes = runOnNode(lab, 1, async ({ Quorum, Cpg, Cmap, Votequorum }) => {
     const dispatches = [];
