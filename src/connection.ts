@@ -1,4 +1,4 @@
-import { setImmediate } from 'node:timers/promises';
+import { setImmediate, setTimeout as sleep } from 'node:timers/promises';
 import koffi from 'koffi';
 import { CallQueue } from './call-queue.ts';
 import { CorosyncError, CsError } from './cs-error.ts';
@@ -11,7 +11,7 @@ import {
   type Prototype,
   type Wide,
 } from './ffi.ts';
-import { shutdownSocket } from './libc.ts';
+import { isServerResponding, shutdownSocket } from './libc.ts';
 import { interruptSharedPoll, joinSharedPoll } from './shared-poll.ts';
 import { type Dispatched, DispatchMode, type WaitOptions } from './types.ts';
 
@@ -56,6 +56,9 @@ const invalidMode = { code: CsError.CS_ERR_INVALID_PARAM, events: [] };
  * would starve the program. With one event per turn, a busy program would fall behind.
  */
 const EVENTS_PER_TURN = 64;
+/** How long closing waits before it probes corosync, and how long for the response. */
+const PROBE_DELAY_MS = 1_000;
+const PROBE_TIMEOUT_MS = 2_000;
 
 /**
  * A connection to one of corosync's services. It runs its calls one at a time, in the order
@@ -173,15 +176,16 @@ export abstract class Connection<Event> {
   /**
    * Ends a waiting dispatch, and frees the connection after the earlier calls, also if
    * corosync has ended it. Resolves with the result code of `*_finalize`; cpg_finalize
-   * waits for corosync.
+   * waits for corosync. Beside a waiting dispatch, it gives up on a frozen corosync with
+   * CS_ERR_LIBRARY, and unread messages are lost.
    */
   close(): Promise<number> {
     if (this.#closed) return this.queue.run(async () => CsError.CS_OK);
     this.#closed = true;
     // Not endDispatch(): corosync would discard the messages that it has not read yet.
     if (this.#dispatching) interruptSharedPoll();
-    return this.queue.run(async () => {
-      const code = await this.#calls.finalize.code(this.handle);
+    return this.runClosingCall(async () => {
+      const code = await this.finalize();
       this.#callbacks.release();
       return code;
     });
@@ -190,6 +194,25 @@ export abstract class Connection<Event> {
   /** Closes the connection at the end of the scope of `await using`. */
   async [Symbol.asyncDispose](): Promise<void> {
     await this.close();
+  }
+
+  protected finalize(): Promise<number> {
+    return this.#calls.finalize.code(this.handle);
+  }
+
+  /** Queues a call. Beside a waiting dispatch, a frozen corosync ends it and those before it. */
+  protected runClosingCall<T>(call: () => Promise<T>): Promise<T> {
+    const ended = new AbortController();
+    // This rejects when the call has ended, or has freed the handle.
+    if (this.#dispatching) this.#endDispatchIfFrozen(ended.signal).catch(() => {});
+    return this.queue.run(call).finally(() => ended.abort());
+  }
+
+  /** A timeout would also lose the messages that corosync holds back in a membership change. */
+  async #endDispatchIfFrozen(signal: AbortSignal): Promise<void> {
+    do await sleep(PROBE_DELAY_MS, undefined, { signal });
+    while (await isServerResponding(this.fdGet(), PROBE_TIMEOUT_MS, signal));
+    this.endDispatch();
   }
 
   #assertNotDispatching(): void {

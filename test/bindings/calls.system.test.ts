@@ -83,6 +83,79 @@ test('close() beside a waiting dispatch loses no message that Corosync has not r
   expect(await received).toEqual(Array(10).fill('adieu 5 true'));
 });
 
+test.each(['close', 'dispose'] as const)(
+  '%s delivers the messages of a completely full buffer',
+  async (ending) => {
+    const { received } = await startReceiver(`full-${ending}`);
+    const accepted = await runOnNode(
+      lab,
+      1,
+      async ({ Cpg }, corosync, ending) => {
+        const cpg = await Cpg.connect();
+        await cpg.join(`full-${ending}`);
+        await cpg.dispatchWaiting(1);
+        process.kill(corosync, 'SIGSTOP');
+        const accepted: string[] = [];
+        for (const size of [60_000, 1_000, 100, 5]) {
+          const message = Buffer.alloc(size, 'adieu');
+          while (
+            await cpg.mcastJoined(message).then(
+              () => true,
+              () => false,
+            )
+          )
+            accepted.push(`adieu ${size} true`);
+        }
+        // Without a waiting dispatch, closing outlasts a freeze of any length.
+        setTimeout(() => process.kill(corosync, 'SIGCONT'), 3_500);
+        await (ending === 'close' ? cpg.close() : cpg[Symbol.asyncDispose]());
+        return accepted;
+      },
+      lab.node(1).pid as number,
+      ending,
+    );
+    expect(accepted.length).toBeGreaterThan(17);
+    expect(await received).toEqual(accepted);
+  },
+);
+
+test('closing beside a waiting dispatch gives up on a frozen Corosync, and says so', async () => {
+  const results = await runOnNode(
+    lab,
+    1,
+    async ({ Cpg }, corosync) => {
+      const { setTimeout: sleep } = process.getBuiltinModule('node:timers/promises');
+      const open = async (group: string) => {
+        const cpg = await Cpg.connect();
+        await cpg.join(group);
+        void cpg.dispatchWaiting(3, () => {});
+        return cpg;
+      };
+      const [idle, full, disposed] = [
+        await open('a'),
+        await open('b'),
+        await open('c'),
+      ];
+      process.kill(corosync, 'SIGSTOP');
+      for (const size of [60_000, 1_000, 100, 1])
+        while (
+          await full.mcastJoined(Buffer.alloc(size)).then(
+            () => true,
+            () => false,
+          )
+        );
+      const results = await Promise.race([
+        Promise.all([idle.close(), full.close(), disposed[Symbol.asyncDispose]()]),
+        sleep(15_000, 'still waits', { ref: false }),
+      ]);
+      process.kill(corosync, 'SIGCONT');
+      return results;
+    },
+    lab.node(1).pid as number,
+  );
+  expect(results).toEqual([CsError.CS_ERR_LIBRARY, CsError.CS_ERR_LIBRARY, undefined]);
+});
+
 test('a worker thread waits for events without a warning', async () => {
   const stderr = await runOnNode(lab, 1, async () => {
     const { Worker } = process.getBuiltinModule('node:worker_threads');

@@ -363,6 +363,20 @@ describe('mcastJoined()', () => {
 });
 
 describe('closing', () => {
+  test.each([
+    ['close()', () => cpg.close(), 'cpg_local_get'],
+    ['`await using`', () => cpg[Symbol.asyncDispose](), 'cpg_leave'],
+  ])(
+    '%s disconnects only after a full buffer has been read',
+    async (_, close, call) => {
+      await cpg.mcastJoined('a');
+      const codes = [CS_ERR_TRY_AGAIN, CS_ERR_TRY_AGAIN];
+      libraries.responses[call] = () => codes.pop();
+      await close();
+      expect(libraries.calls.slice(1)).toEqual([call, call, call, 'cpg_finalize']);
+    },
+  );
+
   test('a second close() waits for the first, and a closed connection has a bad handle', async () => {
     void cpg.close();
     expect(await cpg.close()).toBe(CS_OK);
