@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { CsError } from '../../src/index.ts';
 import { Lab } from '../lab/lab.ts';
 import { runOnNode, waitUntilReady } from '../lab/run-on-node.ts';
@@ -13,6 +13,9 @@ beforeAll(async () => {
   });
 });
 afterAll(() => lab?.down());
+beforeEach(() =>
+  expect.poll(async () => (await lab.readMembership(1))?.members).toEqual([1, 2]),
+);
 
 test('close() beside a waiting dispatch waits for a Corosync that holds back messages', async () => {
   const received = runOnNode(lab, 1, async ({ Cpg }) => {
