@@ -5,9 +5,10 @@ let lab: Lab;
 afterAll(() => lab?.down());
 
 const PRINT_IDS = `
-import sys
+import os, sys
 sys.path.insert(0, 'helpers')
 from pacemaker_status.prediction import read_corosync_node_ids
+os.chdir('/run')
 print(*sorted(read_corosync_node_ids()), end='')`;
 
 test('the Pacemaker helper reads all node IDs, and none while Corosync is stopped', async () => {
