@@ -2,6 +2,8 @@ import { X509Certificate } from 'node:crypto';
 
 const PEM_CERTIFICATE = /^-----BEGIN (\w+ )?CERTIFICATE-----[^-]+-----END .*/gm;
 const PEM_BOUNDARY = /^-+(BEGIN|END) (\w+ )?CERTIFICATE-/gm;
+/** UTF-8's mark, read as Latin-1. Each file of a concatenated bundle can have one. */
+const BYTE_ORDER_MARK = /^\xEF\xBB\xBF/gm;
 /** The OIDs of the extended key usages clientAuth and anyExtendedKeyUsage. */
 const CLIENT_USAGES: readonly string[] = ['1.3.6.1.5.5.7.3.2', '2.5.29.37.0'];
 /**
@@ -25,7 +27,7 @@ export interface TrustAnchors {
 export function createTrustAnchors(text: string): TrustAnchors {
   const nowMs = Date.now();
   const changesAtMs: number[] = [];
-  const anchors = splitCertificates(text).map((block) => {
+  const anchors = splitCertificates(text.replace(BYTE_ORDER_MARK, '')).map((block) => {
     const certificate = new X509Certificate(block);
     const hasOwnTrust = block.startsWith('-----BEGIN TRUSTED');
     const isRoot = certificate.subject === certificate.issuer;

@@ -188,6 +188,12 @@ test.each([
     );
 });
 
+test('a bundle of files with byte order marks is read like one without them', async () => {
+  const { tls: expected } = await readWithBundle(ca + ca);
+  expect(expected).toBeDefined();
+  expect((await readWithBundle(`\uFEFF${ca}\uFEFF${ca}`)).tls).toEqual(expected);
+});
+
 test('a malformed user entry never results in a server without authentication', async () => {
   const file = join(tempDir, 'web.yml');
   const text = record({
