@@ -5,7 +5,7 @@ const { load } = koffi;
 
 koffi.load = (name) => {
   const library = load(name);
-  if (!name.startsWith('libcmap')) return library;
+  if (!name?.startsWith('libcmap')) return library;
   return {
     func(...declaration) {
       const call = library.func(...declaration);
