@@ -6,6 +6,7 @@ import { Marked } from 'marked';
 
 const PAGES = ['alerts', 'runbooks'];
 const { homepage } = JSON.parse(readFileSync('package.json', 'utf8'));
+const isPublished = new URL(homepage).hostname !== 'example.org';
 
 const STYLE_SHEET = `
 :root { color-scheme: light dark }
@@ -39,6 +40,12 @@ const marked = new Marked({
     if (token.type === 'link') token.href = resolveLink(token.href);
   },
   renderer: {
+    link({ href, tokens }) {
+      // `false` selects the default rendering.
+      if (isPublished || !href.startsWith(homepage)) return false;
+      const file = new URL(href).pathname.split('/blob/main/')[1];
+      return `${this.parser.parseInline(tokens)} (<code>${file}</code>)`;
+    },
     heading({ tokens, depth, text }) {
       return `<h${depth} id="${toAnchor(text)}">${this.parser.parseInline(tokens)}</h${depth}>\n`;
     },
@@ -61,6 +68,7 @@ for (const page of PAGES) {
 <nav><a href="..">Cluster status</a></nav>
 <main>
 ${marked.parse(markdown)}</main>
+<footer>The package installs the whole manual in <code>/usr/share/doc/corosync-exporter</code>.</footer>
 </html>
 `,
   );

@@ -134,6 +134,7 @@ slowTest('the links of the served pages resolve', () => {
     const targets = Array.from(read(page).matchAll(/href="(.*?)"/g), ([, href = '']) =>
       href.replace(repository, '../../').replace(/^\w+(?=#|$)/, '$&.html'),
     ).filter((target) => !/^https?:/.test(target));
+    expect(read(page)).not.toContain('href="https://example.org');
     expect(targets.length).toBeGreaterThan(10);
     expect(targets.filter((target) => !linkResolves(page, target))).toEqual([]);
   }

@@ -1,7 +1,6 @@
 import { spawnSync } from 'node:child_process';
 import { CorosyncExporterUnusedOverride } from '../../health/checks.ts';
 import { groupProblemsIntoMessages } from '../../health/messages.ts';
-import { getAlertReferenceUrl } from '../../health/reference-url.ts';
 import type { ClusterState } from '../../health/state.ts';
 import {
   COROSYNC_UNREACHABLE_DESCRIPTIONS,
@@ -142,7 +141,7 @@ function suggestCommands(outage: CorosyncUnreachableReason): readonly string[] {
     case 'frozen':
       return [
         'uptime; free -m   # shows whether the node is overloaded',
-        `# If it is not, see ${getAlertReferenceUrl('CorosyncDown')}`,
+        '# If it is not, see CorosyncDown in the alert reference, at /docs/alerts of the exporter.',
       ];
     case 'isolated':
       return ['# In a container, use --ipc=host.'];

@@ -59,7 +59,7 @@ async function testGlobalInstallation(lab: Lab, directory: string): Promise<void
     /(?<=^ {4})npm install --global .*/m.exec(
       readFileSync('docs/install.md', 'utf8'),
     ) ?? [];
-  const command = documented.replace(/git\+https:[^ )]*/, `git+file://${resolve('.')}`);
+  const command = documented.replace('REPOSITORY', `file://${resolve('.')}`);
   console.log(command);
   run(
     'sh',
