@@ -44,8 +44,10 @@ const SHOW_COROSYNC = `
   corosync-cfgtool -s
   corosync-cmapctl totem. quorum. nodelist. logging. uidgid. config. runtime.config. runtime.votequorum. |
     grep -v '^logging.logfile '`;
+/** The order of a clone's instances varies from run to run. */
 const SHOW_PACEMAKER = `
-  crm_resource --wait --timeout 20s && crm_mon --one-shot --inactive --exclude=summary`;
+  crm_resource --wait --timeout 20s &&
+    crm_mon --one-shot --inactive --exclude=summary | grep -v 'last updated' | sort`;
 
 /** A cluster of up to three nodes, with the means of its administrator. */
 export class AdministeredCluster {

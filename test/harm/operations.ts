@@ -310,10 +310,11 @@ export const sequences: Readonly<Record<string, readonly Operation[]>> = {
       /Flags: +WaitForAll LastManStanding AutoTieBreaker/,
       restart(
         {
-          nodes: 2,
+          nodes: 3,
           quorum: 'wait_for_all: 1; auto_tie_breaker: 1; last_man_standing: 1',
         },
         1,
+        2,
       ),
     ),
     operation('unblock', /Quorate: +Yes/, UNBLOCK),
