@@ -1,4 +1,5 @@
 import { isIP } from 'node:net';
+import { hasOutdatedMembership } from '../corosync/membership.ts';
 import type { ClusterState } from '../health/state.ts';
 import { groupBy } from '../util/group-by.ts';
 
@@ -85,10 +86,9 @@ function findCommonDomain(names: readonly string[]): string {
   return names.every((name) => name.endsWith(domain)) ? domain : '';
 }
 
-function getNodeState(
-  id: number,
-  { up, localId, members, quorum, peerReports }: ClusterState,
-): NodeMembershipState {
+function getNodeState(id: number, state: ClusterState): NodeMembershipState {
+  const { up, localId, members, quorum, peerReports } = state;
+  if (hasOutdatedMembership(state)) return 'unknown';
   if (members === undefined) return id === localId && !up ? 'corosyncDown' : 'unknown';
   if (!members.includes(id)) return 'offline';
   return (peerReports[id]?.quorate ?? quorum?.quorate ?? true) ? 'online' : 'noQuorum';

@@ -1,5 +1,8 @@
 import { findNodesInGroup } from '../corosync/cpg-groups.ts';
-import { findNodesOutsidePartition } from '../corosync/membership.ts';
+import {
+  findNodesOutsidePartition,
+  hasOutdatedMembership,
+} from '../corosync/membership.ts';
 import { countSpareVotes } from '../corosync/votequorum.ts';
 import { reportsAbsentNode } from '../health/consequences.ts';
 import {
@@ -134,7 +137,8 @@ export function describeQuorum(state: ClusterState): string {
   if (state.up && !state.outage && !state.votes && !state.quorum)
     return 'No quorum provider is configured.';
   // During a membership change, it is not known whether the new members have quorum.
-  if (!state.quorum?.quorate || state.syncing) return '';
+  if (!state.quorum?.quorate || state.syncing || hasOutdatedMembership(state))
+    return '';
   const hasNoSpareVote = state.votes && state.votes.totalVotes === state.votes.quorum;
   const votes = hasNoSpareVote ? 0 : countSpareVotes(state);
   if (votes === undefined) return 'The cluster is quorate.';

@@ -15,6 +15,7 @@ const ALLOWED_FORMS = [
   '(dkms|drbdadm|drbdsetup|ha-manager|pvecm|pvesm|pvesr|systemctl) status( .*)?',
   'systemctl (cat \\S+|--failed)',
   'ip (-\\w+ )*(address|link|(link|neighbour) show …)',
+  'nft list ruleset|iptables-save',
   'corosync -t|corosync-(cfgtool -[ns]|quorumtool -s|qdevice-tool -sv?)',
   'corosync-cmapctl( -m stats| -g \\S+|( [a-z]\\S+)+)',
   'cibadmin --query .*|crm_attribute .* --query|crm_ticket --info --ticket …',

@@ -37,3 +37,9 @@ ${Array.from({ length: nodes }, formatNode).join('\n')}
 }
 `;
 }
+
+/** Returns an edit of corosync.conf that selects a transport. Only knet supports several links. */
+export const useTransport =
+  (transport: 'knet' | 'udp' | 'udpu') =>
+  (text: string): string =>
+    text.replace('transport: knet', `transport: ${transport}`);

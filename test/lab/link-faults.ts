@@ -78,6 +78,24 @@ export async function dropIncomingPackets(
 }
 
 /**
+ * Makes a node reject Corosync's UDP ports in both directions, including the loopback. `match`
+ * narrows that, in the syntax of nft.
+ */
+export async function rejectCorosyncPackets(
+  lab: Lab,
+  nodeid: number,
+  match = '',
+): Promise<RepairNetworkFault> {
+  const table = 'inet firewall';
+  const rules = ['input', 'output'].flatMap((hook) => [
+    `add chain ${table} ${hook} { type filter hook ${hook} priority 0; }`,
+    `add rule ${table} ${hook} ${match} udp dport 5405-5412 reject`,
+  ]);
+  await runOnNode(lab, nodeid, 'nft', [[`add table ${table}`, ...rules].join('; ')]);
+  return () => runOnNode(lab, nodeid, 'nft', [`delete table ${table}`]);
+}
+
+/**
  * Limits the rate at which the switch sends to a node on one link. Excess traffic waits in
  * a queue of `queueMs`, and is dropped when that is full.
  */
