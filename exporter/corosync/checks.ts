@@ -9,7 +9,7 @@ import {
   COROSYNC_UNAVAILABLE_INHIBITORS,
   NO_STABLE_QUORUM_INHIBITORS,
 } from './inhibitors.ts';
-import { hasOutdatedMembership } from './membership.ts';
+import { isUnableToFormCluster } from './membership.ts';
 import { findCorosyncDown } from './problems/corosync-down.ts';
 import {
   findMissingNodes,
@@ -60,10 +60,10 @@ export const CorosyncDown = defineCheckVariants(
 );
 
 /**
- * The alert delay for a Corosync that cannot form any membership. With the default timeouts, it
- * has been trying for 40 s when it reports that.
+ * The alert delay for a Corosync that is unable to form a cluster. With udpu and the default
+ * timeouts, it has already been trying for 40 s when it reports that.
  */
-const NO_MEMBERSHIP_DELAY_SECONDS = 30;
+const NO_CLUSTER_DELAY_SECONDS = 30;
 
 /** Fails when Corosync is forming a new membership. It fires only if that does not finish. */
 export const CorosyncSyncStuck = defineCheck({
@@ -83,18 +83,19 @@ export const CorosyncSyncStuck = defineCheck({
   rebootRefusal: { kind: 'harmful', permanent: false },
   legacy: ['Corosync', 'is changing its members'],
   needs: ['up', 'syncing', 'localNodeName'],
-  uses: ['votes', 'quorum', 'cannotFormMembership'],
+  uses: ['votes', 'quorum', 'totem'],
   *find(state, check) {
     const { up, syncing, votes, quorum, localNodeName: node } = state;
-    if (hasOutdatedMembership(state)) {
+    if (isUnableToFormCluster(state)) {
       yield createProblem(
         check,
         { node },
         {
-          cause: `Corosync cannot form any membership, not even of ${node} alone (firewall_enabled_or_nic_failure). The members and the quorum that it reports are outdated`,
+          cause:
+            'Corosync reports that it is unable to form a cluster (firewall_enabled_or_nic_failure). The members and the quorum that it shows can be outdated',
           command:
             "nft list ruleset; iptables-save   # look for a rule that blocks Corosync's UDP ports, by default 5405 to 5412",
-          forSeconds: NO_MEMBERSHIP_DELAY_SECONDS,
+          forSeconds: NO_CLUSTER_DELAY_SECONDS,
         },
       );
       return;

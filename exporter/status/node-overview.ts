@@ -1,5 +1,5 @@
 import { isIP } from 'node:net';
-import { hasOutdatedMembership } from '../corosync/membership.ts';
+import { isUnableToFormCluster } from '../corosync/membership.ts';
 import type { ClusterState } from '../health/state.ts';
 import { groupBy } from '../util/group-by.ts';
 
@@ -88,7 +88,7 @@ function findCommonDomain(names: readonly string[]): string {
 
 function getNodeState(id: number, state: ClusterState): NodeMembershipState {
   const { up, localId, members, quorum, peerReports } = state;
-  if (hasOutdatedMembership(state)) return 'unknown';
+  if (isUnableToFormCluster(state)) return 'unknown';
   if (members === undefined) return id === localId && !up ? 'corosyncDown' : 'unknown';
   if (!members.includes(id)) return 'offline';
   return (peerReports[id]?.quorate ?? quorum?.quorate ?? true) ? 'online' : 'noQuorum';

@@ -1,7 +1,7 @@
 import { findNodesInGroup } from '../corosync/cpg-groups.ts';
 import {
   findNodesOutsidePartition,
-  hasOutdatedMembership,
+  isUnableToFormCluster,
 } from '../corosync/membership.ts';
 import { countSpareVotes } from '../corosync/votequorum.ts';
 import { reportsAbsentNode } from '../health/consequences.ts';
@@ -137,7 +137,7 @@ export function describeQuorum(state: ClusterState): string {
   if (state.up && !state.outage && !state.votes && !state.quorum)
     return 'No quorum provider is configured.';
   // During a membership change, it is not known whether the new members have quorum.
-  if (!state.quorum?.quorate || state.syncing || hasOutdatedMembership(state))
+  if (!state.quorum?.quorate || state.syncing || isUnableToFormCluster(state))
     return '';
   const hasNoSpareVote = state.votes && state.votes.totalVotes === state.votes.quorum;
   const votes = hasNoSpareVote ? 0 : countSpareVotes(state);

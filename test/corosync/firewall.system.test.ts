@@ -39,7 +39,7 @@ test('behind a closed firewall, Corosync is stuck, and its last quorum reassures
   expect(status).toMatch(/^Quorum: +unknown$/m);
   expect(status).not.toMatch(/can lose|online|CorosyncNetworkTrouble/);
   expect(await runMayRebootOnNode(lab, 1, '--dry-run')).toMatch(
-    /^1 Do not reboot node1\..* cannot form any membership/,
+    /^1 Do not reboot node1\..* unable to form a cluster/,
   );
 
   for (const repair of repairs) await repair();

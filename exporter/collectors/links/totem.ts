@@ -17,8 +17,6 @@ const TOTEM_KEYS: readonly (keyof TotemStats)[] = [
   'firewall_enabled_or_nic_failure',
 ];
 const TRACKED_TOTEM_KEYS = TOTEM_KEYS.slice(1).map((name) => `stats.srp.${name}`);
-/** The most attempts in a row to form a membership that Corosync accepts (MAX_NO_CONT_GATHER). */
-const MAX_CONTINUOUS_GATHERS = 3;
 
 /** A period in which Corosync got no CPU time, from `stats.schedmiss`. */
 export interface SchedulingDelay {
@@ -30,11 +28,7 @@ export interface SchedulingDelay {
 /** The part of a snapshot that describes the totem protocol. */
 export type TotemSnapshot = Pick<
   CorosyncState,
-  | 'totem'
-  | 'cannotFormMembership'
-  | 'recentTotemErrors'
-  | 'lastSchedulingDelaySeconds'
-  | 'faultyRings'
+  'totem' | 'recentTotemErrors' | 'lastSchedulingDelaySeconds' | 'faultyRings'
 >;
 
 /**
@@ -79,7 +73,6 @@ export class TotemStatsReader {
     ]);
     return {
       totem,
-      cannotFormMembership: await isStuckInGather(totem, stats, 'stats.srp'),
       recentTotemErrors: totem && this.#countRecentErrors(totem),
       lastSchedulingDelaySeconds: this.#lastDelay?.seconds,
     };
@@ -123,27 +116,12 @@ export async function readCorosync2Totem(cmap: CmapConnection): Promise<TotemSna
     if (faulty === undefined) break;
     faultyRings.push(faulty === 1);
   }
-  const totem = parseTotemStats(
-    await cmap.getMany(TOTEM_KEYS.map((name) => `${prefix}.srp.${name}`)),
-  );
   return {
-    totem,
-    cannotFormMembership: await isStuckInGather(totem, cmap, `${prefix}.srp`),
+    totem: parseTotemStats(
+      await cmap.getMany(TOTEM_KEYS.map((name) => `${prefix}.srp.${name}`)),
+    ),
     faultyRings,
   };
-}
-
-/**
- * Whether Corosync has set `firewall_enabled_or_nic_failure` because it cannot form a membership.
- * The transport udp also sets that flag after failed multicasts, while a membership can work.
- */
-async function isStuckInGather(
-  totem: TotemStats | undefined,
-  map: CmapStatsReader | CmapConnection,
-  prefix: string,
-): Promise<boolean | undefined> {
-  if (totem?.firewall_enabled_or_nic_failure !== 1) return totem && false;
-  return Number(await map.get(`${prefix}.continuous_gather`)) > MAX_CONTINUOUS_GATHERS;
 }
 
 /** Names the values of `TOTEM_KEYS`. Returns undefined if any of them is missing. */

@@ -1,4 +1,4 @@
-import { hasOutdatedMembership } from '../../corosync/membership.ts';
+import { isUnableToFormCluster } from '../../corosync/membership.ts';
 import { countSpareVotes } from '../../corosync/votequorum.ts';
 import { sortBySeverity } from '../../health/severity.ts';
 import type { ClusterState } from '../../health/state.ts';
@@ -170,7 +170,7 @@ export function serializeStatusV1(
 function serializeQuorum(state: ClusterState): QuorumJsonV1 {
   const { quorum, votes, syncing } = state;
   // During a membership change, Corosync still reports the previous members' quorum.
-  if (syncing || hasOutdatedMembership(state)) return {};
+  if (syncing || isUnableToFormCluster(state)) return {};
   return {
     quorate: quorum?.quorate,
     votes: votes?.totalVotes,

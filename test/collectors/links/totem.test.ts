@@ -117,33 +117,23 @@ test('a lost token is not packet loss if quorum has just changed', () => {
   expect(listCheckIds({ ...state, events: [back] })).toEqual([]);
 });
 
-/** Lists the checks that fail while Corosync has set its flag, and has these members. */
-async function listChecksWithFlag(
-  continuousGathers: number,
-  members = [1, 2, 3, 4, 5],
-): Promise<readonly string[]> {
+/** Lists the checks that fail while Corosync has these members, and has set its flag. */
+async function listChecksWithFlag(members: number[]): Promise<readonly string[]> {
   corosync.join(members);
   // Waits until the joins are no longer recent.
-  await pass(600);
-  corosync.setStats({
-    'stats.srp.continuous_gather': continuousGathers,
-    'stats.srp.firewall_enabled_or_nic_failure': 1,
-  });
+  await pass(200);
+  corosync.setStats({ 'stats.srp.firewall_enabled_or_nic_failure': 1 });
   await pass(2);
   return listCheckIds(await read());
 }
 
-test('a Corosync that cannot form a membership is stuck, and is not losing packets', async () => {
-  expect(await listChecksWithFlag(4)).toEqual(['CorosyncSyncStuck']);
+test('a Corosync that is unable to form a cluster is stuck, and is not losing packets', async () => {
+  expect(await listChecksWithFlag([1, 2, 3, 4, 5])).toEqual(['CorosyncSyncStuck']);
   corosync.setStats({ 'stats.srp.firewall_enabled_or_nic_failure': 0 });
   await pass(2);
   expect(listCheckIds(await read())).toEqual([]);
 });
 
-test('failed multicasts in a working membership are packet loss', async () => {
-  expect(await listChecksWithFlag(0)).toEqual(['CorosyncNetworkTrouble']);
-});
-
-test('a node without quorum keeps that alert if it cannot form a membership either', async () => {
-  expect(await listChecksWithFlag(4, [1])).toEqual(['CorosyncNodeWithoutQuorum']);
+test('a node without quorum keeps that alert if it is unable to form a cluster', async () => {
+  expect(await listChecksWithFlag([1])).toEqual(['CorosyncNodeWithoutQuorum']);
 });

@@ -75,7 +75,6 @@ type PacketLossInputs = Pick<
   | 'events'
   | 'time'
   | 'localNodeName'
-  | 'totem'
   | 'recentTotemErrors'
   | 'members'
   | 'localId'
@@ -121,14 +120,11 @@ const isUnstableLinkKnown = (state: PacketLossInputs): boolean =>
   );
 
 function* listTotemSymptoms(state: PacketLossInputs): Iterable<string> {
-  const { recentTotemErrors, totem } = state;
-  const { tokenLosses = 0, retransmits = 0 } = recentTotemErrors ?? {};
+  const { tokenLosses = 0, retransmits = 0 } = state.recentTotemErrors ?? {};
   if (tokenLosses > 0 && countUnexplainedTokenLosses(state) > MAX_TOKEN_LOSSES)
     yield `the token was lost again (more than ${MAX_TOKEN_LOSSES} times within an hour)`;
   if (retransmits > MAX_RETRANSMITS)
     yield `more than ${MAX_RETRANSMITS} messages were retransmitted`;
-  if (totem?.firewall_enabled_or_nic_failure === 1)
-    yield 'Corosync could not send (firewall_enabled_or_nic_failure)';
 }
 
 /** Counts the lost tokens of the last hour that no membership change or scheduling delay explains. */
