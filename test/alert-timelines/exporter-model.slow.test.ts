@@ -9,7 +9,7 @@ import type { NodeState } from './ground-truth.ts';
 import type { Timeline } from './timeline.ts';
 
 const MODELLED =
-  /^corosync_(up|quorum_quorate|quorum_lost_seconds)$|^corosync_membership_member |to=inquorate|^corosync_node_info local=true|success collector=corosync|^corosync_health_check check=Corosync(NodeWithoutQuorum|ExporterCollectorFailed) .*state=firing/;
+  /^corosync_(up|quorum_quorate|quorum_lost_seconds)$|^corosync_membership_member |to=inquorate|^corosync_node_info local=true|success collector=corosync|^corosync_health_check check=Corosync(NodeWithoutQuorum|NodeMissing|ExporterCollectorFailed) /;
 const ALL = [1, 2, 3, 4, 5];
 /** The members that node1 sees, or a fault of node1. */
 type Step = readonly number[] | 'Corosync is dead' | 'the exporter restarts';
@@ -133,7 +133,7 @@ describe.each(Object.entries(STORIES))('when %s', (_, steps) => {
         };
         corosync.condition = members ? 'running' : 'stopped';
         if (members) corosync.join(members);
-        exporter.model.observe(node, 10 * index);
+        exporter.model.observe(node, [], 10 * index);
         expect(parseModelledSeries(await exporter.scrape()), `step ${index}`).toEqual(
           exporter.model.scrape(node, 10 * index),
         );

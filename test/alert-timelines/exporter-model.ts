@@ -1,58 +1,132 @@
+import {
+  CorosyncNodeMissing,
+  CorosyncNodeVanished,
+  CorosyncNodeWithoutQuorum,
+} from '../../exporter/corosync/checks.ts';
+import type { AlertTimerStore } from '../../exporter/health/alert-store.ts';
+import { AlertTracker } from '../../exporter/health/alert-tracker.ts';
+import type { CheckDefinition } from '../../exporter/model/check.ts';
+import {
+  type Alert,
+  createProblem,
+  getProblemKey,
+  type Problem,
+} from '../../exporter/model/problem.ts';
 import type { NodeState } from './ground-truth.ts';
 import { listIds, type Timeline } from './timeline.ts';
 
 /** The series of one scrape, by keys such as `name label=value`. */
 export type Scrape = ReadonlyMap<string, number>;
 
-const DEFAULT_DELAY_SECONDS = 20;
-const FLAP_WINDOW_SECONDS = 90;
-const MAX_HOLD_SECONDS = 300;
+type Settings = Pick<Timeline, 'size' | 'override' | 'oldExporters'>;
 
-interface Timer {
-  firstFailedAt: number;
-  lastFailedAt: number;
-  lastActiveAt: number;
+/** What an exporter keeps in its state directory. */
+export interface Disk {
+  savedAt: number;
+  timers: readonly { problem: Problem; activeSeconds: number }[];
+  /** The nodes that have left unexpectedly, and have not returned. */
+  readonly vanishedIds: Set<number>;
 }
 
+export const createDisk = (): Disk => ({
+  savedAt: -Infinity,
+  timers: [],
+  vanishedIds: new Set(),
+});
+
+/** Without a change of the members, the checks run only this often. */
+const CHECK_INTERVAL_SECONDS = 5;
+
+/** The simulated time. AlertTracker reads it from `performance`, while `withClock` runs. */
+let clockSeconds = 0;
+const readClockMs = (): number => 1000 * clockSeconds;
+
+function withClock<T>(time: number, task: () => T): T {
+  const { now } = performance;
+  clockSeconds = time;
+  performance.now = readClockMs;
+  try {
+    return task();
+  } finally {
+    performance.now = now;
+  }
+}
+
+/** Models AlertTimerStore, with its limits, for an exporter that starts at `startedAt`. */
+function createTimerStore(disk: Disk, startedAt: number): AlertTimerStore {
+  const restored = disk.timers.filter(
+    ({ activeSeconds }) => activeSeconds > 90 && startedAt - disk.savedAt < 600,
+  );
+  const store: Pick<AlertTimerStore, 'findStartTime' | 'save'> = {
+    findStartTime(problem) {
+      const key = getProblemKey(problem);
+      const timer = restored.find((each) => getProblemKey(each.problem) === key);
+      return timer && clockSeconds - startedAt <= 90
+        ? startedAt - timer.activeSeconds
+        : undefined;
+    },
+    save(listActive) {
+      if (clockSeconds - Math.max(disk.savedAt, startedAt) < 30) return;
+      disk.savedAt = clockSeconds;
+      disk.timers = listActive();
+    },
+  };
+  return store as AlertTimerStore;
+}
+
+const createNodeProblem = (
+  check: CheckDefinition,
+  id: number,
+  forSeconds?: number,
+): Problem =>
+  createProblem(
+    check,
+    { node: `node${id}`, node_id: id },
+    { cause: '', command: '', forSeconds },
+  );
+
 /**
- * A fast model of the series that the quorum rules read, for one run of one exporter. It does not
- * restore timers after a restart. exporter-model.slow.test.ts compares it with the real code.
+ * A fast model of the series that the quorum rules read, for one run of one exporter. The alert
+ * timers are those of the real AlertTracker. exporter-model.slow.test.ts compares the series with
+ * the real ones, except CorosyncNodeVanished, which here ends as soon as the node returns.
  */
 export class ExporterModel {
-  readonly #timeline: Pick<Timeline, 'size' | 'override' | 'oldExporters'>;
+  readonly #settings: Settings;
+  readonly #disk: Disk;
+  readonly #tracker: AlertTracker;
+  #alerts: readonly Alert[] = [];
+  #previous: NodeState | undefined;
   #quorate: boolean | undefined;
   #changedAt = 0;
   #losses = 0;
   #wasDisconnected = false;
-  #timer: Timer | undefined;
 
-  constructor(timeline: Pick<Timeline, 'size' | 'override' | 'oldExporters'>) {
-    this.#timeline = timeline;
+  constructor(settings: Settings, disk = createDisk(), startedAt = 0) {
+    this.#settings = settings;
+    this.#disk = disk;
+    this.#tracker = new AlertTracker(createTimerStore(disk, startedAt));
   }
 
-  /** Shows the exporter the state of its node. Call it for every second. */
-  observe({ daemon, quorate }: NodeState, time: number): void {
-    if (
-      this.#timer &&
-      (time - this.#timer.lastActiveAt > FLAP_WINDOW_SECONDS ||
-        time - this.#timer.lastFailedAt > MAX_HOLD_SECONDS)
-    )
-      this.#timer = undefined;
+  /** Shows the exporter the state of its node, and of all `nodes`. Call it for every second. */
+  observe(node: NodeState, nodes: readonly NodeState[], time: number): void {
+    const { daemon, members, quorate } = node;
     if (quorate === undefined) {
       this.#wasDisconnected ||= daemon !== 'frozen';
-      // The check is held while Corosync is down.
-      if (this.#timer && this.#quorate === false) this.#timer.lastActiveAt = time;
-      return;
+    } else {
+      // A restarted Corosync begins without quorum.
+      if (this.#wasDisconnected && this.#quorate) this.#setQuorate(false, time);
+      this.#wasDisconnected = false;
+      this.#setQuorate(quorate, time);
     }
-    // A restarted Corosync begins without quorum.
-    if (this.#wasDisconnected && this.#quorate) this.#setQuorate(false, time);
-    this.#wasDisconnected = false;
-    this.#setQuorate(quorate, time);
-    if (!quorate) this.#recordFailure(time);
+    const hasChanged =
+      members !== this.#previous?.members || quorate !== this.#previous?.quorate;
+    if (hasChanged && members) this.#recordDepartures(members, nodes);
+    if (hasChanged || time % CHECK_INTERVAL_SECONDS === 0) this.#runChecks(node, time);
+    this.#previous = node;
   }
 
   scrape({ id, members, quorate, failsEvaluation }: NodeState, time: number): Scrape {
-    const { size, oldExporters } = this.#timeline;
+    const { size, oldExporters } = this.#settings;
     const series = new Map([
       ['up', 1],
       ['corosync_up', Number(members !== undefined)],
@@ -74,34 +148,52 @@ export class ExporterModel {
     // The exporter learns the name of its node from Corosync.
     const nodeLabel = this.#quorate === undefined ? '' : ` node=node${id}`;
     if (failsEvaluation)
-      series.set(
+      return series.set(
         `corosync_health_check check=CorosyncExporterCollectorFailed collector=health${nodeLabel} state=firing`,
         1,
       );
-    else if (!this.#quorate && this.#timer && this.#isFiring(this.#timer))
+    for (const { check, labels, state } of this.#alerts) {
+      const pairs = Object.entries(labels).map((pair) => pair.join('='));
       series.set(
-        `corosync_health_check check=CorosyncNodeWithoutQuorum node=node${id} state=firing`,
+        `corosync_health_check check=${check.id} ${pairs.join(' ')} state=${state}`,
         1,
       );
+    }
     return series;
   }
 
-  #isFiring({ firstFailedAt, lastFailedAt }: Timer): boolean {
-    const { override = DEFAULT_DELAY_SECONDS } = this.#timeline;
-    return override !== 'never' && lastFailedAt - firstFailedAt >= override;
+  #recordDepartures(members: readonly number[], nodes: readonly NodeState[]): void {
+    const { vanishedIds } = this.#disk;
+    for (const { id, daemon } of nodes)
+      if (members.includes(id)) vanishedIds.delete(id);
+      else if (this.#previous?.members?.includes(id) && daemon !== 'stopped')
+        vanishedIds.add(id);
   }
 
-  #recordFailure(time: number): void {
-    const timer = this.#timer ?? {
-      firstFailedAt: time,
-      lastFailedAt: time,
-      lastActiveAt: time,
-    };
-    // A long hold pauses a pending timer.
-    const gapSeconds = time - timer.lastFailedAt;
-    if (gapSeconds > FLAP_WINDOW_SECONDS && !this.#isFiring(timer))
-      timer.firstFailedAt += gapSeconds;
-    this.#timer = { ...timer, lastFailedAt: time, lastActiveAt: time };
+  #runChecks(node: NodeState, time: number): void {
+    const problems = this.#findProblems(node);
+    this.#alerts = withClock(time, () =>
+      this.#tracker.update({
+        problems,
+        // A stopped Corosync inhibits all three checks, and a loss of quorum the other two.
+        isUnknown: ({ check }) =>
+          !node.members || (!node.quorate && check !== CorosyncNodeWithoutQuorum),
+      }),
+    );
+  }
+
+  #findProblems({ id, members, quorate }: NodeState): readonly Problem[] {
+    const { size, override } = this.#settings;
+    if (members === undefined) return [];
+    const forSeconds = override === 'never' ? Infinity : override;
+    if (!quorate) return [createNodeProblem(CorosyncNodeWithoutQuorum, id, forSeconds)];
+    const missingIds = listIds(size).filter((each) => !members.includes(each));
+    return [
+      ...missingIds.map((each) => createNodeProblem(CorosyncNodeMissing, each)),
+      ...Array.from(this.#disk.vanishedIds, (each) =>
+        createNodeProblem(CorosyncNodeVanished, each),
+      ),
+    ];
   }
 
   #setQuorate(quorate: boolean, time: number): void {

@@ -3,6 +3,7 @@ import { END, type Fault, listIds, type Timeline } from './timeline.ts';
 
 /** The seconds until Corosync notices a failure, a clean departure, and a new member. */
 const [FAILURE_DELAY, LEAVE_DELAY, JOIN_DELAY] = [8, 1, 2];
+const WATCHDOG_SECONDS = 60;
 
 /** One node at one second. */
 export interface NodeState {
@@ -32,6 +33,8 @@ interface View {
   hasSeenAll: boolean;
   outdatedSeconds: number;
   secondsWithoutPower: number;
+  secondsWithoutQuorum: number;
+  wasReset: boolean;
 }
 
 const isActive = ({ at, seconds, flaps }: Fault, time: number): boolean =>
@@ -39,29 +42,33 @@ const isActive = ({ at, seconds, flaps }: Fault, time: number): boolean =>
   time < at + seconds &&
   (!flaps || (time - at) % (flaps.down + flaps.up) < flaps.down);
 
-function applyFaults({ faults }: Timeline, id: number, time: number): NodeState {
+const listActiveKinds = (faults: readonly Fault[], time: number): Fault['kind'][] =>
+  faults.filter((fault) => isActive(fault, time)).map(({ kind }) => kind);
+
+function applyFaults(faults: readonly Fault[], id: number, time: number): NodeState {
   const own = faults.filter(({ nodes }) => nodes?.includes(id) !== false);
-  const has = (kind: Fault['kind'], at = time): boolean =>
-    own.some((fault) => fault.kind === kind && isActive(fault, at));
-  const hasPower = !has('power') && !(has('reboot') && has('reboot', time - 5));
+  const active = new Set(listActiveKinds(own, time));
+  const hasPower =
+    !active.has('power') &&
+    !(active.has('reboot') && listActiveKinds(own, time - 5).includes('reboot'));
   // A node that boots starts its exporter after Corosync.
-  const isBooting = [time, time - 2].some(
-    (at) => has('power', at) || has('reboot', at),
+  const isBooting = [...active, ...listActiveKinds(own, time - 2)].some(
+    (kind) => kind === 'power' || kind === 'reboot',
   );
   return {
     id,
     daemon:
-      has('power') || has('crash')
+      active.has('power') || active.has('crash')
         ? 'crashed'
-        : has('stop') || has('reboot')
+        : active.has('stop') || active.has('reboot')
           ? 'stopped'
-          : has('freeze')
+          : active.has('freeze')
             ? 'frozen'
             : 'running',
     hasPower,
-    hasExporter: !isBooting && !has('exporter'),
-    isReachable: hasPower && !has('unreachable'),
-    failsEvaluation: has('evaluation'),
+    hasExporter: !isBooting && !active.has('exporter'),
+    isReachable: hasPower && !active.has('unreachable'),
+    failsEvaluation: active.has('evaluation'),
     network: own
       .filter((fault) => isActive(fault, time))
       .flatMap(({ groups }) => groups?.findIndex((group) => group.includes(id)) ?? [])
@@ -96,21 +103,23 @@ function updateView(view: View, node: NodeState, nodes: readonly NodeState[]): v
 
 /** Returns the state at each second of a timeline. */
 export function computeGroundTruth(timeline: Timeline): readonly State[] {
-  const { size, votes, targets, faults } = timeline;
+  const { size, votes, targets, watchdogBootSeconds } = timeline;
+  const faults = [...timeline.faults];
   const ids = listIds(size);
   const views: View[] = ids.map(() => ({
     members: ids,
     hasSeenAll: true,
     outdatedSeconds: 0,
     secondsWithoutPower: 0,
+    secondsWithoutQuorum: 0,
+    wasReset: false,
   }));
   const states: State[] = [];
   let isDiscovered = true;
   for (let time = 0; time <= END; time += 1) {
-    const has = (kind: Fault['kind']): boolean =>
-      faults.some((fault) => fault.kind === kind && isActive(fault, time));
-    const nodes = ids.map((id) => applyFaults(timeline, id, time));
-    const hasPrometheus = !has('prometheus');
+    const active = new Set(listActiveKinds(faults, time));
+    const nodes = ids.map((id) => applyFaults(faults, id, time));
+    const hasPrometheus = !active.has('prometheus');
     // Prometheus asks http_sd once a minute, and keeps the last answer until it restarts.
     if (!hasPrometheus) isDiscovered = false;
     else if (time % 60 === 0 || !states.at(-1)?.hasPrometheus)
@@ -134,10 +143,24 @@ export function computeGroundTruth(timeline: Timeline): readonly State[] {
       }[targets];
       if (!node.members) continue;
       const deviceVotes = Number(votes === 'qdevice');
-      const hasDeviceVote = !has('qnetd') && node.members.join() === winner?.join();
+      const hasDeviceVote =
+        !active.has('qnetd') && node.members.join() === winner?.join();
       const total = node.members.length + (hasDeviceVote ? deviceVotes : 0);
       node.quorate =
         votes === 'two_node' ? view.hasSeenAll : 2 * total > size + deviceVotes;
+    }
+    for (const { id, quorate } of nodes) {
+      const view = views[id - 1] as View;
+      view.secondsWithoutQuorum = quorate === false ? view.secondsWithoutQuorum + 1 : 0;
+      if (!watchdogBootSeconds || view.wasReset) continue;
+      view.wasReset = view.secondsWithoutQuorum >= WATCHDOG_SECONDS;
+      if (view.wasReset)
+        faults.push({
+          kind: 'power',
+          nodes: [id],
+          at: time + 1,
+          seconds: watchdogBootSeconds,
+        });
     }
     states.push({ hasPrometheus, nodes });
   }

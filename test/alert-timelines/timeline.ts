@@ -1,6 +1,11 @@
 // Random faults of a cluster and its monitoring. All times are in seconds.
 
-export const END = 900;
+/** The length of a timeline. Its last minutes are calm, so that they show an alert that never ends. */
+export const END = 1320;
+/** The interval of the rule group. */
+export const EVALUATION_INTERVAL = 15;
+/** The time by which planned work is finished. */
+const PLANNED_WORK_END = 840;
 
 /** One fault. Without `nodes`, it concerns no single node. */
 export interface Fault {
@@ -30,7 +35,6 @@ export interface Timeline {
   readonly size: number;
   readonly votes: 'majority' | 'two_node' | 'qdevice';
   readonly scrapeInterval: number;
-  readonly evaluationInterval: number;
   /** When each node is scraped within the interval. */
   readonly offsets: readonly number[];
   /**
@@ -42,7 +46,9 @@ export interface Timeline {
   readonly oldExporters: readonly number[];
   /** The delay of CorosyncNodeWithoutQuorum in exporter.yml. */
   readonly override?: 120 | 'never';
-  /** The only fault is planned work, which must raise no alert. */
+  /** A watchdog resets a node after a minute without quorum, once. Its boot takes this long. */
+  readonly watchdogBootSeconds?: number;
+  /** The only faults are planned work on one node at a time, which must raise no alert. */
   readonly isPlanned?: boolean;
   readonly faults: readonly Fault[];
 }
@@ -75,7 +81,7 @@ export function generateTimeline(seed: number, index: number): Timeline {
       .sort((a, b) => a.rank - b.rank)
       .slice(0, count)
       .map(({ id }) => id);
-  const scrapeInterval = pick([15, 30, 60]);
+  const scrapeInterval = pick([5, 15, 15, 30, 60]);
   const cluster: Omit<Timeline, 'faults'> = {
     size,
     votes:
@@ -85,7 +91,6 @@ export function generateTimeline(seed: number, index: number): Timeline {
           ? pick(['majority', 'qdevice'])
           : 'majority',
     scrapeInterval,
-    evaluationInterval: pick([15, scrapeInterval]),
     offsets: ids.map(() => int(0, scrapeInterval - 1)),
     targets: pick([
       'static',
@@ -103,11 +108,14 @@ export function generateTimeline(seed: number, index: number): Timeline {
       { kind: 'reboot', seconds: int(30, 240) },
       { kind: 'stop', seconds: int(2, 8) },
     ]);
-    return {
-      ...cluster,
-      isPlanned: true,
-      faults: [{ ...work, nodes: pickNodes(1), at: int(200, 300) }],
-    };
+    const faults: Fault[] = [];
+    let at = int(200, 300);
+    for (const id of pickNodes(size)) {
+      if (at + work.seconds < PLANNED_WORK_END)
+        faults.push({ ...work, nodes: [id], at });
+      at += work.seconds + int(30, 90);
+    }
+    return { ...cluster, isPlanned: true, faults };
   }
 
   function createFault(): Fault {
@@ -183,9 +191,15 @@ export function generateTimeline(seed: number, index: number): Timeline {
       ...(kind !== 'prometheus' && { nodes: pick([pickNodes(1), ids]) }),
     });
   }
+  // Some nodes never return.
+  if (first.kind === 'power' && first.nodes && next() < 0.3) {
+    const nodes = first.nodes.slice(0, int(1, first.nodes.length));
+    faults.push({ ...first, nodes, seconds: END });
+  }
+  const watchdog = next() < 0.15 && { watchdogBootSeconds: int(30, 150) };
   // An override needs working health checks.
   if (cluster.oldExporters.length === 0 && next() < 0.15)
-    return { ...cluster, faults, override: pick([120, 'never']) };
+    return { ...cluster, ...watchdog, faults, override: pick([120, 'never']) };
   if (next() < 0.2)
     faults.push({
       kind: 'evaluation',
@@ -193,5 +207,5 @@ export function generateTimeline(seed: number, index: number): Timeline {
       seconds: END,
       nodes: pickNodes(int(1, size)),
     });
-  return { ...cluster, faults };
+  return { ...cluster, ...watchdog, faults };
 }

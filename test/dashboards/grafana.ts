@@ -1,5 +1,5 @@
 import { createRequire } from 'node:module';
-import type { QueryServer, Result } from '../alert-timelines/prometheus.ts';
+import type { QueryServer, Result } from './query-server.ts';
 
 /** A column of a Grafana data frame. */
 export interface Field {

@@ -2,12 +2,11 @@ import { readFileSync } from 'node:fs';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { createDemoCorosync } from '../../exporter/demo/scenario.ts';
 import { ClusterMonitor } from '../../exporter/monitor/cluster-monitor.ts';
-import { type QueryServer, withQueryServer } from '../alert-timelines/prometheus.ts';
-import type { Sample } from '../alert-timelines/scrapes.ts';
 import { createRecordedReader } from '../collectors/pacemaker/situation.ts';
 import { parseExposition } from '../e2e/alerts/promtool.ts';
 import { createScraper } from '../support/expose-text.ts';
 import { type Frame, loadGrafana, type PanelJson, queryPanel } from './grafana.ts';
+import { type QueryServer, type Sample, withQueryServer } from './query-server.ts';
 
 const files = ['clusters', 'cluster', 'services'].map((name) =>
   readFileSync(`dashboards/corosync-${name}.json`, 'utf8'),
@@ -183,6 +182,34 @@ describe.each(['grafana-data-oldest', '@grafana/data'])('with %s', (name) => {
     },
   );
 });
+
+test('a node that cannot form a membership has no vote to spare', () =>
+  withQueryServer(async (server) => {
+    const toSeries = (cluster: string, flag: number) =>
+      Object.entries({
+        corosync_quorum_quorate: 1,
+        corosync_votequorum_total_votes: 3,
+        corosync_votequorum_quorum_votes: 2,
+        corosync_totem_firewall_or_nic_failure: flag,
+      }).map(([__name__, value]) => ({
+        labels: { __name__, cluster, instance: 'node1' },
+        samples: [[0, value] as const],
+      }));
+    await server.write([...toSeries('open', 0), ...toSeries('closed', 1)]);
+    const queries = panels
+      .filter(({ title }) => ['Votes to spare', 'Clusters'].includes(title))
+      .flatMap(({ targets }) => targets.map(({ expr }) => expr))
+      .filter((expr) => expr.includes('corosync_votequorum_quorum_votes'));
+    expect(queries).toHaveLength(2);
+    for (const query of queries) {
+      const listClusters = async (cluster: string) =>
+        (await server.query(query.replaceAll('$cluster', cluster))).map(
+          ({ labels }) => labels.cluster ?? cluster,
+        );
+      expect(await listClusters('open')).toEqual(['open']);
+      expect(await listClusters('closed')).not.toContain('closed');
+    }
+  }));
 
 test('a link to another dashboard keeps the time range and the data source', () => {
   const urls = files.flatMap((text) => text.match(/"\/d\/[^"]*/g) ?? []);

@@ -5,12 +5,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pollUntil } from '../lab/processes.ts';
 import { findFreePort } from '../support/free-port.ts';
-import type { Sample } from './scrapes.ts';
-import { END } from './timeline.ts';
 
-/** The Unix time at which every timeline begins. */
+/** The Unix time at which the samples and queries begin. */
 const START = 1_700_000_040;
+const QUERY_SECONDS = 900;
 const STALENESS_MARKER = 0x7ff0000000000002n;
+
+/** A value, and its time since the beginning. */
+export type Sample = readonly [timeMs: number, value: number | 'stale'];
 
 type Labels = Readonly<Record<string, string>>;
 
@@ -83,7 +85,7 @@ const encodeWriteRequest = (series: Parameters<QueryServer['write']>[0]): Buffer
 export async function withQueryServer<T>(
   task: (server: QueryServer) => Promise<T>,
 ): Promise<T> {
-  const directory = mkdtempSync(join(tmpdir(), 'alert-timelines-'));
+  const directory = mkdtempSync(join(tmpdir(), 'query-server-'));
   const address = `127.0.0.1:${await findFreePort()}`;
   writeFileSync(join(directory, 'prometheus.yml'), '{}');
   const flags = [
@@ -124,7 +126,12 @@ export async function withQueryServer<T>(
     return await task({
       write: async (series) => void (await post('write', encodeWriteRequest(series))),
       async query(query) {
-        const range = { query, start: `${START}`, end: `${START + END}`, step: '15' };
+        const range = {
+          query,
+          start: `${START}`,
+          end: `${START + QUERY_SECONDS}`,
+          step: '15',
+        };
         const result: { metric: Labels; values: [number, string][] }[] = JSON.parse(
           await post('query_range', new URLSearchParams(range)),
         ).data.result;
