@@ -3,7 +3,7 @@ import { getPrometheusAlertSeverity } from '../../exporter/health/severity.ts';
 import type { CheckDefinition } from '../../exporter/model/check.ts';
 import { fillTemplate } from '../../exporter/util/text.ts';
 import { annotateFromCheck, CLUSTER_PREFIX } from './annotations.ts';
-import { nest, type Rule, selectHeld } from './rule.ts';
+import { MAX_SCRAPE_AGE, type Rule, selectHeld } from './rule.ts';
 
 /** The definitions that share one check ID, and so one alert. */
 export type CheckVariants = readonly [CheckDefinition, ...CheckDefinition[]];
@@ -50,10 +50,12 @@ function selectOneReporter(checkId: string, series: string): string {
 
 const MISSING_NODES = 'corosync_health_check{check="CorosyncNodeMissing"}';
 
-/** Nodes that are still missing when CorosyncSilent ends. */
-const MISSING_AFTER_OUTAGE = `${nest(
-  `${MISSING_NODES}\nor ${selectHeld(MISSING_NODES)} and on (cluster, node) ALERTS{alertname="CorosyncNodeMissing"}`,
-)} and on (cluster) last_over_time(ALERTS{alertname="CorosyncSilent", alertstate="firing"}[6m])`;
+/**
+ * Nodes that are still missing when CorosyncSilent ends. Their alert then lasts until they return.
+ * A longer range would include the planned reboots after that.
+ */
+const MISSING_AFTER_OUTAGE = `${MISSING_NODES} and on (cluster) last_over_time(ALERTS{alertname="CorosyncSilent", alertstate="firing"}[${MAX_SCRAPE_AGE}])
+or ${selectHeld(MISSING_NODES)} and on (cluster, node) ALERTS{alertname="CorosyncNodeMissing"}`;
 
 /** Creates the rule that turns a firing health check into the alert of the same name. */
 export function createCheckRule(component: string, variants: CheckVariants): Rule {

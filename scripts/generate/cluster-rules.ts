@@ -10,7 +10,7 @@ import {
   CLUSTER_PREFIX,
   createShortCauseTemplate,
 } from './annotations.ts';
-import { dedent, nest, type Rule } from './rule.ts';
+import { dedent, MAX_SCRAPE_AGE, nest, type Rule } from './rule.ts';
 import {
   DEFAULT_JOB_TARGETS,
   FAILED_TARGETS,
@@ -40,8 +40,6 @@ const MEMORY = '160s';
  * that have lost power stop counting as quorate.
  */
 const GRACE = '47s';
-/** The age at which a scrape cannot be the latest one of a target that is still scraped. */
-const MAX_SCRAPE_AGE = '65s';
 
 /** Nodes whose Corosync responded in the latest scrape. */
 const RESPONDING_NODES = `corosync_up == 1 and last_over_time(up[${MAX_SCRAPE_AGE}]) == 1`;
@@ -235,10 +233,18 @@ const KNOWN_CLUSTERS = dedent(`
     unless on (cluster, instance) (last_over_time(corosync_standalone[15m]) unless max_over_time(corosync_up[15m]) == 1)
   )`);
 
-/** Silent clusters whose first nodes are back without quorum, before the alert about that fires. */
+/**
+ * Silent clusters whose first nodes are back without quorum, before the alert about that fires.
+ * The gauge covers exporters without working checks. A quorate node proves that the start is over,
+ * even if a pending check has outlived a restart of Prometheus.
+ */
 const STARTING_CLUSTERS = dedent(`
   group by (cluster) (ALERTS{alertname="CorosyncSilent", alertstate="firing"})
-  and on (cluster) corosync_health_check{check=~"${NO_QUORUM.id}|${CorosyncSyncStuck.id}", state="pending"}`);
+  and on (cluster) (
+    corosync_health_check{check=~"${NO_QUORUM.id}|${CorosyncSyncStuck.id}", state="pending"}
+    or corosync_quorum_lost_seconds > 0 <= ${NO_QUORUM.forSeconds}
+  )
+  unless on (cluster) last_over_time(corosync_quorum_quorate[${GRACE}]) == 1`);
 
 /**
  * What the quorate nodes say about each node: 0 from one that misses it, and 1 from the node

@@ -34,6 +34,9 @@ export function dedent(text: string): string {
 export const nest = (expression: string): string =>
   `(\n${expression.replace(/^/gm, '  ')}\n)`;
 
+/** The age at which a scrape cannot be the latest one of a target that is still scraped. */
+export const MAX_SCRAPE_AGE = '65s';
+
 /** How long an alert outlasts the series of its check: two minutes without data, and a scrape interval. */
 export const HOLD = '3m';
 
