@@ -42,6 +42,7 @@ export const PROMETHEUS_ONLY_ALERTS = [
   'CorosyncNoTargets',
   'CorosyncSplitBrain',
   'CorosyncClusterLabelAmbiguous',
+  'CorosyncTargetLabelConflict',
   'CorosyncExporterDown',
   'CorosyncExporterOld',
   'CorosyncProblem',

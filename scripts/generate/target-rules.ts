@@ -1,5 +1,6 @@
 import { annotate, CLUSTER_PREFIX } from './annotations.ts';
-import { dedent, type Rule } from './rule.ts';
+import { allMetrics } from './metric-reference.ts';
+import { dedent, nest, type Rule, selectHeld } from './rule.ts';
 
 // The alerts about Prometheus' targets. A target is ours if it has served `corosync_up`. The name
 // of the job identifies only a target that has never answered.
@@ -103,3 +104,42 @@ export const targetRules: readonly Rule[] = [
     ),
   },
 ];
+
+/**
+ * The labels by which the rules select a failing check. A healthy cluster has no series with them,
+ * so Prometheus would first rename them during a fault, and hide its alert.
+ */
+const CHECK_SELECTOR_LABELS: readonly string[] = ['check', 'state'];
+
+/** Selects the series that show a conflict over a label, with its name in the label `label`. */
+function selectLabelConflict(label: string): string {
+  const metrics = allMetrics.filter(({ labelNames }) => labelNames?.includes(label));
+  const selector = CHECK_SELECTOR_LABELS.includes(label)
+    ? `corosync_up{${label}!=""}`
+    : `{exported_${label}!="", __name__=~"${metrics.map(({ name }) => name).join('|')}"}`;
+  return `label_replace(${selectHeld(selector)}, "label", "${label}", "", "")`;
+}
+
+const METRIC_LABELS: readonly string[] = [
+  ...new Set(allMetrics.flatMap(({ labelNames = [] }) => labelNames)),
+].sort();
+
+/** The alert about a job whose target labels replace labels of the metrics. */
+export const labelConflictRule: Rule = {
+  comment:
+    'Without honor_labels, Prometheus renames a label of the exporter to exported_NAME if the target has it too.\nThe labels check and state exist only during a fault, so a target must not have them at all.',
+  alert: 'CorosyncTargetLabelConflict',
+  expr: `group by (cluster, job, label) ${nest(
+    `${nest(METRIC_LABELS.map(selectLabelConflict).join('\nor '))}\nand on (${TARGET}) ${selectHeld('corosync_up')}`,
+  )}`,
+  for: '5m',
+  labels: { severity: 'warning', component: 'exporter' },
+  annotations: annotate(
+    {
+      alert: 'CorosyncTargetLabelConflict',
+      summary: `${CLUSTER_PREFIX}the target label {{ $labels.label }} conflicts with the exporter's`,
+      impact: 'Alerts and dashboards can miss a fault, or name the wrong object.',
+    },
+    `in prometheus.yml, {{ if eq $labels.label ${CHECK_SELECTOR_LABELS.map((label) => `"${label}"`).join(' ')} }}rename that target label in{{ else }}add honor_labels: true to{{ end }} the job {{ $labels.job }}.`,
+  ),
+};

@@ -6,9 +6,10 @@ import { Alertmanager, type DeliveredAlert } from '../lab/alertmanager.ts';
 import { createConfigFromManual } from '../lab/alertmanager-configs.ts';
 import { Exporter } from '../lab/exporter.ts';
 import { Lab } from '../lab/lab.ts';
-import { Prometheus } from '../lab/prometheus.ts';
+import { Prometheus, WITH_TARGET_LABEL_NODE } from '../lab/prometheus.ts';
 
-// Follows docs/prometheus.md, for an operator who already has an ordinary Alertmanager.
+// Follows docs/prometheus.md, for an operator who already has an ordinary Alertmanager, and
+// gives all targets a label `node`.
 
 let lab: Lab;
 let prometheus: Prometheus;
@@ -18,7 +19,7 @@ beforeAll(async () => {
   lab = await Lab.up({ nodes: 3 });
   await Exporter.startOnAllNodes(lab);
   alertmanager = new Alertmanager(lab, createConfigFromManual());
-  prometheus = new Prometheus(lab, { interval: '5s' });
+  prometheus = new Prometheus(lab, { interval: '5s', job: WITH_TARGET_LABEL_NODE });
 });
 afterAll(() => lab?.down());
 

@@ -7,6 +7,7 @@ import {
   type ClusterStackOptions,
   startClusterStack,
 } from '../lab/cluster-stack.ts';
+import { useTransport } from '../lab/corosync-conf.ts';
 import { EXPORTER_PATH, getConfigFilePath } from '../lab/exporter.ts';
 import { Lab } from '../lab/lab.ts';
 import { type CommandResult, pollUntil } from '../lab/processes.ts';
@@ -20,8 +21,14 @@ import type { Fault } from './fault.ts';
 export interface ClusterSetup
   extends ClusterStackOptions,
     Pick<Fault, 'overrides' | 'prepare'> {
-  /** The scrape and evaluation interval. The default is 15. */
+  /** The interval of our job and of `global`. The default is the shipped one. */
   readonly intervalSeconds?: number;
+  /** The intervals of an existing `global`, to which the operator adds our job and rules. */
+  readonly globalInterval?: string;
+  /** Further settings of our job. */
+  readonly job?: object;
+  /** The default is knet, with two links. */
+  readonly transport?: 'udp' | 'udpu';
   /** The release whose alert rules Prometheus loads. The default is `current`. */
   readonly rules?: Release;
   /** Starts the Alertmanagers that Prometheus feeds, and returns their addresses. */
@@ -40,10 +47,11 @@ export async function withMonitoredCluster<T>(
   setup: ClusterSetup,
   test: (cluster: MonitoredCluster) => Promise<T>,
 ): Promise<T> {
-  const { qdevice, overrides, intervalSeconds = 15, rules = 'current' } = setup;
+  const { qdevice, overrides, transport, intervalSeconds, rules = 'current' } = setup;
   const lab = await Lab.up({
     nodes: qdevice ? 2 : 3,
-    links: 2,
+    links: transport ? 1 : 2,
+    ...(transport && { configure: useTransport(transport) }),
     ...(qdevice && { configure: addQdevice }),
   });
   let recorder: AlertRecorder | undefined;
@@ -53,7 +61,9 @@ export async function withMonitoredCluster<T>(
         writeFileSync(getConfigFilePath(lab, nodeid), stringify({ checks: overrides }));
     const site = await startClusterStack(lab, setup);
     const prometheus = new Prometheus(lab, {
-      interval: `${intervalSeconds}s`,
+      interval: intervalSeconds === undefined ? undefined : `${intervalSeconds}s`,
+      globalInterval: setup.globalInterval,
+      job: setup.job,
       release: rules,
       alertmanagers: setup.startAlertmanagers?.(lab),
     });

@@ -171,6 +171,7 @@ const CASES: readonly Case[] = [
   { name: 'the only node that is back from an outage pauses', nodes: [poweredOff, until(90, poweredOff, until(120, missesNode1, until(150, poweredOff, missesNode1))), poweredOff], alerts: { CorosyncSilent: [60, 150], CorosyncNodeMissing: [105], CorosyncExporterDown: [315] } },
   { name: 'a node is renamed during a restart', nodes: [renamed, healthy, healthy], restarts: true, alerts: {} },
   { name: 'two nodes claim one ID', nodes: [healthy, renamed, healthy], alerts: { CorosyncClusterLabelAmbiguous: [375] } },
+  { name: 'Prometheus renames the label node', nodes: [healthyWith('corosync_node_info{exported_node="node1",node="a"}'), healthy, healthy], alerts: { CorosyncTargetLabelConflict: [315] } },
   { name: 'an exporter is too old', nodes: [(_, id) => ({ ...quorate(id), 'corosync_exporter_build_info{version="0.5.0"}': 1 }), healthy, healthy], alerts: { CorosyncExporterOld: [315] } },
   { name: 'an exporter of 0.6.0 reports a problem, and pauses', nodes: [pause((_, id) => ({ ...quorate(id), 'corosync_exporter_build_info{version="0.6.0"}': 1, 'corosync_exporter_alert{about="web",problem="is down"}': 0 })), healthy, healthy], alerts: { CorosyncProblem: [15] } },
 ];

@@ -27,6 +27,7 @@ export class Prometheus {
       machine.write(`${directory}/${name}`, stringify(rules));
     }
     const { rule_files, scrape_configs } = read('prometheus.yml');
+    scrape_configs[0].scrape_interval = INTERVAL;
     for (const discovery of scrape_configs[0].http_sd_configs)
       discovery.refresh_interval = INTERVAL;
     const config = {

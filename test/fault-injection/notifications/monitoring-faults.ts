@@ -1,6 +1,8 @@
 import { type ClusterStack, cutPower } from '../../lab/cluster-stack.ts';
 import { Exporter } from '../../lab/exporter.ts';
+import { WITH_TARGET_LABEL_NODE } from '../../lab/prometheus.ts';
 import { startExporter } from '../actions.ts';
+import { corosyncFaults } from '../corosync-faults.ts';
 import { pacemakerFaults } from '../pacemaker-faults.ts';
 import {
   DELIVERY_SECONDS,
@@ -13,6 +15,7 @@ import {
 
 const QUORUM_LOST = 'CorosyncQuorumLost';
 const NODE_WITHOUT_QUORUM = 'CorosyncNodeWithoutQuorum';
+const LABEL_CONFLICT = 'CorosyncTargetLabelConflict';
 const FAILING_HEALTH_CHECKS = new URL('failing-health-checks.mjs', import.meta.url);
 /** With the scrape interval and the start of a program, this leaves two minutes without data. */
 const GAP_SECONDS = 105;
@@ -223,6 +226,27 @@ export const monitoringFaultScenarios: readonly NotificationScenario[] = [
     setup: { intervalSeconds: 60 },
     forbiddenAlerts: [NODE_WITHOUT_QUORUM],
     play: (cluster) => isolateAllNodes(cluster, 165),
+  },
+  {
+    name: 'monitoring: our job has a target label node, and the cluster has a split brain',
+    estimatedSeconds: 420,
+    setup: { job: WITH_TARGET_LABEL_NODE },
+    forbiddenAlerts: [
+      LABEL_CONFLICT,
+      ...[1, 2, 3].map((id) => `CorosyncNodeVanished host-node${id}`),
+    ],
+    async play(cluster) {
+      await corosyncFaults.splitBrain.inject(cluster.site);
+      await expectDelivery(cluster, 'CorosyncSplitBrain', 105 + DELIVERY_SECONDS);
+      await expectDelivery(cluster, 'CorosyncNodeVanished node3', 0);
+      await expectDelivery(cluster, 'CorosyncNodeMissing node3', 300);
+    },
+  },
+  {
+    name: 'monitoring: a job without honor_labels has a target label node',
+    estimatedSeconds: 420,
+    setup: { job: { ...WITH_TARGET_LABEL_NODE, honor_labels: false } },
+    play: (cluster) => expectDelivery(cluster, LABEL_CONFLICT, 360 + DELIVERY_SECONDS),
   },
   {
     name: 'monitoring: all nodes lose power, and then their targets vanish',

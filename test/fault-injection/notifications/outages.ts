@@ -1,10 +1,12 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { bootNodes, cutPower } from '../../lab/cluster-stack.ts';
+import { rejectCorosyncPackets } from '../../lab/link-faults.ts';
 import { editConfig, shutDown, startExporter } from '../actions.ts';
 import {
   DELIVERY_SECONDS,
   expectDelivery,
   expectResolution,
+  expectWithin,
   type NotificationScenario,
   type NotifyingCluster,
   waitSeconds,
@@ -16,6 +18,8 @@ const INTERVAL_MS = 15_000;
 const PAGE_SECONDS = 75;
 /** The same time if none does. */
 const SILENT_PAGE_SECONDS = 100;
+/** The same time from a firewall rule that cuts a node off. */
+const FIREWALL_PAGE_SECONDS = 175;
 /** The required time from the return of quorum to the end of its alert. */
 const RESOLUTION_SECONDS = 35;
 /** How much longer the alert lasts if a node stays away, so that CorosyncNodeMissing arrives first. */
@@ -93,6 +97,27 @@ const createTotalLoss = (
   },
 });
 
+/** Closes the firewall of some nodes, and waits for the critical alert about them. */
+const createFirewallFault = (
+  transport: 'knet' | 'udp' | 'udpu',
+  nodeids: readonly number[],
+  alert: string,
+): NotificationScenario => ({
+  name: `outage: a firewall on ${nodeids.length} of 3 nodes rejects the packets of ${transport}`,
+  estimatedSeconds: FIREWALL_PAGE_SECONDS,
+  setup: transport === 'knet' ? {} : { transport },
+  forbiddenAlerts: ['CorosyncNetworkTrouble'],
+  async play(cluster) {
+    await Promise.all(nodeids.map((id) => rejectCorosyncPackets(cluster.site.lab, id)));
+    await expectDelivery(cluster, alert, FIREWALL_PAGE_SECONDS);
+    await expectWithin(cluster, 5, 'a page in all setups', () =>
+      [...cluster.alertmanagers.values()].every(
+        (each) => each.listIncidents().length > 0,
+      ),
+    );
+  },
+});
+
 const setConfigVersion = (version: number) => (text: string) =>
   text.replace(
     /totem \{\n(.*config_version.*\n)?/,
@@ -102,6 +127,22 @@ const setConfigVersion = (version: number) => (text: string) =>
 /** Losses of quorum and of nodes, during which one alert takes over from another. */
 export const outageScenarios: readonly NotificationScenario[] = [
   ...[0, 5, 10].map(createMajorityLoss),
+  ...[0, 5, 10].map(
+    (phaseSeconds): NotificationScenario => ({
+      name: `outage: with a global of one minute, two of three nodes lose power ${phaseSeconds} s after a scrape`,
+      estimatedSeconds: 150,
+      setup: { globalInterval: '1m' },
+      async play(cluster) {
+        await waitForScrapePhase(cluster, phaseSeconds);
+        await loseMajority(cluster);
+      },
+    }),
+  ),
+  createFirewallFault('udpu', [3], 'CorosyncSyncStuck node3'),
+  createFirewallFault('udpu', [1, 2, 3], 'CorosyncSyncStuck'),
+  createFirewallFault('udp', [1, 2, 3], 'CorosyncSyncStuck'),
+  createFirewallFault('knet', [3], 'CorosyncNodeWithoutQuorum node3'),
+  createFirewallFault('knet', [1, 2, 3], QUORUM_LOST),
   createTotalLoss('together', [1, 2]),
   createTotalLoss('in turn', [1], [2]),
   {
