@@ -13,6 +13,9 @@ import {
 } from './panel.ts';
 import { createProblemTable } from './problems.ts';
 
+/** A Corosync that cannot form a membership keeps reporting its last quorum and votes. */
+const outdatedQuorum = `(${selectInCluster('corosync_totem_firewall_or_nic_failure')} == 1 and ${selectInCluster('corosync_quorum_quorate')} == 1)`;
+
 const nodes = {
   queries: {
     '{{instance}}': `max by (instance) (${[
@@ -101,7 +104,7 @@ export const clusterDashboard = createDashboard(
       description:
         'Votes that the cluster can lose and keep quorum. A negative value is the number of votes that are missing.',
       queries: {
-        spare: `max(${selectInCluster('corosync_votequorum_total_votes')} - ${selectInCluster('corosync_votequorum_quorum_votes')})`,
+        spare: `max(${selectInCluster('corosync_votequorum_total_votes')} - ${selectInCluster('corosync_votequorum_quorum_votes')} unless ${outdatedQuorum})`,
       },
       width: 4,
       height: 3,
