@@ -1,0 +1,45 @@
+import { expect, test } from 'vitest';
+import { findLocalLinkFault } from '../../../exporter/collectors/links/local-faults.ts';
+import type { LocalLinkFault } from '../../../exporter/model/link.ts';
+import { findProblems } from '../../corosync/find-problems.ts';
+import { buildCluster } from '../../support/states.ts';
+import { readRules } from './promtool.ts';
+
+// CorosyncQuorumLost prefers the report of a node whose own network has failed, and recognizes
+// that report by its command. cluster-rules.test.ts tests the preference.
+
+const { annotations } =
+  readRules('config/alerts.yml').find(({ alert }) => alert === 'CorosyncQuorumLost') ??
+  {};
+const [, pattern] = /command=~'(.*?)'/.exec(`${annotations?.next_step}`) ?? [];
+const PREFERRED = new RegExp(`^(?:${pattern})$`);
+
+function findCommand(options: Parameters<typeof buildCluster>[0]): string {
+  const [problem] = findProblems(buildCluster(options), 'CorosyncNodeWithoutQuorum');
+  expect(problem).toBeDefined();
+  return `${problem?.command}`;
+}
+
+test.each([
+  ['no carrier', { operstate: 'down', entries: [] }],
+  ['no network port', { operstate: 'up', entries: ['bridge'] }],
+  ['no active interface', { operstate: 'up', entries: [] }],
+])('the quorum page prefers a node that has %s', (cause, { operstate, entries }) => {
+  const otherAddress = 'Main:\n |-- 10.0.0.11\n  /32 host LOCAL\n';
+  const files = {
+    readFile: (path: string) =>
+      path.endsWith('/operstate') ? operstate : otherAddress,
+    listDirectory: (path: string) => (path.endsWith('/eth0') ? entries : []),
+  };
+  const link = { number: 0, address: '10.0.0.1' };
+  const fault = findLocalLinkFault(files, 'node1', link, ['eth0']) as LocalLinkFault;
+  expect(fault.cause).toContain(cause);
+  expect(findCommand({ absent: [2, 3], localLinkFaults: [fault] })).toMatch(PREFERRED);
+});
+
+test.each([
+  ['its peers', { absent: [2, 3] }],
+  ['a peer and the quorum device', { nodes: 2, device: 1, absent: [2] }],
+])('the quorum page does not prefer a node that only misses %s', (_, options) => {
+  expect(findCommand(options)).not.toMatch(PREFERRED);
+});
