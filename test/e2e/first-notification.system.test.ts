@@ -1,4 +1,5 @@
-import { copyFileSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import { copyFileSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { findTextDefects } from '../fault-injection/alert-text.ts';
@@ -6,6 +7,7 @@ import { Alertmanager, type DeliveredAlert } from '../lab/alertmanager.ts';
 import { createConfigFromManual } from '../lab/alertmanager-configs.ts';
 import { Exporter } from '../lab/exporter.ts';
 import { Lab } from '../lab/lab.ts';
+import { collectOutput } from '../lab/processes.ts';
 import { Prometheus, WITH_TARGET_LABEL_NODE } from '../lab/prometheus.ts';
 
 // Follows docs/prometheus.md, for an operator who already has an ordinary Alertmanager, and
@@ -36,6 +38,11 @@ test('the test alert of the installation guide reaches the receiver', async () =
     'config/test-alert.yml',
     join(prometheus.configDirectory, 'alerts-test.yml'),
   );
+  const [setLinks = 'false'] =
+    /sed -i .*(?=corosync\/\*)/.exec(readFileSync('docs/prometheus.md', 'utf8')) ?? [];
+  execFileSync('sh', ['-c', `${setLinks} alerts*`], {
+    cwd: prometheus.configDirectory,
+  });
   prometheus.process.kill('SIGHUP');
 
   const { annotations } = await waitForDelivery('Test');
@@ -71,6 +78,10 @@ test('a loss of quorum opens a page of its own, with its cause and a next step, 
     / Cause: .+\. Next step, on node\d: \S/,
   );
   expect(findTextDefects(alert)).toEqual([]);
+  const link = `${alert.annotations.runbook_url}`;
+  expect(link).toBe('http://node1:15405/docs/alerts#corosyncquorumlost');
+  const { stdout } = await collectOutput(lab.spawnOutside('curl', ['-s', link]));
+  expect(stdout).toContain('<h3 id="corosyncquorumlost">');
   const findPage = () =>
     alertmanager
       .listIncidents()
