@@ -44,8 +44,10 @@ export class CounterTotals {
           ),
         ),
       ),
+      // "Sync left" and "Sync joined" would count too much: if a new ring interrupts the
+      // synchronization, Corosync logs the changes of the interrupted ring again.
       sumOverPeers((id) =>
-        countLines(new RegExp(`Sync ${verb}.*: .*\\b${id}\\b`, 'g')),
+        countLines(new RegExp(`was formed\\..* ${verb}:[ \\d]* ${id}\\b`, 'g')),
       ),
     ];
     const countTransitions = (to: string) =>
