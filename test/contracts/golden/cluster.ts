@@ -33,7 +33,8 @@ export class TestCluster {
 
   constructor({ size = 3, localId = 1, rebootedAfterSeconds = 0 }: ClusterOptions) {
     const bootId = `${rebootedAfterSeconds > 0 ? 'b' : 'a'}000000${localId}`;
-    this.machine = new FakeMachine(bootId, START_MS + 1000 * rebootedAfterSeconds);
+    const startMs = START_MS + 1000 * rebootedAfterSeconds;
+    this.machine = new FakeMachine(`node${localId}`, bootId, startMs);
     this.corosync = new FakeCorosync(localId);
     this.ids = Array.from({ length: size }, (_, i) => i + 1);
     const quorum = Math.floor(size / 2) + 1;
@@ -72,6 +73,9 @@ export class TestCluster {
 
   /** Starts the exporter with these flags, and lets it run for a moment. */
   async start(...args: string[]): Promise<void> {
+    // In this order, the files show that Corosync has loaded this corosync.conf.
+    this.machine.write('/etc/corosync/corosync.conf', this.corosync.formatConfigFile());
+    this.machine.write('/run/corosync.pid', '100\n');
     this.#writeHelperFiles();
     await startExporter(this.corosync, args);
     // Modules that are loaded on first use need real time.

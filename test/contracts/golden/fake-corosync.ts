@@ -1,6 +1,7 @@
 import { EventEmitter, once } from 'node:events';
 import {
   CmapMap,
+  CmapTrack,
   type CmapValue,
   CpgReason,
   CsError,
@@ -19,7 +20,7 @@ interface Connection {
   readonly service: string;
   readonly fd: number;
   readonly events: object[];
-  /** The tracked key prefixes of cmap, or the joined group of CPG. */
+  /** The tracked keys of cmap, with `*` after a prefix, or the joined group of CPG. */
   readonly subscriptions: string[];
   alive: boolean;
 }
@@ -71,10 +72,29 @@ export class FakeCorosync {
       if (value === undefined) this.#maps[service].delete(key);
       else this.#maps[service].set(key, value);
       const change = value === undefined ? 'delete' : 'modify';
-      this.#notify(service, { kind: 'cmap', key, change, value }, (prefix) =>
-        key.startsWith(prefix),
+      this.#notify(service, { kind: 'cmap', key, change, value }, (tracked) =>
+        tracked.endsWith('*') ? key.startsWith(tracked.slice(0, -1)) : key === tracked,
       );
     }
+  }
+
+  /** Reloads corosync.conf with this result, and announces that as Corosync does. */
+  reload(status: number): void {
+    const flags = [
+      'config.totemconfig_reload_in_progress',
+      'config.reload_in_progress',
+    ];
+    for (const flag of flags) this.setKeys({ [flag]: 1 });
+    this.setKeys({ 'config.reload_status': status });
+    for (const flag of flags) this.setKeys({ [flag]: 0 });
+  }
+
+  /** Returns a corosync.conf from which Corosync would load the current keys. */
+  formatConfigFile(): string {
+    const keys = [...this.#maps.cmap].filter(([key]) =>
+      /^(totem|quorum|nodelist)\./.test(key),
+    );
+    return formatSections(keys);
   }
 
   setMembers(members: readonly number[]): void {
@@ -161,7 +181,8 @@ export class FakeCorosync {
       get: (key: string) => data.get(key),
       getMany: (keys: string[]) => keys.map((key) => data.get(key)),
       keys: (prefix = '') => [...data.keys()].filter((key) => key.startsWith(prefix)),
-      track: (prefix: string) => void subscriptions.push(prefix),
+      track: (key: string, type: number) =>
+        void subscriptions.push(type & CmapTrack.CMAP_TRACK_PREFIX ? `${key}*` : key),
     }));
   }
 
@@ -221,7 +242,9 @@ export class FakeCorosync {
   async #connect(
     service: string,
     properties: object,
-    createCalls: (connection: Connection) => Record<string, (arg: never) => unknown>,
+    createCalls: (
+      connection: Connection,
+    ) => Record<string, (...args: never[]) => unknown>,
   ): Promise<object> {
     while (this.#condition === 'frozen') await once(this.#changes, 'change');
     if (this.#condition !== 'running') {
@@ -240,11 +263,11 @@ export class FakeCorosync {
     this.#connections.add(connection);
     const calls = Object.entries(createCalls(connection)).map(([name, call]) => [
       name,
-      async (arg: never) => {
+      async (...args: never[]) => {
         while (connection.alive && this.#condition === 'frozen')
           await once(this.#changes, 'change');
         if (!connection.alive) throw this.createError(name, CsError.CS_ERR_LIBRARY);
-        return call(arg);
+        return call(...args);
       },
     ]);
     return {
@@ -269,3 +292,17 @@ export class FakeCorosync {
 
 const toProcesses = (nodes: readonly number[], reason: number): object[] =>
   nodes.map((nodeid) => ({ nodeid, pid: 1, reason }));
+
+/** Formats cmap keys as nested sections. The position of a node is not part of its name. */
+function formatSections(keys: readonly (readonly [string, CmapValue])[]): string {
+  const sections = new Map<string, [string, CmapValue][]>();
+  let text = '';
+  for (const [key, value] of keys) {
+    const [, section, rest = ''] = /^(node\.\d+|\w+)\.(.+)/.exec(key) ?? [];
+    if (section === undefined) text += `${key}: ${value}\n`;
+    else sections.set(section, [...(sections.get(section) ?? []), [rest, value]]);
+  }
+  for (const [section, children] of sections)
+    text += `${section.replace(/\..*/, '')} {\n${formatSections(children)}}\n`;
+  return text;
+}

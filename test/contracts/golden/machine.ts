@@ -30,8 +30,9 @@ const REDIRECTED_PATHS = [
   '/proc/stat',
   '/proc/uptime',
   '/proc/self/mountinfo',
-  '/proc/self/net/udp',
+  '/proc/self/net',
   '/proc/sys/kernel/random/boot_id',
+  '/sys/class/net',
   '/sys/module/drbd',
   '/lib/modules',
 ];
@@ -49,18 +50,19 @@ type AnyFunction = (...args: unknown[]) => unknown;
 const asFunctions = (owner: object) => owner as Record<string, AnyFunction>;
 
 /**
- * The operating system under an exporter: a fake clock, a private file tree and a
- * loopback port. It replaces functions of Node.js, so only one can exist at a time.
+ * The operating system under an exporter: a fake clock, a host name, a private file tree
+ * and a loopback port. It replaces functions of Node.js, so only one can exist at a time.
  */
 export class FakeMachine {
   readonly #root = fs.mkdtempSync(join(os.tmpdir(), 'corosync-exporter-golden-'));
   readonly #restore: (() => void)[] = [];
   #server: http.Server | undefined;
 
-  constructor(bootId: string, startMs: number) {
+  constructor(hostname: string, bootId: string, startMs: number) {
     this.#fakeClock(startMs);
     this.#redirectFiles();
     this.#redirectSockets();
+    this.#replace(os, 'hostname', () => hostname);
     this.#replace(process.stderr, 'write', () => true);
     syncBuiltinESMExports();
     this.write('/proc/sys/kernel/random/boot_id', `${bootId}-0000-4000-8000-0\n`);
@@ -69,6 +71,11 @@ export class FakeMachine {
     fs.utimesSync('/proc/sys/kernel/random/boot_id', bootedAt, bootedAt);
     this.write('/proc/stat', `btime ${bootedAt}\n`);
     this.write('/proc/self/mountinfo', '1 0 8:1 / / rw - ext4 /dev/sda1 rw\n');
+    // No Ceph daemon listens.
+    this.write(
+      '/proc/self/net/unix',
+      'Num RefCount Protocol Flags Type St Inode Path\n',
+    );
     this.write('/var/lib/corosync/ringid_1', '');
     fs.mkdirSync('/var/lib/corosync-exporter');
   }

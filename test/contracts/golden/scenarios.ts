@@ -1,4 +1,4 @@
-import { VotequorumFlag } from '../../../src/index.ts';
+import { CsError, VotequorumFlag } from '../../../src/index.ts';
 import type { ClusterOptions, TestCluster } from './cluster.ts';
 import { LOCK_GROUP } from './fake-corosync.ts';
 import { slowProblems } from './legacy-phrases.ts';
@@ -100,7 +100,7 @@ const corosyncScenarios: Record<string, Scenario> = {
     },
   },
   'corosync/reload failed': withFault(({ corosync }) =>
-    corosync.setKeys({ 'config.reload_status': 2 }),
+    corosync.reload(CsError.CS_ERR_LIBRARY),
   ),
   'corosync/faults of peers': withFault(({ peerReports }) => {
     peerReports.set(2, { canWrite: false, hash: 1 });
@@ -395,5 +395,6 @@ export const scenarios: readonly (readonly [string, Scenario])[] = [
   ...createUpgradeScenarios('0.7.0'),
   ...createUpgradeScenarios('0.8.0'),
   ...createUpgradeScenarios('0.9.0'),
+  ...createUpgradeScenarios('1.0.0'),
   ...Object.entries(lockScenarios),
 ];
