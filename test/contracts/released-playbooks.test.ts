@@ -11,6 +11,7 @@ test.each([
   'test/contracts/released-playbooks/0.6.0.yml',
   // It is also the playbook of 0.7.0.
   'test/contracts/released-playbooks/0.8.0.yml',
+  // It is also the playbook of 1.0.0.
   'test/contracts/released-playbooks/0.9.0.yml',
   'config/update-cluster.yml',
 ])('%s takes the lock, and runs only the stop commands of an approval', (path) => {

@@ -77,7 +77,7 @@ export const plannedWorkScenarios: readonly NotificationScenario[] = [
   createPlannedWork(
     'an upgrade of the exporters',
     60,
-    { releases: ['0.9.0', '0.9.0', '0.9.0'] },
+    { releases: ['1.0.0', '1.0.0', '1.0.0'] },
     async (site) => {
       for (const exporter of site.exporters) {
         await exporter.stop('SIGTERM');
