@@ -30,6 +30,8 @@ const parts: Readonly<Record<string, () => Promise<void>>> = {
   'upgrade-0.8.0-trixie': () => testRollingUpgrade('trixie', '0.8.0'),
   'upgrade-0.9.0-bookworm': () => testRollingUpgrade('bookworm', '0.9.0'),
   'upgrade-0.9.0-trixie': () => testRollingUpgrade('trixie', '0.9.0'),
+  'upgrade-1.0.0-bookworm': () => testRollingUpgrade('bookworm', '1.0.0'),
+  'upgrade-1.0.0-trixie': () => testRollingUpgrade('trixie', '1.0.0'),
   watchdog: () => testWatchdog('bookworm'),
   ansible: () => testAnsibleRole('bookworm'),
   image: testImage,

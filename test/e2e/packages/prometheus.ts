@@ -6,6 +6,14 @@ import type { Machine } from './machine.ts';
 
 /** The scrape and evaluation interval. It is short, so that no passing state is missed. */
 const INTERVAL = '2s';
+const ALL_FIRED_ALERTS = 'last_over_time(ALERTS{alertstate="firing"}[1d])';
+
+/** A firing alert. Alertmanager identifies it by all of its labels. */
+export interface FiringAlert {
+  readonly labels: Labels;
+  /** When its condition became true. That changes if the alert resolves and fires again. */
+  readonly activeAt: string;
+}
 
 /** Debian's Prometheus in a machine, with the configuration and the alert rules of one release. */
 export class Prometheus {
@@ -56,7 +64,21 @@ export class Prometheus {
 
   /** Lists the alerts that have fired at any evaluation since the start of the server. */
   listAllFiredAlerts(): string[] {
-    return this.#listAlertNames('last_over_time(ALERTS{alertstate="firing"}[1d])');
+    return this.#listAlertNames(ALL_FIRED_ALERTS);
+  }
+
+  /** Lists the alerts that are firing now, in the order of their labels. */
+  listFiringAlerts(): FiringAlert[] {
+    const getKey = ({ labels }: FiringAlert): string => JSON.stringify(labels);
+    return this.#get<{ alerts: (FiringAlert & { state: string })[] }>('alerts')
+      .alerts.filter(({ state }) => state === 'firing')
+      .map(({ labels, activeAt }) => ({ labels, activeAt }))
+      .sort((a, b) => getKey(a).localeCompare(getKey(b)));
+  }
+
+  /** Counts the alerts with different labels that have fired since the start of the server. */
+  countAllFiredAlerts(): number {
+    return this.query(ALL_FIRED_ALERTS).length;
   }
 
   /** Lists the series of the exporters' last scrapes, each as its name and its labels. */

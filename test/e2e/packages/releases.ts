@@ -9,6 +9,7 @@ const COMMITS = {
   '0.7.0': '964c8a6e',
   '0.8.0': '2f4f5fa9',
   '0.9.0': '08a58e0c',
+  '1.0.0': '491a1860',
 } as const;
 
 /** A version from which operators upgrade to this one. */

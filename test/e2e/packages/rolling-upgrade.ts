@@ -1,4 +1,4 @@
-import { deepStrictEqual, strictEqual } from 'node:assert/strict';
+import { deepStrictEqual, notStrictEqual, strictEqual } from 'node:assert/strict';
 import type { Labels } from '../../lab/prometheus.ts';
 import {
   type Cluster,
@@ -12,7 +12,7 @@ import {
   hasFailureAndRejoin,
   readEvents,
 } from './history.ts';
-import { Prometheus } from './prometheus.ts';
+import { type FiringAlert, Prometheus } from './prometheus.ts';
 import { buildRelease, findPackage } from './releases.ts';
 import {
   testCommands,
@@ -24,6 +24,7 @@ import { assertMatch, step } from './steps.ts';
 import type { Suite } from './systems.ts';
 
 const SETTINGS_FILE = '/etc/corosync-exporter/exporter.yml';
+const VERSION = /^corosync_exporter_build_info\{.*\bversion="(.+?)"/m;
 const CHANGING_LABELS = ['version', 'summary', 'cause', 'command'];
 /** These series exist only after an event, so any restart of the exporter ends them. */
 const SERIES_OF_ONE_PROCESS = /_errors_total"|_last_transition_timestamp_seconds"/;
@@ -56,6 +57,8 @@ interface Expectations {
   readonly holdsLock?: boolean;
   /** Whether some rules of that release cannot be evaluated while several nodes report the lock. */
   readonly rulesFailUnderLock?: boolean;
+  /** Whether the upgrade must not begin, end or relabel any alert, with either set of rules. */
+  readonly sendsNoNotification?: boolean;
 }
 
 const COMMON_SETTINGS = `web:
@@ -99,7 +102,7 @@ const SINCE_0_7_0: Expectations = {
 
 // The correct alerts are those for the earlier failure of node2, and for the disabled fencing.
 const RELEASES: Readonly<
-  Record<'0.5.0' | '0.6.0' | '0.7.0' | '0.8.0' | '0.9.0', Expectations>
+  Record<'0.5.0' | '0.6.0' | '0.7.0' | '0.8.0' | '0.9.0' | '1.0.0', Expectations>
 > = {
   '0.5.0': {
     settings: COMMON_SETTINGS,
@@ -154,6 +157,7 @@ const RELEASES: Readonly<
       firesDuringRestart: 'CorosyncAlertUnconfirmed',
     },
   },
+  '1.0.0': { ...SINCE_0_7_0, holdsLock: true, sendsNoNotification: true },
 };
 
 /** Upgrades a running cluster one node at a time, and then tests the new version on it. */
@@ -188,11 +192,27 @@ export async function testRollingUpgrade(
         two.sh('corosync-exporter may-reboot'),
       );
     await waitForEvaluations(servers);
+    if (expected.sendsNoNotification)
+      await step('the same warnings fire with both sets of rules', () => {
+        deepStrictEqual(
+          currentRules.listAlerts('firing'),
+          expected.currentAlerts.fired,
+        );
+        deepStrictEqual(listFiringLabels(currentRules), listFiringLabels(earlierRules));
+      });
+    const firing = servers.map((server) => ({
+      server,
+      alerts: server.listFiringAlerts(),
+    }));
     const earlierSeries = currentRules.listSeries();
     const histories = cluster.map((node) => ({ node, events: readEvents(node) }));
 
     for (const [index, node] of cluster.entries()) {
       node.sh('apt-get install --yes /root/exporter.deb');
+      await step(`node${index + 1} no longer runs ${release}`, () => {
+        const [, version = release] = VERSION.exec(node.get('/metrics')) ?? [];
+        notStrictEqual(version, release);
+      });
       await step(
         `the exporters exchange reports after the upgrade of node${index + 1}`,
         () => exchangesReports(cluster),
@@ -219,6 +239,10 @@ export async function testRollingUpgrade(
       assertFired(earlierRules, expected.earlierAlerts);
       assertFired(currentRules, expected.currentAlerts);
     });
+    if (expected.sendsNoNotification)
+      await step('no alert has begun or ended, so no notification is due', () => {
+        for (const { server, alerts } of firing) assertAlertsUnchanged(server, alerts);
+      });
     await step(`all ${earlierSeries.length} series continue`, () =>
       assertSeriesContinue(earlierSeries, currentRules.listSeries(), expected),
     );
@@ -324,6 +348,18 @@ function assertFired(
     server.listAllFiredAlerts().filter((name) => !hasEndedWithRestart(name)),
     [...fired].sort(),
   );
+}
+
+const listFiringLabels = (server: Prometheus): Labels[] =>
+  server.listFiringAlerts().map(({ labels }) => labels);
+
+/** Throws unless these alerts have fired without a break, and no other one has ever fired. */
+function assertAlertsUnchanged(
+  server: Prometheus,
+  earlier: readonly FiringAlert[],
+): void {
+  deepStrictEqual(server.listFiringAlerts(), earlier);
+  strictEqual(server.countAllFiredAlerts(), earlier.length);
 }
 
 function assertNoFalsePending(server: Prometheus, { pending }: CorrectAlerts): void {
