@@ -329,3 +329,15 @@ test('a file of version 0.7.0 is read completely, and keeps its downtime', () =>
     ),
   ).toEqual([17, 6]);
 });
+
+test('a title names a node that merely left beside one that failed', () => {
+  const failure: ClusterEvent = {
+    time: 100_000,
+    kind: 'loss',
+    node: { id: 2, name: 'node2' },
+    resources: [],
+  };
+  expect(buildIncident([failure, buildDeparture(3, 101_000)])?.title).toMatch(
+    /^(?=.*node2)(?=.*node3)/,
+  );
+});

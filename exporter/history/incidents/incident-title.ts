@@ -105,7 +105,7 @@ function groupTitleDepartures(
   const hasFailure = isNodeFailure(departures.at(-1));
   const worstByNode = new Map(
     departures
-      .filter((departure) => isNodeFailure(departure) === hasFailure)
+      .filter((departure) => !hasFailure || getDepartureKind(departure) !== 'shutDown')
       .map((departure) => [getDepartedNode(departure).id, departure]),
   );
   const rank = (departure: NodeDepartureEvent) =>
