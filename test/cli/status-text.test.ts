@@ -204,6 +204,16 @@ describe('history', () => {
     );
   });
 
+  test.each([
+    [[3], 'Still offline: node3'],
+    [[2, 3], 'Still unreachable: node3'],
+  ])('calls a node offline only with quorum (absent: %j)', (absent, line) => {
+    const node = { id: 3, name: 'node3' };
+    const events = [{ time: NOW - 60_000, kind: 'loss', node, resources: [] }] as const;
+    const json = serializeHistoryV1(buildCluster({ absent, events }));
+    expect(formatHistoryText(json, PIPE)).toContain(line);
+  });
+
   test('lists every event, and the exact downtime of every service', () => {
     const names = Array.from({ length: 20 }, (_, i) => `app${i}`);
     const start = NOW - 3_600_000;

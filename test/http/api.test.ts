@@ -142,7 +142,10 @@ describe('docs/api.md describes exactly the keys and types', () => {
       24 * HOUR_MS,
     );
     expect(findSchemaViolations('History', history)).toEqual([]);
-    expect(listKeysWithoutExample('History', history)).toEqual([]);
+    // This cluster has quorum.
+    expect(listKeysWithoutExample('History', history)).toEqual([
+      'incidents[].unreachable',
+    ]);
   });
 
   test('of the check result', () => {

@@ -57,9 +57,12 @@ function formatIncident(
   for (const service of incident.unknownDowntimes ?? [])
     downtimeRows.push([service, 'unknown']);
   const heading = `${formatDateAndTime(incident.time)}  ${title}`;
+  const absence = incident.unreachable ? 'unreachable' : 'offline';
   return [
     applyTextStyle(heading, severity === 'info' ? 'bold' : severity, terminal),
-    ...(offlineNodes.length > 0 ? [`  Still offline: ${offlineNodes.join(', ')}`] : []),
+    ...(offlineNodes.length > 0
+      ? [`  Still ${absence}: ${offlineNodes.join(', ')}`]
+      : []),
     ...(downtimeRows.length > 0 ? ['  Downtime:'] : []),
     ...alignTableColumns(downtimeRows).map((row) => `    ${row}`),
     '  Timeline:',

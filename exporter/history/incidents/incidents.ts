@@ -47,6 +47,8 @@ export interface Incident {
   readonly unmeasuredServiceNames: readonly string[];
   /** The nodes that left in this incident and have not rejoined. */
   readonly offlineNodeNames: readonly string[];
+  /** This node has no quorum, so it cannot tell whether those nodes are running. */
+  readonly lacksQuorum: boolean;
   /** The complete list of events, oldest first. */
   readonly entries: readonly IncidentTimelineEntry[];
   /** A short form of `entries`: its most important entries, oldest first. */
@@ -101,6 +103,7 @@ const RESOURCE_TRANSITIONS: ReadonlySet<ClusterEvent['kind']> = new Set([
 interface SummaryContext {
   readonly clusterSize: number | undefined;
   readonly downtimeCalculator: ServiceDowntimeCalculator;
+  readonly lacksQuorum: boolean;
   /** The last departure of each node that is offline now, with the node's name. */
   readonly offlineNodeNameByDeparture: ReadonlyMap<ClusterEvent, string>;
 }
@@ -150,7 +153,7 @@ function addImpact(incident: Omit<Incident, 'impact'>): Incident {
   const parts = [
     describeServiceDowntimes(downtimes, unmeasuredServiceNames),
     offlineNodeNames.length > 0 &&
-      `${formatListWithIsOrAre(offlineNodeNames)} still offline`,
+      `${formatListWithIsOrAre(offlineNodeNames)} still ${incident.lacksQuorum ? 'unreachable' : 'offline'}`,
   ];
   return { ...incident, impact: parts.filter(Boolean).join(', ') };
 }
@@ -169,6 +172,7 @@ function group(
   const context: SummaryContext = {
     clusterSize: inputs.nodes?.length,
     downtimeCalculator,
+    lacksQuorum: inputs.lacksQuorum,
     offlineNodeNameByDeparture: findDeparturesOfOfflineNodes(events, inputs),
   };
   return divideEventsIntoIncidents(events.filter(isListed).filter(isRelevant).reverse())
@@ -203,7 +207,12 @@ export function findWorstIncident(
 
 function summarize(
   events: readonly ClusterEvent[],
-  { clusterSize, downtimeCalculator, offlineNodeNameByDeparture }: SummaryContext,
+  {
+    clusterSize,
+    downtimeCalculator,
+    lacksQuorum,
+    offlineNodeNameByDeparture,
+  }: SummaryContext,
 ): Incident {
   // A cluster that was shut down completely does not need quorum.
   const shutdowns = events
@@ -244,6 +253,7 @@ function summarize(
     downtimes,
     unmeasuredServiceNames,
     offlineNodeNames,
+    lacksQuorum,
     entries,
     keyEntries: selectKeyEntries(entries),
   });

@@ -34,6 +34,8 @@ export interface IncidentJsonV1 {
   readonly lastEventAt: string;
   /** The nodes that left in this incident and have not rejoined. */
   readonly offlineNodes: readonly string[];
+  /** The reporting node has no quorum, so `offlineNodes` may be running. Absent if not. */
+  readonly unreachable?: true | undefined;
   readonly downtimes: readonly {
     readonly service: string;
     readonly startedAt: string;
@@ -98,6 +100,8 @@ const serializeIncident = (incident: Incident): IncidentJsonV1 => ({
   firstEventAt: formatRfc3339Time(incident.firstEventAt),
   lastEventAt: formatRfc3339Time(incident.lastEventAt),
   offlineNodes: incident.offlineNodeNames,
+  unreachable:
+    (incident.lacksQuorum && incident.offlineNodeNames.length > 0) || undefined,
   downtimes: incident.downtimes.map((downtime) => ({
     service: downtime.serviceName,
     startedAt: formatRfc3339Time(downtime.startedAt),
