@@ -129,15 +129,26 @@ test('a quorum device that could restore quorum is the lead', () => {
     'node2 and the vote of the quorum device are missing',
   );
   expect(stopped.command).toBe('systemctl status corosync-qdevice');
-  const flags =
-    VotequorumFlag.VOTEQUORUM_INFO_QDEVICE_REGISTERED |
-    VotequorumFlag.VOTEQUORUM_INFO_QDEVICE_ALIVE;
+  const flags = VotequorumFlag.VOTEQUORUM_INFO_QDEVICE_REGISTERED;
   expect(explain(buildCluster({ ...options, flags })).command).toContain(
     'corosync-qdevice-tool',
   );
   expect(
     explain(buildCluster({ nodes: 4, device: 1, absent: [2, 3, 4] })).command,
   ).toMatch(/^ping /);
+});
+
+test('an unreachable node is the lead if the quorum device may be voting for it', () => {
+  const flags =
+    VotequorumFlag.VOTEQUORUM_INFO_QDEVICE_REGISTERED |
+    VotequorumFlag.VOTEQUORUM_INFO_QDEVICE_ALIVE;
+  const options = { nodes: 2, device: 1, absent: [2], flags };
+  const { cause, command } = explain(buildCluster(options));
+  expect(cause).toContain('votes for another partition');
+  expect(command).toMatch(/^ping /);
+  expect(
+    explain(buildCluster({ ...options, events: [shutDown(2)] })).command,
+  ).toContain('corosync-qdevice-tool');
 });
 
 test('wait_for_all is named, and needs the missing node instead of the quorum device', () => {

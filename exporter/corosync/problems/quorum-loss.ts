@@ -1,3 +1,4 @@
+import { VotequorumFlag } from '../../../src/index.ts';
 import type { CheckDefinition } from '../../model/check.ts';
 import { isNodeReachable } from '../../model/link.ts';
 import type { Node } from '../../model/node.ts';
@@ -8,7 +9,7 @@ import type { FinderInputs } from '../check-inputs.ts';
 import type { ConfiguredNode } from '../config.ts';
 import { PACEMAKER_CONTROLLER_GROUP } from '../cpg-groups.ts';
 import { findMemberNodes, findNodesOutsidePartition } from '../membership.ts';
-import { lacksQdeviceVote } from '../votequorum.ts';
+import { hasVotequorumFlag, lacksQdeviceVote } from '../votequorum.ts';
 import { formatConfigDiffCommand, SHOW_COROSYNC_LOG } from './commands.ts';
 import { wasShutDownCleanly } from './departures.ts';
 import { findIsolatingFault } from './own-network.ts';
@@ -225,14 +226,25 @@ function diagnoseOwnInterfaces(
  * Explains a loss of quorum by the quorum device, if only its vote is missing or that vote
  * may restore quorum. Returns undefined otherwise.
  */
-function diagnoseQdevice(state: Inputs, { all }: MissingNodes): Diagnosis | undefined {
+function diagnoseQdevice(state: Inputs, missing: MissingNodes): Diagnosis | undefined {
   const { votes } = state;
   if (votes === undefined || !lacksQdeviceVote(state)) return undefined;
   // A device that is not registered reports no votes. It has at least one.
   const deviceVotes = Math.max(votes.qdeviceVotes, 1);
-  if (all.length > 0 && !wouldRegainQuorum(state, deviceVotes)) return undefined;
+  if (missing.all.length > 0 && !wouldRegainQuorum(state, deviceVotes))
+    return undefined;
   const { cause, command } = explainMissingQdeviceVote(votes);
-  return { evidence: cause, command };
+  // A working server withholds its vote from the partition that loses a network split.
+  const isAlive = hasVotequorumFlag(
+    votes,
+    VotequorumFlag.VOTEQUORUM_INFO_QDEVICE_ALIVE,
+  );
+  const peers = isAlive ? diagnoseUnreachableNodes(state, missing) : undefined;
+  if (peers === undefined) return { evidence: cause, command };
+  return {
+    evidence: `${cause}, which is unreachable or votes for another partition`,
+    command: peers.command,
+  };
 }
 
 function diagnoseUnreachableNodes(
