@@ -415,7 +415,7 @@ describe('after a node failure', () => {
     });
     for (const id of [MISSING, VANISHED])
       expect(problems.find(({ check }) => check.id === id)).toMatchObject({
-        cause: expect.stringMatching(/^node1 has no carrier on eth1\. /),
+        cause: expect.stringMatching(/^node1 has no carrier on eth1; /),
         command: 'ip link',
       });
   });
@@ -445,6 +445,14 @@ describe('a node that is usually off', () => {
       expect([listFiring(state), listBlockers(state)]).toEqual([[], blockers]);
     },
   );
+
+  test('and each of its consequences are listed once by status', () => {
+    const text = formatStatusText(serializeStatusV1(run(20, spare)), {
+      columns: 200,
+      listsAll: false,
+    } as never);
+    expect(text.match(/(?<=\[)Corosync\w+/g)?.sort()).toEqual([MISSING, ONE_VOTE]);
+  });
 
   test('is not waited for if a reboot needs its vote', () => {
     const [blocker] = findBlockingProblems(['node1'], run(0, spare));

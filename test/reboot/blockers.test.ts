@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { formatRebootAnswer } from '../../exporter/cli/may-reboot/command.ts';
 import { parseRebootSimulation } from '../../exporter/collectors/pacemaker/parse/simulation.ts';
 import type { HaGuest, ProxmoxState } from '../../exporter/collectors/proxmox/state.ts';
 import { createDemoCorosync } from '../../exporter/demo/scenario.ts';
@@ -447,6 +448,8 @@ describe('on Proxmox VE', () => {
       (node) => decideReboot(state, node).unmanagedGuests,
     );
     expect(counts).toEqual([4, 0, undefined]);
+    expect(formatRebootAnswer(decideReboot(state))).toContain('4 guests outside HA');
+    expect(formatRebootAnswer(decideReboot(state, 'node2'))).not.toContain('0 guests');
     const phrase = 'the number of guests outside HA';
     expect(listNotChecked(state)).not.toContain(phrase);
     expect(listNotChecked(buildProxmox({}))).toContain(phrase);

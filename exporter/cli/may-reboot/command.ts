@@ -107,7 +107,7 @@ function* listNotes(answer: RebootAnswer): Iterable<string> {
   if (nextStep !== undefined) yield `Next step: ${nextStep}`;
   yield* procedure.map((step, i) => `${i + 1}. ${step}`);
   yield* listInterruptedServices(services);
-  if (unmanagedGuests !== undefined)
+  if (unmanagedGuests)
     yield `${unmanagedGuests} ${pluralize('guest', unmanagedGuests)} outside HA will stop if the node reboots.`;
   if (unproven !== undefined) yield `Not proven: ${unproven.join('; ')}.`;
   if (verdict === 'unknown' && permanent)

@@ -55,9 +55,7 @@ export function formatStatusText(
   options: StatusTextOptions,
 ): string {
   const status = escapeControlCharactersInJson(json);
-  const hasCause = status.checks.some(
-    (check) => check.severity !== 'info' && listConsequences(check, status).length > 0,
-  );
+  const hasCause = hasFailingCause(status);
   const isOwnEntry = ({ causedBy }: FailingCheckJsonV1): boolean =>
     options.listsAll || !hasCause || causedBy === undefined;
   const checks = status.checks.filter(isOwnEntry);
@@ -90,6 +88,12 @@ const listConsequences = (
   checks.filter(
     ({ causedBy }) =>
       causedBy?.id === id && subjects.some(({ node }) => node === causedBy.node),
+  );
+
+/** Whether consequences are listed below their cause. A note is too easy to miss for that. */
+const hasFailingCause = (status: StatusJsonV1): boolean =>
+  status.checks.some(
+    (check) => check.severity !== 'info' && listConsequences(check, status).length > 0,
   );
 
 function formatOverview(
@@ -268,7 +272,7 @@ function formatCheck(
   const wrap = (prefix: string, text: string): readonly string[] =>
     wrapWithHangingIndent(prefix, text, options.columns);
   const label = applyTextStyle(severity.toUpperCase(), STYLES[severity], options);
-  const consequences = listConsequences(check, status);
+  const consequences = hasFailingCause(status) ? listConsequences(check, status) : [];
   const [shown, hidden] = splitAtLimit(consequences, MAX_DETAILED_CHECKS, options);
   return [
     ...wrap(`  ${label} `, `${summary} [${id}${describeAlert(check, status)}]`),

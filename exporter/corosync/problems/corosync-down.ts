@@ -30,7 +30,7 @@ export function* findCorosyncDown(
   yield createProblem(
     general.corosyncMayBeHealthy ? check.inaccessible : check.unresponsive,
     { node },
-    { cause: reset ? `${reset}. ${explanation}` : explanation, command },
+    { cause: reset ? `${reset}; ${explanation}` : explanation, command },
   );
 }
 

@@ -19,6 +19,6 @@ export const findIsolatingFault = ({
 export function leadWithIsolatingFault(state: Inputs, peer: Explanation): Explanation {
   const fault = findIsolatingFault(state);
   return fault
-    ? { cause: `${fault.cause}. ${peer.cause}`, command: fault.command }
+    ? { cause: `${fault.cause}; ${peer.cause}`, command: fault.command }
     : peer;
 }
