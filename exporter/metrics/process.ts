@@ -23,7 +23,7 @@ export const processMetrics: readonly MetricDefinition<ClusterState>[] = [
   {
     name: 'corosync_exporter_collector_success',
     type: 'gauge',
-    help: '1 if the collector ran without an internal error, else 0.',
+    help: '1 if the collector ran without an internal error, else 0; history is also 0 while its file cannot be written.',
     labelNames: ['collector'],
     read: ({ collectorErrors, settings }) =>
       [

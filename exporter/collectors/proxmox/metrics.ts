@@ -60,7 +60,7 @@ export const proxmoxMetrics: readonly MetricDefinition<CorosyncStateWithProxmox>
   {
     name: 'proxmox_ha_guest_running',
     type: 'gauge',
-    help: '1 if the HA guest runs on this node, 0 if it should be running but runs on no node.',
+    help: '1 if the HA guest runs on this node, 0 if it should be running but is stopped, or its node is offline.',
     labelNames: ['guest', 'node'],
     read: (cluster) => {
       const state = getStatusIfAvailable(cluster.proxmox);
