@@ -112,7 +112,7 @@ export function findFailoverRisk(
     const rebootNextStep =
       cause.kind === 'fencingFailed'
         ? command
-        : `${sh`crm_resource --resource ${cause.name} --set-parameter pcmk_host_list --parameter-value`} 'NODE ...'   # name every node that the device can fence; restarts only this device`;
+        : `${sh`crm_resource --resource ${cause.name} --set-parameter pcmk_host_list --parameter-value`} 'NODE ...'   # name every node that the device can fence; restarts this device, and all resources if it unfences nodes`;
     return { kind: 'failoverUnknown', node, reason, command, rebootNextStep };
   }
   // A peer omits the causes if its report would otherwise be too large.

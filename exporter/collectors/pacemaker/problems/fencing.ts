@@ -55,7 +55,7 @@ export function* findFenceRace(
     {
       cause:
         'the cluster has two nodes, no quorum device and no fencing delay (pcmk_delay_max, pcmk_delay_base, delay or priority-fencing-delay)',
-      command: sh`crm_resource --resource ${device.id} --set-parameter pcmk_delay_max --parameter-value 15s   # restarts only this device`,
+      command: sh`crm_resource --resource ${device.id} --set-parameter pcmk_delay_max --parameter-value 15s   # restarts this device, and all resources if it unfences nodes`,
     },
   );
 }
