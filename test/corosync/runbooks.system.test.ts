@@ -1,7 +1,8 @@
 import { readFileSync } from 'node:fs';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { EXPORTER_PATH, Exporter } from '../lab/exporter.ts';
 import { Lab } from '../lab/lab.ts';
+import { listCommands, readManualSection } from '../support/manual.ts';
 
 // Runs the Corosync commands that the documentation and the exporter suggest.
 
@@ -58,3 +59,60 @@ test('lowering the expected votes restores quorum, and is reported until they ar
   await expect.poll(votes).toEqual([true, 4, 3]);
   expect(await check()).not.toContain('expected votes are too low');
 });
+
+test.each(['', 'expected_votes: 3'])(
+  'the last of three nodes keeps quorum through the remedies of its alerts, and the removal of the others (%j)',
+  async (setting) => {
+    const configure = (text: string) =>
+      text.replace('corosync_votequorum', `$&\n  ${setting}`);
+    const cluster = await Lab.up({ nodes: 3, configure });
+    onTestFinished(() => cluster.down());
+    const exporter = new Exporter(cluster, 1);
+    await exporter.scrapeUntil(
+      ({ value }) => value('corosync_membership_members') === 3,
+    );
+    const follow = async (text: string): Promise<void> => {
+      for (const command of listCommands(text, /^corosync-(quorum|cfg)tool /)) {
+        const line = command.replace('VOTES', '1');
+        await cluster.exec(1, 'sh', ['-c', line]);
+      }
+    };
+    const listFailingChecks = async (): Promise<string[]> => {
+      const { body } = await exporter.scrape();
+      const ids = body.match(/(?<=^corosync_health_check\{check=")\w+/gm);
+      return [...new Set(ids)].sort();
+    };
+    const countQuorumLosses = (): number =>
+      readFileSync(cluster.node(1).logFile, 'utf8').split('non-primary').length;
+
+    await Promise.all([2, 3].map((id) => cluster.node(id).kill()));
+    await cluster.waitForMembership(1, [1], false);
+    await follow(readManualSection('Continue without the missing nodes'));
+    await cluster.waitForMembership(1, [1]);
+    const losses = countQuorumLosses();
+
+    await expect
+      .poll(listFailingChecks)
+      .toEqual(
+        expect.arrayContaining(['CorosyncExpectedVotesTooLow', 'CorosyncNodeMissing']),
+      );
+    for (const id of await listFailingChecks()) {
+      // Of a list of remedies, the first is the one for this situation.
+      const [, fix = ''] = readManualSection(id).split('**Fix.**');
+      await follow(fix.split('\n- ').slice(0, 2).join());
+      await cluster.waitForMembership(1, [1]);
+    }
+
+    cluster
+      .node(1)
+      .configure((text) =>
+        text
+          .replace(/node \{\s+nodeid: [23]\n[^}]*\}/g, '')
+          .replace('expected_votes: 3', 'expected_votes: 1'),
+      );
+    await follow(readManualSection('Remove a node'));
+    await expect.poll(listFailingChecks).not.toContain('CorosyncNodeMissing');
+    await cluster.waitForMembership(1, [1]);
+    expect(countQuorumLosses()).toBe(losses);
+  },
+);

@@ -11,7 +11,7 @@ export const SEE_GUEST_RUNBOOK = '   # then see the runbook "Proxmox VE guests"'
  * `disarm-ha`.
  */
 export const ARM_HA_COMMAND =
-  'ha-manager crm-command arm-ha   # can start, stop and move guests';
+  'ha-manager crm-command arm-ha   # only when the work is done. Can start, stop and move guests';
 
 /**
  * Returns the command that stops an HA guest which cannot migrate, because its node's

@@ -1,9 +1,12 @@
 import { readFileSync } from 'node:fs';
-import { expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { Lab } from '../../lab/lab.ts';
+import { startPacemakerWithResources, waitForResources } from '../../lab/services.ts';
+import { listCommands, readManualSection } from '../../support/manual.ts';
 import { group, primitive, Scheduler } from './scheduler.ts';
 
 // Runs the commands of the runbooks on a simulated cluster. The text beside each command
-// must match what Pacemaker's scheduler then does.
+// must match what Pacemaker's scheduler then does. Procedures with probes run on a real one.
 
 const web = group('web', primitive('vip'), primitive('nginx'));
 const prefer = '<rsc_location id="prefer" rsc="web" node="node1" score="100"/>';
@@ -124,7 +127,7 @@ const explained = [
   // Only for a node that corosync.conf no longer lists.
   /^crm_node --force --remove NODE$/,
   /^systemctl (enable sbd|restart corosync-exporter-pacemaker)$/,
-  /^sbd -d NAME (list|create)$/,
+  /^sbd -d NAME list$/,
 ];
 const readOnly =
   /^(crm_mon|crm_simulate|crm_verify|crm_resource --(why|locate|constraints|query-xml|resource NAME --get-parameter)|crm_attribute .*--query|stonith_admin --(history|list)|cibadmin --query|systemctl (status|is-enabled))/;
@@ -144,4 +147,81 @@ test('every other Pacemaker command in the documentation is read-only or has a w
   expect([...new Set(changing)].sort()).toEqual(
     cases.map(([command]) => command).sort(),
   );
+});
+
+describe('on a real cluster', () => {
+  let lab: Lab;
+  const run = async (nodeid: number, command: string): Promise<string> => {
+    const script = `export HOME=/run; ${command}`;
+    const { code, stdout, stderr } = await lab.exec(nodeid, 'sh', ['-ec', script]);
+    expect(code, `${command}: ${stderr}`).toBe(0);
+    return stdout;
+  };
+  /** Waits for Pacemaker's transition, and returns the nodes that a resource runs on. */
+  const locate = async (resource: string): Promise<string[]> => {
+    const command = `crm_resource --wait; crm_resource --locate --resource ${resource}`;
+    return Array.from((await run(1, command)).match(/node\d/g) ?? []).sort();
+  };
+
+  beforeAll(async () => {
+    lab = await Lab.up({ nodes: 2 });
+    await startPacemakerWithResources(lab);
+    await waitForResources(lab);
+  });
+  afterAll(() => lab?.down());
+
+  test('the preview of ending maintenance shows the move, and moves nothing itself', async () => {
+    // `other` prefers node2, and only a failure keeps it away from there.
+    await run(
+      1,
+      `cibadmin --create --scope resources --xml-text '<primitive id="other" class="ocf" provider="pacemaker" type="Dummy"/>'
+      cibadmin --create --scope constraints --xml-text '<rsc_location id="back" rsc="other" node="node2" score="100"/>'
+      crm_resource --resource other --meta --set-parameter migration-threshold --parameter-value 1`,
+    );
+    await expect.poll(() => locate('other')).toEqual(['node2']);
+    await run(1, 'crm_resource --fail --resource other --node node2');
+    await expect.poll(() => locate('other')).toEqual(['node1']);
+
+    await run(1, `${unmanage}; crm_resource --wait`);
+    for (const id of ['vip', 'nginx']) {
+      await run(1, `crm_resource --force-stop --resource ${id}`);
+      await run(2, `crm_resource --force-start --resource ${id}`);
+    }
+    const section = readManualSection('End maintenance').replaceAll('NAME', 'web');
+    const [probe = ''] = listCommands(section, /--refresh.*for a resource/);
+    const [end = ''] = listCommands(section, /is-managed/);
+    await run(1, probe);
+    await expect.poll(() => locate('nginx')).toEqual(['node2']);
+
+    const simulation = listCommands(readManualSection('Simulate a change'), /cib\.xml/);
+    const preview = await run(1, simulation.join('\n').replace('COMMAND', end));
+    expect(preview).toMatch(/Move +nginx +\( node2 -> node1 \)/);
+    expect([await locate('nginx'), await locate('other')]).toEqual([
+      ['node2'],
+      ['node1'],
+    ]);
+
+    await run(1, end);
+    await expect.poll(() => locate('nginx')).toEqual(['node1']);
+  });
+
+  test('the remedy for a duplicate stops one instance, and leaves the other running', async () => {
+    const readStartTimes = () =>
+      run(1, 'stat --format=%y /run/Dummy-vip.state /run/Dummy-nginx.state');
+    const before = await readStartTimes();
+    await run(
+      2,
+      `crm_resource --resource web --meta --set-parameter multiple-active --parameter-value block
+      touch /run/Dummy-vip.state /run/Dummy-nginx.state
+      crm_resource --refresh --resource web`,
+    );
+    await expect.poll(() => locate('nginx')).toEqual(['node1', 'node2']);
+
+    const entry = readManualSection('PacemakerResourceDuplicate');
+    const [stop = '', probe = ''] = listCommands(entry, /--(force-stop|refresh)/);
+    for (const id of ['nginx', 'vip']) await run(2, stop.replace('NAME', id));
+    await run(2, probe.replace('NAME', 'web'));
+    await expect.poll(() => locate('nginx')).toEqual(['node1']);
+    expect(await readStartTimes()).toBe(before);
+  });
 });

@@ -4,18 +4,18 @@ import { expect, test } from 'vitest';
 
 /**
  * The commands that change something in Proxmox VE. Each one was accepted by ha-manager 5.2,
- * and had this `effect` in Proxmox's simulator. `warning` must appear near the command,
- * wherever the exporter or a document suggests it.
+ * and had this `effect` in Proxmox's simulator, which does not show in which states the API
+ * accepts it: for a guest in `error`, it refuses every state but `disabled`. `warning` must
+ * appear near the command, wherever the exporter or a document suggests it.
  */
 const verifiedCommands: Readonly<Record<string, { effect: string; warning?: RegExp }>> =
   {
     'set ID --state disabled': { effect: 'stops ID if it runs', warning: /stops/ },
     'set ID --state stopped': { effect: 'stops ID', warning: /stops/ },
-    'set ID --state ignored': { effect: 'stops managing ID, and leaves it as it is' },
     'set ID --state started': { effect: 'starts ID where its configuration is' },
     'crm-command arm-ha': {
       effect: 'applies the state changes that were configured while HA was disarmed',
-      warning: /start, stop and move guests/,
+      warning: /\bwork\b.*start, stop and move guests/,
     },
     'crm-command node-maintenance disable NODE': {
       effect:

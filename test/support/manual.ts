@@ -1,0 +1,17 @@
+import { readFileSync } from 'node:fs';
+
+/** Returns the text below a heading of the runbooks or of the alert reference. */
+export function readManualSection(heading: string): string {
+  const section = ['docs/runbooks.md', 'docs/alerts.md']
+    .flatMap((file) => readFileSync(file, 'utf8').split(/^#+ /m))
+    .find((each) => each.startsWith(`${heading}\n`));
+  if (section === undefined) throw new Error(`The manual has no section "${heading}"`);
+  return section;
+}
+
+/** Lists the inline code and the lines of code blocks that match, in the order of the text. */
+export const listCommands = (text: string, pattern: RegExp): string[] =>
+  Array.from(
+    text.matchAll(/`([^`\n]+)`|^ {4,}(\S.*)/gm),
+    ([, inline, line = '']) => inline ?? line,
+  ).filter((command) => pattern.test(command));
