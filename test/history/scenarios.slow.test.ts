@@ -365,11 +365,11 @@ test('the alert for an offline node survives an upgrade of the exporters', async
   ]);
 });
 
-test('a node that rejoined only briefly is reported as still offline', async () => {
+test('a node that rejoined only briefly is reported as still away', async () => {
   const cluster = await SimulatedCluster.start();
   await cluster.run('01:00, crash 3, 1 min, boot 3, crash 3 2');
   expect(await getAgreedIncidents(cluster)).toEqual([
-    expect.stringMatching(/node2 and node3 are still offline$/),
+    expect.stringMatching(/node2 and node3 are still unreachable$/),
   ]);
 });
 
@@ -435,7 +435,7 @@ test('without quorum, services are down, and the last node reports no failures o
   cluster.startResource('web', 1);
   await cluster.run('boot 1 2 3, 03:00, crash 2 3');
   expect(await cluster.getIncidents(1)).toEqual([
-    '03:00 Quorum lost node2 and node3 are still offline',
+    '03:00 Quorum lost node2 and node3 are still unreachable',
   ]);
   expect(await cluster.getAlerts()).toEqual([]);
   await cluster.run('1 min, boot 2 3');
