@@ -63,7 +63,7 @@ export function* findNodesWithDifferingConfig(
       { node: node.name },
       {
         cause: `it runs with other settings than ${reference.name}`,
-        command: `${diff}   # if the files are equal, reload them on all nodes: corosync-cfgtool -R`,
+        command: `${diff}   # if the files are equal and the expected votes are not lowered, reload them on all nodes: corosync-cfgtool -R`,
       },
     );
   }
@@ -183,7 +183,7 @@ function chooseReloadStep(
       serialize(keys),
   );
   if (differing === undefined)
-    return 'corosync-cfgtool -R   # reloads the file on all nodes, so it must be the same everywhere';
+    return 'corosync-cfgtool -R   # reloads the file on all nodes, so it must be the same everywhere. Not while the expected votes are lowered';
   const diff = formatConfigDiffCommand(node.id === state.localId ? differing : node);
-  return `${diff}   # make the file the same on all nodes, then reload it: corosync-cfgtool -R`;
+  return `${diff}   # make the file the same on all nodes. Unless the expected votes are lowered, reload it: corosync-cfgtool -R`;
 }
