@@ -226,7 +226,7 @@ test.each([
 test('/api/v1/state shows each report as it was sent, without the membership records', () => {
   fc.assert(
     fc.property(peerReport, (report) => {
-      const { stays, paced, steps, ...sent } = JSON.parse(
+      const { stays, paced, steps, knownHash, ...sent } = JSON.parse(
         encodePeerReport(report) ?? '',
       );
       expect(serializePeerReportsV1({ 2: report })).toEqual({ 2: sent });
