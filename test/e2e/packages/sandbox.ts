@@ -78,6 +78,10 @@ export async function testCommands(cluster: Cluster): Promise<void> {
   const [one, two] = cluster;
   const runWithStatus = (machine: Machine, command: string): string =>
     machine.sh(`${command}; echo "status $?"`);
+  await step('the exporter serves the alert reference and the runbooks', () => {
+    assertMatch(one.get('/docs/alerts'), /id="corosyncquorumlost"/);
+    assertMatch(one.get('/docs/runbooks'), /id="end-maintenance"/);
+  });
   // Only the running exporter has the event history that this alert needs.
   for (const user of ['root', 'corosync-exporter'])
     await step(`check as ${user} queries the running exporter`, () =>
