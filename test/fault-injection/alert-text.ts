@@ -22,7 +22,7 @@ export function findTextDefects(alert: Alert): string[] {
     'a cause': / Cause: \S/.test(description),
     'a next step': / Next step, on \S+: \S/.test(description),
     'a link to its entry in the alert reference':
-      link.endsWith(`/docs/alerts.md#${alertname.toLowerCase()}`) &&
+      new RegExp(`/docs/alerts(\\.md)?#${alertname.toLowerCase()}$`).test(link) &&
       new RegExp(`^#+ ${alertname}$`, 'm').test(reference),
     'a value in its text': !/<no value>|<error|\bundefined\b|\bNaN\b/.test(
       summary + description,
