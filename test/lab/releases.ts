@@ -7,6 +7,7 @@ import { fileURLToPath } from 'node:url';
 /** The working tree, or a published version of this project. */
 export type Release =
   | 'current'
+  | '1.0.1'
   | '1.0.0'
   | '0.9.0'
   | '0.8.0'
@@ -29,6 +30,7 @@ interface ReleaseSource {
 }
 
 const SOURCES: Readonly<Record<Exclude<Release, 'current'>, ReleaseSource>> = {
+  '1.0.1': { commit: '0b688239', helperDirectory: 'dist/helpers' },
   '1.0.0': { commit: '491a1860', helperDirectory: 'dist/helpers' },
   '0.9.0': { commit: '08a58e0c', helperDirectory: 'dist/helpers' },
   '0.8.0': { commit: '2f4f5fa9', helperDirectory: 'dist/helpers' },
