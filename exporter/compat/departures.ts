@@ -8,6 +8,7 @@ import {
   getDepartedNode,
   getDepartureKind,
   getEventImportance,
+  getReturnTime,
   isNodeDeparture,
   isNodeFailure,
   type NodeDepartureEvent,
@@ -71,7 +72,9 @@ export function mergeStoredAndDerivedDepartures(
     const index = departures.findIndex(
       (departure) =>
         getDepartedNode(departure).id === getDepartedNode(candidate).id &&
-        Math.abs(departure.time - candidate.time) < SAME_DEPARTURE_WINDOW_MS,
+        Math.abs(departure.time - candidate.time) < SAME_DEPARTURE_WINDOW_MS &&
+        departure.time < getReturnTime(candidate) &&
+        candidate.time < getReturnTime(departure),
     );
     const existing = departures[index];
     if (!existing) departures.push(candidate);

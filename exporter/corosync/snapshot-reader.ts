@@ -13,6 +13,7 @@ import {
 } from '../util/deadline.ts';
 import type { NamedStepExceptionGuard } from '../util/exception-guard.ts';
 import type { CorosyncFileAccess, VotequorumConnection } from './client.ts';
+import type { RunningCorosyncConfig } from './config.ts';
 import { CorosyncConfigReader } from './config-reader.ts';
 import type {
   CorosyncDetailContext,
@@ -82,6 +83,8 @@ export interface CorosyncChangeListener {
   onQuorumChange(event: ClusterEvent): void;
   /** The local node has entered these rings, oldest first. */
   onRings(rings: readonly JoinedRing[]): void;
+  /** A read has found this configuration to be current. Its snapshot is built afterwards. */
+  onConfiguration(configuration: RunningCorosyncConfig, localId: number): void;
 }
 
 /** What a `CorosyncSnapshotReader` reads, and where its events go. */
@@ -210,6 +213,11 @@ export class CorosyncSnapshotReader {
     return this.#config.resolveNode(id);
   }
 
+  /** Forgets the joins and leaves of machines that have left the cluster for good. */
+  forgetNodes(ids: readonly number[]): void {
+    for (const id of ids) this.#membership.countsByNode.delete(id);
+  }
+
   /** Reads how many shutdown announcements Corosync has received since it started. */
   async readShutdownCount(): Promise<number | undefined> {
     await this.#session.waitUntilRequestsAreAccepted();
@@ -245,6 +253,9 @@ export class CorosyncSnapshotReader {
       if ('error' in result) errors.push(result.error);
       else Object.assign(details, result.details);
     }
+    const { value } = this.#config;
+    if (response && !syncing && this.#isConfigCurrent && value && this.#localId)
+      this.#options.listener.onConfiguration(value, this.#localId);
     const snapshot = this.#buildSnapshot(response, syncing, details);
     if (snapshot.up || !this.#options.readOfflineNode) return { snapshot, errors };
     const offlineNode = await this.#options.readOfflineNode(until);
@@ -259,6 +270,10 @@ export class CorosyncSnapshotReader {
 
   get #isSyncing(): boolean {
     return this.#membership.syncing && this.#isMembershipKnown;
+  }
+
+  get #isConfigCurrent(): boolean {
+    return this.#config.isCurrent && this.#session.cmap.connected;
   }
 
   #createSessionListener(): CorosyncSessionListener {
@@ -348,8 +363,7 @@ export class CorosyncSnapshotReader {
     deadline: number,
   ): Promise<readonly DetailResult[]> {
     const until = Math.max(deadline, performance.now() + MIN_DETAIL_WAIT_MS);
-    const isConfigCurrent = this.#config.isCurrent && this.#session.cmap.connected;
-    const needsConfig = !isConfigCurrent || this.#localId === undefined;
+    const needsConfig = !this.#isConfigCurrent || this.#localId === undefined;
     const results = [
       // An older run is as good: Corosync announces every change of the configuration.
       ...(needsConfig ? [await this.#configTask(Number.NEGATIVE_INFINITY, until)] : []),
@@ -360,8 +374,13 @@ export class CorosyncSnapshotReader {
 
   async #readConfig(): Promise<undefined> {
     const { cpg, cmap } = this.#session;
-    if (this.#localId === undefined)
-      this.#localId = await cpg.use((connection) => connection.localGet());
+    // Without votequorum, the probe does not show that a restarted Corosync has another ID.
+    if (
+      this.#localId === undefined ||
+      !(this.#membership.hasProvider || cmap.connected)
+    )
+      this.#localId =
+        (await cpg.use((connection) => connection.localGet())) ?? this.#localId;
     // Connecting starts the tracking, which reveals changes that happen during the read.
     await cmap.connect();
     await this.#config.read(cmap, () => ({
@@ -421,8 +440,7 @@ export class CorosyncSnapshotReader {
       ...this.#session.state,
       localId: this.#localId,
       configuration: this.#config.value,
-      configurationConfirmed:
-        isStable && this.#session.cmap.connected && this.#config.isCurrent,
+      configurationConfirmed: isStable && this.#isConfigCurrent,
       votes: response?.votes,
       totalVotesAtPeer: response?.totalVotesAtPeer,
       ...this.#membership.getSnapshot(
@@ -438,7 +456,7 @@ export class CorosyncSnapshotReader {
 
   /**
    * Returns how often each node has joined and left the local partition. It covers every node
-   * that is configured, or has ever been a member.
+   * that is configured, or has been a member and was not removed.
    */
   #countJoinsAndLeaves(): LocalCorosyncSnapshot['membershipStats'] {
     const { countsByNode: moves } = this.#membership;

@@ -11,6 +11,7 @@ import {
 } from '../model/event.ts';
 import type { ReceivedPeerHistory, WirePeerHistory } from '../model/history-sync.ts';
 import type { Node } from '../model/node.ts';
+import { listDeparturesOfNode } from '../model/node-departures.ts';
 import type { Alert } from '../model/problem.ts';
 import type { ResourceManagerEvent, ResourceManagerState } from '../model/service.ts';
 import { memoizeLast } from '../util/memoize.ts';
@@ -27,7 +28,15 @@ import { AlertPeriodRecorder } from './recording/alert-periods.ts';
 import { ObservedEventRecorder } from './recording/event-log.ts';
 import { type MembershipChange, MembershipLog } from './recording/membership-log.ts';
 import { listMissedRecoveries } from './recording/missed-recoveries.ts';
-import { getRingSequence } from './ring-position.ts';
+import {
+  advanceRingSequenceForQuorumChange,
+  getRingSequence,
+} from './ring-position.ts';
+import {
+  detachObservedEvents,
+  endStoredAbsences,
+  endStoredQuorumLoss,
+} from './storing/closed-records.ts';
 import { findLastPositionToPrune } from './storing/retained-records.ts';
 import { HistoryStore } from './storing/store.ts';
 
@@ -43,8 +52,6 @@ const MAX_COUNTED_AGE_MS = 3_600_000;
  * running exporter is expected within this time.
  */
 const PEER_WAIT_MS = 90_000;
-/** How long every running exporter needs to notice that the ring numbers have started again. */
-const SEQUENCE_RESET_WAIT_MS = 30_000;
 
 /** Options of an `EventHistory`. */
 export interface EventHistoryOptions {
@@ -93,7 +100,15 @@ export class EventHistory {
   #localNodeId: number | undefined;
   /** The names by which the resource manager calls the nodes, by node ID. */
   #managerNamesByNodeId: ReadonlyMap<number | undefined, string> = new Map();
-  /** Memberships that were reported before the local node ID was known. */
+  /** The nodes in the last confirmed configuration. */
+  #nodes: readonly Node[] = [];
+  /** Corosync has exited, and can come back as another node or in another cluster. */
+  #awaitsNodes = false;
+  /** The IDs whose machine has gone, until the records about it are closed. */
+  readonly #formerIds = new Set<number>();
+  /** The members in the last closed records, until the next ring with quorum. */
+  #closedMemberIds: readonly number[] | undefined;
+  /** Memberships that were reported before the local node ID and the nodelist were known. */
   readonly #pendingEntries: MembershipChange[] = [];
   /**
    * The keys of the node departures and joins that have been logged, by this process or an
@@ -146,17 +161,18 @@ export class EventHistory {
   /** Lists the derived departures, with all their evidence, and the joins, oldest first. */
   readonly #listDerivedEvents = memoizeLast((timeline: readonly ClusterEvent[]) => {
     const { departures, joins } = this.#derived;
-    const ids = new Set(departures.map(getEventId));
+    // A departure that an earlier release has stored can have a ring number that is in use again.
+    const times = new Map(departures.map((event) => [getEventId(event), event.time]));
     const explained = timeline.filter(
-      (event) => isNodeDeparture(event) && ids.has(getEventId(event)),
+      (event) => isNodeDeparture(event) && times.get(getEventId(event)) === event.time,
     );
     return [...explained.reverse(), ...joins].map((event) => ({
       event,
       key: getLogKey(event),
     }));
   });
-  readonly #listFailures = memoizeLast((timeline: readonly ClusterEvent[]) =>
-    timeline.filter(isNodeFailure),
+  readonly #listNodeEvents = memoizeLast((timeline: readonly ClusterEvent[]) =>
+    timeline.filter(({ kind }) => kind === 'loss' || kind === 'membership'),
   );
   readonly #selectSharedCached = memoizeLast(
     (
@@ -166,9 +182,11 @@ export class EventHistory {
     ): WirePeerHistory => {
       const since = Date.now() - SHARED_PERIOD_MS;
       const legacyEvents = derived ? getEventsForLegacyPeers(derived) : [];
+      const earliest = this.#store.firstRecordAfterClosing?.startedAt ?? 0;
       // A peer would take a loss of quorum from pruned records for that of this node alone.
+      // What precedes closed records can have happened in another cluster.
       const observed = this.#store.events.filter(
-        ({ kind, clock }) => kind !== 'quorum' || clock,
+        ({ kind, clock, time }) => (kind !== 'quorum' || clock) && time >= earliest,
       );
       return serializePeerHistory({
         events: selectEventsToShare([...observed, ...legacyEvents], since),
@@ -220,8 +238,17 @@ export class EventHistory {
 
   /** The last membership that was recorded for the local node in this boot. */
   get currentMembership(): LastRecordedMembership | undefined {
-    const record = this.#store.currentRecord;
+    const record = this.#pendingEntries.at(-1) ?? this.#store.currentRecord;
     return record && { members: record.members, shutdownCount: record.shutdownCount };
+  }
+
+  /** The last recorded name of each node, by node ID. */
+  get recordedNames(): ReadonlyMap<number, string> {
+    return new Map(
+      this.#store.localRecords
+        .flatMap(({ memberNames = {} }) => Object.entries(memberNames))
+        .map(([id, name]) => [Number(id), name]),
+    );
   }
 
   get #derived(): DerivedMembershipEvents {
@@ -235,11 +262,36 @@ export class EventHistory {
     return derive();
   }
 
-  /** Sets the ID of the local node. A history that another node wrote is discarded. */
+  /**
+   * Takes the local node ID and the nodelist of a running Corosync. `formerIds` are the IDs whose
+   * machine has gone since the last call. Call it before the history is shared.
+   */
+  confirmNodes(
+    localNodeId: number,
+    nodes: readonly Node[],
+    formerIds: readonly number[],
+  ): void {
+    for (const id of formerIds) this.#formerIds.add(id);
+    if (this.#formerIds.size > 0) {
+      const isSameCorosync = localNodeId === this.#localNodeId && !this.#awaitsNodes;
+      const running = isSameCorosync ? this.#store.currentRecord : undefined;
+      // The ring without a removed node can be recorded after the nodelist was read.
+      if (running?.members.some((id) => !nodes.some((node) => node.id === id))) return;
+      if (running) this.reportDerivedEvents();
+      this.#closeRecords(running);
+    }
+    this.#nodes = nodes;
+    this.#awaitsNodes = false;
+    this.setLocalNodeId(localNodeId);
+  }
+
+  /** Sets the ID of the local node. Records that were made under another ID are closed. */
   setLocalNodeId(localNodeId: number): void {
     this.#localNodeId = localNodeId;
-    this.#store.discardIfForeign(localNodeId);
-    for (const entry of this.#pendingEntries.splice(0)) this.recordMembership(entry);
+    if (this.#store.localRecords.some(({ nodeId }) => nodeId !== localNodeId))
+      this.#closeRecords();
+    for (const entry of this.#pendingEntries.splice(0))
+      this.#append(localNodeId, entry);
   }
 
   /** Records an event that was observed on this node, and passes it to `onEvent`. */
@@ -248,8 +300,10 @@ export class EventHistory {
     if (event.kind === 'unavailable' && this.#store.currentRecord?.quorate === false)
       return;
     this.#eventLog.record(event);
-    if (event.kind === 'down' && event.problem === 'stopped')
+    if (event.kind === 'down' && event.problem === 'stopped') {
+      this.#awaitsNodes = true;
       this.#membershipLog.noteCorosyncExited();
+    }
     if (event.kind !== 'down' && event.kind !== 'up')
       this.#membershipLog.extendCurrentRecord();
   }
@@ -280,7 +334,8 @@ export class EventHistory {
 
   /** Records that the local node is still running. It is cheap to call on every read. */
   recordHeartbeat(): void {
-    this.#membershipLog.recordHeartbeat(this.resolveNode);
+    if (this.#localNodeId !== undefined)
+      this.#membershipLog.recordHeartbeat(this.resolveNode, this.#nodes);
   }
 
   /** Records that the local Corosync is down after a clean stop. It is cheap to call again. */
@@ -327,53 +382,114 @@ export class EventHistory {
 
   /** Records that the local node entered a new membership, or that its quorum changed. */
   recordMembership(entry: MembershipChange): void {
-    if (this.#localNodeId === undefined) {
+    const isOfNewCorosync = entry.predatesConnection || this.#pendingEntries.length > 0;
+    if (this.#localNodeId === undefined || (this.#awaitsNodes && isOfNewCorosync))
       this.#pendingEntries.push(entry);
-      return;
-    }
+    else this.#append(this.#localNodeId, entry);
+  }
+
+  #append(localNodeId: number, entry: MembershipChange): void {
     this.#store.applyClockCorrection();
-    this.#handleSequenceReset(this.#localNodeId, entry);
-    this.#membershipLog.append(this.#localNodeId, entry);
+    const sequence = this.#handleSequenceReset(localNodeId, entry);
+    if (entry.quorate && this.#store.hasClosedRecords) this.#endStoredOutages(entry);
+    this.#membershipLog.append(localNodeId, { ...entry, sequence });
     this.#limitRecords();
+  }
+
+  /** Stores the ends of the outages that were open when their records were closed. */
+  #endStoredOutages({ members, startedAt: time }: MembershipChange): void {
+    const returnedIds = endStoredAbsences(this.#store, members, time);
+    const joined = members
+      .filter(
+        (id) =>
+          returnedIds.includes(id) || this.#closedMemberIds?.includes(id) === false,
+      )
+      .map((id) => ({ id, name: this.resolveNode(id).name }));
+    this.#closedMemberIds = undefined;
+    if (joined.length > 0)
+      this.#store.putEvent({ time, kind: 'membership', joined, left: [] });
+    endStoredQuorumLoss(this.#store, time);
   }
 
   #limitRecords(): void {
     const last = findLastPositionToPrune(this.#store.records);
     if (last === undefined) return;
     const current = this.#store.currentRecord?.position;
-    this.#prune(({ position }) => position <= last && position !== current);
+    this.#storeDerivedEvents(() =>
+      this.#membershipLog.prune(
+        ({ position }) => position <= last && position !== current,
+      ),
+    );
   }
 
   /**
-   * Detects that Corosync's ring numbers have started again, as when it has lost its state
-   * directory on all nodes. All old membership records are then deleted, because they cannot
-   * be ordered against new ones.
+   * Returns the number under which a ring is recorded. A Corosync that has lost its state directory
+   * numbers its rings from the start. If its peers do so too, the old records are closed, because
+   * they cannot be ordered against new ones.
    */
-  #handleSequenceReset(localNodeId: number, entry: MembershipChange): void {
-    const positions = this.#store.localRecords.map(({ position }) => position);
-    const lastSequence = getRingSequence(Math.max(0, ...positions));
-    const isReset =
-      entry.quorate && entry.members.length > 1 && entry.sequence < lastSequence;
-    if (!isReset) return;
+  #handleSequenceReset(localNodeId: number, entry: MembershipChange): number {
+    const { sequence, members, predatesConnection } = entry;
+    const [last] = [...this.#store.localRecords].sort(
+      (a, b) => b.position - a.position,
+    );
+    if (!last || sequence > getRingSequence(last.position)) return sequence;
+    const isSameRing =
+      sequence === getRingSequence(last.position) &&
+      last.bootId === bootId &&
+      `${last.members}` === `${members}` &&
+      !(last.corosyncStopped && predatesConnection);
+    if (isSameRing) return sequence;
+    // No other node records a ring of one, so it can continue the old numbering.
+    if (members.length === 1) return advanceRingSequenceForQuorumChange(last.position);
     // Continuing the old numbering once closes the outages that are still open.
-    this.#membershipLog.append(localNodeId, { ...entry, sequence: lastSequence + 1 });
-    const ignorePeersUntil = performance.now() + SEQUENCE_RESET_WAIT_MS;
-    this.#prune(() => performance.now() < ignorePeersUntil);
+    const continued = getRingSequence(last.position) + 1;
+    this.#membershipLog.append(localNodeId, { ...entry, sequence: continued });
+    this.#closeRecords();
+    return sequence;
   }
 
-  /** Deletes membership records, and stores the events that were derived from them. */
-  #prune(isPruned: (record: MembershipRecord) => boolean): void {
+  /**
+   * Replaces the records with the events that follow from them, because their node IDs or ring
+   * numbers are about to mean something else. The records of the `running` ring remain.
+   */
+  #closeRecords(running?: MembershipRecord): void {
+    const last = this.#store.localRecords.at(-1);
+    const name = last?.memberNames?.[last.nodeId];
+    const observer = last && name !== undefined ? { id: last.nodeId, name } : undefined;
+    detachObservedEvents(this.#store, this.timeline, observer);
+    if (!running?.quorate)
+      this.#closedMemberIds = this.#store.records.flatMap(({ members }) => members);
+    this.#storeDerivedEvents(() => this.#membershipLog.close(running));
+    endStoredAbsences(this.#store, [...this.#formerIds], Date.now());
+    this.#loggedKeys.clear();
+    this.#countedIds.clear();
+    for (const id of this.#formerIds) {
+      this.#failureCountByNode.delete(id);
+      this.#membershipLog.servicesByNode.delete(id);
+      this.#eventLog.peerClocks.forget(id);
+    }
+    this.#formerIds.clear();
+  }
+
+  /** Calls a function that deletes records, and stores the events that were derived from them. */
+  #storeDerivedEvents(deleteRecords: () => void): void {
     const listDerived = (): readonly ClusterEvent[] => {
-      const { departures, joins, quorumChanges } = this.#derived;
+      const { joins, quorumChanges } = this.#derived;
+      const departures = this.#listDerivedEvents(this.timeline)
+        .map(({ event }) => event)
+        .filter(isNodeDeparture)
+        .map((event) => ({ ...event, evidence: event.evidence ?? {} }));
       return [...departures, ...joins, ...quorumChanges].sort(
         (a, b) => a.time - b.time,
       );
     };
     const before = listDerived();
-    this.#membershipLog.prune(isPruned);
+    deleteRecords();
     const remainingIds = new Set(listDerived().map(getEventId));
+    // The ID of a derived event has a ring number, which can be used again.
     for (const event of before)
-      if (!remainingIds.has(getEventId(event))) this.#store.putEvent(event);
+      if (!remainingIds.has(getEventId(event)))
+        this.#store.putEvent({ ...event, id: undefined });
   }
 
   /**
@@ -430,10 +546,10 @@ export class EventHistory {
 
   /** Returns how often and how recently a node has failed. */
   getFailureStats(nodeId: number, timeline = this.timeline): NodeFailureStats {
-    const last = this.#listFailures(timeline).find(
-      (event): event is NodeFailureEvent =>
-        this.#isCountableFailure(event) && event.node.id === nodeId,
-    );
+    const last = listDeparturesOfNode(
+      this.resolveNode(nodeId),
+      this.#listNodeEvents(timeline),
+    ).find((event) => this.#isCountableFailure(event));
     const count = this.#failureCountByNode.get(nodeId) ?? 0;
     if (!last) return { failures: count };
     const ageSeconds = Math.max(0, getAgeMs(last)) / 1000;

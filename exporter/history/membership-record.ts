@@ -16,7 +16,7 @@ export interface MembershipRecord {
   /** ID of the node that formed the ring. */
   readonly representative: number;
   readonly members: readonly number[];
-  /** The names of the members, by node ID. They are not sent to peers. */
+  /** The names of the members and the other configured nodes, by node ID. They are not sent to peers. */
   readonly memberNames?: Readonly<Record<number, string>> | undefined;
   readonly quorate: boolean;
   /** The node that made this record. */

@@ -7,6 +7,7 @@ import type {
 import type { CorosyncState } from '../corosync/state.ts';
 import type { ClusterEvent } from '../model/event.ts';
 import type { ReceivedPeerHistory, WirePeerHistory } from '../model/history-sync.ts';
+import type { Node } from '../model/node.ts';
 import type { RebootLockState } from '../model/peers.ts';
 import type { Alert } from '../model/problem.ts';
 import type {
@@ -52,7 +53,7 @@ interface EvaluatedState extends CorosyncState {
  */
 export class HistoryRecorder {
   /** Receives the changes of Corosync, both during and between reads. */
-  readonly listener: CorosyncChangeListener;
+  readonly listener: Omit<CorosyncChangeListener, 'onConfiguration'>;
   readonly #history: EventHistory;
   readonly #guard: NamedStepExceptionGuard;
   readonly #shutdowns: CleanShutdownDetector;
@@ -97,6 +98,22 @@ export class HistoryRecorder {
     return this.#history.storageError;
   }
 
+  /** The last recorded name of each node, by node ID. */
+  get recordedNames(): ReadonlyMap<number, string> {
+    return this.#history.recordedNames;
+  }
+
+  /** Takes the local node ID and the nodelist, and closes the records about `formerIds`. */
+  confirmNodes(
+    localId: number,
+    nodes: readonly Node[],
+    formerIds: readonly number[],
+  ): void {
+    this.#guard.run('nodes', () =>
+      this.#history.confirmNodes(localId, nodes, formerIds),
+    );
+  }
+
   /** Notes which exporters have joined or left their CPG group. */
   handleGroupEvent(event: CpgEvent): void {
     if (event.kind === 'confchg') this.#shutdowns.handleGroupChange(event);
@@ -131,7 +148,9 @@ export class HistoryRecorder {
         }),
     }));
     guard.run('heartbeat', () => {
-      if (snapshot.localId !== undefined) history.setLocalNodeId(snapshot.localId);
+      // Rings wait for the nodelist, unless it cannot be read.
+      if (snapshot.outage && snapshot.localId !== undefined)
+        history.setLocalNodeId(snapshot.localId);
       if (snapshot.up) history.recordHeartbeat();
     });
     return { membershipStats, historyStartedAt: history.since, events };

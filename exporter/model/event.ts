@@ -57,14 +57,14 @@ type CorosyncEvent =
       readonly left: readonly NodeWithBootId[];
       /** Resources that ran only on the node that left. */
       readonly resources?: readonly string[];
-      /** When the node that left rejoined, if it has. */
+      /** When the node that left rejoined or was removed, if it has. */
       readonly until?: number | undefined;
     })
   /** A node left without a clean shutdown of Corosync. */
   | {
       readonly kind: 'loss';
       readonly node: NodeWithBootId;
-      /** When the node rejoined, if it has. */
+      /** When the node rejoined or was removed, if it has. */
       readonly until?: number | undefined;
       /** The resources that ran only on the failed node. */
       readonly resources: readonly string[];

@@ -1,6 +1,7 @@
 import type { ComponentStatusReader } from '../collectors/collector.ts';
 import { collectors } from '../collectors/index.ts';
 import type { CorosyncClient } from '../corosync/client.ts';
+import { FormerNodeDetector } from '../corosync/former-nodes.ts';
 import type { OfflineNodeReader } from '../corosync/offline-node.ts';
 import { CorosyncSession } from '../corosync/session.ts';
 import { CorosyncSnapshotReader } from '../corosync/snapshot-reader.ts';
@@ -78,6 +79,12 @@ export function createMonitorParts(
         history.listener.onLivenessChange(event, isStart),
       onQuorumChange: (event) => history.listener.onQuorumChange(event),
       onRings: (rings) => history.listener.onRings(rings),
+      onConfiguration: (configuration, localId) => {
+        const formerIds = formerNodes.update(configuration);
+        corosync.forgetNodes(formerIds);
+        peers.forgetNodes(formerIds);
+        history.confirmNodes(localId, configuration.nodes, formerIds);
+      },
     },
   });
   const resolveNode = (id: number): Node => corosync.resolveNode(id);
@@ -91,6 +98,7 @@ export function createMonitorParts(
     onEvent: options.onEvent,
     onError: (error) => errorLog.logFailure('history', error),
   });
+  const formerNodes = new FormerNodeDetector(history.recordedNames);
   const peers: PeerExporterMessaging = new PeerExporterMessaging({
     session,
     resolveNode,

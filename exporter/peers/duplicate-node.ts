@@ -47,9 +47,15 @@ export class DuplicateNodeDetector {
       .map(([nodeId]) => nodeId);
   }
 
-  /** Forgets when the nodes were last seen. Call it if the local clock may have been paused. */
+  /** Forgets when the nodes were last seen. Call it if the local node may have missed a change. */
   forgetSightings(): void {
     this.#sightings.clear();
+  }
+
+  /** Forgets a node ID that can pass to another machine. */
+  forgetNode(nodeId: number): void {
+    this.#sightings.delete(nodeId);
+    this.#detectedAt.delete(nodeId);
   }
 
   /**

@@ -200,7 +200,12 @@ describe('a node that stops cleanly again and again', () => {
       const lock = approved ? { ...LOCK, rebootLockExpiresAt: expiresAt } : {};
       const options = { nodes: 5, absent: [3], events: [stop, ...events], ...lock };
       const firing = listFiring(run(away, options));
-      events = [{ ...stop, until: Date.now() }, ...events];
+      const joined = [{ id: 3, name: 'node3' }];
+      events = [
+        { time: Date.now(), kind: 'membership', joined, left: [] },
+        { ...stop, until: Date.now() },
+        ...events,
+      ];
       run(0, { nodes: 5, events });
       vi.advanceTimersByTime(60_000 * back);
       return firing;

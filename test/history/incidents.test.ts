@@ -87,7 +87,10 @@ const buildIncident = (events: readonly ClusterEvent[], isUnavailable = false) =
     {
       time: 200_000,
       events: events.toReversed(),
-      configuration: { nodes: [], tokenTimeoutSeconds: 5 },
+      configuration: {
+        nodes: [1, 2, 3].map((id) => ({ id, name: `node${id}` })),
+        tokenTimeoutSeconds: 5,
+      },
     },
     { services: [buildService('web', isUnavailable)] },
   )[0];

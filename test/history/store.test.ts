@@ -308,8 +308,11 @@ test.each<[string, (store: HistoryStore) => void, string]>([
     (store) => store.deleteRecords(({ position }) => position === 4),
     '1; 8',
   ],
-  ['the start of the same node', (store) => store.discardIfForeign(1), '1; 4 8'],
-  ['the start of a clone', (store) => store.discardIfForeign(2), '; '],
+  [
+    'a change of its events',
+    (store) => store.replaceEvents((event) => ({ ...event, time: 2 })),
+    '2; 4 8',
+  ],
 ])('the file is up to date after %s', async (_, change, expected) => {
   const path = createStateDir();
   const store = await HistoryStore.open(path);

@@ -6,6 +6,7 @@ import {
   isNodeDeparture,
 } from '../../model/event.ts';
 import { wrapCommandInSshIfRemote } from '../../model/node.ts';
+import { listDeparturesOfNode } from '../../model/node-departures.ts';
 import { sh } from '../../util/shell.ts';
 import { HOUR_SECONDS } from '../../util/time.ts';
 import type { CorosyncState } from '../state.ts';
@@ -68,12 +69,9 @@ export function isFailedStart(
 /** Whether a clean stop of a node follows too many others to be planned work, as in a reboot loop. */
 export function isStopLoop(absence: Absence, events: readonly ClusterEvent[]): boolean {
   const isStopOfNode = (each: Absence): boolean =>
-    each.node.id === absence.node.id &&
-    explainAbsence(each).isPlanned &&
-    !each.wasClusterStopped;
-  const stops = events
+    explainAbsence(each).isPlanned && !each.wasClusterStopped;
+  const stops = listDeparturesOfNode(absence.node, events)
     .filter(({ time }) => Math.abs(absence.time - time) < 1000 * HOUR_SECONDS)
-    .filter(isNodeDeparture)
     .map(getAbsence)
     .filter(isStopOfNode);
   return isStopOfNode(absence) && stops.length > MAX_PLANNED_STOPS;

@@ -71,6 +71,12 @@ export class PeerClockOffsetEstimator {
     return clock ? getProvenOffsetMs(clock) : 0;
   }
 
+  /** Forgets the clock of a machine that has left the cluster for good. */
+  forget(nodeId: number): void {
+    for (const [name, clock] of this.#clocksByNodeName)
+      if (clock.nodeId === nodeId) this.#clocksByNodeName.delete(name);
+  }
+
   /** Notes how many seconds a peer reports the local clock to be ahead of its own, if at all. */
   setLocalLead(nodeName: string, seconds = -Infinity): void {
     const clock = this.#clocksByNodeName.get(nodeName);

@@ -46,7 +46,9 @@ export function addEvidenceToDepartures(
   nodes: readonly KnownNode[],
 ): readonly ClusterEvent[] {
   const departures = timeline.filter(isNodeDeparture);
-  const departuresById = groupBy(departures, (each) => getDepartedNode(each).id);
+  // An ID can pass to a machine with another name, and a name to another ID.
+  const getNodeKey = (departure: NodeDepartureEvent): string =>
+    `${getDepartedNode(departure).id} ${getDepartedNode(departure).name}`;
   // Most events are operations, which are evidence only if their resource has failed to stop.
   const failedToStop = new Set(
     timeline.filter(isFailedStop).flatMap(listAffectedResourceIds),
@@ -54,30 +56,30 @@ export function addEvidenceToDepartures(
   const candidates = timeline.filter(
     (event) => !('resource' in event) || failedToStop.has(event.resource),
   );
-  const eventsByNodeId = new Map(
-    Array.from(departuresById, ([id, own]): [number, NodeEvents] => {
-      const names = new Set([
-        ...own.map((each) => getDepartedNode(each).name),
-        ...(nodes.find((node) => node.id === id)?.names ?? []),
-      ]);
+  const eventsByNodeKey = new Map(
+    Array.from(groupBy(departures, getNodeKey), ([key, own]): [string, NodeEvents] => {
+      const { id, name } = getDepartedNode(own[0]);
+      const known = nodes.find((node) => node.id === id)?.names ?? [];
+      const names = new Set(known.includes(name) || name === `${id}` ? known : [name]);
       const others = candidates.filter((event) => isEvidenceAbout(id, names, event));
-      return [id, { departures: own, others }];
+      return [key, { departures: own, others }];
     }),
   );
   const addTo = (
     departure: NodeDepartureEvent,
     evidence: AbsenceEvidence,
   ): NodeDepartureEvent => {
-    const entries = Object.entries({ ...departure.evidence, ...evidence }).filter(
-      ([, value]) => value !== undefined && value !== false,
-    );
+    // A stored departure keeps the evidence that can no longer be found.
+    const entries = [departure.evidence ?? {}, evidence]
+      .flatMap((each) => Object.entries(each))
+      .filter(([, value]) => value !== undefined && value !== false);
     return {
       ...departure,
       evidence: entries.length > 0 ? Object.fromEntries(entries) : undefined,
     };
   };
   const explained = departures.map((departure) => {
-    const events = eventsByNodeId.get(getDepartedNode(departure).id);
+    const events = eventsByNodeKey.get(getNodeKey(departure));
     return addTo(
       departure,
       events ? collectEvidence(departure, events, departures) : {},

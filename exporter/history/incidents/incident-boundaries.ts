@@ -1,9 +1,9 @@
 import {
   type ClusterEvent,
-  getDepartedNode,
   getEventImportance,
   isNodeDeparture,
 } from '../../model/event.ts';
+import { isReturnFrom } from '../../model/node-departures.ts';
 import { countEventsOfFinishedWork } from './planned-work.ts';
 
 /** An incident ends after this long without an event. */
@@ -123,7 +123,10 @@ function continuesIncident(
     getEventImportance(event) >= 2 &&
     event.time - lastEventAt >= MIN_HEALTHY_MS &&
     event.time - lastFailureAt > RECURRENCE_WINDOW_MS &&
-    openFaults.size === 0 &&
+    // The absence of a removed node ends without a return.
+    [...openFaults].every(
+      (fault) => isNodeDeparture(fault) && (fault.until ?? Infinity) < event.time,
+    ) &&
     !(event.kind === 'failed' && hasRecoveredByResource.has(event.resource)) &&
     [...hasRecoveredByResource.values()].every(Boolean);
   return !isSecondOutage;
@@ -145,10 +148,7 @@ function isRecoveryFrom(event: ClusterEvent, earlier: ClusterEvent): boolean {
     case 'note':
       return earlier.kind === 'note' && event.ends === earlier.text;
     case 'membership':
-      return (
-        isNodeDeparture(earlier) &&
-        event.joined.some(({ id }) => id === getDepartedNode(earlier).id)
-      );
+      return isNodeDeparture(earlier) && isReturnFrom(event, earlier);
     default:
       return false;
   }

@@ -18,6 +18,9 @@ import {
   type SimilarEventGroup,
 } from './similar-events.ts';
 
+/** Returns how many nodes the cluster had at a time, if that is known. */
+export type NodeCounter = (time: number) => number | undefined;
+
 /** How far apart other nodes can notice departures that happened together. */
 const WITNESSED_WINDOW_MS = 20_000;
 /** The same for departures without a witness, which are dated by their last heartbeat. */
@@ -38,15 +41,14 @@ const TITLE_ORDER: readonly NodeDepartureKind[] = [
  */
 export function describeNodeDeparturesForTitle(
   events: readonly ClusterEvent[],
-  clusterSize: number | undefined,
+  countNodes: NodeCounter,
 ): string {
   return groupTitleDepartures(events)
     .map((group) => {
       if (group.every(isPartOfClusterStop)) return 'The cluster was stopped';
       // "All nodes" is reserved for nodes that were offline at the same time.
-      const size = wereAllNodesOfflineAtOnce(group, clusterSize)
-        ? clusterSize
-        : undefined;
+      const moment = findMomentWithAllNodesOffline(group, countNodes);
+      const size = moment === undefined ? undefined : countNodes(moment);
       const text = describeSimilarEventGroup(group as SimilarEventGroup, size);
       return haveLeftInTurn(group) ? `${text} one after another` : text;
     })
@@ -141,16 +143,16 @@ export function listGraveConsequencesForTitle(
   });
 }
 
-/** Whether these departures left the cluster without any node at some moment. */
-export function wereAllNodesOfflineAtOnce(
+/** Returns when these departures left the cluster without any node, if they did. */
+export function findMomentWithAllNodesOffline(
   departures: readonly NodeDepartureEvent[],
-  clusterSize: number | undefined,
-): boolean {
+  countNodes: NodeCounter,
+): number | undefined {
   const countOfflineAt = (moment: number) =>
     new Set(
       departures
         .filter((each) => each.time <= moment && moment < getReturnTime(each))
         .map((departure) => getDepartedNode(departure).id),
     ).size;
-  return departures.some(({ time }) => countOfflineAt(time) === clusterSize);
+  return departures.find(({ time }) => countOfflineAt(time) === countNodes(time))?.time;
 }

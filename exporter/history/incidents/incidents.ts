@@ -1,12 +1,15 @@
+import { explainAbsence } from '../../model/absence.ts';
 import {
   type ClusterEvent,
-  getDepartedNode,
+  getAbsence,
   getEventImportance,
+  getReturnTime,
   isNodeDeparture,
   isNodeFailure,
 } from '../../model/event.ts';
 import { describeEvent } from '../../model/event-text.ts';
 import type { Node } from '../../model/node.ts';
+import { countNodesAt, listDeparturesOfNode } from '../../model/node-departures.ts';
 import type { HaService } from '../../model/service.ts';
 import { groupByKeys } from '../../util/group-by.ts';
 import { memoizeByIdentityAndDeepEquality } from '../../util/memoize.ts';
@@ -20,10 +23,11 @@ import {
 import { divideEventsIntoIncidents } from './incident-boundaries.ts';
 import {
   describeNodeDeparturesForTitle,
+  findMomentWithAllNodesOffline,
   findTitleDepartureKey,
   getDepartureKey,
   listGraveConsequencesForTitle,
-  wereAllNodesOfflineAtOnce,
+  type NodeCounter,
 } from './incident-title.ts';
 import { describeSimilarEventGroup, groupSimilarEvents } from './similar-events.ts';
 
@@ -89,6 +93,8 @@ export interface ClusterStateForIncidents {
 
 const DAY_MS = 24 * 3_600_000;
 const MAX_KEY_ENTRIES = 12;
+/** How much later than the loss of quorum that it caused a shutdown can be dated. */
+const NOTICE_DELAY_MS = 10_000;
 
 /** Events in which a resource starts or stops serving without a failure. */
 const RESOURCE_TRANSITIONS: ReadonlySet<ClusterEvent['kind']> = new Set([
@@ -101,7 +107,7 @@ const RESOURCE_TRANSITIONS: ReadonlySet<ClusterEvent['kind']> = new Set([
 
 /** What all incidents of one history have in common. */
 interface SummaryContext {
-  readonly clusterSize: number | undefined;
+  readonly countNodes: NodeCounter;
   readonly downtimeCalculator: ServiceDowntimeCalculator;
   readonly lacksQuorum: boolean;
   /** The last departure of each node that is offline now, with the node's name. */
@@ -169,8 +175,11 @@ function group(
   const isRelevant = (event: ClusterEvent) =>
     !RESOURCE_TRANSITIONS.has(event.kind) ||
     ('resource' in event && downtimeCalculator.canInterruptService(event.resource));
+  const nodeEvents = events.filter(
+    ({ kind }) => kind === 'loss' || kind === 'membership',
+  );
   const context: SummaryContext = {
-    clusterSize: inputs.nodes?.length,
+    countNodes: (time) => inputs.nodes && countNodesAt(time, nodeEvents, inputs.nodes),
     downtimeCalculator,
     lacksQuorum: inputs.lacksQuorum,
     offlineNodeNameByDeparture: findDeparturesOfOfflineNodes(events, inputs),
@@ -208,24 +217,24 @@ export function findWorstIncident(
 function summarize(
   events: readonly ClusterEvent[],
   {
-    clusterSize,
+    countNodes,
     downtimeCalculator,
     lacksQuorum,
     offlineNodeNameByDeparture,
   }: SummaryContext,
 ): Incident {
-  // A cluster that was shut down completely does not need quorum.
-  const shutdowns = events
-    .filter(isNodeDeparture)
-    .filter((each) => !isNodeFailure(each));
-  const ignoresQuorum = wereAllNodesOfflineAtOnce(shutdowns, clusterSize);
   const rate = (event: ClusterEvent) =>
-    ignoresQuorum && event.kind === 'quorum' ? 1 : getEventImportance(event);
+    event.kind === 'quorum' && belongsToClusterStop(event, events, countNodes)
+      ? 1
+      : getEventImportance(event);
   const entries = groupSimilarEvents(events)
     .map(
       (group): IncidentTimelineEntry => ({
         time: group[0].time,
-        text: describeSimilarEventGroup(group, clusterSize),
+        text: describeSimilarEventGroup(
+          group,
+          isNodeDeparture(group[0]) ? countNodes(group[0].time) : undefined,
+        ),
         detail: describeEvent(group[0])[1],
         importance: rate(group[0]),
         departureKey: getDepartureKey(group),
@@ -237,7 +246,7 @@ function summarize(
   const { text, time, importance } = chooseTitle(
     ranked,
     events.filter((event) => rate(event) > 1),
-    clusterSize,
+    countNodes,
   );
   const { downtimes, unmeasuredServiceNames } = downtimeCalculator.measure(events);
   const offlineNodeNames = [...offlineNodeNameByDeparture]
@@ -257,6 +266,31 @@ function summarize(
     entries,
     keyEntries: selectKeyEntries(entries),
   });
+}
+
+/**
+ * Whether a loss of quorum is a step in shutting the whole cluster down, which then needs none.
+ * A shutdown must precede it, and quorum must not return before all nodes are off.
+ */
+function belongsToClusterStop(
+  { time }: ClusterEvent,
+  events: readonly ClusterEvent[],
+  countNodes: NodeCounter,
+): boolean {
+  const regainedAt =
+    events.find((each) => each.kind === 'quorum' && each.quorate && each.time > time)
+      ?.time ?? Infinity;
+  const shutdowns = events
+    .filter(isNodeDeparture)
+    .filter((each) => !isNodeFailure(each))
+    .filter((each) => each.time < regainedAt && getReturnTime(each) > time);
+  return (
+    shutdowns.some(
+      (each) =>
+        each.time < time + NOTICE_DELAY_MS &&
+        explainAbsence(getAbsence(each)).isPlanned,
+    ) && findMomentWithAllNodesOffline(shutdowns, countNodes) !== undefined
+  );
 }
 
 function describeEndOfAlert(event: ClusterEvent): IncidentTimelineEntry | [] {
@@ -297,7 +331,8 @@ function collapseRepeats(
       if (repeats.length === 1) return first;
       const last = repeats.at(-1) as IncidentTimelineEntry;
       const until = new Date(last.time).toISOString().slice(11, 16);
-      return { ...first, text: `${text}, ${repeats.length} times until ${until}` };
+      const importance = Math.max(...repeats.map((each) => each.importance));
+      return { ...first, importance, text: `${text}, ${repeats.length} times until ${until}` };
     },
   );
 }
@@ -309,7 +344,7 @@ function collapseRepeats(
 function chooseTitle(
   rankedEntries: readonly IncidentTimelineEntry[],
   events: readonly ClusterEvent[],
-  clusterSize: number | undefined,
+  countNodes: NodeCounter,
 ): IncidentTimelineEntry {
   const worst = rankedEntries[0] as IncidentTimelineEntry;
   const worstEvents = events.filter(
@@ -320,7 +355,7 @@ function chooseTitle(
   // A node failure is named even if the loss of quorum that it caused is more important.
   const namesNodes = failures.length > 0 || worstEvents.some(isNodeDeparture);
   const cause = namesNodes
-    ? describeNodeDeparturesForTitle(events, clusterSize)
+    ? describeNodeDeparturesForTitle(events, countNodes)
     : worst.text;
   // An entry about the same departures as the title has the right time and the count.
   const titleKey = namesNodes ? findTitleDepartureKey(events) : undefined;
@@ -332,7 +367,7 @@ function chooseTitle(
   const consequences = listGraveConsequencesForTitle(
     events,
     namesNodes ? undefined : titleEvent,
-    wereAllNodesOfflineAtOnce(failures, clusterSize),
+    findMomentWithAllNodesOffline(failures, countNodes) !== undefined,
   );
   return { ...worst, time, text: [text, ...consequences].join(', ') };
 }
@@ -341,10 +376,9 @@ function findDeparturesOfOfflineNodes(
   events: readonly ClusterEvent[],
   { members, nodes = [] }: GroupingInputs,
 ): ReadonlyMap<ClusterEvent, string> {
-  const departures = events.filter(isNodeDeparture);
   const namesByDeparture = new Map<ClusterEvent, string>();
   for (const { id, name } of nodes) {
-    const last = departures.find((departure) => getDepartedNode(departure).id === id);
+    const [last] = listDeparturesOfNode({ id, name }, events);
     if (last && members?.includes(id) === false) namesByDeparture.set(last, name);
   }
   return namesByDeparture;

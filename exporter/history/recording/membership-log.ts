@@ -1,4 +1,5 @@
 import { uptime } from 'node:os';
+import { isDeepStrictEqual } from 'node:util';
 import { serializeMembershipRecord } from '../../formats/membership-record.ts';
 import type { Node } from '../../model/node.ts';
 import type { JoinedRing } from '../../model/ring.ts';
@@ -7,6 +8,7 @@ import { WATCHDOG_LAG_MS } from '../explaining/own-records.ts';
 import {
   extendRecordDurationToNow,
   getMembershipRecordKey,
+  getRingId,
   isRecordedByLocalNode,
   type MembershipRecord,
   type NodeDepartureObservation,
@@ -159,20 +161,25 @@ export class MembershipLog {
   /**
    * Updates the duration of the local node's current membership record, to show that the node
    * is still running. It does so only if the heartbeat interval has elapsed, or the local
-   * resources or the names of the members have changed.
+   * resources or the names of the members and the `configured` nodes have changed.
    */
-  recordHeartbeat(resolveNode: (id: number) => Node): void {
+  recordHeartbeat(
+    resolveNode: (id: number) => Node,
+    configured: readonly Node[],
+  ): void {
     const record = this.#store.currentRecord;
     // Heartbeats must not pile up while the disk hangs.
     if (!record || this.#corosyncDownAt || this.#store.pendingWrite) return;
     const services = this.servicesByNode.get(record.nodeId) ?? [];
     // A node whose name has not been read yet is named after its ID.
-    const named = record.members
-      .map(resolveNode)
-      .filter(({ id, name }) => name !== `${id}`);
+    const memberNames = Object.fromEntries(
+      [...record.members.map(resolveNode), ...configured]
+        .filter(({ id, name }) => name !== `${id}`)
+        .map(({ id, name }) => [id, name]),
+    );
     const isUnchanged =
       services.join() === (record.services ?? []).join() &&
-      named.every(({ id, name }) => record.memberNames?.[id] === name);
+      isDeepStrictEqual(memberNames, record.memberNames ?? {});
     // How long the node survives tells a reset by its watchdog from a loss of power.
     const isWatchdogRunning =
       record.watchdogSeconds !== undefined &&
@@ -189,7 +196,7 @@ export class MembershipLog {
       performance.now() + HEARTBEAT_INTERVAL_MS / (isUnderPressure ? 2 : 1);
     this.#store.putHeartbeat({
       ...extendRecordDurationToNow(record),
-      memberNames: Object.fromEntries(named.map(({ id, name }) => [id, name])),
+      memberNames,
       services,
       pressure,
     });
@@ -226,8 +233,12 @@ export class MembershipLog {
    * a record always wins, so the result does not depend on the sender or the order.
    */
   merge(records: readonly MembershipRecord[]): void {
+    const first = this.#store.firstRecordAfterClosing;
     for (const record of records) {
-      if (record.bootId === bootId || this.#isPruned(record)) continue;
+      const isClosed =
+        record.position < (first?.position ?? 0) ||
+        (this.#isPruned(record) && !(first && getRingId(first) === getRingId(record)));
+      if (record.bootId === bootId || isClosed) continue;
       if (isNewerVersion(record, this.#store.findStoredRecord(record)))
         this.#store.putRecord({ ...record, startUptimeSeconds: undefined });
     }
@@ -237,6 +248,20 @@ export class MembershipLog {
   prune(isPruned: (record: MembershipRecord) => boolean): void {
     this.#isPruned = isPruned;
     this.#store.deleteRecords(isPruned);
+  }
+
+  /** Deletes all records, except those of the `running` ring. */
+  close(running: MembershipRecord | undefined): void {
+    // The key alone can be used again, if the ring numbers have started again.
+    const identify = (record: MembershipRecord): string =>
+      `${getMembershipRecordKey(record)} ${record.startedAt}`;
+    const closed = new Set(
+      this.#store.records
+        .filter((record) => !running || getRingId(record) !== getRingId(running))
+        .map(identify),
+    );
+    this.prune((record) => closed.has(identify(record)));
+    if (running) this.#store.putRecord({ ...running, journalBootId });
   }
 }
 

@@ -149,6 +149,16 @@ export class HistoryStore {
     return this.records.filter(isRecordedByLocalNode);
   }
 
+  /** Whether records have been replaced with events. No other stored event has `evidence`. */
+  get hasClosedRecords(): boolean {
+    return this.events.some(({ evidence }) => evidence);
+  }
+
+  /** This node's oldest membership record, if earlier ones have been replaced with events. */
+  get firstRecordAfterClosing(): MembershipRecord | undefined {
+    return this.hasClosedRecords ? this.localRecords[0] : undefined;
+  }
+
   /** This node's latest membership record in this boot. */
   get currentRecord(): MembershipRecord | undefined {
     return this.#records.get(this.#currentRecordKey);
@@ -228,12 +238,9 @@ export class HistoryStore {
     this.#rewrite();
   }
 
-  /** Discards the history if another node wrote it, as happens when a disk is cloned. */
-  discardIfForeign(localNodeId: number): void {
-    if (this.localRecords.every(({ nodeId }) => nodeId === localNodeId)) return;
-    this.#events = new SizeLimitedEventCollection();
-    this.#seenIds.clear();
-    this.#records.clear();
+  /** Replaces each event with the result of `change`, which must keep its kind and ID. */
+  replaceEvents(change: (event: ClusterEvent) => ClusterEvent): void {
+    this.#events.replaceEach(change);
     this.#rewrite();
   }
 

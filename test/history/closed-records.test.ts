@@ -1,0 +1,304 @@
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { FormerNodeDetector } from '../../exporter/corosync/former-nodes.ts';
+import { formatHistoryFile } from '../../exporter/formats/history-file.ts';
+import { parsePeerHistory } from '../../exporter/formats/history-message.ts';
+import { EventHistory } from '../../exporter/history/history.ts';
+import { groupEventsIntoIncidents } from '../../exporter/history/incidents/incidents.ts';
+import { HistoryStore } from '../../exporter/history/storing/store.ts';
+import { describeEvent } from '../../exporter/model/event-text.ts';
+import { buildEntry, buildPeerRecord, buildSync, exchange } from './builders.ts';
+
+beforeEach(() => {
+  vi.useFakeTimers({ toFake: ['Date', 'performance'], now: 1_800_000_000_000 });
+});
+afterEach(() => vi.useRealTimers());
+
+/** The history of one machine, driven as the monitor drives it. */
+class Machine {
+  nodes = [];
+  log = [];
+
+  constructor(names, localId) {
+    this.startExporter(new HistoryStore());
+    this.configure(names, localId);
+  }
+
+  startExporter(store = new HistoryStore(formatHistoryFile(this.store))) {
+    this.store = store;
+    this.history = new EventHistory({
+      store,
+      resolveNode: (id) => this.nodes[id - 1] ?? { id, name: `${id}` },
+      onEvent: (event) => this.log.push(describeEvent(event)[0]),
+    });
+    this.detector = new FormerNodeDetector(this.history.recordedNames);
+  }
+
+  /** `names` has one letter for each node, in the order of their IDs. */
+  configure(names, localId = this.localId) {
+    this.localId = localId;
+    this.nodes = [...names].map((name, i) => ({ id: i + 1, name, links: [] }));
+    const formerIds = this.detector.update({
+      nodes: this.nodes,
+      hasNodeList: true,
+      hash: 1,
+    });
+    this.history.confirmNodes(localId, this.nodes, formerIds);
+    this.history.recordHeartbeat();
+  }
+
+  enter(sequence, members, more = {}) {
+    vi.advanceTimersByTime(20_000);
+    this.history.recordMembership({ ...buildEntry(sequence, members), ...more });
+    this.history.recordHeartbeat();
+    this.history.reportDerivedEvents();
+  }
+
+  stopCorosync() {
+    this.history.record({ time: Date.now(), kind: 'down', problem: 'stopped' });
+    this.history.recordCorosyncStopped();
+  }
+
+  /** The first ring of a Corosync is reported before its ID and nodelist are read. */
+  startCorosync(names, localId, sequence, members = [localId]) {
+    this.enter(sequence, members, {
+      representative: Math.min(...members),
+      quorate: members.length > 1,
+      predatesConnection: true,
+      followsRestart: true,
+    });
+    this.configure(names, localId);
+  }
+
+  receive(...records) {
+    exchange(this.history, { 9: buildSync(records) }, Date.now());
+  }
+
+  get shared() {
+    return parsePeerHistory(this.history.getSharedHistory());
+  }
+
+  get departures() {
+    return this.history.timeline
+      .map((event) => describeEvent(event)[0])
+      .filter((title) => /left|crashed|stopped|isolated/.test(title))
+      .reverse();
+  }
+
+  get incidents() {
+    const state = { time: Date.now(), events: this.history.timeline };
+    return groupEventsIntoIncidents(
+      { ...state, configuration: { nodes: this.nodes } },
+      { services: [] },
+    );
+  }
+}
+
+/** Returns machine a of the cluster a, b, c, in which c has failed and returned. */
+function createUsedMachine() {
+  const machine = new Machine('abc', 1);
+  machine.enter(9, [1, 2, 3]);
+  machine.receive(
+    buildPeerRecord(2, 9, [1, 2, 3], 'b'),
+    buildPeerRecord(3, 9, [1, 2, 3], 'c'),
+  );
+  machine.enter(13, [1, 2], { departures: { 3: {} } });
+  machine.enter(17, [1, 2, 3]);
+  return machine;
+}
+
+const EARLIER = ['c left unexpectedly', 'Corosync stopped on a'];
+
+test.each([
+  ['the same ID and continued ring numbers', 'acb', 1, 21, false],
+  ['another ID and continued ring numbers', 'cab', 2, 21, false],
+  ['another ID and new ring numbers', 'cab', 2, 5, false],
+  ['the same ID, while the exporter is stopped', 'acb', 1, 21, true],
+  ['another ID, while the exporter is stopped', 'cab', 2, 5, true],
+])(
+  'a cluster that is set up in another order with %s keeps its events, and gets no crash',
+  (_, names, id, sequence, restartsExporter) => {
+    const machine = createUsedMachine();
+    machine.stopCorosync();
+    if (restartsExporter) machine.startExporter();
+    machine.startCorosync(names, id, sequence);
+    machine.enter(sequence + 4, [1, 2, 3]);
+    machine.receive(
+      ...[...'bc'].map((name) =>
+        buildPeerRecord(names.indexOf(name) + 1, sequence + 4, [1, 2, 3], name),
+      ),
+    );
+    expect(machine.departures).toEqual(EARLIER);
+    expect(machine.history.getFailureStats(3)).toEqual({ failures: 0 });
+  },
+);
+
+test('a first ring with peers is recorded under the new ID, so that it witnesses a shutdown', () => {
+  const machine = new Machine('x', 1);
+  machine.enter(5, [1]);
+  machine.stopCorosync();
+  machine.startCorosync('abc', 2, 9, [1, 2, 3]);
+  expect(machine.history.currentMembership.members).toEqual([1, 2, 3]);
+  machine.enter(13, [2, 3], { departures: { 1: { shutdownSignal: 'corosync' } } });
+  expect(machine.departures).toEqual([
+    'Corosync stopped on x',
+    'Corosync stopped on a',
+  ]);
+});
+
+test.each([
+  ['a lower number', 9],
+  ['the same number', 17],
+])(
+  'if an equal cluster begins with %s, a failure is new although its ring is not',
+  (_, first) => {
+    const machine = createUsedMachine();
+    machine.stopCorosync();
+    machine.startCorosync('abc', 1, first, [1, 2, 3]);
+    machine.enter(first + 4, [1, 2], { departures: { 3: {} } });
+    expect(machine.departures).toEqual([...EARLIER, 'c left unexpectedly']);
+    expect(machine.history.getFailureStats(3).failures).toBe(2);
+    expect(machine.log.filter((title) => title === 'c left unexpectedly')).toHaveLength(
+      2,
+    );
+  },
+);
+
+test('a node that alone has lost its ring number keeps its records in order', () => {
+  const machine = createUsedMachine();
+  machine.stopCorosync();
+  machine.startCorosync('abc', 1, 5);
+  machine.enter(25, [1, 2, 3]);
+  expect(machine.departures).toEqual(EARLIER);
+  expect(machine.shared.records.map(({ position }) => Math.floor(position))).toEqual([
+    25, 17, 17, 13, 9, 9, 9,
+  ]);
+});
+
+test('a node that has moved tells its new cluster nothing of the old one', () => {
+  const machine = createUsedMachine();
+  const node = { id: 2, name: 'b' };
+  const time = Date.now();
+  machine.history.record({
+    time,
+    kind: 'links',
+    node,
+    others: [],
+    numbers: [0],
+    connected: false,
+  });
+  machine.history.record({ time, kind: 'operator', action: 'maintenanceOn' });
+  machine.stopCorosync();
+  machine.startCorosync('xyz', 3, 21);
+  machine.enter(25, [1, 2, 3]);
+  for (const _ of ['at once', 'after a restart']) {
+    expect(machine.shared.events).toEqual([]);
+    expect(machine.shared.records.map(({ position }) => position)).toEqual([25, 21]);
+    expect(
+      machine.history.timeline.find(({ kind }) => kind === 'links').from.name,
+    ).toBe('a');
+    machine.startExporter();
+  }
+});
+
+test.each([false, true])(
+  'closed records that an older peer sends again are ignored (after a restart: %s)',
+  (restartsExporter) => {
+    const machine = createUsedMachine();
+    const old = machine.store.records.filter(({ nodeId }) => nodeId !== 1);
+    machine.enter(21, [1, 2], { departures: { 3: { shutdownSignal: 'corosync' } } });
+    machine.configure('ab');
+    machine.configure('abc');
+    machine.enter(25, [1, 2, 3]);
+    if (restartsExporter) machine.startExporter();
+    machine.receive(...old, buildPeerRecord(3, 25, [1, 2, 3], 'new'));
+    expect(machine.departures).toEqual([
+      'c left unexpectedly',
+      'Corosync stopped on c',
+    ]);
+  },
+);
+
+test('old records with higher ring numbers are ignored too', () => {
+  const machine = createUsedMachine();
+  const old = machine.store.records.filter(({ nodeId }) => nodeId !== 1);
+  machine.stopCorosync();
+  machine.startCorosync('acb', 1, 5);
+  machine.receive(...old);
+  expect(machine.store.records).toHaveLength(1);
+});
+
+test('a fencing stays with its machine when ring numbers and names are used again', () => {
+  const machine = new Machine('abc', 1);
+  machine.enter(9, [1, 2, 3]);
+  machine.enter(13, [1, 2], { departures: { 3: {} } });
+  const time = Date.now() + 1_000;
+  const seen = { ring: '13/1', afterMs: 1_000 };
+  machine.store.putEvent({
+    id: 'fencing',
+    time: time + 5_000,
+    kind: 'fenced',
+    node: 'c',
+    by: 'a',
+    seen,
+  });
+  machine.stopCorosync();
+  machine.startCorosync('acb', 1, 9, [1, 2, 3]);
+  machine.enter(13, [1, 2], { departures: { 3: {} } });
+  expect(machine.history.timeline.find(({ kind }) => kind === 'fenced').time).toBe(
+    time,
+  );
+  machine.store.putEvent({ time: Date.now(), kind: 'fenced', node: 'c', by: 'a' });
+  expect(machine.departures).toEqual([
+    'c stopped responding and was fenced by a',
+    'Corosync stopped on a',
+    'b left unexpectedly',
+  ]);
+});
+
+test.each([
+  [
+    'a node is added',
+    (machine) => {
+      machine.configure('abc');
+      machine.enter(29, [1, 2, 3]);
+    },
+  ],
+  ['a node is renamed', (machine) => machine.configure('ax')],
+  [
+    'it is set up again with more nodes',
+    (machine) => {
+      machine.stopCorosync();
+      machine.startCorosync('bac', 2, 9, [1, 2, 3]);
+    },
+  ],
+])('the stop of a whole cluster keeps its title when %s', (_, change) => {
+  const machine = new Machine('ab', 1);
+  machine.enter(9, [1, 2]);
+  machine.receive({ ...buildPeerRecord(2, 9, [1, 2], 'b'), corosyncStopped: true });
+  machine.enter(13, [1], {
+    quorate: false,
+    departures: { 2: { shutdownSignal: 'corosync' } },
+  });
+  machine.stopCorosync();
+  machine.startCorosync('ab', 1, 17);
+  machine.enter(21, [1, 2]);
+  machine.receive({ ...buildPeerRecord(2, 21, [1, 2], 'b'), corosyncRestarted: true });
+  vi.advanceTimersByTime(3_600_000);
+  machine.enter(25, [1, 2]);
+  expect(machine.incidents.at(-1).title).toBe('The cluster was stopped');
+  change(machine);
+  expect(machine.incidents.at(-1).title).toBe('The cluster was stopped');
+});
+
+test('the stop of a whole cluster does not hide an earlier loss of quorum', () => {
+  const machine = new Machine('ab', 1);
+  machine.enter(9, [1, 2]);
+  machine.enter(13, [1], { quorate: false, departures: { 2: {} } });
+  machine.enter(17, [1, 2]);
+  machine.enter(21, [1], {
+    quorate: false,
+    departures: { 2: { shutdownSignal: 'corosync' } },
+  });
+  machine.stopCorosync();
+  expect(machine.incidents.map(({ title }) => title)).toEqual([expect.stringMatching(/^Quorum lost/)]);
+});
