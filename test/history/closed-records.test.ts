@@ -300,5 +300,7 @@ test('the stop of a whole cluster does not hide an earlier loss of quorum', () =
     departures: { 2: { shutdownSignal: 'corosync' } },
   });
   machine.stopCorosync();
-  expect(machine.incidents.map(({ title }) => title)).toEqual([expect.stringMatching(/^Quorum lost/)]);
+  expect(machine.incidents.map(({ title }) => title)).toEqual([
+    expect.stringMatching(/^Quorum lost/),
+  ]);
 });

@@ -103,6 +103,11 @@ test.each([
     [buildStart('node1', 0), node1Left, buildStart('node3', 105_000)],
     15_500,
   ],
+  [
+    'it starts on the same node, after a loss of quorum',
+    [buildStart('node1', 0), node1Left, buildStart('node1', 150_000)],
+    60_500,
+  ],
   ['its earlier start is unknown', [node1Left, buildStart('node3', 105_000)], 15_500],
   [
     'Pacemaker truncates its new start to before the departure',

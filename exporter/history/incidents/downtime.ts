@@ -163,7 +163,7 @@ export class ServiceDowntimeCalculator {
           event.kind === 'failed' && (event.task === 'stop' || event.task === 'demote');
         const start = isFailedStop
           ? getBeginning(event)
-          : event.time - (isLostWithNode(event) ? detectionMs : 0);
+          : event.time - (wasMissedAfterTimeout(event) ? detectionMs : 0);
         // A node can be offline for longer than the incident lasts, so a later recovery
         // counts, unless an earlier one may have been evicted. After a loss of quorum it does
         // not: the same node restarts the resource when quorum returns, if it had stopped the
@@ -254,6 +254,16 @@ export const formatDowntime = ({ durationMs, isUpperBound }: ServiceDowntime): s
   `${isUpperBound ? 'at most ' : ''}${formatDuration(durationMs)}`;
 
 /**
+ * Whether a node can have failed before the time of its departure. Without a ring, no other node
+ * saw it leave, so Corosync did not wait for a timeout.
+ */
+const wasMissedAfterTimeout = (event: ClusterEvent): boolean =>
+  event.kind === 'loss' ||
+  (isNodeDeparture(event) &&
+    getDepartureKind(event) === 'left' &&
+    event.ring !== undefined);
+
+/**
  * Whether a node left for an unknown reason, and another node took over its resource while it
  * was missing. The resource was then down as after a node failure, whether the node or the
  * network was at fault. `recoveries` are the events in which the resource began to serve,
@@ -264,9 +274,7 @@ function hasFailedOverFromMissingNode(
   recoveries: readonly ClusterEvent[],
   detectionMs: number,
 ): boolean {
-  if (!isNodeDeparture(event) || getDepartureKind(event) !== 'left') return false;
-  // Without a ring, no other node saw the departure, so Corosync did not wait for a timeout.
-  if (event.ring === undefined) return false;
+  if (!isNodeDeparture(event) || !wasMissedAfterTimeout(event)) return false;
   // Pacemaker truncates times to whole seconds, so a quick failover can precede the departure.
   const recovery = recoveries
     .filter(({ time }) => time >= event.time - detectionMs)

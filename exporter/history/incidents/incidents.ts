@@ -332,7 +332,11 @@ function collapseRepeats(
       const last = repeats.at(-1) as IncidentTimelineEntry;
       const until = new Date(last.time).toISOString().slice(11, 16);
       const importance = Math.max(...repeats.map((each) => each.importance));
-      return { ...first, importance, text: `${text}, ${repeats.length} times until ${until}` };
+      return {
+        ...first,
+        importance,
+        text: `${text}, ${repeats.length} times until ${until}`,
+      };
     },
   );
 }
