@@ -3,6 +3,7 @@
 // With PACKAGES_CACHE=DIRECTORY, the next run reuses the Debian systems and the earlier releases.
 import { execFileSync } from 'node:child_process';
 import { testAnsibleRole } from './packages/ansible-role.ts';
+import { testChangingCluster } from './packages/changing-cluster.ts';
 import { testDeb } from './packages/deb.ts';
 import { testImage } from './packages/image.ts';
 import { testMixedVersions } from './packages/mixed-versions.ts';
@@ -32,6 +33,7 @@ const parts: Readonly<Record<string, () => Promise<void>>> = {
   'upgrade-0.9.0-trixie': () => testRollingUpgrade('trixie', '0.9.0'),
   'upgrade-1.0.0-bookworm': () => testRollingUpgrade('bookworm', '1.0.0'),
   'upgrade-1.0.0-trixie': () => testRollingUpgrade('trixie', '1.0.0'),
+  'changing-cluster': testChangingCluster,
   watchdog: () => testWatchdog('bookworm'),
   ansible: () => testAnsibleRole('bookworm'),
   image: testImage,

@@ -6,7 +6,7 @@ export interface ApiEvent {
   readonly kind: string;
   readonly time: number;
   readonly why?: string;
-  readonly node?: { readonly id: number };
+  readonly node?: { readonly id: number; readonly name: string };
   readonly joined?: readonly { readonly id: number }[];
 }
 

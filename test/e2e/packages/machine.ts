@@ -104,14 +104,30 @@ export class Machine {
     other.sh('ip address add 10.0.0.2/24 dev eth0; ip link set eth0 up');
   }
 
+  /** Connects a running machine to a bridge in `hub`, which must be the first. It gets 10.0.0.NUMBER. */
+  joinNetwork(hub: Machine, number: number): void {
+    if (hub === this) this.sh('ip link add eth0 type bridge');
+    else {
+      const port = ['peer', 'name', `port${number}`, 'netns', hub.#initPid];
+      run('ip', 'link', 'add', 'eth0', 'netns', this.#initPid, 'type', 'veth', ...port);
+      hub.sh(`ip link set port${number} master eth0 up`);
+    }
+    this.sh(`ip address add 10.0.0.${number}/24 dev eth0; ip link set eth0 up`);
+  }
+
+  /** Ends all processes of the machine at once, as a power failure does. */
+  kill(): Promise<void> {
+    return this.shutDown(() => process.kill(Number(this.#initPid), 'SIGKILL'));
+  }
+
   #enter(...args: string[]): string {
     return run('nsenter', '-t', this.#initPid, '-U', '-S', '0', '-G', '0', ...args);
   }
 
-  async shutDown(): Promise<void> {
+  async shutDown(stop = (): unknown => this.#nspawn?.kill('SIGTERM')): Promise<void> {
     if (this.#nspawn?.exitCode === null) {
       const exited = once(this.#nspawn, 'exit');
-      this.#nspawn.kill('SIGTERM');
+      stop();
       await exited;
       run('find', ...this.#cgroups, '-depth', '-type', 'd', '-delete');
     }

@@ -7,12 +7,13 @@ import { run } from './steps.ts';
 export type Suite = 'bookworm' | 'trixie';
 
 /** A selection of packages. A minimal system has neither Pacemaker nor Python. */
-export type Variant = 'minimal' | 'full';
+export type Variant = 'minimal' | 'full' | 'pcs';
 
 const MINIMAL =
   'ca-certificates,systemd,systemd-sysv,dbus,procps,curl,adduser,corosync,nodejs,libstdc++6';
 const PACKAGES: Readonly<Record<Variant, string>> = {
   minimal: MINIMAL,
+  pcs: `${MINIMAL},pacemaker,pacemaker-cli-utils,iproute2,pcs`,
   full: `${MINIMAL},pacemaker,pacemaker-cli-utils,iproute2,prometheus,ansible-core,python3-apt,rpm,dnf,zypper,createrepo-c`,
 };
 
