@@ -7,6 +7,7 @@ import {
 } from '../../corosync/problems/commands.ts';
 import type { CheckDefinition } from '../../model/check.ts';
 import { type Node, wrapCommandInSshIfRemote } from '../../model/node.ts';
+import type { NodeReportSharedWithPeers } from '../../model/peers.ts';
 import {
   CONFIG_SYNTAX_ERROR_MARKER,
   needsCorosyncRestart,
@@ -51,12 +52,9 @@ export function* findNodesWithDifferingConfig(
   check: CheckDefinition<'node'>,
 ): Iterable<Problem> {
   const { configuration, peerReports } = state;
-  // A node can have either hash without the other.
-  const references = new Map([
-    ...findOutliers(configuration.nodes, ({ id }) => peerReports[id]?.knownKeysHash),
-    ...findOutliers(configuration.nodes, ({ id }) => peerReports[id]?.configHash),
-  ]);
-  for (const [node, reference] of references) {
+  const compare = (a: Node, b: Node) =>
+    compareHashes(peerReports[a.id], peerReports[b.id]);
+  for (const [node, reference] of findOutliers(configuration.nodes, compare)) {
     const diff = formatConfigDiffCommand(node.id === state.localId ? reference : node);
     yield createProblem(
       check,
@@ -69,18 +67,43 @@ export function* findNodesWithDifferingConfig(
   }
 }
 
-/** Pairs each node whose hash is not the most common one with a node that has that hash. */
-function findOutliers(
-  allNodes: readonly Node[],
-  getHash: (node: Node) => number | undefined,
-): readonly (readonly [node: Node, reference: Node])[] {
-  const nodes = allNodes.filter(getHash);
-  const countEqual = (node: Node) =>
-    nodes.filter((other) => getHash(other) === getHash(node)).length;
-  const [reference] = [...nodes].sort((a, b) => countEqual(b) - countEqual(a));
-  return nodes.flatMap((node) =>
-    reference && getHash(node) !== getHash(reference) ? [[node, reference]] : [],
+/** 1 if two nodes run with equal settings, -1 if they do not, and 0 if that is unknown. */
+type Agreement = 1 | 0 | -1;
+
+/** Compares the hashes that both nodes send. A node can have either without the other. */
+function compareHashes(
+  a?: NodeReportSharedWithPeers,
+  b?: NodeReportSharedWithPeers,
+): Agreement {
+  const shared = (['configHash', 'knownKeysHash'] as const).filter(
+    (name) => a?.[name] !== undefined && b?.[name] !== undefined,
   );
+  if (shared.length === 0) return 0;
+  return shared.every((name) => a?.[name] === b?.[name]) ? 1 : -1;
+}
+
+/**
+ * Pairs each outlier with a node from which it differs, and with which more nodes agree. Both
+ * hashes count together, because an outlier can win a tie among the senders of one hash.
+ */
+function findOutliers(
+  nodes: readonly Node[],
+  compare: (a: Node, b: Node) => Agreement,
+): ReadonlyMap<Node, Node> {
+  const ranking = nodes
+    .map((node) => ({
+      node,
+      score: nodes.reduce((sum, other) => sum + compare(node, other), 0),
+    }))
+    .sort((a, b) => b.score - a.score);
+  const majority: Node[] = [];
+  const outliers = new Map<Node, Node>();
+  for (const { node } of ranking) {
+    const reference = majority.find((other) => compare(node, other) < 0);
+    if (reference) outliers.set(node, reference);
+    else majority.push(node);
+  }
+  return outliers;
 }
 
 /** Finds the nodes on which corosync.conf was not loaded. */
