@@ -24,7 +24,9 @@ export function createConfigFileReaders(): Pick<
   return {
     async readConfigFile() {
       const path = await finder.find();
-      return path === undefined ? UNKNOWN_FILE : readConfigFile(path);
+      if (path === undefined) return UNKNOWN_FILE;
+      // Corosync has started with this file, but a container may not see it.
+      return (await readConfigFile(path)) ?? UNKNOWN_FILE;
     },
     async readConfigFileKeys(isCorosync2) {
       const path = await finder.find();

@@ -1,8 +1,9 @@
 import { linkSync, mkdirSync, mkdtempSync, writeFileSync } from 'node:fs';
 import { endianness } from 'node:os';
 import { dirname, join } from 'node:path';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import {
+  createConfigFileReaders,
   MAX_CONFIG_FILE_BYTES,
   readConfigFile,
 } from '../../../exporter/collectors/config/config-file.ts';
@@ -88,6 +89,22 @@ test('a file beyond the size limit is unknown, and so is a directory', async () 
   expect(await readConfigFile(join(root, 'larger'))).toBe(UNKNOWN_FILE);
   expect(await readConfigFile(root)).toBe(UNKNOWN_FILE);
   expect(await readConfigFile(join(root, 'missing'))).toBeUndefined();
+});
+
+test('the file of the running Corosync is unknown if it is missing, as in a container', async () => {
+  const root = createRoot({ present: 'totem {\n}\n' });
+  const find = vi.spyOn(ConfigPathFinder.prototype, 'find');
+  const read = (path: string | undefined) => {
+    find.mockResolvedValue(path);
+    return createConfigFileReaders().readConfigFile();
+  };
+  const files = [
+    await read(join(root, 'present')),
+    await read(join(root, 'missing')),
+    await read(undefined),
+  ];
+  find.mockRestore();
+  expect(files).toEqual(['totem {\n}\n', UNKNOWN_FILE, UNKNOWN_FILE]);
 });
 
 test.runIf(endianness() === 'LE')(

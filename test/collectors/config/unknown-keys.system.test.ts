@@ -82,13 +82,17 @@ test('an exporter without the file, or that may not read it, causes no false dif
     'setpriv',
     '--bounding-set=-dac_override,-dac_read_search',
   ]);
-  await exporters[1]?.scrapeUntil(
-    ({ value }) => value('corosync_config_file_unknown') === 1,
-  );
+  for (const exporter of exporters.slice(1))
+    await exporter.scrapeUntil(
+      ({ value }) => value('corosync_config_file_unknown') === 1,
+    );
   for (const nodeid of [1, 2, 3]) await expectDiffering(nodeid, []);
   chmodSync(lab.node(2).configFile, 0o644);
   await forceMembershipChange();
   await expectSameResults([]);
+  expect(JSON.stringify(await readJson(2, '/api/v1/history'))).not.toContain(
+    'A changed corosync.conf',
+  );
 });
 
 test('a changed key and deleted keys are drift, and cause no false difference after a restart', async () => {
