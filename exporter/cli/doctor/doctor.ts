@@ -17,6 +17,7 @@ import { readClusterOnce } from '../create-monitor.ts';
 import { findControlSocketDirectory } from '../running-exporter.ts';
 import { escapeControlCharacters, printAndExit } from '../terminal.ts';
 import { checkServiceBootId } from './boot-id.ts';
+import { explainUnknownConfigFile } from './config-file.ts';
 import {
   type DoctorTestResult,
   diagnoseCluster,
@@ -50,9 +51,11 @@ const DEMO_NOTE: DoctorTestResult = {
 export async function runDoctor(config: ExporterConfig, demo: boolean): Promise<void> {
   const user = demo ? DEMO_NOTE : checkUser();
   const directory = await findControlSocketDirectory(config, demo);
+  const state = await readClusterOnce(config, demo);
   const findings = [
     user,
-    ...diagnoseCluster(await readClusterOnce(config, demo)),
+    ...diagnoseCluster(state),
+    ...(state.isConfigFileUnknown ? [await explainUnknownConfigFile()] : []),
     ...(directory
       ? [await checkService(config, directory, !demo && isServiceInstalled())]
       : []),
