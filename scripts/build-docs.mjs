@@ -16,6 +16,14 @@ code { font: .87em ui-monospace, monospace }
 pre { background: #8882; border-radius: 6px; padding: 8px 12px; white-space: pre-wrap }
 table { border-collapse: collapse }
 th, td { border-top: 1px solid #8886; padding: 5px 12px 5px 0; text-align: left; vertical-align: top }
+code span { white-space: nowrap }
+@media (max-width: 900px) {
+  thead, td:empty { display: none }
+  table, tbody, tr, td { display: block }
+  tr { border-top: 1px solid #8886; padding: 5px 0 }
+  td { border: 0; padding: 2px 0 }
+  td::before { content: attr(data-label) ": "; font-weight: bold }
+}
 `;
 
 /** Returns the anchor that GitHub gives to a heading, so that the same links work. */
@@ -29,6 +37,8 @@ const toAnchor = (heading) =>
 function resolveLink(href) {
   const [path, anchor] = href.split(/(?=#)/);
   if (href.startsWith('#') || /^\w+:/.test(href)) return href;
+  if (path === 'problems.md')
+    return `alerts${anchor ?? '#problem-phrases-of-earlier-releases'}`;
   const page = PAGES.find((name) => path === `${name}.md`);
   return page
     ? `${page}${anchor ?? ''}`
@@ -47,14 +57,46 @@ const marked = new Marked({
       return `${this.parser.parseInline(tokens)} (<code>${file}</code>)`;
     },
     heading({ tokens, depth, text }) {
-      return `<h${depth} id="${toAnchor(text)}">${this.parser.parseInline(tokens)}</h${depth}>\n`;
+      // The dashboards link to the ID of an alert as it is spelled in the label.
+      const alias = /^([A-Z][a-z0-9]+){2,}$/.test(text) ? `<a id="${text}"></a>` : '';
+      return `<h${depth} id="${toAnchor(text)}">${alias}${this.parser.parseInline(tokens)}</h${depth}>\n`;
     },
+    table({ header, rows }) {
+      const render = ({ tokens }) => this.parser.parseInline(tokens);
+      // On a narrow screen, each cell is a line that begins with its column's name.
+      const renderCell = (cell, column) =>
+        `<td data-label="${header[column].text.replaceAll('`', '')}">${render(cell)}</td>`;
+      const head = header.map((cell) => `<th>${render(cell)}</th>`).join('');
+      const body = rows.map((row) => `<tr>${row.map(renderCell).join('')}</tr>\n`);
+      return `<table>\n<thead><tr>${head}</tr></thead>\n${body.join('')}</table>\n`;
+    },
+  },
+  hooks: {
+    // A browser would break a line after any hyphen, also in `--option`.
+    postprocess: (html) =>
+      html.replace(/(?<=<code[^>]*>)[^<]+/g, (code) =>
+        code.replace(/\w*-[\w-]*/g, '<span>$&</span>'),
+      ),
   },
 });
 
+/**
+ * Appends the index of phrases to the alert reference, because the manual's `sed` command
+ * points the links of `CorosyncProblem` there too. An alert's own entry keeps its anchor.
+ */
+function appendPhrases(reference) {
+  const anchors = reference.match(/(?<=^#+ ).*/gm).map(toAnchor);
+  const phrases = readFileSync('docs/problems.md', 'utf8').replace(
+    /<a id="(.*?)"><\/a>/g,
+    (element, id) => (anchors.includes(id) ? '' : element),
+  );
+  return `${reference}\n#${phrases}`;
+}
+
 mkdirSync('dist/docs', { recursive: true });
 for (const page of PAGES) {
-  const markdown = readFileSync(`docs/${page}.md`, 'utf8');
+  const source = readFileSync(`docs/${page}.md`, 'utf8');
+  const markdown = page === 'alerts' ? appendPhrases(source) : source;
   const [, title] = /^# (.*)/.exec(markdown);
   writeFileSync(
     `dist/docs/${page}.html`,
