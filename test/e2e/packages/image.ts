@@ -1,10 +1,17 @@
 import { spawn } from 'node:child_process';
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import { Lab } from '../../lab/lab.ts';
 import { testServing } from './serving.ts';
-import { run, step } from './steps.ts';
+import { assertMatch, run, step } from './steps.ts';
 
 const CA_CERTIFICATES = '/etc/ssl/certs/ca-certificates.crt';
 
@@ -78,11 +85,16 @@ export async function testImage(): Promise<void> {
       resolve('.'),
     );
 
-    const hardeningFlags = [
-      '--read-only',
-      '--cap-drop=ALL',
-      '--security-opt=no-new-privileges',
-    ];
+    const [, command = ''] =
+      /docker run -d --restart=always (.*?) corosync-exporter$/ms.exec(
+        readFileSync('docs/install.md', 'utf8'),
+      ) ?? [];
+    const { configFile } = lab.node(1);
+    const manualFlags = command
+      .replace('=/etc/corosync', `=${dirname(configFile)}`)
+      .split(/[\s\\]+/);
+    const keyFile = join(dirname(configFile), 'authkey');
+    run('corosync-keygen', '-k', keyFile);
     const hostFlags = [
       '--pull=never',
       '--runtime=runc',
@@ -93,14 +105,7 @@ export async function testImage(): Promise<void> {
     mkdirSync(`${directory}/pacemaker`);
     writeFileSync(`${directory}/pacemaker/status.xml`, '');
     const volume = `--volume=${directory}/pacemaker:/run/corosync-exporter:ro`;
-    const flags = [
-      '--network=host',
-      '--ipc=host',
-      volume,
-      ...hardeningFlags,
-      ...hostFlags,
-      'corosync-exporter',
-    ];
+    const flags = [...manualFlags, volume, ...hostFlags, 'corosync-exporter'];
     // Runs the container in the network namespace of a node, with the shared memory of its Corosync.
     const share = [
       'unshare',
@@ -124,8 +129,52 @@ export async function testImage(): Promise<void> {
       return /^corosync_up 1$/m.test(metrics) && /^pacemaker_up 0$/m.test(metrics);
     });
 
-    const start = [...node, ...podman, 'run', '--rm', '--name=exporter', ...flags];
-    await testServing(lab, spawn('nsenter', start, { stdio: 'ignore' }));
+    const start = (args: readonly string[]) =>
+      spawn(
+        'nsenter',
+        [...node, ...podman, 'run', '--rm', '--name=exporter', ...args],
+        { stdio: 'ignore' },
+      );
+    const runInContainer = (script: string) =>
+      run(
+        'nsenter',
+        ...node,
+        ...podman,
+        '--runtime=runc',
+        'exec',
+        'exporter',
+        'sh',
+        '-c',
+        `${script} 2>&1; true`,
+      );
+    const mayReboot = () =>
+      runInContainer('corosync-exporter may-reboot --dry-run node1');
+
+    const withoutConfig = start(
+      flags.filter((flag) => !flag.includes('/etc/corosync')),
+    );
+    await step(
+      'without the volume, may-reboot lists corosync.conf as not checked',
+      () =>
+        assertMatch(mayReboot(), /^Not checked: .*unapplied changes in corosync.conf/m),
+    );
+    await testServing(lab, withoutConfig);
+
+    const exporter = start(flags);
+    await step(
+      'the container can neither read the key nor change the directory',
+      () => {
+        assertMatch(runInContainer('cat /etc/corosync/authkey'), /Permission denied/);
+        assertMatch(runInContainer('touch /etc/corosync/new'), /Read-only file system/);
+      },
+    );
+    const changed = `${readFileSync(configFile, 'utf8')}totem {\n  token: 6000\n}\n`;
+    writeFileSync(`${configFile}.new`, changed);
+    renameSync(`${configFile}.new`, configFile);
+    await step('may-reboot refuses after corosync.conf was replaced', () =>
+      assertMatch(mayReboot(), /has unapplied changes/),
+    );
+    await testServing(lab, exporter);
   } finally {
     await lab.down();
     rmSync(directory, { recursive: true, force: true });
