@@ -1,5 +1,6 @@
 import { expect, test, vi } from 'vitest';
 import type { RunningCorosyncConfig } from '../../exporter/corosync/config.ts';
+import { CorosyncConfigReader } from '../../exporter/corosync/config-reader.ts';
 import {
   buildDemoNodeCmapKeys,
   setSimulatedLinkState,
@@ -16,6 +17,13 @@ const removeFromNodelist = (id: number) =>
   Object.keys(buildDemoNodeCmapKeys(id)).flatMap((key) =>
     key.startsWith('nodelist.') ? [[key, undefined]] : [],
   );
+
+async function restartCorosync(): Promise<void> {
+  corosync.condition = 'stopped';
+  await pass(2);
+  corosync.condition = 'running';
+  await pass(5);
+}
 
 test('the old configuration is not exported while a new one is being read', async () => {
   corosync.delayMs = 50;
@@ -51,7 +59,7 @@ test('nodes and links remain after a rejected reload', async () => {
   expect(
     configuration?.nodes.map(({ id, name, links }) => [id, name, links.length]),
   ).toEqual([1, 2, 3, 4, 5].map((id) => [id, `node${id}`, 2]));
-  expect(configuration?.reloadFailed).toBe(true);
+  expect(configuration).toMatchObject({ reloadFailed: true, hasNodeList: true });
   expect(members).toHaveLength(5);
   expect(links).toHaveLength(8);
 });
@@ -151,6 +159,7 @@ test('without a nodelist, as in Corosync 2 with multicast, every member is liste
   expect(state.configuration?.nodes.map(({ name }) => name)).toEqual(
     members.map((id) => `192.0.2.${id}`),
   );
+  expect(state.configuration).toMatchObject({ hasNodeList: false, transport: 'udp' });
 });
 
 test('the hash omits secrets and per-node keys, and is undefined after a rejected reload', async () => {
@@ -177,7 +186,65 @@ test('the quorum device and the wait_for_all status are read', async () => {
   const { configuration } = await read(
     new ClusterMonitor({ corosync, joinsGroups: false }),
   );
-  expect(configuration).toMatchObject({ qdevice: true, waitingForAll: true });
+  expect(configuration).toMatchObject({
+    qdevice: true,
+    qdeviceSyncTimeoutSeconds: 30,
+    waitingForAll: true,
+  });
+});
+
+test('the options are read, with durations in seconds', async () => {
+  corosync.configure({
+    'quorum.auto_tie_breaker_node': 'highest',
+    'quorum.device.model': 'net',
+    'quorum.device.sync_timeout': 5000,
+    'quorum.expected_votes': 4,
+  });
+  await pass(1);
+  expect((await read()).configuration).toMatchObject({
+    version: 7,
+    autoTieBreakerNode: 'highest',
+    expectedVotes: 4,
+    qdeviceSyncTimeoutSeconds: 5,
+    tokenTimeoutSeconds: 3,
+    consensusTimeoutSeconds: 3.6,
+    stateDir: '/var/lib/corosync',
+    waitingForAll: false,
+  });
+});
+
+test('the name and the transport change when Corosync restarts, but not at a reload', async () => {
+  corosync.configure({ 'totem.cluster_name': 'new', 'totem.transport': 'udpu' });
+  await pass(1);
+  expect((await read()).configuration).toMatchObject({
+    clusterName: 'demo',
+    transport: 'knet',
+  });
+  await restartCorosync();
+  expect((await read()).configuration).toMatchObject({
+    clusterName: 'new',
+    transport: 'udpu',
+  });
+});
+
+test.each([
+  ['succeeds', { 'config.reload_status': CsError.CS_OK }, false],
+  ['leaves an error message', { 'config.reload_error_message': 'No' }, true],
+  ['cannot read the file', { 'config.totemconfig_reload_in_progress': 1 }, true],
+  ['is done by Corosync 3.0', { 'runtime.services.cfg.4.tx': undefined }, undefined],
+])('the result of a reload that %s is read', async (_, keys, hasFailed) => {
+  corosync.configure(keys);
+  await pass(1);
+  expect((await read()).configuration?.reloadFailed).toBe(hasFailed);
+});
+
+test('the hashes are those that the released exporters compute', async () => {
+  const hash = 178_811_776_878_502;
+  expect((await read()).configuration).toMatchObject({ hash, knownKeysHash: hash });
+});
+
+test('a node that corosync.conf has never named is named after its ID', () => {
+  expect(new CorosyncConfigReader(corosync).resolveNode(9).name).toBe('9');
 });
 
 test('a node whose configuration differs from the most common one is reported', async () => {
@@ -290,10 +357,44 @@ test.each([
   },
 );
 
+test.each([
+  ['a reload', async () => corosync.configure({ 'config.reload_in_progress': 0 })],
+  ['a restart', restartCorosync],
+])(
+  'the hash is incomplete after %s with a file that the exporter cannot read',
+  async (_, load) => {
+    expect((await read()).configuration?.isHashComplete).toBe(true);
+    vi.spyOn(corosync, 'readConfigFileKeys').mockResolvedValue(undefined);
+    await load();
+    await pass(1);
+    expect((await read()).configuration?.isHashComplete).toBe(false);
+  },
+);
+
+test('the hash is complete if the file is older than the start of Corosync', async () => {
+  vi.spyOn(corosync, 'readChangeTime').mockResolvedValue(2);
+  expect((await startWithFile([], 1)).first?.isHashComplete).toBe(true);
+});
+
+test('a reload during a read leaves no mix of old and new settings', async () => {
+  const { get, readConfig } = await startWithFile([]);
+  const { get: readKey } = await corosync.cmap(0);
+  get.mockImplementation(async (key) => {
+    if (key === 'totem.crypto_hash' && (await readKey(key)) === 'sha256')
+      corosync.configure({ 'totem.crypto_cipher': 'none', [key]: 'none' });
+    return readKey(key);
+  });
+  corosync.configure({ 'totem.config_version': 8 });
+  expect(await readConfig()).toMatchObject({
+    cryptoCipher: 'none',
+    cryptoHash: 'none',
+  });
+});
+
 test('the keys of a file that becomes readable are read, and are not reported as changed', async () => {
   corosync.configure({ [HEURISTIC]: 'ping' });
   const { file, monitor } = await startWithFile(undefined);
-  corosync.file = `${HEURISTIC}: ping`;
+  corosync.file = `${HEURISTIC}: ping\ntotem.config_version: 7`;
   file.mockResolvedValue({ keys: [HEURISTIC], changedAt: 1 });
   await pass(60);
   expect((await read(monitor)).pendingChanges).toBeUndefined();

@@ -4,6 +4,7 @@ import type { RunningCorosyncConfig } from '../../exporter/corosync/config.ts';
 import { findLowestNodeWithExporter } from '../../exporter/corosync/membership.ts';
 import {
   allowsTwoQuoratePartitions,
+  countSpareVotes,
   keepsQuorumWithoutNode,
 } from '../../exporter/corosync/votequorum.ts';
 import { getCombinedResourceManagerState } from '../../exporter/health/resource-managers.ts';
@@ -121,6 +122,55 @@ test('the result is unknown if the current votes differ from corosync.conf', () 
   expect(
     keepsQuorumWithoutNode({ ...buildCluster(), votes: undefined }, 1),
   ).toBeUndefined();
+});
+
+test.each(['votes', 'members', 'configuration'])(
+  'a tie is not decided without the %s',
+  (name) => {
+    const flags = Flag.VOTEQUORUM_INFO_AUTO_TIE_BREAKER;
+    const state = { ...buildCluster({ nodes: 2, flags }), [name]: undefined };
+    expect(keepsQuorumWithoutNode(state, 1)).toBeUndefined();
+  },
+);
+
+test('auto_tie_breaker does not help a side with less than half of the votes', () => {
+  const flags = Flag.VOTEQUORUM_INFO_AUTO_TIE_BREAKER;
+  expect(predictQuorum({ nodes: [1, 3], flags })).toEqual([true, false]);
+});
+
+test('with master_wins, it is unknown whether a minority keeps quorum', () => {
+  const flags = Flag.VOTEQUORUM_INFO_QDEVICE_MASTER_WINS;
+  expect(predictQuorum({ nodes: [2, 1], flags })).toEqual([undefined, true]);
+});
+
+test('the local node counts with the votes that were set by hand', () => {
+  const state = buildCluster({ nodes: 3, total: 5, needed: 3 });
+  const votes = state.votes && { ...state.votes, nodeVotes: 3 };
+  expect(keepsQuorumWithoutNode({ ...state, votes }, 1)).toBe(false);
+});
+
+test('there are spare votes only if any member may fail, and all can write their state', () => {
+  const count = (options: Parameters<typeof buildCluster>[0]) =>
+    countSpareVotes(buildCluster(options));
+  const report = (isStateDirWritable?: boolean) => ({
+    quorate: true,
+    isStateDirWritable,
+  });
+  expect(count({ nodes: 5, peerReports: { 1: report(true), 2: report() } })).toBe(2);
+  expect(count({ peerReports: { 1: report(true), 2: report(false) } })).toBeUndefined();
+  expect(count({ nodes: [2, 1, 1] })).toBeUndefined();
+  expect(count({ votes: undefined })).toBeUndefined();
+});
+
+test('without a nodelist, the expected votes of corosync.conf show whether they were lowered', () => {
+  const state = buildCluster({ nodes: 3, needed: 1 });
+  const configuration = {
+    ...(state.configuration as RunningCorosyncConfig),
+    hasNodeList: false,
+    expectedVotes: 3,
+  };
+  expect(allowsTwoQuoratePartitions({ ...state, configuration })).toBe(true);
+  expect(allowsTwoQuoratePartitions({ configuration, votes: undefined })).toBe(false);
 });
 
 test('expected votes are too low if two partitions could have quorum', () => {

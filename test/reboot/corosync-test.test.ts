@@ -1,4 +1,4 @@
-import { mkdtempSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, test, vi } from 'vitest';
 import { ConfigPathFinder } from '../../exporter/collectors/config/config-path.ts';
@@ -13,6 +13,18 @@ afterEach(() => {
 const QUORUM = 'quorum {\nprovider: corosync_votequorum\n}\n';
 const VALID = QUORUM.replace('}', 'expected_votes: 3\n}');
 const rejected = (message: unknown) => ({ outcome: 'rejected', message });
+
+/** Writes a corosync.conf and a program `corosync`, poses as root, and returns their directory. */
+function install(text: string, script: string): string {
+  const directory = mkdtempSync(join(tempDir, 'corosync-'));
+  const file = join(directory, 'corosync.conf');
+  writeFileSync(file, text);
+  writeFileSync(join(directory, 'corosync'), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
+  vi.stubEnv('PATH', `${directory}:${process.env.PATH}`);
+  vi.spyOn(process, 'geteuid').mockReturnValue(0);
+  vi.spyOn(ConfigPathFinder.prototype, 'find').mockResolvedValue(file);
+  return directory;
+}
 
 // The script stands in for `corosync -t -c FILE`. rejoin.system.test.ts uses the real program.
 test.each([
@@ -41,13 +53,42 @@ test.each([
     'echo $(grep to_ "$3"); exit 8',
     rejected('to_logfile: no to_stderr: yes to_syslog: no'),
   ],
+  [
+    'names the original file in its message, not the copy',
+    0,
+    VALID,
+    'echo "Bad line in $3"; exit 8',
+    rejected(expect.stringMatching(/\/corosync-\w{6}\/corosync.conf$/)),
+  ],
+  [
+    'reports its own error before a conflict of the quorum options',
+    0,
+    QUORUM,
+    'echo No key; exit 8',
+    rejected('No key'),
+  ],
+  [
+    'tests the original if it cannot test a copy',
+    0,
+    VALID,
+    '[ -L "$(dirname "$3")/uidgid.d" ] && echo usage: >&2; exit 1',
+    rejected('exit status 1'),
+  ],
 ])('Corosync %s', async (_, uid, text, script, result) => {
-  const directory = mkdtempSync(join(tempDir, 'corosync-'));
-  const file = join(directory, 'corosync.conf');
-  writeFileSync(file, text);
-  writeFileSync(join(directory, 'corosync'), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
-  vi.stubEnv('PATH', `${directory}:${process.env.PATH}`);
+  install(text, script);
   vi.spyOn(process, 'geteuid').mockReturnValue(uid);
-  vi.spyOn(ConfigPathFinder.prototype, 'find').mockResolvedValue(file);
   expect(await testCorosyncFiles()).toEqual(result);
+});
+
+test('the copy is deleted, because it can contain the key', async () => {
+  const directory = install(VALID, 'exit 0');
+  vi.stubEnv('TMPDIR', directory);
+  await testCorosyncFiles();
+  expect(readdirSync(directory)).toEqual(['corosync', 'corosync.conf']);
+});
+
+test('a file at an unknown path is not tested', async () => {
+  install(VALID, 'exit 0');
+  vi.spyOn(ConfigPathFinder.prototype, 'find').mockResolvedValue(undefined);
+  expect(await testCorosyncFiles()).toBeUndefined();
 });
