@@ -53,7 +53,10 @@ export function decodeVerdict(
       progress: isText(progress) ? progress : undefined,
     };
   // A kind of a later release must not be one that the operator can override.
-  return { kind: 'harmful', ...refusal };
+  const harmful = { kind: 'harmful', ...refusal } as const;
+  if (fields.withheldBy === undefined) return harmful;
+  const withheldBy = decodeVerdict({ ...fields.withheldBy, withheldBy: undefined });
+  return withheldBy?.kind === 'unknown' ? { ...harmful, withheldBy } : undefined;
 }
 
 const isText = (value: unknown): value is string => isString(value);

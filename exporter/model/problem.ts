@@ -37,6 +37,8 @@ export interface Problem {
   readonly rebootRefusal?:
     | Partial<Pick<RebootRefusal, 'permanent' | 'nextStep'>>
     | undefined;
+  /** The cause is that the other nodes would lose quorum without the affected one. */
+  readonly followsFromQuorumLoss?: boolean | undefined;
   /**
    * For a problem that every exporter detects: the names of the nodes whose exporters report
    * it. The other exporters omit it, which saves time series in large clusters. If none of
@@ -65,6 +67,7 @@ export interface ProblemCauseCommandAndOptions
     'cause' | 'command' | 'owners' | 'alertingNode' | 'legacyAbout' | 'rebootRefusal'
   > {
   readonly blocksRebootOf?: Problem['blocksRebootOf'] | undefined;
+  readonly followsFromQuorumLoss?: Problem['followsFromQuorumLoss'];
   /**
    * How long this problem must last before its alert fires, instead of the check's default.
    * Infinity makes the problem informational.

@@ -45,13 +45,15 @@ interface RefusalDetails {
   readonly permanent: boolean;
   /** The way out: a shell command, perhaps with a comment, or a sentence. */
   readonly nextStep: string;
-  /** The steps to reboot the node anyway. */
+  /** The steps to reboot the node anyway. They need the evidence of an approval. */
   readonly procedure?: readonly string[] | undefined;
 }
 
 /** The reboot is known to do harm, or the lock forbids it. Nothing overrides this. */
 export interface HarmfulReboot extends RefusalDetails {
   readonly kind: 'harmful';
+  /** With `procedure`: the evidence that is missing for it. The answer gives this refusal instead. */
+  readonly withheldBy?: UnprovenReboot | undefined;
 }
 
 /** The evidence that the reboot is safe is missing. `--accept-unknown` overrides this. */
@@ -163,7 +165,7 @@ export interface RebootAnswer extends RebootAnnouncement {
   readonly permanent?: boolean | undefined;
   /** In a refusal: the way out. */
   readonly nextStep?: string | undefined;
-  /** With the verdict `unknown`: what is not proven. */
+  /** If evidence is missing: what is not proven. */
   readonly unproven?: readonly string[] | undefined;
   /** In a refusal: the work that will bring the missing evidence. Ask again in a few seconds. */
   readonly progress?: string | undefined;

@@ -4,7 +4,7 @@ import type {
   RebootVerdict,
 } from '../model/reboot.ts';
 import { formatList } from '../util/text.ts';
-import { findRefusal } from './verdicts.ts';
+import { findRefusal, findUnproven } from './verdicts.ts';
 
 /** The risks that no blocker checks. */
 const NEVER_CHECKED: readonly string[] = [
@@ -21,7 +21,7 @@ export function buildRebootAnswer(
   acceptsUnknown = false,
 ): RebootAnswer {
   const { services = [], assumptions = [], unmanagedGuests, notChecked = [] } = verdict;
-  const unknown = verdict.kind === 'unknown' ? verdict : undefined;
+  const unknown = findUnproven(verdict);
   const common = {
     verdict: verdict.kind,
     unproven: unknown?.unproven,

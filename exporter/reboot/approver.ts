@@ -12,7 +12,12 @@ import { judgeReboot } from './blockers.ts';
 import type { RebootLock } from './lock/reboot-lock.ts';
 import { createRebootQuestion, type RebootCircumstances } from './question.ts';
 import { formatUnknownNodeError } from './unknown-node.ts';
-import { combineVerdicts, findRefusal, omitAnnouncement } from './verdicts.ts';
+import {
+  combineVerdicts,
+  findRefusal,
+  findUnproven,
+  omitAnnouncement,
+} from './verdicts.ts';
 
 /** What a `RebootApprover` needs from the monitor. */
 export interface RebootApproverOptions
@@ -42,10 +47,18 @@ export class RebootApprover {
     let verdict = this.#judgeSnapshot(state, request);
     if (node.id !== undefined) {
       // A refresh can bring the missing evidence, or start the work that brings it.
-      if (verdict.kind === 'unknown')
+      if (findUnproven(verdict))
         ({ verdict } = await this.#judgeAfresh(node.id, request));
-      if (findRefusal(verdict, acceptsUnknown) === undefined)
-        verdict = await this.#askExporters(node.id, state.members ?? [], request);
+      const refusal = findRefusal(verdict, acceptsUnknown);
+      const members = state.members ?? [];
+      if (refusal === undefined)
+        verdict = await this.#askExporters(node.id, members, request);
+      // The steps amount to an approval, but take no lock.
+      else if (refusal.procedure)
+        verdict = combineVerdicts([
+          verdict,
+          await this.#askExporters(node.id, members, { ...request, dryRun: true }),
+        ]);
     }
     // Without a node ID, there is no lock to take.
     const answer = buildRebootAnswer(

@@ -2,36 +2,51 @@ import { findNodesOutsidePartition } from '../corosync/membership.ts';
 import { groupProblemsIntoMessages } from '../health/messages.ts';
 import type { ClusterState } from '../health/state.ts';
 import type { Problem } from '../model/problem.ts';
-import { SAFE } from '../model/reboot.ts';
+import { type RebootVerdict, SAFE } from '../model/reboot.ts';
 import { fillTemplate } from '../util/text.ts';
-import { findManualRebootProcedure } from './procedure.ts';
+import { findManualRebootProcedure, isCoveredByProcedure } from './procedure.ts';
 import type { ExporterRebootBlocker } from './question.ts';
+import { combineVerdicts } from './verdicts.ts';
 
 /** Refuses a reboot that a failing health check forbids. */
 export const failingChecksBlocker: ExporterRebootBlocker = {
   subject: 'the failing health checks',
   judge(state, { node }) {
     const problems = findBlockingProblems(node.aliases, state);
-    const messages = groupProblemsIntoMessages(problems);
-    const harmful = problems.filter(
-      ({ check }) => check.rebootRefusal?.kind !== 'unknown',
-    );
-    const [first = problems[0]] = harmful;
-    if (first === undefined) return SAFE;
     const procedure = findManualRebootProcedure(state, problems);
-    const details = {
-      code: first.check.id,
-      reason: `Do not reboot ${node.name}. ${messages.map(({ text }) => text).join(' ')}`,
-      // A passing problem, such as an offline node, can be the cause of the others.
-      permanent: procedure !== undefined || problems.every(isPermanent),
-      nextStep: procedure ? 'Follow these steps.' : describeNextStep(first),
-      procedure,
-    };
-    if (harmful.length > 0) return { kind: 'harmful', ...details };
-    const unproven = messages.map(({ title }) => `the effect of "${title}"`);
-    return { kind: 'unknown', ...details, unproven };
+    if (procedure === undefined) return judgeProblems(node.name, problems);
+    const isCovered = (problem: Problem) => isCoveredByProcedure(problem, state);
+    const faults = problems.filter((problem) => !isCovered(problem));
+    return combineVerdicts([
+      judgeProblems(node.name, faults),
+      judgeProblems(node.name, problems.filter(isCovered), procedure),
+    ]);
   },
 };
+
+function judgeProblems(
+  nodeName: string,
+  problems: readonly Problem[],
+  procedure?: readonly string[],
+): RebootVerdict {
+  const messages = groupProblemsIntoMessages(problems);
+  const harmful = problems.filter(
+    ({ check }) => check.rebootRefusal?.kind !== 'unknown',
+  );
+  const [first = problems[0]] = harmful;
+  if (first === undefined) return SAFE;
+  const details = {
+    code: first.check.id,
+    reason: `Do not reboot ${nodeName}. ${messages.map(({ text }) => text).join(' ')}`,
+    // A passing problem, such as an offline node, can be the cause of the others.
+    permanent: procedure !== undefined || problems.every(isPermanent),
+    nextStep: procedure ? 'Follow these steps.' : describeNextStep(first),
+    procedure,
+  };
+  if (harmful.length > 0) return { kind: 'harmful', ...details };
+  const unproven = messages.map(({ title }) => `the effect of "${title}"`);
+  return { kind: 'unknown', ...details, unproven };
+}
 
 const isPermanent = ({ check, rebootRefusal }: Problem): boolean =>
   rebootRefusal?.permanent ?? check.rebootRefusal?.permanent ?? false;

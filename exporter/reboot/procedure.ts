@@ -45,3 +45,13 @@ export function findManualRebootProcedure(
     ]
   );
 }
+
+/** Whether a problem is the missing vote or follows from it, so that the steps deal with it. */
+export const isCoveredByProcedure = (
+  { check, followsFromQuorumLoss }: Problem,
+  { members }: ClusterState,
+): boolean =>
+  check.id === CorosyncOneVoteFromQuorumLoss.id ||
+  followsFromQuorumLoss === true ||
+  // The steps for the only node plan an outage of all services.
+  (members?.length === 1 && check.followsAbsenceOf === 'anyNode');

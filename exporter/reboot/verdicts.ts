@@ -1,8 +1,10 @@
-import type {
-  InterruptedService,
-  RebootAnnouncement,
-  RebootRefusal,
-  RebootVerdict,
+import {
+  type InterruptedService,
+  type RebootAnnouncement,
+  type RebootRefusal,
+  type RebootVerdict,
+  SAFE,
+  type UnprovenReboot,
 } from '../model/reboot.ts';
 
 /**
@@ -11,13 +13,31 @@ import type {
  */
 export function combineVerdicts(verdicts: readonly RebootVerdict[]): RebootVerdict {
   const announcement = combineAnnouncements(verdicts);
-  const harmful = verdicts.find(({ kind }) => kind === 'harmful');
-  if (harmful) return { ...harmful, ...announcement };
-  const unknown = verdicts.filter((each) => each.kind === 'unknown');
-  const first = unknown.find(({ progress }) => progress !== undefined) ?? unknown[0];
-  if (first === undefined) return { kind: 'safe', ...announcement };
-  const unproven = [...new Set(unknown.flatMap((each) => each.unproven))];
-  return { ...first, ...announcement, unproven };
+  const final = verdicts.find(isFinalRefusal);
+  if (final) return { ...final, ...announcement };
+  const harmful = verdicts.filter((each) => each.kind === 'harmful');
+  const unknown = combineUnknown([
+    ...verdicts.filter((each) => each.kind === 'unknown'),
+    ...harmful.flatMap(({ withheldBy }) => withheldBy ?? []),
+  ]);
+  if (harmful[0]) return { ...harmful[0], ...announcement, withheldBy: unknown };
+  return { ...(unknown ?? SAFE), ...announcement };
+}
+
+/** Whether no other verdict can change the answer. A procedure yields to every other refusal. */
+export const isFinalRefusal = (verdict: RebootVerdict): boolean =>
+  verdict.kind === 'harmful' && verdict.procedure === undefined;
+
+function combineUnknown(all: readonly UnprovenReboot[]): UnprovenReboot | undefined {
+  const first = all.find(({ progress }) => progress !== undefined) ?? all[0];
+  const unproven = [...new Set(all.flatMap((each) => each.unproven))];
+  return first && { ...first, unproven };
+}
+
+/** Returns the part of a verdict that says which evidence is missing. */
+export function findUnproven(verdict: RebootVerdict): UnprovenReboot | undefined {
+  if (verdict.kind === 'harmful') return verdict.withheldBy;
+  return verdict.kind === 'unknown' ? verdict : undefined;
 }
 
 /** Returns the refusal that a verdict amounts to, or undefined if it allows the reboot. */
@@ -25,10 +45,9 @@ export function findRefusal(
   verdict: RebootVerdict,
   acceptsUnknown = false,
 ): RebootRefusal | undefined {
-  if (verdict.kind === 'safe') return undefined;
-  const isAccepted =
-    acceptsUnknown && verdict.kind === 'unknown' && verdict.progress === undefined;
-  return isAccepted ? undefined : verdict;
+  const unknown = findUnproven(verdict);
+  if (unknown && (!acceptsUnknown || unknown.progress !== undefined)) return unknown;
+  return verdict.kind === 'harmful' ? verdict : undefined;
 }
 
 /** Returns a verdict without what it announces. */

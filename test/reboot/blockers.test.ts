@@ -83,6 +83,36 @@ test('a refusal for quorum is permanent only if no vote can return', () => {
   );
 });
 
+test.each([
+  ['could run on the other node', '', /^Follow these steps/],
+  ['is pinned', '<pinned resource="vip"/>', /^Follow these steps/],
+  ['would stop anyway', '<stops resource="vip"/>', /^Let vip run on another node/],
+])(
+  'two Pacemaker nodes that need both votes, with a service that %s',
+  (_, risks, nextStep) => {
+    const answer = decideReboot(
+      buildCluster({
+        nodes: 2,
+        pacemaker: buildPacemaker(web, { reboot: buildProof(risks) }, 2),
+        notReady: { 1: ['vip', 'nginx'] },
+        cause: { kind: 'quorumAfterFailure' },
+      }),
+    );
+    expect(answer.nextStep).toMatch(nextStep);
+  },
+);
+
+test('the only node gets its steps, although its services have nowhere to go', () => {
+  const reboot = buildProof('<stops resource="vip"/>');
+  const state = buildCluster({
+    nodes: 1,
+    pacemaker: buildPacemaker(web, { reboot }, 1),
+    notReady: { 1: ['vip', 'nginx'] },
+    cause: { kind: 'noOtherNode' },
+  });
+  expect(decideReboot(state).procedure).toBeDefined();
+});
+
 describe('two nodes with no-quorum-policy=ignore', () => {
   const buildPair = (groupNames: readonly string[], noQuorumPolicy = 'ignore') =>
     buildCluster({
@@ -464,6 +494,18 @@ describe('on Proxmox VE', () => {
     expect(procedure?.join('\n')).toMatch(
       /stop pve-ha-lrm.*\nReboot node1.*\n.*shut down cleanly.*pvecm expected 1\. Risk: /,
     );
+  });
+
+  test('the loss of quorum does not hide that a guest has a local disk', () => {
+    const restrictions = [
+      { cause: 'scsi0 is on a local storage', command: 'true', allowedNodes: [] },
+    ];
+    const guests = [{ ...guest, restrictions }];
+    const { proxmox } = buildProxmox({ nodes: nodes.slice(0, 2), guests });
+    expect(decideReboot(buildCluster({ nodes: 2, proxmox }))).toMatchObject({
+      ...refusal(/local storage/),
+      procedure: undefined,
+    });
   });
 
   test('other nodes in maintenance block a reboot', () => {

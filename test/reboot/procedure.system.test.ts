@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { createOptionsWithStateDir, Exporter, seesAllPeers } from '../lab/exporter.ts';
 import { Lab } from '../lab/lab.ts';
@@ -24,6 +25,18 @@ async function readSuggestedVotes(nodeid: number): Promise<string> {
   await expect.poll(ask, { interval: 1_000 }).toMatch(pattern);
   return pattern.exec(answer)?.[1] ?? '';
 }
+
+test('no node gets the procedure while Corosync would not start again on the one to reboot', async () => {
+  await readSuggestedVotes(2);
+  const original = readFileSync(lab.node(2).configFile, 'utf8');
+  lab.node(2).configure((text) => text.replace(/\}\s*$/, ''));
+  for (const nodeid of [2, 1]) {
+    const ask = () => runMayRebootOnNode(lab, nodeid, 'node2');
+    await expect.poll(ask, { interval: 1_000 }).toMatch(/^1 .*corosync\.conf/);
+    expect(await ask()).not.toContain('pvecm expected');
+  }
+  lab.node(2).configure(() => original);
+});
 
 test('the procedure for two Proxmox VE nodes restores quorum, and the lowered votes end with the reboot', async () => {
   const votes = await readSuggestedVotes(2);

@@ -9,9 +9,10 @@ import { UNKNOWN_COMPONENT } from '../../exporter/model/component.ts';
 import { createProblem } from '../../exporter/model/problem.ts';
 import type { RebootRefusal } from '../../exporter/model/reboot.ts';
 import { buildRebootAnswer } from '../../exporter/reboot/answer.ts';
-import { rebootBlockers } from '../../exporter/reboot/blockers.ts';
+import { judgeReboot, rebootBlockers } from '../../exporter/reboot/blockers.ts';
 import { failingChecksBlocker } from '../../exporter/reboot/failing-checks.ts';
 import type { RebootCircumstances } from '../../exporter/reboot/question.ts';
+import { findRefusal } from '../../exporter/reboot/verdicts.ts';
 import { buildRebootQuestion, decideReboot } from '../support/reboot.ts';
 import { buildCluster, buildPacemaker, buildPacemakerNode } from '../support/states.ts';
 
@@ -177,6 +178,63 @@ test.each(Object.entries(cases))(
   },
 );
 
+/** The same situation in a cluster of two nodes that need each other's vote. */
+const withTwoNodes = (situation: Situation): Situation => ({
+  ...situation,
+  cluster: { ...situation.cluster, nodes: 2 },
+});
+
+test.each(rebootBlockers.filter(({ subject }) => !NEVER_REFUSING.includes(subject)))(
+  'the steps for a reboot by hand do not hide a refusal about $subject',
+  (blocker) => {
+    const situations = [
+      ...Object.values(cases).map(([, , each]) => each),
+      ...componentSituations,
+      { cluster: { broken: [[1, 2]] }, node: 'node1' } as const,
+      { cluster: { pacemaker: 'silent' } } as const,
+    ].map(withTwoNodes);
+    const isOtherFault = (refusal: RebootRefusal) =>
+      findRefusal(refusal)?.procedure === undefined;
+    const refused = situations.filter((each) =>
+      listRefusals(each, [blocker]).some(isOtherFault),
+    );
+    expect(refused).not.toEqual([]);
+    for (const situation of refused) {
+      const { cluster, node, ...circumstances } = situation;
+      const state = buildState(situation);
+      const decide = (acceptsUnknown: boolean) =>
+        buildRebootAnswer(
+          'node1',
+          judgeReboot(state, buildRebootQuestion(state, node, circumstances)),
+          acceptsUnknown,
+        );
+      const { yes, procedure, code, nextStep } = decide(false);
+      expect({ yes, procedure }, code).toEqual({ yes: false, procedure: undefined });
+      expect(
+        listRefusals(situation)
+          .filter(isOtherFault)
+          .map((each) => findRefusal(each)),
+      ).toContainEqual(expect.objectContaining({ code, nextStep }));
+      if (!cluster?.absent) expect(decide(true).yes, code).toBe(false);
+    }
+  },
+);
+
+test('with --accept-unknown, missing evidence no longer withholds the steps', () => {
+  const keyFile = { path: '/key', hasChanged: true };
+  const state = buildState({ cluster: { nodes: 2, keyFile } });
+  const refused = decideReboot(state);
+  expect(refused).toMatchObject({ verdict: 'harmful', code: 'KeyFileChanged' });
+  expect(formatRebootAnswer(refused)).toContain('add --accept-unknown');
+  const accepted = decideReboot(state, undefined, { acceptsUnknown: true });
+  expect(accepted).toMatchObject({
+    yes: false,
+    procedure: expect.any(Array),
+    unproven: [expect.stringContaining('key')],
+  });
+  expect(formatRebootAnswer(accepted)).not.toContain('add --accept-unknown');
+});
+
 test('every code of a blocker has a case', () => {
   const codes = readdirSync('exporter/reboot', { recursive: true, encoding: 'utf8' })
     .filter((name) => name.endsWith('.ts') && !name.startsWith('lock/'))
@@ -196,13 +254,14 @@ test('a blocker that throws leaves the reboot unknown', () => {
   });
 });
 
-test('every health check that can block a reboot says whether waiting helps, and gives a way out', () => {
+test('every health check that can block a reboot says whether waiting helps, and gives a way out, also beside a missing vote', () => {
   const blocking = [
     ...collectors.flatMap(({ checks }) => checks),
     ...listCheckDefinitionsInModule(exporterChecks),
   ].filter((check) => check.blocksRebootOf ?? check.rebootRefusal);
   expect(blocking.length).toBeGreaterThan(50);
   const healthy = buildState({});
+  const pair = buildState({ cluster: { nodes: 2 } });
   for (const check of blocking) {
     const labels = Object.fromEntries(check.labels.map((name) => [name, 'x']));
     const problem = createProblem(check, labels, {
@@ -213,6 +272,10 @@ test('every health check that can block a reboot says whether waiting helps, and
     const verdict = failingChecksBlocker.judge(state, buildRebootQuestion(state));
     expect(verdict.kind, check.id).toBe(check.rebootRefusal?.kind);
     expectGuidance(verdict as RebootRefusal);
+    if (check.id === 'CorosyncOneVoteFromQuorumLoss') continue;
+    expect(
+      decideReboot({ ...pair, problems: [...pair.problems, problem] }),
+    ).toMatchObject({ code: check.id, procedure: undefined });
   }
 });
 

@@ -139,3 +139,16 @@ test('--accept-unknown overrides neither a harm nor a simulation that is still r
     (await askAboutPeer([UNKNOWN, { ...UNKNOWN, progress }], true)).answer,
   ).toMatchObject({ yes: false, progress });
 });
+
+test("the steps for a reboot by hand wait for every exporter, and yield to a peer's refusal", async () => {
+  const steps = { ...HARMFUL, code: 'Votes', procedure: ['Reboot it.'] };
+  const ask = async (peer: RebootVerdict, acceptsUnknown = false) => {
+    const { answer } = await askAboutPeer([steps, steps, peer], acceptsUnknown);
+    return [answer.verdict, answer.code, answer.procedure];
+  };
+  const withheld = combineVerdicts([steps, UNKNOWN]);
+  expect(await ask(steps)).toEqual(['harmful', 'Votes', steps.procedure]);
+  expect(await ask(HARMFUL, true)).toEqual(['harmful', 'Test', undefined]);
+  expect(await ask(withheld)).toEqual(['harmful', 'Test', undefined]);
+  expect(await ask(withheld, true)).toEqual(['harmful', 'Votes', steps.procedure]);
+});

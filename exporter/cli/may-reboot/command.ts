@@ -94,7 +94,7 @@ export function formatRebootAnswer(answer: RebootAnswer): string {
 }
 
 function* listNotes(answer: RebootAnswer): Iterable<string> {
-  const { yes, verdict, permanent, nextStep, procedure = [], lockExpiresAt } = answer;
+  const { yes, permanent, nextStep, procedure = [], lockExpiresAt } = answer;
   const {
     services = [],
     assumptions = [],
@@ -110,7 +110,7 @@ function* listNotes(answer: RebootAnswer): Iterable<string> {
   if (unmanagedGuests)
     yield `${unmanagedGuests} ${pluralize('guest', unmanagedGuests)} outside HA will stop if the node reboots.`;
   if (unproven !== undefined) yield `Not proven: ${unproven.join('; ')}.`;
-  if (verdict === 'unknown' && permanent)
+  if (unproven !== undefined && permanent && procedure.length === 0)
     yield 'To reboot without that proof, add --accept-unknown.';
   if (assumptions.length > 0) yield `Assumed: ${assumptions.join('; ')}.`;
   if (lockExpiresAt !== undefined)

@@ -27,6 +27,7 @@ function reportGuest(guest: HaGuest, status: GuestStatus): Problem | undefined {
     case 'notReady':
       return createProblem(checks.ProxmoxFailoverNotReady, labels, {
         ...details,
+        followsFromQuorumLoss: status.followsFromQuorumLoss,
         rebootRefusal: status.isPermanent
           ? {
               permanent: true,

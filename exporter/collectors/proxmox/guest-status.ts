@@ -19,10 +19,8 @@ export type GuestStatus =
   /** `ready`: it runs and can fail over. `off`: the operator has stopped or disabled it. */
   | { readonly kind: 'ready' | 'off' }
   /** It runs, but cannot fail over, is pinned to its node, or has an unknown prediction. */
-  | (CauseAndSuggestedCommand & {
+  | (Omit<GuestRecoveryBlocker, 'kind'> & {
       readonly kind: 'notReady' | 'pinned' | 'unknown';
-      readonly lacksPeerReport?: boolean;
-      readonly isPermanent?: boolean;
     })
   /** It counts as running, but its node cannot reach the storage of one of its disks. */
   | (CauseAndSuggestedCommand & { readonly kind: 'storageLost' })

@@ -58,7 +58,7 @@ export function simulateRecoveryAfterNodeFailure(
   );
   const index = indexGuests(state.guests, state.rules);
   const occupancy = new AffinityGroupGuestCountsByNode(index.occupancy);
-  const clusterBlocker = findClusterBlocker(state, survivors, candidates, keepsQuorum);
+  const clusterBlocker = findClusterBlocker(state, survivors, candidates);
   const recover = (guest: HaGuest): GuestRecoveryBlocker | undefined => {
     if (guest.state === 'error') return GUEST_IN_ERROR_STATE;
     if (clusterBlocker) return clusterBlocker;
@@ -77,7 +77,10 @@ export function simulateRecoveryAfterNodeFailure(
   const outcome = new Map<string, GuestRecoveryBlocker | undefined>();
   for (const guest of index.guestsByNode.get(failedNode) ?? []) {
     const blocker = recover(guest);
-    if (isGuestRequestedToRun(guest)) outcome.set(guest.id, blocker);
+    // may-reboot has steps for a loss of quorum, so that must not hide a fault.
+    const isFault = blocker !== undefined && blocker.kind === undefined;
+    if (isGuestRequestedToRun(guest))
+      outcome.set(guest.id, keepsQuorum || isFault ? blocker : QUORUM_LOSS);
   }
   return outcome;
 }
@@ -117,12 +120,18 @@ export const GUEST_IN_ERROR_STATE: CauseAndSuggestedCommand = {
   command: `${HA_STATUS_COMMAND}${SEE_GUEST_RUNBOOK}`,
 };
 
+/** Why a guest is not recovered if the other nodes need the vote of its node. */
+const QUORUM_LOSS: GuestRecoveryBlocker = {
+  cause: 'the remaining nodes would lose quorum',
+  command: 'pvecm status',
+  followsFromQuorumLoss: true,
+};
+
 /** Finds a reason why the HA manager would recover no guest at all. */
 function findClusterBlocker(
   { disarmed, isManagerActive, master }: HaStateForRecoverySimulation,
   survivors: readonly ProxmoxNode[],
   candidates: readonly ProxmoxNode[],
-  keepsQuorum: boolean,
 ): GuestRecoveryBlocker | undefined {
   const names = survivors.map(({ name }) => name);
   if (disarmed) return { cause: 'HA is disarmed', command: ARM_HA_COMMAND };
@@ -133,8 +142,6 @@ function findClusterBlocker(
     };
   if (names.length === 0)
     return { cause: 'no other node is online', command: 'pvecm nodes' };
-  if (!keepsQuorum)
-    return { cause: 'the remaining nodes would lose quorum', command: 'pvecm status' };
   if (candidates.length > 0) return undefined;
   const modes = [...new Set(survivors.map(({ state }) => state))].join(' or ');
   return {

@@ -163,6 +163,7 @@ export interface GuestRecoveryBlocker extends CauseAndSuggestedCommand {
   readonly lacksPeerReport?: boolean;
   /** The cause is in the configuration, so it does not pass by itself. */
   readonly isPermanent?: boolean;
+  readonly followsFromQuorumLoss?: boolean;
 }
 
 /**

@@ -16,7 +16,7 @@ import {
   SAFE,
 } from '../../model/reboot.ts';
 import { sh } from '../../util/shell.ts';
-import { combineVerdicts, findRefusal } from '../verdicts.ts';
+import { combineVerdicts, findRefusal, isFinalRefusal } from '../verdicts.ts';
 import { RebootLockClaims } from './claims.ts';
 import type { RebootLockStore } from './store.ts';
 
@@ -306,8 +306,7 @@ export class RebootLock {
     const replies = new Map<number, RebootVerdict>();
     const findMissing = () =>
       members.find((id) => !replies.has(id) && this.#expectsReply(id, request));
-    const isHarmful = () =>
-      [...replies.values()].some(({ kind }) => kind === 'harmful');
+    const isRefused = () => [...replies.values()].some(isFinalRefusal);
     const { requestId, nodeId } = request;
     this.#openRequests.set(requestId, { nodeId, judge, details: new Map(), replies });
     const until = performance.now() + REPLY_TIMEOUT_MS;
@@ -316,14 +315,14 @@ export class RebootLock {
       return NOT_SENT;
     }
     await this.#waitUntil(
-      () => findMissing() === undefined || isHarmful(),
+      () => findMissing() === undefined || isRefused(),
       until - performance.now(),
     );
     this.#openRequests.delete(request.requestId);
     const verdicts = [...replies.values(), this.#judgeWitnesses(nodeId, members)];
     for (const verdict of verdicts) onVerdict?.(verdict);
     const missingId = findMissing();
-    if (isHarmful() || missingId === undefined)
+    if (isRefused() || missingId === undefined)
       return findRefusal(combineVerdicts(verdicts), acceptsUnknown);
     const { name } = this.#options.resolveNode(missingId);
     return {

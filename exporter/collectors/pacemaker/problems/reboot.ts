@@ -97,9 +97,10 @@ export function* findRebootProblems(
     ({ blocksRebootOf }) =>
       typeof blocksRebootOf !== 'string' && blocksRebootOf.includes(node),
   );
-  // The operator can accept what is unknown, so that must not stand in for a known harm.
+  // The operator can accept what is unknown, or a loss of quorum, so neither may hide a harm.
   const blocking = refusing.filter(
-    ({ check }) => check.rebootRefusal?.kind !== 'unknown',
+    ({ check, followsFromQuorumLoss }) =>
+      check.rebootRefusal?.kind !== 'unknown' && !followsFromQuorumLoss,
   );
   const refusedServices = new Set(refusing.map(({ labels }) => labels.resource));
   const covered = new Set(blocking.map(({ labels }) => labels.resource));

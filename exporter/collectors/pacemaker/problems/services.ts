@@ -1,4 +1,8 @@
-import { createProblem, type Problem } from '../../../model/problem.ts';
+import {
+  createProblem,
+  type Problem,
+  SHOW_VOTES_COMMAND,
+} from '../../../model/problem.ts';
 import { HOUR_SECONDS } from '../../../util/time.ts';
 import * as checks from '../checks/services.ts';
 import { listFallbackNodes } from '../failed-failover.ts';
@@ -59,7 +63,12 @@ function findServiceProblem(
       return createProblem(
         checks.PacemakerFailoverNotReady,
         { resource, node: node ?? '' },
-        { ...details, forSeconds },
+        // A peer's prediction has no kind of cause, only its next step.
+        {
+          ...details,
+          forSeconds,
+          followsFromQuorumLoss: command === SHOW_VOTES_COMMAND,
+        },
       );
     case 'failoverUnknown':
     case 'stoppedForUnknownReason':
