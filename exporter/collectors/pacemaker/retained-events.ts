@@ -23,6 +23,7 @@ export const addEventsMissingFromCrmMon = (
   events: sortNewestFirst([
     ...state.events,
     ...listDuplicateEvents(state, previous),
+    ...(previous ? listConfirmedDuplicates(state, previous) : []),
     ...(previous ? listCorrectedDuplicates(state, previous) : []),
     ...listExpiredFailures(state, previous),
   ]),
@@ -47,6 +48,27 @@ function listDuplicateEvents(
     });
   });
 }
+
+/**
+ * Lists the outdated instances that have proved real, as after a network split: Pacemaker has
+ * stopped them, or the other instance while they kept their history. A boot erases that history.
+ */
+const listConfirmedDuplicates = (
+  state: PacemakerState,
+  previous: PacemakerState,
+): ResourceManagerEvent[] =>
+  previous.resources.flatMap(({ id: resource, outdated }) => {
+    if (!outdated || findResourceById(state, resource)?.duplicates?.length) return [];
+    const { oldNode, newNode, time } = outdated;
+    const oldest = state.oldestResultTimes?.get(`${resource} ${oldNode}`) ?? Infinity;
+    const isReal = listResourceEvents(state, resource).some(
+      ({ kind, node }) =>
+        (kind === 'stopped' || kind === 'demoted') &&
+        (node === oldNode || (node === newNode && oldest <= time)),
+    );
+    const [node = '', other = ''] = [oldNode, newNode].sort();
+    return isReal ? { kind: 'duplicate', time: Date.now(), resource, node, other } : [];
+  });
 
 /** A node that rejoins can bring the results of older probes. */
 const MAX_PROBE_AGE_MS = 60_000;

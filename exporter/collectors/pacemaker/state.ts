@@ -119,6 +119,8 @@ export interface PacemakerState {
   readonly strayInstances?: readonly StrayInstance[];
   /** The instances that earlier statuses have shown, and that this one omits without a stop. */
   readonly vanishedInstances?: readonly VanishedInstance[];
+  /** The time of the oldest recorded operation, by resource and node, separated by a space. */
+  readonly oldestResultTimes?: ReadonlyMap<string, number>;
   readonly bans: readonly LocationBan[];
   /**
    * Pacemaker's operation and fencing history, the newest event first. Pacemaker keeps only
@@ -221,6 +223,12 @@ export interface PacemakerResource {
    * its configuration allows. Otherwise empty.
    */
   readonly duplicates?: readonly string[];
+  /** crm_mon also lists it on `oldNode`, with results up to `time`, before it started on `newNode`. */
+  readonly outdated?: {
+    readonly oldNode: string;
+    readonly newNode: string;
+    readonly time: number;
+  };
 }
 
 /**

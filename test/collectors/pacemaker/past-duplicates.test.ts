@@ -110,6 +110,58 @@ test.each([
   ).toBe(isDuplicate);
 });
 
+/** Parses a status from each node's operations (TASK CALL SECOND). `vm` runs unless it was stopped. */
+function parseHistory(
+  node1: string[],
+  node2: string[],
+  managed = true,
+): PacemakerState {
+  const nodes = Object.entries({ node1, node2 });
+  const active = nodes
+    .filter(([, all]) => all.length > 0 && !/^stop \d/.test(`${all.at(-1)}`))
+    .map(([name]) => `<node name="${name}" cached="true"/>`);
+  const histories = nodes.map(([name, all]) => {
+    const operations = all
+      .map((each) => each.split(' '))
+      .map(
+        ([task, call, second]) =>
+          `<operation_history task="${task}" call="${call}" rc="0" last-rc-change="2026-01-01 00:00:${second}Z"/>`,
+      );
+    return `<node name="${name}"><resource_history id="vm">${operations.join('')}</resource_history></node>`;
+  });
+  return parsePacemakerStatus(`<pacemaker-result><nodes><node name="node1"/></nodes>
+    <resources><resource id="vm" role="Started" active="true" managed="${managed}">${active.join('')}</resource></resources>
+    <node_history>${histories.join('')}</node_history></pacemaker-result>`) as PacemakerState;
+}
+
+const OLD = ['start 20 10', 'monitor 21 10'];
+const TAKEOVER = ['start 30 20', 'monitor 31 20'];
+
+// biome-ignore format: a table
+test.each<[string, string[], string[], number]>([
+  ['nothing changes', OLD, TAKEOVER, 0],
+  ['the DC replaces the history of the other node', OLD, [], 0],
+  ['its probe finds nothing', [], TAKEOVER, 0],
+  ['the resource moves back after a boot', ['start 24 40'], ['stop 32 40'], 0],
+  ['its probe finds the resource', ['probe 5 40'], TAKEOVER, 1],
+  ['Pacemaker begins to stop it there', ['monitor 21 10', 'stop -1 40'], TAKEOVER, 1],
+  ['Pacemaker has stopped it there', ['stop 22 40'], TAKEOVER, 1],
+  ['Pacemaker is restarting it there', ['monitor 21 10', 'start -1 40'], ['stop 32 40'], 1],
+  ['Pacemaker has stopped the other instance', OLD, ['stop 32 40'], 1],
+])('a node returns with results from before the failover, and %s', (_, node1, node2, count) => {
+  const countDuplicates = ({ events }: PacemakerState) =>
+    events.filter(({ kind }) => kind === 'duplicate').length;
+  const joining = addEventsMissingFromCrmMon(parseHistory(OLD, TAKEOVER), undefined);
+  expect(countDuplicates(joining)).toBe(0);
+  expect(joining.resources).toMatchObject([{ duplicates: [], active: [{ node: 'node2' }] }]);
+  const next = addEventsMissingFromCrmMon(parseHistory(node1, node2), joining);
+  expect(countDuplicates(next)).toBe(count);
+});
+
+test('old results count for a resource on which Pacemaker does not act', () => {
+  expect(findsDuplicate(parseHistory(OLD, TAKEOVER, false))).toBe(true);
+});
+
 const stray = (resource: string, node: string) => ({
   resource,
   node,

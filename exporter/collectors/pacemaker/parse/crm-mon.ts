@@ -25,12 +25,14 @@ import {
   listPromotedNodes,
   markFailuresIgnoredByOnFail,
   type OperationsByResourceAndNode,
+  setAsideOutdatedInstance,
 } from './operation-results.ts';
 import {
   listStrayInstances,
   type ResourceAndNodeNameResolver,
   readResourceAndFencingEvents,
   readResourceHistories,
+  readTime,
 } from './operations.ts';
 import {
   type HostNodeByBundleContainer,
@@ -131,7 +133,8 @@ function readState(
     .map((resource) => dropMigrationSourceFromDuplicates(resource, getOperations))
     .map((resource) => adoptRolesChangedByHand(resource, getOperations))
     .map((resource) => markFailuresIgnoredByOnFail(resource, getOperations))
-    .map((resource) => completeResource(resource, cib, getOperations));
+    .map((resource) => completeResource(resource, cib, getOperations))
+    .map((resource) => setAsideOutdatedInstance(resource, getOperations));
   return {
     ...readClusterOptions(options, cib),
     nodes: nodeElements.map((element) => readNode(element, cib)),
@@ -141,6 +144,12 @@ function readState(
     ),
     failures: listFailCounts(histories),
     strayInstances: listStrayInstances(histories),
+    oldestResultTimes: new Map(
+      histories.map(({ resource, node, operations }) => [
+        `${resource} ${node}`,
+        Math.min(...operations.map(readTime)),
+      ]),
+    ),
     events,
     bans: listChildren(findChild(root, 'bans'), 'ban').flatMap(readBan),
     attributes: [],

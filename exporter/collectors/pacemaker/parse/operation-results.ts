@@ -90,6 +90,31 @@ export function dropMigrationSourceFromDuplicates(
 }
 
 /**
+ * Sets aside an instance whose results are all older than the start of a second one. Until a
+ * node has finished joining, the CIB can show what it ran before it crashed.
+ */
+export function setAsideOutdatedInstance(
+  resource: PacemakerResource,
+  getOperations: OperationsByResourceAndNode,
+): PacemakerResource {
+  const { id, managed, duplicates = [] } = resource;
+  // Pacemaker would not act on an unmanaged or blocked one, so nothing could confirm it.
+  if (!managed || duplicates.length !== 2) return resource;
+  const getNewestTime = (node: string): number =>
+    Math.max(...getOperations(id, node).map(readTime));
+  const [oldNode = '', newNode = ''] = [...duplicates].sort(
+    (a, b) => getNewestTime(a) - getNewestTime(b),
+  );
+  const time = getNewestTime(oldNode);
+  const hasTakenOver = getOperations(id, newNode).some(
+    (each) => ['start', 'promote'].includes(`${each.task}`) && readTime(each) > time,
+  );
+  if (!hasTakenOver || time <= 0) return resource;
+  const active = resource.active.filter(({ node }) => node !== oldNode);
+  return { ...resource, active, duplicates: [], outdated: { oldNode, newNode, time } };
+}
+
+/**
  * Marks each instance of a resource as failed if one of its monitors is failing, but
  * `on-fail=ignore` applies. crm_mon shows such an instance as started.
  */
