@@ -84,7 +84,9 @@ class ResourcePlacement:
                 self.hosts_by_guest_node[guest_node_by_resource[instance.get('id')]] = nodes
             if is_serving:
                 serving_nodes |= nodes
-            if instance.get('managed') == 'false' and not instance.get('resource_agent', '').startswith('stonith:'):
+            # crm_mon also shows a resource as unmanaged when a failed stop has blocked it.
+            is_unmanaged = instance.get('managed') == 'false' and instance.get('blocked') != 'true'
+            if is_unmanaged and not instance.get('resource_agent', '').startswith('stonith:'):
                 self.unmanaged |= {(node, resource) for node in nodes}
         self.active |= {(host, name) for node, name in self.active for host in self.hosts_by_guest_node.get(node, ())}
         for service in self.bundled & self.instances.keys():

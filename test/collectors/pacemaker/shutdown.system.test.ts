@@ -112,3 +112,16 @@ test('a hanging shutdown names the unmanaged resource that blocks it', () => {
     'Move nginx ( node1 -> node2 )',
   ]);
 });
+
+test('a resource that a failed stop has blocked is not called unmanaged', () => {
+  const cluster = new Scheduler({
+    resources: group('web', primitive('vip'), primitive('nginx')),
+    constraints: locate('web', 'node1', '100'),
+  });
+  cluster.runCommand('crm_attribute --node node1 --name standby --update on');
+  cluster.settle('--op-fail=nginx_stop_0@node1=1');
+  expect(cluster.assess().problems.map(({ check }) => check.id)).toEqual([
+    'PacemakerUnattended',
+    'PacemakerResourceDown',
+  ]);
+});
