@@ -166,18 +166,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}quorum lost'
             description: |-
               No reachable node has quorum. Services that need quorum cannot start, and can be stopped or blocked.
-              {{- with query (printf "corosync_health_check_info{check='CorosyncNodeWithoutQuorum', state=~'firing', cluster=%q}" $labels.cluster | printf "(%[1]s and corosync_health_check_info{command=~'ip .*'}) or on () %[1]s or on () last_over_time(%[1]s[3m])") }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncNodeWithoutQuorum', state=~'pending|firing', cluster=%q}" $labels.cluster | printf "(%[1]s and corosync_health_check_info{command=~'ip .*'}) or on () %[1]s or on () last_over_time(%[1]s[3m])") }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncNodeWithoutQuorum', state=~'firing', cluster=%q}" $labels.cluster | printf "(%[1]s and corosync_health_check_info{command=~'ip .*'}) or on () %[1]s or on () last_over_time(%[1]s[3m])") }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncNodeWithoutQuorum', state=~'pending|firing', cluster=%q}" $labels.cluster | printf "(%[1]s and corosync_health_check_info{command=~'ip .*'}) or on () %[1]s or on () last_over_time(%[1]s[3m])") }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: No reachable node has quorum. Services that need quorum cannot start, and can be stopped or blocked.
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncNodeWithoutQuorum', state=~'firing', cluster=%q}" $labels.cluster | printf "(%[1]s and corosync_health_check_info{command=~'ip .*'}) or on () %[1]s or on () last_over_time(%[1]s[3m])") }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncNodeWithoutQuorum', state=~'pending|firing', cluster=%q}" $labels.cluster | printf "(%[1]s and corosync_health_check_info{command=~'ip .*'}) or on () %[1]s or on () last_over_time(%[1]s[3m])") }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}
@@ -224,18 +224,18 @@ spec:
             summary: '{{ with $labels.cluster }}{{ . }}: {{ end }}{{ or $labels.node $labels.instance }} has no quorum'
             description: |-
               Another node has quorum. {{ or $labels.node $labels.instance }} cannot start or recover services that need quorum.
-              {{- with query (printf "corosync_health_check_info{check='CorosyncNodeWithoutQuorum', state=~'firing', cluster=%q, instance=%q}" $labels.cluster $labels.instance | printf "%[1]s or on () last_over_time(%[1]s[3m])") }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncNodeWithoutQuorum', state=~'pending|firing', cluster=%q, instance=%q}" $labels.cluster $labels.instance | printf "%[1]s or on () last_over_time(%[1]s[3m])") }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }} Cause: {{ . }}.{{ end }} Next step, on {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }} Next step: corosync-exporter check{{ end }}
             cause: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncNodeWithoutQuorum', state=~'firing', cluster=%q, instance=%q}" $labels.cluster $labels.instance | printf "%[1]s or on () last_over_time(%[1]s[3m])") }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncNodeWithoutQuorum', state=~'pending|firing', cluster=%q, instance=%q}" $labels.cluster $labels.instance | printf "%[1]s or on () last_over_time(%[1]s[3m])") }}
               {{- with . | sortByLabel "instance" | first }}
               {{- with .Labels.cause }}{{ printf "%s. " . | reReplaceAll "^(.{1,240}[.]) .*" "$1" | reReplaceAll " $" "" }}{{ end }}
               {{- end }}{{ end }}
             impact: Another node has quorum. {{ or $labels.node $labels.instance }} cannot start or recover services that need quorum.
             next_step: |-
-              {{- with query (printf "corosync_health_check_info{check='CorosyncNodeWithoutQuorum', state=~'firing', cluster=%q, instance=%q}" $labels.cluster $labels.instance | printf "%[1]s or on () last_over_time(%[1]s[3m])") }}
+              {{- with query (printf "corosync_health_check_info{check='CorosyncNodeWithoutQuorum', state=~'pending|firing', cluster=%q, instance=%q}" $labels.cluster $labels.instance | printf "%[1]s or on () last_over_time(%[1]s[3m])") }}
               {{- with . | sortByLabel "instance" | first }}
               {{- "on" }} {{ .Labels.instance }}: {{ .Labels.command }}
               {{- end }}{{ else }}corosync-exporter check{{ end }}

@@ -116,6 +116,9 @@ function overlapWithSuccessors(alert: string, successors: string): string {
 /** Selects the report of a node whose own interface has failed. Its peers know only that it is gone. */
 const OWN_NETWORK_FAULT = "command=~'ip .*'";
 
+/** A second loss within MEMORY fires while its check is pending, and the firing texts are those of the first. */
+const QUORUM_CHECK_STATES = 'pending|firing';
+
 /** The series of an older exporter has no label `node`. */
 const NODE_NAME = '{{ or $labels.node $labels.instance }}';
 const noQuorumLabels = {
@@ -148,7 +151,7 @@ export const quorumRules: readonly Rule[] = [
       },
       NO_QUORUM.id,
       ['cluster'],
-      { preferred: OWN_NETWORK_FAULT },
+      { states: QUORUM_CHECK_STATES, preferred: OWN_NETWORK_FAULT },
     ),
   },
   {
@@ -179,6 +182,7 @@ export const quorumRules: readonly Rule[] = [
       },
       NO_QUORUM.id,
       ['cluster', 'instance'],
+      { states: QUORUM_CHECK_STATES },
     ),
   },
   {

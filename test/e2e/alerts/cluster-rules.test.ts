@@ -297,7 +297,7 @@ test('each alert that exists only in Prometheus has a case', () => {
   );
 });
 
-test("CorosyncQuorumLost has the latest cause, also after the nodes have reset themselves, and prefers a fault of a node's own network", () => {
+test("CorosyncQuorumLost has the latest cause, also at a second loss and after the nodes have reset themselves, and prefers a fault of a node's own network", () => {
   const explained = (cause: string, command = 'ping'): Node =>
     inquorateWith({
       ...EVALUATES,
@@ -306,7 +306,14 @@ test("CorosyncQuorumLost has the latest cause, also after the nodes have reset t
     });
   const changed = until(30, explained('a'), explained('b'));
   const reset = until(60, explained('a'), poweredOff);
+  const pending = inquorateWith({
+    ...EVALUATES,
+    [CHECK.replace('firing', 'pending')]: 1,
+    [`corosync_health_check_info{check="${ISOLATED}",state="pending",cause="b",command="ping"}`]: 1,
+  });
+  const again = until(30, explained('a'), until(100, healthy, pending));
   const series = {
+    ...buildSeries({ name: 'again', nodes: [again, again, again], alerts: {} }),
     ...buildSeries({ name: 'changed', nodes: [changed, changed, changed], alerts: {} }),
     ...buildSeries({
       name: 'own',
@@ -318,6 +325,7 @@ test("CorosyncQuorumLost has the latest cause, also after the nodes have reset t
   const { impact, runbook_url } =
     RULES.find(({ alert }) => alert === LOST)?.annotations ?? {};
   const exp_alerts = [
+    ['again', 'b', 'node1: ping'],
     ['changed', 'b', 'node1: ping'],
     ['reset', 'a', 'node1: ping'],
     ['own', 'c', 'node2: ip link'],
