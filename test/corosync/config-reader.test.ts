@@ -8,7 +8,14 @@ import {
 import { ClusterMonitor } from '../../exporter/monitor/cluster-monitor.ts';
 import { CsError } from '../../src/index.ts';
 import { slowTest } from '../support/quick-run.ts';
-import { corosync, member, pass, read, scrape } from '../support/simulation.ts';
+import {
+  corosync,
+  member,
+  pass,
+  read,
+  scrape,
+  whileTimePasses,
+} from '../support/simulation.ts';
 import { buildCluster } from '../support/states.ts';
 import { findProblems, listCheckIds } from './find-problems.ts';
 
@@ -376,19 +383,32 @@ test('the hash is complete if the file is older than the start of Corosync', asy
   expect((await startWithFile([], 1)).first?.isHashComplete).toBe(true);
 });
 
-test('a reload during a read leaves no mix of old and new settings', async () => {
-  const { get, readConfig } = await startWithFile([]);
-  const { get: readKey } = await corosync.cmap(0);
-  get.mockImplementation(async (key) => {
-    if (key === 'totem.crypto_hash' && (await readKey(key)) === 'sha256')
-      corosync.configure({ 'totem.crypto_cipher': 'none', [key]: 'none' });
-    return readKey(key);
-  });
-  corosync.configure({ 'totem.config_version': 8 });
-  expect(await readConfig()).toMatchObject({
-    cryptoCipher: 'none',
-    cryptoHash: 'none',
-  });
+test('a read is discarded if a reload interrupts it, or the connection fails', async () => {
+  const reader = new CorosyncConfigReader(corosync);
+  const connection = await corosync.cmap(0);
+  const cmap = {
+    connected: true,
+    use: vi.fn().mockImplementationOnce((call) => call(connection)),
+    drain: () => reader.handleChange('config.reload_in_progress'),
+  };
+  await whileTimePasses(reader.read(cmap as never, () => ({ members: [], seen: [] })));
+  expect(cmap.use).toHaveBeenCalledTimes(2);
+  expect(reader).toMatchObject({ value: undefined, isCurrent: false });
+});
+
+// A reload excuses a key file that has changed before it.
+test('only a reload counts as one', () => {
+  const reader = new CorosyncConfigReader(corosync);
+  reader.handleChange('runtime.config.totem.token');
+  expect(reader.reloadedAt).toBeUndefined();
+  reader.handleChange('config.reload_in_progress');
+  expect(reader.reloadedAt).toBe(Date.now());
+});
+
+test('the order of the keys in corosync.conf does not change the hash', async () => {
+  const keys = ['totem.crypto_hash', 'totem.cluster_name'];
+  const { first } = await startWithFile(keys);
+  expect((await startWithFile(keys.toReversed())).first?.hash).toBe(first?.hash);
 });
 
 test('the keys of a file that becomes readable are read, and are not reported as changed', async () => {

@@ -47,6 +47,13 @@ test.each([
     rejected(expect.stringContaining('expected_votes')),
   ],
   [
+    '2 accepts such a file in a syntax that Corosync 3 rejects',
+    0,
+    `${QUORUM}totem { # the protocol\n}\n`,
+    'exit 0',
+    rejected(expect.stringContaining('expected_votes')),
+  ],
+  [
     'tests a copy that logs only to the terminal',
     0,
     `${VALID}logging {\n  to_logfile: yes\n  to_stderr: no\n}\n`,
